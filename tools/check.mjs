@@ -23,19 +23,7 @@ const ONE_THREAD = ['env', 'GOMAXPROCS=1', 'GOGC=400'];
 /** Two at a time, the longest first. */
 const STATIC = [
   ['lint', [...ONE_THREAD, 'oxlint', '--type-aware', '--max-warnings', '0', ...CODE]],
-  [
-    'format',
-    [
-      'prettier',
-      '--check',
-      '--log-level',
-      'warn',
-      '--cache',
-      '--cache-location',
-      'node_modules/.cache/prettier/.prettier-cache',
-      '.',
-    ],
-  ],
+  ['format', ['oxfmt', '--check', '.']],
   ['types', [...TSC, '-b', ...ONE_CHECKER]],
   ['import rules', ['depcruise', '--config', '.dependency-cruiser.cjs', ...CODE]],
   ['unused code', ['knip', '--no-progress']],

@@ -40,7 +40,8 @@ function startFrame(options: SwarmLogOptions): LogsClientFrame {
 }
 
 type Received =
-  { readonly frame: LogsServerFrame; readonly bytes: number } | { readonly closed: SwarmError | undefined };
+  | { readonly frame: LogsServerFrame; readonly bytes: number }
+  | { readonly closed: SwarmError | undefined };
 
 /** What came over the socket and was not read yet. */
 class Inbox {

@@ -20,7 +20,8 @@ export interface Cluster {
 
 /** Whether a manager may be replaced now; else what it waits for, and how long until that is worth another look. */
 export type Turn =
-  { readonly kind: 'now' } | { readonly kind: 'wait'; readonly reason: string; readonly waitMs: number };
+  | { readonly kind: 'now' }
+  | { readonly kind: 'wait'; readonly reason: string; readonly waitMs: number };
 
 const LOOK_AGAIN_MS = 5_000;
 

@@ -25,7 +25,8 @@ export interface DockerEndpoint {
   readonly Spec: DockerEndpointSpec;
   readonly Ports?: readonly DockerPortConfig[] | undefined;
   readonly VirtualIPs?:
-    readonly { readonly NetworkID: string; readonly Addr?: string | undefined }[] | undefined;
+    | readonly { readonly NetworkID: string; readonly Addr?: string | undefined }[]
+    | undefined;
 }
 
 function portFromDocker(port: DockerPortConfig): PortConfig {

@@ -30,7 +30,8 @@ export interface DockerTaskStatus {
   readonly Message?: string | undefined;
   readonly Err?: string | undefined;
   readonly ContainerStatus?:
-    { readonly ContainerID: string; readonly PID: number; readonly ExitCode: number } | undefined;
+    | { readonly ContainerID: string; readonly PID: number; readonly ExitCode: number }
+    | undefined;
   readonly PortStatus: { readonly Ports?: readonly DockerPortConfig[] | undefined };
 }
 

@@ -163,7 +163,8 @@ export function fromErrorRecord(record: ErrorRecord): SwarmError {
 
 /** The answer of a pure decision: a value, or the reason why there is none. */
 export type Result<T> =
-  { readonly ok: true; readonly value: T } | { readonly ok: false; readonly error: SwarmError };
+  | { readonly ok: true; readonly value: T }
+  | { readonly ok: false; readonly error: SwarmError };
 
 export function ok<T>(value: T): Result<T> {
   return { ok: true, value };

@@ -69,7 +69,15 @@ export interface DiskUsage {
 }
 
 export type EventKind =
-  'container' | 'image' | 'volume' | 'network' | 'daemon' | 'service' | 'node' | 'secret' | 'config';
+  | 'container'
+  | 'image'
+  | 'volume'
+  | 'network'
+  | 'daemon'
+  | 'service'
+  | 'node'
+  | 'secret'
+  | 'config';
 
 /** Something that happened, in Docker's vocabulary (`docker events`). */
 export interface EngineEvent {

@@ -39,7 +39,9 @@ export const READONLY_PATHS: readonly string[] = [
 
 /** Whose namespaces a container shares; a path can be given to setns(2). */
 export type NamespaceChoice =
-  { readonly kind: 'private' } | { readonly kind: 'host' } | { readonly kind: 'path'; readonly path: string };
+  | { readonly kind: 'private' }
+  | { readonly kind: 'host' }
+  | { readonly kind: 'path'; readonly path: string };
 
 /** Everything a runtime configuration is made of; nothing is looked up. */
 export interface OciSpecInput {

@@ -109,7 +109,8 @@ function registerNoun(program: Command, noun: EngineNoun): Command {
         return;
       }
       const answer = (await connection.engine('GET', noun.listPath)) as
-        Record<string, unknown>[] | { Volumes: Record<string, unknown>[] | null };
+        | Record<string, unknown>[]
+        | { Volumes: Record<string, unknown>[] | null };
       const items = Array.isArray(answer) ? answer : (answer.Volumes ?? []);
       printList({ items, header: noun.header, row: noun.row, id: noun.id }, options);
     }),

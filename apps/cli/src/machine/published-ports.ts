@@ -14,7 +14,8 @@ interface ServicePort {
 /** The same of a container that runs. */
 export interface ContainerAnswer {
   readonly Ports?:
-    readonly { readonly IP?: string; readonly PublicPort?: number; readonly Type?: string }[] | null;
+    | readonly { readonly IP?: string; readonly PublicPort?: number; readonly Type?: string }[]
+    | null;
 }
 
 /** Every port that the laptop should have, once each and in order. What listens everywhere wins over the loopback's. */

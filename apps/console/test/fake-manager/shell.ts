@@ -12,7 +12,8 @@ interface Request {
   readonly cols?: number | undefined;
   readonly rows?: number | undefined;
   readonly shell?:
-    { readonly resume?: { readonly id: string; readonly seen: number } | undefined } | undefined;
+    | { readonly resume?: { readonly id: string; readonly seen: number } | undefined }
+    | undefined;
 }
 
 /** The shells of all nodes; one that was left goes on, as on a real node. */

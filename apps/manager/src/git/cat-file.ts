@@ -1,6 +1,7 @@
 /** What is at a path of a commit. */
 export type GitEntry =
-  { readonly type: 'file'; readonly size: number; readonly data: Uint8Array } | { readonly type: 'folder' };
+  | { readonly type: 'file'; readonly size: number; readonly data: Uint8Array }
+  | { readonly type: 'folder' };
 
 /**
  * Reads the answer of `git cat-file --batch --follow-symlinks`, one part for each path; those that are not there are left

@@ -7,7 +7,8 @@ const QUERY_MS_MAX = 5000;
 
 /** Where a PostgreSQL server answers: a URL, or the folder of its unix socket. */
 export type PostgresAddress =
-  { readonly url: string } | { readonly host: string; readonly user: string; readonly database: string };
+  | { readonly url: string }
+  | { readonly host: string; readonly user: string; readonly database: string };
 
 function toClientConfig(address: PostgresAddress): ClientConfig {
   const limits = {

@@ -55,7 +55,8 @@ export interface ClusterFacts {
   readonly rootEndsMs: number | undefined;
   /** The newest backup of the schedule, and what it lacks. */
   readonly backup:
-    (Pick<BackupRecord, 'rev' | 'error'> & { readonly missing: readonly string[] }) | undefined;
+    | (Pick<BackupRecord, 'rev' | 'error'> & { readonly missing: readonly string[] })
+    | undefined;
   readonly nowMs: number;
 }
 

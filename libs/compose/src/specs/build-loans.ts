@@ -12,7 +12,8 @@ export interface BuildLoans {
 }
 
 export type BuildSecret =
-  { readonly id: string; readonly file: string } | { readonly id: string; readonly text: string };
+  | { readonly id: string; readonly file: string }
+  | { readonly id: string; readonly text: string };
 
 interface Lender {
   readonly key: string;

@@ -9,7 +9,8 @@ const TIMEOUT_MS = 15_000;
  */
 export async function until(
   ...wanted:
-    readonly [check: Check, timeoutMs?: number] | readonly [what: string, check: Check, timeoutMs?: number]
+    | readonly [check: Check, timeoutMs?: number]
+    | readonly [what: string, check: Check, timeoutMs?: number]
 ): Promise<void> {
   const [what, check, timeoutMs = TIMEOUT_MS] =
     typeof wanted[0] === 'string'

@@ -49,7 +49,8 @@ export interface Descriptor {
   readonly size: number;
   readonly annotations?: Readonly<Record<string, string>> | undefined;
   readonly platform?:
-    { readonly os: string; readonly architecture: string; readonly variant?: string | undefined } | undefined;
+    | { readonly os: string; readonly architecture: string; readonly variant?: string | undefined }
+    | undefined;
 }
 
 /** The manifest of one image: its configuration and its layers, lowest first. */

@@ -1,6 +1,12 @@
 /** What a tar entry is. Other types are reported as `unknown` with their type letter in the error. */
 export type TarEntryType =
-  'file' | 'link' | 'symlink' | 'directory' | 'character-device' | 'block-device' | 'fifo';
+  | 'file'
+  | 'link'
+  | 'symlink'
+  | 'directory'
+  | 'character-device'
+  | 'block-device'
+  | 'fifo';
 
 /** One entry of a tar archive: everything its headers say. */
 export interface TarEntry {

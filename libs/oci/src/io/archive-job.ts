@@ -3,7 +3,14 @@ import type { IdMap } from '../core/id-map.ts';
 
 /** Work that must not see anything outside `root`, done by a thread that is confined to it. */
 export type ArchiveJob =
-  UnpackJob | PackJob | StatJob | ListJob | ContentJob | ReplaceJob | ResolveOwnerJob | AdjustJob;
+  | UnpackJob
+  | PackJob
+  | StatJob
+  | ListJob
+  | ContentJob
+  | ReplaceJob
+  | ResolveOwnerJob
+  | AdjustJob;
 
 /** Unpacks an archive (plain, gzip or zstd) into `directory` below `root`. */
 export interface UnpackJob {
