@@ -1,11 +1,11 @@
 // npm test: sets up and runs everything, from format to browser. The last line is `N passed, N failed`.
-import { spawn } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
 import { checkStatic, generate, runUnitTests } from './check.mjs';
-import { CHILD_ENV, NODE, ROOT, prepare, withObstacles } from './prepare.mjs';
+import { runChild } from './child.mjs';
+import { NODE, ROOT, prepare, withObstacles } from './prepare.mjs';
 import { playwrightTroubles, tellTroubles } from './troubles.mjs';
 import { runVitest, sumOf } from './vitest-report.mjs';
 
@@ -25,7 +25,6 @@ const RELEASED = 'tests/operations/released';
 const PRIVATE_MOUNTS = ['unshare', '--mount', '--propagation', 'private'];
 
 const say = (line) => process.stdout.write(`${line}\n`);
-const WORDS_KEPT = 1500;
 const total = { passed: 0, failed: 0, troubles: [] };
 
 async function stage(name, run) {
@@ -38,36 +37,6 @@ async function stage(name, run) {
   say(
     `== ${name}: ${passed} passed, ${failed} failed in ${((performance.now() - started) / 1000).toFixed(0)} s`,
   );
-}
-
-/**
- * With `isHeldBack` the output comes in one piece at the end, so that others may print meanwhile.
- * @returns its exit code, and the last that it said on its standard error, which is shown too
- */
-function child(argv, { env = {}, cwd = ROOT, isHeldBack = false } = {}) {
-  return new Promise((resolve) => {
-    let words = '';
-    const held = [];
-    const process_ = spawn(argv[0], argv.slice(1), {
-      cwd,
-      env: { ...CHILD_ENV, ...env },
-      stdio: ['ignore', isHeldBack ? 'pipe' : 'inherit', 'pipe'],
-    });
-    process_.stdout?.on('data', (chunk) => held.push(chunk));
-    process_.stderr.on('data', (chunk) => {
-      if (isHeldBack) {
-        held.push(chunk);
-      } else {
-        process.stderr.write(chunk);
-      }
-      words = (words + chunk).slice(-WORDS_KEPT);
-    });
-    process_.on('error', ({ message }) => resolve({ code: 1, words: message }));
-    process_.on('close', (code) => {
-      held.forEach((piece) => process.stdout.write(piece));
-      resolve({ code, words });
-    });
-  });
 }
 
 /** On a clock of its own: it takes what others leave of the processors, and finds the same. */
@@ -85,7 +54,7 @@ async function simulate() {
       String(seeds),
     ];
     const argv = [...prefix, ...NODE_SCRIPT, ...script];
-    const { code, words } = await child(argv, { isHeldBack: true });
+    const { code, words } = await runChild(argv, { isHeldBack: true });
     if (code !== 0) {
       troubles.push({ name: `simulated world "${world}"`, words, isFlaky: false });
     }
@@ -114,7 +83,7 @@ async function besides() {
 async function browser(name, argv, cwd = ROOT) {
   const folder = mkdtempSync(join(tmpdir(), 'skep-e2e-'));
   const report = join(folder, 'report.json');
-  const { code, words } = await child(argv, {
+  const { code, words } = await runChild(argv, {
     env: { PLAYWRIGHT_JSON_OUTPUT_FILE: report },
     cwd,
   });

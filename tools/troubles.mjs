@@ -31,11 +31,25 @@ export function vitestTroubles(testResults) {
   });
 }
 
-/** @returns {string[]} files whose process ended before all of their tests had run */
+/**
+ * @returns {string[]} files whose process ended before all of their tests had run. One that ended before its tests were
+ *   known counts as passed in the report, without a test
+ */
 export function cutOffFiles(testResults) {
   return testResults
-    .filter(({ assertionResults }) => assertionResults.some(({ status }) => status === 'pending'))
+    .filter(({ status: ofFile, assertionResults }) =>
+      assertionResults.length === 0
+        ? ofFile === 'passed'
+        : assertionResults.some(({ status }) => status === 'pending'),
+    )
     .map(({ name }) => name);
+}
+
+/** @returns {string} what vitest prints of errors that belong to no test; empty when there were none */
+export function strayErrors(said) {
+  const plain = stripVTControlCharacters(said);
+  const begin = plain.lastIndexOf('Unhandled Errors');
+  return begin === -1 ? '' : plain.slice(begin);
 }
 
 /** @returns {Trouble[]} those of a Playwright report */

@@ -90,6 +90,37 @@ test('dies', async () => {
   expect(runPlanted('always', dying('true')).failed).toBe(1);
 });
 
+test('so is one whose process died before its tests were known', () => {
+  const text = `
+import { existsSync, writeFileSync } from 'node:fs';
+import { test } from 'vitest';
+const mark = import.meta.dirname + '/mark';
+if (!existsSync(mark)) {
+  writeFileSync(mark, '');
+  process.kill(process.pid, 'SIGTRAP');
+}
+test('passes', () => {});
+`;
+  const result = runPlanted('early', text);
+  expect(result).toMatchObject({ passed: 1, failed: 0, troubles: [{ isFlaky: true }] });
+  expect(result.troubles[0]?.words).toContain('early/planted.test.mjs');
+});
+
+test('an error that belongs to no test is a failure, and told', () => {
+  const result = runPlanted(
+    'stray',
+    `
+import { test } from 'vitest';
+test('passes', async () => {
+  setTimeout(() => { throw new Error('nobody waits for this'); }, 0);
+  await new Promise((resolve) => setTimeout(resolve, 50));
+});
+`,
+  );
+  expect(result).toMatchObject({ passed: 1, failed: 1 });
+  expect(tellTroubles(result.troubles)).toContain('nobody waits for this');
+});
+
 test('a run without trouble says nothing of it, one with very much stays short', () => {
   expect(tellTroubles([])).toBe('');
   const many = Array.from({ length: 40 }, (_, index) => ({

@@ -1,17 +1,20 @@
 // Runs vitest with one of the project's configurations and counts from its JSON report.
-import { spawn } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, relative } from 'node:path';
 
-import { CHILD_ENV, ROOT } from './prepare.mjs';
-import { cutOffFiles, vitestTroubles } from './troubles.mjs';
+import { runChild } from './child.mjs';
+import { ROOT } from './prepare.mjs';
+import { cutOffFiles, strayErrors, vitestTroubles } from './troubles.mjs';
 
 /**
  * A failed test is tried once more, as a busy machine can make it fail; that is told at the end of the run. One that
  * names a seed is not: the next try would draw another.
  */
 const SECOND_TRY = ['--retry.count=1', '--retry.condition=^(?![^]*seed)'];
+
+/** Of what vitest says on its standard error: the last of it is told with a failure that has no test. */
+const WORDS_KEPT = 20_000;
 
 /** The files that take the most time, for those who want the whole to take less. */
 function longest(testResults) {
@@ -70,11 +73,6 @@ function flagsOf(args) {
 async function runOnce(name, config, args, { prefix = [], isHeldBack = false, env = {} }) {
   const folder = mkdtempSync(join(tmpdir(), 'skep-report-'));
   const report = join(folder, 'report.json');
-  const held = [`${name}\n`];
-  const tell = () => held.splice(0).forEach((piece) => process.stdout.write(piece));
-  if (!isHeldBack) {
-    tell();
-  }
   const argv = [
     ...prefix,
     'vitest',
@@ -88,19 +86,12 @@ async function runOnce(name, config, args, { prefix = [], isHeldBack = false, en
     ...SECOND_TRY,
     ...args,
   ];
-  const code = await new Promise((resolve) => {
-    const child = spawn(argv[0], argv.slice(1), {
-      cwd: ROOT,
-      env: { ...CHILD_ENV, ...env },
-      stdio: isHeldBack ? ['ignore', 'pipe', 'pipe'] : ['ignore', 'inherit', 'inherit'],
-    });
-    for (const stream of [child.stdout, child.stderr]) {
-      stream?.on('data', (chunk) => held.push(chunk));
-    }
-    child.on('error', () => resolve(1));
-    child.on('close', resolve);
+  const { code, words } = await runChild(argv, {
+    env,
+    isHeldBack,
+    title: `${name}\n`,
+    wordsKept: WORDS_KEPT,
   });
-  tell();
   try {
     const {
       numPassedTests: passed,
@@ -115,7 +106,7 @@ async function runOnce(name, config, args, { prefix = [], isHeldBack = false, en
     const cutOff = unexplained === 1 ? cutOffFiles(testResults).map((file) => relative(ROOT, file)) : [];
     const troubles = vitestTroubles(testResults);
     if (unexplained === 1) {
-      troubles.push({ name, words: `vitest ended with code ${code}`, isFlaky: false });
+      troubles.push({ name, words: `vitest ended with code ${code}\n${strayErrors(words)}`, isFlaky: false });
     }
     return { passed, failed: failed + brokenFiles + unexplained, troubles, cutOff };
   } catch {
