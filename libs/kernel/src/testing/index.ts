@@ -1,2 +1,3 @@
+export { figureTable, median, timesBetter, type BenchFigure } from './bench-figures.ts';
 export { commandWords } from './command-words.ts';
 export { until } from './until.ts';
