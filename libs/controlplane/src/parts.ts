@@ -21,3 +21,4 @@ export { encodeFrame, type Sealer } from './wal/frame.ts';
 export { assembleLog, type LoadedLog } from './wal/log-assembly.ts';
 export { segmentName } from './wal/segment.ts';
 export { encodeRecords, type LogPosition, type WalRecord } from './wal/wal-record.ts';
+export { partsOf } from './wal/write-parts.ts';

@@ -1,7 +1,11 @@
-import { SwarmError, assert } from '@skep/kernel';
+import { InvariantError, SwarmError, assert } from '@skep/kernel';
 
 const TEXT_ENCODER = new TextEncoder();
 const TEXT_DECODER = new TextDecoder('utf-8', { fatal: true });
+/** Most that a writer which is used again keeps for later. */
+const KEPT_BYTES_MAX = 2 * 1024 * 1024;
+/** Room for a length that is not known yet. */
+const NESTED_HEAD_BYTES = 4;
 
 /** Writes numbers, bytes and text one after the other into a buffer that grows. */
 export class ByteWriter {
@@ -10,6 +14,14 @@ export class ByteWriter {
 
   constructor(capacityBytes = 256) {
     this.#buffer = new Uint8Array(capacityBytes);
+  }
+
+  /** Begins anew, with room for `sizeBytes`; what {@link written} gave before is lost. */
+  clear(sizeBytes = 0): void {
+    this.#length = 0;
+    if (sizeBytes > this.#buffer.length || this.#buffer.length > Math.max(sizeBytes, KEPT_BYTES_MAX)) {
+      this.#buffer = new Uint8Array(sizeBytes);
+    }
   }
 
   /** What was written so far, as a view that the next write may leave behind. */
@@ -34,7 +46,10 @@ export class ByteWriter {
 
   /** A non-negative safe integer, in 1 to 8 bytes of 7 bits each, least significant first (LEB128). */
   uint(value: number): void {
-    assert(Number.isSafeInteger(value) && value >= 0, `${String(value)} is not an unsigned integer`);
+    if (!Number.isSafeInteger(value) || value < 0) {
+      // No `assert`: its message would be made for each number that is written.
+      throw new InvariantError(`${String(value)} is not an unsigned integer`);
+    }
     this.#reserve(8);
     let rest = value;
     while (rest >= 0x80) {
@@ -56,6 +71,21 @@ export class ByteWriter {
     this.#reserve(value.length);
     this.#buffer.set(value, this.#length);
     this.#length += value.length;
+  }
+
+  /** Bytes led by their length, which `write` makes here and now: the same as {@link bytes}, without a copy. */
+  nested(write: () => void): void {
+    const start = this.#length + NESTED_HEAD_BYTES;
+    this.#reserve(NESTED_HEAD_BYTES);
+    this.#length = start;
+    write();
+    let rest = this.#length - start;
+    assert(rest < 0x80 ** NESTED_HEAD_BYTES, 'a nested record must be smaller than 256 MiB');
+    for (let at = start - NESTED_HEAD_BYTES; at < start; at += 1) {
+      // As `uint`, filled up to a fixed size; readers take both.
+      this.#buffer[at] = (rest & 0x7f) | (at + 1 < start ? 0x80 : 0);
+      rest >>>= 7;
+    }
   }
 
   text(value: string): void {

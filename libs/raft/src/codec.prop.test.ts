@@ -114,6 +114,22 @@ describe('what was encoded comes back', () => {
     );
   });
 
+  test('a nested record reads like bytes of the same length', () => {
+    for (const length of [0, 1, 127, 128, 20_000]) {
+      const writer = new ByteWriter(1);
+      writer.nested(() => {
+        for (let i = 0; i < length; i += 1) {
+          writer.byte(i % 256);
+        }
+      });
+      writer.uint(7);
+      const reader = new ByteReader(writer.written);
+      expect(reader.bytes()).toEqual(Uint8Array.from({ length }, (_value, i) => i % 256));
+      expect(reader.uint()).toBe(7);
+      reader.end();
+    }
+  });
+
   test('membership changes', () => {
     const transition = fc.constantFrom('auto' as const, 'joint' as const, 'jointExplicit' as const);
     fc.assert(

@@ -29,6 +29,11 @@ export interface RaftConfig extends ProgressLimits {
   readonly readMode: ReadMode;
   /** Whether a follower sends proposals on to the leader instead of refusing them. */
   readonly forwardProposals: boolean;
+  /**
+   * Whether news of the commit index wait for the next entries, the next heartbeat or the host's word
+   * (`RaftNode.tellCommit`) instead of costing a round of messages for each commit.
+   */
+  readonly holdsCommitNews: boolean;
   /** Limit of one append message. */
   readonly messageBytesMax: number;
   /** Limit of the committed entries handed out by one `Ready`. */
@@ -47,6 +52,7 @@ export const RAFT_CONFIG_DEFAULTS: Omit<RaftConfig, 'raftId' | 'random'> = {
   useCheckQuorum: true,
   readMode: 'readIndex',
   forwardProposals: false,
+  holdsCommitNews: false,
   messageBytesMax: 1024 * 1024,
   committedBytesMax: 4 * 1024 * 1024,
   uncommittedBytesMax: 64 * 1024 * 1024,

@@ -30,15 +30,24 @@ export function entrySizeBytes(entry: Entry): number {
   return entry.data.length + ENTRY_OVERHEAD_BYTES;
 }
 
-/** The longest prefix of `entries` whose size is at most `limitBytes`, but at least one entry when there is one. */
-export function limitEntries(entries: readonly Entry[], limitBytes: number): readonly Entry[] {
+/**
+ * The entries from place `start` up to `end` (not included) as far as their size is at most `limitBytes`, but at least
+ * one when there is one. What lies beyond the limit is not looked at: a backlog costs each message nothing.
+ */
+export function limitEntries(
+  entries: readonly Entry[],
+  start: number,
+  end: number,
+  limitBytes: number,
+): readonly Entry[] {
   let sizeBytes = 0;
-  for (let i = 0; i < entries.length; i += 1) {
-    const entry = entries[i];
+  let at = start;
+  for (; at < end; at += 1) {
+    const entry = entries[at];
     sizeBytes += entry === undefined ? 0 : entrySizeBytes(entry);
-    if (sizeBytes > limitBytes && i > 0) {
-      return entries.slice(0, i);
+    if (sizeBytes > limitBytes && at > start) {
+      break;
     }
   }
-  return entries;
+  return entries.slice(start, at);
 }

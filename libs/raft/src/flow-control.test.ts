@@ -135,6 +135,41 @@ test.each<[Partial<RaftConfig>, string]>([
   }).toThrow(message);
 });
 
+describe('news of the commit index', () => {
+  const answer = (logIndex: number) =>
+    ({
+      ...{ from: 2, to: 1, term: 1, logIndex, hintIndex: 0, hintTerm: 0 },
+      type: 'appendReply',
+      isRejected: false,
+    }) as const;
+
+  test('leave at once by default', () => {
+    const node = leader({});
+    node.propose(item);
+    settle(node);
+    node.step(answer(2));
+    expect(settle(node)).toEqual(['2:']);
+  });
+
+  test('wait for the next entries, or for the word of the host, where that is wished', () => {
+    const node = leader({ holdsCommitNews: true });
+    node.propose(item);
+    settle(node);
+    node.step(answer(2));
+    expect(settle(node)).toEqual([]);
+    node.propose(item);
+    expect(node.ready().messages).toMatchObject([{ to: 2, type: 'append', commit: 2 }]);
+    node.advance();
+    node.step(answer(3));
+    expect(settle(node)).toEqual([]);
+    node.tellCommit();
+    expect(node.ready().messages).toMatchObject([{ to: 2, type: 'append', entries: [], commit: 3 }]);
+    node.advance();
+    node.tellCommit();
+    expect(settle(node)).toEqual([]);
+  });
+});
+
 test('a follower that has everything is found to have it, also while nothing is proposed', () => {
   const node = leader({});
   const stateOfSecond = () => node.status().followers.find(({ raftId }) => raftId === 2)?.state;

@@ -40,7 +40,7 @@ export {
   type Membership,
   type MembershipChange,
 } from './membership.ts';
-export { decodeMessage, encodeMessage } from './message-codec.ts';
+export { decodeMessage, encodedBytesMax, writeMessage } from './message-codec.ts';
 export { isFromLeader, type Message, type MessageOf, type MessageType } from './message.ts';
 export type { ProgressState } from './progress.ts';
 export { hasQuorum, majorityOf } from './quorum.ts';

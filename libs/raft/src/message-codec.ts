@@ -26,16 +26,21 @@ const TYPES = [
 /** Encodes one message for the wire between managers. */
 export function encodeMessage(message: Message): Uint8Array {
   const writer = new ByteWriter(encodedBytesMax(message));
+  writeMessage(writer, message);
+  return writer.written;
+}
+
+/** Writes what {@link encodeMessage} makes. */
+export function writeMessage(writer: ByteWriter, message: Message): void {
   writer.byte(TYPES.indexOf(message.type));
   writer.uint(message.from);
   writer.uint(message.to);
   writer.uint(message.term);
   writeBody(writer, message);
-  return writer.written;
 }
 
 /** Room enough for most messages, so that the writer seldom has to grow. */
-function encodedBytesMax(message: Message): number {
+export function encodedBytesMax(message: Message): number {
   return message.type === 'append'
     ? message.entries.reduce((sum, entry) => sum + entrySizeBytes(entry), 64)
     : 64;

@@ -83,6 +83,18 @@ describe('compaction', () => {
     expect(log.snapshot?.meta.logIndex).toBe(3);
   });
 
+  test.each([
+    ['few entries', 0, 70, 3],
+    ['what a follower a little behind needs, where entries are small', 2, 1000, 3],
+    ['nothing of entries that are larger than the limit', 0, 33, 5],
+  ])('keeps %s', (_name, compactIndex, keptBytesMax, firstIndex) => {
+    const log = logOf([1, 1, 1, 1, 1], 5);
+    log.takeCommitted(1000);
+    const meta = { logIndex: 4, term: 1, membership: EMPTY_MEMBERSHIP };
+    log.compact({ meta, data: new Uint8Array(0) }, compactIndex, keptBytesMax);
+    expect(log.firstIndex).toBe(firstIndex);
+  });
+
   test('a restored snapshot holds back what follows until it is durable', () => {
     const log = logOf([1, 1]);
     const meta = { logIndex: 9, term: 2, membership: EMPTY_MEMBERSHIP };

@@ -1,6 +1,6 @@
 import { assert, present } from '@skep/kernel';
 
-import { limitEntries, type Entry } from './entry.ts';
+import { entrySizeBytes, limitEntries, type Entry } from './entry.ts';
 import type { Snapshot, SnapshotMeta } from './snapshot.ts';
 
 /**
@@ -102,7 +102,7 @@ export class RaftLog {
   /** Entries in [from, to], at least one and then at most `limitBytes`. The range must not be compacted. */
   slice(from: number, to: number, limitBytes: number): readonly Entry[] {
     assert(from >= this.firstIndex && to <= this.lastIndex, 'log range is not in memory');
-    return limitEntries(this.#entries.slice(from - this.firstIndex, to + 1 - this.firstIndex), limitBytes);
+    return limitEntries(this.#entries, from - this.firstIndex, to + 1 - this.firstIndex, limitBytes);
   }
 
   /** Adds entries of this leader at the end. */
@@ -240,8 +240,11 @@ export class RaftLog {
     this.#snapshotData = new Uint8Array(0);
   }
 
-  /** Takes a snapshot of the application and forgets entries up to `compactIndex`. */
-  compact(snapshot: Snapshot, compactIndex: number): void {
+  /**
+   * Takes a snapshot of the application and forgets entries up to `compactIndex`, and of what the snapshot covers all but the last
+   * `keptBytesMax`.
+   */
+  compact(snapshot: Snapshot, compactIndex: number, keptBytesMax = Infinity): void {
     const { logIndex } = snapshot.meta;
     assert(logIndex <= this.#applied, 'only what was handed out can be in a snapshot');
     if (logIndex <= (this.#snapshotMeta?.logIndex ?? 0)) {
@@ -249,11 +252,27 @@ export class RaftLog {
     }
     this.#snapshotMeta = snapshot.meta;
     this.#snapshotData = snapshot.data;
-    const base = Math.min(compactIndex, logIndex, this.#stable);
+    const keptFrom = Math.max(compactIndex, this.#baseOfLast(logIndex, keptBytesMax));
+    const base = Math.min(keptFrom, logIndex, this.#stable);
     if (base > this.#baseIndex) {
       this.#baseTerm = present(this.termAt(base), 'term of the compaction index');
       this.#entries.splice(0, base - this.#baseIndex);
       this.#baseIndex = base;
     }
+  }
+
+  /** The index before the entries that end with `logIndex` and take at most `limitBytes` together. */
+  #baseOfLast(logIndex: number, limitBytes: number): number {
+    let base = logIndex;
+    let sizeBytes = 0;
+    while (base > this.#baseIndex) {
+      const entry = present(this.#entries[base - this.firstIndex], 'entry that a snapshot covers');
+      sizeBytes += entrySizeBytes(entry);
+      if (sizeBytes > limitBytes) {
+        break;
+      }
+      base -= 1;
+    }
+    return base;
   }
 }

@@ -235,6 +235,15 @@ export class RaftNode {
     }
   }
 
+  /** Tells followers how far the log is committed, if nothing has told them yet; see `holdsCommitNews`. */
+  tellCommit(): void {
+    const state = this.#state;
+    if (state.role === 'leader') {
+      state.isCommitNewsDue = true;
+      state.isReplicationDue = true;
+    }
+  }
+
   /** The host could not reach `raftId`. */
   reportUnreachable(raftId: number): void {
     onUnreachable(this.#state, raftId);
@@ -428,10 +437,10 @@ export class RaftNode {
 
   /**
    * A snapshot is durable: forget entries up to `compactIndex` (at most the snapshot's; keeping some spares followers
-   * that are only a little behind a whole snapshot).
+   * that are only a little behind a whole snapshot, unless they take more than `keptBytesMax`).
    */
-  compact(snapshot: Snapshot, compactIndex: number): void {
-    this.#state.log.compact(snapshot, compactIndex);
+  compact(snapshot: Snapshot, compactIndex: number, keptBytesMax = Infinity): void {
+    this.#state.log.compact(snapshot, compactIndex, keptBytesMax);
     const kept = this.#history.findLastIndex((item) => item.logIndex <= snapshot.meta.logIndex);
     this.#history = this.#history.slice(Math.max(kept, 0));
   }

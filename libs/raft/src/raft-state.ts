@@ -42,6 +42,8 @@ export class RaftState {
   hasForfeitedLease = false;
   /** Something changed that followers may have to hear of. */
   isReplicationDue = false;
+  /** Followers are to hear now how far the log is committed, though their messages hold no entries. */
+  isCommitNewsDue = false;
 
   /** The term that is durable: answers that promise nothing else may leave at once. */
   durableTerm: number;
@@ -93,6 +95,7 @@ export class RaftState {
     this.pendingMembershipIndex = 0;
     this.uncommittedBytes = 0;
     this.isReplicationDue = false;
+    this.isCommitNewsDue = false;
     this.leaderTicks = 0;
     this.leaseUntilTick = 0;
     this.hasForfeitedLease = false;

@@ -9,15 +9,17 @@ import type { RaftState } from './raft-state.ts';
  * proposals and acknowledgements since the last one share their messages.
  */
 export function replicate(state: RaftState): void {
+  const tellsCommit = state.isCommitNewsDue || !state.config.holdsCommitNews;
   state.isReplicationDue = false;
+  state.isCommitNewsDue = false;
   for (const [raftId, progress] of state.progress) {
     if (raftId !== state.id) {
-      sendPending(state, raftId, progress);
+      sendPending(state, raftId, progress, tellsCommit);
     }
   }
 }
 
-function sendPending(state: RaftState, raftId: number, progress: Progress): void {
+function sendPending(state: RaftState, raftId: number, progress: Progress, tellsCommit: boolean): void {
   while (!progress.isPaused && progress.next <= state.log.lastIndex) {
     if (!sendAppend(state, raftId, progress, state.config.messageBytesMax)) {
       return;
@@ -26,7 +28,8 @@ function sendPending(state: RaftState, raftId: number, progress: Progress): void
   // An empty append carries news of the commit index, or asks whether the last ones arrived. While an answer is due,
   // the news waits for it: under load it then travels with the next entries, and costs no message of its own.
   const isAnswerDue = progress.inflights.count > 0;
-  const hasCommitNews = !isAnswerDue && progress.sentCommit < Math.min(state.log.commit, progress.next - 1);
+  const isBehind = progress.sentCommit < Math.min(state.log.commit, progress.next - 1);
+  const hasCommitNews = tellsCommit && !isAnswerDue && isBehind;
   const mayProbe = progress.state === 'replicate' || !progress.isPaused;
   if ((hasCommitNews || progress.isProbeDue) && mayProbe && progress.state !== 'snapshot') {
     sendAppend(state, raftId, progress, 0);

@@ -12,7 +12,7 @@ const FOUND: Readonly<Record<RaftPlant | SwarmPlant, readonly [World, number, st
   sendBeforeWrite: ['raft', 57, 'anytime_committedIsKept'],
   selfAckBeforeWrite: ['raft', 6, 'anytime_committedIsKept'],
   loseWriteOnCrash: ['raft', 6, 'anytime_committedIsKept'],
-  truncateNothing: ['raft', 3, 'anytime_committedIsKept'],
+  truncateNothing: ['raft', 7, 'anytime_committedIsKept'],
   applyTwice: ['raft', 1, 'anytime_digestsEqual'],
   skipEntry: ['raft', 1, 'anytime_digestsEqual'],
   ignoreLogOnVote: ['raft', 7, 'anytime_committedIsKept'],

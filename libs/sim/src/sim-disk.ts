@@ -2,6 +2,7 @@ import {
   assembleLog,
   encodeFrame,
   encodeRecords,
+  partsOf,
   segmentName,
   type LoadedLog,
   type LogPosition,
@@ -12,12 +13,17 @@ import { assert, present, type Prng } from '@skep/kernel';
 import type { HardState, Ready, Snapshot, StoredState } from '@skep/raft';
 
 const SECTOR_BYTES = 512;
+/** Small, so that many writes have parts. */
+const PART_BYTES = 200;
+/** More than header and seal add to a part. */
+const FRAME_ROOM_BYTES = 64;
 const EMPTY_HARD_STATE: HardState = { term: 0, vote: 0, commit: 0 };
 
 /** Labels what it seals, as the real one does, and encrypts nothing: the same run has the same bytes. */
 const SEALER: Sealer = {
   currentKeyId: 1,
-  seal: (plain, label) => Buffer.concat([Buffer.from([label.length]), label, plain]),
+  seal: (plain, label, head = Buffer.alloc(0)) =>
+    Buffer.concat([head, Buffer.from([label.length]), label, plain]),
   open: (_keyId, sealed, label) => {
     const length = sealed[0] ?? 0;
     assert(Buffer.compare(sealed.subarray(1, 1 + length), label) === 0, 'the seal is of another place');
@@ -89,7 +95,7 @@ export class SimDisk {
     this.sync();
   }
 
-  /** Begins a write of everything that `batch` asks for, as one frame. */
+  /** Begins a write of everything that `batch` asks for. */
   stage(batch: readonly Ready[], lazyHardState: HardState | undefined): void {
     const records: WalRecord[] = [];
     if (lazyHardState !== undefined) {
@@ -105,7 +111,7 @@ export class SimDisk {
       }
     }
     if (records.length > 0) {
-      this.#stageRecords(records);
+      this.#stageParts(records);
     }
     const snapshot = batch.findLast((ready) => ready.snapshot !== undefined)?.snapshot;
     if (snapshot !== undefined) {
@@ -226,6 +232,16 @@ export class SimDisk {
     return present(this.#segments.at(-1), 'last segment');
   }
 
+  /** In parts, as the real driver, where the segment has room for all of them. */
+  #stageParts(records: readonly WalRecord[]): void {
+    const parts = partsOf(records, PART_BYTES);
+    const sizeBytes = parts.reduce((sum, part) => sum + encodeRecords(part).length + FRAME_ROOM_BYTES, 0);
+    const hasRoom = this.#last().endOffset + sizeBytes <= this.#segmentBytes;
+    for (const part of hasRoom ? parts : [records]) {
+      this.#stageRecords(part);
+    }
+  }
+
   /** The frame that holds `records`; in a new segment when the last one is full. */
   #stageRecords(records: readonly WalRecord[]): void {
     const last = this.#last();
@@ -248,7 +264,7 @@ export class SimDisk {
   }
 
   #stageFrame(records: readonly WalRecord[], bytes: Uint8Array): void {
-    const frame = encodeFrame(SEALER, 'wal', this.#sequence, bytes);
+    const frame = encodeFrame(SEALER, { file: 'wal', sequence: this.#sequence }, bytes);
     this.#sequence += 1;
     this.#staged.push({ kind: 'frame', frame, records });
   }

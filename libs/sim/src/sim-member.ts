@@ -43,6 +43,7 @@ export type MemberScenario = Pick<
   | 'usePreVote'
   | 'inflightMessagesMax'
   | 'messageBytesMax'
+  | 'holdsCommitNews'
   | 'writeMs'
   | 'slowDiskShare'
   | 'snapshotEveryEntries'
@@ -51,6 +52,7 @@ export type MemberScenario = Pick<
 >;
 
 const TICK_MS = 100;
+const TELL_COMMIT_MS = 5;
 const HEARD_OF_LOSS_SHARE = 0.5;
 const CALM_WRITE_MS = [1, 2] as const;
 
@@ -136,7 +138,7 @@ export class SimMember<A extends MemberApplication = MemberApplication> {
     if (snapshot !== undefined) {
       this.#application.restore(snapshot);
     }
-    const { usePreVote, inflightMessagesMax, messageBytesMax } = this.#scenario;
+    const { usePreVote, inflightMessagesMax, messageBytesMax, holdsCommitNews } = this.#scenario;
     this.#node = new RaftNode(
       {
         ...RAFT_CONFIG_DEFAULTS,
@@ -145,6 +147,7 @@ export class SimMember<A extends MemberApplication = MemberApplication> {
         usePreVote,
         inflightMessagesMax,
         messageBytesMax,
+        holdsCommitNews,
       },
       stored,
     );
@@ -251,6 +254,12 @@ export class SimMember<A extends MemberApplication = MemberApplication> {
     }
     this.#startWrite(node);
     this.#maybeSnapshot(node);
+    if (this.#scenario.holdsCommitNews && ready.hardState !== undefined && node.isLeader) {
+      this.process.after(TELL_COMMIT_MS, () => {
+        node.tellCommit();
+        this.pump();
+      });
+    }
   }
 
   #apply(entry: Entry): void {

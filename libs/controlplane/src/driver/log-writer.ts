@@ -8,6 +8,7 @@ import type { HardState, Ready } from '@skep/raft';
 import type { SnapshotFolder } from '../wal/snapshot-file.ts';
 import type { Wal } from '../wal/wal.ts';
 import type { WalRecord } from '../wal/wal-record.ts';
+import { partsOf } from '../wal/write-parts.ts';
 import { isNoSpace, type DiskHealth } from './disk-health.ts';
 
 export interface LogWriterOptions {
@@ -20,6 +21,8 @@ export interface LogWriterOptions {
   readonly onError: (error: unknown) => void;
 }
 
+/** Much that came together is written in parts of this size: heartbeats have their turn in between, and a part is quick. */
+const PART_BYTES = 1024 * 1024;
 /** A write that takes longer than this is told: the disk is slow. */
 const SLOW_WRITE_MS = 500;
 /** A write that a full disk refused is tried again this often. */
@@ -114,29 +117,47 @@ export class LogWriter {
   }
 
   async #write(batch: readonly Ready[]): Promise<void> {
-    const { health } = this.#options;
-    const startedMs = performance.now();
-    health.onWriteStart(startedMs);
-    const records = await this.#recordsOf(batch);
-    await this.#options.wal.write(records);
+    let startedMs = this.#begin();
+    for (const { snapshot } of batch) {
+      if (snapshot !== undefined) {
+        // The file first: a log that has forgotten what the snapshot replaces is worth nothing without it.
+        await this.#options.snapshots.save(snapshot);
+      }
+    }
+    const [first = [], ...others] = partsOf(this.#recordsOf(batch), PART_BYTES);
+    await this.#options.wal.write(first);
+    this.#end(startedMs);
+    for (const records of others) {
+      startedMs = this.#begin();
+      await this.#options.wal.write(records);
+      this.#end(startedMs);
+    }
     this.#lazyHardState = undefined;
+  }
+
+  #begin(): number {
+    const nowMs = performance.now();
+    this.#options.health.onWriteStart(nowMs);
+    return nowMs;
+  }
+
+  #end(startedMs: number): void {
+    const nowMs = performance.now();
+    this.#options.health.onWriteDone(nowMs);
     this.#writeCount += 1;
-    health.onWriteDone(performance.now());
-    const durMs = Math.round(performance.now() - startedMs);
+    const durMs = Math.round(nowMs - startedMs);
     if (durMs > SLOW_WRITE_MS) {
-      this.#options.logger.warn({ durMs, records: records.length }, 'the disk was slow to write the log');
+      this.#options.logger.warn({ durMs }, 'the disk was slow to write the log');
     }
   }
 
-  async #recordsOf(batch: readonly Ready[]): Promise<readonly WalRecord[]> {
+  #recordsOf(batch: readonly Ready[]): readonly WalRecord[] {
     const records: WalRecord[] = [];
     if (this.#lazyHardState !== undefined) {
       records.push({ kind: 'append', position: undefined, entries: [], hardState: this.#lazyHardState });
     }
     for (const { snapshot, entries, hardState } of batch) {
       if (snapshot !== undefined) {
-        // The file first: a log that has forgotten what the snapshot replaces is worth nothing without it.
-        await this.#options.snapshots.save(snapshot);
         const { logIndex, term } = snapshot.meta;
         records.push({ kind: 'reset', position: { logIndex, term }, entries, hardState });
       } else if (entries.length > 0 || hardState !== undefined) {

@@ -29,6 +29,8 @@ export const PROPOSAL_BYTES_MAX = 8 * 1024 * 1024;
 /** Proposals that may wait for an outcome. */
 const PROPOSALS_MAX = 50_000;
 const STOP_TIMEOUT_MS = 10_000;
+/** The thread hears this often how far the application is: it needs that for snapshots and to hold back, not at once. */
+const TELL_APPLIED_MS = 10;
 
 type Settled<T> = { readonly resolve: (value: T) => void; readonly reject: (error: Error) => void };
 
@@ -55,12 +57,15 @@ class RaftClient implements RaftHandle {
   #lastProposalId = 0;
   #delivered = 0;
   #applied = 0;
+  #tellingApplied: NodeJS.Timeout | undefined;
   readonly #requests = new Map<number, Settled<number>>();
   readonly #proposals = new Map<number, PendingProposal>();
   /** Proposals of this turn of the event loop, which of one term go to the thread together. */
   #outgoing: Uint8Array[] = [];
   #outgoingFirstId = 0;
   #outgoingTerm: number | undefined;
+  /** The question of all reads of this turn. */
+  #reading: Promise<number> | undefined;
   #onCommitted: ((batch: CommittedBatch) => void) | undefined;
   #onSnapshotNeeded: ((logIndex: number) => Promise<Uint8Array>) | undefined;
   readonly #onStatus: ((status: RaftStatus) => void)[] = [];
@@ -236,9 +241,12 @@ class RaftClient implements RaftHandle {
   }
 
   applied(logIndex: number): void {
-    if (logIndex > this.#applied) {
-      this.#applied = logIndex;
-      this.#post({ op: 'applied', logIndex });
+    this.#applied = Math.max(this.#applied, logIndex);
+    if (this.#tellingApplied === undefined) {
+      this.#tellingApplied = setTimeout(() => {
+        this.#tellingApplied = undefined;
+        this.#post({ op: 'applied', logIndex: this.#applied });
+      }, TELL_APPLIED_MS);
     }
   }
 
@@ -274,7 +282,14 @@ class RaftClient implements RaftHandle {
   }
 
   readIndex(): Promise<number> {
-    return this.#ask({ op: 'readIndex' });
+    if (this.#reading === undefined) {
+      // Asked after the last read of the turn has begun, so the answer is good for all of them.
+      this.#reading = new Promise((resolve) => setImmediate(resolve)).then(() => {
+        this.#reading = undefined;
+        return this.#ask({ op: 'readIndex' });
+      });
+    }
+    return this.#reading;
   }
 
   status(): RaftStatus {

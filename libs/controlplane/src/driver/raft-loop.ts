@@ -10,9 +10,11 @@ import { Deliveries } from './deliveries.ts';
 import { DiskHealth, type DiskState } from './disk-health.ts';
 import { electionSince } from '../election-since.ts';
 import { DiskWatch } from './disk-watch.ts';
+import { Gathering } from './gathering.ts';
 import { LogWriter } from './log-writer.ts';
 import { PendingProposals } from './pending-proposals.ts';
 import { ReadRequests } from './read-requests.ts';
+import { TELL_COMMIT_MS } from './raft-timing.ts';
 import { RequestBook } from './request-book.ts';
 import { SnapshotKeeper } from './snapshot-keeper.ts';
 import { packEntries, unpackItems, type ThreadCommand, type ThreadEvent } from './thread-protocol.ts';
@@ -45,12 +47,16 @@ export class RaftLoop {
   readonly #disk: DiskWatch;
   readonly #proposals = new PendingProposals();
   readonly #deliveries = new Deliveries();
+  readonly #gathering = new Gathering((entries) => {
+    this.#deliver(entries);
+  });
   readonly #reads: ReadRequests;
   readonly requests = new RequestBook();
   readonly snapshotKeeper: SnapshotKeeper;
   #isScheduled = false;
   #isStopped = false;
   #ticksWithoutLeadership = 0;
+  #tellingCommit: NodeJS.Timeout | undefined;
 
   constructor(options: RaftLoopOptions) {
     this.#options = options;
@@ -176,9 +182,7 @@ export class RaftLoop {
   }
 
   #reject(ids: readonly number[], error: SwarmError): void {
-    if (ids.length > 0) {
-      this.#options.post({ op: 'rejected', ids, error: toErrorRecord(error) });
-    }
+    this.#options.post({ op: 'rejected', ids, error: toErrorRecord(error) });
   }
 
   /** Adds to a `not_leader` where the leader is, and to `unavailable` what this manager lacks. */
@@ -231,12 +235,14 @@ export class RaftLoop {
   }
 
   #carryOut(ready: Ready): void {
-    const { transport } = this.#options;
-    transport.send(ready.messages);
+    // Others first, then the disk: both work while this thread does the rest.
+    this.#options.transport.send(ready.messages);
+    this.#writer.add(ready);
     if (ready.committed.length > 0) {
-      this.#deliver(ready.committed);
+      this.#gathering.add(ready.committed, this.#node.isLeader || this.#proposals.size > 0);
     }
     for (const read of ready.readStates) {
+      this.#gathering.onRead(read.logIndex);
       this.#reads.onConfirmed(read.context, read.logIndex);
     }
     if (ready.membership !== undefined) {
@@ -244,11 +250,26 @@ export class RaftLoop {
     }
     if (ready.softState !== undefined) {
       this.#reads.retry();
+      this.#gathering.flush();
     }
     if (ready.membership !== undefined || ready.softState !== undefined) {
       this.#options.onChange();
     }
-    this.#writer.add(ready);
+    if (ready.hardState !== undefined && this.#node.isLeader) {
+      this.#tellCommitSoon();
+    }
+  }
+
+  /** See {@link TELL_COMMIT_MS}; each commit starts the time anew. */
+  #tellCommitSoon(): void {
+    if (this.#tellingCommit !== undefined) {
+      this.#tellingCommit.refresh();
+      return;
+    }
+    this.#tellingCommit = setTimeout(() => {
+      this.#node.tellCommit();
+      this.schedule();
+    }, TELL_COMMIT_MS);
   }
 
   #onMembership(membership: Membership): void {
@@ -265,14 +286,18 @@ export class RaftLoop {
     }));
     const packed = packEntries(entries);
     this.#deliveries.add(entries.at(-1)?.logIndex ?? 0, packed.length);
+    this.snapshotKeeper.onDelivered(packed.length);
     this.#node.pauseHandOut(this.#deliveries.isFull);
     this.#options.post({ op: 'committed', packed, snapshot: undefined, resolved });
-    const replaced = 'another change was committed in the place of this one; it was not made';
-    this.#reject(lost, new SwarmError('unavailable', replaced));
+    if (lost.length > 0) {
+      const replaced = 'another change was committed in the place of this one; it was not made';
+      this.#reject(lost, new SwarmError('unavailable', replaced));
+    }
   }
 
   #onDurable(ready: Ready): void {
     if (ready.snapshot !== undefined) {
+      this.#gathering.flush();
       const { meta, data } = ready.snapshot;
       const { logIndex } = meta;
       this.#options.logger.info({ logIndex, sizeBytes: data.length }, 'installed a snapshot of the leader');
@@ -290,6 +315,8 @@ export class RaftLoop {
   /** Finishes the write under way and does nothing more. */
   async stop(): Promise<void> {
     this.#isStopped = true;
+    clearTimeout(this.#tellingCommit);
+    this.#gathering.flush();
     await this.#writer.stop();
   }
 }

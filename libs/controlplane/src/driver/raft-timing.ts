@@ -8,6 +8,12 @@ export const HEARTBEAT_TICKS = 2;
 export const ELECTION_TICKS = 10;
 
 /**
+ * Followers hear of a commit with the next entries, or after this time without any. While one change follows the other,
+ * each of them then costs one round of messages and not two.
+ */
+export const TELL_COMMIT_MS = 5;
+
+/**
  * Append messages to one follower that may be unanswered. A short window makes batches: what is proposed while it is full
  * leaves together, and costs one message, one write and one answer.
  */

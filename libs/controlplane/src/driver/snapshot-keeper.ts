@@ -7,15 +7,21 @@ import type { Wal } from '../wal/wal.ts';
 import { isNoSpace } from './disk-health.ts';
 
 export interface SnapshotKeeperOptions {
-  readonly node: RaftNode;
-  readonly wal: Wal;
-  readonly snapshots: SnapshotFolder;
+  readonly node: Pick<RaftNode, 'compact' | 'releaseSnapshotData' | 'snapshotMetaAt'>;
+  readonly wal: Pick<Wal, 'removeBefore'>;
+  readonly snapshots: Pick<SnapshotFolder, 'save' | 'removeOld'>;
   readonly logger: Logger;
   readonly intervalEntries: number;
   readonly keepEntries: number;
   /** Asks the application for a snapshot of what it has applied. */
   readonly ask: (logIndex: number) => void;
 }
+
+/**
+ * The log is in memory. It may always take this much since the last snapshot, and as much again for followers that are a little
+ * behind; more only where a snapshot is larger: to write it, or to send it, must not cost more than the log did.
+ */
+const LOG_BYTES = 64 * 1024 * 1024;
 
 const EMPTY = new Uint8Array(0);
 
@@ -27,6 +33,9 @@ export class SnapshotKeeper {
   #isSaving = false;
   /** After a failed one the next is not made before this index. */
   #notBefore = 0;
+  /** Size of the entries since a snapshot was asked for. */
+  #sinceBytes = 0;
+  #logBytesMax = LOG_BYTES;
 
   constructor(options: SnapshotKeeperOptions, snapshotIndex: number) {
     this.#options = options;
@@ -38,12 +47,19 @@ export class SnapshotKeeper {
     return this.#snapshotIndex;
   }
 
+  /** The application was given more of the log. */
+  onDelivered(sizeBytes: number): void {
+    this.#sinceBytes += sizeBytes;
+  }
+
   /** The application has applied everything up to `logIndex`. */
   onApplied(logIndex: number): void {
-    const { intervalEntries } = this.#options;
-    const isDue = logIndex - this.#snapshotIndex >= intervalEntries && logIndex >= this.#notBefore;
-    if (!this.#isAsked && isDue) {
+    const count = logIndex - this.#snapshotIndex;
+    const isLong =
+      count >= this.#options.intervalEntries || (count > 0 && this.#sinceBytes >= this.#logBytesMax);
+    if (!this.#isAsked && isLong && logIndex >= this.#notBefore) {
       this.#isAsked = true;
+      this.#sinceBytes = 0;
       this.#options.ask(logIndex);
     }
   }
@@ -66,7 +82,8 @@ export class SnapshotKeeper {
         await snapshots.save({ meta, data });
         if (logIndex > this.#snapshotIndex) {
           this.#snapshotIndex = logIndex;
-          node.compact({ meta, data: EMPTY }, Math.max(0, logIndex - keepEntries));
+          this.#logBytesMax = Math.max(LOG_BYTES, data.length);
+          node.compact({ meta, data: EMPTY }, Math.max(0, logIndex - keepEntries), this.#logBytesMax);
           this.#forget();
         }
         const durMs = Math.round(performance.now() - startedMs);

@@ -50,6 +50,15 @@ export class PeerLink {
     this.#connect();
   }
 
+  get linkClass(): LinkClass {
+    return this.#options.linkClass;
+  }
+
+  /** The member at the other end. */
+  get raftId(): number {
+    return this.#options.to.raftId;
+  }
+
   get isOpen(): boolean {
     return this.#socket?.readyState === WebSocket.OPEN;
   }
@@ -117,6 +126,8 @@ export class PeerLink {
       ...tlsOptions(tls(), { clusterId, nodeId: to.nodeId }),
       handshakeTimeout: CONNECT_TIMEOUT_MS,
       perMessageDeflate: false,
+      // The mask of all zeros: masks protect proxies that read along (RFC 6455, section 10.3), and nobody can here.
+      generateMask: () => undefined,
     });
     this.#socket = socket;
     socket.on('upgrade', (response) => {

@@ -152,7 +152,7 @@ export class RaftTransport {
 
   /** Sends what can be sent; the rest is dropped and reported. Messages of one call share frames. */
   send(messages: readonly Message[]): void {
-    const batches = new Map<string, { peer: Peer; linkClass: LinkClass; messages: Message[] }>();
+    const batches = new Map<PeerLink, Message[]>();
     for (const message of messages) {
       const peer = this.#peers.get(message.to);
       if (peer === undefined) {
@@ -160,17 +160,18 @@ export class RaftTransport {
       } else if (message.type === 'snapshot') {
         void this.#sendSnapshot(peer, message);
       } else {
-        const linkClass = linkClassOf(message);
-        const key = `${linkClass}:${String(message.to)}`;
-        const batch = batches.get(key) ?? { peer, linkClass, messages: [] };
-        batch.messages.push(message);
-        batches.set(key, batch);
+        const link = peer.links[linkClassOf(message)];
+        const batch = batches.get(link);
+        if (batch === undefined) {
+          batches.set(link, [message]);
+        } else {
+          batch.push(message);
+        }
       }
     }
-    for (const batch of batches.values()) {
-      const frame = encodeRaftFrame({ kind: 'messages', messages: batch.messages });
-      if (!batch.peer.links[batch.linkClass].send(frame) && batch.linkClass === 'bulk') {
-        this.#options.onUnreachable(batch.peer.member.raftId);
+    for (const [link, batch] of batches) {
+      if (!link.send(encodeRaftFrame({ kind: 'messages', messages: batch })) && link.linkClass === 'bulk') {
+        this.#options.onUnreachable(link.raftId);
       }
     }
   }

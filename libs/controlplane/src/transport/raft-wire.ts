@@ -1,5 +1,12 @@
 import { SwarmError } from '@skep/kernel';
-import { ByteReader, ByteWriter, decodeMessage, encodeMessage, type Message } from '@skep/raft';
+import {
+  ByteReader,
+  ByteWriter,
+  decodeMessage,
+  encodedBytesMax,
+  writeMessage,
+  type Message,
+} from '@skep/raft';
 
 /**
  * Frames between managers on `/raft`. A snapshot is announced by its message without the data, then streamed in parts,
@@ -28,17 +35,21 @@ export function linkClassOf(message: Message): LinkClass {
 }
 
 export function encodeRaftFrame(frame: RaftFrame): Uint8Array {
-  const messages = frame.kind === 'messages' ? frame.messages.map(encodeMessage) : [];
-  const writer = new ByteWriter(messages.reduce((sum, bytes) => sum + bytes.length + 8, 64));
+  const messages = frame.kind === 'messages' ? frame.messages : [];
+  const writer = new ByteWriter(messages.reduce((sum, message) => sum + encodedBytesMax(message), 64));
   writer.byte(KINDS.indexOf(frame.kind));
   switch (frame.kind) {
     case 'messages':
-      writer.list(messages, (bytes) => {
-        writer.bytes(bytes);
+      writer.list(messages, (message) => {
+        writer.nested(() => {
+          writeMessage(writer, message);
+        });
       });
       break;
     case 'snapshotBegin':
-      writer.bytes(encodeMessage(frame.message));
+      writer.nested(() => {
+        writeMessage(writer, frame.message);
+      });
       writer.uint(frame.sizeBytes);
       break;
     case 'snapshotPart':

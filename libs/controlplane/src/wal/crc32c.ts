@@ -1,65 +1,61 @@
 /** Reversed Castagnoli polynomial. */
 const POLYNOMIAL = 0x82f63b78;
-
-/** Eight tables, so that eight bytes are taken at a time ("slicing-by-8"; Kounavis and Berry, Intel, 2005). */
+/** Sixteen tables in one, so that sixteen bytes are taken at a time ("slicing"; Kounavis and Berry, Intel, 2005). */
+const TABLE_COUNT = 16;
+const TABLE_SIZE = 256;
 const TABLES = makeTables();
 
-function makeTables(): readonly Uint32Array[] {
-  const tables = Array.from({ length: 8 }, () => new Uint32Array(256));
-  const first = tables[0] ?? new Uint32Array(256);
-  for (let i = 0; i < 256; i += 1) {
+function makeTables(): Uint32Array {
+  const tables = new Uint32Array(TABLE_COUNT * TABLE_SIZE);
+  for (let i = 0; i < TABLE_SIZE; i += 1) {
     let value = i;
     for (let bit = 0; bit < 8; bit += 1) {
       value = (value & 1) === 1 ? (value >>> 1) ^ POLYNOMIAL : value >>> 1;
     }
-    first[i] = value >>> 0;
+    tables[i] = value;
   }
-  for (let t = 1; t < 8; t += 1) {
-    const before = tables[t - 1] ?? first;
-    const table = tables[t] ?? first;
-    for (let i = 0; i < 256; i += 1) {
-      const value = before[i] ?? 0;
-      table[i] = ((value >>> 8) ^ (first[value & 0xff] ?? 0)) >>> 0;
-    }
+  for (let i = TABLE_SIZE; i < tables.length; i += 1) {
+    const value = tables[i - TABLE_SIZE] ?? 0;
+    tables[i] = (value >>> 8) ^ (tables[value & 0xff] ?? 0);
   }
   return tables;
 }
 
-const [T0, T1, T2, T3, T4, T5, T6, T7] = TABLES as [
-  Uint32Array,
-  Uint32Array,
-  Uint32Array,
-  Uint32Array,
-  Uint32Array,
-  Uint32Array,
-  Uint32Array,
-  Uint32Array,
-];
+/** What the four bytes of `word` add when `tables` whole tables of bytes come after them. */
+function fold(word: number, tables: number): number {
+  const at = tables * TABLE_SIZE;
+  return (
+    (TABLES[at + 3 * TABLE_SIZE + (word & 0xff)] ?? 0) ^
+    (TABLES[at + 2 * TABLE_SIZE + ((word >>> 8) & 0xff)] ?? 0) ^
+    (TABLES[at + TABLE_SIZE + ((word >>> 16) & 0xff)] ?? 0) ^
+    (TABLES[at + (word >>> 24)] ?? 0)
+  );
+}
 
-/** The byte at `i`; the callers stay inside. */
-function at(table: Uint8Array | Uint32Array, i: number): number {
-  return table[i] ?? 0;
+function bytewise(crc: number, bytes: Uint8Array, from: number, to: number): number {
+  let value = crc;
+  for (let i = from; i < to; i += 1) {
+    value = (value >>> 8) ^ (TABLES[(value ^ (bytes[i] ?? 0)) & 0xff] ?? 0);
+  }
+  return value;
 }
 
 /** CRC-32C (RFC 3720, appendix B.4) of `bytes`, going on from `seed` when the data comes in parts. */
 export function crc32c(bytes: Uint8Array, seed = 0): number {
-  let crc = ~seed;
+  // Words are read as the processor has them (little endian), and begin at multiples of four.
+  const start = -bytes.byteOffset & 3;
+  if (bytes.length < start) {
+    return ~bytewise(~seed, bytes, 0, bytes.length) >>> 0;
+  }
+  const words = new Int32Array(bytes.buffer, bytes.byteOffset + start, (bytes.length - start) >>> 2);
+  let crc = bytewise(~seed, bytes, 0, start);
   let i = 0;
-  for (; i + 8 <= bytes.length; i += 8) {
-    const low =
-      crc ^ (at(bytes, i) | (at(bytes, i + 1) << 8) | (at(bytes, i + 2) << 16) | (at(bytes, i + 3) << 24));
+  for (; i + 4 <= words.length; i += 4) {
     crc =
-      at(T7, low & 0xff) ^
-      at(T6, (low >>> 8) & 0xff) ^
-      at(T5, (low >>> 16) & 0xff) ^
-      at(T4, low >>> 24) ^
-      at(T3, at(bytes, i + 4)) ^
-      at(T2, at(bytes, i + 5)) ^
-      at(T1, at(bytes, i + 6)) ^
-      at(T0, at(bytes, i + 7));
+      fold(crc ^ (words[i] ?? 0), 12) ^
+      fold(words[i + 1] ?? 0, 8) ^
+      fold(words[i + 2] ?? 0, 4) ^
+      fold(words[i + 3] ?? 0, 0);
   }
-  for (; i < bytes.length; i += 1) {
-    crc = (crc >>> 8) ^ at(T0, (crc ^ at(bytes, i)) & 0xff);
-  }
-  return ~crc >>> 0;
+  return ~bytewise(crc, bytes, start + i * 4, bytes.length) >>> 0;
 }

@@ -1,4 +1,11 @@
-import { createCipheriv, createDecipheriv, randomBytes } from 'node:crypto';
+import {
+  createCipheriv,
+  createDecipheriv,
+  createSecretKey,
+  randomBytes,
+  randomFillSync,
+  type KeyObject,
+} from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
@@ -33,11 +40,11 @@ const keyFileSchema = z.strictObject({
  * with an older key.
  */
 export class DataKeys {
-  #keys: ReadonlyMap<number, Buffer>;
+  #keys: ReadonlyMap<number, KeyObject>;
   #currentKeyId: number;
   #wrappingKey: Uint8Array | undefined;
 
-  private constructor(keys: ReadonlyMap<number, Buffer>, currentKeyId: number, wrappingKey?: Uint8Array) {
+  private constructor(keys: ReadonlyMap<number, KeyObject>, currentKeyId: number, wrappingKey?: Uint8Array) {
     this.#keys = keys;
     this.#currentKeyId = currentKeyId;
     this.#wrappingKey = wrappingKey;
@@ -60,15 +67,15 @@ export class DataKeys {
   static openOrCreate(dataDir: string, wrappingKey: Uint8Array | undefined): DataKeys {
     const text = readTextIfPresent(join(dataDir, FILE_NAME));
     if (text === undefined) {
-      const keys = new DataKeys(new Map([[1, randomBytes(KEY_BYTES)]]), 1);
+      const keys = new DataKeys(new Map([[1, newKey()]]), 1);
       keys.save(dataDir, wrappingKey);
       return keys;
     }
     const file = parseKeyFile(text, dataDir);
-    const opened = new Map<number, Buffer>();
+    const opened = new Map<number, KeyObject>();
     for (const item of file.keys) {
       const bytes = Buffer.from(item.key, 'base64');
-      opened.set(item.keyId, item.isWrapped ? unwrap(bytes, wrappingKey) : bytes);
+      opened.set(item.keyId, createSecretKey(item.isWrapped ? unwrap(bytes, wrappingKey) : bytes));
     }
     if (!opened.has(file.currentKeyId)) {
       throw new SwarmError('data_loss', `${FILE_NAME} in ${dataDir} does not hold its current key`);
@@ -78,11 +85,14 @@ export class DataKeys {
 
   /** Writes the keys durably, wrapped when a key is given. */
   save(dataDir: string, wrappingKey: Uint8Array | undefined): void {
-    const keys = [...this.#keys].map(([keyId, key]) => ({
-      keyId,
-      isWrapped: wrappingKey !== undefined,
-      key: (wrappingKey === undefined ? key : sealWith(wrappingKey, key, WRAP_LABEL)).toString('base64'),
-    }));
+    const keys = [...this.#keys].map(([keyId, secret]) => {
+      const key = secret.export();
+      return {
+        keyId,
+        isWrapped: wrappingKey !== undefined,
+        key: (wrappingKey === undefined ? key : sealWith(wrappingKey, key, WRAP_LABEL)).toString('base64'),
+      };
+    });
     const file = { version: 1, currentKeyId: this.currentKeyId, keys };
     writeFileDurably(join(dataDir, FILE_NAME), [Buffer.from(`${JSON.stringify(file, null, 2)}\n`)]);
     this.#wrappingKey = wrappingKey;
@@ -92,7 +102,7 @@ export class DataKeys {
   rotate(dataDir: string): void {
     const before = { keys: this.#keys, currentKeyId: this.#currentKeyId };
     const keyId = Math.max(...this.#keys.keys()) + 1;
-    this.#keys = new Map([...this.#keys, [keyId, randomBytes(KEY_BYTES)]]);
+    this.#keys = new Map([...this.#keys, [keyId, newKey()]]);
     this.#currentKeyId = keyId;
     try {
       this.save(dataDir, this.#wrappingKey);
@@ -109,9 +119,13 @@ export class DataKeys {
     this.save(dataDir, this.#wrappingKey);
   }
 
-  /** Encrypts and authenticates `plain` together with `label`, which is needed again to open it. */
-  seal(plain: Uint8Array, label: Uint8Array): Buffer {
-    return sealWith(this.#key(this.currentKeyId), plain, label);
+  /**
+   * Encrypts and authenticates `plain` together with `label`, which is needed again to open it. `head` comes before it as
+   * it is, for callers that would have to copy everything to put it there. `room` gives memory for so many bytes, or new memory
+   * is taken.
+   */
+  seal(plain: Uint8Array, label: Uint8Array, head?: Uint8Array, room?: Room): Buffer {
+    return sealWith(this.#key(this.currentKeyId), plain, label, { head, room });
   }
 
   /** @throws SwarmError `data_loss` when bytes, label or key are not those of {@link seal}. */
@@ -125,7 +139,7 @@ export class DataKeys {
     }
   }
 
-  #key(keyId: number): Buffer {
+  #key(keyId: number): KeyObject {
     const key = this.#keys.get(keyId);
     if (key === undefined) {
       throw new SwarmError('data_loss', `${FILE_NAME} does not hold key ${String(keyId)}`);
@@ -175,15 +189,55 @@ function unwrap(wrapped: Buffer, wrappingKey: Uint8Array | undefined): Buffer {
   }
 }
 
-function sealWith(key: Uint8Array, plain: Uint8Array, label: Uint8Array): Buffer {
-  const nonce = randomBytes(NONCE_BYTES);
-  const cipher = createCipheriv(ALGORITHM, key, nonce, { authTagLength: TAG_BYTES });
-  cipher.setAAD(label);
-  const body = cipher.update(plain);
-  return Buffer.concat([nonce, body, cipher.final(), cipher.getAuthTag()]);
+function newKey(): KeyObject {
+  return createSecretKey(randomBytes(KEY_BYTES));
 }
 
-function openWith(key: Uint8Array, sealed: Uint8Array, label: Uint8Array): Buffer {
+/** Random bytes for the next nonces: drawn for many at once, as each draw costs more than sealing a small record. */
+const NONCES = Buffer.alloc(NONCE_BYTES * 256);
+let noncesUsed = NONCES.length;
+
+/** A view that the next but 255 overwrites: the caller copies it. */
+function nextNonce(): Buffer {
+  if (noncesUsed === NONCES.length) {
+    randomFillSync(NONCES);
+    noncesUsed = 0;
+  }
+  noncesUsed += NONCE_BYTES;
+  return NONCES.subarray(noncesUsed - NONCE_BYTES, noncesUsed);
+}
+
+/** Memory for so many bytes, whatever is in it. */
+export type Room = (sizeBytes: number) => Buffer;
+
+const allocate: Room = (sizeBytes) => Buffer.allocUnsafe(sizeBytes);
+const NO_HEAD = new Uint8Array(0);
+/** Sealed at a time: more needs new memory from the system, which costs more than the sealing. */
+const SLICE_BYTES = 64 * 1024;
+
+function sealWith(
+  key: KeyObject | Uint8Array,
+  plain: Uint8Array,
+  label: Uint8Array,
+  place: { readonly head?: Uint8Array | undefined; readonly room?: Room | undefined } = {},
+): Buffer {
+  const { head = NO_HEAD, room = allocate } = place;
+  const nonce = nextNonce();
+  const cipher = createCipheriv(ALGORITHM, key, nonce, { authTagLength: TAG_BYTES });
+  cipher.setAAD(label);
+  const sealed = room(head.length + plain.length + SEAL_OVERHEAD_BYTES);
+  sealed.set(head);
+  sealed.set(nonce, head.length);
+  let at = head.length + NONCE_BYTES;
+  for (let i = 0; i < plain.length; i += SLICE_BYTES) {
+    at += cipher.update(plain.subarray(i, i + SLICE_BYTES)).copy(sealed, at);
+  }
+  cipher.final();
+  cipher.getAuthTag().copy(sealed, at);
+  return sealed;
+}
+
+function openWith(key: KeyObject | Uint8Array, sealed: Uint8Array, label: Uint8Array): Buffer {
   if (sealed.length < SEAL_OVERHEAD_BYTES) {
     throw new SwarmError('data_loss', 'sealed bytes are too short');
   }

@@ -1,7 +1,7 @@
 import { SwarmError } from '@skep/kernel';
 
 import { crc32c } from './crc32c.ts';
-import type { DataKeys } from './data-key.ts';
+import type { DataKeys, Room } from './data-key.ts';
 
 /**
  * A frame, as logs and snapshots are made of (little endian):
@@ -17,6 +17,7 @@ import type { DataKeys } from './data-key.ts';
  */
 export const FRAME_HEADER_BYTES = 24;
 const MAGIC = Buffer.from('SKF1');
+const EMPTY_HEADER = Buffer.alloc(FRAME_HEADER_BYTES);
 
 /** Largest payload that is believed when a file is read. */
 const PAYLOAD_BYTES_MAX = 512 * 1024 * 1024;
@@ -30,15 +31,21 @@ function label(file: FrameFile, sequence: number): Buffer {
   return Buffer.from(`${file}:${String(sequence)}`);
 }
 
+/** Where a frame belongs, and memory for it when the caller has some. */
+export interface FramePlace {
+  readonly file: FrameFile;
+  readonly sequence: number;
+  readonly room?: Room;
+}
+
 /** Seals `plain` and puts the header before it. */
-export function encodeFrame(keys: Sealer, file: FrameFile, sequence: number, plain: Uint8Array): Buffer {
-  const payload = keys.seal(plain, label(file, sequence));
-  const frame = Buffer.allocUnsafe(FRAME_HEADER_BYTES + payload.length);
+export function encodeFrame(keys: Sealer, place: FramePlace, plain: Uint8Array): Buffer {
+  const { file, sequence, room } = place;
+  const frame = keys.seal(plain, label(file, sequence), EMPTY_HEADER, room);
   MAGIC.copy(frame, 0);
-  frame.writeUInt32LE(payload.length, 4);
+  frame.writeUInt32LE(frame.length - FRAME_HEADER_BYTES, 4);
   frame.writeBigUInt64LE(BigInt(sequence), 8);
   frame.writeUInt32LE(keys.currentKeyId, 16);
-  payload.copy(frame, FRAME_HEADER_BYTES);
   frame.writeUInt32LE(checksum(frame), 20);
   return frame;
 }
@@ -87,7 +94,8 @@ export function resealFrames(keys: DataKeys, kind: FrameFile, file: Buffer): Buf
   for (let frame = frameAt(file, offset); frame !== undefined; frame = frameAt(file, offset)) {
     if (frame.keyId !== keys.currentKeyId) {
       resealed ??= Buffer.from(file);
-      encodeFrame(keys, kind, frame.sequence, openFrame(keys, kind, frame)).copy(resealed, offset);
+      const place = { file: kind, sequence: frame.sequence };
+      encodeFrame(keys, place, openFrame(keys, kind, frame)).copy(resealed, offset);
     }
     offset = frame.endOffset;
   }

@@ -49,10 +49,10 @@ export class SnapshotFolder {
     const head = new ByteWriter();
     writeSnapshotMeta(head, snapshot.meta);
     head.uint(snapshot.data.length);
-    yield encodeFrame(this.#keys, 'snapshot', 0, head.written);
+    yield encodeFrame(this.#keys, { file: 'snapshot', sequence: 0 }, head.written);
     for (let i = 0; i * CHUNK_BYTES < snapshot.data.length; i += 1) {
       const chunk = snapshot.data.subarray(i * CHUNK_BYTES, (i + 1) * CHUNK_BYTES);
-      yield encodeFrame(this.#keys, 'snapshot', i + 1, chunk);
+      yield encodeFrame(this.#keys, { file: 'snapshot', sequence: i + 1 }, chunk);
     }
   }
 

@@ -33,10 +33,9 @@ export interface WalRecord {
 /** The number on disk is the place here: add at the end, never reorder. */
 const KINDS = ['append', 'start', 'reset'] as const;
 
-/** Encodes several records as one frame's content. */
-export function encodeRecords(records: readonly WalRecord[]): Uint8Array {
-  const entries = records.flatMap((record) => record.entries);
-  const writer = new ByteWriter(256 + entries.reduce((sum, entry) => sum + entrySizeBytes(entry), 0));
+/** Encodes several records as one frame's content. A `writer` of the caller is used anew. */
+export function encodeRecords(records: readonly WalRecord[], writer = new ByteWriter()): Uint8Array {
+  writer.clear(records.reduce((sum, record) => sum + roomOf(record), 0));
   for (const record of records) {
     writer.byte(KINDS.indexOf(record.kind));
     if (record.position !== undefined) {
@@ -52,6 +51,10 @@ export function encodeRecords(records: readonly WalRecord[]): Uint8Array {
     }
   }
   return writer.written;
+}
+
+function roomOf({ entries }: WalRecord): number {
+  return entries.reduce((sum, entry) => sum + entrySizeBytes(entry), 64);
 }
 
 /** @throws SwarmError `data_loss` on bytes that {@link encodeRecords} did not make. */

@@ -14,7 +14,7 @@ import { setImmediate } from 'node:timers/promises';
 import { promisify } from 'node:util';
 
 import { assert, present } from '@skep/kernel';
-import type { HardState } from '@skep/raft';
+import { ByteWriter, type HardState } from '@skep/raft';
 
 import type { DataKeys } from './data-key.ts';
 import { ensureFolder, streamFileDurably, syncFolder } from './durable-file.ts';
@@ -30,6 +30,8 @@ const fdatasyncAsync = promisify(fdatasync);
 /** Size that segments are filled up to in advance, so that a write does not have to grow the file. */
 const SEGMENT_BYTES = 8 * 1024 * 1024;
 const SPARE_NAME = 'spare.tmp';
+/** Most memory that is kept for sealed frames. */
+const SEALED_BYTES_MAX = 1024 * 1024;
 const ZEROS = Buffer.alloc(1024 * 1024);
 /**
  * A write to a segment returns when its data is durable (open(2): as though each was followed by fdatasync): one trip to
@@ -59,6 +61,9 @@ export class Wal {
   #position: LogPosition;
   #hardState: HardState;
   #isWriting = false;
+  /** Kept from write to write: new memory costs more than what is done with it. */
+  readonly #writer = new ByteWriter();
+  #sealed = Buffer.alloc(0);
   #rolling: Promise<void> | undefined;
   #spare: Promise<void> | undefined;
   /** How many bytes the last start found cut short and wiped; for the log. */
@@ -120,7 +125,9 @@ export class Wal {
     assert(records.length > 0, 'an empty write makes nothing durable');
     this.#isWriting = true;
     // Between two writes the log may be going on in a new segment.
-    await this.#rolling;
+    if (this.#rolling !== undefined) {
+      await this.#rolling;
+    }
     try {
       if (this.#offset === 0) {
         await this.#writeStart();
@@ -139,7 +146,20 @@ export class Wal {
   }
 
   #encode(records: readonly WalRecord[]): Buffer {
-    return encodeFrame(this.#keys, 'wal', this.#sequence, encodeRecords(records));
+    const plain = encodeRecords(records, this.#writer);
+    const room = (sizeBytes: number): Buffer => this.#room(sizeBytes);
+    return encodeFrame(this.#keys, { file: 'wal', sequence: this.#sequence, room }, plain);
+  }
+
+  /** The same for each frame: the one before is on the disk by then. */
+  #room(sizeBytes: number): Buffer {
+    if (sizeBytes > SEALED_BYTES_MAX) {
+      return Buffer.allocUnsafe(sizeBytes);
+    }
+    if (sizeBytes > this.#sealed.length) {
+      this.#sealed = Buffer.allocUnsafeSlow(Math.min(sizeBytes * 2, SEALED_BYTES_MAX));
+    }
+    return this.#sealed.subarray(0, sizeBytes);
   }
 
   async #writeFrame(frame: Buffer): Promise<void> {

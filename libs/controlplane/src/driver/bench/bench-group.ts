@@ -63,6 +63,11 @@ export async function startSkep(
     const child = fork(new URL('./raft-bench-member.ts', import.meta.url), {
       execArgv: [...process.execArgv, ...(i === 1 ? execArgv : [])],
     });
+    child.once('exit', (code, signal) => {
+      if (!child.killed && code !== 0) {
+        process.stderr.write(`${nodeId} has ended by itself: ${signal ?? `code ${String(code)}`}\n`);
+      }
+    });
     members.push({ process: child, clientPort });
     const options: RaftStartOptions = {
       dataDir: join(folder, nodeId),
@@ -120,7 +125,8 @@ export async function etcdLeader(members: readonly BenchMember[]): Promise<Bench
       body: '{}',
     }).catch(() => undefined);
     const status = (await response?.json()) as
-      { leader?: string; header?: { member_id?: string } } | undefined;
+      | { leader?: string; header?: { member_id?: string } }
+      | undefined;
     if (status?.leader !== undefined && status.leader === status.header?.member_id) {
       return member;
     }

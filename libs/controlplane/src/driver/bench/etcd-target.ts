@@ -5,7 +5,7 @@ import {
   type IncomingHttpHeaders,
 } from 'node:http2';
 
-import { VALUE_BYTES, type Ask, type LoadTarget } from './wire-load.ts';
+import type { Ask, LoadTarget } from './wire-load.ts';
 
 /**
  * etcd's own gRPC calls (etcdserverpb.KV/Put and /Range) on cleartext HTTP/2. Two messages with two fields each do not
@@ -30,20 +30,19 @@ function grpcMessage(body: Buffer): Buffer {
   return Buffer.concat([head, body]);
 }
 
-const value = Buffer.alloc(VALUE_BYTES, 7);
-
-function requestOf(kind: 'write' | 'read', key: number): Buffer {
+function requestOf(kind: 'write' | 'read', key: number, value: Buffer): Buffer {
   const name = bytesField(1, Buffer.from(`key-${String(key)}`));
   return grpcMessage(kind === 'write' ? Buffer.concat([name, bytesField(2, value)]) : name);
 }
 
 /** One member of etcd, at a client port. */
-export function etcdTarget(port: number): LoadTarget {
+export function etcdTarget(port: number, valueBytes: number): LoadTarget {
+  const value = Buffer.alloc(valueBytes, 7);
   return {
     open: async (count) => {
       const sessions = await Promise.all(Array.from({ length: count }, () => connected(port)));
       return {
-        askers: sessions.map(etcdAsker),
+        askers: sessions.map((session) => etcdAsker(session, value)),
         close: () => {
           sessions.forEach((session) => {
             session.destroy();
@@ -62,7 +61,7 @@ async function connected(port: number): Promise<ClientHttp2Session> {
   return session;
 }
 
-function etcdAsker(session: ClientHttp2Session): Ask {
+function etcdAsker(session: ClientHttp2Session, value: Buffer): Ask {
   return (kind, key) =>
     new Promise<void>((resolve, reject) => {
       const stream = session.request({
@@ -87,6 +86,6 @@ function etcdAsker(session: ClientHttp2Session): Ask {
         }
       });
       stream.resume();
-      stream.end(requestOf(kind, key));
+      stream.end(requestOf(kind, key, value));
     });
 }

@@ -1,17 +1,15 @@
 import { etcdTarget } from './etcd-target.ts';
-import { memberTarget, runLoad } from './wire-load.ts';
+import { memberTarget, runLoad, type LoadRun } from './wire-load.ts';
 
 /** The clients of a benchmark, in a process of their own: the same program loads both systems. */
-export interface LoadOrder {
+export interface LoadOrder extends LoadRun {
   readonly system: 'skep' | 'etcd';
   readonly port: number;
-  readonly kind: 'write' | 'read';
-  readonly clients: number;
-  readonly seconds: number;
 }
 
 process.on('message', (order: LoadOrder) => {
-  const target = order.system === 'etcd' ? etcdTarget(order.port) : memberTarget(order.port);
+  const { system, port, valueBytes } = order;
+  const target = system === 'etcd' ? etcdTarget(port, valueBytes) : memberTarget(port, valueBytes);
   runLoad(target, order).then(
     (value) => process.send?.({ value }),
     (error: unknown) => process.send?.({ error: String(error) }),

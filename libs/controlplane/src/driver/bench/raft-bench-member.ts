@@ -1,10 +1,11 @@
 import { createServer, type Server, type Socket } from 'node:net';
 
+import { errorMessage } from '@skep/kernel';
 import { pino } from 'pino';
 
 import { createRaftHandle } from '../raft-client.ts';
 import type { RaftStartOptions } from '../raft-handle.ts';
-import { ANSWER_BYTES, REQUEST_HEAD_BYTES, VALUE_BYTES, WRITE_BYTES } from './wire-load.ts';
+import { ANSWER_BYTES, REQUEST_HEAD_BYTES } from './wire-load.ts';
 
 /** One member of the benchmark's group, in a process of its own: a replicated table of values behind a plain port. */
 const handle = createRaftHandle({ logger: pino({ level: 'warn' }, pino.destination(2)) });
@@ -29,6 +30,9 @@ handle.onCommitted(({ entries, snapshot }) => {
     });
   }
 });
+handle.onFailure((error) => {
+  process.stderr.write(`a member has failed: ${errorMessage(error)}\n`);
+});
 handle.snapshotNeeded(() => Promise.resolve(Buffer.concat([...table.values()])));
 
 async function linearizableRead(key: number): Promise<Uint8Array | undefined> {
@@ -44,7 +48,7 @@ function serve(socket: Socket): void {
   let rest: Buffer = Buffer.alloc(0);
   let outgoing: Buffer[] = [];
   const answer = (number: number, isDone: boolean): void => {
-    const frame = Buffer.alloc(ANSWER_BYTES);
+    const frame = Buffer.allocUnsafe(ANSWER_BYTES);
     frame.writeUInt32LE(number, 0);
     frame.writeUInt8(isDone ? 1 : 0, 4);
     if (outgoing.length === 0) {
@@ -67,21 +71,23 @@ function serve(socket: Socket): void {
   };
   socket.on('data', (chunk) => {
     rest = rest.length === 0 ? chunk : Buffer.concat([rest, chunk]);
-    for (;;) {
-      const isWrite = rest[4] === 1;
-      const sizeBytes = isWrite ? WRITE_BYTES : REQUEST_HEAD_BYTES;
-      if (rest.length < sizeBytes) {
+    let at = 0;
+    while (at + REQUEST_HEAD_BYTES <= rest.length) {
+      const end = at + REQUEST_HEAD_BYTES + rest.readUInt32LE(at + 5);
+      if (end > rest.length) {
         break;
       }
-      const number = rest.readUInt32LE(0);
-      if (isWrite) {
-        const data = new Uint8Array(rest.subarray(REQUEST_HEAD_BYTES - 4, REQUEST_HEAD_BYTES + VALUE_BYTES));
+      const number = rest.readUInt32LE(at);
+      if (rest[at + 4] === 1) {
+        // The key and the value.
+        const data = rest.subarray(at + REQUEST_HEAD_BYTES - 4, end);
         carryOut(number, handle.propose(data, { timeoutMs: 20_000 }));
       } else {
-        carryOut(number, linearizableRead(rest.readUInt32LE(5)));
+        carryOut(number, linearizableRead(rest.readUInt32LE(at + 9)));
       }
-      rest = rest.subarray(sizeBytes);
+      at = end;
     }
+    rest = rest.subarray(at);
   });
   socket.on('error', () => {
     socket.destroy();

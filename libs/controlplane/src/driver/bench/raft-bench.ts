@@ -1,7 +1,9 @@
-import { fork, spawnSync } from 'node:child_process';
+import { fork, spawnSync, type ChildProcess } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
+
+import type { BenchFigure } from '@skep/kernel/testing';
 
 import {
   ask,
@@ -14,7 +16,7 @@ import {
   type BenchMember,
 } from './bench-group.ts';
 import type { LoadOrder } from './load-process.ts';
-import type { LoadResult } from './wire-load.ts';
+import type { LoadResult, LoadRun } from './wire-load.ts';
 
 /**
  * Durable writes and linearizable reads per second of three members on this machine, and the time without a leader after
@@ -27,6 +29,9 @@ const RUNS = [
   { kind: 'read', clients: 64 },
   { kind: 'read', clients: 1000 },
 ] as const;
+const VALUE_BYTES = 256;
+/** Both systems run for long in earnest, and just-in-time compilers need a while. */
+const WARM_UP = { kind: 'write', clients: 64, seconds: 3 } as const;
 
 type System = LoadOrder['system'];
 type Figures = Record<string, LoadResult>;
@@ -39,50 +44,92 @@ const { values: flags } = parseArgs({
     only: { type: 'string', default: '' },
     profile: { type: 'string', default: '' },
     soak: { type: 'string', default: '0' },
+    /** So many times as many clients (but for the lone one), and values as much larger. */
+    scale: { type: 'string', default: '1' },
   },
 });
+
+const scale = Number(flags.scale);
+if (!Number.isSafeInteger(scale) || scale < 1) {
+  throw new Error(`--scale takes a whole number from 1 on, not ${flags.scale}`);
+}
 
 function say(line: string): void {
   (flags.json ? process.stderr : process.stdout).write(`${line}\n`);
 }
 
-async function loadSystem(system: System, leader: BenchMember): Promise<Figures> {
-  const figures: Figures = {};
-  const client = fork(new URL('./load-process.ts', import.meta.url));
-  for (const run of RUNS) {
-    const order: LoadOrder = { system, port: leader.clientPort, ...run, seconds: Number(flags.seconds) };
-    const result = await ask<LoadResult>(client, order);
-    figures[`${run.kind} ${String(run.clients)}`] = result;
-    const { perSecond, p50Ms, p99Ms, errors } = result;
-    say(
-      `${system.padEnd(5)} ${run.kind.padEnd(5)} ${String(run.clients).padStart(5)} clients ` +
-        `${perSecond.toFixed(0).padStart(7)}/s  p50 ${p50Ms.toFixed(2)} ms  p99 ${p99Ms.toFixed(2)} ms` +
-        (errors > 0 ? `  ${String(errors)} errors` : ''),
-    );
-  }
-  client.kill();
-  return figures;
+/** A group under load, and the process with its clients. */
+interface Contender {
+  readonly system: System;
+  readonly members: readonly BenchMember[];
+  readonly leader: BenchMember;
+  readonly client: ChildProcess;
+  readonly figures: Figures;
 }
 
-async function benchSkep(folder: string): Promise<{ figures: Figures; electionsMs: readonly number[] }> {
+function contender(system: System, members: readonly BenchMember[], leader: BenchMember): Contender {
+  return {
+    system,
+    members,
+    leader,
+    client: fork(new URL('./load-process.ts', import.meta.url)),
+    figures: {},
+  };
+}
+
+async function load(
+  { system, leader, client }: Contender,
+  run: Omit<LoadRun, 'valueBytes'>,
+): Promise<LoadResult> {
+  const order: LoadOrder = { ...run, system, port: leader.clientPort, valueBytes: VALUE_BYTES * scale };
+  return ask<LoadResult>(client, order);
+}
+
+/** In turns, so that what else the machine does meets both alike. */
+async function compare(contenders: readonly Contender[]): Promise<void> {
+  for (const item of contenders) {
+    await load(item, WARM_UP);
+  }
+  for (const { kind, clients: count } of RUNS) {
+    const clients = count === 1 ? 1 : count * scale;
+    for (const item of contenders) {
+      const result = await load(item, { kind, clients, seconds: Number(flags.seconds) });
+      item.figures[`${kind} ${String(clients)}`] = result;
+      sayResult(`${item.system.padEnd(5)} ${kind.padEnd(5)} ${String(clients).padStart(5)} clients`, result);
+    }
+  }
+  contenders.forEach(({ client }) => client.kill());
+}
+
+function sayResult(name: string, { perSecond, p50Ms, p99Ms, errors }: LoadResult): void {
+  say(
+    `${name} ${perSecond.toFixed(0).padStart(7)}/s  p50 ${p50Ms.toFixed(2)} ms  p99 ${p99Ms.toFixed(2)} ms` +
+      (errors > 0 ? `  ${String(errors)} errors` : ''),
+  );
+}
+
+async function openSkep(folder: string): Promise<Contender> {
   const profile = flags.profile === '' ? [] : ['--cpu-prof', `--cpu-prof-dir=${flags.profile}`];
   const members = await startSkep(folder, profile);
-  const figures = await loadSystem('skep', members[0] as BenchMember);
-  const leader = members[0] as BenchMember;
+  return contender('skep', members, members[0] as BenchMember);
+}
+
+/** Ends the group; says how long it was without a leader when the leader went first, unless that one was profiled. */
+async function closeSkep({ members, leader }: Contender): Promise<readonly number[]> {
+  const rest = members.slice(1);
   if (flags.profile !== '') {
     await ask(leader.process, { op: 'stop' });
     leader.process.disconnect();
     await new Promise((resolve) => leader.process.once('exit', resolve));
-    await killMembers(members.slice(1));
-    return { figures, electionsMs: [] };
+    await killMembers(rest);
+    return [];
   }
   const startedMs = performance.now();
   await killMembers([leader]);
-  const rest = members.slice(1);
   await waitUntil('another leader', () => isLed(rest), 5);
   const electionsMs = [performance.now() - startedMs];
   await killMembers(rest);
-  return { figures, electionsMs };
+  return electionsMs;
 }
 
 /** Full load for a while: how often the leader changed without need. */
@@ -91,7 +138,11 @@ async function soak(folder: string, seconds: number): Promise<void> {
   const leader = members[0] as BenchMember;
   const before = (await statusOf(leader)).term;
   const client = fork(new URL('./load-process.ts', import.meta.url));
-  const order: LoadOrder = { system: 'skep', port: leader.clientPort, kind: 'write', clients: 1000, seconds };
+  const order: LoadOrder = {
+    system: 'skep',
+    kind: 'write',
+    ...{ port: leader.clientPort, clients: 1000, valueBytes: VALUE_BYTES, seconds },
+  };
   const { perSecond, errors } = await ask<LoadResult>(client, order);
   client.kill();
   const elections = (await statusOf(leader)).term - before;
@@ -112,7 +163,7 @@ async function isLed(members: readonly BenchMember[]): Promise<boolean> {
   return false;
 }
 
-async function benchEtcd(folder: string): Promise<Figures | undefined> {
+async function openEtcd(folder: string): Promise<Contender | undefined> {
   if (spawnSync('etcd', ['--version']).status !== 0) {
     say('etcd is not installed (apt-get install etcd-server), so there is no comparison');
     return undefined;
@@ -120,9 +171,7 @@ async function benchEtcd(folder: string): Promise<Figures | undefined> {
   const members = await startEtcd(folder);
   let leader: BenchMember | undefined;
   await waitUntil('a leader of etcd', async () => (leader = await etcdLeader(members)) !== undefined);
-  const figures = await loadSystem('etcd', leader as unknown as BenchMember);
-  await killMembers(members);
-  return figures;
+  return contender('etcd', members, leader as unknown as BenchMember);
 }
 
 function ratios(skep: Figures, etcd: Figures): Record<string, number> {
@@ -134,6 +183,29 @@ function ratios(skep: Figures, etcd: Figures): Record<string, number> {
   );
 }
 
+const GOALS: Readonly<Record<string, string>> = {
+  'write 1': '1x',
+  'write 64': '3x',
+  'write 1000': '8x',
+  'read 64': '8x',
+  'read 1000': '8x',
+};
+
+function tableOf(skep: Figures, etcd: Figures | undefined): BenchFigure[] {
+  return Object.entries(skep).map(([name, { perSecond }]) => {
+    const [kind, clients] = name.split(' ');
+    const theirs = etcd?.[name]?.perSecond;
+    const goal = GOALS[name];
+    return {
+      work: `${kind === 'read' ? 'linearizable reads' : 'durable writes'}, ${String(clients)} clients`,
+      unit: '/s',
+      value: perSecond,
+      ...(theirs === undefined ? {} : { peer: { name: 'etcd', value: theirs } }),
+      ...(goal === undefined ? {} : { goal }),
+    };
+  });
+}
+
 async function main(): Promise<void> {
   const folder = mkdtempSync(join(flags.folder, 'skep-raft-bench-'));
   try {
@@ -141,20 +213,22 @@ async function main(): Promise<void> {
       await soak(join(folder, 'soak'), Number(flags.soak));
       return;
     }
-    const skep = flags.only === 'etcd' ? undefined : await benchSkep(join(folder, 'skep'));
-    const etcd = flags.only === 'skep' ? undefined : await benchEtcd(join(folder, 'etcd'));
-    const ratio = skep === undefined || etcd === undefined ? undefined : ratios(skep.figures, etcd);
-    if (skep !== undefined) {
-      say(
-        `election after the leader was killed: ${skep.electionsMs.map((ms) => ms.toFixed(0)).join(', ')} ms`,
-      );
+    const skep = flags.only === 'etcd' ? undefined : await openSkep(join(folder, 'skep'));
+    const etcd = flags.only === 'skep' ? undefined : await openEtcd(join(folder, 'etcd'));
+    await compare([skep, etcd].filter((item) => item !== undefined));
+    await killMembers(etcd?.members ?? []);
+    const electionsMs = skep && (await closeSkep(skep));
+    const ratio = skep === undefined || etcd === undefined ? undefined : ratios(skep.figures, etcd.figures);
+    if (electionsMs !== undefined) {
+      say(`election after the leader was killed: ${electionsMs.map((ms) => ms.toFixed(0)).join(', ')} ms`);
     }
     if (ratio !== undefined) {
       say(`writes and reads per second, skep / etcd: ${JSON.stringify(ratio)}`);
     }
     if (flags.json) {
+      const table = skep && tableOf(skep.figures, etcd?.figures);
       process.stdout.write(
-        `${JSON.stringify({ skep: skep?.figures, etcd, ratio, electionsMs: skep?.electionsMs })}\n`,
+        `${JSON.stringify({ skep: skep?.figures, etcd: etcd?.figures, ratio, electionsMs, table })}\n`,
       );
     }
   } finally {

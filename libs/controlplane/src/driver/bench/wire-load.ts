@@ -19,14 +19,18 @@ export interface LoadTarget {
 
 /** Clients share this many connections, as a program with one client library would. */
 const CONNECTIONS_MAX = 16;
-export const VALUE_BYTES = 256;
 const KEYS = 1_000;
 
+/** One run of a benchmark. */
+export interface LoadRun {
+  readonly kind: 'write' | 'read';
+  readonly clients: number;
+  readonly valueBytes: number;
+  readonly seconds: number;
+}
+
 /** Closed loop: each client waits for the answer before it asks again. Half a second of warm-up is not counted. */
-export async function runLoad(
-  target: LoadTarget,
-  run: { readonly kind: 'write' | 'read'; readonly clients: number; readonly seconds: number },
-): Promise<LoadResult> {
+export async function runLoad(target: LoadTarget, run: LoadRun): Promise<LoadResult> {
   const { askers, close } = await target.open(Math.min(run.clients, CONNECTIONS_MAX));
   const latencies: number[] = [];
   let errors = 0;
@@ -55,18 +59,17 @@ export async function runLoad(
   return { perSecond: latencies.length / run.seconds, p50Ms: at(0.5), p99Ms: at(0.99), errors };
 }
 
-/** The bench members' own protocol: u32 request number, u8 kind, u32 key; a write carries the value. */
-export const REQUEST_HEAD_BYTES = 9;
-export const WRITE_BYTES = REQUEST_HEAD_BYTES + VALUE_BYTES;
+/** The bench members' own protocol: u32 request number, u8 kind, u32 length of the value, u32 key; then the value. */
+export const REQUEST_HEAD_BYTES = 13;
 export const ANSWER_BYTES = 5;
 
 /** Members of the benchmark's group, over plain TCP as etcd is. */
-export function memberTarget(port: number): LoadTarget {
+export function memberTarget(port: number, valueBytes: number): LoadTarget {
   return {
     open: async (count) => {
       const sockets = await Promise.all(Array.from({ length: count }, () => connected(port)));
       return {
-        askers: sockets.map(memberAsker),
+        askers: sockets.map((socket) => memberAsker(socket, valueBytes)),
         close: () => {
           sockets.forEach((socket) => socket.destroy());
         },
@@ -83,7 +86,7 @@ async function connected(port: number): Promise<Socket> {
   return socket;
 }
 
-function memberAsker(socket: Socket): Ask {
+function memberAsker(socket: Socket, valueBytes: number): Ask {
   const waiting = new Map<number, { resolve: () => void; reject: (error: Error) => void }>();
   let last = 0;
   let rest: Buffer = Buffer.alloc(0);
@@ -106,10 +109,12 @@ function memberAsker(socket: Socket): Ask {
   return (kind, key) =>
     new Promise<void>((resolve, reject) => {
       last += 1;
-      const frame = Buffer.alloc(kind === 'write' ? WRITE_BYTES : REQUEST_HEAD_BYTES, 7);
+      const sentBytes = kind === 'write' ? valueBytes : 0;
+      const frame = Buffer.allocUnsafe(REQUEST_HEAD_BYTES + sentBytes).fill(7);
       frame.writeUInt32LE(last, 0);
       frame.writeUInt8(kind === 'write' ? 1 : 2, 4);
-      frame.writeUInt32LE(key, 5);
+      frame.writeUInt32LE(sentBytes, 5);
+      frame.writeUInt32LE(key, 9);
       waiting.set(last, { resolve, reject });
       if (outgoing.length === 0) {
         setImmediate(() => {

@@ -1,0 +1,47 @@
+import { entrySizeBytes, limitEntries } from '@skep/raft';
+
+import type { WalRecord } from './wal-record.ts';
+
+/**
+ * Divides records into writes of about `limitBytes`, in order. After a crash a whole number of them is there: the log
+ * then ends as though the rest had never come, so no piece may speak of what lies behind it.
+ */
+export function partsOf(
+  records: readonly WalRecord[],
+  limitBytes: number,
+): readonly (readonly WalRecord[])[] {
+  const parts: WalRecord[][] = [];
+  let part: WalRecord[] = [];
+  let roomBytes = limitBytes;
+  for (const record of records) {
+    let start = 0;
+    do {
+      if (roomBytes <= 0) {
+        parts.push(part);
+        part = [];
+        roomBytes = limitBytes;
+      }
+      const entries = limitEntries(record.entries, start, record.entries.length, roomBytes);
+      part.push(entries.length === record.entries.length ? record : pieceOf(record, start, entries));
+      roomBytes -= entries.reduce((sum, entry) => sum + entrySizeBytes(entry), 0);
+      start += entries.length;
+      if (start < record.entries.length) {
+        roomBytes = 0;
+      }
+    } while (start < record.entries.length);
+  }
+  return [...parts, part];
+}
+
+/** The entries of `record` from place `start` on, as a record of their own. */
+function pieceOf(record: WalRecord, start: number, entries: WalRecord['entries']): WalRecord {
+  const { hardState } = record;
+  const lastIndex = entries.at(-1)?.logIndex ?? 0;
+  return {
+    kind: start === 0 ? record.kind : 'append',
+    position: start === 0 ? record.position : undefined,
+    entries,
+    // With the first piece already: an entry must never be there without its term.
+    hardState: hardState && { ...hardState, commit: Math.min(hardState.commit, lastIndex) },
+  };
+}
