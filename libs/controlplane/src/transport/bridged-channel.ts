@@ -18,6 +18,7 @@ import {
 import type { ChannelCommand, ChannelEvent } from './channel-protocol.ts';
 import { CloseSignal } from './close-signal.ts';
 import { FrameInbox } from './frame-inbox.ts';
+import { Receipts } from './receipts.ts';
 
 type OpenEvent = Extract<ChannelEvent, { op: 'open' }>;
 
@@ -43,8 +44,11 @@ class BridgedChannel implements Channel {
     this.peer = event.peer;
     this.remoteAddress = event.remoteAddress;
     this.#post = post;
-    this.inbox = new FrameInbox((bytes) => {
+    const receipts = new Receipts((bytes) => {
       post({ op: 'consumed', id: this.id, bytes });
+    });
+    this.inbox = new FrameInbox((bytes) => {
+      receipts.add(bytes);
     });
   }
 

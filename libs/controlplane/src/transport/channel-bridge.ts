@@ -13,9 +13,12 @@ import {
 import { RECEIVE_WINDOW_BYTES, type ChannelCommand, type ChannelEvent } from './channel-protocol.ts';
 import { watchLiveness } from './liveness.ts';
 import type { AcceptedSocket, ServerPath } from './manager-server.ts';
+import { Receipts } from './receipts.ts';
 
 interface Bridged {
   readonly socket: WebSocket;
+  /** Of what has reached the network. */
+  readonly sent: Receipts;
   /** Bytes given to the main thread and not yet consumed there. */
   unconsumedBytes: number;
 }
@@ -57,7 +60,10 @@ export class ChannelBridge {
   #accept({ socket, path, query, peer, remoteAddress }: AcceptedSocket): void {
     this.#lastId += 1;
     const id = this.#lastId;
-    const channel: Bridged = { socket, unconsumedBytes: 0 };
+    const sent = new Receipts((bytes) => {
+      this.#post({ op: 'sent', id, bytes });
+    });
+    const channel: Bridged = { socket, sent, unconsumedBytes: 0 };
     this.#channels.set(id, channel);
     watchLiveness(socket, { isHeldBack: () => socket.isPaused });
     this.#post({ op: 'open', id, path, query, peer, remoteAddress });
@@ -110,7 +116,7 @@ export class ChannelBridge {
       return;
     }
     channel.socket.send(data, () => {
-      this.#post({ op: 'sent', id, bytes: data.length });
+      channel.sent.add(data.length);
     });
   }
 

@@ -11,7 +11,7 @@ export type ChannelEvent =
       readonly remoteAddress: string;
     }
   | { readonly op: 'frame'; readonly id: number; readonly data: Uint8Array }
-  /** So many bytes of earlier `send`s have reached the network. */
+  /** So many more bytes of earlier `send`s have reached the network; see `Receipts`. */
   | { readonly op: 'sent'; readonly id: number; readonly bytes: number }
   | { readonly op: 'closed'; readonly id: number; readonly code: number; readonly reason: string };
 
@@ -19,7 +19,7 @@ export type ChannelEvent =
 export type ChannelCommand =
   | { readonly op: 'serve'; readonly path: ChannelPath }
   | { readonly op: 'send'; readonly id: number; readonly data: Uint8Array }
-  /** So many bytes of earlier `frame`s were taken by the handler. */
+  /** So many more bytes of earlier `frame`s were taken by the handler. */
   | { readonly op: 'consumed'; readonly id: number; readonly bytes: number }
   | { readonly op: 'close'; readonly id: number; readonly code: number; readonly reason: string };
 
