@@ -131,6 +131,23 @@ describe('the state stream', () => {
     ]);
   });
 
+  test('a client that comes back hears what is gone, and nothing of what it knows', async () => {
+    putTask('t1');
+    putTask('t2', 'running', 2);
+    const first = await stream(['tasks']);
+    const mirror = new Mirror().read([await first.frame('welcome'), await first.frame('snap')], 'tasks');
+    const { epoch } = await first.frame('welcome');
+    first.ws.close();
+    cluster.commit((tx) => tx.remove('task', 't2'));
+    const second = await stream(['tasks'], { epoch, rev: mirror.rev });
+    expect((await second.frame('delta'))['ops']).toEqual([['tasks', '-', 't2']]);
+    const third = await stream(['tasks'], { epoch, rev: (await second.frame('delta'))['rev'] });
+    expect(await third.frame('welcome')).toMatchObject({ resumed: true });
+    putTask('t3', 'running', 3);
+    expect((await third.frame('delta'))['ops']).toMatchObject([['tasks', '+', 't3', {}]]);
+    expect(third.frames.some(({ t }) => t === 'snap')).toBe(false);
+  });
+
   test('an unknown epoch or a place too far back gets a gap and a snapshot', async () => {
     const other = await stream(['tasks'], { epoch: 'another', rev: 1 });
     expect(await other.frame('gap')).toMatchObject({ why: 'epoch' });

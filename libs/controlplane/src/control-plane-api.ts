@@ -133,8 +133,7 @@ export interface ControlPlane extends ChangesState {
   /** Called at each change of role, leader, term or membership. Returns the function that ends it. */
   onStatus(callback: (status: ControlPlaneStatus) => void): () => void;
   /**
-   * Applied entries from `afterIndex` (absent: now) on. Holds no buffer: a reader that is too far behind is told to
-   * resync. See the store's Subscription.
+   * Applied entries from now on. A reader that is too far behind is told to resync. See the store's Subscription.
    */
   watch(options?: WatchOptions): Subscription;
   /** History records not yet trimmed whose log index is greater than `afterIndex`, in order; for the projector. */

@@ -65,9 +65,9 @@ export function applyEntry(state: StoreState, entry: Entry, logIndex: number): A
   const history = (entry.history ?? []).map((record, seq) =>
     deepFreeze({ id: historyId(logIndex, seq), logIndex, seq, record }),
   );
-  state.appendHistory(history);
+  state.history.append(history);
   if (overlay.trimUpTo !== undefined) {
-    state.trimHistory(overlay.trimUpTo);
+    state.history.trim(overlay.trimUpTo);
   }
   state.logIndex = logIndex;
   state.remember({ id: entry.id, logIndex, isOk: true });
@@ -178,8 +178,8 @@ interface Stamp {
 function stamp(state: StoreState, { kind, base, next, logIndex, nowMs }: Stamp): AnyObject {
   const stored = { ...next, version: logIndex, updatedAtMs: nowMs };
   stored.createdAtMs = base?.createdAtMs ?? nowMs;
-  if (base === undefined && kind === 'task') {
-    (stored as Task).spec = state.sharedTaskSpec(stored as Task);
+  if (kind === 'task' && (base === undefined || (base as Task).nodeId !== (stored as Task).nodeId)) {
+    state.shareParts(stored as Task);
   }
   return deepFreeze(stored);
 }

@@ -1,5 +1,4 @@
 import { encodeCbor, sha256Hex } from '@skep/kernel';
-import type { HistoryEntry } from '@skep/model';
 
 import type { StoreEvent } from './apply.ts';
 import { KINDS, isIgnorable, type Kind } from './objects.ts';
@@ -62,8 +61,13 @@ export class StateDigest {
       }
     }
     this.#dirty = new Map();
+    const { history } = state;
     const tail = sha256Hex(
-      encodeCbor([state.logIndex, historyKey(state.history), [...state.recent.values()].at(-1) ?? null]),
+      encodeCbor([
+        state.logIndex,
+        [history.length, history.firstId, history.lastId],
+        [...state.recent.values()].at(-1) ?? null,
+      ]),
     );
     const hasIgnorable = IGNORABLE_KINDS.some((kind) => state.tables[kind].size > 0);
     const version = hasIgnorable ? DIGEST_VERSION_WITH_IGNORABLE : DIGEST_VERSION;
@@ -100,10 +104,6 @@ export function digestTables(state: StoreState): Readonly<Record<string, string>
       return [kind, `${String(objects.length)}:${sha256Hex(encodeCbor(hashes)).slice(0, 24)}`];
     }),
   );
-}
-
-function historyKey(history: readonly HistoryEntry[]): readonly unknown[] {
-  return [history.length, history[0]?.id ?? '', history.at(-1)?.id ?? ''];
 }
 
 function hex48(value: number): string {

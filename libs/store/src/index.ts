@@ -12,7 +12,7 @@ export { KINDS, KIND_TITLES, isKind, titleOf, type Kind, type NamedKind, type Ob
 export { toEntries, toEntry, type EntryIdentity, type Planned } from './plan.ts';
 export type { StateImage } from './snapshot.ts';
 export { attachmentsOn, servicesThatNeed } from './references.ts';
-export { HISTORY_MAX } from './state.ts';
+export { HISTORY_MAX } from './history-log.ts';
 export { Store } from './store.ts';
 export type { NewObject, Owner, PatchFields, PatchOptions, ReadTx, Scalar, WriteTx } from './tx.ts';
 export { WATCH_ENTRIES_MAX, type Subscription, type WatchOptions, type WatchResult } from './watch.ts';

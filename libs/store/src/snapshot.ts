@@ -21,7 +21,7 @@ export interface StateImage {
 /** Catches the state; costs one list per table, the encoding comes later. */
 export function captureState(state: StoreState): StateImage {
   const tables = KINDS.map((kind) => ({ kind, objects: [...state.tables[kind].values()] as AnyObject[] }));
-  const history = state.history.slice();
+  const history = state.history.copy();
   const recent = [...state.recent.values()];
   const { logIndex } = state;
   return {
@@ -38,7 +38,7 @@ export function captureState(state: StoreState): StateImage {
         }
       }
       yield frame(encodeCbor({ t: 'specs', s: specs.encoded }));
-      yield frame(encodeCbor({ t: 'tail', history, recent }));
+      yield frame(encodeCbor({ t: 'tail', history: history.after(-1, history.length), recent }));
     },
   };
 }
@@ -119,12 +119,12 @@ export function restoreState(bytes: Uint8Array): StoreState {
       restoreTable(state, part['k'], part['o'], specs);
     }
   }
-  state.appendHistory(deepFreeze(tail['history'] as HistoryEntry[]));
+  state.history.append(deepFreeze(tail['history'] as HistoryEntry[]));
   (tail['recent'] as RecentEntry[]).forEach((entry) => state.remember(entry));
   return state;
 }
 
-function restoreTable(state: StoreState, kind: unknown, objects: unknown[], specs: readonly unknown[]): void {
+function restoreTable(state: StoreState, kind: unknown, objects: unknown[], specs: unknown[]): void {
   if (typeof kind !== 'string' || !isKind(kind)) {
     throw new SwarmError(
       'unimplemented',
@@ -134,11 +134,16 @@ function restoreTable(state: StoreState, kind: unknown, objects: unknown[], spec
   for (const packed of objects) {
     const object = packed as AnyObject;
     if (kind === 'task') {
-      const spec = specs[(packed as { spec: number }).spec];
+      const task = object as Task;
+      const index = (packed as { readonly spec: number }).spec;
+      const spec = specs[index];
       if (spec === undefined) {
         throw damaged(`task ${object.id} has no spec`);
       }
-      (object as Task).spec = spec as Task['spec'];
+      task.spec = spec as Task['spec'];
+      state.shareParts(task);
+      // The next tasks with this spec get the service's own at once.
+      specs[index] = task.spec;
     }
     deepFreeze(object);
     state.acquireClaims(kind, undefined, object);
@@ -146,7 +151,7 @@ function restoreTable(state: StoreState, kind: unknown, objects: unknown[], spec
   }
 }
 
-function decodeSpecs(part: Readonly<Record<string, unknown>> | undefined): readonly unknown[] {
+function decodeSpecs(part: Readonly<Record<string, unknown>> | undefined): unknown[] {
   if (part === undefined || !Array.isArray(part['s'])) {
     throw damaged('it has no task specs');
   }

@@ -1,6 +1,7 @@
 import { isDeepEqual } from '@skep/kernel';
-import type { HistoryEntry, Task, TaskSpec } from '@skep/model';
+import type { Task } from '@skep/model';
 
+import { HistoryLog } from './history-log.ts';
 import {
   bucketKeysOf,
   claimsOf,
@@ -76,9 +77,6 @@ export interface RecentEntry {
 /** How many applied entry ids are remembered. */
 export const RECENT_ENTRIES_MAX = 4096;
 
-/** History records kept for projection; the oldest are dropped first. */
-export const HISTORY_MAX = 20_000;
-
 /**
  * The replicated state with its indexes. Objects are immutable; the tables are changed only by applying entries, and
  * in a way that depends on nothing but the entries.
@@ -89,7 +87,7 @@ export class StoreState {
   readonly buckets: BucketTable = newBucketTable();
   readonly claims = new Map<string, Owner>();
   readonly addressCounts = new Map<string, number>();
-  history: HistoryEntry[] = [];
+  readonly history = new HistoryLog();
   readonly recent = new Map<string, RecentEntry>();
 
   get(kind: Kind, id: string): AnyObject | undefined {
@@ -137,20 +135,6 @@ export class StoreState {
     }
   }
 
-  appendHistory(entries: readonly HistoryEntry[]): void {
-    if (entries.length === 0) {
-      return;
-    }
-    this.history.push(...entries);
-    if (this.history.length > HISTORY_MAX * 1.1) {
-      this.history = this.history.slice(-HISTORY_MAX);
-    }
-  }
-
-  trimHistory(upToLogIndex: number): void {
-    this.history = this.history.filter((entry) => entry.logIndex > upToLogIndex);
-  }
-
   remember(entry: RecentEntry): void {
     this.recent.set(entry.id, entry);
     if (this.recent.size > RECENT_ENTRIES_MAX) {
@@ -162,15 +146,21 @@ export class StoreState {
   }
 
   /**
-   * The spec object to keep for a task: the service's own when it is equal in content, so that 100,000 tasks of one
-   * service share one spec in memory. Has no effect on content.
+   * Puts what a new task has in common with its service and its node in the place of copies, so that 100,000 tasks of one
+   * service share one spec and its names in memory. Has no effect on content.
    */
-  sharedTaskSpec(task: Task): TaskSpec {
+  shareParts(task: Task): void {
     const service = this.tables.service.get(task.serviceId);
-    if (service?.specVersion === task.specVersion && isDeepEqual(service.spec.task, task.spec)) {
-      return service.spec.task;
+    if (service !== undefined) {
+      task.serviceId = service.id;
+      task.serviceName = task.serviceName === service.spec.name ? service.spec.name : task.serviceName;
+      const isSame = service.specVersion === task.specVersion && isDeepEqual(service.spec.task, task.spec);
+      task.spec = isSame ? service.spec.task : task.spec;
     }
-    return task.spec;
+    const node = task.nodeId === undefined ? undefined : this.tables.node.get(task.nodeId);
+    if (node !== undefined) {
+      task.nodeId = node.id;
+    }
   }
 
   #countAddress(claim: string, step: 1 | -1): void {

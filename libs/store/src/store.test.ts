@@ -39,6 +39,25 @@ describe('objects', () => {
     expect(() => service.spec.task.container.image === '' || (service.specVersion = 9)).toThrow(TypeError);
   });
 
+  test('tasks share the spec of their service, also after a restore', () => {
+    const { store, driver } = setUp();
+    driver.run((tx) => tx.create('service', aService('s1')));
+    driver.run((tx) => {
+      tx.create('task', aTask('t1', 's1'));
+      tx.create('task', aTask('t2', 's1', { slot: 2 }));
+      tx.create('task', aTask('old', 's1', { slot: 3, specVersion: 0 }));
+    });
+    const restored = new Store();
+    restored.restore(store.snapshot());
+    for (const view of [store.view(), restored.view()]) {
+      const spec = view.get('service', 's1')?.spec.task;
+      expect(view.get('task', 't1')?.spec).toBe(spec);
+      expect(view.get('task', 't2')?.spec).toBe(spec);
+      expect(view.get('task', 'old')?.spec).toEqual(spec);
+    }
+    expect(restored.digest()).toBe(store.digest());
+  });
+
   test('planning changes nothing', () => {
     const { store, driver } = setUp();
     driver.run((tx) => tx.create('service', aService('s1')));

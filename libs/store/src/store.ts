@@ -36,9 +36,7 @@ export class Store {
 
   /** History records not yet trimmed whose log index is greater than `afterIndex`, in order. */
   historyAfter(afterIndex: number, limit = 1000): HistoryEntry[] {
-    const { history } = this.#state;
-    const start = history.findIndex((entry) => entry.logIndex > afterIndex);
-    return start === -1 ? [] : history.slice(start, start + limit);
+    return this.#state.history.after(afterIndex, limit);
   }
 
   /**
@@ -84,6 +82,11 @@ export class Store {
   /** Reads applied entries from a place in the recent past on, without a buffer of its own. */
   watch(options: WatchOptions = {}): Subscription {
     return this.#ring.subscribe(options);
+  }
+
+  /** Entries that are kept because a watcher has not read them yet. */
+  get waitingEntries(): number {
+    return this.#ring.size;
   }
 
   /** Catches the state now, to be encoded piece by piece later. */

@@ -29,28 +29,37 @@ test('a watcher sees every entry after its place, once', () => {
   expect(readyCount).toBe(1);
 });
 
-test('a watcher resumes from an index it knows', () => {
+test('what every watcher has read is let go', () => {
   const store = new Store();
   const driver = new StoreDriver(store);
-  ['a', 'b', 'c'].forEach((id) => create(driver, id));
-  expect(store.watch({ afterIndex: 1 }).poll()).toMatchObject({
-    entries: [{ logIndex: 2 }, { logIndex: 3 }],
-  });
-  expect(store.watch({ afterIndex: 99 }).poll()).toEqual({ type: 'resync', logIndex: 3 });
+  const [quick, slow] = [store.watch(), store.watch()];
+  create(driver, 'a');
+  quick.poll();
+  expect(store.waitingEntries).toBe(1);
+  slow.poll();
+  expect(store.waitingEntries).toBe(0);
+  create(driver, 'b');
+  expect(quick.poll()).toMatchObject({ entries: [{ logIndex: 2 }] });
+  slow.close();
+  expect(store.waitingEntries).toBe(0);
+  quick.close();
+  create(driver, 'c');
+  expect(store.waitingEntries).toBe(0);
+  expect(store.watch().poll()).toEqual({ type: 'entries', entries: [] });
 });
 
 test('a slow watcher is told to resync, and the ring keeps its size', () => {
   const store = new Store();
   const driver = new StoreDriver(store);
   create(driver, 'a');
-  const watch = store.watch({ afterIndex: 0 });
+  const watch = store.watch();
   for (let i = 0; i < WATCH_ENTRIES_MAX * 1.2; i += 1) {
     driver.run((tx) => tx.patch('service', 'a', { jobIteration: i }));
   }
+  expect(store.waitingEntries).toBeLessThanOrEqual(WATCH_ENTRIES_MAX * 1.1);
   expect(watch.poll()).toEqual({ type: 'resync', logIndex: store.logIndex });
   expect(watch.poll()).toEqual({ type: 'entries', entries: [] });
-  const recent = store.watch({ afterIndex: store.logIndex - WATCH_ENTRIES_MAX }).poll(20_000);
-  expect(recent.type === 'entries' && recent.entries.length).toBe(WATCH_ENTRIES_MAX);
+  expect(store.waitingEntries).toBe(0);
 });
 
 test('a restored snapshot makes every watcher resync', () => {

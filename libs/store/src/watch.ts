@@ -1,6 +1,6 @@
 import type { AppliedEntry } from './apply.ts';
 
-/** How many applied entries can be replayed to a watcher that comes back. */
+/** How many applied entries wait for the slowest watcher. */
 export const WATCH_ENTRIES_MAX = 10_000;
 
 /** Changes kept in all, so that a burst of large entries does not hold old objects without limit. */
@@ -13,8 +13,6 @@ export type WatchResult =
   | { readonly type: 'resync'; readonly logIndex: number };
 
 export interface WatchOptions {
-  /** Begin after this log index; absent: from now on. */
-  readonly afterIndex?: number;
   /** Called after an entry was applied, at most once until the next {@link Subscription.poll}. */
   readonly onReady?: () => void;
 }
@@ -32,7 +30,7 @@ interface Reader {
   readonly onReady: (() => void) | undefined;
 }
 
-/** The last applied entries, and who reads them. */
+/** The applied entries that somebody still has to read, for they hold on to objects as they were. */
 export class WatchRing {
   /** Entries with an effect; their log indexes rise but may have gaps. */
   #entries: AppliedEntry[] = [];
@@ -47,8 +45,16 @@ export class WatchRing {
     this.#lastIndex = logIndex;
   }
 
+  get size(): number {
+    return this.#entries.length;
+  }
+
   append(entry: AppliedEntry): void {
     this.#lastIndex = entry.logIndex;
+    if (this.#readers.size === 0) {
+      this.#droppedUpTo = entry.logIndex;
+      return;
+    }
     this.#entries.push(entry);
     this.#eventCount += entry.events.length;
     if (this.#entries.length > WATCH_ENTRIES_MAX * 1.1 || this.#eventCount > WATCH_EVENTS_MAX * 1.1) {
@@ -59,16 +65,14 @@ export class WatchRing {
 
   /** After a restored snapshot everybody has to read anew. */
   reset(logIndex: number): void {
-    this.#entries = [];
-    this.#eventCount = 0;
-    this.#droppedUpTo = logIndex;
     this.#lastIndex = logIndex;
+    this.#clear();
     this.#wake();
   }
 
   subscribe(options: WatchOptions): Subscription {
     const reader: Reader = {
-      position: options.afterIndex ?? this.#lastIndex,
+      position: this.#lastIndex,
       isSignalled: false,
       onReady: options.onReady,
     };
@@ -77,6 +81,7 @@ export class WatchRing {
       poll: (entriesMax = 1000) => this.#poll(reader, entriesMax),
       close: () => {
         this.#readers.delete(reader);
+        this.#clearRead();
       },
     };
   }
@@ -85,12 +90,28 @@ export class WatchRing {
     reader.isSignalled = false;
     if (reader.position < this.#droppedUpTo || reader.position > this.#lastIndex) {
       reader.position = this.#lastIndex;
+      this.#clearRead();
       return { type: 'resync', logIndex: this.#lastIndex };
     }
     const start = this.#firstAfter(reader.position);
     const entries = this.#entries.slice(start, start + entriesMax);
     reader.position = entries.at(-1)?.logIndex ?? reader.position;
+    this.#clearRead();
     return { type: 'entries', entries };
+  }
+
+  /** Readers that keep up are done at the same time again and again: then all of it can go at once. */
+  #clearRead(): void {
+    const last = this.#entries.at(-1)?.logIndex ?? 0;
+    if (this.#entries.length > 0 && [...this.#readers].every(({ position }) => position >= last)) {
+      this.#clear();
+    }
+  }
+
+  #clear(): void {
+    this.#entries = [];
+    this.#eventCount = 0;
+    this.#droppedUpTo = this.#lastIndex;
   }
 
   /** Position in the ring of the first entry after a log index (binary search). */

@@ -14,12 +14,17 @@ export interface FeedDelta {
   readonly ops: readonly StreamOp[];
 }
 
-/** Deltas kept for clients that come back. */
-const RING_MAX = 10_000;
-const RING_OPS_MAX = 50_000;
+/** Removed objects that are remembered for clients that come back; those that are there tell by their version when they changed. */
+const REMOVALS_MAX = 10_000;
 /** Entries are gathered this long before they are sent on: one delta instead of many under load. */
 const GATHER_MS = 20;
 const POLL_ENTRIES_MAX = 500;
+
+interface Removal {
+  readonly rev: number;
+  readonly topic: StreamTopic;
+  readonly id: string;
+}
 
 export interface FeedReader {
   /** New deltas are there. */
@@ -28,12 +33,11 @@ export interface FeedReader {
   onReset(): void;
 }
 
-/** One reading of the store's changes for all stream clients, with a ring of the recent ones. */
+/** One reading of the store's changes for all stream clients. */
 @Injectable()
 export class StateFeed implements OnApplicationShutdown {
-  #ring: FeedDelta[] = [];
-  #ringOps = 0;
-  /** Log index before the oldest delta of the ring. */
+  #removals: Removal[] = [];
+  /** Log index from which on all removals are known. */
   #floor = 0;
   #rev = 0;
   #subscription: Subscription | undefined;
@@ -72,12 +76,18 @@ export class StateFeed implements OnApplicationShutdown {
     return () => this.#readers.delete(reader);
   }
 
-  /** The deltas after `rev`; undefined when the ring does not reach back so far, or `rev` is not known here yet. */
-  since(rev: number): readonly FeedDelta[] | undefined {
-    if (rev < this.#floor || rev > this.#rev) {
-      return undefined;
-    }
-    return this.#ring.filter((delta) => delta.rev > rev);
+  /** Whether it is known what changed after `rev`. */
+  reaches(rev: number): boolean {
+    return rev >= this.#floor && rev <= this.#rev;
+  }
+
+  /** Ids of what was made, changed or removed after a log index that the feed {@link reaches}. */
+  changedSince(rev: number, topic: StreamTopic): string[] {
+    const there = this.controlPlane.view((tx) => tx.list(KIND_OF_TOPIC[topic]));
+    return [
+      ...this.#removals.filter((removal) => removal.topic === topic && removal.rev > rev),
+      ...there.filter(({ version }) => version > rev),
+    ].map(({ id }) => id);
   }
 
   /** Brings the feed up to the state as it is, so that a snapshot read now belongs to {@link rev}. */
@@ -98,7 +108,8 @@ export class StateFeed implements OnApplicationShutdown {
       }
       for (const entry of result.entries) {
         for (const event of entry.events) {
-          const op = toOp(event);
+          // Without readers it is enough to know what is gone.
+          const op = this.#readers.size > 0 || event.op === 'remove' ? toOp(event) : undefined;
           if (op !== undefined) {
             ops.push(op);
           }
@@ -118,12 +129,10 @@ export class StateFeed implements OnApplicationShutdown {
     }
   }
 
-  /** All rows of a topic now. */
-  snapshot(topic: StreamTopic): readonly (readonly [id: string, row: Readonly<Record<string, unknown>>])[] {
+  /** What makes the rows of a topic as they are now, whenever it is called. */
+  snapshot(topic: StreamTopic): readonly (() => Readonly<Record<string, unknown>>)[] {
     const kind = KIND_OF_TOPIC[topic];
-    return this.controlPlane.view((tx) =>
-      tx.list(kind).map((object) => [object.id, toRow(kind, object)] as const),
-    );
+    return this.controlPlane.view((tx) => tx.list(kind).map((object) => () => toRow(kind, object)));
   }
 
   /** One row now; undefined when it is gone. */
@@ -146,12 +155,14 @@ export class StateFeed implements OnApplicationShutdown {
   }
 
   #append(delta: FeedDelta): void {
-    this.#ring.push(delta);
-    this.#ringOps += delta.ops.length;
-    while (this.#ring.length > RING_MAX || (this.#ringOps > RING_OPS_MAX && this.#ring.length > 1)) {
-      const dropped = this.#ring.shift();
-      this.#ringOps -= dropped?.ops.length ?? 0;
-      this.#floor = dropped?.rev ?? this.#floor;
+    for (const [topic, sign, id] of delta.ops) {
+      if (sign === '-') {
+        this.#removals.push({ rev: delta.rev, topic, id });
+      }
+    }
+    if (this.#removals.length > REMOVALS_MAX * 1.1) {
+      const dropped = this.#removals.splice(0, this.#removals.length - REMOVALS_MAX);
+      this.#floor = dropped.at(-1)?.rev ?? this.#floor;
     }
     this.#readers.forEach((reader) => {
       reader.onDelta(delta);
@@ -159,8 +170,7 @@ export class StateFeed implements OnApplicationShutdown {
   }
 
   #reset(): void {
-    this.#ring = [];
-    this.#ringOps = 0;
+    this.#removals = [];
     this.#rev = this.controlPlane.appliedRev();
     this.#floor = this.#rev;
   }

@@ -1,3 +1,5 @@
+import { setImmediate as nextTurn } from 'node:timers/promises';
+
 import type { StreamOp, StreamServerFrame, StreamTopic } from '@skep/contract';
 
 import type { FeedDelta, FeedReader, StateFeed } from './state-feed.ts';
@@ -9,7 +11,8 @@ const SNAPSHOT_ROWS = 2000;
 
 export interface StreamSocket {
   readonly bufferedAmount: number;
-  send(text: string): void;
+  /** `written`: the text has left for the network, or never will. */
+  send(text: string, written?: () => void): void;
 }
 
 /** Text of a delta's ops, made once for all clients that see the same topics. */
@@ -25,11 +28,13 @@ export class StreamClient implements FeedReader {
   readonly #feed: StateFeed;
   readonly #topics: ReadonlySet<StreamTopic>;
   readonly #topicsKey: string;
-  /** Changes since the client became slow: topic and id. */
+  /** Changes that the client has not been told of: topic and id. */
   readonly #dirty = new Map<StreamTopic, Set<string>>();
   #rev = 0;
   #isSlow = false;
   #isIdle = false;
+  /** Names the snapshot that is being sent. */
+  #sending: object | undefined;
   #timer: NodeJS.Timeout | undefined;
   readonly #unsubscribe: () => void;
 
@@ -42,6 +47,7 @@ export class StreamClient implements FeedReader {
   }
 
   close(): void {
+    this.#sending = undefined;
     clearTimeout(this.#timer);
     this.#unsubscribe();
   }
@@ -52,35 +58,65 @@ export class StreamClient implements FeedReader {
 
   /** Sends what came after `rev`; false when that is not known any more, and a snapshot is needed. */
   resume(rev: number): boolean {
-    const deltas = this.#feed.since(rev);
-    if (deltas === undefined) {
+    if (!this.#feed.reaches(rev)) {
       return false;
     }
     this.#rev = rev;
-    for (const delta of deltas) {
-      this.#sendDelta(delta);
+    for (const topic of this.#topics) {
+      const ids = this.#feed.changedSince(rev, topic);
+      if (ids.length > 0) {
+        this.#dirty.set(topic, new Set(ids));
+      }
     }
+    this.#catchUp();
     return true;
   }
 
-  /** Sends the whole state of the topics. */
-  sendSnapshot(): void {
+  /**
+   * Sends the whole state of the topics as it is now. Of a large one others get their turn between two frames, and no frame
+   * is made before the last but one has left; what changes meanwhile follows when it is through.
+   */
+  async sendSnapshot(): Promise<void> {
     this.#dirty.clear();
     this.#isSlow = false;
     const { rev } = this.#feed;
-    for (const topic of this.#topics) {
-      const rows = this.#feed.snapshot(topic).map(([, row]) => row);
-      const cols = [...new Set(rows.flatMap((row) => Object.keys(row)))];
+    const sending = {};
+    this.#sending = sending;
+    const topics = [...this.#topics].map((topic) => ({ topic, rows: this.#feed.snapshot(topic) }));
+    let written = Promise.resolve();
+    let sinceTurn = 0;
+    for (const { topic, rows } of topics) {
       let part = 0;
       do {
-        const slice = rows.slice(part * SNAPSHOT_ROWS, (part + 1) * SNAPSHOT_ROWS);
+        const slice = rows.slice(part * SNAPSHOT_ROWS, (part + 1) * SNAPSHOT_ROWS).map((toRow) => toRow());
         const last = (part + 1) * SNAPSHOT_ROWS >= rows.length;
+        const cols = [...new Set(slice.flatMap((row) => Object.keys(row)))];
         const values = slice.map((row) => cols.map((col) => row[col] ?? null));
-        this.send({ t: 'snap', topic, rev, part, last, cols, rows: values });
+        const before = written;
+        written = this.#write({ t: 'snap', topic, rev, part, last, cols, rows: values });
         part += 1;
+        sinceTurn += slice.length;
+        if (sinceTurn >= SNAPSHOT_ROWS) {
+          sinceTurn = 0;
+          await before;
+          await nextTurn();
+          if (this.#sending !== sending) {
+            return;
+          }
+        }
       } while (part * SNAPSHOT_ROWS < rows.length);
     }
+    this.#sending = undefined;
     this.#rev = rev;
+    this.#catchUp();
+  }
+
+  #write(frame: StreamServerFrame): Promise<void> {
+    return new Promise((resolve) => {
+      this.#socket.send(JSON.stringify(frame), () => {
+        resolve();
+      });
+    });
   }
 
   /** A hidden tab gets marks only, until it is active again. */
@@ -93,6 +129,9 @@ export class StreamClient implements FeedReader {
 
   /** Tells the client that it is up to date, as a sign of life and a newer place to resume from. */
   mark(nowMs: number): void {
+    if (this.#sending !== undefined) {
+      return;
+    }
     const isWhole = !this.#isSlow && this.#dirty.size === 0;
     if (isWhole) {
       this.#rev = Math.max(this.#rev, this.#feed.rev);
@@ -101,7 +140,7 @@ export class StreamClient implements FeedReader {
   }
 
   onDelta(delta: FeedDelta): void {
-    if (this.#isIdle || this.#isSlow || this.#dirty.size > 0) {
+    if (this.#sending !== undefined || this.#isIdle || this.#isSlow || this.#dirty.size > 0) {
       this.#remember(delta.ops);
       return;
     }
@@ -116,7 +155,7 @@ export class StreamClient implements FeedReader {
 
   onReset(): void {
     this.send({ t: 'gap', why: 'compacted' });
-    this.sendSnapshot();
+    void this.sendSnapshot();
   }
 
   #sendDelta(delta: FeedDelta): void {
@@ -160,7 +199,7 @@ export class StreamClient implements FeedReader {
   }
 
   #catchUp(): void {
-    if (this.#isSlow || this.#isIdle || this.#dirty.size === 0) {
+    if (this.#sending !== undefined || this.#isSlow || this.#isIdle || this.#dirty.size === 0) {
       return;
     }
     this.#feed.flush();

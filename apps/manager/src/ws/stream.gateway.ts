@@ -153,8 +153,7 @@ export class StreamGateway
     session.client = client;
     const { epoch } = this.health;
     const isSameEpoch = frame.resume?.epoch === epoch;
-    const canResume =
-      frame.resume !== undefined && isSameEpoch && this.feed.since(frame.resume.rev) !== undefined;
+    const canResume = frame.resume !== undefined && isSameEpoch && this.feed.reaches(frame.resume.rev);
     client.send(this.#welcome(principal, epoch, canResume));
     if (canResume && frame.resume !== undefined && client.resume(frame.resume.rev)) {
       return;
@@ -162,7 +161,7 @@ export class StreamGateway
     if (frame.resume !== undefined) {
       client.send({ t: 'gap', why: isSameEpoch ? 'compacted' : 'epoch' });
     }
-    client.sendSnapshot();
+    void client.sendSnapshot();
   }
 
   #welcome(principal: Principal, epoch: string, resumed: boolean): StreamServerFrame {

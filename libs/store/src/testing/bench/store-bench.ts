@@ -1,13 +1,24 @@
+import { parseArgs } from 'node:util';
+
+import type { BenchFigure } from '@skep/kernel/testing';
+import type { Service } from '@skep/model';
+
 import { encodeEntry, toEntries } from '../../index.ts';
 import { Store } from '../../store.ts';
 import { aService, aTask } from '../objects.ts';
 
 /**
- * The store under 100,000 tasks of 1,000 services: apply, list by service, snapshot, restore, memory.
- * Usage: node store-bench.ts [tasks]
+ * The store under 100,000 tasks of 1,000 services: apply, list by service, snapshot, restore, and the heap that a service and
+ * a task take.
+ * Usage: node store-bench.ts [tasks] [--scale 10], always as JSON
  */
-const TASKS = Number(process.argv[2] ?? 100_000);
-const SERVICES = Math.max(1, TASKS / 100);
+const { values, positionals } = parseArgs({
+  options: { scale: { type: 'string', default: '1' }, json: { type: 'boolean' } },
+  allowPositionals: true,
+});
+const TASKS = Math.round(Number(positionals[0] ?? 100_000) * Number(values.scale));
+const TASKS_EACH = 100;
+const SERVICES = Math.max(1, Math.ceil(TASKS / TASKS_EACH));
 
 /** Processor time, so that other work on the machine does not show. */
 function timed<T>(fn: () => T): { readonly value: T; readonly ms: number } {
@@ -22,6 +33,13 @@ let ids = 0;
 let logIndex = 0;
 const newId = (): string => `e${String((ids += 1))}`;
 
+/** Bytes of heap after all that is not needed went; managers compare digests all the time. */
+function heap(): number {
+  store.digest();
+  globalThis.gc?.();
+  return process.memoryUsage().heapUsed;
+}
+
 function entriesOf(fn: Parameters<Store['plan']>[0]): Uint8Array[] {
   return toEntries(store.plan(fn, { nowMs: 1 }), { newId }).map(encodeEntry);
 }
@@ -30,40 +48,78 @@ function applyAll(entries: readonly Uint8Array[]): number {
   return timed(() => entries.forEach((bytes) => store.apply(bytes, (logIndex += 1)))).ms;
 }
 
+const idOf = (index: number): string => `service${String(index).padStart(18, '0')}`;
+
+/** As people write them. */
+function specOf(index: number): Service['spec'] {
+  const name = `app-${String(index)}`;
+  return {
+    name,
+    labels: { 'com.example.team': `team-${String(index % 20)}` },
+    mode: { type: 'replicated', replicas: TASKS_EACH },
+    task: {
+      container: {
+        image: `registry.example.com/shop/app:1.${String(index % 7)}@sha256:${'ab'.repeat(32)}`,
+        env: ['PORT=80', `NAME=${name}`, 'LOG_LEVEL=info'],
+        mounts: [{ type: 'volume', source: `data-${String(index)}`, target: '/data' }],
+      },
+    },
+  };
+}
+
+const emptyBytes = heap();
 applyAll(
   entriesOf((tx) => {
     for (let i = 0; i < SERVICES; i += 1) {
-      tx.create('service', aService(`s${String(i)}`));
+      tx.create('service', aService(idOf(i), { spec: specOf(i) }));
     }
   }),
 );
+const servicesBytes = heap() - emptyBytes;
 const created = applyAll(
   entriesOf((tx) => {
     for (let i = 0; i < TASKS; i += 1) {
-      const serviceId = `s${String(Math.floor(i / 100))}`;
-      tx.create('task', aTask(`t${String(i)}`, serviceId, { slot: (i % 100) + 1 }));
+      const index = Math.floor(i / TASKS_EACH);
+      const { name, task: spec } = specOf(index);
+      const slot = (i % TASKS_EACH) + 1;
+      const id = `task${String(i).padStart(21, '0')}`;
+      tx.create('task', aTask(id, idOf(index), { slot, spec, serviceName: name }));
     }
   }),
 );
 const updated = applyAll(
   entriesOf((tx) => {
-    for (let i = 0; i < TASKS; i += 1) {
-      tx.setTaskStatus(`t${String(i)}`, { state: 'running', atMs: 2, message: 'started' });
+    for (const { id } of tx.list('task')) {
+      tx.setTaskStatus(id, { state: 'running', atMs: 2, message: 'started' });
     }
   }),
 );
+const tasksBytes = heap() - emptyBytes - servicesBytes;
 const list = timed(() => {
   for (let i = 0; i < 1000; i += 1) {
-    store.view().tasksByService(`s${String(i % SERVICES)}`);
+    store.view().tasksByService(idOf(i % SERVICES));
   }
 });
 const snapshot = timed(() => store.snapshot());
+const restored = new Store();
+const beforeRestore = heap();
 const restore = timed(() => {
-  new Store().restore(snapshot.value);
+  restored.restore(snapshot.value);
 });
-globalThis.gc?.();
+restored.digest();
+const restoredBytes = heap() - beforeRestore;
+const table: BenchFigure[] = [
+  {
+    work: 'heap of a service in the store',
+    unit: 'KB',
+    value: servicesBytes / SERVICES / 1000,
+  },
+  { work: 'heap of a task in the store', unit: 'KB', value: tasksBytes / TASKS / 1000 },
+];
 process.stdout.write(
   `${JSON.stringify({
+    table,
+    services: SERVICES,
     tasks: TASKS,
     createPerSecond: Math.round((TASKS / created) * 1000),
     statusPerSecond: Math.round((TASKS / updated) * 1000),
@@ -71,6 +127,9 @@ process.stdout.write(
     snapshotMs: Math.round(snapshot.ms),
     snapshotMiB: Math.round(snapshot.value.byteLength / 2 ** 20),
     restoreMs: Math.round(restore.ms),
+    heapBytesPerService: Math.round(servicesBytes / SERVICES),
+    heapBytesPerTask: Math.round(tasksBytes / TASKS),
+    heapBytesPerTaskRestored: Math.round((restoredBytes - servicesBytes) / TASKS),
     heapMiB: Math.round(process.memoryUsage().heapUsed / 2 ** 20),
   })}\n`,
 );

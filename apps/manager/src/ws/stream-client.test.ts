@@ -1,0 +1,43 @@
+import { setImmediate as nextTurn } from 'node:timers/promises';
+
+import { expect, test } from 'vitest';
+
+import type { StateFeed } from './state-feed.ts';
+import { StreamClient } from './stream-client.ts';
+
+const TASKS = 20_000;
+const FRAMES = TASKS / 2_000;
+
+test('a large snapshot goes on as soon as the socket has written, two frames ahead and no more', async () => {
+  let made = 0;
+  const rows = Array.from({ length: TASKS }, (_, index) => () => {
+    made += 1;
+    return { id: String(index) };
+  });
+  const feed = {
+    rev: 7,
+    snapshot: () => rows,
+    subscribe: () => () => undefined,
+  } as unknown as StateFeed;
+  const waiting: (() => void)[] = [];
+  let sent = 0;
+  const socket = {
+    bufferedAmount: 0,
+    send: (_text: string, written?: () => void) => {
+      sent += 1;
+      waiting.push(written ?? (() => undefined));
+    },
+  };
+  const whole = new StreamClient(socket, feed, ['tasks']).sendSnapshot();
+  for (let done = 0; done < FRAMES; done += 1) {
+    // A few turns of the program, and no clock.
+    await nextTurn();
+    await nextTurn();
+    await nextTurn();
+    expect(sent).toBe(Math.min(done + 2, FRAMES));
+    expect(made).toBe(sent * 2_000);
+    waiting.shift()?.();
+  }
+  await whole;
+  expect(sent).toBe(FRAMES);
+});

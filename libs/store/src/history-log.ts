@@ -1,0 +1,133 @@
+import { decodeCbor, encodeCbor } from '@skep/kernel';
+import type { HistoryEntry } from '@skep/model';
+
+import { deepFreeze } from './freeze.ts';
+
+/** History records kept for projection; the oldest are dropped first. */
+export const HISTORY_MAX = 20_000;
+
+/** Records that are packed together. */
+const PACK_MAX = 256;
+
+interface Pack {
+  readonly bytes: Uint8Array;
+  readonly count: number;
+  readonly lastLogIndex: number;
+}
+
+/**
+ * The history records of a state, oldest first. Nearly all of them were read long ago and stay for a database that is away: they
+ * are kept as bytes, a third of the size.
+ */
+export class HistoryLog {
+  #packs: Pack[] = [];
+  /** Records at the beginning of the first pack that are gone. */
+  #skipped = 0;
+  #latest: HistoryEntry[] = [];
+  #length = 0;
+  #firstId: string | undefined;
+
+  get length(): number {
+    return this.#length;
+  }
+
+  /** '' when there is none. */
+  get firstId(): string {
+    const [first] = this.#firstId === undefined ? this.after(-1, 1) : [];
+    this.#firstId ??= first?.id ?? '';
+    return this.#firstId;
+  }
+
+  /** '' when there is none. */
+  get lastId(): string {
+    return this.#latest.at(-1)?.id ?? '';
+  }
+
+  append(entries: readonly HistoryEntry[]): void {
+    if (entries.length === 0) {
+      return;
+    }
+    for (const entry of entries) {
+      // One is always left, so that the last is at hand.
+      if (this.#latest.length === PACK_MAX) {
+        this.#pack();
+      }
+      this.#latest.push(entry);
+    }
+    this.#length += entries.length;
+    this.#firstId = this.#firstId === '' ? undefined : this.#firstId;
+    if (this.#length > HISTORY_MAX * 1.1) {
+      this.#drop(this.#length - HISTORY_MAX);
+    }
+  }
+
+  /** Drops the records up to a log index. */
+  trim(upToLogIndex: number): void {
+    const kept = this.after(upToLogIndex, this.#length).length;
+    this.#drop(this.#length - kept);
+  }
+
+  /** The first records whose log index is greater than `logIndex`, at most `limit`. */
+  after(logIndex: number, limit: number): HistoryEntry[] {
+    const found: HistoryEntry[] = [];
+    for (const part of this.#parts(logIndex)) {
+      for (const entry of part) {
+        if (found.length >= limit) {
+          return found;
+        }
+        if (entry.logIndex > logIndex) {
+          found.push(entry);
+        }
+      }
+    }
+    return found;
+  }
+
+  /** As it is now, whatever is appended later. */
+  copy(): HistoryLog {
+    const copy = new HistoryLog();
+    copy.#packs = [...this.#packs];
+    copy.#skipped = this.#skipped;
+    copy.#latest = [...this.#latest];
+    copy.#length = this.#length;
+    return copy;
+  }
+
+  *#parts(afterLogIndex: number): Iterable<readonly HistoryEntry[]> {
+    for (const [place, pack] of this.#packs.entries()) {
+      if (pack.lastLogIndex > afterLogIndex) {
+        const entries = unpack(pack);
+        yield place === 0 ? entries.slice(this.#skipped) : entries;
+      }
+    }
+    yield this.#latest;
+  }
+
+  #pack(): void {
+    const entries = this.#latest;
+    const lastLogIndex = entries.at(-1)?.logIndex ?? 0;
+    // A copy of its own: the encoder's buffer may be larger.
+    this.#packs.push({ bytes: encodeCbor(entries).slice(), count: entries.length, lastLogIndex });
+    this.#latest = [];
+  }
+
+  #drop(count: number): void {
+    this.#length -= count;
+    this.#skipped += count;
+    this.#firstId = undefined;
+    let [first] = this.#packs;
+    while (first !== undefined && this.#skipped >= first.count) {
+      this.#skipped -= first.count;
+      this.#packs.shift();
+      [first] = this.#packs;
+    }
+    if (first === undefined) {
+      this.#latest = this.#latest.slice(this.#skipped);
+      this.#skipped = 0;
+    }
+  }
+}
+
+function unpack({ bytes }: Pack): HistoryEntry[] {
+  return deepFreeze(decodeCbor(bytes) as HistoryEntry[]);
+}
