@@ -42,10 +42,11 @@ function followersFirst(tx: ReadTx, tasks: readonly Task[]): readonly Task[] {
   if (first === undefined || tasks.length === 1) {
     return tasks;
   }
-  const seen = new Set<number>();
   const followed = new Set<number>();
-  for (const { slot } of tx.tasksByService(first.serviceId)) {
-    (seen.has(slot) ? followed : seen).add(slot);
+  for (const slot of new Set(tasks.map((task) => task.slot))) {
+    if (tx.tasksBySlot(first.serviceId, slot).length > 1) {
+      followed.add(slot);
+    }
   }
   return [...tasks].sort((a, b) => Number(followed.has(b.slot)) - Number(followed.has(a.slot)));
 }

@@ -25,7 +25,7 @@ export class GenericPool {
       if (typeof value !== 'number' || value === 0) {
         continue;
       }
-      const names = [...(this.#names.get(kind) ?? [])].sort().slice(0, value);
+      const names = firstNames(this.#names.get(kind), value);
       if (names.length === value) {
         taken.push(...names.map((name) => ({ kind, value: name })));
       } else {
@@ -57,4 +57,16 @@ export class GenericPool {
       }
     }
   }
+}
+
+/** Nearly all ask for one piece, and that needs no sorting. */
+function firstNames(names: ReadonlySet<string> | undefined, count: number): string[] {
+  if (names === undefined || count > 1) {
+    return [...(names ?? [])].sort().slice(0, count);
+  }
+  let first: string | undefined;
+  for (const name of names) {
+    first = first === undefined || name < first ? name : first;
+  }
+  return first === undefined ? [] : [first];
 }

@@ -23,6 +23,8 @@ const NO_GENERIC: readonly GenericResource[] = [];
 export class NodeSet {
   readonly #nodes = new Map<string, NodeInfo>();
   readonly #bookings = new Map<string, Booking>();
+  /** Bookings by service. */
+  readonly #countByService = new Map<string, number>();
 
   static fromStore(tx: ReadTx): NodeSet {
     const set = new NodeSet();
@@ -41,6 +43,11 @@ export class NodeSet {
 
   get size(): number {
     return this.#nodes.size;
+  }
+
+  /** Whether any node has a task of the service. */
+  hasTasksOf(serviceId: string): boolean {
+    return this.#countByService.has(serviceId);
   }
 
   /** Takes a node as it is now; undefined: it is gone. */
@@ -117,10 +124,21 @@ export class NodeSet {
     if (before !== undefined) {
       book(this.#nodes.get(before.nodeId), before, -1);
       this.#bookings.delete(id);
+      this.#countService(before.serviceId, -1);
     }
     if (after !== undefined) {
       book(this.#nodes.get(after.nodeId), after, 1);
       this.#bookings.set(id, after);
+      this.#countService(after.serviceId, 1);
+    }
+  }
+
+  #countService(serviceId: string, step: 1 | -1): void {
+    const count = (this.#countByService.get(serviceId) ?? 0) + step;
+    if (count === 0) {
+      this.#countByService.delete(serviceId);
+    } else {
+      this.#countByService.set(serviceId, count);
     }
   }
 }

@@ -39,7 +39,13 @@ export function scheduleGroup(
     }
   }
   const { serviceId, spread } = demand;
-  const tree = new SpreadTree(candidates, { serviceId, spread, nowMs });
+  const tree = new SpreadTree(candidates, {
+    serviceId,
+    spread,
+    nowMs,
+    taskCount: taskIds.length,
+    isNew: !nodes.hasTasksOf(serviceId),
+  });
   const placed: Placed[] = [];
   for (const taskId of taskIds) {
     let generic: readonly GenericResource[] = [];

@@ -17,6 +17,16 @@ interface Branch {
   readonly heap: Candidate[];
 }
 
+interface SpreadOptions {
+  readonly serviceId: string;
+  readonly spread: readonly string[];
+  readonly nowMs: number;
+  /** How many tasks will be given at most. */
+  readonly taskCount: number;
+  /** No node has a task of the service yet. */
+  readonly isNew: boolean;
+}
+
 /**
  * Orders candidate nodes for one service: evenly over the values of the preferences (outermost first), then away from
  * nodes where it failed often, then to the node with the fewest tasks of the service, then with the fewest tasks at
@@ -26,13 +36,14 @@ export class SpreadTree {
   readonly #serviceId: string;
   readonly #root: Branch;
   readonly #nowMs: number;
+  readonly #taskCount: number;
+  readonly #isNew: boolean;
 
-  constructor(
-    candidates: readonly NodeInfo[],
-    options: { readonly serviceId: string; readonly spread: readonly string[]; readonly nowMs: number },
-  ) {
+  constructor(candidates: readonly NodeInfo[], options: SpreadOptions) {
     this.#serviceId = options.serviceId;
     this.#nowMs = options.nowMs;
+    this.#taskCount = options.taskCount;
+    this.#isNew = options.isNew;
     this.#root = this.#grow(candidates, options.spread);
   }
 
@@ -50,7 +61,7 @@ export class SpreadTree {
     const hasRoom = assign(best.info);
     best.serviceCount = best.info.countOf(this.#serviceId);
     if (hasRoom) {
-      this.#siftDown(leaf.heap, 0);
+      siftDown(leaf.heap, 0, isBetter);
     } else {
       this.#dropFirst(leaf.heap);
     }
@@ -61,7 +72,7 @@ export class SpreadTree {
   }
 
   #grow(infos: readonly NodeInfo[], spread: readonly string[]): Branch {
-    const taskCount = infos.reduce((sum, info) => sum + info.countOf(this.#serviceId), 0);
+    const taskCount = this.#isNew ? 0 : infos.reduce((sum, info) => sum + info.countOf(this.#serviceId), 0);
     const [preference, ...rest] = spread;
     if (preference === undefined) {
       return { taskCount, children: [], heap: this.#heapify(infos) };
@@ -105,52 +116,92 @@ export class SpreadTree {
     return path;
   }
 
+  /** The nodes of a leaf that can get a task: more than there are tasks need not be put in order. */
   #heapify(infos: readonly NodeInfo[]): Candidate[] {
-    const heap = infos.map((info) => ({
+    const heap = infos.slice(0, this.#taskCount).map((info) => this.#candidate(info));
+    if (infos.length > heap.length) {
+      this.#keepBest(heap, infos);
+    }
+    heapify(heap, isBetter);
+    return heap;
+  }
+
+  #candidate(info: NodeInfo): Candidate {
+    return {
       info,
       isSuspect: info.hasFailedOften(this.#serviceId, this.#nowMs),
-      serviceCount: info.countOf(this.#serviceId),
-    }));
-    for (let i = (heap.length >>> 1) - 1; i >= 0; i -= 1) {
-      this.#siftDown(heap, i);
+      serviceCount: this.#isNew ? 0 : info.countOf(this.#serviceId),
+    };
+  }
+
+  /** Puts better ones of the other nodes in the place of the worst. */
+  #keepBest(heap: Candidate[], infos: readonly NodeInfo[]): void {
+    heapify(heap, isWorse);
+    for (let index = heap.length; index < infos.length; index += 1) {
+      const info = infos[index];
+      const worst = heap[0];
+      // Most are told by this alone, without looking at what they have of the service.
+      const isHopeless =
+        info === undefined ||
+        worst === undefined ||
+        (!worst.isSuspect && worst.serviceCount === 0 && info.taskCount > worst.info.taskCount);
+      if (isHopeless) {
+        continue;
+      }
+      const candidate = this.#candidate(info);
+      if (isBetter(candidate, worst)) {
+        heap[0] = candidate;
+        siftDown(heap, 0, isWorse);
+      }
     }
-    return heap;
   }
 
   #dropFirst(heap: Candidate[]): void {
     const last = heap.pop();
     if (last !== undefined && heap.length > 0) {
       heap[0] = last;
-      this.#siftDown(heap, 0);
+      siftDown(heap, 0, isBetter);
     }
   }
+}
 
-  #siftDown(heap: Candidate[], start: number): void {
-    let parent = start;
-    for (;;) {
-      let best = parent;
-      for (const child of [2 * parent + 1, 2 * parent + 2]) {
-        if (child < heap.length && this.#isBetter(heap[child], heap[best])) {
-          best = child;
-        }
-      }
-      if (best === parent) {
-        return;
-      }
-      [heap[parent], heap[best]] = [heap[best] as Candidate, heap[parent] as Candidate];
-      parent = best;
-    }
+type Order = (a: Candidate, b: Candidate) => boolean;
+
+/** A total order: no two are equal. */
+function isBetter(a: Candidate, b: Candidate): boolean {
+  const order =
+    Number(a.isSuspect) - Number(b.isSuspect) ||
+    a.serviceCount - b.serviceCount ||
+    a.info.taskCount - b.info.taskCount;
+  return order === 0 ? a.info.id < b.info.id : order < 0;
+}
+
+const isWorse: Order = (a, b) => isBetter(b, a);
+
+function heapify(heap: Candidate[], isFirst: Order): void {
+  for (let i = (heap.length >>> 1) - 1; i >= 0; i -= 1) {
+    siftDown(heap, i, isFirst);
   }
+}
 
-  #isBetter(a: Candidate | undefined, b: Candidate | undefined): boolean {
-    if (a === undefined || b === undefined) {
-      return a !== undefined;
+function siftDown(heap: Candidate[], start: number, isFirst: Order): void {
+  const moving = heap[start];
+  let place = start;
+  while (moving !== undefined) {
+    const [left, right] = [heap[2 * place + 1], heap[2 * place + 2]];
+    if (left === undefined) {
+      break;
     }
-    const order =
-      Number(a.isSuspect) - Number(b.isSuspect) ||
-      a.serviceCount - b.serviceCount ||
-      a.info.taskCount - b.info.taskCount;
-    return order === 0 ? a.info.id < b.info.id : order < 0;
+    const isRight = right !== undefined && isFirst(right, left);
+    const next = isRight ? right : left;
+    if (!isFirst(next, moving)) {
+      break;
+    }
+    heap[place] = next;
+    place = 2 * place + (isRight ? 2 : 1);
+  }
+  if (moving !== undefined) {
+    heap[place] = moving;
   }
 }
 

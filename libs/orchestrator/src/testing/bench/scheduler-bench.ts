@@ -1,55 +1,162 @@
-import { aSpec } from '../test-store.ts';
-import type { Service } from '@skep/model';
+import { parseArgs } from 'node:util';
+
+import type { BenchFigure } from '@skep/kernel/testing';
+import type { GenericResource, Node, Service, ServiceSpec } from '@skep/model';
+
 import { demandOf } from '../../scheduler/demand.ts';
 import { NodeSet } from '../../scheduler/node-set.ts';
 import { scheduleGroup } from '../../scheduler/schedule.ts';
+import { aSpec } from '../test-store.ts';
 
 /**
- * Placements per second of processor time on many nodes, in groups of equal tasks, with reservations, a constraint and
- * a preference. Usage: node scheduler-bench.ts [nodes] [tasks] [tasks per group]
+ * Placements per second of processor time on many nodes. First services of equal tasks with reservations, a constraint and
+ * a preference; then, with a fifth of the tasks each, services that ask for more, and small ones.
+ * Usage: node scheduler-bench.ts [--json] [nodes] [tasks] [tasks per service]
  */
-const [NODES = 10_000, TASKS = 1_000_000, GROUP = 1000] = process.argv.slice(2).map(Number);
+const { positionals } = parseArgs({ options: { json: { type: 'boolean' } }, allowPositionals: true });
+const [NODES = 10_000, TASKS = 1_000_000, GROUP = 1000] = positionals.map(Number);
 
-const nodes = new NodeSet();
-for (let i = 0; i < NODES; i += 1) {
-  const id = `n${String(i)}`;
-  nodes.syncNode(id, {
+const GPUS: GenericResource[] = Array.from({ length: 64 }, (_, index) => ({
+  kind: 'gpu',
+  value: `gpu${String(index)}`,
+}));
+
+function nodeOf(index: number): Node {
+  const id = `n${String(index)}`;
+  return {
     id,
     version: 1,
     createdAtMs: 0,
     updatedAtMs: 0,
-    spec: { role: 'worker', availability: 'active', labels: { zone: `z${String(i % 3)}`, disk: 'ssd' } },
+    spec: {
+      role: 'worker',
+      availability: 'active',
+      labels: { zone: `z${String(index % 3)}`, rack: `r${String(index % 97)}`, disk: 'ssd' },
+    },
     description: {
       hostname: id,
       platform: { os: 'linux', architecture: 'x86_64' },
-      resources: { nanoCpus: 64e9, memoryBytes: 2 ** 38 },
-      engine: { version: '1' },
+      resources: { nanoCpus: 64e9, memoryBytes: 2 ** 38, generic: GPUS },
+      engine: { version: '1', plugins: [{ type: 'Volume', name: 'nfs' }] },
     },
     status: { state: 'ready', addr: '10.0.0.1' },
-  });
+  };
 }
-const start = process.cpuUsage();
-let placed = 0;
-for (let group = 0; group * GROUP < TASKS; group += 1) {
-  const spec = aSpec(`s${String(group)}`, {
-    task: {
-      container: { image: 'sample' },
-      resources: { reservations: { nanoCpus: 1e7, memoryBytes: 2 ** 20 } },
-      placement: { constraints: ['node.labels.disk==ssd'], preferences: [{ spread: 'node.labels.zone' }] },
-    },
-  });
-  const service = { id: spec.name, spec } as Service;
-  const demand = demandOf(service, { spec: spec.task });
-  const ids = Array.from({ length: GROUP }, (_value, index) => `t${String(group)}.${String(index)}`);
-  placed += scheduleGroup(nodes, demand, ids, 0).placed.length;
+
+type Asked = Partial<Pick<ServiceSpec, 'endpoint'>> & { readonly task?: Partial<ServiceSpec['task']> };
+
+const RESERVED = { nanoCpus: 1e7, memoryBytes: 2 ** 20 };
+const USUAL: Asked = {
+  task: {
+    resources: { reservations: RESERVED },
+    placement: { constraints: ['node.labels.disk==ssd'], preferences: [{ spread: 'node.labels.zone' }] },
+  },
+};
+
+interface Row {
+  readonly services: string;
+  readonly groupSize: number;
+  /** What the service with this number asks for. */
+  readonly asked: (index: number) => Asked;
 }
-const { user, system } = process.cpuUsage(start);
-process.stdout.write(
-  `${JSON.stringify({
-    nodes: NODES,
-    placed,
+
+const ROWS: readonly Row[] = [
+  {
+    services: 'constraints',
     groupSize: GROUP,
+    asked: (index) => ({
+      task: {
+        placement: {
+          constraints: [
+            `node.labels.zone!=z${String(index % 3)}`,
+            'node.platform.os==linux',
+            'node.role==worker',
+            `node.hostname!=n${String(index)}`,
+          ],
+        },
+      },
+    }),
+  },
+  {
+    services: 'two spread preferences',
+    groupSize: GROUP,
+    asked: () => ({
+      task: { placement: { preferences: [{ spread: 'node.labels.zone' }, { spread: 'node.labels.rack' }] } },
+    }),
+  },
+  {
+    services: 'reserved devices',
+    groupSize: GROUP,
+    asked: () => ({
+      task: { resources: { reservations: { ...RESERVED, generic: [{ kind: 'gpu', value: 1 }] } } },
+    }),
+  },
+  {
+    services: 'host ports',
+    groupSize: GROUP,
+    asked: (index) => ({
+      endpoint: {
+        ports: [{ protocol: 'tcp', targetPort: 80, publishedPort: 10_000 + index, publishMode: 'host' }],
+      },
+    }),
+  },
+  {
+    services: 'volumes of a driver',
+    groupSize: GROUP,
+    asked: () => ({
+      task: {
+        container: {
+          image: 'sample',
+          mounts: [{ type: 'volume', source: 'data', target: '/data', volume: { driver: { name: 'nfs' } } }],
+        },
+      },
+    }),
+  },
+  { services: 'many small ones', groupSize: Math.max(1, GROUP / 10), asked: () => USUAL },
+];
+
+/** Places so many tasks on empty nodes. */
+function measure(tasks: number, { groupSize, asked }: Omit<Row, 'services'>) {
+  const nodes = new NodeSet();
+  for (let index = 0; index < NODES; index += 1) {
+    const node = nodeOf(index);
+    nodes.syncNode(node.id, node);
+  }
+  const start = process.cpuUsage();
+  let placed = 0;
+  for (let group = 0; group * groupSize < tasks; group += 1) {
+    const { task, ...rest } = asked(group);
+    const spec = aSpec(`s${String(group)}`, { ...rest, task: { container: { image: 'sample' }, ...task } });
+    const service = { id: spec.name, spec } as Service;
+    const demand = demandOf(service, { spec: spec.task });
+    const ids = Array.from({ length: groupSize }, (_value, index) => `t${String(group)}.${String(index)}`);
+    placed += scheduleGroup(nodes, demand, ids, 0).placed.length;
+  }
+  const { user, system } = process.cpuUsage(start);
+  return {
+    placed,
+    groupSize,
     placementsPerSecond: Math.round(placed / ((user + system) / 1e6)),
     heapMiB: Math.round(process.memoryUsage().heapUsed / 2 ** 20),
-  })}\n`,
-);
+  };
+}
+
+const usual = measure(TASKS, { groupSize: GROUP, asked: () => USUAL });
+const rows = ROWS.map(({ services, ...row }) => {
+  const { placed, placementsPerSecond } = measure(TASKS / 5, row);
+  return { services, placed, groupSize: row.groupSize, placementsPerSecond };
+});
+const table: BenchFigure[] = [
+  {
+    work: `placements on ${String(NODES)} nodes`,
+    unit: '/s',
+    value: usual.placementsPerSecond,
+    goal: '50,000/s',
+  },
+  ...rows.map(({ services, placementsPerSecond: value }) => ({
+    work: `the same: ${services}`,
+    unit: '/s' as const,
+    value,
+  })),
+];
+process.stdout.write(`${JSON.stringify({ nodes: NODES, ...usual, rows, table })}\n`);
