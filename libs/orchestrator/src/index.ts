@@ -102,9 +102,10 @@ export {
 export { changeStackGit, followedGit } from './control/stack-git.ts';
 export { forecastTasks } from './forecast.ts';
 export { isTaskCurrent, specChange, type SpecChange } from './spec-change.ts';
-export { reapService } from './reap-service.ts';
+export { reapService, reapTasks, removeEmptied } from './reap-service.ts';
 export { formerNameOf } from './control/payload-versions.ts';
 export { reconcileService } from './reconcile-service.ts';
+export { growService, isSettled, reconcilePlaces, type RolloutBook } from './reconcile-places.ts';
 export { waitsFor } from './start-order.ts';
 export { groupTasks, scheduleTasks, type TaskGroup } from './schedule-tasks.ts';
 export { demandOf, type Demand } from './scheduler/demand.ts';
@@ -113,7 +114,7 @@ export { fitsOf, type NodeFit } from './scheduler/fit.ts';
 export { NodeSet } from './scheduler/node-set.ts';
 export { scheduleGroup, type GroupResult } from './scheduler/schedule.ts';
 export { isAlive, isWanted } from './slot.ts';
-export type { ReconcileInput, TaskPlan } from './task-plan.ts';
+export type { Growth, ReconcileInput, TaskPlan } from './task-plan.ts';
 export { ORPHAN_AFTER_MS } from './plan-reap.ts';
 export { advance, orderFor, packageOf } from './upgrade/advance.ts';
 export {

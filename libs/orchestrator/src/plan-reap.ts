@@ -1,6 +1,6 @@
 import { TASK_STATE_ORDER, placeOf, type Node, type Task } from '@skep/model';
 
-import { byNewest, isAlive, isWanted } from './slot.ts';
+import { byNewest, isAlive, isOver } from './slot.ts';
 
 /** After this long on a node that is down, tasks are given up (Swarm's 24 h). */
 export const ORPHAN_AFTER_MS = 24 * 3600 * 1000;
@@ -10,6 +10,8 @@ export const ORPHAN_AFTER_MS = 24 * 3600 * 1000;
  * the ends they see, and wait for ever when the tasks go before they were counted.
  */
 const REMOVED_KEPT_MS = 1000;
+/** They go in steps, so that those that ended one after another go together. */
+const REMOVED_STEP_MS = 50;
 
 export interface ReapPlan {
   /** Tasks to forget. */
@@ -37,6 +39,7 @@ export interface ReapInput {
  */
 export function planReap(input: ReapInput): ReapPlan {
   const plan: ReapPlan = { remove: [], orphan: [] };
+  // Only places with a task that is over have a history: nearly all tasks of a large service are the only one of theirs.
   const history = new Map<string, Task[]>();
   for (const task of input.tasks) {
     if (isOrphan(task, input)) {
@@ -44,14 +47,16 @@ export function planReap(input: ReapInput): ReapPlan {
     }
     if (isRemovable(task, input.node)) {
       removeInTime(task, input.nowMs, plan);
-    } else if (input.jobIteration === undefined || (task.jobIteration ?? 0) !== input.jobIteration) {
-      const key = placeOf(task);
-      const members = history.get(key);
-      if (members === undefined) {
-        history.set(key, [task]);
-      } else {
-        members.push(task);
-      }
+    } else if (isOver(task) && isHistory(task, input)) {
+      history.set(placeOf(task), []);
+    }
+  }
+  if (history.size === 0) {
+    return plan;
+  }
+  for (const task of input.tasks) {
+    if (isHistory(task, input) && !isRemovable(task, input.node)) {
+      history.get(placeOf(task))?.push(task);
     }
   }
   for (const tasks of history.values()) {
@@ -61,6 +66,10 @@ export function planReap(input: ReapInput): ReapPlan {
   }
   return plan;
 }
+
+/** The completed tasks of a job's run are its result. */
+const isHistory = (task: Task, { jobIteration }: ReapInput): boolean =>
+  jobIteration === undefined || (task.jobIteration ?? 0) !== jobIteration;
 
 /** A task that was told to vanish and whose container cannot be there (any more). */
 function isRemovable(task: Task, node: ReapInput['node']): boolean {
@@ -73,7 +82,8 @@ function isRemovable(task: Task, node: ReapInput['node']): boolean {
 
 /** The last change of such a task is its end or the word that it shall go, whichever came later. */
 function removeInTime(task: Task, nowMs: number, plan: ReapPlan): void {
-  const dueMs = isAlive(task) ? nowMs : task.updatedAtMs + REMOVED_KEPT_MS;
+  const keptMs = task.updatedAtMs + REMOVED_KEPT_MS;
+  const dueMs = isAlive(task) ? nowMs : Math.ceil(keptMs / REMOVED_STEP_MS) * REMOVED_STEP_MS;
   if (dueMs <= nowMs) {
     plan.remove.push(task.id);
   } else {
@@ -95,11 +105,11 @@ function isOrphan(task: Task, { node, nowMs }: ReapInput): boolean {
 
 function reapSlot(tasks: readonly Task[], historyLimit: number, plan: ReapPlan): void {
   const ordered = [...tasks].sort(byNewest);
-  const kept = ordered.filter((task) => isWanted(task) || isAlive(task)).length;
+  const kept = ordered.filter((task) => !isOver(task)).length;
   // The last end of a place says whether it is to run again: forgotten, a task that is done would begin anew for ever.
   let room = Math.max(kept === 0 ? 1 : 0, historyLimit - kept);
   for (const task of ordered) {
-    if (isWanted(task) || isAlive(task)) {
+    if (!isOver(task)) {
       continue;
     }
     if (room > 0) {

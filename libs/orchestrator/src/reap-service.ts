@@ -17,7 +17,17 @@ export function reapService(
   serviceId: string,
   service: Service | undefined,
 ): number | undefined {
-  const tasks = tx.tasksByService(serviceId);
+  const wakeAtMs = reapTasks(tx, tx.tasksByService(serviceId), service);
+  removeEmptied(tx, service);
+  return wakeAtMs;
+}
+
+/** As {@link reapService}, for all tasks of one or more places. */
+export function reapTasks(
+  tx: WriteTx,
+  tasks: readonly Task[],
+  service: Service | undefined,
+): number | undefined {
   const plan = planReap(
     defined({
       tasks,
@@ -31,10 +41,14 @@ export function reapService(
     giveUp(tx, tx.get('task', taskId));
   }
   plan.remove.forEach((taskId) => tx.remove('task', taskId));
-  if (service?.pendingDelete === true && tasks.length === plan.remove.length) {
-    tx.remove('service', serviceId);
-  }
   return plan.wakeAtMs;
+}
+
+/** A service that is being removed goes with its last task. */
+export function removeEmptied(tx: WriteTx, service: Service | undefined): void {
+  if (service?.pendingDelete === true && tx.tasksByService(service.id).length === 0) {
+    tx.remove('service', service.id);
+  }
 }
 
 function giveUp(tx: WriteTx, task: Task | undefined): void {

@@ -60,7 +60,7 @@ export function reconcileGlobal(input: ReconcileInput & { readonly nodes: readon
   }
   if (input.heldBy === undefined) {
     const facts = kept.map((upkeep) => upkeep.facts);
-    planUpdate(input.service, facts, { nowMs: input.nowMs, plan });
+    planUpdate(input.service, facts, { nowMs: input.nowMs, plan, createMax: input.createMax });
   }
   return plan;
 }

@@ -4,7 +4,7 @@ import { crowdedTasks } from './crowded-tasks.ts';
 import { isRunning, slotsByNumber, stoppingTasks, type Slot } from './slot.ts';
 import { keepUpSlot, type Upkeep } from './slot-upkeep.ts';
 import { startWaiting } from './start-waiting.ts';
-import { emptyPlan, type ReconcileInput, type TaskPlan } from './task-plan.ts';
+import { STOP_MAX, emptyPlan, type ReconcileInput, type TaskPlan } from './task-plan.ts';
 import { planUpdate } from './update-plan.ts';
 
 /**
@@ -14,7 +14,7 @@ import { planUpdate } from './update-plan.ts';
 export function reconcileReplicated(found: ReconcileInput): TaskPlan {
   const plan = emptyPlan();
   const slots = slotsByNumber(found.tasks);
-  const input = { ...found, crowded: crowdedTasks(found.service, slots) };
+  const input = { ...found, crowded: crowdedTasks(found.service, slots), judged: new Map() };
   const kept: Upkeep[] = [];
   const vacant: Slot[] = [];
   for (const slot of slots) {
@@ -35,7 +35,7 @@ export function reconcileReplicated(found: ReconcileInput): TaskPlan {
     startWaiting(slot, { service: input.service, nowMs: input.nowMs, plan });
   }
   if (input.heldBy === undefined) {
-    planUpdate(input.service, facts, { nowMs: input.nowMs, plan });
+    planUpdate(input.service, facts, { nowMs: input.nowMs, plan, createMax: input.createMax });
   }
   return plan;
 }
@@ -69,6 +69,7 @@ function scaleUp({ input, plan, staying, vacant, count }: ScaleUp): void {
   }
   if (room < count) {
     plan.hasMore = true;
+    plan.growth = { afterSlot: slot, count: count - room };
   }
 }
 
@@ -99,8 +100,12 @@ function scaleDown(slots: readonly Upkeep[], replicas: number, plan: TaskPlan): 
   const surplus = new Set(ranked.slice(replicas).map(({ upkeep }) => upkeep.facts.slot));
   const made = new Set(slots.filter(({ facts }) => surplus.has(facts.slot)).map((upkeep) => upkeep.made));
   plan.create.splice(0, plan.create.length, ...plan.create.filter((task) => !made.has(task)));
-  for (const slot of surplus) {
+  const leaving = [...surplus].slice(-STOP_MAX);
+  leaving.forEach((slot) => {
     removeSlot(slot, plan);
+  });
+  if (leaving.length < surplus.size) {
+    plan.hasMore = true;
   }
   return ranked.slice(0, replicas).map(({ upkeep }) => upkeep);
 }

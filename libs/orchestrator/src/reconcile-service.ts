@@ -1,15 +1,12 @@
 import { assertNever } from '@skep/kernel';
-import type { Node, Task } from '@skep/model';
+import type { Node } from '@skep/model';
 
 import { reconcileGlobal } from './reconcile-global.ts';
 import { reconcileGlobalJob, reconcileReplicatedJob } from './reconcile-job.ts';
 import { reconcileReplicated } from './reconcile-replicated.ts';
-import { isAlive } from './slot.ts';
+import { isGone } from './slot.ts';
 import { holdBack } from './start-order.ts';
-import { emptyPlan, type ReconcileInput, type TaskPlan } from './task-plan.ts';
-
-/** Ended and told to vanish: clients can still see it for a moment, for the service it is gone. */
-const isGone = (task: Task): boolean => task.desiredState === 'remove' && !isAlive(task);
+import { STOP_MAX, emptyPlan, type ReconcileInput, type TaskPlan } from './task-plan.ts';
 
 /** What a service of any mode needs. A service that is being removed needs all its tasks to go. */
 export function reconcileService(
@@ -19,10 +16,10 @@ export function reconcileService(
   const { service } = input;
   if (service.pendingDelete === true) {
     const plan = emptyPlan();
-    for (const task of input.tasks) {
-      if (task.desiredState !== 'remove') {
-        plan.stop.push({ taskId: task.id, desiredState: 'remove' });
-      }
+    const left = input.tasks.filter(({ desiredState }) => desiredState !== 'remove');
+    left.slice(0, STOP_MAX).forEach(({ id }) => plan.stop.push({ taskId: id, desiredState: 'remove' }));
+    if (left.length > STOP_MAX) {
+      plan.hasMore = true;
     }
     return plan;
   }

@@ -28,9 +28,16 @@ export interface SlotProgress {
 
 /** Reads from the tasks of a slot how far a rollout is with it. */
 export function progressOf(facts: SlotFacts, rollout: RolloutView): SlotProgress {
+  const ofRollout = facts.slot.tasks.filter((task) => task.specVersion === rollout.service.specVersion);
+  const [only] = ofRollout;
+  return only?.startedAtMs !== undefined && isServingAlone(facts, ofRollout)
+    ? { facts, phase: 'done', doneAtMs: only.startedAtMs }
+    : workedOut(facts, ofRollout, rollout);
+}
+
+function workedOut(facts: SlotFacts, ofRollout: readonly Task[], rollout: RolloutView): SlotProgress {
   const { service } = rollout;
   const hasCurrent = facts.current.length > 0 || facts.hasSuccessor;
-  const ofRollout = facts.slot.tasks.filter((task) => task.specVersion === service.specVersion);
   const isToReplace = facts.outdated.length > 0 || isFinishedOutdated(facts, service);
   // A new task that ended and is not followed by another was given up: one more would end the same way.
   if (!hasCurrent && isToReplace && !ofRollout.some(hasEndedByItself)) {
@@ -54,6 +61,16 @@ export function progressOf(facts: SlotFacts, rollout: RolloutView): SlotProgress
     ...(failedTask === undefined ? {} : { failedTask }),
     ...(relievedAtMs === undefined ? {} : { relievedAtMs }),
   };
+}
+
+/** As nearly all places of a large service are during most of its rollout: nothing more need be found out of them. */
+function isServingAlone({ current, outdated }: SlotFacts, ofRollout: readonly Task[]): boolean {
+  return (
+    ofRollout.length === 1 &&
+    current.length === 1 &&
+    outdated.length === 0 &&
+    current.every((task) => task === ofRollout[0] && isRunning(task))
+  );
 }
 
 function isFinishedOutdated(facts: SlotFacts, service: Service): boolean {

@@ -16,6 +16,7 @@ import {
   byNewest,
   isAlive,
   isNodeReachable,
+  isOver,
   isRunning,
   isWanted,
   slotFacts,
@@ -39,6 +40,9 @@ export interface Upkeep {
  */
 export function keepUpSlot(slot: Slot, input: ReconcileInput, plan: TaskPlan): Upkeep {
   const { service } = input;
+  if (isAtRest(slot, input)) {
+    return atRest(slot);
+  }
   const wanted: Task[] = [];
   const successors: { readonly task: NewTask; readonly isOfCurrent: boolean }[] = [];
   for (const task of slot.tasks.filter(isWanted)) {
@@ -78,6 +82,27 @@ export function keepUpSlot(slot: Slot, input: ReconcileInput, plan: TaskPlan): U
     hasSuccessor: made !== undefined,
   });
   return { facts, made, isOccupied: kept.length > 0 || made !== undefined || isFinished };
+}
+
+/** As nearly all places of large services are at any time, their history aside: those cost no more than this look. */
+function isAtRest({ tasks }: Slot, input: ReconcileInput): boolean {
+  const [task] = tasks;
+  return (
+    task !== undefined &&
+    task.desiredState === 'running' &&
+    task.specVersion === input.service.specVersion &&
+    isAlive(task) &&
+    tasks.every((other) => other === task || isOver(other)) &&
+    unfitOf(task, input) === undefined
+  );
+}
+
+const NONE: readonly Task[] = [];
+
+function atRest(slot: Slot): Upkeep {
+  const current = slot.tasks.length === 1 ? slot.tasks : slot.tasks.slice(0, 1);
+  const facts = { slot, current, outdated: NONE, stopping: NONE };
+  return { facts: { ...facts, hasSuccessor: false, isFinished: false }, made: undefined, isOccupied: true };
 }
 
 /**
@@ -127,8 +152,18 @@ function unfitOf(task: Task, input: ReconcileInput): Unfit | undefined {
   if (task.nodeId === undefined) {
     return undefined;
   }
-  const unfit = unfitFor(input.node(task.nodeId), constraintsOf(input.service.spec.task.placement));
-  return unfit ?? (input.crowded?.has(task.id) === true ? 'crowded' : undefined);
+  return unfitNode(task.nodeId, input) ?? (input.crowded?.has(task.id) === true ? 'crowded' : undefined);
+}
+
+/** Many tasks are on one node: it is judged once. */
+function unfitNode(nodeId: string, { service, node, judged }: ReconcileInput): Unfit | undefined {
+  const known = judged?.get(nodeId);
+  if (known !== undefined) {
+    return known === 'fit' ? undefined : known;
+  }
+  const unfit = unfitFor(node(nodeId), constraintsOf(service.spec.task.placement));
+  judged?.set(nodeId, unfit ?? 'fit');
+  return unfit;
 }
 
 function placeOf(slot: Slot): Pick<NewTask, 'slot' | 'nodeId'> {

@@ -21,6 +21,12 @@ export function isAlive(task: Task): boolean {
   return !isTerminalState(task.status.state);
 }
 
+/** Ended, and nobody wants it back. */
+export const isOver = (task: Task): boolean => !isWanted(task) && !isAlive(task);
+
+/** Ended and told to vanish: clients can still see it for a moment, for the service it is gone. */
+export const isGone = (task: Task): boolean => task.desiredState === 'remove' && !isAlive(task);
+
 export const isRunning = (task: Task): boolean => task.status.state === 'running';
 
 /** Over, and nobody told it to stop. */
@@ -33,37 +39,35 @@ export function byNewest(a: Task, b: Task): number {
   return b.createdAtMs - a.createdAtMs || b.version - a.version || (a.id < b.id ? -1 : 1);
 }
 
-/** Tasks by slot number, in the order of the numbers. */
+/** Tasks by slot number, in the order of the numbers. They come nearly so: sorting costs less than a table of slots. */
 export function slotsByNumber(tasks: readonly Task[]): Slot[] {
-  return group(tasks, (task) => String(task.slot))
-    .map(([key, members]) => ({ key, slot: members[0]?.slot ?? 0, tasks: members }))
-    .sort((a, b) => a.slot - b.slot);
+  const slots: Slot[] = [];
+  let members: Task[] = [];
+  for (const task of tasks.toSorted((a, b) => a.slot - b.slot || byNewest(a, b))) {
+    if (members[0]?.slot === task.slot) {
+      members.push(task);
+    } else {
+      members = [task];
+      slots.push({ key: String(task.slot), slot: task.slot, tasks: members });
+    }
+  }
+  return slots;
 }
 
 /** Tasks by node, in the order of node ids. */
 export function slotsByNode(tasks: readonly Task[]): Slot[] {
-  return group(tasks, (task) => task.nodeId ?? '')
-    .map(([key, members]) => ({ key, slot: 0, nodeId: key, tasks: members }))
-    .sort((a, b) => (a.key < b.key ? -1 : 1));
-}
-
-function group(tasks: readonly Task[], keyOf: (task: Task) => string): [string, Task[]][] {
-  const groups = new Map<string, Task[]>();
+  const byNode = new Map<string, Task[]>();
   for (const task of tasks) {
-    const key = keyOf(task);
-    const members = groups.get(key);
+    const members = byNode.get(task.nodeId ?? '');
     if (members === undefined) {
-      groups.set(key, [task]);
+      byNode.set(task.nodeId ?? '', [task]);
     } else {
       members.push(task);
     }
   }
-  for (const members of groups.values()) {
-    if (members.length > 1) {
-      members.sort(byNewest);
-    }
-  }
-  return [...groups];
+  return [...byNode]
+    .map(([key, members]) => ({ key, slot: 0, nodeId: key, tasks: members.sort(byNewest) }))
+    .sort((a, b) => (a.key < b.key ? -1 : 1));
 }
 
 /** The facts about a slot that update and start decisions need. */

@@ -47,13 +47,29 @@ export function specChange(before: ServiceSpec, after: ServiceSpec): SpecChange 
   return isSame ? 'in-place' : 'replace';
 }
 
+/** The last comparison: thousands of tasks, one after another, share one spec. */
+let compared: { readonly service: Service; readonly like: Task; readonly isCurrent: boolean } | undefined;
+
 /** Whether a task was made from what its service wants now. */
 export function isTaskCurrent(service: Service, task: Task): boolean {
+  if (task.specVersion === service.specVersion) {
+    return true;
+  }
+  const isSame =
+    compared?.service === service &&
+    compared.like.spec === task.spec &&
+    compared.like.endpointPorts === task.endpointPorts;
+  if (compared === undefined || !isSame) {
+    compared = { service, like: task, isCurrent: isMadeAlike(service, task) };
+  }
+  return compared.isCurrent;
+}
+
+function isMadeAlike(service: Service, task: Task): boolean {
   return (
-    task.specVersion === service.specVersion ||
-    (isDeepEqual(fixedPart(task.spec), fixedPart(service.spec.task)) &&
-      isDeepEqual(portsOfTask(task), hostModePorts(service.spec)) &&
-      (task.endpointPorts ?? []).some(isIngress) === needsIngress(service.spec))
+    isDeepEqual(fixedPart(task.spec), fixedPart(service.spec.task)) &&
+    isDeepEqual(portsOfTask(task), hostModePorts(service.spec)) &&
+    (task.endpointPorts ?? []).some(isIngress) === needsIngress(service.spec)
   );
 }
 

@@ -1,8 +1,10 @@
-import { effectiveStopGraceNs, type Service } from '@skep/model';
+import { effectiveStopGraceNs, type Service, type Task } from '@skep/model';
 
 import { isAlive, type SlotFacts } from './slot.ts';
 import { STOP_WAIT_EXTRA_MS } from './slot-upkeep.ts';
 import { wakeAt, type TaskPlan } from './task-plan.ts';
+
+const isWaiting = (task: Task): boolean => task.desiredState === 'ready' && isAlive(task);
 
 /**
  * Starts tasks that are prepared and waiting: when their restart delay is over and the task before them in the slot
@@ -13,10 +15,10 @@ export function startWaiting(
   context: { readonly service: Service; readonly nowMs: number; readonly plan: TaskPlan },
 ): void {
   const { service, nowMs, plan } = context;
-  for (const task of [...facts.current, ...facts.outdated]) {
-    if (task.desiredState !== 'ready' || !isAlive(task)) {
-      continue;
-    }
+  if (!facts.current.some(isWaiting) && !facts.outdated.some(isWaiting)) {
+    return;
+  }
+  for (const task of [...facts.current, ...facts.outdated].filter(isWaiting)) {
     const startAfterMs = task.startAfterMs ?? 0;
     if (startAfterMs > nowMs) {
       wakeAt(plan, startAfterMs);

@@ -1,5 +1,8 @@
 import type { CrashLoop, Node, Service, Task, TaskReason, UpdateStatus } from '@skep/model';
 
+import type { Unfit } from './node-fitness.ts';
+import type { SlotProgress } from './slot-progress.ts';
+
 /** A task to be made. */
 export interface NewTask {
   /** 1-based; 0 for global services. */
@@ -24,6 +27,12 @@ export interface StopTask {
   readonly reason?: TaskReason;
 }
 
+/** Places that a service has yet to get. */
+export interface Growth {
+  readonly afterSlot: number;
+  readonly count: number;
+}
+
 export interface PlannedEvent {
   readonly action: string;
   readonly severity: 'info' | 'warning' | 'error';
@@ -44,11 +53,20 @@ export interface TaskPlan {
   /** Takes the previous spec back. */
   isRollingBack?: boolean;
   /** Time at which to look again although nothing happens. */
-  wakeAtMs?: number;
+  wakeAtMs?: number | undefined;
+  /** The same for the rollout alone, to which a look at {@link progress} is enough. */
+  rolloutWakeAtMs?: number | undefined;
+  /** How far a rollout that is under way is with each place. */
+  progress?: readonly SlotProgress[];
   /** True when a limit was reached and the same call has more to do at once. */
   hasMore?: boolean;
+  /** Given when all that is left to do at once are new places, behind those that were looked at. */
+  growth?: Growth;
   readonly events: PlannedEvent[];
 }
+
+/** Most tasks that are told to go in one go, so that the end of a huge service does not keep others from their turn. */
+export const STOP_MAX = 1_000;
 
 export function emptyPlan(): TaskPlan {
   return { create: [], stop: [], start: [], explain: [], events: [] };
@@ -59,6 +77,11 @@ export function wakeAt(plan: TaskPlan, atMs: number): void {
   plan.wakeAtMs = Math.min(plan.wakeAtMs ?? Number.POSITIVE_INFINITY, atMs);
 }
 
+/** Looks again at the rollout at `atMs` at the latest. */
+export function wakeRollout(plan: TaskPlan, atMs: number): void {
+  plan.rolloutWakeAtMs = Math.min(plan.rolloutWakeAtMs ?? Number.POSITIVE_INFINITY, atMs);
+}
+
 /** What a reconciliation may know. */
 export interface ReconcileInput {
   readonly service: Service;
@@ -67,9 +90,16 @@ export interface ReconcileInput {
   /** Those that have to go because their node has more of the service than it may have. */
   readonly crowded?: ReadonlySet<string>;
   readonly node: (id: string) => Node | undefined;
+  /** What was found out in this look of nodes that have tasks of the service. */
+  readonly judged?: Map<string, Unfit | 'fit'>;
   readonly nowMs: number;
   /** A service that has to be there first: nothing is started or replaced until then. */
   readonly heldBy?: string | undefined;
   /** Most tasks to make in one go. */
   readonly createMax: number;
 }
+
+/** As {@link ReconcileInput}, for looks at some places of a service. */
+export type PlacesInput = Omit<ReconcileInput, 'tasks'> & {
+  readonly tasksOf: (slot: number) => readonly Task[];
+};

@@ -3,12 +3,14 @@ import type { Service, UpdateState } from '@skep/model';
 import { isRollback, rolloutPolicy, type RolloutPolicy } from './rollout-policy.ts';
 import { isRunning, type Slot, type SlotFacts } from './slot.ts';
 import { hasProved, progressOf, type RolloutView, type SlotProgress } from './slot-progress.ts';
-import { wakeAt, type NewTask, type TaskPlan } from './task-plan.ts';
+import { wakeRollout, type NewTask, type TaskPlan } from './task-plan.ts';
 
-interface Rollout extends RolloutView {
+export interface Rollout extends RolloutView {
   readonly startedAtMs: number;
   readonly isRollback: boolean;
   readonly plan: TaskPlan;
+  /** Most tasks to make in one go. */
+  readonly createMax: number;
 }
 
 /**
@@ -21,41 +23,53 @@ interface Rollout extends RolloutView {
 export function planUpdate(
   service: Service,
   slots: readonly SlotFacts[],
-  context: { readonly nowMs: number; readonly plan: TaskPlan },
+  context: Pick<Rollout, 'nowMs' | 'plan' | 'createMax'>,
 ): void {
   const { nowMs, plan } = context;
-  const rollout = rolloutOf(service, nowMs, plan);
+  const rollout = rolloutOf(service, context);
+  const state = service.updateStatus?.state;
+  const isUnderWay = state === 'updating' || state === 'rollback_started';
+  const isOld = ({ outdated, isFinished }: SlotFacts): boolean => outdated.length > 0 || isFinished;
+  if (!isUnderWay && !slots.some(isOld)) {
+    return;
+  }
   const progress = slots.map((facts) => progressOf(facts, rollout));
+  if (isUnderWay) {
+    plan.progress = progress;
+    goOn(progress, rollout);
+    return;
+  }
   stopReplaced(progress, rollout);
   const dirty = progress.filter(({ phase }) => phase === 'dirty');
-  const state = service.updateStatus?.state;
-  if (state === 'paused' || state === 'rollback_paused') {
+  if (state === 'paused' || state === 'rollback_paused' || dirty.length === 0) {
     return;
   }
-  const isUnderWay = state === 'updating' || state === 'rollback_started';
-  if (!isUnderWay && dirty.length === 0) {
-    return;
+  plan.updateStatus = { state: 'updating', startedAtMs: nowMs, message: 'update in progress' };
+  if (!actOnFailures(progress, rollout)) {
+    replaceNext(dirty, progress, rollout);
   }
-  if (!isUnderWay) {
-    plan.updateStatus = { state: 'updating', startedAtMs: nowMs, message: 'update in progress' };
-  }
+}
+
+/** The next step of a rollout that is under way. */
+export function goOn(progress: readonly SlotProgress[], rollout: Rollout): void {
+  stopReplaced(progress, rollout);
   if (actOnFailures(progress, rollout)) {
     return;
   }
+  const dirty = progress.filter(({ phase }) => phase === 'dirty');
   replaceNext(dirty, progress, rollout);
-  if (dirty.length === 0 && isUnderWay) {
+  if (dirty.length === 0) {
     finishWhenWatched(progress, rollout);
   }
 }
 
-function rolloutOf(service: Service, nowMs: number, plan: TaskPlan): Rollout {
+export function rolloutOf(service: Service, context: Pick<Rollout, 'nowMs' | 'plan' | 'createMax'>): Rollout {
   return {
+    ...context,
     service,
     policy: rolloutPolicy(service),
-    startedAtMs: service.updateStatus?.startedAtMs ?? nowMs,
+    startedAtMs: service.updateStatus?.startedAtMs ?? context.nowMs,
     isRollback: isRollback(service),
-    nowMs,
-    plan,
   };
 }
 
@@ -66,7 +80,7 @@ function stopReplaced(progress: readonly SlotProgress[], { nowMs, plan }: Rollou
       continue;
     }
     if (relievedAtMs > nowMs) {
-      wakeAt(plan, relievedAtMs);
+      wakeRollout(plan, relievedAtMs);
       continue;
     }
     facts.outdated.forEach(({ id }) => plan.stop.push({ taskId: id, desiredState: 'shutdown' }));
@@ -132,7 +146,7 @@ function rollBack(plan: TaskPlan): void {
 function replaceNext(
   dirty: readonly SlotProgress[],
   progress: readonly SlotProgress[],
-  { policy, nowMs, plan }: Rollout,
+  { policy, nowMs, plan, createMax }: Rollout,
 ): void {
   if (dirty.length === 0) {
     return;
@@ -145,17 +159,26 @@ function replaceNext(
       busy += 1;
     }
     if (isCooling) {
-      wakeAt(plan, doneAtMs + delayMs);
+      wakeRollout(plan, doneAtMs + delayMs);
     }
   }
   const room = policy.parallelism === 0 ? dirty.length : Math.max(0, policy.parallelism - busy);
-  // Slots that do not serve anyway go first.
-  const order = [...dirty].sort(
-    (a, b) =>
-      Number(a.facts.outdated.some(isRunning)) - Number(b.facts.outdated.some(isRunning)) ||
-      compareSlots(a.facts.slot, b.facts.slot),
-  );
-  order.slice(0, room).forEach(({ facts }) => replaceSlot(facts, policy, plan));
+  const now = Math.max(0, Math.min(room, createMax - plan.create.length));
+  if (now < Math.min(room, dirty.length)) {
+    wakeRollout(plan, nowMs);
+  }
+  inOrder(dirty)
+    .slice(0, now)
+    .forEach((facts) => replaceSlot(facts, policy, plan));
+}
+
+/** Slots that do not serve anyway go first. */
+function inOrder(dirty: readonly SlotProgress[]): SlotFacts[] {
+  const [idle, serving]: [SlotFacts[], SlotFacts[]] = [[], []];
+  for (const { facts } of dirty) {
+    (facts.outdated.some(isRunning) ? serving : idle).push(facts);
+  }
+  return [idle, serving].flatMap((facts) => facts.sort((a, b) => compareSlots(a.slot, b.slot)));
 }
 
 function compareSlots(a: Slot, b: Slot): number {
@@ -184,7 +207,7 @@ function finishWhenWatched(progress: readonly SlotProgress[], rollout: Rollout):
   const lastMs = Math.max(0, ...progress.map(({ doneAtMs }) => doneAtMs ?? 0));
   const watchedAtMs = lastMs + policy.monitorNs / 1e6;
   if (lastMs > 0 && watchedAtMs > nowMs) {
-    wakeAt(plan, watchedAtMs);
+    wakeRollout(plan, watchedAtMs);
     return;
   }
   const failing = progress.filter(

@@ -126,13 +126,13 @@ describe('replicated services', () => {
     cluster.until(() => ended() === 2, 500);
   });
 
-  test('thousands of replicas come in several turns and entries', () => {
+  test('a thousand replicas come in several turns and entries', () => {
     const cluster = setUp(10);
-    const id = deploy(cluster, aSpec('web', 4500));
-    cluster.until(() => cluster.tasks(id).filter((task) => task.nodeId !== undefined).length === 4500);
+    const id = deploy(cluster, aSpec('web', 1000));
+    cluster.until(() => cluster.tasks(id).filter((task) => task.nodeId !== undefined).length === 1000);
     const counts = new Map<string, number>();
     cluster.tasks(id).forEach(({ nodeId = '' }) => counts.set(nodeId, (counts.get(nodeId) ?? 0) + 1));
-    expect([...counts.values()]).toEqual(Array.from({ length: 10 }, () => 450));
+    expect([...counts.values()]).toEqual(Array.from({ length: 10 }, () => 100));
   });
 });
 

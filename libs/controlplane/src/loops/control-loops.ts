@@ -29,10 +29,16 @@ export interface ControlLoopPorts extends ReadsState {
   onApplied(callback: (applied: AppliedEntry) => void): () => void;
   /** Called after a snapshot replaced the state. Returns the function that ends it. */
   onRestored(callback: () => void): () => void;
+  /** See {@link TURN_CREATE_MAX}; tests have less. */
+  readonly createMax?: number;
 }
 
-/** How often at most tasks that found no node are tried again. */
-const RETRY_INTERVAL_MS = 100;
+/** Most new tasks in one turn: as many as one log entry takes. */
+const TURN_CREATE_MAX = 200;
+
+/** How often at most tasks that found no node are tried again: the more tasks and nodes there are, the more seldom. */
+const RETRY_MIN_MS = 10;
+const RETRY_MAX_MS = 100;
 
 /** Waiting time after a refused change: from the first to the last. */
 const BACKOFF_FIRST_MS = 20;
@@ -126,11 +132,16 @@ export class ControlLoops {
   }
 
   #nextWorkMs(nowMs: number): number {
-    if (this.#work.services.size > 0 || this.#work.hasNewNetworks) {
+    if (this.#work.hasServices || this.#work.hasNewNetworks) {
       return nowMs;
     }
-    const retryMs = this.#work.isEmpty ? Number.POSITIVE_INFINITY : this.#lastPlaceMs + RETRY_INTERVAL_MS;
-    return Math.min(retryMs, this.#wakeTimes.next() ?? Number.POSITIVE_INFINITY);
+    const retryMs = this.#work.isEmpty ? Number.POSITIVE_INFINITY : this.#retryAtMs;
+    return Math.min(retryMs, this.#wakeTimes.next());
+  }
+
+  get #retryAtMs(): number {
+    const { waiting, nodes } = this.#work;
+    return this.#lastPlaceMs + Math.min(RETRY_MAX_MS, RETRY_MIN_MS + waiting.size + nodes.size / 10);
   }
 
   #backoffMs(): number {
@@ -144,22 +155,23 @@ export class ControlLoops {
     this.#turnAtMs = Number.POSITIVE_INFINITY;
     const nowMs = this.#ports.clock.nowMs();
     const work = this.#work;
-    this.#wakeTimes.takeDue(nowMs).forEach((id) => work.services.add(id));
+    this.#wakeTimes.takeDue(nowMs).forEach((key) => {
+      work.noteDue(key);
+    });
     if (work.isEmpty) {
       this.#scheduleTurn();
       return;
     }
     // A turn that was caused by something else does not try unplaceable tasks more often than allowed.
     const isRetryDue = work.isRetryDue;
-    work.isRetryDue &&= nowMs - this.#lastPlaceMs >= RETRY_INTERVAL_MS;
+    work.isRetryDue &&= nowMs >= this.#retryAtMs;
     const isRetrying = work.isRetryDue;
     const term = this.#term;
     this.#isTurning = true;
     this.#ports.change(
       (tx) => {
         const result = this.#think(tx);
-        work.services.clear();
-        result.unfinished.forEach((id) => work.services.add(id));
+        work.looked(result);
         work.hasNewNetworks = false;
         work.isRetryDue = isRetryDue && !isRetrying;
         if (isRetrying && result.unplacedCount > 0) {
@@ -178,6 +190,7 @@ export class ControlLoops {
   #think(tx: WriteTx): TurnResult {
     return runTurn(tx, {
       work: this.#work,
+      createMax: this.#ports.createMax ?? TURN_CREATE_MAX,
       wakeTimes: this.#wakeTimes,
       picker: this.#picker,
       newId: this.#ports.newId,
@@ -217,7 +230,7 @@ export class ControlLoops {
           status.sinceMs !== undefined &&
           nowMs - status.sinceMs >= ORPHAN_AFTER_MS
         ) {
-          tx.tasksByNode(id).forEach(({ serviceId }) => this.#work.services.add(serviceId));
+          this.#work.noteNodeTasks(tx, id);
         }
       }
     });

@@ -44,7 +44,8 @@ class RandomLife {
 
   constructor(seed: number) {
     this.#prng = new Prng(seed);
-    this.cluster = new MiniCluster(seed);
+    // Some services take more than one turn.
+    this.cluster = new MiniCluster(seed, { createMax: this.#prng.pick([2, 5, 200]) });
     this.cluster.images.set('bad:1', { endsAs: 'failed' });
     this.cluster.images.set('bad:2', { endsAs: 'rejected' });
     this.cluster.images.set('crash:1', { endsAs: 'failed', runsMs: 700 });
@@ -119,6 +120,22 @@ class RandomLife {
         cause: error,
       });
     }
+  }
+
+  /** A node goes and returns; then a new leader, which looks at everything, finds nothing that was left undone. */
+  losesNode(): void {
+    const { cluster } = this;
+    const isConverged = (): boolean => notConverged(cluster.store.view()) === undefined;
+    cluster.killNode('n2', 10);
+    cluster.pass(5_000);
+    cluster.reviveNode('n2');
+    cluster.until(isConverged, 300_000);
+    cluster.pass(10_000);
+    const { logIndex } = cluster.store;
+    cluster.loops.stop();
+    cluster.loops.start();
+    cluster.pass(1_000);
+    expect(cluster.store.logIndex).toBe(logIndex);
   }
 
   /** The scheduler's summary that was kept up change by change is what the store says. */
@@ -271,6 +288,7 @@ describe('a random life', () => {
       const life = new RandomLife(seed);
       life.run(STEPS);
       life.heal();
+      life.losesNode();
       life.assertNothingLeaked();
     },
     120_000,

@@ -1,28 +1,23 @@
 import type { Task } from '@skep/model';
 import {
   allocateNetwork,
-  allocateService,
   allocateTask,
-  applyTaskPlan,
   groupTasks,
-  reapService,
-  reconcileService,
   scheduleTasks,
-  waitsFor,
   type AddressPicker,
 } from '@skep/orchestrator';
 import type { ReadTx, WriteTx } from '@skep/store';
 
+import { growServices, turnPlaces, turnService, type ServiceContext } from './turn-service.ts';
 import type { WakeTimes } from './wake-times.ts';
 import type { WorkList } from './work-list.ts';
-
-/** Most new tasks in one turn, so that a turn of a huge service neither blocks nor floods the log. */
-export const TURN_CREATE_MAX = 2000;
 
 /** Most tasks placed in one turn. */
 const TURN_PLACE_MAX = 4000;
 
 export interface TurnContext {
+  /** Most new tasks in one turn, so that a huge service does not keep others from theirs. */
+  readonly createMax: number;
   readonly work: WorkList;
   readonly wakeTimes: WakeTimes;
   readonly picker: AddressPicker;
@@ -38,6 +33,8 @@ export interface TurnContext {
 export interface TurnResult {
   /** Services that want another turn at once. */
   readonly unfinished: readonly string[];
+  /** Places that were not looked at: there was enough to do without them. */
+  readonly leftPlaces: ReadonlyMap<string, Set<number>>;
   /** Tasks for which there is no address or node at the moment. */
   readonly unplacedCount: number;
 }
@@ -50,20 +47,47 @@ export interface TurnResult {
 export function runTurn(tx: WriteTx, context: TurnContext): TurnResult {
   const { work } = context;
   allocateNetworks(tx, context);
-  const unfinished: string[] = [];
   const created: Task[] = [];
-  for (const serviceId of work.services) {
-    if (created.length >= TURN_CREATE_MAX) {
-      unfinished.push(serviceId);
-      continue;
-    }
-    if (turnService(tx, serviceId, { ...context, created })) {
+  const unfinished: string[] = [];
+  const look = (serviceId: string): void => {
+    if (created.length >= context.createMax || turnService(tx, serviceId, { ...context, created })) {
       unfinished.push(serviceId);
     }
-  }
+  };
+  const leftPlaces = lookAtPlaces(tx, { ...context, created }, look);
+  work.services.forEach(look);
+  growServices(tx, { ...context, created });
   const unplacedCount = placeTasks(tx, tasksToPlace(tx, created, work), context);
   releaseNetworks(tx);
-  return { unfinished, unplacedCount };
+  return { unfinished, leftPlaces, unplacedCount };
+}
+
+/** Looks after single places of services; `lookAtAll` is called for those that need more. Answers what is left for the next turn. */
+function lookAtPlaces(
+  tx: WriteTx,
+  context: ServiceContext,
+  lookAtAll: (serviceId: string) => void,
+): Map<string, Set<number>> {
+  const left = new Map<string, Set<number>>();
+  const { work } = context;
+  // Each may get a new task.
+  let room = context.createMax;
+  for (const [serviceId, slots] of work.places) {
+    if (work.services.has(serviceId)) {
+      continue;
+    }
+    // A rollout must know of all that happened before it goes on, or it would replace a task twice.
+    const some = work.rollouts.has(serviceId) ? [...slots] : [...slots].slice(0, room);
+    room = Math.max(0, room - some.length);
+    if (slots.size > some.length) {
+      left.set(serviceId, new Set([...slots].slice(some.length)));
+    }
+    if (some.length > 0 && !turnPlaces(tx, serviceId, some, context)) {
+      left.delete(serviceId);
+      lookAtAll(serviceId);
+    }
+  }
+  return left;
 }
 
 function allocateNetworks(tx: WriteTx, { work, onProblem }: TurnContext): void {
@@ -86,51 +110,6 @@ function releaseNetworks(tx: WriteTx): void {
       tx.remove('network', network.id);
     }
   }
-}
-
-/** Reconciles one service; true when it wants another turn at once. */
-function turnService(
-  tx: WriteTx,
-  serviceId: string,
-  context: TurnContext & { readonly created: Task[] },
-): boolean {
-  const stored = tx.get('service', serviceId);
-  if (stored === undefined) {
-    context.wakeTimes.set(serviceId, dropTasks(tx, serviceId));
-    return false;
-  }
-  const { service, error } = allocateService(tx, stored, context.picker);
-  if (error !== undefined) {
-    context.onProblem({ kind: 'service', id: serviceId, message: error.message });
-  }
-  const tasks = tx.tasksByService(serviceId);
-  const plan = reconcileService({
-    service,
-    tasks,
-    heldBy: waitsFor(tx, service, tasks),
-    node: (id) => tx.get('node', id),
-    nodes: () => tx.list('node'),
-    nowMs: tx.nowMs,
-    createMax: TURN_CREATE_MAX - context.created.length,
-  });
-  context.created.push(...applyTaskPlan(tx, service, plan, context.newId));
-  const reapAtMs = reapService(tx, serviceId, tx.get('service', serviceId));
-  context.wakeTimes.set(serviceId, earliest(plan.wakeAtMs, reapAtMs));
-  return plan.hasMore === true;
-}
-
-function earliest(a: number | undefined, b: number | undefined): number | undefined {
-  return a === undefined || b === undefined ? (a ?? b) : Math.min(a, b);
-}
-
-/** Tasks that outlived their service. Answers when to look again. */
-function dropTasks(tx: WriteTx, serviceId: string): number | undefined {
-  for (const task of tx.tasksByService(serviceId)) {
-    if (task.desiredState !== 'remove') {
-      tx.patch('task', task.id, { desiredState: 'remove' });
-    }
-  }
-  return reapService(tx, serviceId, undefined);
 }
 
 /** New tasks, and those that waited if something happened that may help them; oldest first. */

@@ -1,38 +1,44 @@
-/** When each service wants to be looked at again although nothing happens to it. One time per service, the earliest. */
+/** When each service, or a place of one, wants to be looked at again although nothing happens to it. */
 export class WakeTimes {
   readonly #times = new Map<string, number>();
+  /** None is earlier; the earliest may be later, where a time was cleared since. */
+  #nextMs = Number.POSITIVE_INFINITY;
 
-  /** Sets or (undefined) clears the time of a service. */
-  set(serviceId: string, atMs: number | undefined): void {
+  /** Sets or (undefined) clears a time; there is one for each key. */
+  set(key: string, atMs: number | undefined): void {
     if (atMs === undefined) {
-      this.#times.delete(serviceId);
+      this.#times.delete(key);
     } else {
-      this.#times.set(serviceId, atMs);
+      this.#times.set(key, atMs);
+      this.#nextMs = Math.min(this.#nextMs, atMs);
     }
   }
 
-  /** Removes and answers the services whose time has come. */
+  /** Removes and answers those whose time has come. */
   takeDue(nowMs: number): string[] {
+    if (nowMs < this.#nextMs) {
+      return [];
+    }
     const due: string[] = [];
-    for (const [serviceId, atMs] of this.#times) {
+    this.#nextMs = Number.POSITIVE_INFINITY;
+    for (const [key, atMs] of this.#times) {
       if (atMs <= nowMs) {
-        due.push(serviceId);
-        this.#times.delete(serviceId);
+        due.push(key);
+        this.#times.delete(key);
+      } else {
+        this.#nextMs = Math.min(this.#nextMs, atMs);
       }
     }
     return due;
   }
 
-  /** The earliest time of all. */
-  next(): number | undefined {
-    let next: number | undefined;
-    for (const atMs of this.#times.values()) {
-      next = next === undefined || atMs < next ? atMs : next;
-    }
-    return next;
+  /** When to ask {@link takeDue} again. */
+  next(): number {
+    return this.#nextMs;
   }
 
   clear(): void {
     this.#times.clear();
+    this.#nextMs = Number.POSITIVE_INFINITY;
   }
 }

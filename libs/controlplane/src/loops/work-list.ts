@@ -1,6 +1,6 @@
 import { isDeepEqual } from '@skep/kernel';
-import { isTerminalState, type Node, type Task } from '@skep/model';
-import { NodeSet, isWanted } from '@skep/orchestrator';
+import { isTerminalState, type Node, type Service, type Task } from '@skep/model';
+import { NodeSet, isWanted, type Growth, type RolloutBook, type TaskPlan } from '@skep/orchestrator';
 import type { ReadTx, StoreEvent } from '@skep/store';
 
 /** A task that still needs addresses or a node. */
@@ -17,7 +17,9 @@ function mattersToService(before: Task | undefined, after: Task | undefined): bo
   }
   const [was, is] = [before.status.state, after.status.state];
   return (
-    before.desiredState !== after.desiredState || (was !== is && (is === 'running' || isTerminalState(is)))
+    before.desiredState !== after.desiredState ||
+    before.nodeId !== after.nodeId ||
+    (was !== is && (is === 'running' || isTerminalState(is)))
   );
 }
 
@@ -42,6 +44,14 @@ function makesWayBeside(before: Task | undefined, after: Task | undefined): bool
   );
 }
 
+/** Stands for the rollout of a service where places are told by number: none has this one. */
+export const ROLLOUT_PLACE = 0;
+
+/** By what the time of a place is kept; that of a whole service is kept by its id. */
+export function placeKey(serviceId: string, slot: number): string {
+  return `${serviceId}/${String(slot)}`;
+}
+
 /**
  * What the control loops have to look at, gathered from applied changes, and the summary of nodes that the scheduler
  * needs. All of it can be made anew from the store.
@@ -50,22 +60,41 @@ export class WorkList {
   nodes = new NodeSet();
   /** Services to be reconciled. */
   readonly services = new Set<string>();
+  /** Places to be looked after by themselves, by service: in large ones a change must not cost a look at all. */
+  readonly places = new Map<string, Set<number>>();
+  /** Services that are looked after place by place until they themselves change; see `isSettled`. */
+  readonly settled = new Set<string>();
+  /** How far settled services are with their rollouts. */
+  readonly rollouts = new Map<string, RolloutBook>();
+  /** What settled services have yet to get. */
+  readonly growth = new Map<string, Growth>();
+  /** Services that have a task on each node. */
+  readonly #onAllNodes = new Set<string>();
   /** Tasks without addresses or node. */
   readonly waiting = new Set<string>();
   /** Something changed that may help tasks that wait. */
   isRetryDue = false;
   hasNewNetworks = false;
 
+  get hasServices(): boolean {
+    return this.services.size > 0 || this.places.size > 0 || this.growth.size > 0;
+  }
+
   get isEmpty(): boolean {
-    return this.services.size === 0 && !this.hasNewNetworks && !(this.isRetryDue && this.waiting.size > 0);
+    return !this.hasServices && !this.hasNewNetworks && !(this.isRetryDue && this.waiting.size > 0);
   }
 
   /** Takes everything from the store: on becoming leader, after a snapshot, or when a change was refused. */
   rebuild(tx: ReadTx): void {
     this.nodes = NodeSet.fromStore(tx);
     this.waiting.clear();
+    this.places.clear();
+    this.settled.clear();
+    this.growth.clear();
+    this.rollouts.clear();
+    this.#onAllNodes.clear();
     for (const service of tx.list('service')) {
-      this.services.add(service.id);
+      this.#noteService(service.id, service);
     }
     for (const task of tx.list('task')) {
       this.services.add(task.serviceId);
@@ -85,7 +114,7 @@ export class WorkList {
           this.#noteTask(event.id, event.old, event.new);
           break;
         case 'service':
-          this.services.add(event.id);
+          this.#noteService(event.id, event.new);
           this.isRetryDue = true;
           break;
         case 'node':
@@ -103,6 +132,76 @@ export class WorkList {
     }
   }
 
+  /** What a look at a whole service came to; without a plan it is not settled. */
+  noteLook(serviceId: string, plan?: Pick<TaskPlan, 'growth' | 'progress'>): void {
+    this.rollouts.delete(serviceId);
+    if (plan === undefined) {
+      this.settled.delete(serviceId);
+    } else {
+      this.settled.add(serviceId);
+    }
+    if (plan?.progress !== undefined) {
+      const places = plan.progress.map((progress) => [progress.facts.slot.slot, progress] as const);
+      this.rollouts.set(serviceId, new Map(places));
+    }
+    this.noteGrowth(serviceId, plan?.growth);
+  }
+
+  noteGrowth(serviceId: string, growth: Growth | undefined): void {
+    if (growth === undefined) {
+      this.growth.delete(serviceId);
+    } else {
+      this.growth.set(serviceId, growth);
+    }
+  }
+
+  /** Something happened to a task of this place. */
+  notePlace(serviceId: string, slot: number): void {
+    if (!this.settled.has(serviceId)) {
+      this.services.add(serviceId);
+      return;
+    }
+    const slots = this.places.get(serviceId) ?? new Set();
+    this.places.set(serviceId, slots.add(slot));
+  }
+
+  /** The tasks of a node may have to go elsewhere. */
+  noteNodeTasks(tx: ReadTx, nodeId: string): void {
+    tx.tasksByNode(nodeId).forEach(({ serviceId, slot }) => {
+      this.notePlace(serviceId, slot);
+    });
+  }
+
+  /** All was looked at but this. */
+  looked(left: {
+    readonly unfinished: readonly string[];
+    readonly leftPlaces: ReadonlyMap<string, Set<number>>;
+  }): void {
+    this.services.clear();
+    this.places.clear();
+    left.unfinished.forEach((id) => this.services.add(id));
+    left.leftPlaces.forEach((slots, id) => this.places.set(id, slots));
+  }
+
+  /** The time of a service or place has come; see {@link placeKey}. */
+  noteDue(key: string): void {
+    const slash = key.indexOf('/');
+    if (slash < 0) {
+      this.services.add(key);
+    } else {
+      this.notePlace(key.slice(0, slash), Number(key.slice(slash + 1)));
+    }
+  }
+
+  #noteService(id: string, service: Service | undefined): void {
+    this.services.add(id);
+    if (service?.spec.mode.type === 'global' || service?.spec.mode.type === 'global-job') {
+      this.#onAllNodes.add(id);
+    } else {
+      this.#onAllNodes.delete(id);
+    }
+  }
+
   #noteTask(id: string, before: Task | undefined, after: Task | undefined): void {
     const hasFreedRoom = this.nodes.syncTask(id, after);
     if (isWaiting(after)) {
@@ -110,9 +209,9 @@ export class WorkList {
     } else {
       this.waiting.delete(id);
     }
-    const serviceId = after?.serviceId ?? before?.serviceId;
-    if (serviceId !== undefined && mattersToService(before, after)) {
-      this.services.add(serviceId);
+    const task = after ?? before;
+    if (task !== undefined && mattersToService(before, after)) {
+      this.notePlace(task.serviceId, task.slot);
     }
     const hasFreedAddress =
       before !== undefined &&
@@ -131,12 +230,8 @@ export class WorkList {
       return;
     }
     this.isRetryDue = true;
-    tx.tasksByNode(id).forEach(({ serviceId }) => this.services.add(serviceId));
-    for (const service of tx.list('service')) {
-      if (service.spec.mode.type === 'global' || service.spec.mode.type === 'global-job') {
-        this.services.add(service.id);
-      }
-    }
+    this.noteNodeTasks(tx, id);
+    this.#onAllNodes.forEach((serviceId) => this.services.add(serviceId));
   }
 
   #noteNetwork(tx: ReadTx, id: string): void {

@@ -49,7 +49,7 @@ export class MiniCluster {
   readonly #busy = new Set<string>();
   readonly #startedAt = new Map<string, number>();
 
-  constructor(seed = 1) {
+  constructor(seed = 1, options: Pick<ControlLoopPorts, 'createMax'> = {}) {
     const prng = new Prng(seed);
     const bytes = (count: number): Uint8Array => Uint8Array.from({ length: count }, () => prng.nextInt(256));
     this.newId = () => newObjectId(bytes);
@@ -57,7 +57,7 @@ export class MiniCluster {
       this.check?.();
       this.#pokeAgents();
     });
-    this.loops = new ControlLoops(this.#ports());
+    this.loops = new ControlLoops({ ...this.#ports(), ...options });
     this.run((tx) =>
       createCluster(
         tx,

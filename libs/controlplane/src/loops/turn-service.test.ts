@@ -1,0 +1,79 @@
+import { AddressPicker, createService, removeService } from '@skep/orchestrator';
+import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
+
+import { MiniCluster, aSpec } from './testing/mini-cluster.ts';
+import { runTurn } from './turn.ts';
+import { WakeTimes } from './wake-times.ts';
+import { WorkList } from './work-list.ts';
+
+const REPLICAS = 20;
+
+describe('a service that is as it should be', () => {
+  let cluster: MiniCluster;
+  let serviceId: string;
+  let stop: () => void;
+  const work = new WorkList();
+
+  /** A turn of loops of its own, beside those of the cluster; answers how many tasks it looked at. */
+  function lookedAt(): number {
+    let count = 0;
+    cluster.store.plan(
+      (tx) => {
+        for (const method of ['tasksByService', 'tasksBySlot', 'tasksByNode'] as const) {
+          const found = tx[method].bind(tx) as (...key: unknown[]) => ReturnType<typeof tx.tasksByNode>;
+          vi.spyOn(tx, method).mockImplementation((...key: unknown[]) => {
+            const tasks = found(...key);
+            count += tasks.length;
+            return tasks;
+          });
+        }
+        const result = runTurn(tx, {
+          work,
+          createMax: 100,
+          wakeTimes: new WakeTimes(),
+          picker: new AddressPicker(),
+          newId: cluster.newId,
+          onProblem: () => undefined,
+        });
+        work.looked(result);
+      },
+      { nowMs: cluster.nowMs },
+    );
+    return count;
+  }
+
+  beforeEach(() => {
+    cluster = new MiniCluster();
+    cluster.addNode('n1');
+    serviceId = cluster.run((tx) => createService(tx, aSpec('web', REPLICAS), cluster)).id;
+    cluster.until(() => cluster.running(serviceId).length === REPLICAS);
+    work.rebuild(cluster.store.view());
+    stop = cluster.store.onApplied(({ events }) => {
+      work.note(cluster.store.view(), events);
+    });
+    expect(lookedAt()).toBeGreaterThanOrEqual(REPLICAS);
+    cluster.loops.stop();
+  });
+
+  afterEach(() => {
+    stop();
+  });
+
+  const end = (slot: number): void => {
+    const [task] = cluster.store.view().tasksBySlot(serviceId, slot);
+    cluster.run((tx) => tx.setTaskStatus(task?.id ?? '', { state: 'failed', atMs: 1, message: '' }));
+  };
+
+  test('costs a look at one place when one of its tasks ends', () => {
+    end(7);
+    expect(work.services.size).toBe(0);
+    expect(lookedAt()).toBeLessThan(5);
+    expect(work.hasServices).toBe(false);
+  });
+
+  test('is looked at whole when it changes itself', () => {
+    end(7);
+    cluster.run((tx) => removeService(tx, 'web'));
+    expect(lookedAt()).toBeGreaterThanOrEqual(REPLICAS);
+  });
+});

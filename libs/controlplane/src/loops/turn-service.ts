@@ -1,0 +1,142 @@
+import type { Task } from '@skep/model';
+import {
+  allocateService,
+  applyTaskPlan,
+  growService,
+  isSettled,
+  reapService,
+  reapTasks,
+  reconcilePlaces,
+  reconcileService,
+  removeEmptied,
+  waitsFor,
+} from '@skep/orchestrator';
+import type { WriteTx } from '@skep/store';
+
+import type { TurnContext } from './turn.ts';
+import { ROLLOUT_PLACE, placeKey } from './work-list.ts';
+
+export type ServiceContext = TurnContext & { readonly created: Task[] };
+
+/** Reconciles one service; true when it wants another turn at once. */
+export function turnService(tx: WriteTx, serviceId: string, context: ServiceContext): boolean {
+  const { work, wakeTimes } = context;
+  const stored = tx.get('service', serviceId);
+  if (stored === undefined) {
+    wakeTimes.set(serviceId, dropTasks(tx, serviceId));
+    work.noteLook(serviceId);
+    return false;
+  }
+  const { service, error } = allocateService(tx, stored, context.picker);
+  if (error !== undefined) {
+    context.onProblem({ kind: 'service', id: serviceId, message: error.message });
+  }
+  const tasks = tx.tasksByService(serviceId);
+  const plan = reconcileService({
+    service,
+    tasks,
+    heldBy: waitsFor(tx, service, tasks),
+    node: (id) => tx.get('node', id),
+    nodes: () => tx.list('node'),
+    nowMs: tx.nowMs,
+    createMax: context.createMax - context.created.length,
+  });
+  context.created.push(...applyTaskPlan(tx, service, plan, context.newId));
+  const current = tx.get('service', serviceId);
+  const isIdle = plan.create.length + plan.stop.length + plan.start.length === 0;
+  const reapAtMs = reapTasks(tx, isIdle ? tasks : tx.tasksByService(serviceId), current);
+  removeEmptied(tx, current);
+  const hasSettled = error === undefined && isSettled(service, plan);
+  work.noteLook(serviceId, hasSettled ? plan : undefined);
+  if (work.rollouts.has(serviceId)) {
+    wakeTimes.set(serviceId, earliest(plan.wakeAtMs, reapAtMs));
+    wakeTimes.set(placeKey(serviceId, ROLLOUT_PLACE), plan.rolloutWakeAtMs);
+  } else {
+    wakeTimes.set(serviceId, earliest(plan.wakeAtMs, plan.rolloutWakeAtMs, reapAtMs));
+  }
+  return plan.hasMore === true && !hasSettled;
+}
+
+/** Makes the next new places of settled services, as far as there is room for them in this turn. */
+export function growServices(tx: WriteTx, context: ServiceContext): void {
+  const { work, created } = context;
+  for (const [serviceId, growth] of work.growth) {
+    const service = tx.get('service', serviceId);
+    const createMax = context.createMax - created.length;
+    if (createMax <= 0) {
+      return;
+    }
+    if (service === undefined) {
+      work.noteGrowth(serviceId, undefined);
+      continue;
+    }
+    const plan = growService(
+      {
+        service,
+        tasksOf: (slot) => tx.tasksBySlot(serviceId, slot),
+        node: (id) => tx.get('node', id),
+        nowMs: tx.nowMs,
+        createMax,
+      },
+      growth,
+    );
+    created.push(...applyTaskPlan(tx, service, plan, context.newId));
+    work.noteGrowth(serviceId, plan.growth);
+  }
+}
+
+/**
+ * Looks after some places of a service that is settled. False, and nothing is changed, when the whole service has to be
+ * looked at.
+ */
+export function turnPlaces(
+  tx: WriteTx,
+  serviceId: string,
+  slots: Iterable<number>,
+  context: ServiceContext,
+): boolean {
+  const service = tx.get('service', serviceId);
+  if (service === undefined) {
+    return false;
+  }
+  const book = context.work.rollouts.get(serviceId);
+  const looked = reconcilePlaces(
+    {
+      service,
+      tasksOf: (slot) => tx.tasksBySlot(serviceId, slot),
+      node: (id) => tx.get('node', id),
+      nowMs: tx.nowMs,
+      createMax: context.createMax,
+    },
+    slots,
+    book,
+  );
+  if (looked === undefined) {
+    return false;
+  }
+  context.created.push(...applyTaskPlan(tx, service, looked.plan, context.newId));
+  for (const [slot, wakeAtMs] of looked.wakes) {
+    const reapAtMs = reapTasks(tx, tx.tasksBySlot(serviceId, slot), service);
+    context.wakeTimes.set(placeKey(serviceId, slot), earliest(wakeAtMs, reapAtMs));
+  }
+  if (book !== undefined) {
+    context.wakeTimes.set(placeKey(serviceId, ROLLOUT_PLACE), looked.plan.rolloutWakeAtMs);
+  }
+  removeEmptied(tx, service);
+  return true;
+}
+
+function earliest(...timesMs: readonly (number | undefined)[]): number | undefined {
+  const known = timesMs.filter((timeMs) => timeMs !== undefined);
+  return known.length === 0 ? undefined : Math.min(...known);
+}
+
+/** Tasks that outlived their service. Answers when to look again. */
+function dropTasks(tx: WriteTx, serviceId: string): number | undefined {
+  for (const task of tx.tasksByService(serviceId)) {
+    if (task.desiredState !== 'remove') {
+      tx.patch('task', task.id, { desiredState: 'remove' });
+    }
+  }
+  return reapService(tx, serviceId, undefined);
+}
