@@ -1,6 +1,6 @@
 import { defined, isSwarmError } from '@skep/kernel';
 import { compareTaskStates, type Task } from '@skep/model';
-import type { ReadTx } from '@skep/store';
+import type { ReadTx, StoreEvent } from '@skep/store';
 
 import type { StreamChannel, StreamRequest } from '../stream-api.ts';
 import { LogBookmark } from './log-bookmark.ts';
@@ -13,6 +13,8 @@ export type LogRequest = Extract<StreamRequest, { kind: 'logs' }>;
 export interface LogSelection {
   tasks(tx: ReadTx): Task[];
   isComplete(tx: ReadTx): boolean;
+  /** Whether a change is of one of its tasks, or of what they belong to. */
+  covers(event: StoreEvent): boolean;
 }
 
 /** Whether a task has (or had) a container whose output can be read. */
@@ -58,40 +60,57 @@ class LogReading {
 
   begin(): void {
     this.#stops = [
-      this.#ports.onApplied((applied) => {
-        if (applied.events.some(({ kind }) => kind === 'task' || kind === 'service')) {
-          this.#look();
+      this.#ports.onApplied(({ events }) => {
+        const covered = events.filter((event) => this.#selection.covers(event));
+        if (covered.length > 0) {
+          this.#follow(covered);
         }
       }),
       this.#ports.onSession((nodeId) => {
         this.#goOn(nodeId);
       }),
     ];
-    this.#look();
+    this.#tasks().forEach((task) => {
+      this.#read(task);
+    });
+    this.#judgeEnd();
   }
 
-  #look(): void {
-    const tasks = this.#ports.view((tx) => this.#selection.tasks(tx));
-    for (const task of tasks) {
-      if (!this.#bookmarks.has(task.id) && hasContainer(task)) {
-        this.#open(task);
+  #tasks(): Task[] {
+    return this.#ports.view((tx) => this.#selection.tasks(tx));
+  }
+
+  /** Looks only at what changed: a service may have thousands of tasks, and each of them its readers. */
+  #follow(events: readonly StoreEvent[]): void {
+    for (const event of events) {
+      if (event.kind === 'task' && event.new !== undefined) {
+        this.#read(event.new);
+      } else if (event.kind === 'task') {
+        this.#away.delete(event.id);
       }
     }
-    const known = new Set(tasks.map(({ id }) => id));
-    [...this.#away].filter((id) => !known.has(id)).forEach((id) => this.#away.delete(id));
+    this.#judgeEnd();
+  }
+
+  #read(task: Task): void {
+    if (!this.#bookmarks.has(task.id) && hasContainer(task)) {
+      this.#open(task);
+    }
+  }
+
+  #judgeEnd(): void {
     const isComplete = this.#ports.view((tx) => this.#selection.isComplete(tx));
     this.merged.endsWithSources = !this.#request.follow || (isComplete && this.#away.size === 0);
   }
 
   /** A host is there again. */
   #goOn(nodeId: string): void {
-    const tasks = this.#ports.view((tx) => this.#selection.tasks(tx));
-    for (const task of tasks) {
+    for (const task of this.#away.size === 0 ? [] : this.#tasks()) {
       if (task.nodeId === nodeId && this.#away.delete(task.id)) {
         this.#open(task);
       }
     }
-    this.#look();
+    this.#judgeEnd();
   }
 
   #open(task: Task): void {

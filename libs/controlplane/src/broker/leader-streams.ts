@@ -1,6 +1,7 @@
 import { SwarmError, isSwarmError } from '@skep/kernel';
 import { sessionLevelOf, type Task } from '@skep/model';
 import { nodeTitle } from '@skep/orchestrator';
+import type { StoreEvent } from '@skep/store';
 import { HOST_SESSION_LEVEL, SHELL_SESSION_LEVEL } from '@skep/wire';
 
 import type { StreamChannel, StreamRequest } from '../stream-api.ts';
@@ -102,6 +103,7 @@ export class LeaderStreams {
         const found = tx.get('task', request.taskId);
         return found === undefined || hasContainer(found);
       },
+      covers: ({ kind, id }) => kind === 'task' && id === request.taskId,
     });
   }
 
@@ -112,6 +114,10 @@ export class LeaderStreams {
     return readLogs(this.#ports, request, {
       tasks: (tx) => tx.tasksByService(request.serviceId),
       isComplete: (tx) => tx.get('service', request.serviceId) === undefined,
+      covers: (event) =>
+        event.kind === 'task'
+          ? (event.new ?? event.old)?.serviceId === request.serviceId
+          : event.kind === 'service' && event.id === request.serviceId,
     });
   }
 
@@ -154,7 +160,7 @@ export class LeaderStreams {
     follow();
     const stops = [
       this.#ports.onApplied((applied) => {
-        if (applied.events.some(({ kind }) => kind === 'task' || kind === 'node')) {
+        if (applied.events.some((event) => event.kind === 'node' || isStartOrEnd(request, event))) {
           follow();
         }
       }),
@@ -185,11 +191,34 @@ export class LeaderStreams {
     });
     const byNode = new Map<string, string[]>();
     for (const task of tasks) {
-      if (task.nodeId !== undefined && task.status.state === 'running') {
-        byNode.set(task.nodeId, [...(byNode.get(task.nodeId) ?? []), task.id]);
+      const nodeId = runsOn(task);
+      const ids = byNode.get(nodeId ?? '');
+      if (ids !== undefined) {
+        ids.push(task.id);
+      } else if (nodeId !== undefined) {
+        byNode.set(nodeId, [task.id]);
       }
     }
     byNode.forEach((ids) => ids.sort());
     return byNode;
   }
+}
+
+/** The node on which a task runs; undefined when it does not. */
+function runsOn(task: Task | undefined): string | undefined {
+  return task?.status.state === 'running' ? task.nodeId : undefined;
+}
+
+/** Whether a task of which samples are wanted has started or ended. */
+function isStartOrEnd({ taskIds, serviceId, nodeId }: StatsRequest, event: StoreEvent): boolean {
+  if (event.kind !== 'task' || runsOn(event.old) === runsOn(event.new)) {
+    return false;
+  }
+  const task = event.new ?? event.old;
+  if (taskIds !== undefined) {
+    return taskIds.includes(event.id);
+  }
+  return serviceId === undefined
+    ? nodeId === undefined || task?.nodeId === nodeId
+    : task?.serviceId === serviceId;
 }

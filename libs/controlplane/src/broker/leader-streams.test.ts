@@ -1,0 +1,51 @@
+import { createService } from '@skep/orchestrator';
+import type { StreamOpen } from '@skep/wire';
+import { expect, test, vi } from 'vitest';
+
+import { AgentStream } from '../dispatcher/session-streams.ts';
+import { MiniCluster, aSpec } from '../loops/testing/mini-cluster.ts';
+import { LeaderStreams } from './leader-streams.ts';
+
+const LOGS = { kind: 'logs', follow: true, tail: -1, stdout: true, stderr: true } as const;
+
+test('whoever reads a large service costs a look at each task that changes, not at all of them', () => {
+  const cluster = new MiniCluster();
+  cluster.addNode('n1');
+  const serviceOf = (name: string): string =>
+    cluster.run((tx) => createService(tx, aSpec(name, 10), cluster)).id;
+  const serviceId = serviceOf('web');
+  cluster.until(() => cluster.running(serviceId).length === 10);
+
+  const opened: StreamOpen[] = [];
+  const tx = cluster.store.view();
+  const { calls } = vi.spyOn(tx, 'tasksByService').mock;
+  /** How often the streams went through all tasks of a service. */
+  let looks = 0;
+  const streams = new LeaderStreams({
+    view: (fn) => {
+      const before = calls.length;
+      const value = fn(tx);
+      looks += calls.length - before;
+      return value;
+    },
+    openOnNode: (_nodeId, open) => {
+      opened.push(open);
+      return new AgentStream(
+        opened.length,
+        () => undefined,
+        () => undefined,
+      );
+    },
+    onApplied: (callback) => cluster.store.onApplied(callback),
+    onSession: () => () => undefined,
+  });
+  streams.open({ ...LOGS, serviceId });
+  expect([opened.length, looks]).toEqual([10, 1]);
+
+  const other = serviceOf('other');
+  cluster.until(() => cluster.running(other).length === 10);
+  const [task] = cluster.running(serviceId);
+  cluster.run((tx) => tx.setTaskStatus(task?.id ?? '', { state: 'failed', atMs: 1, message: '' }));
+  cluster.until(() => cluster.running(serviceId).length === 10);
+  expect([opened.length, looks]).toEqual([11, 1]);
+});
