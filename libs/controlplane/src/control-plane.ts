@@ -1,6 +1,4 @@
-import { randomBytes } from 'node:crypto';
-
-import { SwarmError, defined, errorMessage, newObjectId, withPort, type Clock } from '@skep/kernel';
+import { SwarmError, defined, errorMessage, withPort, type Clock } from '@skep/kernel';
 import type { HistoryEntry, NodeRole } from '@skep/model';
 import type { ReadTx, Subscription, WatchOptions, WriteTx } from '@skep/store';
 
@@ -29,6 +27,7 @@ import { Listeners } from './listeners.ts';
 import { leaderElsewhere, notLeaderError } from './manager-list.ts';
 import { ManagerParts, type ManagerSetting } from './manager-parts.ts';
 import { NodeAdmin, rotateToken } from './node-admin.ts';
+import { objectIds } from './object-ids.ts';
 import { finishStart } from './recovery/finish-start.ts';
 import { makeBackup } from './recovery/make-backup.ts';
 import { nodeVolumes, type NodeVolumes } from './recovery/node-volumes.ts';
@@ -46,7 +45,7 @@ const systemClock: Clock = { nowMs: () => Date.now(), monotonicMs: () => perform
 export async function createControlPlane(options: ControlPlaneOptions): Promise<ControlPlane> {
   assertNotDiverged(options.raftDir);
   const clock = options.clock ?? systemClock;
-  const newId = (): string => newObjectId((count) => randomBytes(count));
+  const newId = objectIds();
   const { identity, bootstrap } = await readOrMakeIdentity({ ...options, clock, newId });
   return new Manager({ options: { ...options, clock }, identity, newId }, bootstrap);
 }

@@ -10,6 +10,7 @@ export { BackupKey, openBackup, openVolumePart, sealBackup } from './recovery/ba
 export { inspectBackup, type BackupContents } from './recovery/inspect-backup.ts';
 export { isLocked, unlockFolder } from './recovery/locked-folder.ts';
 export { managerAdvice } from './recovery/manager-advice.ts';
+export { processTimers } from './process-timers.ts';
 export { assertVolumesKnown, type NodeVolumes } from './recovery/node-volumes.ts';
 export { replaceUnlockKey, settleUnlockKey } from './recovery/unlock-key.ts';
 export type {

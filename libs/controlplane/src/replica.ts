@@ -1,4 +1,4 @@
-import { SwarmError, errorMessage, type Clock } from '@skep/kernel';
+import { SwarmError, errorMessage, type Clock, type Timers } from '@skep/kernel';
 import type { HistoryRecord } from '@skep/model';
 import {
   Store,
@@ -12,8 +12,10 @@ import {
 } from '@skep/store';
 import type { Logger } from 'pino';
 
+import { ApplyQueue } from './apply-queue.ts';
 import type { UpdateContext, UpdateResult } from './control-plane-api.ts';
-import type { CommittedBatch, RaftHandle } from './driver/raft-handle.ts';
+import type { CommittedEntry, RaftHandle } from './driver/raft-handle.ts';
+import { processTimers } from './process-timers.ts';
 
 /** How often a change is planned anew because another one came between. */
 const ATTEMPTS_MAX = 12;
@@ -28,11 +30,13 @@ export type ReplicationPort = Pick<
 export interface ReplicaOptions {
   readonly raft: ReplicationPort;
   readonly clock: Clock;
+  /** Those of the process when absent. */
+  readonly timers?: Timers;
   readonly newId: () => string;
   readonly log: Logger;
   /** The only term in which changes of a request may be proposed; absent or undefined: any. */
   readonly termOf?: (requestId: string) => number | undefined;
-  /** Called after a batch was applied, with the term of its last entry. */
+  /** Called after some entries were applied, with the term of the last. */
   readonly onBatch: (term: number | undefined) => void;
   /** The state can no longer follow the log: the process has to end. */
   readonly onFatal: (error: unknown) => void;
@@ -68,8 +72,26 @@ export class Replica {
 
   constructor(options: ReplicaOptions) {
     this.#options = options;
+    const committed = new ApplyQueue({
+      clock: options.clock,
+      timers: options.timers ?? processTimers,
+      restore: (snapshot) => {
+        this.#restore(snapshot);
+      },
+      apply: (entry) => {
+        this.#apply(entry);
+      },
+      onStretch: (term) => {
+        this.#stretchApplied(term);
+      },
+      onError: (error) => {
+        const facts = { err: errorMessage(error), logIndex: this.appliedRev };
+        options.log.fatal(facts, 'log entry could not be applied');
+        options.onFatal(error);
+      },
+    });
     options.raft.onCommitted((batch) => {
-      this.#apply(batch);
+      committed.add(batch);
     });
     options.raft.snapshotNeeded((logIndex) => this.#snapshot(logIndex));
   }
@@ -214,26 +236,15 @@ export class Replica {
     });
   }
 
-  #apply(batch: CommittedBatch): void {
-    try {
-      if (batch.snapshot !== undefined) {
-        this.#restore(batch.snapshot.data);
-      }
-      for (const { logIndex, data } of batch.entries) {
-        const applied = data.byteLength === 0 ? this.store.skip(logIndex) : this.store.apply(data, logIndex);
-        this.#pending.get(applied.entryId)?.resolve(applied);
-      }
-    } catch (error) {
-      this.#options.log.fatal(
-        { err: errorMessage(error), logIndex: this.appliedRev },
-        'log entry could not be applied',
-      );
-      this.#options.onFatal(error);
-      return;
-    }
+  #apply({ logIndex, data }: CommittedEntry): void {
+    const applied = data.byteLength === 0 ? this.store.skip(logIndex) : this.store.apply(data, logIndex);
+    this.#pending.get(applied.entryId)?.resolve(applied);
+  }
+
+  #stretchApplied(term: number | undefined): void {
     this.#options.raft.applied(this.appliedRev);
     this.#wake();
-    this.#options.onBatch(batch.entries.at(-1)?.term);
+    this.#options.onBatch(term);
   }
 
   #restore(data: Uint8Array): void {

@@ -13,6 +13,7 @@ export {
   WirePayload,
   type AssignmentKind,
 } from './assignments.ts';
+export { encodeAssignments } from './assignments-frame.ts';
 export { ErrorRecordSchema, toWireError } from './error-record.ts';
 export { isMerelyExpired } from './expired-certificate.ts';
 export { FRAME_BYTES_MAX, decodeFrame, encodeFrame } from './frame.ts';

@@ -1,6 +1,7 @@
 import type { NodeRole } from '@skep/model';
 import {
   UPGRADE_SESSION_LEVEL,
+  encodeAssignments,
   encodeFrame,
   type Assignments,
   type ManagerAddress,
@@ -11,11 +12,15 @@ import type { Channel } from '../transport/channel.ts';
 import { AssignmentSet } from './assignment-set.ts';
 import type { ChangedObject, AssignmentView } from './assignment-view.ts';
 import { SessionStreams } from './session-streams.ts';
+import type { SharedChanges } from './shared-changes.ts';
 
 /** Changes that wait for a slow agent before they are dropped for a complete set. */
 const CHANGED_MAX = 50_000;
 /** Bytes of secrets and configs in one step; a frame may have 16 MiB in all. */
 const STEP_PAYLOAD_BYTES_MAX = 8 * 1024 * 1024;
+
+/** Said again and again to every node: encoded once. */
+const HEARTBEAT_ACK = encodeFrame({ t: 'heartbeatAck' } satisfies ManagerMessage);
 
 /** From this session level on agents understand `measure`. */
 const MEASURE_LEVEL = 2;
@@ -62,20 +67,31 @@ export class AgentSession {
     });
   }
 
+  /** Networks that the node takes part in, as it was told last. */
+  get networkIds(): ReadonlySet<string> {
+    return this.#assignments.networkIds;
+  }
+
   post(message: ManagerMessage): void {
-    if (!this.#channel.send(encodeFrame(message))) {
+    this.#postFrame(encodeFrame(message));
+  }
+
+  #postFrame(frame: Uint8Array): void {
+    if (!this.#channel.send(frame)) {
       this.#isBlocked = true;
     }
   }
 
-  /** Notes changes; {@link flush} tells them. */
-  note(changed: readonly ChangedObject[]): void {
+  answerHeartbeat(): void {
+    this.#postFrame(HEARTBEAT_ACK);
+  }
+
+  /** Notes a change; {@link flush} tells it. */
+  note(changed: ChangedObject): void {
     if (this.#needsComplete) {
       return;
     }
-    for (const object of changed) {
-      this.#changed.push(object);
-    }
+    this.#changed.push(changed);
     if (this.#changed.length > CHANGED_MAX) {
       this.requestComplete();
     }
@@ -88,9 +104,8 @@ export class AgentSession {
   }
 
   /** The agent has taken what was queued. */
-  unblock(view: AssignmentView): void {
+  unblock(): void {
     this.#isBlocked = false;
-    this.flush(view);
   }
 
   /** Tells the agent what it does not know yet, unless it is behind with taking it. */
@@ -100,7 +115,7 @@ export class AgentSession {
     }
     if (this.#needsComplete) {
       this.#needsComplete = false;
-      this.#send('complete', this.#assignments.complete(view));
+      this.#send(view, 'complete', this.#assignments.complete(view));
       return;
     }
     if (this.#changed.length === 0) {
@@ -110,7 +125,7 @@ export class AgentSession {
     this.#changed = [];
     const changes = this.#assignments.incremental(view, changed);
     if (changes.length > 0) {
-      this.#send('incremental', changes);
+      this.#send(view, 'incremental', changes);
     }
   }
 
@@ -161,24 +176,24 @@ export class AgentSession {
   }
 
   /** Contents of secrets and configs go in steps of their own where all in one would not fit into a frame. */
-  #send(mode: Assignments['mode'], changes: Assignments['changes']): void {
+  #send({ shared }: AssignmentView, mode: Assignments['mode'], changes: Assignments['changes']): void {
     const { head, payloads } = splitPayloads(changes, STEP_PAYLOAD_BYTES_MAX);
-    this.#sendStep(mode, head);
+    this.#sendStep(shared, mode, head);
     payloads.forEach((part) => {
-      this.#sendStep('incremental', part);
+      this.#sendStep(shared, 'incremental', part);
     });
   }
 
-  #sendStep(mode: Assignments['mode'], changes: Assignments['changes']): void {
+  #sendStep(shared: SharedChanges, mode: Assignments['mode'], changes: Assignments['changes']): void {
     const appliesTo = this.#stepName();
     this.#sequence += 1;
-    this.post({
-      t: 'assignments',
-      mode,
-      ...(mode === 'incremental' ? { appliesTo } : {}),
-      resultsIn: this.#stepName(),
-      changes,
-    });
+    const resultsIn = this.#stepName();
+    this.#postFrame(
+      encodeAssignments(
+        { mode, ...(mode === 'incremental' ? { appliesTo } : {}), resultsIn },
+        changes.map((change) => shared.encode(change)),
+      ),
+    );
   }
 
   #stepName(): string {

@@ -1,196 +1,26 @@
-import { defined } from '@skep/kernel';
+import type { Task } from '@skep/model';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 
-import type { Attachment, Config, Network, Node, Secret, Service, Task, TaskState } from '@skep/model';
 import { SESSION_LEVEL, type AssignmentChange } from '@skep/wire';
 
 import { AssignmentSet } from './assignment-set.ts';
-import type { ChangedObject, AssignmentView } from './assignment-view.ts';
+import { Audience, type Listening } from './audience.ts';
+import { MemoryCluster, NODES, type Step } from './testing/memory-cluster.ts';
 import { networkIdsOf } from './wire-objects.ts';
 
-const meta = (id: string, version: number) => ({ id, version, createdAtMs: 0, updatedAtMs: 0 });
-const NODES = ['n1', 'n2', 'n3'];
-const NETWORKS = ['ingress', 'net1', 'net2'];
-const STATES: TaskState[] = ['pending', 'assigned', 'running', 'shutdown', 'failed'];
-
-/** A small cluster in memory that remembers what changed since it was last asked. */
-class MemoryCluster {
-  readonly tasks = new Map<string, Task>();
-  readonly services = new Map<string, Service>();
-  readonly networks = new Map<string, Network>();
-  readonly nodes = new Map<string, Node>();
-  readonly secrets = new Map<string, Secret>();
-  readonly configs = new Map<string, Config>();
-  readonly attachments = new Map<string, Attachment>();
-  changed: ChangedObject[] = [];
-  #version = 1;
-
-  get view(): AssignmentView {
-    const tasks = this.tasks;
-    return {
-      tasks: {
-        get: (id) => tasks.get(id),
-        onNode: (nodeId) => [...tasks.values()].filter((task) => task.nodeId === nodeId),
-      },
-      attachments: { get: (id) => this.attachments.get(id), all: () => this.attachments.values() },
-      idsOnNetwork: (networkId) =>
-        [...tasks.values(), ...this.attachments.values()]
-          .filter((member) => networkIdsOf(member).includes(networkId))
-          .map(({ id }) => id),
-      services: { get: (id) => this.services.get(id), all: () => this.services.values() },
-      networks: { get: (id) => this.networks.get(id), all: () => this.networks.values() },
-      nodes: { get: (id) => this.nodes.get(id), all: () => this.nodes.values() },
-      secrets: { get: (id) => this.secrets.get(id) },
-      configs: { get: (id) => this.configs.get(id) },
-    };
-  }
-
-  apply(step: Step): void {
-    this.#version += 1;
-    const id = `${step.kind}${String(step.index)}`;
-    const former = this.tasks.get(id) ?? this.attachments.get(id);
-    const change = (kind: ChangedObject['kind'], changedId: string): void => {
-      const formerNetworkIds = former === undefined ? undefined : networkIdsOf(former);
-      this.changed.push(
-        defined({
-          kind,
-          id: changedId,
-          formerNetworkIds,
-        }),
-      );
-    };
-    switch (step.kind) {
-      case 'task':
-        this.#put(this.tasks, id, step.isGone, () => this.#task(id, step));
-        change('task', id);
-        break;
-      case 'attachment':
-        this.#put(this.attachments, id, step.isGone, () => ({
-          ...meta(id, this.#version),
-          nodeId: NODES[step.index % 3] ?? 'n1',
-          containerId: id,
-          name: `name-${id}`,
-          isRunning: step.value % 2 === 0,
-          networks: NETWORKS.filter((_, bit) => (step.value & (1 << bit)) !== 0).map((networkId) => ({
-            networkId,
-            addresses: [`10.1.0.${String(step.index + 100)}/24`],
-          })),
-        }));
-        change('attachment', id);
-        break;
-      case 'network': {
-        const networkId = NETWORKS[step.index % 3] ?? 'ingress';
-        this.#put(this.networks, networkId, step.isGone, () => ({
-          ...meta(networkId, this.#version),
-          spec: { name: networkId, ingress: networkId === 'ingress' },
-          ...(step.value % 4 === 0
-            ? {}
-            : { vni: 4096 + step.index, ipam: [{ subnet: '10.1.0.0/24', gateway: '10.1.0.1' }] }),
-        }));
-        change('network', networkId);
-        break;
-      }
-      case 'node': {
-        const nodeId = NODES[step.index % 3] ?? 'n1';
-        this.#put(this.nodes, nodeId, step.isGone, () => ({
-          ...meta(nodeId, this.#version),
-          spec: { role: 'worker', availability: 'active' },
-          status: { state: step.value % 2 === 0 ? 'ready' : 'down', addr: `10.0.0.${String(step.index)}:1` },
-        }));
-        change('node', nodeId);
-        break;
-      }
-      case 'secret':
-        this.#put(this.secrets, id, step.isGone, () => ({
-          ...meta(id, this.#version),
-          spec: { name: id },
-          data: new Uint8Array([step.value]),
-        }));
-        change('secret', id);
-        break;
-      case 'service':
-        this.#put(this.services, id, step.isGone, () => this.#service(id, step));
-        change('service', id);
-        break;
-    }
-  }
-
-  #put<T>(table: Map<string, T>, id: string, isGone: boolean, make: () => T): void {
-    if (isGone) {
-      table.delete(id);
-    } else {
-      table.set(id, make());
-    }
-  }
-
-  #task(id: string, step: Step): Task {
-    const networkIds = NETWORKS.filter((_, bit) => (step.value & (1 << bit)) !== 0);
-    return {
-      ...meta(id, this.#version),
-      serviceId: 'service1',
-      serviceName: 'web',
-      slot: step.index + 1,
-      nodeId: NODES[step.value % 3] ?? 'n1',
-      spec: {
-        container: {
-          image: 'busybox',
-          secrets: [
-            {
-              secretId: `secret${String(step.value % 3)}`,
-              secretName: 's',
-              file: { name: 's', uid: '0', gid: '0', mode: 0o444 },
-            },
-          ],
-        },
-      },
-      specVersion: 1,
-      status: { state: STATES[step.value % STATES.length] ?? 'running', atMs: 0, message: '' },
-      desiredState: step.value % 7 === 0 ? 'shutdown' : 'running',
-      networks: networkIds.map((networkId) => ({
-        networkId,
-        addresses: [`10.1.0.${String(step.index + 2)}/24`],
-      })),
-    };
-  }
-
-  #service(id: string, step: Step): Service {
-    return {
-      ...meta(id, this.#version),
-      spec: {
-        name: id,
-        mode: { type: 'global' },
-        task: {
-          container: {
-            image: 'x',
-            stopGracePeriodNs: step.value,
-            stopSignal: `SIG${String(step.value % 2)}`,
-          },
-          networks: [{ target: 'net1', aliases: ['alias'] }],
-        },
-      },
-      specVersion: 1,
-      endpoint: {
-        mode: 'vip',
-        ports:
-          step.value % 2 === 0
-            ? []
-            : [{ protocol: 'tcp', targetPort: 80, publishedPort: 8080, publishMode: 'ingress' }],
-        virtualIps: [{ networkId: 'net1', address: `10.1.0.${String(100 + step.index)}/24` }],
-      },
-    };
-  }
-}
-
-interface Step {
-  readonly kind: 'task' | 'network' | 'node' | 'secret' | 'service' | 'attachment';
-  readonly index: number;
-  readonly value: number;
-  readonly isGone: boolean;
-}
-
 const step: fc.Arbitrary<Step> = fc.record({
-  kind: fc.constantFrom('task', 'task', 'task', 'network', 'node', 'secret', 'service', 'attachment'),
+  kind: fc.constantFrom(
+    'task',
+    'task',
+    'report',
+    'report',
+    'network',
+    'node',
+    'secret',
+    'service',
+    'attachment',
+  ),
   index: fc.nat(5),
   value: fc.nat(63),
   isGone: fc.boolean(),
@@ -212,31 +42,43 @@ function applyTo(known: Map<string, unknown>, changes: readonly AssignmentChange
   }
 }
 
-test('any series of increments leaves a node with what a complete set would say', () => {
+test('any series of increments, told to whom they concern, leaves a node with what a complete set would say', () => {
   fc.assert(
     fc.property(fc.array(fc.array(step, { minLength: 1, maxLength: 6 }), { maxLength: 12 }), (rounds) => {
       const cluster = new MemoryCluster();
+      const audience = new Audience<Listening>();
       const sets = NODES.map((nodeId) => ({
         set: new AssignmentSet(nodeId, SESSION_LEVEL),
         known: new Map<string, unknown>(),
       }));
       for (const { set, known } of sets) {
         applyTo(known, set.complete(cluster.view));
+        audience.follow(set);
       }
       for (const round of rounds) {
         cluster.changed = [];
         round.forEach((next) => {
           cluster.apply(next);
         });
+        const told = cluster.changed.map(({ object, event }) => {
+          const { new: now } = event as { new?: Pick<Task, 'networks'> };
+          const networkIds = [
+            ...(object.formerNetworkIds ?? []),
+            ...networkIdsOf({ networks: now?.networks ?? [] }),
+          ];
+          return { object, to: new Set(audience.of(cluster, event, networkIds)) };
+        });
         for (const { set, known } of sets) {
-          applyTo(known, set.incremental(cluster.view, cluster.changed));
+          const changed = told.filter(({ to }) => to.has(set)).map(({ object }) => object);
+          applyTo(known, set.incremental(cluster.view, changed));
+          audience.follow(set);
           const fresh = new Map<string, unknown>();
           applyTo(fresh, new AssignmentSet(set.nodeId, SESSION_LEVEL).complete(cluster.view));
           expect(new Map([...known].sort())).toEqual(new Map([...fresh].sort()));
         }
       }
     }),
-    { numRuns: 300 },
+    { numRuns: 1000 },
   );
 });
 

@@ -1,22 +1,23 @@
 import { defined } from '@skep/kernel';
 import { endingOf, type Attachment, type Task } from '@skep/model';
-import type { AssignmentChange, AssignmentKind, WireEndpoint, WirePayload } from '@skep/wire';
+import type { AssignmentChange, AssignmentKind, WirePayload } from '@skep/wire';
 
 import type { ChangedObject, AssignmentView } from './assignment-view.ts';
+import type { WantedObject } from './shared-changes.ts';
+import { ToldPeers } from './told-peers.ts';
 import {
+  EVERYWHERE,
   endpointId,
   isAssigned,
   isLive,
   networkIdsOf,
   toAttachedEndpoint,
-  toWireEndpoint,
   toWireNetwork,
-  toWirePeer,
   toWireService,
   toWireTask,
 } from './wire-objects.ts';
 
-/** Order in which changes are sent: what a task needs comes before it. */
+/** Order in which changes are sent: what a task needs comes before it, and goes after it. */
 const PUT_ORDER: readonly AssignmentKind[] = [
   'secret',
   'config',
@@ -34,20 +35,24 @@ interface NodeScope {
   readonly configIds: ReadonlySet<string>;
 }
 
-type Key = `${AssignmentKind}:${string}`;
 type Wanted = Extract<AssignmentChange, { op: 'put' }>;
 
-/** A put together with a short text that differs when the node has to be told anew. */
-interface WantedObject {
-  readonly change: Wanted;
-  readonly fingerprint: string;
-}
+/** Ids by kind. Not one text for both: each node knows all others, and a text of its own for each would be most of what they cost. */
+class Keys {
+  readonly #ids = new Map<AssignmentKind, Set<string>>();
 
-const keyOf = (kind: AssignmentKind, id: string): Key => `${kind}:${id}`;
+  add(kind: AssignmentKind, id: string): void {
+    const ids = this.#ids.get(kind);
+    if (ids === undefined) {
+      this.#ids.set(kind, new Set([id]));
+    } else {
+      ids.add(id);
+    }
+  }
 
-function splitKey(key: Key): { kind: AssignmentKind; id: string } {
-  const colon = key.indexOf(':');
-  return { kind: key.slice(0, colon) as AssignmentKind, id: key.slice(colon + 1) };
+  of(kind: AssignmentKind): Iterable<string> {
+    return this.#ids.get(kind) ?? [];
+  }
 }
 
 function scopeOf(view: AssignmentView, nodeId: string): NodeScope {
@@ -89,35 +94,48 @@ function taskFingerprint(task: Task): string {
 export class AssignmentSet {
   readonly nodeId: string;
   readonly #sessionLevel: number;
-  readonly #fingerprints = new Map<Key, string>();
+  /** Of what the node was told, by kind and id; but for {@link #peers}. */
+  readonly #fingerprints = new Map(PUT_ORDER.map((kind) => [kind, new Map<string, string>()]));
+  readonly #peers: ToldPeers;
   #scope: NodeScope = { networkIds: new Set(), secretIds: new Set(), configIds: new Set() };
 
   constructor(nodeId: string, sessionLevel: number) {
     this.nodeId = nodeId;
     this.#sessionLevel = sessionLevel;
+    this.#peers = new ToldPeers(nodeId);
+  }
+
+  /** Networks that the node takes part in, as it was told last. */
+  get networkIds(): ReadonlySet<string> {
+    return this.#scope.networkIds;
   }
 
   /** Everything the node must know, as puts. */
   complete(view: AssignmentView): AssignmentChange[] {
-    this.#fingerprints.clear();
+    this.#fingerprints.forEach((known) => {
+      known.clear();
+    });
     this.#scope = scopeOf(view, this.nodeId);
-    const keys = new Set<Key>();
+    const keys = new Keys();
     for (const task of view.tasks.onNode(this.nodeId)) {
-      keys.add(keyOf('task', task.id));
+      keys.add('task', task.id);
     }
-    for (const node of view.nodes.all()) {
-      keys.add(keyOf('peer', node.id));
-    }
-    for (const service of view.services.all()) {
-      keys.add(keyOf('service', service.id));
+    for (const id of view.servicesOn(EVERYWHERE)) {
+      keys.add('service', id);
     }
     this.#addScopeKeys(view, this.#scope, keys);
-    return this.#changes(view, keys);
+    const peers = view.peers();
+    this.#peers.share(peers);
+    return this.#changes(
+      view,
+      keys,
+      peers.changes.filter(({ id }) => id !== this.nodeId),
+    );
   }
 
   /** What has to be told after the given objects changed. */
   incremental(view: AssignmentView, changed: readonly ChangedObject[]): AssignmentChange[] {
-    const keys = new Set<Key>();
+    const keys = new Keys();
     let isScopeStale = false;
     for (const object of changed) {
       isScopeStale = this.#addKeysOf(view, object, keys) || isScopeStale;
@@ -125,11 +143,15 @@ export class AssignmentSet {
     if (isScopeStale) {
       this.#moveScope(view, keys);
     }
-    return keys.size === 0 ? [] : this.#changes(view, keys);
+    const changes = this.#changes(view, keys, []);
+    if (this.#peers.isFarFromShared) {
+      this.#peers.share(view.peers());
+    }
+    return changes;
   }
 
   /** Adds the keys that depend on an object; true when the node's scope may have changed. */
-  #addKeysOf(view: AssignmentView, object: ChangedObject, keys: Set<Key>): boolean {
+  #addKeysOf(view: AssignmentView, object: ChangedObject, keys: Keys): boolean {
     switch (object.kind) {
       case 'task':
         return this.#addKeysOfTask(view, object, keys);
@@ -140,50 +162,59 @@ export class AssignmentSet {
         return attachment === undefined || attachment.nodeId === this.nodeId;
       }
       case 'network':
-        keys.add(keyOf('network', object.id));
+        keys.add('network', object.id);
         return view.networks.get(object.id)?.spec.ingress === true || this.#scope.networkIds.has(object.id);
       case 'node':
-        keys.add(keyOf('peer', object.id));
+        keys.add('peer', object.id);
         return false;
       case 'service':
-        keys.add(keyOf('service', object.id));
+        keys.add('service', object.id);
         for (const task of view.tasks.onNode(this.nodeId)) {
           if (task.serviceId === object.id) {
-            keys.add(keyOf('task', task.id));
+            keys.add('task', task.id);
           }
         }
         return false;
       case 'secret':
       case 'config':
-        keys.add(keyOf(object.kind, object.id));
+        keys.add(object.kind, object.id);
         return false;
     }
   }
 
-  #addKeysOfTask(view: AssignmentView, object: ChangedObject, keys: Set<Key>): boolean {
+  #addKeysOfTask(view: AssignmentView, object: ChangedObject, keys: Keys): boolean {
     const { id } = object;
     const task = view.tasks.get(id);
-    const isOwn = task?.nodeId === this.nodeId || this.#fingerprints.has(keyOf('task', id));
+    const isOwn = task?.nodeId === this.nodeId || this.#known('task').has(id);
     if (isOwn) {
-      keys.add(keyOf('task', id));
+      keys.add('task', id);
     }
     this.#addEndpointKeys(task, object, keys);
-    return isOwn;
+    return isOwn && this.#mayMoveScope(task, object);
+  }
+
+  /** A task without networks, secrets and configs moves nothing: the others of its node need not be looked at. */
+  #mayMoveScope(task: Task | undefined, { formerNetworkIds = [] }: ChangedObject): boolean {
+    const { secretIds, configIds } = this.#scope;
+    const { secrets = [], configs = [] } = task?.spec.container ?? {};
+    const networks = task?.networks ?? [];
+    const uses = formerNetworkIds.length + networks.length + secrets.length + configs.length;
+    return uses + secretIds.size + configIds.size > 0;
   }
 
   #addEndpointKeys(
     member: Task | Attachment | undefined,
     { id, formerNetworkIds = [] }: ChangedObject,
-    keys: Set<Key>,
+    keys: Keys,
   ): void {
     for (const networkId of [...(member === undefined ? [] : networkIdsOf(member)), ...formerNetworkIds]) {
       if (this.#scope.networkIds.has(networkId)) {
-        keys.add(keyOf('endpoint', endpointId(id, networkId)));
+        keys.add('endpoint', endpointId(id, networkId));
       }
     }
   }
 
-  #moveScope(view: AssignmentView, keys: Set<Key>): void {
+  #moveScope(view: AssignmentView, keys: Keys): void {
     const before = this.#scope;
     const after = scopeOf(view, this.nodeId);
     this.#scope = after;
@@ -202,54 +233,60 @@ export class AssignmentSet {
       },
     ]) {
       this.#addScopeKeys(view, scope, keys);
-      if (scope.networkIds.size > 0) {
-        for (const service of view.services.all()) {
-          keys.add(keyOf('service', service.id));
-        }
-      }
     }
   }
 
-  #addScopeKeys(view: AssignmentView, scope: NodeScope, keys: Set<Key>): void {
-    scope.secretIds.forEach((id) => keys.add(keyOf('secret', id)));
-    scope.configIds.forEach((id) => keys.add(keyOf('config', id)));
+  #addScopeKeys(view: AssignmentView, scope: NodeScope, keys: Keys): void {
+    scope.secretIds.forEach((id) => keys.add('secret', id));
+    scope.configIds.forEach((id) => keys.add('config', id));
     for (const networkId of scope.networkIds) {
-      keys.add(keyOf('network', networkId));
+      keys.add('network', networkId);
+      for (const id of view.servicesOn(networkId)) {
+        keys.add('service', id);
+      }
       for (const id of view.idsOnNetwork(networkId)) {
-        keys.add(keyOf('endpoint', endpointId(id, networkId)));
+        keys.add('endpoint', endpointId(id, networkId));
       }
       // Endpoints of tasks that are gone from the view are known only by what was sent.
-      for (const known of this.#fingerprints.keys()) {
-        if (known.startsWith('endpoint:') && known.endsWith(`/${networkId}`)) {
-          keys.add(known);
+      for (const id of this.#known('endpoint').keys()) {
+        if (id.endsWith(`/${networkId}`)) {
+          keys.add('endpoint', id);
         }
       }
     }
   }
 
-  #changes(view: AssignmentView, keys: ReadonlySet<Key>): AssignmentChange[] {
-    const puts: Wanted[] = [];
-    const removals: AssignmentChange[] = [];
-    for (const key of keys) {
-      const wanted = this.#wanted(view, key);
-      const known = this.#fingerprints.get(key);
-      if (wanted === undefined) {
-        if (known !== undefined) {
-          this.#fingerprints.delete(key);
-          removals.push({ op: 'remove', ...splitKey(key) });
-        }
-      } else if (wanted.fingerprint !== known) {
-        this.#fingerprints.set(key, wanted.fingerprint);
-        puts.push(wanted.change);
-      }
-    }
-    puts.sort((a, b) => PUT_ORDER.indexOf(a.kind) - PUT_ORDER.indexOf(b.kind));
-    removals.sort((a, b) => PUT_ORDER.indexOf(b.kind) - PUT_ORDER.indexOf(a.kind));
-    return [...puts, ...removals];
+  #known(kind: AssignmentKind): Map<string, string> {
+    return this.#fingerprints.get(kind) ?? new Map<string, string>();
   }
 
-  #wanted(view: AssignmentView, key: Key): WantedObject | undefined {
-    const { kind, id } = splitKey(key);
+  /** `peers` are told as they are, in their place. */
+  #changes(view: AssignmentView, keys: Keys, peers: readonly AssignmentChange[]): AssignmentChange[] {
+    const puts: AssignmentChange[] = [];
+    const removals: AssignmentChange[][] = [];
+    for (const kind of PUT_ORDER) {
+      const told = kind === 'peer' ? this.#peers : this.#known(kind);
+      if (kind === 'peer') {
+        peers.forEach((peer) => puts.push(peer));
+      }
+      const gone: AssignmentChange[] = [];
+      for (const id of keys.of(kind)) {
+        const wanted = this.#wanted(view, kind, id);
+        if (wanted === undefined) {
+          if (told.delete(id)) {
+            gone.push({ op: 'remove', kind, id });
+          }
+        } else if (wanted.fingerprint !== told.get(id)) {
+          told.set(wanted.change.id, wanted.fingerprint);
+          puts.push(wanted.change);
+        }
+      }
+      removals.unshift(gone);
+    }
+    return [...puts, ...removals.flat()];
+  }
+
+  #wanted(view: AssignmentView, kind: AssignmentKind, id: string): WantedObject | undefined {
     switch (kind) {
       case 'task':
         return this.#wantedTask(view, id);
@@ -263,8 +300,7 @@ export class AssignmentSet {
       }
       case 'peer': {
         const node = id === this.nodeId ? undefined : view.nodes.get(id);
-        const value = node === undefined ? undefined : toWirePeer(node);
-        return value === undefined ? undefined : wanted({ op: 'put', kind, id, value });
+        return node === undefined ? undefined : view.shared.peer(node);
       }
       case 'service': {
         const service = view.services.get(id);
@@ -310,32 +346,20 @@ export class AssignmentSet {
   #wantedEndpoint(view: AssignmentView, id: string): WantedObject | undefined {
     const slash = id.indexOf('/');
     const networkId = id.slice(slash + 1);
-    const value = this.#scope.networkIds.has(networkId)
-      ? this.#endpointOf(view, id.slice(0, slash), networkId)
-      : undefined;
-    return value === undefined
-      ? undefined
-      : {
-          change: { op: 'put', kind: 'endpoint', id, value },
-          fingerprint: [
-            value.nodeId,
-            value.address,
-            value.isServing,
-            value.taskName,
-            ...(value.aliases ?? []),
-          ].join('|'),
-        };
-  }
-
-  #endpointOf(view: AssignmentView, id: string, networkId: string): WireEndpoint | undefined {
-    const task = view.tasks.get(id);
-    if (task !== undefined) {
-      return toWireEndpoint(task, networkId);
+    if (!this.#scope.networkIds.has(networkId)) {
+      return undefined;
     }
-    const attachment = view.attachments.get(id);
-    return attachment === undefined
-      ? undefined
-      : toAttachedEndpoint(attachment, { networkId, sessionLevel: this.#sessionLevel });
+    const memberId = id.slice(0, slash);
+    const task = view.tasks.get(memberId);
+    if (task !== undefined) {
+      return view.shared.endpoint(id, task, networkId);
+    }
+    const attachment = view.attachments.get(memberId);
+    const value =
+      attachment === undefined
+        ? undefined
+        : toAttachedEndpoint(attachment, { networkId, sessionLevel: this.#sessionLevel });
+    return value === undefined ? undefined : wanted({ op: 'put', kind: 'endpoint', id, value });
   }
 }
 

@@ -22,19 +22,17 @@ import type { ChangesStateInBatches } from '../state-access.ts';
 import type { Channel } from '../transport/channel.ts';
 import { readAgentFrame } from './agent-frame.ts';
 import { AgentSession } from './agent-session.ts';
-import type { ChangedObject } from './assignment-view.ts';
+import { AssignmentFlow } from './assignment-flow.ts';
 import { NodeLiveness, timeToReturn } from './node-liveness.ts';
 import { recordShellEnd, storeDescription } from './node-records.ts';
 import { applyReports, heartbeatMs, markDown, silenceMs, systemContext } from './node-status.ts';
 import { registerNode, wantedRole, type Hello } from './registration.ts';
 import type { AgentStream } from './session-streams.ts';
+import { ShortTurns } from './short-turns.ts';
 import { StatusBatcher, type PendingReport } from './status-batcher.ts';
-import { TaskNetworkIndex, assignmentView } from './task-network-index.ts';
 import { UsageBook, type UsageView } from './usage-book.ts';
 
 const SWEEP_MS = 200;
-/** Under load assignments are sent at most this often. */
-const FLUSH_GAP_MS = 8;
 
 /** What the dispatcher needs of the control plane. */
 export interface DispatcherPorts extends ChangesStateInBatches {
@@ -56,24 +54,32 @@ export interface DispatcherPorts extends ChangesStateInBatches {
 export class Dispatcher {
   readonly #ports: DispatcherPorts;
   readonly #sessions = new Map<string, AgentSession>();
-  readonly #index = new TaskNetworkIndex();
+  readonly #flow: AssignmentFlow;
   readonly #liveness = new NodeLiveness();
   readonly #batcher: StatusBatcher;
   readonly #usage: UsageBook;
   readonly #timers: Timers;
+  readonly #greetings: ShortTurns;
   /** What images the nodes have told of; nothing on managers that do not lead. */
   readonly images = new ImageBook();
   readonly #onSession = new Listeners<string>();
   #isLeading = false;
   #stopSweep: () => void = () => undefined;
-  #cancelFlush: (() => void) | undefined;
-  #lastFlushMs = 0;
 
   constructor(ports: DispatcherPorts) {
     this.#ports = ports;
     this.#timers = ports.timers ?? processTimers;
+    this.#greetings = new ShortTurns({ clock: ports.clock, timers: this.#timers });
+    this.#flow = new AssignmentFlow({
+      clock: ports.clock,
+      timers: this.#timers,
+      view: (fn) => ports.view(fn),
+    });
     this.#usage = new UsageBook(ports.clock);
-    this.#batcher = new StatusBatcher((reports) => this.#commitReports(reports), this.#timers);
+    this.#batcher = new StatusBatcher((reports) => this.#commitReports(reports), {
+      timers: this.#timers,
+      clock: ports.clock,
+    });
   }
 
   /** Nodes with a session here. */
@@ -129,6 +135,7 @@ export class Dispatcher {
     for (const session of this.#sessions.values()) {
       session.post(answer);
       session.close('this manager is not the leader any more');
+      this.#flow.leave(session);
     }
     this.#sessions.clear();
   }
@@ -138,13 +145,10 @@ export class Dispatcher {
     if (!this.#isLeading) {
       return;
     }
-    this.#ports.view((tx) => {
-      this.#index.rebuild([...tx.list('task'), ...tx.list('attachment')]);
+    this.#flow.rebuild();
+    this.#sessions.forEach((session) => {
+      this.#flow.tellAll(session);
     });
-    for (const session of this.#sessions.values()) {
-      session.requestComplete();
-    }
-    this.#scheduleFlush();
   }
 
   /** An entry was applied. */
@@ -152,31 +156,13 @@ export class Dispatcher {
     if (!this.#isLeading || applied.events.length === 0) {
       return;
     }
-    const changed: ChangedObject[] = [];
-    for (const { kind, id, new: object } of applied.events) {
-      switch (kind) {
-        case 'task':
-        case 'attachment':
-          changed.push(this.#index.follow(kind, id, object));
-          break;
-        case 'node':
-          changed.push({ kind, id });
-          this.#followNode(id, object);
-          break;
-        case 'service':
-        case 'network':
-        case 'secret':
-        case 'config':
-          changed.push({ kind, id });
-          break;
-        default:
+    this.#ports.view((tx) => {
+      this.#flow.applied(tx, applied.events);
+    });
+    for (const event of applied.events) {
+      if (event.kind === 'node') {
+        this.#followNode(event.id, event.new);
       }
-    }
-    if (changed.length > 0 && this.#sessions.size > 0) {
-      this.#sessions.forEach((session) => {
-        session.note(changed);
-      });
-      this.#scheduleFlush();
     }
   }
 
@@ -197,30 +183,34 @@ export class Dispatcher {
     }
     let session: AgentSession | undefined;
     let isGreeting = false;
-    channel.onFrame((frame) => {
-      const message = readAgentFrame(channel, frame, this.#ports.log);
-      if (message === undefined) {
-        return;
-      }
-      if (session !== undefined) {
-        this.#handle(session, channel, message);
-      } else if (message.t === 'whoLeads' && !isGreeting) {
+    const meet = (frame: Uint8Array): void => {
+      const message = isGreeting ? undefined : readAgentFrame(channel, frame, this.#ports.log);
+      if (message?.t === 'whoLeads') {
         channel.send(encodeFrame(this.#whoLeads()));
-      } else if (message.t === 'hello' && !isGreeting) {
+      } else if (message?.t === 'hello') {
         isGreeting = true;
         void this.#greet(channel, message, { nodeId: peer.nodeId, role: peer.role }).then((greeted) => {
           session = greeted;
         });
-      } else if (!isGreeting) {
+      } else if (message !== undefined) {
         channel.close(1008, 'hello must come first');
+      }
+    };
+    channel.onFrame((frame) => {
+      if (session === undefined) {
+        this.#greetings.run(() => {
+          meet(frame);
+        });
+        return;
+      }
+      const message = readAgentFrame(channel, frame, this.#ports.log);
+      if (message !== undefined) {
+        this.#handle(session, channel, message);
       }
     });
     channel.onDrain(() => {
       if (session !== undefined && this.#isLeading) {
-        const drained = session;
-        this.#ports.view((tx) => {
-          drained.unblock(assignmentView(tx, this.#index));
-        });
+        this.#flow.unblocked(session);
       }
     });
     channel.onClose((code) => {
@@ -244,7 +234,7 @@ export class Dispatcher {
 
   stop(): void {
     this.leadershipLost();
-    this.#cancelFlush?.();
+    this.#flow.stop();
   }
 
   async #greet(
@@ -299,7 +289,7 @@ export class Dispatcher {
     if (!channel.isOpen) {
       return undefined;
     }
-    this.#sessions.get(peer.nodeId)?.close('the node has opened another session');
+    this.#end(this.#sessions.get(peer.nodeId), 'the node has opened another session');
     const session = new AgentSession({
       channel,
       nodeId: peer.nodeId,
@@ -311,7 +301,7 @@ export class Dispatcher {
     this.images.expect(peer.nodeId, greeted.level, this.#ports.clock.monotonicMs());
     this.#ports.view((tx) => {
       this.#welcome(tx, session);
-      session.flush(assignmentView(tx, this.#index));
+      this.#flow.tellAll(session);
       session.measure(this.#usage.paceMs());
       const node = tx.get('node', peer.nodeId);
       if (node !== undefined) {
@@ -356,7 +346,7 @@ export class Dispatcher {
         channel.close(1008, 'hello was said already');
         return;
       case 'heartbeat':
-        session.post({ t: 'heartbeatAck' });
+        session.answerHeartbeat();
         return;
       case 'status':
         this.#takeReport(session, message);
@@ -365,8 +355,7 @@ export class Dispatcher {
         storeDescription(this.#ports, session.nodeId, message.description);
         return;
       case 'resync':
-        session.requestComplete();
-        this.#scheduleFlush();
+        this.#flow.tellAll(session);
         return;
       case 'leave':
         this.#leave(session);
@@ -416,8 +405,7 @@ export class Dispatcher {
     this.#liveness.forget(session.nodeId);
     void markDown(this.#ports, session, 'left the swarm').finally(() => {
       session.post({ t: 'removed' });
-      session.close('the node has left');
-      this.#sessions.delete(session.nodeId);
+      this.#end(session, 'the node has left');
     });
   }
 
@@ -432,9 +420,8 @@ export class Dispatcher {
     if (node === undefined) {
       this.#liveness.forget(id);
       this.#usage.forget(id);
-      this.#sessions.delete(id);
       session.post({ t: 'removed' });
-      session.close('this node was removed from the cluster');
+      this.#end(session, 'this node was removed from the cluster');
       return;
     }
     session.sayRole(wantedRole(node));
@@ -444,28 +431,25 @@ export class Dispatcher {
     session.lost();
     // The node may come back at once: only its silence makes it count as down.
     if (this.#sessions.get(session.nodeId) === session) {
-      this.#sessions.delete(session.nodeId);
+      this.#forget(session);
       this.#liveness.closed(session.nodeId, code === CLOSE_RESTART);
       this.#ports.log.info({ nodeId: session.nodeId, sessionId: session.sessionId }, 'session closed');
     }
   }
 
-  #scheduleFlush(): void {
-    if (this.#cancelFlush !== undefined) {
-      return;
+  /** Ends a session from here, and forgets it. */
+  #end(session: AgentSession | undefined, reason: string): void {
+    if (session !== undefined) {
+      session.close(reason);
+      this.#forget(session);
     }
-    const flush = (): void => {
-      this.#cancelFlush = undefined;
-      this.#lastFlushMs = this.#ports.clock.monotonicMs();
-      this.#ports.view((tx) => {
-        const view = assignmentView(tx, this.#index);
-        this.#sessions.forEach((session) => {
-          session.flush(view);
-        });
-      });
-    };
-    const idleMs = this.#ports.clock.monotonicMs() - this.#lastFlushMs;
-    this.#cancelFlush = this.#timers.after(Math.max(0, FLUSH_GAP_MS - idleMs), flush);
+  }
+
+  #forget(session: AgentSession): void {
+    this.#flow.leave(session);
+    if (this.#sessions.get(session.nodeId) === session) {
+      this.#sessions.delete(session.nodeId);
+    }
   }
 
   #markSilentNodes(): void {
@@ -473,8 +457,7 @@ export class Dispatcher {
     const isRestarting = (nodeId: string): boolean => this.#ports.view((tx) => isInstalling(tx, nodeId));
     const graceMs = this.#ports.view(silenceMs);
     for (const silent of this.#liveness.takeSilent(clock.monotonicMs(), { own, isRestarting, graceMs })) {
-      this.#sessions.get(silent.nodeId)?.close('no heartbeat came in time');
-      this.#sessions.delete(silent.nodeId);
+      this.#end(this.#sessions.get(silent.nodeId), 'no heartbeat came in time');
       void markDown(this.#ports, silent, 'heartbeat failure');
     }
   }

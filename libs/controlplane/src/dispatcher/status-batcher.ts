@@ -1,8 +1,12 @@
-import type { Timers } from '@skep/kernel';
+import type { Clock, Timers } from '@skep/kernel';
 import type { TaskStatus } from '@skep/model';
 
-/** Most task updates in one Raft entry. */
-const UPDATES_MAX = 2_000;
+/** Most task updates that are committed together: more would hold up everything else for too long. */
+const UPDATES_MAX = 400;
+/** Under load reports are committed at most this often: each commit costs every manager, whatever is in it. */
+const COMMIT_GAP_MS = 30;
+/** So many may follow the first at once: the steps of one start are no load. */
+const QUICK_MAX = 2;
 
 /** One report of a node, as it waits for its Raft entry. */
 export interface PendingReport {
@@ -15,27 +19,51 @@ export interface PendingReport {
 }
 
 /**
- * Gathers reports of all nodes into one Raft entry at a time: the first goes at once, and what arrives while it is on
- * its way goes together with the next. So an idle cluster waits for nothing and a busy one writes few, large entries.
+ * Gathers reports of all nodes into one commit at a time: the first few go at once, and what arrives while one is on its way
+ * or, once there are many, shortly after goes together with the next. So an idle cluster waits for nothing and a busy one writes few, large
+ * entries.
  */
 export class StatusBatcher {
   readonly #commit: (reports: readonly PendingReport[]) => Promise<void>;
   readonly #timers: Timers;
+  readonly #clock: Pick<Clock, 'monotonicMs'>;
   #waiting: PendingReport[] = [];
+  #waitingUpdates = 0;
+  /** A commit is on its way, and looks for more when it is done. */
   #isBusy = false;
+  #cancel: (() => void) | undefined;
+  #lastMs = Number.NEGATIVE_INFINITY;
+  /** Commits that followed one another without a pause. */
+  #quickCount = 0;
 
-  constructor(commit: (reports: readonly PendingReport[]) => Promise<void>, timers: Timers) {
+  constructor(
+    commit: (reports: readonly PendingReport[]) => Promise<void>,
+    { timers, clock }: { readonly timers: Timers; readonly clock: Pick<Clock, 'monotonicMs'> },
+  ) {
     this.#commit = commit;
     this.#timers = timers;
+    this.#clock = clock;
   }
 
   add(report: PendingReport): void {
     this.#waiting.push(report);
-    if (!this.#isBusy) {
-      this.#isBusy = true;
-      // What arrives in the same turn of the event loop goes along.
-      this.#timers.after(0, () => void this.#run());
+    this.#waitingUpdates += report.updates.length;
+    this.#schedule();
+  }
+
+  #schedule(): void {
+    const isFull = this.#waitingUpdates >= UPDATES_MAX;
+    if (this.#isBusy || this.#waiting.length === 0 || (this.#cancel !== undefined && !isFull)) {
+      return;
     }
+    this.#cancel?.();
+    const isFree = isFull || this.#quickCount < QUICK_MAX;
+    const gapMs = isFree ? 0 : this.#lastMs + COMMIT_GAP_MS - this.#clock.monotonicMs();
+    // What arrives in the same turn of the event loop goes along in any case.
+    this.#cancel = this.#timers.after(Math.max(0, gapMs), () => {
+      this.#cancel = undefined;
+      void this.#run();
+    });
   }
 
   #take(): PendingReport[] {
@@ -48,23 +76,28 @@ export class StatusBatcher {
       }
       count += 1;
     }
-    return this.#waiting.splice(0, count);
+    const taken = this.#waiting.splice(0, count);
+    this.#waitingUpdates -= taken.reduce((sum, report) => sum + report.updates.length, 0);
+    return taken;
   }
 
   async #run(): Promise<void> {
-    while (this.#waiting.length > 0) {
-      const reports = this.#take();
-      try {
-        await this.#commit(reports);
-        reports.forEach(({ done }) => {
-          done();
-        });
-      } catch (error) {
-        reports.forEach(({ done }) => {
-          done(error);
-        });
-      }
+    this.#isBusy = true;
+    const nowMs = this.#clock.monotonicMs();
+    this.#quickCount = nowMs - this.#lastMs < 2 * COMMIT_GAP_MS ? this.#quickCount + 1 : 0;
+    this.#lastMs = nowMs;
+    const reports = this.#take();
+    try {
+      await this.#commit(reports);
+      reports.forEach(({ done }) => {
+        done();
+      });
+    } catch (error) {
+      reports.forEach(({ done }) => {
+        done(error);
+      });
     }
     this.#isBusy = false;
+    this.#schedule();
   }
 }

@@ -71,6 +71,19 @@ function ingressPortsOf(service: Service): PortConfig[] {
   return ports.filter((port) => port.publishMode === 'ingress' && (port.publishedPort ?? 0) > 0);
 }
 
+/** Stands among networks for the ports of the routing mesh, which are open on each node. */
+export const EVERYWHERE = '*';
+
+/** Networks on which a service can be reached, and {@link EVERYWHERE}; elsewhere nodes do not know of it. */
+export function reachOf(service: Service): string[] {
+  const networkIds = [
+    ...(service.spec.task.networks ?? []).map(({ target }) => target),
+    ...(service.endpoint?.virtualIps ?? []).map(({ networkId }) => networkId),
+    ...(ingressPortsOf(service).length === 0 ? [] : [EVERYWHERE]),
+  ];
+  return [...new Set(networkIds)];
+}
+
 /**
  * A service as seen from a node on `networkIds` whose agent is of this session level; undefined when nothing of it can be
  * reached there.

@@ -94,11 +94,13 @@ test('a manager whose state differs stops, keeps the evidence, and does not star
   const first = await made.bootstrap();
   const token = first.view((tx) => tx.cluster()?.joinTokens.manager) ?? '';
   await made.join(token, made.addr(first.nodeId));
+  await addConfig(made, 'for-two');
+  await eventually('the second has applied an entry', () => stores.length === 2);
   const third = await made.join(token, made.addr(first.nodeId));
   await eventually('three managers', () => third.status().managers.length === 3);
-  const [, , last] = stores;
-  expect(last).toBeDefined();
-  Object.assign(victim, { store: last });
+  await addConfig(made, 'for-three');
+  await eventually('the third has applied an entry', () => stores.length === 3);
+  Object.assign(victim, { store: stores[2] });
   await addConfig(made, 'lost-here');
   for (let i = 0; i < 12; i += 1) {
     await addConfig(made, `after-${String(i)}`);

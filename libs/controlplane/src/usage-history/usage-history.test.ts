@@ -1,4 +1,4 @@
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 
 import { fromCode, toCode } from './figure-code.ts';
 import { USAGE_FIGURES } from './shapes.ts';
@@ -215,6 +215,20 @@ test('what a newer manager tells besides is passed over', () => {
   const wanted = { fromMs: START, untilMs: START + MINUTE, nowMs: START + MINUTE };
   expect(shown(older.read('node', 'n1', wanted))).toEqual([2, 2]);
   expect(older.size).toBe(1);
+});
+
+test('however many services want room, the tasks that make it are looked for once', () => {
+  const history = new UsageHistory(2000 * bytesOfSeries('task'));
+  for (let index = 0; index < 2000; index += 1) {
+    history.take('task', `t${String(index)}`, START, cpus(1));
+  }
+  const look = vi.spyOn(history, 'idsOf');
+  for (let index = 0; index < 500; index += 1) {
+    history.take('service', `s${String(index)}`, START, cpus(1));
+  }
+  expect(look).toHaveBeenCalledTimes(1);
+  expect(history.idsOf('service')).toHaveLength(500);
+  expect(history.idsOf('task').at(0)).toBe('t0');
 });
 
 test('at the limit tasks make room: those that ended, then the newest; nodes always have theirs', () => {

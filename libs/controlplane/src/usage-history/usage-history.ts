@@ -48,6 +48,8 @@ export class UsageHistory {
   #bytes = 0;
   /** Keys of ended tasks, the longest ended last. */
   #ended: string[] = [];
+  /** Ids of the other tasks, the newest last: looked for once when thousands of services want room. */
+  #others: string[] = [];
 
   constructor(bytesMax: number = BYTES_MAX) {
     this.#bytesMax = bytesMax;
@@ -78,6 +80,7 @@ export class UsageHistory {
       }
     }
     this.#ended = ended.sort((a, b) => b.untilMs - a.untilMs).map(({ key }) => key);
+    this.#others = [];
   }
 
   /** In the finest steps that reach back so far; undefined when nothing is kept of it. */
@@ -175,14 +178,15 @@ export class UsageHistory {
     while (isFull() && this.#ended.length > 0) {
       this.#drop(this.#ended.pop() ?? '');
     }
-    if (isFull() && kind !== 'task') {
-      const newestFirst = this.idsOf('task').reverse();
-      for (const id of newestFirst) {
-        this.#drop(keyOf('task', id));
-        if (!isFull()) {
-          break;
-        }
+    while (isFull() && kind !== 'task') {
+      if (this.#others.length === 0) {
+        this.#others = this.idsOf('task');
       }
+      const newest = this.#others.pop();
+      if (newest === undefined) {
+        break;
+      }
+      this.#drop(keyOf('task', newest));
     }
     return !isFull();
   }

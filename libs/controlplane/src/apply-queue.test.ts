@@ -1,0 +1,69 @@
+import { ManualClock } from '@skep/kernel';
+import { expect, test } from 'vitest';
+
+import { ApplyQueue } from './apply-queue.ts';
+import type { CommittedBatch } from './driver/raft-handle.ts';
+
+/** A queue whose entries take 3 ms each; what it did, in order. */
+function slowQueue(failsAt = 0): { queue: ApplyQueue; done: string[]; later: (() => void)[] } {
+  const clock = new ManualClock();
+  const done: string[] = [];
+  const later: (() => void)[] = [];
+  const queue = new ApplyQueue({
+    clock,
+    timers: {
+      after: (_delayMs, run) => {
+        later.push(run);
+        return () => undefined;
+      },
+    },
+    restore: (snapshot) => done.push(`snapshot of ${String(snapshot.length)}`),
+    apply: ({ logIndex }) => {
+      if (logIndex === failsAt) {
+        throw new Error('damaged');
+      }
+      done.push(String(logIndex));
+      clock.advance(3);
+    },
+    onStretch: (term) => done.push(`term ${String(term)}`),
+    onError: (error) => done.push(String(error)),
+  });
+  return { queue, done, later };
+}
+
+function batchOf(first: number, last: number, term: number): CommittedBatch {
+  const entries = Array.from({ length: last - first + 1 }, (_, index) => ({
+    ...{ logIndex: first + index, term },
+    data: new Uint8Array(),
+  }));
+  return { entries };
+}
+
+test('little is applied at once; of much the rest comes in later turns, and all that follows after it', () => {
+  const { queue, done, later } = slowQueue();
+  queue.add(batchOf(1, 2, 1));
+  expect(done.splice(0)).toEqual(['1', '2', 'term 1']);
+  queue.add(batchOf(3, 7, 1));
+  expect(done.splice(0)).toEqual(['3', '4', '5', 'term 1']);
+  queue.add(batchOf(8, 8, 2));
+  expect(done).toEqual([]);
+  later.shift()?.();
+  expect(done.splice(0)).toEqual(['6', '7', '8', 'term 2']);
+  expect(later).toEqual([]);
+});
+
+test('a snapshot comes before the entries of its batch, or alone', () => {
+  const { queue, done } = slowQueue();
+  const snapshot = { logIndex: 5, data: new Uint8Array(9) };
+  queue.add({ ...batchOf(6, 6, 3), snapshot });
+  queue.add({ entries: [], snapshot });
+  expect(done).toEqual(['snapshot of 9', '6', 'term 3', 'snapshot of 9', 'term undefined']);
+});
+
+test('nothing is applied after an entry that could not be', () => {
+  const { queue, done, later } = slowQueue(2);
+  queue.add(batchOf(1, 5, 1));
+  queue.add(batchOf(6, 6, 1));
+  expect(done).toEqual(['1', 'Error: damaged']);
+  expect(later).toEqual([]);
+});

@@ -1,0 +1,49 @@
+import { describe, expect, test } from 'vitest';
+
+import { Audience } from './audience.ts';
+import { MemoryCluster, type Step } from './testing/memory-cluster.ts';
+
+const HUNDRED = Array.from({ length: 100 }, (_, index) => ({
+  nodeId: `n${String(index)}`,
+  networkIds: new Set(index < 10 ? ['net1'] : []),
+}));
+
+/** How many nodes hear of the last of some steps. */
+function heardBy(...steps: Step[]): number {
+  const audience = new Audience();
+  HUNDRED.forEach((node) => {
+    audience.follow(node);
+  });
+  const cluster = new MemoryCluster();
+  steps.forEach((step) => {
+    cluster.apply(step);
+  });
+  const last = cluster.changed.at(-1);
+  return last === undefined
+    ? 0
+    : [...audience.of(cluster, last.event, last.object.formerNetworkIds ?? [])].length;
+}
+
+describe('of a hundred nodes, ten of them on a network', () => {
+  // Value 31 of a task: assigned to n2, on all networks; 56: assigned to n3, on none.
+  const onNetwork = { kind: 'task', index: 1, value: 31, isGone: false } as const;
+  const alone = { kind: 'task', index: 1, value: 56, isGone: false } as const;
+  const runs = { kind: 'report', index: 1, value: 2, isGone: false } as const;
+
+  test.each([
+    ['the report of a task without networks', 0, [alone, runs]],
+    ['a new task without networks', 1, [alone]],
+    ['the report of a task on the network', 10, [onNetwork, runs]],
+    ['another node', 100, [{ kind: 'node', index: 1, value: 0, isGone: false }]],
+    [
+      'the next session of a node',
+      0,
+      [
+        { kind: 'node', index: 1, value: 0, isGone: false },
+        { kind: 'node', index: 1, value: 2, isGone: false },
+      ],
+    ],
+  ] as const)('%s concerns %i', (_what, count, steps) => {
+    expect(heardBy(...steps)).toBe(count);
+  });
+});

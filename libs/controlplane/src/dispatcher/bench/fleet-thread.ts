@@ -1,0 +1,84 @@
+import { parentPort, workerData } from 'node:worker_threads';
+
+import { encodeCbor } from '@skep/kernel';
+
+import type { ChannelCommand, ChannelEvent } from '../../transport/channel-protocol.ts';
+import { Receipts } from '../../transport/receipts.ts';
+import { TALLY, type FleetData, type FleetOrder } from './fleet-protocol.ts';
+import { PretendedAgent } from './pretended-agent.ts';
+
+/** A thread with many agents that have no containers, at the other end of the manager's channels. */
+const { channels, nodeIds, tally } = workerData as FleetData;
+/** When an agent whose session was ended by the manager comes again. */
+const RETURN_MS = 500;
+const byChannel = new Map<number, { readonly agent: PretendedAgent; readonly sent: Receipts }>();
+let lastChannel = 0;
+
+function post(event: ChannelEvent): void {
+  channels.postMessage(event);
+}
+
+const agents = nodeIds.map(
+  (nodeId, index) =>
+    new PretendedAgent(nodeId, {
+      index,
+      send: (channel, message) => {
+        // A copy of its own, as the Raft thread makes one: the encoder's buffer has 64 KiB, and all of it would go along.
+        const data = new Uint8Array(encodeCbor(message));
+        channels.postMessage({ op: 'frame', id: channel, data } satisfies ChannelEvent, [data.buffer]);
+      },
+      count: (what) => {
+        tally[TALLY[what]] = (tally[TALLY[what]] ?? 0) + 1;
+      },
+    }),
+);
+
+function connect(agent: PretendedAgent): void {
+  lastChannel += 1;
+  const id = lastChannel;
+  const sent = new Receipts((bytes) => {
+    post({ op: 'sent', id, bytes });
+  });
+  byChannel.set(id, { agent, sent });
+  post({
+    op: 'open',
+    id,
+    path: '/session',
+    query: {},
+    peer: { nodeId: agent.nodeId, role: 'worker', clusterId: 'cluster', certificatePem: '' },
+    remoteAddress: agent.address,
+  });
+  agent.connected(id);
+}
+
+channels.on('message', (command: ChannelCommand) => {
+  if (command.op === 'send') {
+    tally[TALLY.frames] = (tally[TALLY.frames] ?? 0) + 1;
+    tally[TALLY.bytes] = (tally[TALLY.bytes] ?? 0) + command.data.byteLength;
+    const channel = byChannel.get(command.id);
+    channel?.sent.add(command.data.byteLength);
+    channel?.agent.receive(command.id, command.data);
+  } else if (command.op === 'close') {
+    const agent = byChannel.get(command.id)?.agent;
+    byChannel.delete(command.id);
+    post({ op: 'closed', id: command.id, code: command.code, reason: command.reason });
+    if (agent?.lost(command.id) === true) {
+      setTimeout(connect, RETURN_MS, agent);
+    }
+  }
+});
+
+parentPort?.on('message', (order: FleetOrder) => {
+  if (order.op === 'fail') {
+    agents[order.node]?.failOne();
+    return;
+  }
+  for (const agent of agents.slice(order.from, order.to)) {
+    if (order.op === 'connect') {
+      connect(agent);
+    } else {
+      // Its host is off: nobody closes the connection.
+      agent.turnOff();
+    }
+  }
+});

@@ -1,0 +1,239 @@
+import { decodeCbor, encodeCbor } from '@skep/kernel';
+import { SESSION_LEVEL_LABEL, type Task, type TaskState, type TaskStatus } from '@skep/model';
+import {
+  HOST_FIGURES,
+  SESSION_LEVEL,
+  SESSION_PROTOCOL_VERSION,
+  TASK_FIGURES,
+  packFigures,
+  type AgentMessage,
+  type ManagerMessage,
+} from '@skep/wire';
+
+/** What real agents need for a start of many at once, and for an end. */
+const START_MS = [100, 500] as const;
+const STOP_MS = 50;
+/** As the agents' reporter: what nobody waits for is held back a little. */
+const HOLD_MS = 40;
+
+const ASSIGNMENTS = Buffer.from(encodeCbor('assignments'));
+const TASK = Buffer.from(encodeCbor('task'));
+
+const URGENT: ReadonlySet<TaskState> = new Set(['ready', 'running', 'failed', 'shutdown']);
+
+export interface AgentOutside {
+  readonly index: number;
+  readonly send: (channel: number, message: AgentMessage) => void;
+  readonly count: (what: 'welcomed' | 'reports') => void;
+}
+
+/** An agent without containers that speaks the session's protocol as the real one does, at the same pace. */
+export class PretendedAgent {
+  readonly nodeId: string;
+  readonly address: string;
+  readonly #outside: AgentOutside;
+  #channel: number | undefined;
+  readonly #tasks = new Map<string, { desired: Task['desiredState']; state: TaskState | undefined }>();
+  readonly #waiting = new Map<string, TaskStatus>();
+  #inFlight:
+    | { readonly batch: number; readonly updates: { taskId: string; status: TaskStatus }[] }
+    | undefined;
+  #batch = 0;
+  #held: NodeJS.Timeout | undefined;
+  #heartbeat: NodeJS.Timeout | undefined;
+  #measuring: NodeJS.Timeout | undefined;
+
+  constructor(nodeId: string, outside: AgentOutside) {
+    this.nodeId = nodeId;
+    this.#outside = outside;
+    this.address = `10.9.${String(outside.index >> 8)}.${String(outside.index & 255)}`;
+  }
+
+  connected(channel: number): void {
+    this.#channel = channel;
+    this.#say({
+      t: 'hello',
+      v: SESSION_PROTOCOL_VERSION,
+      advertiseAddr: `${this.address}:7946`,
+      description: {
+        hostname: this.nodeId,
+        platform: { os: 'linux', architecture: 'x86_64' },
+        resources: { nanoCpus: 16e9, memoryBytes: 64 * 2 ** 30 },
+        engine: { version: '1', labels: { [SESSION_LEVEL_LABEL]: String(SESSION_LEVEL) } },
+      },
+    });
+  }
+
+  /** Whether it was its session that ended. */
+  lost(channel: number): boolean {
+    if (channel !== this.#channel) {
+      return false;
+    }
+    this.turnOff();
+    return true;
+  }
+
+  turnOff(): void {
+    this.#channel = undefined;
+    clearInterval(this.#heartbeat);
+    clearInterval(this.#measuring);
+    clearTimeout(this.#held);
+    this.#held = undefined;
+    this.#inFlight = undefined;
+    this.#waiting.clear();
+    this.#tasks.clear();
+  }
+
+  /** A program ends by itself. */
+  failOne(): void {
+    const [running] = [...this.#tasks].filter(([, { state }]) => state === 'running');
+    if (running !== undefined) {
+      this.#report(running[0], 'failed');
+    }
+  }
+
+  receive(channel: number, frame: Uint8Array): void {
+    if (channel !== this.#channel) {
+      return;
+    }
+    if (this.#isOfOthers(frame)) {
+      return;
+    }
+    const message = decodeCbor(frame) as ManagerMessage;
+    switch (message.t) {
+      case 'welcome':
+        // Real agents do not beat as one.
+        setTimeout(() => {
+          clearInterval(this.#heartbeat);
+          if (this.#channel === channel) {
+            this.#heartbeat = setInterval(() => {
+              this.#say({ t: 'heartbeat' });
+            }, message.heartbeatMs);
+          }
+        }, Math.random() * message.heartbeatMs);
+        return;
+      case 'assignments':
+        this.#assign(message);
+        return;
+      case 'statusAck':
+        if (this.#inFlight?.batch === message.batch) {
+          this.#inFlight = undefined;
+          this.#flush();
+        }
+        return;
+      case 'measure':
+        clearInterval(this.#measuring);
+        this.#measuring = setInterval(() => {
+          this.#measure();
+        }, message.everyMs);
+        return;
+      default:
+    }
+  }
+
+  /**
+   * Whether a frame tells only of other hosts. A real agent reads it as well, but here all of them share one thread: a
+   * thousand lists of a thousand hosts would keep it from its heartbeats.
+   */
+  #isOfOthers(frame: Uint8Array): boolean {
+    const bytes = Buffer.from(frame.buffer, frame.byteOffset, frame.byteLength);
+    if (!bytes.subarray(0, 16).includes(ASSIGNMENTS) || bytes.includes(TASK)) {
+      return false;
+    }
+    if (bytes.subarray(0, 40).includes('complete')) {
+      this.#tasks.clear();
+      this.#outside.count('welcomed');
+    }
+    return true;
+  }
+
+  #say(message: AgentMessage): void {
+    if (this.#channel !== undefined) {
+      this.#outside.send(this.#channel, message);
+    }
+  }
+
+  #assign({ mode, changes }: Extract<ManagerMessage, { t: 'assignments' }>): void {
+    if (mode === 'complete') {
+      this.#outside.count('welcomed');
+      this.#tasks.clear();
+    }
+    for (const change of changes) {
+      if (change.kind !== 'task') {
+        continue;
+      }
+      if (change.op === 'remove') {
+        this.#tasks.delete(change.id);
+      } else {
+        this.#want(change.id, change.value.desiredState);
+      }
+    }
+  }
+
+  #want(id: string, desired: Task['desiredState']): void {
+    const known = this.#tasks.get(id);
+    if (known === undefined) {
+      this.#tasks.set(id, { desired, state: undefined });
+      this.#report(id, 'preparing');
+      this.#later(id, START_MS[0] + Math.random() * (START_MS[1] - START_MS[0]));
+    } else if (known.desired !== desired) {
+      known.desired = desired;
+      this.#later(id, STOP_MS);
+    }
+  }
+
+  #later(id: string, delayMs: number): void {
+    setTimeout(() => {
+      const desired = this.#tasks.get(id)?.desired;
+      if (desired !== undefined) {
+        this.#report(id, desired === 'ready' || desired === 'running' ? desired : 'shutdown');
+      }
+    }, delayMs);
+  }
+
+  #report(id: string, state: TaskState): void {
+    const task = this.#tasks.get(id);
+    if (task === undefined || task.state === state || task.state === 'failed' || task.state === 'shutdown') {
+      return;
+    }
+    task.state = state;
+    const container =
+      state === 'running' ? { container: { containerId: id.padEnd(64, '0'), pid: 4711 } } : {};
+    this.#waiting.set(id, { state, atMs: Date.now(), message: state, ...container });
+    if (URGENT.has(state)) {
+      this.#flush();
+    } else {
+      this.#held ??= setTimeout(() => {
+        this.#held = undefined;
+        this.#flush();
+      }, HOLD_MS);
+    }
+  }
+
+  #flush(): void {
+    if (this.#inFlight !== undefined || this.#waiting.size === 0 || this.#channel === undefined) {
+      return;
+    }
+    const updates = [...this.#waiting].map(([taskId, status]) => ({ taskId, status }));
+    this.#waiting.clear();
+    this.#batch += 1;
+    this.#inFlight = { batch: this.#batch, updates };
+    this.#outside.count('reports');
+    this.#say({ t: 'status', ...this.#inFlight });
+  }
+
+  #measure(): void {
+    const taskIds = [...this.#tasks].filter(([, { state }]) => state === 'running').map(([id]) => id);
+    const seconds = performance.now() / 1000;
+    const figures = { cpuSecondsTotal: seconds, memoryBytes: 1e8, pids: 5 };
+    this.#say({
+      t: 'usage',
+      host: packFigures(HOST_FIGURES, [{ atSeconds: seconds, cpuSecondsTotal: seconds, cpus: 16 }]),
+      taskIds,
+      tasks: packFigures(
+        TASK_FIGURES,
+        taskIds.map(() => figures),
+      ),
+    });
+  }
+}

@@ -1,0 +1,77 @@
+import type { ReadTx } from '@skep/store';
+
+import type { AssignmentView } from './assignment-view.ts';
+import type { SharedChanges } from './shared-changes.ts';
+import { peerList } from './told-peers.ts';
+
+/** What is on which network: the questions of {@link AssignmentView} that the store has no index for. */
+export class NetworkIndex {
+  readonly #idsByNetwork = new Map<string, Set<string>>();
+  readonly #networkIdsOf = new Map<string, readonly string[]>();
+
+  clear(): void {
+    this.#idsByNetwork.clear();
+    this.#networkIdsOf.clear();
+  }
+
+  /** Follows one to the networks that it is on now; answers those that it was on. */
+  set(id: string, networkIds: readonly string[]): readonly string[] {
+    const former = this.networksOf(id);
+    const isSame =
+      former.length === networkIds.length &&
+      former.every((networkId, position) => networkId === networkIds[position]);
+    if (!isSame) {
+      former.forEach((networkId) => this.#idsByNetwork.get(networkId)?.delete(id));
+      this.#add(id, networkIds);
+    }
+    return former;
+  }
+
+  networksOf(id: string): readonly string[] {
+    return this.#networkIdsOf.get(id) ?? [];
+  }
+
+  idsOn(networkId: string): Iterable<string> {
+    return this.#idsByNetwork.get(networkId) ?? [];
+  }
+
+  #add(id: string, networkIds: readonly string[]): void {
+    if (networkIds.length === 0) {
+      this.#networkIdsOf.delete(id);
+      return;
+    }
+    this.#networkIdsOf.set(id, networkIds);
+    for (const networkId of networkIds) {
+      const ids = this.#idsByNetwork.get(networkId) ?? new Set();
+      this.#idsByNetwork.set(networkId, ids.add(id));
+    }
+  }
+}
+
+export interface NetworkIndexes {
+  /** Tasks, and containers by themselves. */
+  readonly members: NetworkIndex;
+  /** See `reachOf`. */
+  readonly services: NetworkIndex;
+}
+
+/** The store's state as the assignment sets want to see it. Good for as long as `tx` is. */
+export function assignmentView(
+  tx: ReadTx,
+  { members, services }: NetworkIndexes,
+  shared: SharedChanges,
+): AssignmentView {
+  return {
+    tasks: { get: (id) => tx.get('task', id), onNode: (nodeId) => tx.tasksByNode(nodeId) },
+    attachments: { get: (id) => tx.get('attachment', id), all: () => tx.list('attachment') },
+    idsOnNetwork: (networkId) => members.idsOn(networkId),
+    servicesOn: (networkId) => services.idsOn(networkId),
+    services: { get: (id) => tx.get('service', id) },
+    networks: { get: (id) => tx.get('network', id), all: () => tx.list('network') },
+    nodes: { get: (id) => tx.get('node', id) },
+    peers: peerList(shared, () => tx.list('node')),
+    secrets: { get: (id) => tx.get('secret', id) },
+    configs: { get: (id) => tx.get('config', id) },
+    shared,
+  };
+}

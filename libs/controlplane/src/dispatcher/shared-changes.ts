@@ -1,0 +1,86 @@
+import { encodeCbor } from '@skep/kernel';
+import type { Node, Task } from '@skep/model';
+import type { AssignmentChange } from '@skep/wire';
+
+import { toWireEndpoint, toWirePeer } from './wire-objects.ts';
+
+/** A put together with a short text that differs when a node has to be told anew. */
+export interface WantedObject {
+  readonly change: Extract<AssignmentChange, { op: 'put' }>;
+  readonly fingerprint: string;
+}
+
+interface Made {
+  readonly source: Node | Task;
+  readonly wanted: WantedObject | undefined;
+}
+
+/**
+ * What many nodes are told in the same words: made and encoded once, while the news goes round. Holds nothing that could
+ * not be made anew: {@link forget} it when all have been told.
+ */
+export class SharedChanges {
+  /** By id of what is told; good while its source is the same object. */
+  readonly #peers = new Map<string, Made>();
+  readonly #endpoints = new Map<string, Made>();
+  readonly #encoded = new Map<AssignmentChange | string, Uint8Array>();
+
+  forget(): void {
+    this.#peers.clear();
+    this.#endpoints.clear();
+    this.#encoded.clear();
+  }
+
+  peer(node: Node): WantedObject | undefined {
+    return remembered(this.#peers, node.id, node, () => {
+      const value = toWirePeer(node);
+      return value === undefined
+        ? undefined
+        : {
+            change: { op: 'put', kind: 'peer', id: node.id, value },
+            fingerprint: `${value.hostname}|${value.addr}|${String(value.isReady)}`,
+          };
+    });
+  }
+
+  /** `id` is that of the endpoint. */
+  endpoint(id: string, task: Task, networkId: string): WantedObject | undefined {
+    return remembered(this.#endpoints, id, task, () => {
+      const value = toWireEndpoint(task, networkId);
+      return value === undefined
+        ? undefined
+        : {
+            change: { op: 'put', kind: 'endpoint', id, value },
+            fingerprint: [value.nodeId, value.address, value.isServing, value.taskName].join('|'),
+          };
+    });
+  }
+
+  encode(change: AssignmentChange): Uint8Array {
+    if (change.kind !== 'peer' && change.kind !== 'endpoint') {
+      return encodeCbor(change);
+    }
+    const key = change.op === 'put' ? change : `${change.kind}:${change.id}`;
+    let bytes = this.#encoded.get(key);
+    if (bytes === undefined) {
+      bytes = encodeCbor(change);
+      this.#encoded.set(key, bytes);
+    }
+    return bytes;
+  }
+}
+
+function remembered(
+  book: Map<string, Made>,
+  id: string,
+  source: Node | Task,
+  make: () => WantedObject | undefined,
+): WantedObject | undefined {
+  const made = book.get(id);
+  if (made?.source === source) {
+    return made.wanted;
+  }
+  const wanted = make();
+  book.set(id, { source, wanted });
+  return wanted;
+}

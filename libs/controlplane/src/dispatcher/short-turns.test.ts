@@ -1,0 +1,35 @@
+import { ManualClock } from '@skep/kernel';
+import { expect, test } from 'vitest';
+
+import { ShortTurns } from './short-turns.ts';
+
+test('a flood is taken in turns of a few jobs, in order; a single one at once', () => {
+  const clock = new ManualClock();
+  const next: (() => void)[] = [];
+  const turns = new ShortTurns({
+    clock,
+    timers: {
+      after: (_delayMs, run) => {
+        next.push(run);
+        return () => undefined;
+      },
+    },
+  });
+  const done: number[] = [];
+  const job = (index: number) => () => {
+    done.push(index);
+    clock.advance(4);
+  };
+  for (let index = 0; index < 7; index += 1) {
+    turns.run(job(index));
+  }
+  expect(done).toEqual([0, 1, 2]);
+  next.shift()?.();
+  expect(done).toEqual([0, 1, 2, 3, 4, 5]);
+  next.shift()?.();
+  next.shift()?.();
+  expect(done).toEqual([0, 1, 2, 3, 4, 5, 6]);
+  expect(next).toEqual([]);
+  turns.run(job(7));
+  expect(done.at(-1)).toBe(7);
+});

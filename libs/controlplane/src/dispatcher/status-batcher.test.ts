@@ -1,0 +1,66 @@
+import { ManualClock, type Timers } from '@skep/kernel';
+import { expect, test } from 'vitest';
+
+import { StatusBatcher, type PendingReport } from './status-batcher.ts';
+
+/** Reports come at these times; answers how many updates each commit had, when a commit takes `commitMs`. */
+async function commitsOf(comeAtMs: readonly number[], updates = 1, commitMs = 5): Promise<number[]> {
+  const clock = new ManualClock(1_000);
+  let due: { readonly atMs: number; readonly run: () => void }[] = [];
+  const timers: Timers = {
+    after: (delayMs, run) => {
+      const timer = { atMs: clock.nowMs() + delayMs, run };
+      due.push(timer);
+      return () => {
+        due = due.filter((other) => other !== timer);
+      };
+    },
+  };
+  const commits: number[] = [];
+  let answered = 0;
+  const batcher = new StatusBatcher(
+    (reports) => {
+      commits.push(reports.reduce((sum, report) => sum + report.updates.length, 0));
+      return new Promise((resolve) => {
+        timers.after(commitMs, resolve);
+      });
+    },
+    { timers, clock },
+  );
+  const status = { state: 'running', atMs: 0, message: '' } as const;
+  const report: PendingReport = {
+    nodeId: 'n1',
+    epoch: 1,
+    updates: Array.from({ length: updates }, () => ({ taskId: 't', status })),
+    done: () => {
+      answered += 1;
+    },
+  };
+  comeAtMs.forEach((atMs) => {
+    timers.after(atMs, () => {
+      batcher.add(report);
+    });
+  });
+  while (due.length > 0) {
+    const [next] = due.toSorted((a, b) => a.atMs - b.atMs);
+    due = due.filter((timer) => timer !== next);
+    clock.advance(Math.max(0, (next?.atMs ?? 0) - clock.nowMs()));
+    next?.run();
+    // The answers to a commit.
+    await new Promise((resolve) => setImmediate(resolve));
+  }
+  expect(answered).toBe(comeAtMs.length);
+  return commits;
+}
+
+test.each([
+  ['one after another, with time between them: each at once', [0, 100, 200], [1, 1, 1]],
+  ['many within a moment: the first few at once, the others together', [0, 10, 20, 30, 40, 50], [1, 1, 1, 3]],
+  ['all at the same time: together', [0, 0, 0], [3]],
+])('reports that come %s', async (_how, comeAtMs, commits) => {
+  expect(await commitsOf(comeAtMs)).toEqual(commits);
+});
+
+test('what is enough for a commit by itself does not wait for more', async () => {
+  expect(await commitsOf([0, 10, 11, 12], 400)).toEqual([400, 400, 400, 400]);
+});

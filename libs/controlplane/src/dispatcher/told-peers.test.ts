@@ -1,0 +1,41 @@
+import type { Node } from '@skep/model';
+import { expect, test } from 'vitest';
+
+import { SharedChanges } from './shared-changes.ts';
+import { ToldPeers, peerList, type PeerList } from './told-peers.ts';
+
+function nodeOf(index: number, addr = `10.0.0.${String(index)}:7946`): Node {
+  return {
+    ...{ id: `n${String(index)}`, version: 1, createdAtMs: 0, updatedAtMs: 0 },
+    spec: { role: 'worker', availability: 'active' },
+    status: { state: 'ready', addr },
+  };
+}
+
+function listOf(nodes: readonly Node[]): PeerList {
+  return peerList(new SharedChanges(), () => nodes)();
+}
+
+test('what came after the shared list is known beside it, until another list is shared', () => {
+  const peers = new ToldPeers('n0');
+  const nodes = Array.from({ length: 40 }, (_, index) => nodeOf(index));
+  peers.share(listOf(nodes));
+  const before = peers.get('n1');
+  expect(before).toContain('10.0.0.1');
+  peers.set('n1', 'moved');
+  expect(peers.delete('n2')).toBe(true);
+  expect(peers.delete('n2')).toBe(false);
+  expect([peers.get('n1'), peers.get('n2'), peers.isFarFromShared]).toEqual(['moved', undefined, false]);
+  peers.set('n3', 'moved');
+  expect(peers.isFarFromShared).toBe(true);
+  peers.share(listOf(nodes));
+  expect([peers.get('n1'), peers.isFarFromShared]).toEqual([before, false]);
+});
+
+test('a node is not told that it is gone itself, and hears of none that never had an address', () => {
+  const list = listOf([nodeOf(0), nodeOf(1, '')]);
+  expect(list.changes.map(({ id }) => id)).toEqual(['n0']);
+  const peers = new ToldPeers('n0');
+  peers.share(list);
+  expect([peers.delete('n0'), peers.delete('n1')]).toEqual([false, false]);
+});

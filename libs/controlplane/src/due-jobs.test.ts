@@ -1,0 +1,60 @@
+import { ManualClock } from '@skep/kernel';
+import { expect, test } from 'vitest';
+
+import { DueJobs } from './due-jobs.ts';
+
+/** An event loop by hand: `look` runs all callbacks that were there when it looked. */
+function handLoop(): { jobs: DueJobs; clock: ManualClock; look: () => void } {
+  const clock = new ManualClock();
+  let callbacks: (() => void)[] = [];
+  const jobs = new DueJobs({
+    afterNextLook: (run) => callbacks.push(run),
+    nowMs: () => clock.monotonicMs(),
+  });
+  const look = (): void => {
+    const due = callbacks;
+    callbacks = [];
+    due.forEach((run) => {
+      run();
+    });
+  };
+  return { jobs, clock, look };
+}
+
+test('short jobs run together, long ones with a look at what has arrived after each; all in order', () => {
+  const { jobs, clock, look } = handLoop();
+  const done: string[] = [];
+  for (const [name, ms] of [
+    ['a', 1],
+    ['b', 1],
+    ['c', 20],
+    ['d', 20],
+    ['e', 1],
+  ] as const) {
+    jobs.add(() => {
+      done.push(name);
+      clock.advance(ms);
+    });
+  }
+  look();
+  expect(done.join('')).toBe('abc');
+  jobs.add(() => done.push('f'));
+  look();
+  expect(done.join('')).toBe('abcd');
+  look();
+  expect(done.join('')).toBe('abcdef');
+});
+
+test('a cancelled job does not run, and costs the others nothing', () => {
+  const { jobs, look } = handLoop();
+  const done: string[] = [];
+  jobs.add(() => done.push('a'));
+  const cancel = jobs.add(() => done.push('b'));
+  jobs.add(() => done.push('c'));
+  cancel();
+  look();
+  expect(done.join('')).toBe('ac');
+  cancel();
+  look();
+  expect(done.join('')).toBe('ac');
+});

@@ -1,0 +1,72 @@
+import { encodeCbor } from '@skep/kernel';
+
+import type { Assignments } from './assignments.ts';
+
+const KEYS = {
+  t: encodeCbor('t'),
+  kind: encodeCbor('assignments'),
+  mode: encodeCbor('mode'),
+  changes: encodeCbor('changes'),
+  appliesTo: encodeCbor('appliesTo'),
+  resultsIn: encodeCbor('resultsIn'),
+} as const;
+
+const MAP_OF = 0xa0;
+const ARRAY_OF = 0x80;
+
+/**
+ * The frame of a step whose changes are encoded already, byte for byte as `encodeFrame` would make it: what many nodes are
+ * told in the same words need not be encoded for each of them.
+ */
+export function encodeAssignments(
+  { mode, appliesTo, resultsIn }: Omit<Assignments, 't' | 'changes'>,
+  changes: readonly Uint8Array[],
+): Uint8Array {
+  const parts: Uint8Array[] = [
+    Uint8Array.of(MAP_OF + (appliesTo === undefined ? 4 : 5)),
+    KEYS.t,
+    KEYS.kind,
+    KEYS.mode,
+    encodeCbor(mode),
+    KEYS.changes,
+    arrayHead(changes.length),
+  ];
+  const ends = [
+    ...(appliesTo === undefined ? [] : [KEYS.appliesTo, encodeCbor(appliesTo)]),
+    KEYS.resultsIn,
+    encodeCbor(resultsIn),
+  ];
+  return joined([parts, changes, ends]);
+}
+
+/** How an array of so many items begins (RFC 8949, section 3). */
+function arrayHead(count: number): Uint8Array {
+  if (count < 24) {
+    return Uint8Array.of(ARRAY_OF + count);
+  }
+  const size = count < 0x100 ? 1 : count < 0x1_0000 ? 2 : 4;
+  const head = new Uint8Array(1 + size);
+  head[0] = ARRAY_OF + 24 + Math.log2(size);
+  for (let place = 0; place < size; place += 1) {
+    head[size - place] = (count >>> (8 * place)) & 0xff;
+  }
+  return head;
+}
+
+function joined(lists: readonly (readonly Uint8Array[])[]): Uint8Array {
+  let length = 0;
+  for (const list of lists) {
+    for (const part of list) {
+      length += part.length;
+    }
+  }
+  const bytes = new Uint8Array(length);
+  let offset = 0;
+  for (const list of lists) {
+    for (const part of list) {
+      bytes.set(part, offset);
+      offset += part.length;
+    }
+  }
+  return bytes;
+}
