@@ -3,7 +3,7 @@ import { readFileSync, realpathSync } from 'node:fs';
 import { constants } from 'node:os';
 import { getSystemErrorMessage } from 'node:util';
 import { SwarmError, errorMessage, isSwarmError } from '@skep/kernel';
-import { limitConcurrency } from '../engine/state/limit-concurrency.ts';
+import { limitConcurrency } from '@skep/oci';
 import { mountInBackground, unmount } from '../engine/runtime/system-calls.ts';
 import { mountErrorText, planMount, serverName, type VolumeOptions } from './mount-options.ts';
 

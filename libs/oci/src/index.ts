@@ -48,6 +48,7 @@ export { encodeTarHeader, tarEnd, tarPadding, type TarEntryInput } from './core/
 export { ArchivePool } from './io/archive-pool.ts';
 export type { ConfinedStat, FolderContent, UnpackResult } from './io/archive-job.ts';
 export { writeFileAtomically } from './io/atomic-file.ts';
+export { limitConcurrency, type Limiter } from './io/limit-concurrency.ts';
 export { ContentStore, isErrno } from './io/content-store.ts';
 export { chainIds, LayerStore, type UnpackedLayer } from './io/layer-store.ts';
 export { ImageStore, type ImageName, type StoredImage } from './io/image-store.ts';

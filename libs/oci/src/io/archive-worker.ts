@@ -1,9 +1,7 @@
 import { createHash } from 'node:crypto';
 import {
   chmodSync,
-  closeSync,
   createReadStream,
-  fsyncSync,
   lchownSync,
   lstatSync,
   lutimesSync,
@@ -37,8 +35,9 @@ import {
   type UnpackResult,
 } from './archive-job.ts';
 import { ArchiveExtractor } from './extract-archive.ts';
-import { confineTo, detachFilesystemRoot, returnToRoot, syncFilesystem } from './native.ts';
+import { confineTo, detachFilesystemRoot, returnToRoot } from './native.ts';
 import { packArchive } from './pack-archive.ts';
+import { countPassed } from './passed-buffers.ts';
 import { listFolder, readContent, replaceFile } from './volume-files.ts';
 
 /*
@@ -177,6 +176,7 @@ async function unpack(job: UnpackJob): Promise<UnpackResult> {
     for await (const chunk of await decompressed(archive)) {
       hash.update(chunk);
       reader.push(chunk);
+      countPassed(chunk.length);
     }
     reader.finish();
     extractor.finish();
@@ -185,9 +185,6 @@ async function unpack(job: UnpackJob): Promise<UnpackResult> {
   } finally {
     extractor.abandon();
     await closed(archive);
-  }
-  if (job.asLayer) {
-    syncConfinedFilesystem();
   }
   return {
     diffId: `sha256:${hash.digest('hex')}`,
@@ -205,17 +202,6 @@ async function closed(stream: Readable): Promise<void> {
     await new Promise<void>((resolve) => {
       stream.once('close', resolve);
     });
-  }
-}
-
-/** A layer is unpacked once and trusted ever after, so it must be on the disk before anybody says that it is there. */
-function syncConfinedFilesystem(): void {
-  const fd = openSync('/', 'r');
-  try {
-    syncFilesystem(fd);
-    fsyncSync(fd);
-  } finally {
-    closeSync(fd);
   }
 }
 
@@ -238,6 +224,7 @@ function countBytes(archive: Readable): Transform {
   const counter = new Transform({
     transform(chunk: Buffer, _encoding, callback) {
       bytes += chunk.length;
+      countPassed(chunk.length);
       if (bytes - told >= PROGRESS_STEP_BYTES) {
         told = bytes;
         tell({ kind: 'progress', archiveBytes: bytes });

@@ -1,6 +1,8 @@
 import type { Hash } from 'node:crypto';
 import type { FileHandle } from 'node:fs/promises';
 
+import { countPassed } from './passed-buffers.ts';
+
 /** As much as Node writes in one go. */
 const BLOCK_BYTES = 512 * 1024;
 
@@ -23,6 +25,7 @@ export class BlockWriter {
 
   /** @throws what the file system said, also of an earlier piece. The chunk may be used again afterwards. */
   async write(chunk: Uint8Array): Promise<void> {
+    countPassed(chunk.length);
     let taken = 0;
     while (taken < chunk.length) {
       const part = chunk.subarray(taken, taken + BLOCK_BYTES - this.#filledBytes);

@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { readdirSync } from 'node:fs';
+import { readdirSync, truncateSync } from 'node:fs';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -54,5 +54,13 @@ test('a transfer that is under way is not given up', async () => {
   store.dropPartial([BLOB.digest]);
   stream.end(CONTENT.subarray(5));
   await transfer;
+  expect([await store.verify(BLOB.digest), ingesting()]).toEqual([true, []]);
+});
+
+test('a blob that a failure of the host has cut is fetched anew', async () => {
+  const fetch = (): Promise<void> => store.ingest(BLOB, () => Promise.resolve(Readable.from([CONTENT])));
+  await fetch();
+  truncateSync(store.blobPath(BLOB.digest), 5);
+  await fetch();
   expect([await store.verify(BLOB.digest), ingesting()]).toEqual([true, []]);
 });

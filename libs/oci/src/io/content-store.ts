@@ -33,7 +33,8 @@ export type BlobSource = (offset: number) => Promise<Readable>;
 
 /**
  * Blobs by digest in an OCI image layout (`oci-layout`, `blobs/<algorithm>/<hex>`).
- * A blob is written to `ingest/`, verified against its digest, fsynced and renamed; what stands under `blobs/` is whole.
+ * A blob is written to `ingest/`, verified against its digest and renamed; what stands under `blobs/` with its size is
+ * whole.
  */
 export class ContentStore {
   readonly root: string;
@@ -118,7 +119,8 @@ export class ContentStore {
   /**
    * Brings a blob of known digest and size into the store. An earlier, broken transfer is resumed: `source` is asked
    * for the rest. Callers who want the same blob at the same time share one transfer.
-   * `data_loss` when what arrived is not what the digest says.
+   * `data_loss` when what arrived is not what the digest says. The blob is not brought to the disk: who names it does
+   * that, for all at once. One that a failure of the host has cut has not its size, and is fetched anew.
    */
   async ingest(
     blob: { readonly digest: Digest; readonly size: number },
@@ -279,7 +281,8 @@ export class ContentStore {
       }
       throw error;
     }
-    await this.#seal(file, blob.digest, temporary);
+    await file.close();
+    await rename(temporary, this.blobPath(blob.digest));
   }
 
   async #seal(file: FileHandle, digest: Digest, temporary: string): Promise<void> {

@@ -79,6 +79,7 @@ export class ImageStore {
   async close(): Promise<void> {
     await this.#saving;
     await this.pool.close();
+    await this.layers.close();
   }
 
   list(): readonly StoredImage[] {

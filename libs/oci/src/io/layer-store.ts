@@ -1,12 +1,16 @@
 import { createHash } from 'node:crypto';
 import { renameSync, rmSync } from 'node:fs';
-import { mkdir, readFile, readdir, rename, rm } from 'node:fs/promises';
+import { mkdir, open, readFile, readdir, rename, rm, type FileHandle } from 'node:fs/promises';
+import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
 import { SwarmError, defined } from '@skep/kernel';
 import { z } from 'zod';
 import { isDigest, type Digest } from '../core/digest.ts';
 import type { ArchivePool } from './archive-pool.ts';
 import { syncDirectory, writeFileAtomically } from './atomic-file.ts';
+import { DiskSync } from './disk-sync.ts';
+import { limitConcurrency } from './limit-concurrency.ts';
+import { syncFilesystem } from './native.ts';
 import { describeDiskError } from './no-space.ts';
 
 const LAYER_ID_DIGITS = 12;
@@ -63,16 +67,29 @@ export interface LayerArchive {
  * only then recorded; a directory without a record is a leftover.
  */
 export class LayerStore {
+  /** The disk that layers and contents are on. */
+  readonly disk: DiskSync;
+  /** Open all the time: so the kernel tells of each write that failed, whenever it did. */
+  readonly #folder: FileHandle;
   readonly #root: string;
   readonly #pool: ArchivePool;
   readonly #layers: Map<Digest, UnpackedLayer>;
+  /** Only processors take part in it, and each thread costs the start of one. */
+  readonly #limitUnpacking = limitConcurrency(availableParallelism());
   readonly #unpacking = new Map<string, Promise<void>>();
   #temporaryCount = 0;
 
-  private constructor(root: string, pool: ArchivePool, layers: Map<Digest, UnpackedLayer>) {
-    this.#root = root;
-    this.#pool = pool;
-    this.#layers = layers;
+  private constructor(parts: {
+    readonly root: string;
+    readonly folder: FileHandle;
+    readonly pool: ArchivePool;
+    readonly layers: Map<Digest, UnpackedLayer>;
+  }) {
+    this.#root = parts.root;
+    this.#folder = parts.folder;
+    this.disk = new DiskSync(() => syncFilesystem(parts.folder.fd));
+    this.#pool = parts.pool;
+    this.#layers = parts.layers;
   }
 
   /** Opens the store in directory `root` and removes what broken unpackings left. */
@@ -87,9 +104,14 @@ export class LayerStore {
         layers.set(record.chainId, record);
       }
     }
-    const store = new LayerStore(root, pool, layers);
+    const store = new LayerStore({ root, folder: await open(root, 'r'), pool, layers });
     await store.#removeLeftovers();
     return store;
+  }
+
+  async close(): Promise<void> {
+    await this.disk.idle();
+    await this.#folder.close();
   }
 
   /** The directory of an unpacked layer. */
@@ -208,12 +230,12 @@ export class LayerStore {
     const incoming = join(this.#root, 'incoming', `${String(process.pid)}-${String(this.#temporaryCount)}`);
     await mkdir(incoming, { mode: 0o755 });
     try {
-      const unpacked = await this.#pool.unpack(
-        { kind: 'unpack', root: incoming, directory: '', archivePath: archive.archivePath, asLayer: true },
-        defined({
-          onProgress: archive.onProgress,
-          signal: archive.signal,
-        }),
+      const { archivePath, onProgress, signal } = archive;
+      const unpacked = await this.#limitUnpacking(() =>
+        this.#pool.unpack(
+          { kind: 'unpack', root: incoming, directory: '', archivePath, asLayer: true },
+          defined({ onProgress, signal }),
+        ),
       );
       if (unpacked.diffId !== diffId) {
         throw new SwarmError('data_loss', `layer ${diffId} unpacks to other content (${unpacked.diffId})`, {
@@ -223,7 +245,8 @@ export class LayerStore {
       if (unpacked.lostXattrs.length > 0) {
         archive.onLostXattrs?.(unpacked.lostXattrs);
       }
-      const parent = await below;
+      // Trusted ever after: it must be on the disk before anybody says that it is there.
+      const [parent] = await Promise.all([below, this.disk.sync()]);
       await this.#inheritDirectories(incoming, unpacked.impliedDirectories, parent);
       await this.#commit(incoming, {
         id: this.#newLayerId(chainId),

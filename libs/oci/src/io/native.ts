@@ -1,5 +1,5 @@
 import koffi from 'koffi';
-import { SwarmError } from '@skep/kernel';
+import { SwarmError, errorMessage } from '@skep/kernel';
 
 /**
  * The few system calls that Node does not offer. All of them are synchronous and act on the calling thread, which is
@@ -111,7 +111,17 @@ export function returnToRoot(rootFd: number): void {
   check(nativeChroot('.') as number, 'chroot', '/');
 }
 
-/** Writes everything of the file system that `fd` is on to its disk. */
-export function syncFilesystem(fd: number): void {
-  check(nativeSyncfs(fd) as number, 'syncfs', `descriptor ${String(fd)}`);
+/** Writes everything of the file system that `fd` is on to its disk, on another thread. */
+export function syncFilesystem(fd: number): Promise<void> {
+  return new Promise((resolve, reject) => {
+    nativeSyncfs.async(fd, (error: unknown, result: number) => {
+      if (error === null && result >= 0) {
+        resolve();
+        return;
+      }
+      // Only here the number is the one of that call.
+      const errno = error === null ? lastErrno() : errorMessage(error);
+      reject(new SwarmError('internal', `syncfs failed: ${errno}`, { details: { errno } }));
+    });
+  });
 }

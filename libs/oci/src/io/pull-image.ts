@@ -13,6 +13,7 @@ import { formatReference, repositoryName, type ImageReference } from '../core/re
 import { findManifest, getManifest, type ImageReader } from './find-manifest.ts';
 import type { ImageName, ImageStore, StoredImage } from './image-store.ts';
 import { chainIds, type LayerArchive } from './layer-store.ts';
+import { limitConcurrency } from './limit-concurrency.ts';
 import { isNoSpace } from './no-space.ts';
 import { retryTransfer } from './retry-transfer.ts';
 
@@ -56,6 +57,8 @@ export async function pullImage(
       await store.content.putDocument(document.bytes);
     }
     await fetchContent(request, manifest);
+    // Layers that were here already have brought no contents along.
+    await store.layers.disk.sync();
     const image = await store.add({
       manifestDigest,
       references: request.names?.() ?? namesOf(reference, top.digest),
@@ -158,7 +161,7 @@ async function fetchLayers(
   const { store, signal } = request;
   const report = request.onProgress ?? (() => undefined);
   const { first, atOnce } = request.client.layerOrder ?? { first: 0, atOnce: DOWNLOADS_MAX };
-  const limit = limiter(atOnce);
+  const limit = limitConcurrency(atOnce);
   const chains = chainIds(diffIds);
   const known = chains.map((chainId) => store.layers.get(chainId) !== undefined);
   // A sibling's failure stops the other transfers.
@@ -258,22 +261,4 @@ async function fetchBlob(
     },
     { signal, hasProgressed: () => reached > reachedBefore },
   );
-}
-
-/** Runs at most `count` pieces of work at a time, in the order they were given. */
-export function limiter(count: number): <T>(work: () => Promise<T>) => Promise<T> {
-  let running = 0;
-  const waiting: (() => void)[] = [];
-  return async (work) => {
-    while (running >= count) {
-      await new Promise<void>((resolve) => waiting.push(resolve));
-    }
-    running += 1;
-    try {
-      return await work();
-    } finally {
-      running -= 1;
-      waiting.shift()?.();
-    }
-  };
 }

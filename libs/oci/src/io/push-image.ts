@@ -6,7 +6,8 @@ import { MEDIA_TYPES } from '../core/media-types.ts';
 import { parseReferenceParts, type ImageReference } from '../core/reference.ts';
 import type { Descriptor } from '../core/manifest.ts';
 import type { ImageStore, StoredImage } from './image-store.ts';
-import { limiter, type PullProgress } from './pull-image.ts';
+import { limitConcurrency } from './limit-concurrency.ts';
+import type { PullProgress } from './pull-image.ts';
 import type { BlobUpload, RegistryClient } from './registry-client.ts';
 import { retryTransfer } from './retry-transfer.ts';
 
@@ -29,7 +30,7 @@ export async function pushImage(
 ): Promise<{ readonly digest: Digest; readonly sizeBytes: number }> {
   const { image, reference, client, store, signal } = request;
   const report = request.onProgress ?? (() => undefined);
-  const limit = limiter(UPLOADS_MAX);
+  const limit = limitConcurrency(UPLOADS_MAX);
   const { config } = image.manifest;
   // Before anything is tried again: a registry that cannot be reached is told at once.
   const hasConfig = await client.hasBlob(config.digest, signal);
