@@ -22,9 +22,11 @@ import {
 import { givenSockets, keepingGivenSockets } from './supervise/given-sockets.ts';
 import { takeHostService } from './supervise/host-service.ts';
 import { isHostGoingDown } from './supervise/host-shutdown.ts';
+import { giveBackWhenIdle, processMemory } from './supervise/idle-memory.ts';
 import { refuseWaiting } from './supervise/refuse-waiting.ts';
 import { Swarmd } from './swarmd.ts';
 import { formatRecord, isProcessAlive, parseRecord, recordProcess } from './supervise/process-record.ts';
+import { processTimers } from './worker/process-timers.ts';
 
 /** A stop that takes longer is cut short, and containers run on. At the end of the host, systemd watches over the time. */
 const STOP_TIMEOUT_MS = 10_000;
@@ -94,6 +96,7 @@ async function run(config: AgentConfig): Promise<void> {
     process.exit(INVARIANT_EXIT_CODE);
   });
   believeHostAuthorities();
+  giveBackWhenIdle(processMemory(processTimers));
   const host = takeHostService(process.env, process.pid);
   const swarmd = new Swarmd(config, log, host);
   await swarmd.start();

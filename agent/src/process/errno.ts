@@ -1,6 +1,12 @@
 import koffi from 'koffi';
 
+const NAMES: ReadonlyMap<number, string> = new Map(
+  Object.entries(koffi.os.errno)
+    .reverse()
+    .map(([name, errno]) => [errno, name]),
+);
+
 /** The name of an errno value, such as `EEXIST`. */
 export function errnoName(errno: number): string {
-  return Object.entries(koffi.os.errno).find(([, value]) => value === errno)?.[0] ?? `errno ${String(errno)}`;
+  return NAMES.get(errno) ?? `errno ${String(errno)}`;
 }

@@ -1,7 +1,8 @@
-import { writeSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import koffi from 'koffi';
 import { SwarmError } from '@skep/kernel';
 import { errnoName } from './errno.ts';
+import { createMemoryFile } from './memory-file.ts';
 
 /**
  * Starts programs by posix_spawn(3). Node forks: that copies the page tables of this process and makes each page that
@@ -26,7 +27,6 @@ const setFlags = libc.func('int posix_spawnattr_setflags(void *attributes, short
 const setDefaults = libc.func('int posix_spawnattr_setsigdefault(void *attributes, const void *signals)');
 const setMask = libc.func('int posix_spawnattr_setsigmask(void *attributes, const void *signals)');
 const nativePipe = libc.func('int pipe2(_Out_ int *ends, int flags)');
-const nativeMemoryFile = libc.func('int memfd_create(const char *name, unsigned int flags)');
 const nativeSeek = libc.func('long lseek(int fd, long offset, int whence)');
 const nativeWait = libc.func('int waitpid(int pid, _Out_ int *status, int options)');
 
@@ -38,8 +38,8 @@ const POSIX_SPAWN_SETSIGMASK = 0x08;
 const POSIX_SPAWN_SETSID = 0x80;
 const O_RDWR = 2;
 const O_CLOEXEC = 0o2000000;
-const MFD_CLOEXEC = 1;
 const WNOHANG = 1;
+const ENOENT = 2;
 const STANDARD_DESCRIPTORS: readonly number[] = [0, 1, 2];
 const NO_SIGNALS = Buffer.alloc(SIGNAL_SET_BYTES);
 const ALL_SIGNALS = Buffer.alloc(SIGNAL_SET_BYTES, 0xff);
@@ -93,13 +93,13 @@ function spawnFirst(request: ProgramRequest, actions: Buffer, attributes: Buffer
   const argv = [command, ...args, null];
   const envp = [...Object.entries(environment).map(([name, value]) => `${name}=${value}`), null];
   const pid = [0];
-  let errno = 0;
+  let errno = ENOENT;
   for (const path of candidates(command, environment['PATH'] ?? '')) {
     errno = nativeSpawn(pid, path, actions, attributes, argv, envp) as number;
     if (errno === 0) {
       return pid[0] ?? 0;
     }
-    if (errno !== koffi.os.errno['ENOENT']) {
+    if (errno !== ENOENT) {
       break;
     }
   }
@@ -107,8 +107,14 @@ function spawnFirst(request: ProgramRequest, actions: Buffer, attributes: Buffer
   throw new SwarmError('failed_precondition', `cannot run ${command} (${code})`, { details: { code } });
 }
 
+/** A process would be made for each path that is tried, so only those are that are there. */
 function candidates(command: string, path: string): readonly string[] {
-  return command.includes('/') ? [command] : path.split(':').map((directory) => `${directory}/${command}`);
+  return command.includes('/')
+    ? [command]
+    : path
+        .split(':')
+        .map((directory) => `${directory}/${command}`)
+        .filter((each) => existsSync(each));
 }
 
 /** A pipe whose ends no program inherits unless it is given one. */
@@ -122,13 +128,9 @@ export function openPipe(): { readonly readEnd: number; readonly writeEnd: numbe
 
 /** A file without a name that holds `text`, at its beginning: input for a program, of any length, without waiting. */
 export function memoryFile(text: string): number {
-  const fd = nativeMemoryFile('input', MFD_CLOEXEC) as number;
-  if (fd < 0) {
+  const fd = createMemoryFile(Buffer.from(text));
+  if (fd === undefined) {
     throw new SwarmError('resource_exhausted', 'no file in memory can be opened: too many open files');
-  }
-  const bytes = Buffer.from(text);
-  for (let offset = 0; offset < bytes.length;) {
-    offset += writeSync(fd, bytes, offset);
   }
   nativeSeek(fd, 0, 0);
   return fd;

@@ -2,7 +2,8 @@ import type { Logger } from 'pino';
 
 import { errorMessage } from '@skep/kernel';
 
-import { newKeyAndRequest, renewCertificate, type IssuedIdentity } from '../worker/certificate-client.ts';
+import { renewCertificate, type IssuedIdentity } from '../worker/certificate-client.ts';
+import { newKeyAndRequest } from '../worker/certificate-request.ts';
 import { certificateTimes, type IdentityStore } from '../worker/identity-store.ts';
 
 const CHECK_MS = 60_000;
@@ -51,7 +52,7 @@ export class CertificateKeeper {
   async renew(): Promise<IssuedIdentity> {
     const { identity, hostname, managers, log } = this.#options;
     const tls = await identity.readTls();
-    const { keyPem, csrPem } = await newKeyAndRequest();
+    const { keyPem, csrPem } = newKeyAndRequest();
     const issued = await renewCertificate(managers(), tls, { csrPem, hostname });
     await identity.writeTls({ certificatePem: issued.certificatePem, caPem: issued.caPem, keyPem });
     log.info({ role: issued.role, expiresAtMs: issued.expiresAtMs }, 'certificate was renewed');

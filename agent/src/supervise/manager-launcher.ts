@@ -19,6 +19,7 @@ import type { Logger } from 'pino';
 
 import { SwarmError } from '@skep/kernel';
 
+import { NEW_SPACE } from './frugal-heap.ts';
 import { lastWords } from './last-words.ts';
 import { recordProcess, type ProcessRecord } from './process-record.ts';
 import type { ServiceUser } from './service-user.ts';
@@ -99,6 +100,7 @@ function managerEnvironment(): Record<string, string> {
   return {
     PATH: PATH ?? '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin',
     NODE_ENV: 'production',
+    NODE_OPTIONS: NEW_SPACE,
     ...(TZ === undefined ? {} : { TZ }),
     ...(LANG === undefined ? {} : { LANG }),
   };

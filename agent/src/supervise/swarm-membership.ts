@@ -6,7 +6,8 @@ import { SwarmError, errorMessage } from '@skep/kernel';
 import type { NodeRole } from '@skep/model';
 import type { Logger } from 'pino';
 
-import { joinWithToken, newKeyAndRequest } from '../worker/certificate-client.ts';
+import { joinWithToken } from '../worker/certificate-client.ts';
+import { newKeyAndRequest } from '../worker/certificate-request.ts';
 import type { IdentityStore, MembershipState } from '../worker/identity-store.ts';
 import type { Worker } from '../worker/worker.ts';
 import { chooseAddresses, managerAddress, type NodeAddresses, type WantedAddresses } from './address.ts';
@@ -154,7 +155,7 @@ export class SwarmMembership implements NodeControl {
     const { identity, hostname } = this.#parts;
     const hostNetworks = this.#parts.hostNetworks();
     await this.#forgetLeftovers();
-    await identity.writeKey((await newKeyAndRequest()).keyPem);
+    await identity.writeKey(newKeyAndRequest().keyPem);
     await identity.writeBootstrap(bootstrapSettings(options, { hostname, dataPathAddr, hostNetworks }));
     await identity.writeState(state);
     try {
@@ -203,7 +204,7 @@ export class SwarmMembership implements NodeControl {
       const addresses = this.#addresses(options);
       const { hostname, identity } = this.#parts;
       await this.#forgetLeftovers();
-      const { keyPem, csrPem } = await newKeyAndRequest();
+      const { keyPem, csrPem } = newKeyAndRequest();
       const issued = await joinWithToken(addrs, {
         token: options.joinToken,
         csrPem,

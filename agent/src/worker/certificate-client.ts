@@ -1,9 +1,6 @@
-import 'reflect-metadata';
-
-import { X509Certificate, webcrypto } from 'node:crypto';
+import { X509Certificate } from 'node:crypto';
 import { TLSSocket, type ConnectionOptions, type DetailedPeerCertificate } from 'node:tls';
 
-import { Pkcs10CertificateRequestGenerator } from '@peculiar/x509';
 import { WebSocket } from 'ws';
 
 import { SwarmError, errorMessage, fromErrorRecord, type ErrorRecord } from '@skep/kernel';
@@ -26,23 +23,6 @@ const TIMEOUT_MS = 10_000;
 const REDIRECTS_MAX = 5;
 
 export type IssuedIdentity = Extract<CertificateAnswer, { t: 'certificate' }>;
-
-/** A new key (P-256) with a request for its certificate. */
-export async function newKeyAndRequest(): Promise<{ readonly keyPem: string; readonly csrPem: string }> {
-  const keys = await webcrypto.subtle.generateKey({ name: 'ECDSA', namedCurve: 'P-256' }, true, [
-    'sign',
-    'verify',
-  ]);
-  const csr = await Pkcs10CertificateRequestGenerator.create({
-    name: 'CN=swarm-node',
-    keys,
-    signingAlgorithm: { name: 'ECDSA', hash: 'SHA-256' },
-  });
-  return {
-    keyPem: toPem('PRIVATE KEY', new Uint8Array(await webcrypto.subtle.exportKey('pkcs8', keys.privateKey))),
-    csrPem: toPem('CERTIFICATE REQUEST', new Uint8Array(csr.rawData)),
-  };
-}
 
 /** The last certificate of the chain a server sent. */
 function rootOf(certificate: DetailedPeerCertificate): DetailedPeerCertificate {

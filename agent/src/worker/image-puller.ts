@@ -4,6 +4,7 @@ import { SwarmError, errorMessage, isSwarmError, type Timers } from '@skep/kerne
 
 import type { ImageApi } from '../engine/api/image-api.ts';
 import type { ObtainImage } from '../images/node-images.ts';
+import { ExpiringKeys } from './expiring-keys.ts';
 import { pullLoggedIn, type NeededImage } from './logged-in-pull.ts';
 import { processTimers } from './process-timers.ts';
 import type { AskPullLogin } from './pull-login.ts';
@@ -43,7 +44,7 @@ export class ImagePuller {
   readonly #askLogin: AskPullLogin;
   readonly #obtain: ObtainImage;
   readonly #pulling = new Map<string, Pulling>();
-  readonly #trustUntilMs = new Map<string, number>();
+  readonly #trusted = new ExpiringKeys();
 
   constructor(images: Pick<ImageApi, 'has' | 'pull'>, options: ImagePullerOptions) {
     this.#images = images;
@@ -61,7 +62,7 @@ export class ImagePuller {
     if (isHere && reference.includes('@sha256:')) {
       return;
     }
-    if (isHere && this.#nowMs() < (this.#trustUntilMs.get(reference) ?? 0)) {
+    if (isHere && this.#trusted.has(reference, this.#nowMs())) {
       return;
     }
     const underWay = this.#pulling.get(reference);
@@ -104,14 +105,14 @@ export class ImagePuller {
       if (pulled.isNew) {
         this.#log.info({ image: reference, durMs: this.#nowMs() - startMs }, 'image was pulled');
       }
-      this.#trustUntilMs.set(reference, this.#nowMs() + FRESH_MS);
+      this.#trusted.keep(reference, { nowMs: this.#nowMs(), forMs: FRESH_MS });
     } catch (error) {
       if (!isHere) {
         throw error instanceof SwarmError
           ? error
           : new SwarmError('internal', errorMessage(error), { cause: error });
       }
-      this.#trustUntilMs.set(reference, this.#nowMs() + UNREACHABLE_MS);
+      this.#trusted.keep(reference, { nowMs: this.#nowMs(), forMs: UNREACHABLE_MS });
       this.#log.info(
         { image: reference, err: errorMessage(error) },
         'the image was not looked up; the local one is used',

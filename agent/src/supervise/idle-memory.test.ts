@@ -1,0 +1,67 @@
+import { expect, test } from 'vitest';
+
+import { giveBackWhenIdle } from './idle-memory.ts';
+
+const MB = 1024 * 1024;
+
+/** A process whose look at itself is made by hand; giving back leaves it 70 MB. */
+function quietProcess(): {
+  readonly state: { usedMb: number; busyShare: number; givenBack: number };
+  readonly stop: () => void;
+  /** Answers how often memory has been given back. */
+  readonly look: () => number;
+} {
+  const state = { usedMb: 100, busyShare: 0.01, givenBack: 0 };
+  let look: () => void = () => undefined;
+  const stop = giveBackWhenIdle({
+    timers: {
+      after: (_, run) => {
+        look = run;
+        return () => undefined;
+      },
+    },
+    busyShare: () => state.busyShare,
+    usedBytes: () => state.usedMb * MB,
+    giveBack: () => {
+      state.usedMb = 70;
+      state.givenBack += 1;
+    },
+  });
+  return {
+    state,
+    stop,
+    look: () => {
+      look();
+      return state.givenBack;
+    },
+  };
+}
+
+test('what a burst left is given back once, when it is over', () => {
+  const { state, look } = quietProcess();
+  // The start of the process was one.
+  expect([look(), look()]).toEqual([1, 1]);
+  state.usedMb = 120;
+  state.busyShare = 0.6;
+  expect([look(), look()]).toEqual([1, 1]);
+  state.busyShare = 0.01;
+  expect([look(), look()]).toEqual([2, 2]);
+});
+
+test('nothing is stopped for a little, nor for what gathers while little is done', () => {
+  const { state, look } = quietProcess();
+  look();
+  state.usedMb = 100;
+  expect(look()).toBe(1);
+  state.usedMb = 75;
+  state.busyShare = 0.6;
+  look();
+  state.busyShare = 0.01;
+  expect(look()).toBe(1);
+});
+
+test('nothing is given back after the end', () => {
+  const { stop, look } = quietProcess();
+  stop();
+  expect(look()).toBe(0);
+});

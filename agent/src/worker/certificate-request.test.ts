@@ -1,0 +1,19 @@
+import 'reflect-metadata';
+
+import { createPrivateKey, createPublicKey } from 'node:crypto';
+
+import { Pkcs10CertificateRequest } from '@peculiar/x509';
+import { expect, test } from 'vitest';
+
+import { newKeyAndRequest } from './certificate-request.ts';
+
+test('a request is what an authority expects, signed by the key that comes with it', async () => {
+  const { keyPem, csrPem } = newKeyAndRequest();
+  const request = new Pkcs10CertificateRequest(csrPem);
+  expect(await request.verify()).toBe(true);
+  expect(request.subject).toBe('CN=swarm-node');
+  const publicKey = createPublicKey(createPrivateKey(keyPem));
+  expect(Buffer.from(request.publicKey.rawData)).toEqual(publicKey.export({ type: 'spki', format: 'der' }));
+  expect(publicKey.asymmetricKeyDetails).toEqual({ namedCurve: 'prime256v1' });
+  expect(newKeyAndRequest().keyPem).not.toBe(keyPem);
+});

@@ -1,0 +1,21 @@
+import { expect, test } from 'vitest';
+
+import { ExpiringKeys } from './expiring-keys.ts';
+
+test('a key counts for its time', () => {
+  const keys = new ExpiringKeys();
+  keys.keep('app:1', { nowMs: 100, forMs: 10 });
+  expect([keys.has('app:1', 109), keys.has('app:1', 110), keys.has('app:2', 100)]).toEqual([
+    true,
+    false,
+    false,
+  ]);
+});
+
+test('a thousand images, one after the other, are not remembered', () => {
+  const keys = new ExpiringKeys();
+  for (let index = 0; index < 1000; index += 1) {
+    keys.keep(`app:${String(index)}`, { nowMs: index, forMs: 3 });
+  }
+  expect(keys.size).toBe(3);
+});

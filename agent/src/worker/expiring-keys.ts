@@ -1,0 +1,21 @@
+/** Keys that count until their time is over, and take no memory afterwards. */
+export class ExpiringKeys {
+  readonly #untilMs = new Map<string, number>();
+
+  get size(): number {
+    return this.#untilMs.size;
+  }
+
+  has(key: string, nowMs: number): boolean {
+    return nowMs < (this.#untilMs.get(key) ?? 0);
+  }
+
+  keep(key: string, { nowMs, forMs }: { readonly nowMs: number; readonly forMs: number }): void {
+    for (const [other, untilMs] of this.#untilMs) {
+      if (untilMs <= nowMs) {
+        this.#untilMs.delete(other);
+      }
+    }
+    this.#untilMs.set(key, nowMs + forMs);
+  }
+}
