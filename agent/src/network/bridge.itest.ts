@@ -1,3 +1,4 @@
+import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
@@ -199,6 +200,21 @@ describe('changes of a running container', () => {
     expect(addresses.size).toBe(12);
     await Promise.all(made.map((item) => host.remove(item.id)));
     expect((await host.call('stats', null)).problems).toEqual([]);
+  });
+
+  test('the host has neither plan nor mount for one that publishes nothing', async () => {
+    const passes = async (): Promise<number> => (await host.call('stats', null)).reconciles;
+    const before = await passes();
+    const mounts = (): number => readFileSync('/proc/self/mounts', 'utf8').split('\n').length;
+    const mountsBefore = mounts();
+    for (const name of ['first', 'second', 'third', 'fourth']) {
+      const { id: started } = await host.run({ name, attachments: [{ network: 'app' }] });
+      expect(await host.inside(started, ping('172.18.0.1'))).toBe('reached');
+      expect(mounts()).toBe(mountsBefore);
+      await host.remove(started);
+    }
+    // One is due each minute.
+    expect((await passes()) - before).toBeLessThanOrEqual(1);
   });
 });
 

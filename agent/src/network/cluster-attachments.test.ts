@@ -181,7 +181,7 @@ test('a container has its names from its start to its end, whenever the managers
   await world.start('7', 'front');
   world.attachments.tellAnew();
   await world.lastTold();
-  world.attachments.running('7', false);
+  world.attachments.running('7', false, 0);
   await world.lastTold();
   expect(world.told.map(([container]) => container?.isRunning)).toEqual([true, true, false]);
 });

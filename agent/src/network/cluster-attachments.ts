@@ -163,13 +163,17 @@ export class ClusterAttachments implements NetworkProvider {
     });
   }
 
-  async prepare(request: NetworkRequest, namespacePath?: string): Promise<PreparedNetwork> {
+  async prepare(
+    request: NetworkRequest,
+    namespacePath?: string,
+    opened?: (path: string) => void,
+  ): Promise<PreparedNetwork> {
     const { containerId, attachments: wanted, labels } = request;
     const isTask = labels[TASK_ID_LABEL] !== undefined;
     this.#up.add(containerId);
     try {
       const attachments = isTask ? wanted : await this.#settle({ containerId, attachments: wanted });
-      return await this.#options.provider.prepare({ ...request, attachments }, namespacePath);
+      return await this.#options.provider.prepare({ ...request, attachments }, namespacePath, opened);
     } catch (error) {
       this.#up.delete(containerId);
       throw error;
@@ -215,8 +219,8 @@ export class ClusterAttachments implements NetworkProvider {
     return provider.referenceOf === undefined ? reference : provider.referenceOf(reference);
   }
 
-  running(containerId: string, isRunning: boolean): void {
-    this.#options.provider.running?.(containerId, isRunning);
+  running(containerId: string, isRunning: boolean, pid: number): void {
+    this.#options.provider.running?.(containerId, isRunning, pid);
     if (!isRunning) {
       this.#up.delete(containerId);
     }

@@ -1,4 +1,4 @@
-import { SwarmError, defined, isSwarmError, requireIp } from '@skep/kernel';
+import { SwarmError, isSwarmError, requireIp } from '@skep/kernel';
 import type { Logger } from 'pino';
 
 import type {
@@ -14,12 +14,9 @@ import {
   findNetwork,
   freeInterfaceName,
   hostAddressesOf,
-  interfaceMtu,
-  ipv6GatewayOf,
   joinableNetworks,
   planAttachment,
   preparedNetwork,
-  subnetFor,
   wantedPublications,
 } from './container-plan.ts';
 import type { JoinableNetwork } from './container-plan.ts';
@@ -27,9 +24,12 @@ import {
   adoptedAttachments,
   disconnectLines,
   gatewaysOf,
+  interfacePlan,
+  isSelfContained,
   localContainer,
   publicationTarget,
   repointed,
+  takenAddresses,
 } from './container-state.ts';
 import type { GatewayNetworks } from './container-state.ts';
 import { isOnOverlay, wantsEmbeddedDns } from './container-resolvers.ts';
@@ -51,7 +51,6 @@ import {
 } from './kernel/namespace-setup.ts';
 import type { NamespaceDns } from './kernel/namespace-setup.ts';
 import type { NetnsDirectory } from './kernel/netns.ts';
-import { overlayGroup } from './state/naming.ts';
 import type { Naming } from './state/naming.ts';
 import type { LocalAttachment, LocalContainer, LocalPublication } from './state/state.ts';
 
@@ -88,7 +87,11 @@ export class ContainerNetworks implements NetworkProvider {
     this.#maker = new InterfaceMaker(options.netns);
   }
 
-  async prepare(request: NetworkRequest, namespacePath?: string): Promise<PreparedNetwork> {
+  async prepare(
+    request: NetworkRequest,
+    namespacePath?: string,
+    opened?: (path: string) => void,
+  ): Promise<PreparedNetwork> {
     const { containerId } = request;
     const { host, netns, ports } = this.#options;
     if (host.containers.has(containerId) || this.#pending.has(containerId)) {
@@ -105,10 +108,11 @@ export class ContainerNetworks implements NetworkProvider {
         setNamespaceSysctls();
         return isEmbeddedDns ? openDns() : undefined;
       };
-      const opened = netns.create(containerId, openInside, namespacePath);
+      const ownDns = netns.create(containerId, openInside, namespacePath);
+      opened?.(netns.pathOf(containerId));
       const [made] = await Promise.all([
         this.#maker.make(containerId, request.containerName, plans),
-        this.#serveDns(containerId, opened),
+        this.#serveDns(containerId, ownDns),
       ]);
       this.#records.set(containerId, { request, gateways, isEmbeddedDns });
       const container = localContainer(request, { attachments, publications, isRunning: false });
@@ -137,7 +141,7 @@ export class ContainerNetworks implements NetworkProvider {
     if (container !== undefined) {
       // The kernel ends the links together with the namespace, many at a time and in the background.
       follower.forgetDevices(new Set(hostEndsOf(this.#options.naming, container.attachments)));
-      this.#followSoon();
+      this.#followSoon(container);
     }
     await Promise.resolve();
   }
@@ -250,12 +254,15 @@ export class ContainerNetworks implements NetworkProvider {
     }
   }
 
-  running(containerId: string, isRunning: boolean): void {
-    const { host } = this.#options;
+  running(containerId: string, isRunning: boolean, pid: number): void {
+    const { host, netns } = this.#options;
+    if (isRunning) {
+      netns.leaveTo(containerId, pid);
+    }
     const container = host.containers.get(containerId);
     if (container !== undefined && container.isRunning !== isRunning) {
       host.putContainer({ ...container, isRunning });
-      this.#followSoon();
+      this.#followSoon(container);
     }
   }
 
@@ -300,8 +307,9 @@ export class ContainerNetworks implements NetworkProvider {
 
   async #adoptOne(item: LiveNetwork): Promise<void> {
     const { host, netns, ports } = this.#options;
-    const { request, prepared } = item;
+    const { request, prepared, pid } = item;
     const { containerId } = request;
+    netns.leaveTo(containerId, pid);
     if (!netns.isAlive(containerId)) {
       throw new SwarmError('not_found', `network namespace of container ${request.containerName} is gone`);
     }
@@ -339,12 +347,14 @@ export class ContainerNetworks implements NetworkProvider {
     }
   }
 
-  /** Takes a container with new interfaces into the state and lets the kernel follow. */
+  /** Takes a container with new interfaces into the state and lets the kernel follow, if there is more to be done. */
   async #enter(container: LocalContainer, made: readonly VethLink[]): Promise<void> {
     const { host, follower } = this.#options;
     follower.note(made);
     host.putContainer(container);
-    await follower.follow();
+    if (!isSelfContained(container, host.localNetworks) || made.some(({ master }) => master === undefined)) {
+      await follower.follow();
+    }
   }
 
   #planAll(request: NetworkRequest, networks: readonly JoinableNetwork[]): LocalAttachment[] {
@@ -414,21 +424,8 @@ export class ContainerNetworks implements NetworkProvider {
     gateways: GatewayNetworks,
   ): InterfacePlan {
     const { naming, host } = this.#options;
-    const network = findNetwork(networks, attachment.networkId);
-    const ipv6Gateway = ipv6GatewayOf(network);
-    return defined({
-      naming,
-      attachment,
-      bridgeName: network.kind === 'local' ? network.network.bridgeName : undefined,
-      group: network.kind === 'local' ? 0 : overlayGroup(naming, network.network.vni),
-      gateway: subnetFor(network, attachment.address).gateway,
-      mtu: interfaceMtu(network, host.observed.underlayMtu),
-      isDefaultRoute: attachment.networkId === gateways.ipv4,
-      ipv6:
-        ipv6Gateway === undefined
-          ? undefined
-          : { gateway: ipv6Gateway, isDefaultRoute: attachment.networkId === gateways.ipv6 },
-    });
+    const { underlayMtu } = host.observed;
+    return interfacePlan(attachment, { naming, underlayMtu, networks, gateways });
   }
 
   #wantsEmbeddedDns(
@@ -464,16 +461,8 @@ export class ContainerNetworks implements NetworkProvider {
     return { container, record };
   }
 
-  #taken(networkId: string): Set<string> {
-    const attachments = [
-      ...[...this.#options.host.containers.values()].flatMap((container) => container.attachments),
-      ...[...this.#pending.values()].flat(),
-    ];
-    return new Set(
-      attachments
-        .filter((item) => item.networkId === networkId)
-        .flatMap(({ address, ipv6 }) => (ipv6 === undefined ? [address] : [address, ipv6.address])),
-    );
+  #taken(networkId: string): ReadonlySet<string> {
+    return takenAddresses(networkId, this.#options.host.containers.values(), this.#pending.values());
   }
 
   #networks(): JoinableNetwork[] {
@@ -491,8 +480,11 @@ export class ContainerNetworks implements NetworkProvider {
     return network;
   }
 
-  #followSoon(): void {
-    // A failed pass is logged, counted and tried again by the follower itself.
-    this.#options.follower.follow().catch(() => undefined);
+  #followSoon(changed: LocalContainer): void {
+    const { host, follower } = this.#options;
+    if (!isSelfContained(changed, host.localNetworks)) {
+      // A failed pass is logged, counted and tried again by the follower itself.
+      follower.follow().catch(() => undefined);
+    }
   }
 }

@@ -5,8 +5,10 @@ import {
   adoptedAttachments,
   disconnectLines,
   gatewaysOf,
+  isSelfContained,
   publicationTarget,
   repointed,
+  takenAddresses,
 } from './container-state.ts';
 import { IPV6_BRIDGE, ipv6SampleContainer } from './testing/ipv6-sample.ts';
 import { SAMPLE_BRIDGE, sampleAttachment } from './testing/sample-cluster.ts';
@@ -50,6 +52,25 @@ test('leaving a network hands on the default routes it carried', () => {
     [6, ['route replace default via fd00:6::1 dev eth0']],
   ]);
   expect(disconnectLines(four, { ...other, before: other.gateways })).toEqual([[4, ['link del dev eth1']]]);
+});
+
+test('others on the host are concerned by what is published, and by containers on networks of the cluster', () => {
+  const bridges = new Map([[FOUR.id, FOUR]]);
+  expect(isSelfContained({ attachments: [four], publications: [] }, bridges)).toBe(true);
+  expect(isSelfContained({ attachments: [], publications: [] }, bridges)).toBe(true);
+  expect(isSelfContained({ attachments: [four, six], publications: [] }, bridges)).toBe(false);
+  const { publications } = ipv6SampleContainer;
+  expect(isSelfContained({ attachments: [four], publications }, bridges)).toBe(false);
+});
+
+test('addresses are taken on their own network, by those too that are just being made', () => {
+  const others = [sampleAttachment('c7', FOUR.id, '172.17.0.8', 'eth0')];
+  expect(takenAddresses(FOUR.id, [{ attachments: [six, four] }], [others])).toEqual(
+    new Set(['172.17.0.9', '172.17.0.8']),
+  );
+  expect(takenAddresses(IPV6_BRIDGE.id, [{ attachments: [six, four] }], [others])).toEqual(
+    new Set(['10.6.0.2', 'fd00:6::2']),
+  );
 });
 
 test('a container that was there before is taken over with both families', () => {

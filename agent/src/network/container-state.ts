@@ -2,15 +2,19 @@ import { defined, parseIp, type IpFamily } from '@skep/kernel';
 
 import type { NetworkRequest, PreparedNetwork } from '../engine/api/network-provider.ts';
 import { defaultRouteLine } from './attach.ts';
+import type { InterfacePlan } from './attach.ts';
 import {
   TASK_ID_LABEL,
   findNetwork,
   gatewayNetworkOf,
+  interfaceMtu,
   ipv6GatewayOf,
   linksOf,
   subnetFor,
 } from './container-plan.ts';
 import type { JoinableNetwork } from './container-plan.ts';
+import { overlayGroup } from './state/naming.ts';
+import type { Naming } from './state/naming.ts';
 import type { LocalAttachment, LocalContainer, LocalPublication } from './state/state.ts';
 
 /** Networks of a container's default routes; undefined where it has none. */
@@ -31,6 +35,71 @@ export function localContainer(
     hostname: request.hostname,
     taskId,
     ...parts,
+  });
+}
+
+/**
+ * Whether nothing but its interfaces tells in the kernel that a container is there: it is on bridges of this host alone and
+ * publishes nothing. The plan of all networks, which grows with the number of containers, need not be made for it.
+ */
+export function isSelfContained(
+  { attachments, publications }: Pick<LocalContainer, 'attachments' | 'publications'>,
+  bridges: ReadonlyMap<string, unknown>,
+): boolean {
+  return publications.length === 0 && attachments.every(({ networkId }) => bridges.has(networkId));
+}
+
+/** Plain addresses of both families that are in use on a network, or are about to be. */
+export function takenAddresses(
+  networkId: string,
+  containers: Iterable<Pick<LocalContainer, 'attachments'>>,
+  pending: Iterable<readonly LocalAttachment[]>,
+): ReadonlySet<string> {
+  const taken = new Set<string>();
+  const take = (attachments: readonly LocalAttachment[]): void => {
+    for (const attachment of attachments) {
+      if (attachment.networkId === networkId) {
+        taken.add(attachment.address);
+        if (attachment.ipv6 !== undefined) {
+          taken.add(attachment.ipv6.address);
+        }
+      }
+    }
+  };
+  for (const { attachments } of containers) {
+    take(attachments);
+  }
+  for (const attachments of pending) {
+    take(attachments);
+  }
+  return taken;
+}
+
+/** How an interface of a container is to be made. */
+export function interfacePlan(
+  attachment: LocalAttachment,
+  on: {
+    readonly naming: Naming;
+    readonly underlayMtu: number;
+    readonly networks: readonly JoinableNetwork[];
+    readonly gateways: GatewayNetworks;
+  },
+): InterfacePlan {
+  const { naming, gateways } = on;
+  const network = findNetwork(on.networks, attachment.networkId);
+  const ipv6Gateway = ipv6GatewayOf(network);
+  return defined({
+    naming,
+    attachment,
+    bridgeName: network.kind === 'local' ? network.network.bridgeName : undefined,
+    group: network.kind === 'local' ? 0 : overlayGroup(naming, network.network.vni),
+    gateway: subnetFor(network, attachment.address).gateway,
+    mtu: interfaceMtu(network, on.underlayMtu),
+    isDefaultRoute: attachment.networkId === gateways.ipv4,
+    ipv6:
+      ipv6Gateway === undefined
+        ? undefined
+        : { gateway: ipv6Gateway, isDefaultRoute: attachment.networkId === gateways.ipv6 },
   });
 }
 

@@ -16,6 +16,7 @@ export interface HostNetworkOptions {
 export interface ObservedHost {
   readonly underlayMtu: number;
   readonly allRpFilter: number;
+  readonly hasShortcuts: boolean;
   /** Absent where the host has no IPv6. */
   readonly ipv6?: Ipv6Facts;
   /** Of its default routes. */
@@ -29,7 +30,7 @@ export class HostNetwork {
   readonly containers = new Map<string, LocalContainer>();
   heldPorts: ReadonlySet<string> = new Set();
   earlierContainers: ReadonlySet<string> = new Set();
-  observed: ObservedHost = { underlayMtu: 1500, allRpFilter: 0 };
+  observed: ObservedHost = { underlayMtu: 1500, allRpFilter: 0, hasShortcuts: false };
   readonly #options: HostNetworkOptions;
   #cluster: ClusterNetworkState | undefined;
   #nodeIndexes: ReadonlyMap<string, number> = new Map();
@@ -126,6 +127,7 @@ export class HostNetwork {
       host: defined({
         underlayMtu: this.observed.underlayMtu,
         allRpFilter: this.observed.allRpFilter,
+        hasShortcuts: this.observed.hasShortcuts,
         ipv6: this.observed.ipv6,
         nodeIndexes: this.#nodeIndexes,
         earlierContainers: this.earlierContainers,

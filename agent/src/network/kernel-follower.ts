@@ -15,6 +15,7 @@ import { NftTables } from './nft-tables.ts';
 import { ourTableFamilies } from './nft/parse-nft.ts';
 import type { NetworkPlan } from './plan.ts';
 import { SharedPass } from './shared-pass.ts';
+import type { Shortcuts } from './shortcut/shortcuts.ts';
 import type { Naming } from './state/naming.ts';
 
 export interface KernelFollowerOptions {
@@ -24,6 +25,7 @@ export interface KernelFollowerOptions {
   readonly plan: () => NetworkPlan;
   /** Told what each look at the kernel saw, before the plan is made. */
   readonly onLook: (observation: Observation) => void;
+  readonly shortcuts: Shortcuts;
   readonly monotonicMs: () => number;
 }
 
@@ -116,7 +118,7 @@ export class KernelFollower {
   }
 
   async #pass(): Promise<void> {
-    const { logger, monotonicMs } = this.#options;
+    const { logger, monotonicMs, shortcuts } = this.#options;
     const startMs = monotonicMs();
     this.#beginToListen();
     let plan = this.#options.plan();
@@ -133,8 +135,9 @@ export class KernelFollower {
       await this.#nft.follow(plan);
       await this.#firewalls.follow(plan);
       failures.push(...(await applyKernelOps(ops.removals)));
+      void shortcuts.follow(ops.additions);
       const known = this.#found;
-      this.#found = applyOps(applyOps(known, ops.additions), ops.removals);
+      this.#found = applyOps(known, [...ops.additions, ...ops.removals]);
       if (ops.lostVeths.length > 0) {
         logger.error({ devices: ops.lostVeths }, 'container interfaces are gone');
       }
@@ -163,6 +166,7 @@ export class KernelFollower {
       this.#schedule(wait);
       throw error;
     } finally {
+      shortcuts.forgetFlows();
       this.stats.passes += 1;
       this.stats.lastPassMs = monotonicMs() - startMs;
     }

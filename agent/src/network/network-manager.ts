@@ -1,4 +1,5 @@
 import { randomBytes } from 'node:crypto';
+import { release } from 'node:os';
 import { join } from 'node:path';
 
 import { SwarmError, defined, newHexId } from '@skep/kernel';
@@ -31,6 +32,7 @@ import { nftTableOf } from './nft/render-nft.ts';
 import { planNetworks } from './plan.ts';
 import { DEFAULT_NAMING } from './state/naming.ts';
 import type { Naming } from './state/naming.ts';
+import { Shortcuts } from './shortcut/shortcuts.ts';
 import { ClusterFile, LocalNetworksFile, StateFile } from './state/state-file.ts';
 import type { ClusterNetworkState, LocalNetwork } from './state/state.ts';
 
@@ -45,11 +47,15 @@ export interface NetworkManagerOptions {
   readonly defaultSubnet?: string;
   /** `/etc/resolv.conf` unless given. */
   readonly hostResolvConf?: string;
+  /** Of the running kernel unless given: some of what it could do is only used from a certain one on. */
+  readonly kernelRelease?: string;
 }
 
 /** Owner name under which mesh ports are held. */
 const MESH_OWNER = 'routing mesh';
-const PERSIST_DELAY_MS = 200;
+const PERSIST_DELAY_MS = { min: 200, max: 10_000 } as const;
+/** How many times as long as the last writing of the cluster's state took the next one waits. */
+const PERSIST_PAUSE = 50;
 
 /** All networks of one host. Open it, hand `provider` to the engine, then tell it of the cluster. */
 export class NetworkManager implements NetworkApi {
@@ -64,6 +70,7 @@ export class NetworkManager implements NetworkApi {
   readonly #dns: DnsServer;
   readonly #containers: ContainerNetworks;
   readonly #flows: FlowFollower;
+  readonly #shortcuts: Shortcuts;
   readonly #resolvers: HostResolvers;
   readonly #localFile: StateFile<LocalNetworksFile>;
   readonly #clusterFile: StateFile<ClusterFile>;
@@ -73,6 +80,7 @@ export class NetworkManager implements NetworkApi {
   #listing = '';
   #rotation = 0;
   #persistTimer: NodeJS.Timeout | undefined;
+  #persistDelayMs: number = PERSIST_DELAY_MS.min;
   #isAdopted = false;
   #isClosed = false;
 
@@ -81,6 +89,7 @@ export class NetworkManager implements NetworkApi {
     this.#naming = options.naming ?? DEFAULT_NAMING;
     this.#logger = options.logger.child({ component: 'network' });
     this.#flows = new FlowFollower(this.#logger);
+    this.#shortcuts = new Shortcuts(this.#logger, options.kernelRelease ?? release());
     this.#resolvers = new HostResolvers(options.hostResolvConf, this.#logger);
     this.#host = new HostNetwork({ naming: this.#naming });
     this.#netns = new NetnsDirectory(join(options.runDir, 'netns'));
@@ -89,6 +98,7 @@ export class NetworkManager implements NetworkApi {
     this.#follower = new KernelFollower({
       naming: this.#naming,
       logger: this.#logger,
+      shortcuts: this.#shortcuts,
       monotonicMs: () => performance.now(),
       plan: () => this.#plan(),
       onLook: (observation) => {
@@ -262,6 +272,7 @@ export class NetworkManager implements NetworkApi {
       this.#persistCluster();
     }
     await this.#follower.close();
+    this.#shortcuts.close();
     this.#dns.close();
     this.#ports.close();
     await this.#containers.close();
@@ -372,6 +383,8 @@ export class NetworkManager implements NetworkApi {
 
   #plan(): ReturnType<typeof planNetworks> {
     this.#host.heldPorts = this.#ports.holdExactly(MESH_OWNER, this.#host.meshPorts());
+    const hasShortcuts = this.#host.cluster !== undefined && this.#shortcuts.arePossible;
+    this.#host.observed = { ...this.#host.observed, hasShortcuts };
     return planNetworks(this.#host.planInput());
   }
 
@@ -434,16 +447,17 @@ export class NetworkManager implements NetworkApi {
     );
   }
 
-  /** A burst of states is written once; the managers tell a lost one again. */
+  /** A burst of states is written once, and a large one less often; the managers tell a lost one again. */
   #persistClusterSoon(): void {
     this.#persistTimer ??= setTimeout(() => {
       this.#persistCluster();
-    }, PERSIST_DELAY_MS).unref();
+    }, this.#persistDelayMs).unref();
   }
 
   #persistCluster(): void {
     clearTimeout(this.#persistTimer);
     this.#persistTimer = undefined;
+    const startMs = performance.now();
     const { cluster } = this.#host;
     this.#clusterFile.write(
       defined({
@@ -462,5 +476,7 @@ export class NetworkManager implements NetworkApi {
       }),
       { isDurable: false },
     );
+    const pauseMs = (performance.now() - startMs) * PERSIST_PAUSE;
+    this.#persistDelayMs = Math.min(Math.max(pauseMs, PERSIST_DELAY_MS.min), PERSIST_DELAY_MS.max);
   }
 }

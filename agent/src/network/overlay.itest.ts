@@ -116,7 +116,8 @@ const pause = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms));
 
 beforeAll(async () => {
   hosts = await TestHosts.make(3);
-  await Promise.all(hosts.all.map((host) => host.start()));
+  // One whose devices have no places for programs but the filters of tc.
+  await Promise.all(hosts.all.map((host) => host.start(host === hosts.host(1) ? '6.1.0' : undefined)));
   await push();
   await start('web1', 1, { ingress: '10.0.0.11', front: '10.0.1.11' });
   await start('web2', 2, { ingress: '10.0.0.12', front: '10.0.1.12' });
@@ -321,6 +322,67 @@ describe('flows that are open', () => {
       await serving('web2', true);
     },
   );
+
+  /** Packets of `tool` to the servers of lines that the host's rules have seen. */
+  const seen = async (host = 2): Promise<number> =>
+    Number(
+      await hosts.host(host).shell("nft list table ip watch | sed -n 's/.*packets \\([0-9]*\\).*/\\1/p'"),
+    );
+  const received = async (name: string): Promise<number> =>
+    Number(await inside(name, "awk '/eth/ { sum += $3 } END { print sum }' /proc/net/dev"));
+  const watch = (verdict: string, host = 2): Promise<string> => {
+    const chain = 'ip watch forward { type filter hook forward priority 10; }';
+    const rule = `ip saddr 10.0.1.13 th dport ${String(PORT)} counter ${verdict}`;
+    const lines = `add chain ${chain}; flush chain ip watch forward; add rule ip watch forward ${rule}`;
+    return hosts.host(host).shell(`nft "add table ip watch; ${lines}"`);
+  };
+  afterAll(() => Promise.all([1, 2].map((host) => hosts.host(host).shell('nft delete table ip watch'))));
+
+  test('take a shortcut past the rules, on which no packet is lost or uncounted', async () => {
+    // The programs of the manager that ended leave their places to those of the next one.
+    await hosts.host(2).crash();
+    await hosts.host(2).start();
+    await push();
+    await watch('accept', 1);
+    await watch('accept');
+    const [web1, web2] = [await received('web1'), await received('web2')];
+    const ways = ['tcp 10.0.1.11', 'udp 10.0.1.11', 'tcp 10.0.1.12'].map((way) => way.split(' '));
+    const talked = ways.map(([protocol = '', address = '']) =>
+      inside('tool', talking(protocol, address, 3000)),
+    );
+    expect(await Promise.all(talked)).toEqual(['web1 time', 'web1 time', 'web2 time']);
+    expect((await received('web1')) - web1).toBeGreaterThan(80);
+    expect((await received('web2')) - web2).toBeGreaterThan(40);
+    expect(await seen()).toBeGreaterThan(6);
+    expect(await seen()).toBeLessThan(60);
+    expect(await seen(1)).toBeGreaterThan(4);
+    expect(await seen(1)).toBeLessThan(40);
+    const open = `grep -c "ESTABLISHED src=10.0.1.13 .*dport=${String(PORT)}" /proc/net/nf_conntrack || true`;
+    await expect.poll(() => hosts.host(2).shell(open), { timeout: 5000 }).toBe('0');
+  });
+
+  test('end soon after a firewall of the host has closed their way', async () => {
+    await watch('accept');
+    const talked = inside('tool', talking('udp', '10.0.1.11', 5000));
+    await expect.poll(() => seen()).toBeGreaterThan(1);
+    await watch('drop');
+    await expect.poll(() => seen(), { timeout: 6000 }).toBeGreaterThan(20);
+    expect(await talked).toBe('web1 time');
+  });
+
+  test('have no shortcut for a neighbour that takes their address', async () => {
+    const talked = inside('web2', talking('udp', '10.0.1.11', 4000, 41_001));
+    await pause(1000);
+    await inside(
+      'tool',
+      'ip address add 10.0.1.12/32 dev eth0; ip route add 10.0.1.11 via 10.0.1.1 src 10.0.1.12',
+    );
+    const before = await received('web1');
+    expect(await inside('tool', talking('udp', '10.0.1.11', 1000, 41_001))).toBe('time');
+    expect((await received('web1')) - before).toBeLessThan(40);
+    await inside('tool', 'ip route del 10.0.1.11; ip address del 10.0.1.12/32 dev eth0');
+    expect(await talked).toBe('web1 time');
+  });
 });
 
 describe('separate networks', () => {

@@ -90,11 +90,24 @@ describe('the plan of a host in a cluster', () => {
   });
 });
 
+/** Where connections to the service's address go: each number that its rule may draw has a task. */
+function targets(input: PlanInput): string[] {
+  const { sets, chains } = planNetworks(input).nft;
+  const found = [...(sets.get('service_targets')?.elements ?? [])];
+  expect(found.map(([key]) => key)).toEqual(found.map((_, index) => `10.0.1.2 . ${String(index)}`));
+  if (found.length > 0) {
+    const name = `one_of_${String(found.length)}`;
+    expect(sets.get('service_vips')?.elements.get('0x52001001 . 10.0.1.2')).toBe(`goto ${name}`);
+    expect(chains.get(name)?.rules).toEqual([
+      `dnat to ip daddr . numgen random mod ${String(found.length)} map @service_targets`,
+    ]);
+  }
+  return found.map(([, target]) => target);
+}
+
 describe('endpoints in service', () => {
   test('of a virtual address are all that serve', () => {
-    expect(chain(SAMPLE_INPUT, 'svc_web0_1001')).toEqual([
-      'dnat to numgen random mod 3 map { 0 : 10.0.1.11, 1 : 10.0.1.12, 2 : 10.0.1.13 }',
-    ]);
+    expect(targets(SAMPLE_INPUT)).toEqual(['10.0.1.11', '10.0.1.12', '10.0.1.13']);
   });
 
   test('leave with isServing, and without one connections are refused', () => {
@@ -102,9 +115,9 @@ describe('endpoints in service', () => {
       ...endpoint,
       isServing: endpoint.taskId === 't2',
     }));
-    expect(chain(cluster({ endpoints: only }), 'svc_web0_1001')).toEqual(['dnat to 10.0.1.12']);
+    expect(targets(cluster({ endpoints: only }))).toEqual(['10.0.1.12']);
     const none = SAMPLE_CLUSTER.endpoints.map((endpoint) => ({ ...endpoint, isServing: false }));
-    expect(chain(cluster({ endpoints: none }), 'svc_web0_1001')).toBeUndefined();
+    expect(targets(cluster({ endpoints: none }))).toEqual([]);
     expect([
       ...(planNetworks(cluster({ endpoints: none })).nft.sets.get('service_vips')?.elements ?? []),
     ]).toEqual([['0x52001001 . 10.0.1.2', 'goto no_tasks']]);
@@ -114,7 +127,7 @@ describe('endpoints in service', () => {
     const containers = SAMPLE_INPUT.containers.map((container) =>
       container.containerId === 'c1' ? { ...container, isRunning: false } : container,
     );
-    expect(chain({ ...SAMPLE_INPUT, containers }, 'svc_web0_1001')?.[0]).not.toContain('10.0.1.11');
+    expect(targets({ ...SAMPLE_INPUT, containers })).toEqual(['10.0.1.12', '10.0.1.13']);
     expect(chain({ ...SAMPLE_INPUT, containers }, 'mesh_tcp_8080')).toEqual([
       'meta l4proto tcp dnat to 10.0.0.12 : 80',
     ]);
@@ -122,9 +135,9 @@ describe('endpoints in service', () => {
 
   test('on hosts that are not ready are used only when there are no others', () => {
     const peers = SAMPLE_CLUSTER.peers.map((peer) => ({ ...peer, isReady: peer.nodeId !== 'n2' }));
-    expect(chain(cluster({ peers }), 'svc_web0_1001')?.[0]).not.toContain('10.0.1.12');
+    expect(targets(cluster({ peers }))).toEqual(['10.0.1.11', '10.0.1.13']);
     const away = SAMPLE_CLUSTER.endpoints.filter((endpoint) => endpoint.nodeId === 'n2');
-    expect(chain(cluster({ peers, endpoints: away }), 'svc_web0_1001')).toEqual(['dnat to 10.0.1.12']);
+    expect(targets(cluster({ peers, endpoints: away }))).toEqual(['10.0.1.12']);
   });
 
   test('of the mesh are those of this host, or all when the port is to be spread evenly', () => {
@@ -137,7 +150,7 @@ describe('endpoints in service', () => {
 
   test('with dnsrr have no virtual address', () => {
     const services = SAMPLE_CLUSTER.services.map((service) => ({ ...service, mode: 'dnsrr' as const }));
-    expect(chain(cluster({ services }), 'svc_web0_1001')).toBeUndefined();
+    expect(targets(cluster({ services }))).toEqual([]);
   });
 });
 
@@ -177,7 +190,7 @@ describe('what cannot be planned', () => {
     const services = SAMPLE_CLUSTER.services.map((service) => ({ ...service, id }));
     const endpoints = SAMPLE_CLUSTER.endpoints.map((endpoint) => ({ ...endpoint, serviceId: id }));
     const text = renderNftTable('ip t', planNetworks(cluster({ services, endpoints })).nft);
-    expect(text).toContain('svc_aflushruleset_1001');
+    expect(text).toContain('10.0.1.2 . 0 : 10.0.1.11');
     expect(text).not.toContain('flush ruleset');
   });
 });

@@ -200,6 +200,7 @@ function overlayObjects(input: PlanInput, overlay: ActiveOverlay): KernelObject[
       device,
     },
     ...(network.isIngress ? [routeLocalnet(device)] : []),
+    ...shortcutObjects(input, overlay),
     ...overlay.subnets.flatMap(({ subnet, gateway }): KernelObject[] => [
       { kind: 'address', device, address: `${gateway}/32` },
       { kind: 'route', table, destination: subnet, type: 'unreachable' },
@@ -222,6 +223,18 @@ function overlayObjects(input: PlanInput, overlay: ActiveOverlay): KernelObject[
         { kind: 'route', table, destination: `${address}/32`, type: 'unicast', device: veth },
       ];
     }),
+  ];
+}
+
+/** Connections of the mesh may look alike and differ by their entry host alone: these are told apart on the long way. */
+function shortcutObjects({ host, naming }: PlanInput, overlay: ActiveOverlay): KernelObject[] {
+  if (!host.hasShortcuts || overlay.network.isIngress) {
+    return [];
+  }
+  const containers = overlay.attachments.map(({ endpointId }) => routedVethName(naming, endpointId));
+  return [
+    { kind: 'shortcut', device: overlay.device, leadsTo: 'hosts' },
+    ...containers.map((device): KernelObject => ({ kind: 'shortcut', device, leadsTo: 'container' })),
   ];
 }
 

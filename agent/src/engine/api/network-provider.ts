@@ -134,9 +134,14 @@ export interface NetworkProvider {
   /**
    * Makes the network namespace and all that belongs to it.
    * On failure the provider has undone what it had begun: the engine does not call `release`. With `namespacePath` the
-   * namespace is there already (a user namespace owns it) and has nothing in it.
+   * namespace is there already (a user namespace owns it) and has nothing in it. `opened` is told the path of the
+   * namespace as soon as it can be joined: its interfaces come while others go on.
    */
-  prepare(request: NetworkRequest, namespacePath?: string): Promise<PreparedNetwork>;
+  prepare(
+    request: NetworkRequest,
+    namespacePath?: string,
+    opened?: (path: string) => void,
+  ): Promise<PreparedNetwork>;
 
   /** Removes all that `prepare` made. Idempotent; must succeed for a container that was never prepared. */
   release(containerId: string): Promise<void>;
@@ -160,8 +165,8 @@ export interface NetworkProvider {
   referenceOf?(reference: string): string | undefined;
 
   /**
-   * Tells the provider that the container's process runs (or no longer does) while its namespace stays.
-   * Optional: a provider that publishes names only for running containers needs it.
+   * Tells the provider that the container's process runs (or no longer does) while its namespace stays; `pid` is 0 when it
+   * does not. Optional: a provider that publishes names only for running containers needs it.
    */
-  running?(containerId: string, isRunning: boolean): void;
+  running?(containerId: string, isRunning: boolean, pid: number): void;
 }

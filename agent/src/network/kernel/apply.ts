@@ -1,12 +1,18 @@
 import { writeFileSync } from 'node:fs';
 
-import { SwarmError, defined, errorMessage } from '@skep/kernel';
+import { SwarmError, defined, errorMessage, isSwarmError } from '@skep/kernel';
 
 import { runChild } from './child.ts';
 import { deviceOf } from './kernel-object.ts';
+import { KernelSocket } from './kernel-socket.ts';
+import { deviceIndexOf } from './libc.ts';
 import type { KernelOp } from './reconcile.ts';
 import { renderOps } from './render-ip.ts';
 import type { RenderedBatch } from './render-ip.ts';
+import { routeRequests } from './route-messages.ts';
+
+/** More at a time are read by `ip` in less time than they take to write here. */
+const ROUTES_MAX = 100;
 
 /** An operation the kernel refused. */
 export interface FailedOp {
@@ -18,11 +24,11 @@ export interface FailedOp {
 }
 
 /**
- * Does the ops, each kind in one child process, going on after a refusal. Answers what was refused; an empty list
- * means the kernel now is as wanted.
+ * Does the ops, each kind in one child process (a few routes need none), going on after a refusal. Answers what was
+ * refused; an empty list means the kernel now is as wanted.
  */
 export async function applyKernelOps(ops: readonly KernelOp[]): Promise<FailedOp[]> {
-  if (ops.length === 0) {
+  if (ops.length === 0 || (await setRoutes(ops))) {
     return [];
   }
   const rendered = renderOps(ops);
@@ -45,6 +51,38 @@ export async function applyKernelOps(ops: readonly KernelOp[]): Promise<FailedOp
   // After the parameters, which may have to allow IPv6 on a device first.
   failures.push(...(await runBatch('ip', ['-6'], rendered.ip6)));
   return failures;
+}
+
+/**
+ * Does a few ops that are of routes alone, as a task that comes or goes elsewhere is. Answers false when there is more to
+ * do, or when the kernel refused one: all may be done again, by the tool that says what is wrong with each.
+ */
+async function setRoutes(ops: readonly KernelOp[]): Promise<boolean> {
+  if (ops.length > ROUTES_MAX) {
+    return false;
+  }
+  const indexes = new Map<string, number | undefined>();
+  const requests = routeRequests(ops, (device) => {
+    if (!indexes.has(device)) {
+      indexes.set(device, deviceIndexOf(device));
+    }
+    return indexes.get(device);
+  });
+  if (requests === undefined) {
+    return false;
+  }
+  const kernel = new KernelSocket('routes');
+  try {
+    await kernel.request(requests);
+    return true;
+  } catch (error) {
+    if (isSwarmError(error, 'unavailable')) {
+      return false;
+    }
+    throw error;
+  } finally {
+    kernel.close();
+  }
 }
 
 /** Runs one nft transaction: all of it or nothing. @throws SwarmError `unavailable` with nft's own words. */

@@ -3,7 +3,16 @@
  * a set of these, and the difference is what has to be done.
  */
 export type KernelObject =
-  VxlanLink | BridgeLink | VethLink | DeviceAddress | Neighbour | FdbEntry | Route | PolicyRule | Sysctl;
+  | VxlanLink
+  | BridgeLink
+  | VethLink
+  | DeviceAddress
+  | Neighbour
+  | FdbEntry
+  | Route
+  | PolicyRule
+  | Sysctl
+  | Shortcut;
 
 export interface VxlanLink {
   readonly kind: 'link';
@@ -106,6 +115,17 @@ export interface Sysctl {
   readonly device?: string;
 }
 
+/**
+ * Programs at a device of a cluster network, by which packets of open flows take a shortcut. A look at the kernel does not
+ * see them, so they are set anew after each; they go with their device.
+ */
+export interface Shortcut {
+  readonly kind: 'shortcut';
+  readonly device: string;
+  /** Where packets go that leave by the device. */
+  readonly leadsTo: 'container' | 'hosts';
+}
+
 export type KernelState = ReadonlyMap<string, KernelObject>;
 
 /** Identity of an object: two with the same key cannot exist side by side. */
@@ -125,6 +145,8 @@ export function keyOf(object: KernelObject): string {
       return `rule ${String(object.priority)}`;
     case 'sysctl':
       return `sysctl ${object.path}`;
+    case 'shortcut':
+      return `shortcut ${object.device}`;
   }
 }
 
@@ -140,6 +162,7 @@ export function deviceOf(object: KernelObject): string | undefined {
     case 'fdb':
     case 'route':
     case 'sysctl':
+    case 'shortcut':
       return object.device;
   }
 }

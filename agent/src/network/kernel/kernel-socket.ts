@@ -5,7 +5,8 @@ import { closeFd, openFilterSocket, openRouteSocket, receiveNow, sendBlocking } 
 import { decodeAnswers, encodeBatch } from './netlink.ts';
 import type { NetlinkAnswer, NetlinkRequest } from './netlink.ts';
 
-const DATAGRAM_BYTES = 64 * 1024;
+/** For one answer at a time, which is read at once. */
+const datagram = Buffer.alloc(64 * 1024);
 
 /** Batches about links and routes all wait behind the kernel's one lock for them: more than one thread would only wait. */
 let turn: Promise<unknown> = Promise.resolve();
@@ -58,13 +59,12 @@ export class KernelSocket {
   /** All answers wait when a batch has been sent: the kernel works in the sender's thread. */
   #answers(count: number): NetlinkAnswer[] {
     const answers: NetlinkAnswer[] = [];
-    const buffer = Buffer.alloc(DATAGRAM_BYTES);
     while (answers.length < count) {
-      const length = receiveNow(this.#fd, buffer);
+      const length = receiveNow(this.#fd, datagram);
       if (length <= 0) {
         throw new SwarmError('unavailable', 'the kernel did not answer all requests for a network');
       }
-      answers.push(...decodeAnswers(buffer.subarray(0, length)));
+      answers.push(...decodeAnswers(datagram.subarray(0, length)));
     }
     return answers;
   }

@@ -53,6 +53,7 @@ export const ERRNO = {
   EINVAL: koffi.os.errno['EINVAL'],
   ENODEV: koffi.os.errno['ENODEV'],
   ENOENT: koffi.os.errno['ENOENT'],
+  EPERM: koffi.os.errno['EPERM'],
   ENOBUFS: koffi.os.errno['ENOBUFS'],
 } as const;
 

@@ -2,13 +2,15 @@ import { writeFileSync } from 'node:fs';
 
 import { SwarmError, isSwarmError, requireIp, type IpAddress, type IpFamily } from '@skep/kernel';
 
+import { freshProc } from '../../process/fresh-proc.ts';
 import type { DnsSockets } from '../dns/dns-server.ts';
 import { EMBEDDED_DNS_ADDRESS } from '../dns/resolv-conf.ts';
 import { runChild } from './child.ts';
 import type { ChildResult } from './child.ts';
 import { KernelSocket } from './kernel-socket.ts';
 import { ERRNO, closeFd, openSocket } from './libc.ts';
-import { redirectPorts, type PortRedirect } from './port-redirect.ts';
+import type { NetlinkRequest } from './netlink.ts';
+import { redirectPorts, type RedirectWay } from './port-redirect.ts';
 
 /** Name of the nft table in containers' namespaces. */
 const DNS_TABLE = 'skep_dns';
@@ -24,9 +26,10 @@ const NAMESPACE_SYSCTLS: readonly (readonly [string, string])[] = [
 
 /** Sets the parameters of the namespace the calling thread is in. */
 export function setNamespaceSysctls(): void {
+  const proc = freshProc();
   for (const [path, value] of NAMESPACE_SYSCTLS) {
     try {
-      writeFileSync(`/proc/sys/net/${path}`, value);
+      writeFileSync(`${proc}/sys/net/${path}`, value);
     } catch {
       // A kernel without this parameter (IPv6 left out) has nothing to set.
     }
@@ -35,8 +38,9 @@ export function setNamespaceSysctls(): void {
 
 /** Sets parameters below /proc/sys/net of the namespace the calling thread is in; one that is missing is an error. */
 export function setSysctls(sysctls: readonly (readonly [path: string, value: string])[]): void {
+  const proc = freshProc();
   for (const [path, value] of sysctls) {
-    writeFileSync(`/proc/sys/net/${path}`, value);
+    writeFileSync(`${proc}/sys/net/${path}`, value);
   }
 }
 
@@ -62,29 +66,60 @@ export function openDns(): NamespaceDns {
     closeFd(sockets.tcp);
     throw error;
   }
-  const redirects = (['udp', 'tcp'] as const).map((protocol) => ({
-    protocol,
-    address,
-    port: 53,
-    toPort: port,
-  }));
   return {
     sockets,
-    redirect: () => leadDns(kernel, redirects),
+    redirect: () => leadDns(kernel, { address, port }),
   };
+}
+
+/** Where the embedded DNS listens. */
+interface DnsPlace {
+  readonly address: IpAddress;
+  readonly port: number;
+}
+
+async function leadDns(kernel: KernelSocket, to: DnsPlace): Promise<void> {
+  try {
+    await kernel.request(requestsFor(to, 'rewriting')).catch((error: unknown) => {
+      // The namespace may belong to remapped users, from whom the kernel takes no rule that writes into packets.
+      if (!isSwarmError(error) || error.details['errno'] !== ERRNO.EPERM) {
+        throw error;
+      }
+      return kernel.request(requestsFor(to, 'translating'));
+    });
+  } finally {
+    kernel.close();
+  }
+}
+
+/** They are the same for nearly all containers, and take longer to write than the kernel takes to read them. */
+const known = new Map<string, readonly NetlinkRequest[]>();
+
+function requestsFor(to: DnsPlace, way: RedirectWay): readonly NetlinkRequest[] {
+  const key = `${way} ${String(to.port)}`;
+  const found = known.get(key);
+  if (found !== undefined) {
+    return found;
+  }
+  const redirects = (['udp', 'tcp'] as const).map((protocol) => ({
+    protocol,
+    address: to.address,
+    port: 53,
+    toPort: to.port,
+  }));
+  const requests = redirectPorts(DNS_TABLE, redirects, way);
+  known.set(key, requests);
+  return requests;
 }
 
 /**
  * Leaves port 53 of the namespace the calling thread is in as it was before {@link openDns}: an earlier version of this
  * program, should one follow, listens there itself.
  */
-export function closeDns(): Promise<void> {
-  return leadDns(new KernelSocket('filters'), []);
-}
-
-async function leadDns(kernel: KernelSocket, redirects: readonly PortRedirect[]): Promise<void> {
+export async function closeDns(): Promise<void> {
+  const kernel = new KernelSocket('filters');
   try {
-    await kernel.request(redirectPorts(DNS_TABLE, redirects));
+    await kernel.request(redirectPorts(DNS_TABLE, []));
   } finally {
     kernel.close();
   }

@@ -252,13 +252,13 @@ function uint8(type: number, value: number): Buffer {
   return attribute(type, Buffer.of(value));
 }
 
-function uint32(type: number, value: number): Buffer {
+export function uint32(type: number, value: number): Buffer {
   const bytes = Buffer.alloc(4);
   bytes.writeUInt32LE(value);
   return attribute(type, bytes);
 }
 
-function ip(type: number, { family, value }: IpAddress): Buffer {
+export function ip(type: number, { family, value }: IpAddress): Buffer {
   return attribute(type, Buffer.from(value.toString(16).padStart(family === 4 ? 8 : 32, '0'), 'hex'));
 }
 

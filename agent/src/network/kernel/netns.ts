@@ -1,11 +1,14 @@
 import {
   closeSync,
   existsSync,
+  fstatSync,
+  lstatSync,
   mkdirSync,
   openSync,
   readdirSync,
   rmSync,
   statSync,
+  symlinkSync,
   unlinkSync,
   writeFileSync,
 } from 'node:fs';
@@ -24,6 +27,8 @@ import { bindMount, bringUp, detachMount, joinNetwork, unshareNetwork } from './
 export class NetnsDirectory {
   readonly #directory: string;
   readonly #home: number;
+  /** Of those that were left to a process. */
+  readonly #kept = new Map<string, number>();
 
   /** @param directory where the files go; made when it is missing. */
   constructor(directory: string) {
@@ -65,8 +70,36 @@ export class NetnsDirectory {
     }
   }
 
+  /**
+   * Leaves a namespace to a process that is in it: the file becomes a link to the process's own. The kernel copies all
+   * mounts of the host for each new container; this one is not among them any more. Until {@link remove} it is held open.
+   */
+  leaveTo(name: string, pid: number): void {
+    const own = `/proc/${String(pid)}/ns/net`;
+    const fd = this.#kept.has(name) ? undefined : openNamespace(own);
+    if (fd === undefined) {
+      return;
+    }
+    const known = statSync(this.pathOf(name), { throwIfNoEntry: false });
+    if (known !== undefined && known.ino !== fstatSync(fd).ino) {
+      // The process has ended, and its number is another one's.
+      closeSync(fd);
+      return;
+    }
+    this.#kept.set(name, fd);
+    this.#removeFile(name);
+    symlinkSync(own, this.pathOf(name));
+  }
+
   /** Runs `inside` in the namespace `name`. @throws SwarmError `not_found` when it is not there. */
   enter<T>(name: string, inside: () => T): T {
+    const kept = this.#kept.get(name);
+    if (kept !== undefined) {
+      return this.#away(() => {
+        joinNetwork(kept);
+        return inside();
+      });
+    }
     let fd: number;
     try {
       fd = openSync(this.pathOf(name), 'r');
@@ -85,6 +118,10 @@ export class NetnsDirectory {
 
   /** Whether `name` is a live namespace, not a plain file that a reboot or a crash left. */
   isAlive(name: string): boolean {
+    return this.#kept.has(name) || this.#isMounted(name);
+  }
+
+  #isMounted(name: string): boolean {
     try {
       return statSync(this.pathOf(name)).dev !== statSync(this.#directory).dev;
     } catch {
@@ -94,9 +131,19 @@ export class NetnsDirectory {
 
   /** Lets go of a namespace; the kernel ends it when no process uses it. Idempotent. */
   remove(name: string): void {
+    const kept = this.#kept.get(name);
+    this.#kept.delete(name);
+    this.#removeFile(name);
+    if (kept !== undefined) {
+      closeSync(kept);
+    }
+  }
+
+  #removeFile(name: string): void {
     const path = this.pathOf(name);
+    const isLink = lstatSync(path, { throwIfNoEntry: false })?.isSymbolicLink() === true;
     // Several mounts may lie on one file after a crash between mount and record.
-    for (let depth = 0; depth < 4 && this.isAlive(name); depth += 1) {
+    for (let depth = 0; depth < 4 && !isLink && this.#isMounted(name); depth += 1) {
       detachMount(path);
     }
     try {
@@ -142,5 +189,14 @@ export class NetnsDirectory {
       process.stderr.write(`network namespace of the host cannot be joined again: ${errorMessage(error)}\n`);
       process.exit(INVARIANT_EXIT_CODE);
     }
+  }
+}
+
+/** Undefined when its process has ended: a short one may at any moment. */
+function openNamespace(path: string): number | undefined {
+  try {
+    return openSync(path, 'r');
+  } catch {
+    return undefined;
   }
 }

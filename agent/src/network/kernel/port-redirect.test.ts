@@ -16,15 +16,28 @@ test('a redirect is one transaction, whose ends alone ask for no answer', () => 
     ['a02', false],
     ['a00', false],
     ['a03', false],
+    ['a03', false],
+    ['a06', false],
+    ['a06', false],
+    ['a06', false],
     ['a06', false],
     ['a06', false],
     ['11', true],
   ]);
-  const [, , , , , rule] = requests;
+  const [, , , , , , rule] = requests;
   for (const part of ['7f00000b', '0035', 'fe1d']) {
     expect(rule?.body.toString('hex')).toContain(part);
   }
   // Flags: a request, and for all but the ends one that is answered.
   const [begin, table] = requests.map((request) => encodeBatch([request], 1).readUInt16LE(6));
   expect([begin, (table ?? 0) & 0x5]).toEqual([0x1, 0x5]);
+});
+
+test('a translation takes one rule for each protocol', () => {
+  const redirect = { protocol: 'udp', address: requireIp('127.0.0.11'), port: 53, toPort: 65_053 } as const;
+  const requests = redirectPorts('dns', [redirect, { ...redirect, protocol: 'tcp' }], 'translating');
+  expect(requests.map(({ type }) => type.toString(16))).toEqual([
+    ...['10', 'a00', 'a02', 'a00', 'a03', 'a06', 'a06', '11'],
+  ]);
+  expect(requests[5]?.body.includes('nat\0')).toBe(true);
 });

@@ -19,7 +19,12 @@ const MESSAGE = {
 };
 const IPV4 = 2;
 const LOCAL_OUT = 3;
-const PRIORITY_DNAT = -100;
+/** Ports are written anew before connections are tracked, and after addresses were translated. */
+const CHAINS = {
+  answers: { type: 'filter', priority: -300 },
+  questions: { type: 'filter', priority: -99 },
+  translations: { type: 'nat', priority: -100 },
+} as const;
 const TABLE_NAME = 1;
 const CHAIN = { table: 1, name: 3, hook: 4, type: 7 } as const;
 const HOOK = { number: 1, priority: 2 } as const;
@@ -29,14 +34,23 @@ const EXPRESSION = { name: 1, data: 2 } as const;
 const VALUE = 1;
 const REGISTER = 1;
 const PAYLOAD = { network: 1, transport: 2 } as const;
-const IP_DESTINATION = 16;
-const PORT_DESTINATION = 2;
+const IP = { source: 12, destination: 16 } as const;
+const PORT = { source: 0, destination: 2 } as const;
 const META_PROTOCOL = 16;
 const NAT_DESTINATION = 1;
-const PROTOCOL = { udp: 17, tcp: 6 } as const;
+const CHECKSUM_OF_INTERNET = 1;
+/** Where each has its checksum. */
+const PROTOCOL = {
+  udp: { number: 17, checksum: 6 },
+  tcp: { number: 6, checksum: 16 },
+  icmp: { number: 1, checksum: 2 },
+} as const;
+const ICMP_UNREACHABLE = 3;
+/** Behind the head of a refusal and the IP header of what is refused: the port that it went to. */
+const REFUSED_PORT = 8 + 20 + PORT.destination;
 
-export interface PortRedirect {
-  readonly protocol: keyof typeof PROTOCOL;
+interface PortRedirect {
+  readonly protocol: 'udp' | 'tcp';
   readonly address: IpAddress;
   readonly port: number;
   /** Port of the same address at which its connections end. */
@@ -44,10 +58,22 @@ export interface PortRedirect {
 }
 
 /**
+ * `rewriting` changes the port in each packet. `translating` leaves that to the kernel, which tracks connections for it, so that
+ * all packets of the container pay for its questions about names; but it may be done by the users of a remapped container,
+ * too. Containers that track connections for rules of their own see those that are rewritten as if the server listened
+ * at the first port.
+ */
+export type RedirectWay = 'rewriting' | 'translating';
+
+/**
  * One transaction that makes a table of these redirects, for what comes from inside the namespace itself, or that removes
  * it when there are none.
  */
-export function redirectPorts(table: string, redirects: readonly PortRedirect[]): NetlinkRequest[] {
+export function redirectPorts(
+  table: string,
+  redirects: readonly PortRedirect[],
+  way: RedirectWay = 'rewriting',
+): NetlinkRequest[] {
   const what = `lead ${redirects.map(({ address, port }) => `${formatIp(address)}:${String(port)}`)[0] ?? 'nothing'} on`;
   const message = (type: number, attributes: readonly Buffer[]): NetlinkRequest => {
     const flags =
@@ -55,47 +81,106 @@ export function redirectPorts(table: string, redirects: readonly PortRedirect[])
     return { type, flags, body: Buffer.concat([header(IPV4, 0), ...attributes]), what };
   };
   const name = text(TABLE_NAME, table);
-  const chain = 'output';
-  const made = [
-    message(MESSAGE.newTable, [name]),
+  const chain = (of: keyof typeof CHAINS): NetlinkRequest =>
     message(MESSAGE.newChain, [
       text(CHAIN.table, table),
-      text(CHAIN.name, chain),
-      nested(CHAIN.hook, [number(HOOK.number, LOCAL_OUT), number(HOOK.priority, PRIORITY_DNAT)]),
-      text(CHAIN.type, 'nat'),
+      text(CHAIN.name, of),
+      nested(CHAIN.hook, [number(HOOK.number, LOCAL_OUT), number(HOOK.priority, CHAINS[of].priority)]),
+      text(CHAIN.type, CHAINS[of].type),
+    ]);
+  const rule = (of: keyof typeof CHAINS, expressions: readonly Buffer[]): NetlinkRequest =>
+    message(MESSAGE.newRule, [
+      text(RULE.table, table),
+      text(RULE.chain, of),
+      nested(RULE.expressions, expressions),
+    ]);
+  const rewriting = (): NetlinkRequest[] => [
+    chain('questions'),
+    chain('answers'),
+    ...redirects.flatMap((redirect) => [
+      rule('questions', questionExpressions(redirect)),
+      rule('answers', answerExpressions(redirect)),
+      ...(redirect.protocol === 'udp' ? [rule('answers', refusalExpressions(redirect))] : []),
     ]),
-    ...redirects.map((redirect) =>
-      message(MESSAGE.newRule, [
-        text(RULE.table, table),
-        text(RULE.chain, chain),
-        nested(RULE.expressions, redirectExpressions(redirect)),
-      ]),
-    ),
   ];
+  const translating = (): NetlinkRequest[] => [
+    chain('translations'),
+    ...redirects.map((redirect) => rule('translations', translationExpressions(redirect))),
+  ];
+  const made = way === 'rewriting' ? rewriting : translating;
   return [
     { type: BATCH.begin, flags: 0, body: header(0, NF_TABLES >> 8), what, isSilent: true },
     // Whatever an earlier process made gives way; there is no table to remove unless one is made first.
     message(MESSAGE.newTable, [name]),
     message(MESSAGE.removeTable, [name]),
-    ...(redirects.length === 0 ? [] : made),
+    ...(redirects.length === 0 ? [] : [message(MESSAGE.newTable, [name]), ...made()]),
     { type: BATCH.end, flags: 0, body: header(0, NF_TABLES >> 8), what, isSilent: true },
   ];
 }
 
-/** `meta l4proto udp ip daddr 127.0.0.11 udp dport 53 dnat to :65053`, step by step. */
-function redirectExpressions({ protocol, address, port, toPort }: PortRedirect): Buffer[] {
-  const destination = Buffer.alloc(4);
-  destination.writeUInt32BE(Number(address.value));
+/** `ip daddr 127.0.0.11 udp dport 53 udp dport set 65053`, step by step. */
+function questionExpressions({ protocol, address, port, toPort }: PortRedirect): Buffer[] {
   return [
-    expression('meta', [number(1, REGISTER), number(2, META_PROTOCOL)]),
-    isEqual(Buffer.of(PROTOCOL[protocol])),
-    load(PAYLOAD.network, IP_DESTINATION, 4),
-    isEqual(destination),
-    load(PAYLOAD.transport, PORT_DESTINATION, 2),
+    ...isOf(protocol, IP.destination, address),
+    ...changePort(protocol, PORT.destination, { from: port, to: toPort }),
+  ];
+}
+
+/** `ip saddr 127.0.0.11 udp sport 65053 udp sport set 53` */
+function answerExpressions({ protocol, address, port, toPort }: PortRedirect): Buffer[] {
+  return [
+    ...isOf(protocol, IP.source, address),
+    ...changePort(protocol, PORT.source, { from: toPort, to: port }),
+  ];
+}
+
+/** While nobody listens, who asks over UDP is told so: by a message that quotes the question. */
+function refusalExpressions({ address, port, toPort }: PortRedirect): Buffer[] {
+  return [
+    ...isOf('icmp', IP.source, address),
+    load(PAYLOAD.transport, 0, 1),
+    isEqual(Buffer.of(ICMP_UNREACHABLE)),
+    ...changePort('icmp', REFUSED_PORT, { from: toPort, to: port }),
+  ];
+}
+
+/** `ip daddr 127.0.0.11 udp dport 53 dnat to :65053` */
+function translationExpressions({ protocol, address, port, toPort }: PortRedirect): Buffer[] {
+  return [
+    ...isOf(protocol, IP.destination, address),
+    load(PAYLOAD.transport, PORT.destination, 2),
     isEqual(portBytes(port)),
-    expression('immediate', [number(1, REGISTER), nested(2, [attribute(VALUE, portBytes(toPort))])]),
+    setRegister(portBytes(toPort)),
     // Type, family, and the register with the port; without one for the address that stays as it is.
     expression('nat', [number(1, NAT_DESTINATION), number(2, IPV4), number(5, REGISTER)]),
+  ];
+}
+
+function isOf(protocol: keyof typeof PROTOCOL, field: number, address: IpAddress): Buffer[] {
+  const wanted = Buffer.alloc(4);
+  wanted.writeUInt32BE(Number(address.value));
+  return [
+    // First what lets nearly all packets go.
+    load(PAYLOAD.network, field, 4),
+    isEqual(wanted),
+    expression('meta', [number(1, REGISTER), number(2, META_PROTOCOL)]),
+    isEqual(Buffer.of(PROTOCOL[protocol].number)),
+  ];
+}
+
+function changePort(
+  protocol: keyof typeof PROTOCOL,
+  offset: number,
+  port: { readonly from: number; readonly to: number },
+): Buffer[] {
+  return [
+    load(PAYLOAD.transport, offset, 2),
+    isEqual(portBytes(port.from)),
+    setRegister(portBytes(port.to)),
+    expression('payload', [
+      ...[number(5, REGISTER), number(2, PAYLOAD.transport), number(3, offset), number(4, 2)],
+      ...[number(6, CHECKSUM_OF_INTERNET), number(7, PROTOCOL[protocol].checksum)],
+    ]),
   ];
 }
 
@@ -105,6 +190,10 @@ function load(base: number, offset: number, length: number): Buffer {
 
 function isEqual(value: Buffer): Buffer {
   return expression('cmp', [number(1, REGISTER), number(2, 0), nested(3, [attribute(VALUE, value)])]);
+}
+
+function setRegister(value: Buffer): Buffer {
+  return expression('immediate', [number(1, REGISTER), nested(2, [attribute(VALUE, value)])]);
 }
 
 function expression(name: string, data: readonly Buffer[]): Buffer {

@@ -27,6 +27,7 @@ const ORDER: Readonly<Record<KernelObject['kind'], number>> = {
   fdb: 4,
   route: 5,
   rule: 6,
+  shortcut: 7,
 };
 
 /**
@@ -40,7 +41,7 @@ export function reconcile(wanted: KernelState, found: KernelState): KernelOps {
     additions.push({ type: 'remove', object: link });
   }
   const removals = [...found].flatMap(([key, object]): KernelOp[] => {
-    if (wanted.has(key) || object.kind === 'sysctl') {
+    if (wanted.has(key) || object.kind === 'sysctl' || object.kind === 'shortcut') {
       return [];
     }
     const device = deviceOf(object);
@@ -99,6 +100,9 @@ function planAdditions(
 
 /** The state after `ops` have been done on `found`. */
 export function applyOps(found: KernelState, ops: readonly KernelOp[]): KernelState {
+  if (ops.length === 0) {
+    return found;
+  }
   const state = new Map(found);
   for (const op of ops) {
     if (op.type !== 'remove') {

@@ -73,6 +73,7 @@ function linesOf(op: KernelOp): string[] {
         ? [`rule del priority ${String(object.priority)}`, ruleLine(object)]
         : [isRemoval ? `rule del priority ${String(object.priority)}` : ruleLine(object)];
     case 'sysctl':
+    case 'shortcut':
       return [];
   }
 }

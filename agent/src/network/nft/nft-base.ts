@@ -40,6 +40,11 @@ const CLUSTER_SETS: Sets = {
   told_apart: { kind: 'set', definition: 'type ipv4_addr' },
   vip_addresses: { kind: 'set', definition: 'type ipv4_addr' },
   service_vips: { kind: 'map', definition: 'type devgroup . ipv4_addr : verdict' },
+  /** A service's address and the number of one of its tasks to the address of that. */
+  service_targets: {
+    kind: 'map',
+    definition: 'typeof ip daddr . numgen random mod 2 : ip daddr',
+  },
   mesh_ports: { kind: 'map', definition: 'type inet_proto . inet_service : verdict' },
   /** Hardware address of another host's VXLAN device to the mark of connections that come in by it. */
   entry_marks: { kind: 'map', definition: 'type ether_addr : mark' },
@@ -62,13 +67,22 @@ export interface BaseParameters {
   readonly markMask: string;
   /** Whether the kernel's own strict reverse path filter works on each container's veth. */
   readonly isSourceChecked: boolean;
+  /** Priority for packets whose flow may take the shortcut; absent where the kernel has none. */
+  readonly shortcutPriority?: string;
   /** Underlay address of this host, once it is in a cluster. */
   readonly nodeAddress?: string;
+  /** Device group of the ingress network, by which the mesh comes; absent while this host is not on it. */
+  readonly ingressGroup?: string;
 }
 
 type Chains = Readonly<Record<string, NftChain>>;
 
-/** The fixed chains of a family's table. Each base chain accepts by default: what is not ours is not our business. */
+/**
+ * The fixed chains of a family's table. Each base chain accepts by default: what is not ours is not our business.
+ *
+ * Chains of the types filter and route see every packet, those of type nat the first one of a connection alone. So the
+ * former are few, and each of their rules begins with the comparison that lets most packets go.
+ */
 export function baseChains(family: IpFamily, base: BaseParameters): Chains {
   const { ip, icmp } = WORDS[family];
   const { isOurs, isNotOurs } = groupTests(base);
@@ -78,7 +92,7 @@ export function baseChains(family: IpFamily, base: BaseParameters): Chains {
     prerouting_nat: {
       hook: 'type nat hook prerouting priority dstnat; policy accept;',
       rules: [
-        ...cluster('meta iifgroup . ip daddr vmap @service_vips'),
+        ...cluster(...entryMarkRules(base), 'meta iifgroup . ip daddr vmap @service_vips'),
         // A neighbour on the wire must not reach what is published on the loopback alone. Of IPv6 the kernel sees to it.
         `${family === 4 ? 'ip daddr != 127.0.0.0/8 ' : ''}fib daddr type local jump ports`,
       ],
@@ -98,6 +112,9 @@ export function baseChains(family: IpFamily, base: BaseParameters): Chains {
     forward: {
       hook: 'type filter hook forward priority filter; policy accept;',
       rules: [
+        // The outer packet inherits the mark and would take the mesh's return path itself.
+        ...cluster(`meta mark and ${base.markMask} != 0 oifname ${vxlan} meta mark set 0`),
+        ...cluster(...shortcutRules(base)),
         'ct state established,related accept',
         `${isOurs('iifgroup')} jump forward_ours`,
         `${isOurs('oifgroup')} jump forward_ours`,
@@ -122,8 +139,8 @@ export function baseChains(family: IpFamily, base: BaseParameters): Chains {
       hook: 'type filter hook input priority filter; policy accept;',
       rules: [
         ...cluster(
-          'ct original ip daddr @vip_addresses meta l4proto tcp reject with tcp reset',
-          'ct original ip daddr @vip_addresses reject',
+          'ct status dnat ct original ip daddr @vip_addresses meta l4proto tcp reject with tcp reset',
+          'ct status dnat ct original ip daddr @vip_addresses reject',
         ),
         `meta iifgroup @internal ct state new meta l4proto != ${icmp} drop`,
       ],
@@ -136,10 +153,35 @@ export function baseChains(family: IpFamily, base: BaseParameters): Chains {
   };
 }
 
+/** A rule for what comes in by devices of the ingress network. */
+function onIngress({ ingressGroup }: BaseParameters, rule: string): readonly string[] {
+  return ingressGroup === undefined ? [] : [`meta iifgroup ${ingressGroup} ${rule}`];
+}
+
+/**
+ * Packets within a cluster network whose addresses are not translated, from the second of a flow on: whether the first one
+ * will be is not known yet. Only when all firewalls of the host let such a packet pass is its flow learned.
+ */
+function shortcutRules({ shortcutPriority, ...base }: BaseParameters): readonly string[] {
+  return shortcutPriority === undefined
+    ? []
+    : [
+        `meta oifgroup and ${base.bridgeGroupMask} == ${base.group} meta iifgroup . meta oifgroup @same_network ` +
+          'ct status and (confirmed | snat | dnat) == confirmed meta oifgroup != @ingress_groups ' +
+          `meta priority set ${shortcutPriority}`,
+      ];
+}
+
+/** Connections of the mesh remember the host that they came in by. */
+function entryMarkRules(base: BaseParameters): readonly string[] {
+  return onIngress(base, `iifname "${base.prefix}x*" ct mark set ether saddr map @entry_marks`);
+}
+
 function clusterChains(base: BaseParameters): Chains {
   const { isOurs } = groupTests(base);
   const veth = `iifname "${base.prefix}v*"`;
   const vxlan = `"${base.prefix}x*"`;
+  const ingress = (rule: string): readonly string[] => onIngress(base, rule);
   return {
     prerouting_guard: {
       hook: 'type filter hook prerouting priority raw; policy accept;',
@@ -149,26 +191,20 @@ function clusterChains(base: BaseParameters): Chains {
         ...(base.isSourceChecked ? [] : [`${veth} fib saddr . iif oif missing drop`]),
         // route_localnet must not open the host's loopback to containers and other hosts.
         `ip daddr 127.0.0.0/8 ${isOurs('iifgroup')} drop`,
-        `iifname ${vxlan} meta iifgroup @ingress_groups ip daddr @told_apart goto ${ENTRY_ZONES_CHAIN}`,
+        ...ingress(`iifname ${vxlan} ip daddr @told_apart goto ${ENTRY_ZONES_CHAIN}`),
       ],
     },
     [ENTRY_ZONES_CHAIN]: { rules: [] },
     prerouting_mark: {
       hook: 'type filter hook prerouting priority mangle; policy accept;',
-      rules: [
+      rules: ingress(
         `${veth} ct mark and ${base.markMask} != 0 ct direction reply meta mark set ct mark and ${base.markMask}`,
-        `iifname ${vxlan} ct state new meta iifgroup @ingress_groups ct mark set ether saddr map @entry_marks`,
-      ],
+      ),
     },
     // To this host, which refuses them below: an address that nothing answers for is only refused now and then.
     [NO_TASKS_CHAIN]: { rules: ['dnat to ip daddr map @gateways'] },
     // Tasks of other networks are reached by their published ports alone.
     forward_ingress: { rules: ['ct status dnat return', 'drop'] },
-    postrouting_mark: {
-      hook: 'type filter hook postrouting priority mangle; policy accept;',
-      // The outer packet inherits the mark and would take the mesh's return path itself.
-      rules: [`meta mark and ${base.markMask} != 0 oifname ${vxlan} meta mark set 0`],
-    },
   };
 }
 

@@ -3,7 +3,15 @@ import type { WireService } from '@skep/wire';
 
 import { usablePeers } from '../state/active-overlays.ts';
 import type { ActiveOverlay } from '../state/active-overlays.ts';
-import { BRIDGE_GROUP_MASK, GROUP_MASK, MARK_MASK, bridgeGroup, nodeMac, nodeMark } from '../state/naming.ts';
+import {
+  BRIDGE_GROUP_MASK,
+  GROUP_MASK,
+  MARK_MASK,
+  SHORTCUT_PRIORITY,
+  bridgeGroup,
+  nodeMac,
+  nodeMark,
+} from '../state/naming.ts';
 import type { PlanInput } from '../state/plan-input.ts';
 import { ENTRY_ZONES_CHAIN, NO_TASKS_CHAIN, baseChains, baseSets, type BaseParameters } from './nft-base.ts';
 import type { NftChain, NftModel } from './render-nft.ts';
@@ -16,6 +24,7 @@ type Into = (set: string) => Elements;
 function tableOf(
   family: IpFamily,
   { naming, host, cluster }: PlanInput,
+  ingress: ActiveOverlay | undefined,
   fill: (into: Into, chains: Map<string, NftChain>) => void,
 ): NftModel {
   const base = defined<BaseParameters>({
@@ -26,7 +35,9 @@ function tableOf(
     bridgeGroupMask: hex(BRIDGE_GROUP_MASK),
     markMask: hex(MARK_MASK),
     isSourceChecked: host.allRpFilter < 2,
+    shortcutPriority: host.hasShortcuts ? SHORTCUT_PRIORITY.nft : undefined,
     nodeAddress: cluster?.self.dataPathAddr,
+    ingressGroup: ingress === undefined ? undefined : hex(ingress.group),
   });
   const chains = new Map<string, NftChain>(Object.entries(baseChains(family, base)));
   const sets = new Map(
@@ -41,7 +52,8 @@ function tableOf(
 
 /** Plans the content of the nft table: isolation, way out, published ports, service addresses and the mesh. */
 export function planNft(input: PlanInput, overlays: readonly ActiveOverlay[], problems: string[]): NftModel {
-  return tableOf(4, input, (into, chains) => {
+  const ingress = overlays.find(({ network }) => network.isIngress);
+  return tableOf(4, input, ingress, (into, chains) => {
     planLocal(4, input, into);
     for (const { subnet, gateway } of input.localNetworks) {
       into('gateways').set(subnet, gateway);
@@ -55,7 +67,7 @@ export function planNft(input: PlanInput, overlays: readonly ActiveOverlay[], pr
 
 /** The same for IPv6, which cluster networks and the routing mesh do not have. */
 export function planNft6(input: PlanInput): NftModel {
-  return tableOf(6, input, (into) => {
+  return tableOf(6, input, undefined, (into) => {
     planLocal(6, input, into);
   });
 }
@@ -113,7 +125,10 @@ function planOverlays({ host }: PlanInput, overlays: readonly ActiveOverlay[], i
   }
 }
 
-/** One chain per service and network that spreads new connections over the endpoints in service. */
+/**
+ * New connections to a service are spread over its endpoints in service: they stand numbered in one map for all services, so
+ * that a large network is elements, not chains, and one change in it a few of them.
+ */
 function planServices(input: PlanInput, overlays: readonly ActiveOverlay[], sink: Sink): void {
   const { into, chains, serving } = sink;
   const active = new Map(overlays.map((overlay) => [overlay.network.id, overlay]));
@@ -129,17 +144,16 @@ function planServices(input: PlanInput, overlays: readonly ActiveOverlay[], sink
       }
       into('vip_addresses').set(address, '');
       const targets = serving.addressesOf(overlay.network.id, service.id);
-      const chain = targets.length > 0 ? serviceChain(service, overlay) : NO_TASKS_CHAIN;
-      if (targets.length > 0) {
-        chains.set(chain, { rules: [`dnat to ${spread(targets)}`] });
+      const chain = targets.length > 0 ? `one_of_${String(targets.length)}` : NO_TASKS_CHAIN;
+      if (targets.length > 0 && !chains.has(chain)) {
+        const number = `numgen random mod ${String(targets.length)}`;
+        chains.set(chain, { rules: [`dnat to ip daddr . ${number} map @service_targets`] });
       }
+      const numbered = into('service_targets');
+      targets.forEach((target, index) => numbered.set(`${address} . ${String(index)}`, target));
       into('service_vips').set(`${hex(overlay.group)} . ${address}`, `goto ${chain}`);
     }
   }
-}
-
-function serviceChain({ id }: WireService, { network }: ActiveOverlay): string {
-  return `svc_${identifier(id)}_${network.vni.toString(16)}`;
 }
 
 interface Sink {
@@ -223,11 +237,6 @@ function spread(addresses: readonly string[]): string {
 
 function servicesById(input: PlanInput): WireService[] {
   return [...(input.cluster?.services ?? [])].sort((a, b) => (a.id < b.id ? -1 : 1));
-}
-
-/** Ids become parts of chain names: whatever is no word character is left out, so that no text can leave its place. */
-function identifier(id: string): string {
-  return id.replace(/[^0-9A-Za-z]/g, '').slice(0, 64);
 }
 
 function hex(value: number): string {

@@ -149,16 +149,22 @@ describe('transactions', () => {
     expect(renderNftDelta('ip skep', EMPTY, nft)).toBe(renderNftTable('ip skep', nft));
   });
 
-  test('an endpoint that leaves costs two lines', () => {
+  test('an endpoint that leaves costs a few elements, however many services there are', () => {
     const { nft } = planNetworks(SAMPLE_INPUT);
     const endpoints = SAMPLE_CLUSTER.endpoints.map((endpoint) => ({
       ...endpoint,
       isServing: endpoint.taskId !== 't3',
     }));
     const next = planNetworks({ ...SAMPLE_INPUT, cluster: { ...SAMPLE_CLUSTER, endpoints } }).nft;
-    expect(renderNftDelta('ip skep', nft, next)).toBe(
-      'flush chain ip skep svc_web0_1001\n' +
-        'add rule ip skep svc_web0_1001 dnat to numgen random mod 2 map { 0 : 10.0.1.11, 1 : 10.0.1.12 }\n',
-    );
+    expect(renderNftDelta('ip skep', nft, next).split('\n')).toEqual([
+      'delete element ip skep service_targets { 10.0.1.2 . 2 : 10.0.1.13 }',
+      'delete element ip skep service_vips { 0x52001001 . 10.0.1.2 : goto one_of_3 }',
+      'add chain ip skep one_of_2',
+      'add rule ip skep one_of_2 dnat to ip daddr . numgen random mod 2 map @service_targets',
+      'add element ip skep service_vips { 0x52001001 . 10.0.1.2 : goto one_of_2 }',
+      'flush chain ip skep one_of_3',
+      'delete chain ip skep one_of_3',
+      '',
+    ]);
   });
 });

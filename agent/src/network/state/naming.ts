@@ -39,6 +39,12 @@ export const BRIDGE_LINK_LOCAL = 'fe80::1/64';
 /** Parameter below /proc/sys/net by which this host forwards IPv6. */
 export const IPV6_FORWARDING = 'ipv6/conf/all/forwarding';
 
+/**
+ * Priority that our rules give to a packet whose flow may take the shortcut, as nft writes it and as the kernel has it. Its
+ * last four bits are those of a usual packet, should a queue see it.
+ */
+export const SHORTCUT_PRIORITY = { nft: '5300:10', number: 0x53000010 } as const;
+
 /** Most hosts that can take part in the mesh: what fits into the mark. */
 export const NODE_INDEX_MAX = 0xfff;
 

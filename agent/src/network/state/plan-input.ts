@@ -17,6 +17,8 @@ export interface HostFacts {
   readonly underlayMtu: number;
   /** The host's `net.ipv4.conf.all.rp_filter`: a device's own value can only make it stricter or looser than this. */
   readonly allRpFilter: number;
+  /** Whether the kernel takes programs for packets, by which those of open flows take a shortcut. */
+  readonly hasShortcuts: boolean;
   /** Absent where the host has no IPv6: networks are planned without it. */
   readonly ipv6?: Ipv6Facts;
   /** Index of each other node in the mesh's marks; stable over restarts, since connections carry them. */

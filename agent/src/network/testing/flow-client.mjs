@@ -1,5 +1,5 @@
 // Sends from one socket for some time, and prints who answered, in order and without repetitions, and how it ended.
-// Arguments: protocol, address, port, milliseconds, own port (0: any).
+// Each datagram is as long as a short question of DNS. Arguments: protocol, address, port, milliseconds, own port (0: any).
 import { createSocket } from 'node:dgram';
 import { connect } from 'node:net';
 
@@ -26,6 +26,6 @@ if (protocol === 'udp') {
 } else {
   socket.on('data', hear);
 }
-const send = () => (protocol === 'udp' ? socket.send('x') : socket.write('x\n'));
+const send = () => (protocol === 'udp' ? socket.send('x'.repeat(24)) : socket.write('x\n'));
 socket.on('connect', () => setInterval(send, 50));
 setTimeout(() => finish('time'), Number(durationMs));

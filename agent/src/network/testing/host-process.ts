@@ -21,7 +21,7 @@ export interface HostCommands {
   }): PreparedNetwork;
   disconnect(input: { readonly containerId: string; readonly network: string }): PreparedNetwork;
   release(containerId: string): void;
-  running(input: { readonly containerId: string; readonly isRunning: boolean }): void;
+  running(input: { readonly containerId: string; readonly isRunning: boolean; readonly pid: number }): void;
   createLocalNetwork(spec: LocalNetworkSpec): { readonly id: string; readonly subnet: string };
   stats(input: null): { readonly problems: readonly string[]; readonly reconciles: number };
   removeAll(input: null): void;
@@ -85,8 +85,8 @@ async function run(call: HostCall): Promise<unknown> {
     case 'release':
       return opened().provider.release(input);
     case 'running': {
-      const { containerId, isRunning } = input as Parameters<HostCommands['running']>[0];
-      opened().provider.running?.(containerId, isRunning);
+      const { containerId, isRunning, pid } = input as Parameters<HostCommands['running']>[0];
+      opened().provider.running?.(containerId, isRunning, pid);
       return undefined;
     }
     case 'createLocalNetwork': {

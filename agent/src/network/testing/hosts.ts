@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
-import { newHexId } from '@skep/kernel';
+import { defined, newHexId } from '@skep/kernel';
 
 import type { LiveNetwork, NetworkRequest, PreparedNetwork } from '../../engine/api/network-provider.ts';
 import { runChild } from '../kernel/child.ts';
@@ -104,8 +104,8 @@ export class TestHost {
     mkdirSync(place.root, { recursive: true });
   }
 
-  /** Starts the manager; it takes over the containers that live. */
-  async start(): Promise<void> {
+  /** Starts the manager, on an older kernel when one is named; it takes over the containers that live. */
+  async start(kernelRelease?: string): Promise<void> {
     const script = fileURLToPath(new URL('./host-process.ts', import.meta.url));
     const child = this.#netns.enter(this.name, () =>
       fork(script, { stdio: ['ignore', 'inherit', 'inherit', 'ipc'] }),
@@ -122,7 +122,8 @@ export class TestHost {
       }
       this.#waiting.clear();
     });
-    await this.call('open', { stateDir: join(this.#root, 'data'), runDir: join(this.#root, 'run') });
+    const [stateDir, runDir] = [join(this.#root, 'data'), join(this.#root, 'run')];
+    await this.call('open', defined({ stateDir, runDir, kernelRelease }));
     await this.call('adopt', [...this.containers.values()]);
   }
 
@@ -172,12 +173,15 @@ export class TestHost {
       sysctls: {},
     };
     const prepared = await this.call('prepare', request);
-    this.containers.set(id, { request, prepared, pid: 0 });
-    await this.call('running', { containerId: id, isRunning: true });
+    const { pid = 0 } = this.serve(id, 'sleep', ['1000000']);
+    this.containers.set(id, { request, prepared, pid });
+    await this.call('running', { containerId: id, isRunning: true, pid });
     return { id, prepared };
   }
 
   async remove(containerId: string): Promise<void> {
+    const pid = this.containers.get(containerId)?.pid;
+    this.#programs.find((program) => program.pid === pid)?.kill('SIGKILL');
     this.containers.delete(containerId);
     await this.call('release', containerId);
   }
@@ -193,11 +197,12 @@ export class TestHost {
   }
 
   /** Starts a program in a container that runs until the test ends. */
-  serve(containerId: string, command: string, args: readonly string[]): void {
+  serve(containerId: string, command: string, args: readonly string[]): ChildProcess {
     const child = this.#containerNetns().enter(containerId, () =>
       spawn(command, args, { stdio: ['ignore', 'ignore', 'inherit'] }),
     );
     this.#programs.push(child);
+    return child;
   }
 
   /** As {@link serve}, in the host's own namespace. */

@@ -124,6 +124,7 @@ export const SAMPLE_INPUT: PlanInput = {
   host: {
     underlayMtu: 1500,
     allRpFilter: 0,
+    hasShortcuts: true,
     nodeIndexes: new Map([
       ['n2', 1],
       ['n3', 2],

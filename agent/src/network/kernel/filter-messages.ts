@@ -1,0 +1,49 @@
+/** Programs at the ends of a device, as messages of rtnetlink(7): what `tc filter replace ... bpf direct-action` says. */
+import { nested, text, uint32 } from './netlink.ts';
+import type { NetlinkRequest } from './netlink.ts';
+
+const MESSAGE = { newQueue: 36, newFilter: 44 } as const;
+const CREATE = 0x400;
+const TCA = { kind: 1, options: 2 } as const;
+const TCA_BPF = { fd: 6, name: 7, flags: 8 } as const;
+const DIRECT_ACTION = 1;
+/** The place for filters of both ends, and each end of it. */
+const CLSACT = { handle: 0xffff0000, parent: 0xfffffff1 } as const;
+const END = { arriving: 0xfffffff2, leaving: 0xfffffff3 } as const;
+/** First preference, for IPv4 as it stands in a frame. */
+const FIRST_IPV4 = 0x10000 | 0x0008;
+
+/** Makes the place for filters; nothing changes where there is one. */
+export function addFilterPlace(deviceIndex: number): NetlinkRequest {
+  const body = Buffer.concat([
+    header(deviceIndex, CLSACT.handle, CLSACT.parent, 0),
+    text(TCA.kind, 'clsact'),
+  ]);
+  return { type: MESSAGE.newQueue, flags: CREATE, body, what: 'make a place for filters' };
+}
+
+/** Lets a program see the IPv4 packets that arrive at a device or leave by it, in place of the one before. */
+export function setFilter(filter: {
+  readonly deviceIndex: number;
+  readonly end: keyof typeof END;
+  readonly name: string;
+  readonly program: number;
+}): NetlinkRequest {
+  const body = Buffer.concat([
+    header(filter.deviceIndex, 1, END[filter.end], FIRST_IPV4),
+    text(TCA.kind, 'bpf'),
+    nested(TCA.options, [
+      uint32(TCA_BPF.fd, filter.program),
+      text(TCA_BPF.name, filter.name),
+      uint32(TCA_BPF.flags, DIRECT_ACTION),
+    ]),
+  ]);
+  return { type: MESSAGE.newFilter, flags: CREATE, body, what: `set the filter ${filter.name}` };
+}
+
+/** struct tcmsg */
+function header(deviceIndex: number, handle: number, parent: number, info: number): Buffer {
+  const bytes = Buffer.alloc(20);
+  [0, deviceIndex, handle, parent, info].forEach((value, index) => bytes.writeUInt32LE(value, index * 4));
+  return bytes;
+}

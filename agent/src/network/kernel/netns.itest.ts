@@ -1,0 +1,44 @@
+import { spawn, spawnSync } from 'node:child_process';
+import { lstatSync, mkdtempSync, readFileSync, rmSync, statSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+
+import { afterAll, expect, test } from 'vitest';
+
+import { NetnsDirectory } from './netns.ts';
+
+const folder = mkdtempSync(join(tmpdir(), 'skep-netns-'));
+const directory = join(folder, 'netns');
+const namespaces = new NetnsDirectory(directory);
+
+afterAll(() => {
+  namespaces.removeAll();
+  namespaces.close();
+  rmSync(folder, { recursive: true, force: true });
+});
+
+const current = (): number => statSync('/proc/thread-self/ns/net').ino;
+
+test('a namespace is left to a process that is in it, to no other, and can be entered until it is removed', async () => {
+  const own = namespaces.create('a', current);
+  expect(own).not.toBe(current());
+
+  namespaces.leaveTo('a', process.pid);
+  namespaces.leaveTo('a', spawnSync('true').pid);
+  expect(lstatSync(namespaces.pathOf('a')).isSymbolicLink()).toBe(false);
+  expect(namespaces.enter('a', current)).toBe(own);
+
+  const program = namespaces.enter('a', () => spawn('sleep', ['60']));
+  const ended = new Promise((resolve) => program.once('exit', resolve));
+  namespaces.leaveTo('a', program.pid ?? 0);
+  expect(readFileSync('/proc/self/mounts', 'utf8')).not.toContain(directory);
+  expect(statSync(namespaces.pathOf('a')).ino).toBe(own);
+
+  program.kill();
+  await ended;
+  expect(namespaces.isAlive('a')).toBe(true);
+  expect(namespaces.enter('a', current)).toBe(own);
+  namespaces.remove('a');
+  expect(namespaces.isAlive('a')).toBe(false);
+  expect(namespaces.list()).toEqual([]);
+});

@@ -1,0 +1,37 @@
+import { expect, test } from 'vitest';
+
+import type { KernelObject } from './kernel-object.ts';
+import type { KernelOp } from './reconcile.ts';
+import { routeRequests } from './route-messages.ts';
+
+const route = (more: Partial<Extract<KernelObject, { kind: 'route' }>>): KernelObject => ({
+  ...{ kind: 'route', table: 5300, destination: '10.0.1.12/32', type: 'unicast' },
+  ...more,
+});
+const remote = route({ device: 'skx1001', via: '10.88.0.2' });
+const bytes = (op: KernelOp): string[] =>
+  (routeRequests([op], () => 7) ?? []).map(({ type, body }) => `${String(type)} ${body.toString('hex')}`);
+
+test('routes are said as the kernel takes them', () => {
+  // Family, length, ..., protocol `kernel`, scope, kind; flags; then table 5300, destination, gateway and device.
+  const [table, destination] = ['08000f00b4140000', '080001000a00010c'];
+  expect(bytes({ type: 'add', object: remote })).toEqual([
+    `24 022000000002000104000000${table}${destination}080005000a5800020800040007000000`,
+  ]);
+  expect(bytes({ type: 'add', object: route({ device: 'skv1' }) })).toEqual([
+    `24 022000000002fd0100000000${table}${destination}0800040007000000`,
+  ]);
+  expect(bytes({ type: 'change', object: route({ type: 'unreachable' }) })).toEqual([
+    `24 022000000002000700000000${table}${destination}`,
+  ]);
+  expect(bytes({ type: 'remove', object: remote })).toEqual([
+    `25 022000000000ff0000000000${table}${destination}`,
+  ]);
+});
+
+test('what else there is to do is left to others, and so is a route by a device that is not there', () => {
+  const rule: KernelObject = { kind: 'rule', priority: 1, action: { type: 'lookup', table: 5300 } };
+  const add = (object: KernelObject): KernelOp => ({ type: 'add', object });
+  expect(routeRequests([add(remote), add(rule)], () => 7)).toBeUndefined();
+  expect(routeRequests([add(remote)], () => undefined)).toBeUndefined();
+});

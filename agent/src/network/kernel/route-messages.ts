@@ -1,0 +1,88 @@
+/**
+ * Routes to tasks, as messages of rtnetlink(7). Each task that comes or goes anywhere on a network changes one of them on
+ * every host of it, and a child process for that costs many times as much.
+ */
+import { requireIp, requirePrefix } from '@skep/kernel';
+
+import type { Route } from './kernel-object.ts';
+import { ip, uint32 } from './netlink.ts';
+import type { NetlinkRequest } from './netlink.ts';
+import type { KernelOp } from './reconcile.ts';
+
+const RTM = { add: 24, remove: 25 } as const;
+const CREATE_OR_REPLACE = 0x400 | 0x100;
+const RTA = { destination: 1, device: 4, gateway: 5, table: 15 } as const;
+const AF_INET = 2;
+const RTPROT_KERNEL = 2;
+const RTN = { any: 0, unicast: 1, unreachable: 7 } as const;
+const SCOPE = { universe: 0, link: 253, any: 255 } as const;
+const RTNH_F_ONLINK = 4;
+
+/**
+ * The requests that do these operations; undefined when there is another one among them than of an IPv4 route, or a device
+ * is not there. `indexOf` answers the number of a device.
+ */
+export function routeRequests(
+  ops: readonly KernelOp[],
+  indexOf: (device: string) => number | undefined,
+): NetlinkRequest[] | undefined {
+  const requests = ops.map(({ type, object }) =>
+    object.kind !== 'route'
+      ? undefined
+      : type === 'remove'
+        ? removal(object)
+        : addition(object, object.device === undefined ? undefined : indexOf(object.device)),
+  );
+  return requests.every((request) => request !== undefined) ? requests : undefined;
+}
+
+function addition(route: Route, deviceIndex: number | undefined): NetlinkRequest | undefined {
+  if (route.type === 'unicast' && deviceIndex === undefined) {
+    return undefined;
+  }
+  const { via } = route;
+  const isOnDevice = route.type === 'unicast' && via === undefined;
+  return {
+    type: RTM.add,
+    flags: CREATE_OR_REPLACE,
+    body: Buffer.concat([
+      header(route, {
+        protocol: RTPROT_KERNEL,
+        scope: isOnDevice ? SCOPE.link : SCOPE.universe,
+        type: RTN[route.type],
+        flags: via === undefined ? 0 : RTNH_F_ONLINK,
+      }),
+      ...(via === undefined ? [] : [ip(RTA.gateway, requireIp(via, 'gateway', 4))]),
+      ...(deviceIndex === undefined ? [] : [uint32(RTA.device, deviceIndex)]),
+    ]),
+    what: `set the route to ${route.destination}`,
+  };
+}
+
+/** Whatever made it, and wherever it leads. */
+function removal(route: Route): NetlinkRequest {
+  const type = route.type === 'unreachable' ? RTN.unreachable : RTN.any;
+  const body = header(route, { protocol: 0, scope: SCOPE.any, type, flags: 0 });
+  return { type: RTM.remove, flags: 0, body, what: `remove the route to ${route.destination}` };
+}
+
+/** struct rtmsg, with the table (whose number may not fit into it) and the destination. */
+function header(
+  { destination, table }: Route,
+  rest: {
+    readonly protocol: number;
+    readonly scope: number;
+    readonly type: number;
+    readonly flags: number;
+  },
+): Buffer {
+  const { first, prefixLength } = requirePrefix(destination);
+  const fixed = Buffer.alloc(12);
+  fixed.set([AF_INET, prefixLength, 0, 0, 0, rest.protocol, rest.scope, rest.type]);
+  fixed.writeUInt32LE(rest.flags, 8);
+  return Buffer.concat([
+    fixed,
+    uint32(RTA.table, table),
+    ...(prefixLength === 0 ? [] : [ip(RTA.destination, { family: 4, value: first })]),
+  ]);
+}

@@ -1,0 +1,144 @@
+/**
+ * Programs for the kernel's own machine (RFC 9669), written as instructions: the few that are needed here are small, and a
+ * host has no compiler for them.
+ */
+import { SwarmError } from '@skep/kernel';
+
+/** r0 holds results, r1 to r5 arguments, r6 to r9 outlast calls, r10 is the end of the stack. */
+export type Register = 'r0' | 'r1' | 'r2' | 'r3' | 'r4' | 'r5' | 'r6' | 'r7' | 'r8' | 'r9' | 'r10';
+
+export interface Instruction {
+  readonly code: number;
+  readonly to?: Register;
+  readonly from?: Register | number;
+  readonly offset?: number;
+  readonly value?: number;
+  /** Label that a jump leads to. */
+  readonly target?: string;
+  /** Upper half of a value of 64 bits, which takes the place of two instructions. */
+  readonly upper?: number;
+}
+
+/** A label is a name of its own in the list, before the instruction that it stands for. */
+export type Line = Instruction | string;
+
+const INSTRUCTION_BYTES = 8;
+const SIZE = { 1: 0x10, 2: 0x08, 4: 0x00, 8: 0x18 } as const;
+const JUMP = { '==': 0x10, '>': 0x20, '!=': 0x50, '<=': 0xb0 } as const;
+const MAP_DESCRIPTOR = 1;
+const MAP_VALUE = 2;
+
+export type Size = keyof typeof SIZE;
+
+/** `to = from`, a register or a number of 32 bits with its sign. */
+export function set(to: Register, from: Register | number): Instruction {
+  return typeof from === 'number' ? { code: 0xb7, to, value: from } : { code: 0xbf, to, from };
+}
+
+export function add(to: Register, value: number): Instruction {
+  return { code: 0x07, to, value };
+}
+
+export function subtract(to: Register, from: Register): Instruction {
+  return { code: 0x1f, to, from };
+}
+
+export function and(to: Register, value: number): Instruction {
+  return { code: 0x57, to, value };
+}
+
+/** Of the lower 32 bits; the upper ones are 0 afterwards. */
+export function or32(to: Register, value: number): Instruction {
+  return { code: 0x44, to, value };
+}
+
+export function load(size: Size, to: Register, from: Register, offset: number): Instruction {
+  return { code: 0x61 | SIZE[size], to, from, offset };
+}
+
+export function store(size: Size, to: Register, offset: number, from: Register | number): Instruction {
+  return typeof from === 'number'
+    ? { code: 0x62 | SIZE[size], to, offset, value: from }
+    : { code: 0x63 | SIZE[size], to, offset, from };
+}
+
+/** Compares without signs. */
+export function jumpIf(
+  left: Register,
+  comparison: keyof typeof JUMP,
+  right: Register | number,
+  target: string,
+): Instruction {
+  return typeof right === 'number'
+    ? { code: 0x05 | JUMP[comparison], to: left, value: right, target }
+    : { code: 0x0d | JUMP[comparison], to: left, from: right, target };
+}
+
+export function jump(target: string): Instruction {
+  return { code: 0x05, target };
+}
+
+/** Calls a function of the kernel by its number in linux/bpf.h; r1 to r5 are lost. */
+export function call(helper: number): Instruction {
+  return { code: 0x85, value: helper };
+}
+
+export function exit(): Instruction {
+  return { code: 0x95 };
+}
+
+/** The map that is open as `fd`. */
+export function loadMap(to: Register, fd: number): Instruction {
+  return { code: 0x18, to, from: MAP_DESCRIPTOR, value: fd, upper: 0 };
+}
+
+/** Where the first value of an array lies. */
+export function loadArray(to: Register, fd: number): Instruction {
+  return { code: 0x18, to, from: MAP_VALUE, value: fd, upper: 0 };
+}
+
+/** The bytes of a program. @throws SwarmError `internal` when a jump leads nowhere. */
+export function assemble(lines: readonly Line[]): Buffer {
+  const places = new Map<string, number>();
+  let length = 0;
+  for (const line of lines) {
+    if (typeof line === 'string') {
+      places.set(line, length);
+    } else {
+      length += line.upper === undefined ? 1 : 2;
+    }
+  }
+  const parts: Buffer[] = [];
+  for (const line of lines) {
+    if (typeof line !== 'string') {
+      parts.push(...encode(line, parts.length + 1, places));
+    }
+  }
+  return Buffer.concat(parts);
+}
+
+function encode(line: Instruction, next: number, places: ReadonlyMap<string, number>): Buffer[] {
+  const bytes = Buffer.alloc(INSTRUCTION_BYTES);
+  bytes.writeUInt8(line.code, 0);
+  bytes.writeUInt8(numberOf(line.to) | (numberOf(line.from) << 4), 1);
+  bytes.writeInt16LE(line.target === undefined ? (line.offset ?? 0) : placeOf(line.target, places) - next, 2);
+  bytes.writeInt32LE((line.value ?? 0) | 0, 4);
+  if (line.upper === undefined) {
+    return [bytes];
+  }
+  const rest = Buffer.alloc(INSTRUCTION_BYTES);
+  rest.writeInt32LE(line.upper | 0, 4);
+  return [bytes, rest];
+}
+
+function numberOf(register: Register | number | undefined): number {
+  return typeof register === 'string' ? Number(register.slice(1)) : (register ?? 0);
+}
+
+function placeOf(target: string, places: ReadonlyMap<string, number>): number {
+  const place = places.get(target);
+  if (place === undefined) {
+    throw new SwarmError('internal', `a program jumps to ${target}, which it does not have`);
+  }
+  return place;
+}

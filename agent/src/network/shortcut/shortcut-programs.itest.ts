@@ -1,0 +1,17 @@
+import { expect, test } from 'vitest';
+
+import { createMap, loadProgram } from '../kernel/bpf.ts';
+import { closeFd } from '../kernel/libc.ts';
+import { FLOWS_MAP, GENERATION_MAP, abilitiesOf, learnProgram, useProgram } from './shortcut-programs.ts';
+
+test.each(['5.10.0', '5.11.0', '6.7.0'])('the kernel takes the programs for version %s', (release) => {
+  const kernel = abilitiesOf(release);
+  const maps = { flows: createMap(FLOWS_MAP), generation: createMap(GENERATION_MAP) };
+  const programs = [
+    useProgram(maps, kernel),
+    learnProgram(maps, kernel, 'hosts'),
+    learnProgram(maps, kernel, 'container'),
+  ].map((code) => loadProgram('skep_test', code));
+  expect(programs.every((descriptor) => descriptor > 0)).toBe(true);
+  [...programs, ...Object.values(maps)].forEach(closeFd);
+});

@@ -1,0 +1,18 @@
+import { expect, test } from 'vitest';
+
+import { abilitiesOf } from './shortcut-programs.ts';
+
+test.each([
+  ['5.10.0-32-amd64', false, false, false],
+  ['5.15.0-119-generic', true, false, false],
+  ['6.1.0-28-arm64', true, false, false],
+  ['6.6.13', true, false, true],
+  ['6.7.1', true, true, true],
+  ['7.0.0-rc1', true, true, true],
+  ['strange', false, false, false],
+])(
+  'kernel %s has a cheap clock: %s, counts all packets of containers: %s, has places for programs: %s',
+  (release, hasCheapClock, hasCountedPeers, hasProgramPlaces) => {
+    expect(abilitiesOf(release)).toEqual({ hasCheapClock, hasCountedPeers, hasProgramPlaces });
+  },
+);

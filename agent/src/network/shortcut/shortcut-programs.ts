@@ -1,0 +1,249 @@
+/**
+ * The two programs of the shortcut (decision 16). `learn` sees what leaves a device: a packet that the host has forwarded
+ * and that our rules have marked puts its flow into a map. `use` sees what arrives: a packet of a flow that was learned
+ * just now goes where the last one went, without routing, rules and connection tracking. All others take the long way.
+ */
+import type { BpfMap } from '../kernel/bpf.ts';
+import type { Shortcut } from '../kernel/kernel-object.ts';
+import { SHORTCUT_PRIORITY } from '../state/naming.ts';
+import {
+  add,
+  and,
+  assemble,
+  call,
+  exit,
+  jump,
+  jumpIf,
+  load,
+  loadArray,
+  loadMap,
+  or32,
+  set,
+  store,
+  subtract,
+} from './bpf-code.ts';
+import type { Line } from './bpf-code.ts';
+
+/** After this time a packet takes the long way again: rules, time limits of connections and routes keep their say. */
+const FRESH_NS = 2_000_000_000;
+
+/** Functions of the kernel, by their numbers in linux/bpf.h. */
+const KERNEL = {
+  findInMap: 1,
+  putIntoMap: 2,
+  deleteFromMap: 3,
+  now: 5,
+  nowByTick: 160,
+  writePacket: 9,
+  redirect: 23,
+  readPacket: 26,
+  redirectToPeer: 155,
+} as const;
+
+/** Fields of struct __sk_buff. */
+const PACKET = { mark: 8, hasVlan: 20, priority: 32, arrivedBy: 36, device: 40 } as const;
+
+/** Where things lie in a frame with an IPv4 header of 20 bytes. */
+const FRAME = { type: 12, version: 14, fragment: 20, protocol: 23, tcpFlags: 47 } as const;
+const HARDWARE_ADDRESSES = 12;
+const IPV4 = 0x0008;
+const VERSION_AND_LENGTH = 0x45;
+const FRAGMENT_MASK = 0xff3f;
+const TCP = 6;
+const UDP = 17;
+const FIN_SYN_RST = 7;
+
+/**
+ * The stack, from its end: the frame's bytes from its type to the flags of TCP, and what is learned of a flow. Datagrams of
+ * less than six bytes do not reach that far, and take the long way.
+ */
+const HEAD = { at: -62, from: FRAME.type, bytes: FRAME.tcpFlags + 1 - FRAME.type } as const;
+const LEARNED_AT = -96;
+
+/**
+ * Number of the device that a flow comes by, its two addresses and its two ports. The latter lie in the frame as they do in
+ * the key, so the number is written before them, where nothing is needed any more. Its highest bit stands for UDP.
+ */
+const KEY_AT = inHead(22);
+const UDP_BIT = 0x80000000;
+const LEARNED = { timeNs: 0, device: 8, generation: 12, addresses: 16, isToPeer: 28 } as const;
+
+export const FLOWS_MAP: BpfMap = {
+  ...{ name: 'skep_flows', type: 'lruHash', entriesMax: 16_384 },
+  ...{ keyBytes: 16, valueBytes: 32 },
+};
+
+/** One number: what was learned under another one is forgotten. */
+export const GENERATION_MAP: BpfMap = {
+  ...{ name: 'skep_generation', type: 'array', entriesMax: 1 },
+  ...{ keyBytes: 4, valueBytes: 4 },
+};
+
+/** Descriptors of both maps. */
+export interface ShortcutMaps {
+  readonly flows: number;
+  readonly generation: number;
+}
+
+/** What the programs use of a kernel. */
+export interface KernelAbilities {
+  /** Whether it has a clock that is read for next to nothing. */
+  readonly hasCheapClock: boolean;
+  /**
+   * Whether it counts packets that are handed to a container directly, past the host's end of its cable: `docker stats`
+   * shows them.
+   */
+  readonly hasCountedPeers: boolean;
+  /** Whether devices have places for programs beside the filters of `tc`. */
+  readonly hasProgramPlaces: boolean;
+}
+
+/** By its release, as `uname -r` prints it. */
+export function abilitiesOf(kernelRelease: string): KernelAbilities {
+  const [major = 0, minor = 0] = kernelRelease.split('.').map((part) => Number.parseInt(part, 10));
+  const isFrom = (wantedMajor: number, wantedMinor: number): boolean =>
+    major > wantedMajor || (major === wantedMajor && minor >= wantedMinor);
+  return { hasCheapClock: isFrom(5, 11), hasCountedPeers: isFrom(6, 7), hasProgramPlaces: isFrom(6, 6) };
+}
+
+/** For what leaves a device towards the containers or the other hosts. */
+export function learnProgram(
+  { flows, generation }: ShortcutMaps,
+  kernel: KernelAbilities,
+  leadsTo: Shortcut['leadsTo'],
+): Buffer {
+  const isToPeer = leadsTo === 'container' && kernel.hasCountedPeers;
+  return assemble([
+    set('r6', 'r1'),
+    load(4, 'r1', 'r6', PACKET.priority),
+    jumpIf('r1', '!=', SHORTCUT_PRIORITY.number, 'done'),
+    // It has done its work, and would mean something to the queues of the host's own devices.
+    set('r1', 0),
+    store(4, 'r6', PACKET.priority, 'r1'),
+    ...readFlow(PACKET.arrivedBy, 'done'),
+    readClock(kernel),
+    store(8, 'r10', LEARNED_AT + LEARNED.timeNs, 'r0'),
+    load(4, 'r1', 'r6', PACKET.device),
+    store(4, 'r10', LEARNED_AT + LEARNED.device, 'r1'),
+    loadArray('r1', generation),
+    load(4, 'r1', 'r1', 0),
+    store(4, 'r10', LEARNED_AT + LEARNED.generation, 'r1'),
+    store(4, 'r10', LEARNED_AT + LEARNED.isToPeer, isToPeer ? 1 : 0),
+    ...readPacket(0, LEARNED_AT + LEARNED.addresses, HARDWARE_ADDRESSES),
+    jumpIf('r0', '!=', 0, 'done'),
+    ...withKey(flows),
+    set('r3', 'r10'),
+    add('r3', LEARNED_AT),
+    set('r4', 0),
+    call(KERNEL.putIntoMap),
+    ...goOn(),
+  ]);
+}
+
+/** For what arrives at a device. */
+export function useProgram({ flows, generation }: ShortcutMaps, kernel: KernelAbilities): Buffer {
+  return assemble([
+    set('r6', 'r1'),
+    ...readFlow(PACKET.device, 'forget'),
+    ...withKey(flows),
+    call(KERNEL.findInMap),
+    jumpIf('r0', '==', 0, 'done'),
+    set('r7', 'r0'),
+    loadArray('r1', generation),
+    load(4, 'r1', 'r1', 0),
+    load(4, 'r2', 'r7', LEARNED.generation),
+    jumpIf('r1', '!=', 'r2', 'done'),
+    readClock(kernel),
+    load(8, 'r1', 'r7', LEARNED.timeNs),
+    subtract('r0', 'r1'),
+    jumpIf('r0', '>', FRESH_NS, 'done'),
+    set('r1', 'r6'),
+    set('r2', 0),
+    set('r3', 'r7'),
+    add('r3', LEARNED.addresses),
+    set('r4', HARDWARE_ADDRESSES),
+    set('r5', 0),
+    call(KERNEL.writePacket),
+    jumpIf('r0', '!=', 0, 'done'),
+    // As the long way does. A container could renew its flows for ever by the priority.
+    set('r1', 0),
+    store(4, 'r6', PACKET.mark, 'r1'),
+    store(4, 'r6', PACKET.priority, 'r1'),
+    load(4, 'r1', 'r7', LEARNED.device),
+    set('r2', 0),
+    load(4, 'r3', 'r7', LEARNED.isToPeer),
+    jumpIf('r3', '!=', 0, 'to peer'),
+    call(KERNEL.redirect),
+    exit(),
+    'to peer',
+    call(KERNEL.redirectToPeer),
+    exit(),
+    'forget',
+    ...withKey(flows),
+    call(KERNEL.deleteFromMap),
+    ...goOn(),
+  ]);
+}
+
+/**
+ * Writes the key of the packet's flow to the stack. Goes to `done` with anything but whole TCP and UDP packets over IPv4
+ * without options and VLAN, and to `atEnds` with those that begin or end a connection.
+ */
+function readFlow(deviceField: number, atEnds: string): Line[] {
+  return [
+    load(4, 'r1', 'r6', PACKET.hasVlan),
+    jumpIf('r1', '!=', 0, 'done'),
+    ...readPacket(HEAD.from, HEAD.at, HEAD.bytes),
+    jumpIf('r0', '!=', 0, 'done'),
+    load(2, 'r1', 'r10', inHead(FRAME.type)),
+    jumpIf('r1', '!=', IPV4, 'done'),
+    load(1, 'r1', 'r10', inHead(FRAME.version)),
+    jumpIf('r1', '!=', VERSION_AND_LENGTH, 'done'),
+    load(2, 'r1', 'r10', inHead(FRAME.fragment)),
+    and('r1', FRAGMENT_MASK),
+    jumpIf('r1', '!=', 0, 'done'),
+    load(1, 'r1', 'r10', inHead(FRAME.protocol)),
+    load(4, 'r2', 'r6', deviceField),
+    jumpIf('r1', '==', UDP, 'of UDP'),
+    jumpIf('r1', '!=', TCP, 'done'),
+    store(4, 'r10', KEY_AT, 'r2'),
+    load(1, 'r1', 'r10', inHead(FRAME.tcpFlags)),
+    and('r1', FIN_SYN_RST),
+    jumpIf('r1', '!=', 0, atEnds),
+    jump('has key'),
+    'of UDP',
+    or32('r2', UDP_BIT),
+    store(4, 'r10', KEY_AT, 'r2'),
+    'has key',
+  ];
+}
+
+function readPacket(from: number, to: number, bytes: number): Line[] {
+  return [
+    set('r1', 'r6'),
+    set('r2', from),
+    set('r3', 'r10'),
+    add('r3', to),
+    set('r4', bytes),
+    call(KERNEL.readPacket),
+  ];
+}
+
+function readClock({ hasCheapClock }: KernelAbilities): Line {
+  return call(hasCheapClock ? KERNEL.nowByTick : KERNEL.now);
+}
+
+/** A map and the key on the stack as the first two arguments. */
+function withKey(map: number): Line[] {
+  return [loadMap('r1', map), set('r2', 'r10'), add('r2', KEY_AT)];
+}
+
+/** Leaves the packet to whatever comes next. */
+function goOn(): Line[] {
+  return ['done', set('r0', -1), exit()];
+}
+
+/** Place on the stack of a byte of the frame. */
+function inHead(offset: number): number {
+  return HEAD.at + offset - HEAD.from;
+}

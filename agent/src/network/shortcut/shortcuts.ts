@@ -1,0 +1,176 @@
+import { writeFileSync } from 'node:fs';
+
+import { errorMessage } from '@skep/kernel';
+import type { Logger } from 'pino';
+
+import { createMap, loadProgram, setInArray } from '../kernel/bpf.ts';
+import { addFilterPlace, setFilter } from '../kernel/filter-messages.ts';
+import type { Shortcut } from '../kernel/kernel-object.ts';
+import { KernelSocket } from '../kernel/kernel-socket.ts';
+import { closeFd, deviceIndexOf } from '../kernel/libc.ts';
+import { placeProgram } from '../kernel/program-places.ts';
+import type { KernelOp } from '../kernel/reconcile.ts';
+import { FLOWS_MAP, GENERATION_MAP, abilitiesOf, learnProgram, useProgram } from './shortcut-programs.ts';
+import type { KernelAbilities } from './shortcut-programs.ts';
+
+/**
+ * Connection tracking misses the packets of the shortcut. It would take those that it sees later for none of the
+ * connection, not notice its end, and keep it for days.
+ */
+const LENIENT_TRACKING = '/proc/sys/net/netfilter/nf_conntrack_tcp_be_liberal';
+
+/** The kernel's answers have to find room in the socket. */
+const DEVICES_AT_ONCE = 20;
+
+interface Programs {
+  readonly generation: number;
+  readonly use: number;
+  readonly learn: Readonly<Record<Shortcut['leadsTo'], number>>;
+  /** All that is open, to be closed. */
+  readonly descriptors: readonly number[];
+}
+
+/** Gives the devices of cluster networks the programs by which packets of open flows take a shortcut. */
+export class Shortcuts {
+  readonly #logger: Logger;
+  readonly #kernel: KernelAbilities;
+  #loaded: { readonly programs: Programs | undefined } | undefined;
+  #generation = 0;
+
+  /** The release is that of `uname -r`. */
+  constructor(logger: Logger, kernelRelease: string) {
+    this.#logger = logger;
+    this.#kernel = abilitiesOf(kernelRelease);
+  }
+
+  /** Whether this host can have them. The first question loads the programs. */
+  get arePossible(): boolean {
+    return this.#programs() !== undefined;
+  }
+
+  /**
+   * Sets the programs that are among `ops`. Never rejects, and nobody needs to wait for it: without a program all packets
+   * take the long way.
+   */
+  async follow(ops: readonly KernelOp[]): Promise<void> {
+    const wanted = ops.flatMap(({ object }) => (object.kind === 'shortcut' ? [object] : []));
+    const programs = wanted.length === 0 ? undefined : this.#programs();
+    if (programs === undefined) {
+      return;
+    }
+    try {
+      writeFileSync(LENIENT_TRACKING, '1');
+      const isPlaced = ({ leadsTo }: Shortcut): boolean =>
+        this.#kernel.hasProgramPlaces && leadsTo === 'hosts';
+      for (const shortcut of wanted.filter(isPlaced)) {
+        await placePrograms(programs, shortcut);
+      }
+      const others = wanted.filter((shortcut) => !isPlaced(shortcut));
+      for (let done = 0; done < others.length && this.arePossible; done += DEVICES_AT_ONCE) {
+        await setFilters(programs, others.slice(done, done + DEVICES_AT_ONCE));
+      }
+    } catch (err) {
+      if (this.arePossible) {
+        // Not tried again before the next start: without programs, nothing would clear the priority that our rules set.
+        this.close();
+        this.#logger.warn({ err }, 'packets between containers take the long way: no shortcut could be set');
+      }
+    }
+  }
+
+  /** Forgets all flows: each has to pass routes, rules and firewalls as they are now. */
+  forgetFlows(): void {
+    const programs = this.#loaded?.programs;
+    if (programs === undefined) {
+      return;
+    }
+    this.#generation += 1;
+    const value = Buffer.alloc(4);
+    value.writeUInt32LE(this.#generation);
+    try {
+      setInArray(programs.generation, 0, value);
+    } catch (err) {
+      this.#logger.warn({ err }, 'open flows go where they went for some seconds more');
+    }
+  }
+
+  /** Devices keep the programs that they have; these learn nothing more once our rules mark no packets. */
+  close(): void {
+    const programs = this.#loaded?.programs;
+    this.#loaded = { programs: undefined };
+    programs?.descriptors.forEach(closeFd);
+  }
+
+  #programs(): Programs | undefined {
+    this.#loaded ??= { programs: this.#load() };
+    return this.#loaded.programs;
+  }
+
+  #load(): Programs | undefined {
+    const opened: number[] = [];
+    const keep = (descriptor: number): number => {
+      opened.push(descriptor);
+      return descriptor;
+    };
+    try {
+      const maps = { flows: keep(createMap(FLOWS_MAP)), generation: keep(createMap(GENERATION_MAP)) };
+      const learn = (leadsTo: Shortcut['leadsTo']): number =>
+        keep(loadProgram('skep_learn', learnProgram(maps, this.#kernel, leadsTo)));
+      return {
+        generation: maps.generation,
+        use: keep(loadProgram('skep_use', useProgram(maps, this.#kernel))),
+        learn: { hosts: learn('hosts'), container: learn('container') },
+        descriptors: opened,
+      };
+    } catch (error) {
+      opened.forEach(closeFd);
+      this.#logger.info(
+        { reason: errorMessage(error) },
+        'packets between containers take the long way: this kernel has no shortcut for them',
+      );
+      return undefined;
+    }
+  }
+}
+
+/**
+ * The faster way for packets. To set it takes the kernel some milliseconds in which it changes no other network: little for
+ * the one device that all containers of a network share, and much for each container.
+ */
+async function placePrograms(programs: Programs, { device, leadsTo }: Shortcut): Promise<void> {
+  const deviceIndex = deviceIndexOf(device);
+  if (deviceIndex === undefined) {
+    return;
+  }
+  try {
+    await placeProgram({ deviceIndex, end: 'arriving' }, programs.use);
+    await placeProgram({ deviceIndex, end: 'leaving' }, programs.learn[leadsTo]);
+  } catch (error) {
+    if (deviceIndexOf(device) === deviceIndex) {
+      throw error;
+    }
+  }
+}
+
+/** Those of devices that have gone meanwhile, with their containers, need none. */
+async function setFilters(programs: Programs, shortcuts: readonly Shortcut[]): Promise<void> {
+  const numbered = shortcuts.flatMap(({ device, leadsTo }) => {
+    const deviceIndex = deviceIndexOf(device);
+    return deviceIndex === undefined ? [] : [{ device, deviceIndex, leadsTo }];
+  });
+  const requests = numbered.flatMap(({ deviceIndex, leadsTo }) => [
+    addFilterPlace(deviceIndex),
+    setFilter({ deviceIndex, end: 'arriving', name: 'skep_use', program: programs.use }),
+    setFilter({ deviceIndex, end: 'leaving', name: 'skep_learn', program: programs.learn[leadsTo] }),
+  ]);
+  const kernel = new KernelSocket('routes');
+  try {
+    await kernel.request(requests);
+  } catch (error) {
+    if (numbered.every(({ device, deviceIndex }) => deviceIndexOf(device) === deviceIndex)) {
+      throw error;
+    }
+  } finally {
+    kernel.close();
+  }
+}
