@@ -4,6 +4,7 @@ import type { Duplex, Readable } from 'node:stream';
 import { parseExactJson, writeExactJson, type ApiVersion } from '@skep/docker-api';
 import { SwarmError } from '@skep/kernel';
 
+import { listPieces } from './list-pieces.ts';
 import { asksForUpgrade } from './takeover-request.ts';
 import { readBodyOfUpgrade } from './upgrade-body.ts';
 
@@ -50,6 +51,20 @@ export class Exchange {
     closing.once('close', () => {
       controller.abort(new SwarmError('cancelled', 'the client closed the connection'));
     });
+  }
+
+  /** Fires when the client's connection, which may carry other requests after this one, ends, and after `ms` at the latest. */
+  connectionEnds(ms: number): AbortSignal {
+    const controller = new AbortController();
+    const end = (): void => {
+      clearTimeout(timer);
+      socket.off('close', end);
+      controller.abort();
+    };
+    const { socket } = this.request;
+    const timer = setTimeout(end, socket.destroyed ? 0 : ms).unref();
+    socket.once('close', end);
+    return controller.signal;
   }
 
   /** A path parameter; the router guarantees that it is there. */
@@ -175,6 +190,14 @@ export class Exchange {
     this.#send(status, 'application/json', `${writeExactJson(value)}\n`);
   }
 
+  /**
+   * The items as a JSON array, in the bytes that {@link sendJson} would send. Thousands take long to convert: other clients
+   * and containers get their turn in between.
+   */
+  async sendList<T>(items: readonly T[], toJson: (item: T) => unknown): Promise<void> {
+    this.#sendBytes(200, 'application/json', await listPieces(items, toJson));
+  }
+
   sendText(status: number, text: string): void {
     this.#send(status, 'text/plain; charset=utf-8', text);
   }
@@ -188,11 +211,15 @@ export class Exchange {
   }
 
   #send(status: number, contentType: string, text: string): void {
-    const bytes = Buffer.from(text);
+    this.#sendBytes(status, contentType, [Buffer.from(text)]);
+  }
+
+  #sendBytes(status: number, contentType: string, pieces: readonly Buffer[]): void {
     this.#response.statusCode = status;
     this.#response.setHeader('Content-Type', contentType);
-    this.#response.setHeader('Content-Length', String(bytes.length));
-    this.#response.end(bytes);
+    this.#response.setHeader('Content-Length', String(pieces.reduce((sum, { length }) => sum + length, 0)));
+    pieces.slice(0, -1).forEach((piece) => this.#response.write(piece));
+    this.#response.end(pieces.at(-1));
   }
 
   /** Sends status and headers at once and gives the stream that the rest is written to. */

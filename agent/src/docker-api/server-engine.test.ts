@@ -1,4 +1,5 @@
 import { FrameDecoder } from '@skep/docker-api';
+import { until } from '@skep/kernel/testing';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 
 import { Harness } from './testing/harness.ts';
@@ -64,6 +65,19 @@ describe('containers', () => {
       },
       NetworkSettings: { Ports: {} },
     });
+  });
+
+  test('what `docker run --rm` starts next is made ready while its client is there', async () => {
+    const passing = await create({ HostConfig: { AutoRemove: true } }, 'passing');
+    await create(
+      { HostConfig: { AutoRemove: true, PortBindings: { '80/tcp': [{ HostPort: '80' }] } } },
+      'port',
+    );
+    await create({ HostConfig: { AutoRemove: true, NetworkMode: 'theirs' } }, 'network');
+    await create({}, 'staying');
+    expect(harness.engine.containers.readied.map(({ ref }) => ref)).toEqual([passing]);
+    const [{ until: end } = {}] = harness.engine.containers.readied;
+    await until(() => end?.aborted === true);
   });
 
   test('fields that clients read unasked are there, whatever they sent as empty', async () => {

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import type { ContainerLifecycle } from './container/container-lifecycle.ts';
 import { teardown } from './container/container-teardown.ts';
 import { uniteAttachments } from './container/network-references.ts';
+import { leaveRootTo } from './container/own-roots.ts';
 import { startsWithEngine } from './container/restart-decision.ts';
 import { isMounted } from './container/rootfs.ts';
 import { endCutOffStart, endLeftExecs } from './runtime/cut-off-start.ts';
@@ -35,6 +36,10 @@ export async function recover(context: EngineContext, lifecycle: ContainerLifecy
   for (const entry of live) {
     for (const mount of entry.record.mounts.filter((each) => each.type === 'volume')) {
       context.volumes.adopt(mount.name ?? '', entry.record.id);
+    }
+    const { pid, pidStartTicks } = entry.record.state;
+    if (processStartTicks(pid) === pidStartTicks) {
+      leaveRootTo(pid, context, entry.record);
     }
     lifecycle.adopted(entry);
     await lifecycle.noticeExit(entry.record.id);
@@ -104,7 +109,7 @@ async function observe(context: EngineContext, entry: ContainerEntry): Promise<v
     context.log.info({ containerId: record.id }, 'a start that was cut off was undone');
   }
   await teardown(context, entry);
-  await context.exits.forget(record.id);
+  context.exits.forget(record.id);
   if (isAlive(record.state.status)) {
     // It ran when its host stopped: nobody knows how it ended.
     await context.containers.updateState(entry, {
@@ -125,7 +130,7 @@ async function adoptUnrecorded(context: EngineContext, entry: ContainerEntry): P
   await context.containers.updateState(entry, {
     status: 'running',
     pid,
-    pidStartTicks: (await processStartTicks(pid)) ?? 0,
+    pidStartTicks: processStartTicks(pid) ?? 0,
     startedAtMs: Date.now(),
     error: '',
   });
@@ -140,7 +145,7 @@ async function findProcess(
   const { bundle } = context.paths.container(record.id);
   const text = await readFile(join(bundle, 'pid'), 'utf8').catch(() => '');
   const pid = Number.parseInt(text, 10);
-  const ticks = Number.isNaN(pid) ? undefined : await processStartTicks(pid);
+  const ticks = Number.isNaN(pid) ? undefined : processStartTicks(pid);
   const isRecorded = record.state.pid === pid && record.state.pidStartTicks === ticks;
   if (ticks === undefined || (isAlive(record.state.status) && !isRecorded)) {
     return 'none';
@@ -195,7 +200,7 @@ async function removeLeftovers(context: EngineContext): Promise<void> {
     await rm(join(paths.containers, id), { recursive: true, force: true });
   }
   for (const id of await unowned(paths.exits)) {
-    await context.exits.forget(id);
+    context.exits.forget(id);
   }
   for (const id of await unowned(paths.secrets)) {
     await rm(join(paths.secrets, id), { recursive: true, force: true });

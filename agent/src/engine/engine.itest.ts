@@ -1,3 +1,6 @@
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+
 import { until } from '@skep/kernel/testing';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 
@@ -50,6 +53,48 @@ test('a program that is not there is an error in words the docker CLI knows', as
   await containers.remove(id);
 });
 
+test('a container that was made ready still counts as created, and starts, changes or goes like any other', async () => {
+  const { containers } = fixture.engine;
+  const ids = await Promise.all(
+    ['started', 'renamed', 'removed'].map(async (name) => {
+      const { id } = await containers.create({
+        image: 'busybox',
+        ...none,
+        name,
+        cmd: ['sh', '-c', 'echo ran; sleep 60'],
+      });
+      await containers.makeReady(id);
+      expect((await containers.inspect(id)).state).toMatchObject({ status: 'created', pid: 0 });
+      expect(await logText(id)).toBe('');
+      return id;
+    }),
+  );
+  const [started = '', renamed = '', removed = ''] = ids;
+  await containers.remove(removed);
+  await containers.rename(renamed, 'renamed-since');
+  for (const id of [started, renamed]) {
+    expect(await containers.start(id)).toBe(true);
+    await until(async () => (await logText(id)) === 'ran\n');
+    await containers.remove(id, { force: true });
+  }
+});
+
+test('what was made ready for a start that does not come goes again', async () => {
+  const { containers } = fixture.engine;
+  const { id } = await containers.create({ image: 'busybox', ...none, autoRemove: true, cmd: ['true'] });
+  const bundle = join(fixture.root, 'run/engine/bundles', id);
+  const patience = new AbortController();
+  await containers.makeReady(id, patience.signal);
+  expect(existsSync(bundle)).toBe(true);
+  patience.abort();
+  await until(() => !existsSync(bundle));
+  await containers.makeReady(id, patience.signal);
+  expect(existsSync(bundle)).toBe(false);
+  const removed = containers.wait(id, 'removed');
+  await containers.start(id);
+  expect(await removed).toMatchObject({ exitCode: 0 });
+});
+
 test('files are kept from stop to start and the stop signal is honoured', async () => {
   const { containers } = fixture.engine;
   const { id } = await containers.create({
@@ -67,6 +112,18 @@ test('files are kept from stop to start and the stop signal is honoured', async 
   const { output } = await fixture.engine.execs.run(id, { cmd: ['cat', '/data'] });
   expect(output.toString()).toBe('x\nx\n');
   await containers.remove(id, { force: true });
+});
+
+test('a container that goes at its end keeps its files over a restart', async () => {
+  const { containers, execs } = fixture.engine;
+  const id = await fixture.start({ image: 'busybox', ...none, cmd: ['sleep', '1000'], autoRemove: true });
+  await execs.run(id, { cmd: ['sh', '-c', 'echo x > /data; sync'] });
+  await containers.restart(id, { timeoutSeconds: 0 });
+  expect((await execs.run(id, { cmd: ['cat', '/data'] })).output.toString()).toBe('x\n');
+  const removed = containers.wait(id, 'removed');
+  await containers.kill(id);
+  expect(await removed).toMatchObject({ exitCode: 137 });
+  await expect(containers.inspect(id)).rejects.toThrow('No such container');
 });
 
 async function logText(id: string): Promise<string> {

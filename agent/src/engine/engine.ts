@@ -3,8 +3,9 @@ import { existsSync, mkdirSync, readFileSync, rmdirSync } from 'node:fs';
 import { readdir } from 'node:fs/promises';
 import { cpus, release, totalmem } from 'node:os';
 import { join } from 'node:path';
+import { setImmediate as nextTurn } from 'node:timers/promises';
 
-import { SwarmError, newObjectId } from '@skep/kernel';
+import { newObjectId } from '@skep/kernel';
 import {
   ArchivePool,
   DEFAULT_DOMAIN,
@@ -33,19 +34,19 @@ import { HealthMonitor } from './container/health-monitor.ts';
 import { ensureInitLayer } from './container/init-layer.ts';
 import { LogRotation, logLimits } from './container/log-rotation.ts';
 import { recover } from './engine-recovery.ts';
+import { chooseRuntime, findRuntimes, requireConmon } from './engine-runtimes.ts';
 import { ExecManager } from './exec/exec-manager.ts';
 import type { Watermarks } from './image/next-to-collect.ts';
 import { ImageExchange } from './image/image-exchange.ts';
 import { ImageCollector, WATERMARKS_DEFAULT } from './image/image-collector.ts';
 import { ImageManager, emptyScratch } from './image/image-manager.ts';
 import { AppArmor } from './runtime/apparmor.ts';
-import { cgroupDirectories, makeCrunUsable, observeCgroups } from './runtime/cgroup-host.ts';
-import type { OciRuntime } from './runtime/conmon.ts';
+import { cgroupDirectories, observeCgroups } from './runtime/cgroup-host.ts';
 import { ExitWatcher } from './runtime/exit-watcher.ts';
 import { observePrograms } from './runtime/host-programs.ts';
 import { measureHost } from './runtime/host-usage.ts';
 import { processStartTicks } from './runtime/oci-runtime.ts';
-import { abilitiesOf, programFaults, versionText, type HostPrograms } from './runtime/program-rules.ts';
+import { programFaults, versionText } from './runtime/program-rules.ts';
 import { SeccompCompiler } from './runtime/seccomp-compiler.ts';
 import { defaultSeccomp } from './runtime/seccomp-profile.ts';
 import { capabilitiesOfMask, chooseCapabilities } from './spec/capabilities.ts';
@@ -58,6 +59,8 @@ import { StateDb } from './state/state-db.ts';
 import { UserNamespaces } from './state/user-namespaces.ts';
 
 const UPKEEP_INTERVAL_MS = 2000;
+/** Containers that are looked at before others have their turn. */
+const UPKEEP_AT_A_STRETCH = 50;
 const COLLECTION_INTERVAL_MS = 60_000;
 const BUILD_CACHE_BYTES_DEFAULT = 10 * 1024 ** 3;
 
@@ -186,7 +189,8 @@ export class Engine implements EngineApi {
     const { programs } = host;
     const runtimes = findRuntimes(paths, programs);
     const stateRoots = [...runtimes.values()].map(({ stateRoot }) => stateRoot);
-    const ofThisBoot = [paths.runRoot, paths.exits, paths.bundles, paths.execs, paths.mapped, ...stateRoots];
+    const { runRoot, exits, bundles, execs, mapped, sealed } = paths;
+    const ofThisBoot = [runRoot, exits, bundles, execs, mapped, sealed, ...stateRoots];
     for (const directory of ofThisBoot) {
       mkdirSync(directory, { recursive: true, mode: 0o700 });
     }
@@ -374,13 +378,15 @@ export class Engine implements EngineApi {
 
   /** Rotates logs that have grown too long and finds containers whose conmon was killed. */
   async #keepUp(): Promise<void> {
-    for (const entry of this.#context.containers.list()) {
-      const { record } = entry;
+    for (const [index, { record }] of this.#context.containers.list().entries()) {
+      if (index % UPKEEP_AT_A_STRETCH === UPKEEP_AT_A_STRETCH - 1) {
+        await nextTurn();
+      }
       if (!isAlive(record.state.status)) {
         continue;
       }
       try {
-        const isThere = (await processStartTicks(record.state.pid)) === record.state.pidStartTicks;
+        const isThere = processStartTicks(record.state.pid) === record.state.pidStartTicks;
         if (!isThere && !existsSync(`${this.#context.paths.exits}/${record.id}`)) {
           await this.#checkLost(record.id);
         }
@@ -402,7 +408,7 @@ export class Engine implements EngineApi {
     const conmonPid = existsSync(`${bundle}/conmon.pid`)
       ? Number.parseInt(readFileSync(`${bundle}/conmon.pid`, 'utf8'), 10)
       : 0;
-    const conmonIsThere = conmonPid > 0 && (await processStartTicks(conmonPid)) !== undefined;
+    const conmonIsThere = conmonPid > 0 && processStartTicks(conmonPid) !== undefined;
     if (entry !== undefined && !conmonIsThere) {
       await this.#lifecycle.declareLost(entry);
     }
@@ -414,51 +420,6 @@ function volumeUsers(containers: ContainerStore, name: string): readonly string[
     .list()
     .filter(({ record }) => record.mounts.some((mount) => mount.type === 'volume' && mount.name === name))
     .map(({ record }) => record.id);
-}
-
-function requireConmon({ conmon }: HostPrograms['programs']): string {
-  if (conmon === undefined) {
-    throw new SwarmError('failed_precondition', 'conmon is not installed on this host: apt install conmon');
-  }
-  return conmon.path;
-}
-
-function findRuntimes(
-  paths: EnginePaths,
-  programs: HostPrograms['programs'],
-): ReadonlyMap<string, OciRuntime> {
-  const found = (['crun', 'runc'] as const).flatMap((name) => {
-    const facts = programs[name];
-    const stateRoot = paths.runtimeState(name);
-    return facts === undefined
-      ? []
-      : [[name, { name, path: facts.path, stateRoot, abilities: abilitiesOf(name, facts) }] as const];
-  });
-  if (found.length === 0) {
-    throw new SwarmError('failed_precondition', 'no OCI runtime is installed on this host: apt install crun');
-  }
-  return new Map(found);
-}
-
-function chooseRuntime(choice: {
-  readonly paths: EnginePaths;
-  readonly runtimes: ReadonlyMap<string, OciRuntime>;
-  readonly wanted: string | undefined;
-  readonly log: Logger;
-}): string {
-  const { paths, runtimes, wanted, log } = choice;
-  if (wanted !== undefined && !runtimes.has(wanted)) {
-    throw new SwarmError('failed_precondition', `the OCI runtime ${wanted} is not installed on this host`);
-  }
-  const crunWorks = runtimes.has('crun') && makeCrunUsable(paths.runRoot);
-  if (wanted !== undefined) {
-    return wanted;
-  }
-  if (!crunWorks && runtimes.has('runc')) {
-    log.warn({ runtime: 'runc' }, 'crun cannot work with the cgroups of this host, so runc is used');
-    return 'runc';
-  }
-  return 'crun';
 }
 
 function openAppArmor(log: Logger): AppArmor {

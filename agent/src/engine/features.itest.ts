@@ -1,6 +1,7 @@
 import { mkdirSync, readFileSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { Readable } from 'node:stream';
+import { buffer } from 'node:stream/consumers';
 import { setTimeout as pause } from 'node:timers/promises';
 
 import { until } from '@skep/kernel/testing';
@@ -211,6 +212,46 @@ test('files are copied in and out of running and stopped containers and stay ins
   expect(changes).toContainEqual({ path: '/etc/put', kind: 'added' });
   await fixture.remove(id);
 });
+
+test.each(['crun', 'runc'])(
+  'under %s, running containers add nothing to the mounts of the host',
+  async (runtime) => {
+    const { containers } = fixture.engine;
+    const sleeping = { ...sleeper, runtime };
+    const roots = (): readonly string[] =>
+      readFileSync('/proc/self/mounts', 'utf8')
+        .split('\n')
+        .filter((line) => line.includes(`${fixture.root}/`) && line.startsWith('overlay '));
+    const [id, ready] = await Promise.all([
+      fixture.start({ ...sleeping, mounts: [{ type: 'tmpfs', target: '/tmpfs' }] }),
+      containers.create(sleeping).then(async (made) => {
+        await containers.makeReady(made.id);
+        return made.id;
+      }),
+    ]);
+    expect(roots()).toEqual([]);
+    const file = buildTar([{ path: 'early', type: 'file', content: 'here' }]);
+    await containers.putArchive(ready, '/', Readable.from([file]));
+    await containers.start(ready);
+    expect(await fixture.inside(ready, 'cat /early')).toBe('here');
+    await fixture.inside(id, 'echo mine > /own; echo hidden > /tmpfs/not-its-own; rm /bin/true');
+    const { overlay, state } = await containers.inspect(id);
+    expect(overlay.merged).toBe(`/proc/${String(state.pid)}/root`);
+    expect(readFileSync(`${overlay.merged}/own`, 'utf8')).toBe('mine\n');
+    const names = (await buffer(await containers.exportArchive(id))).toString('latin1');
+    expect(['own\0', 'bin/sh\0', 'not-its-own', 'bin/true\0'].map((name) => names.includes(name))).toEqual([
+      true,
+      true,
+      false,
+      false,
+    ]);
+    await until(() => roots().length === 0);
+    await containers.stop(id, { timeoutSeconds: 0 });
+    await containers.start(id);
+    expect(await fixture.inside(id, 'cat /own')).toBe('mine\n');
+    await Promise.all([id, ready].map((each) => fixture.remove(each)));
+  },
+);
 
 test('a commit becomes an image, is pushed, pulled anew, and run', async () => {
   const { containers, images } = fixture.engine;

@@ -173,9 +173,7 @@ describe.each([
         expect((await engine.execs.run(container.id, { cmd: ['true'] })).exitCode).toBe(0);
         await engine.containers.remove(container.id, { force: true });
       }
-      // A conmon that was cut off needs a moment to notice.
-      await until(() => fixture.leftovers().length === 0).catch(() => undefined);
-      expect(fixture.leftovers(), `seed ${String(seed)} round ${String(round)}`).toEqual([]);
+      expect(await fixture.remaining(), `seed ${String(seed)} round ${String(round)}`).toEqual([]);
       await fixture.close();
     }
   });

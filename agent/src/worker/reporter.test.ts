@@ -84,12 +84,27 @@ describe('Reporter', () => {
     expect(log.acked).toEqual([]);
   });
 
-  test('small steps wait a little, so that they go along with what follows', () => {
+  test('steps on the way to a state that somebody waits for are left out, unless they take long', () => {
     reporter.connected();
-    reporter.report('a', status('accepted'));
-    vi.advanceTimersByTime(10);
-    expect(sent).toEqual([]);
-    vi.advanceTimersByTime(40);
-    expect(sent.map(states)).toEqual([['a:accepted']]);
+    reporter.report('quick', status('preparing'));
+    reporter.report('slow', status('preparing'));
+    vi.advanceTimersByTime(50);
+    reporter.report('quick', status('ready'));
+    reporter.report('quick', status('starting'));
+    vi.advanceTimersByTime(50);
+    reporter.report('quick', status('running'));
+    vi.advanceTimersByTime(1);
+    expect(sent.map(states)).toEqual([['quick:running']]);
+    // It is time for the other one, but a batch is on its way.
+    vi.advanceTimersByTime(300);
+    expect(sent).toHaveLength(1);
+    reporter.acknowledged(1);
+    expect(states(sent[1])).toEqual(['slow:preparing']);
+  });
+
+  test('all that waits is told when a session begins', () => {
+    reporter.report('a', status('preparing'));
+    reporter.connected();
+    expect(sent.map(states)).toEqual([['a:preparing']]);
   });
 });

@@ -4,16 +4,13 @@ import type { AgentMessage } from '@skep/wire';
 
 import { processTimers } from './process-timers.ts';
 
-/** States that somebody waits for: they are sent at once. Others may wait a little to go along with them. */
-const URGENT: ReadonlySet<string> = new Set([
-  'running',
-  'complete',
-  'shutdown',
-  'failed',
-  'rejected',
-  'ready',
-]);
-const HOLD_MS = 40;
+/** States that somebody waits for: they are sent at once. */
+const URGENT: ReadonlySet<string> = new Set(['running', 'complete', 'shutdown', 'failed', 'rejected']);
+/**
+ * The steps before them are sent only when they take longer than a start usually does: each is an entry of the managers'
+ * log, and the next state of the same task would wait until it is on their disks.
+ */
+const HOLD_MS = 250;
 const UPDATES_MAX = 2_000;
 
 type StatusMessage = Extract<AgentMessage, { t: 'status' }>;
@@ -37,6 +34,8 @@ export class Reporter {
   #isConnected = false;
   readonly #timers: Timers;
   #cancelHeld: (() => void) | undefined;
+  /** Whether what was held back has waited long enough. */
+  #isHeldDue = false;
   #cancelUrgent: (() => void) | undefined;
 
   constructor(log: ReportLog, send: (message: StatusMessage) => boolean, timers: Timers = processTimers) {
@@ -60,6 +59,7 @@ export class Reporter {
     } else {
       this.#cancelHeld ??= this.#timers.after(HOLD_MS, () => {
         this.#cancelHeld = undefined;
+        this.#isHeldDue = true;
         this.#flush();
       });
     }
@@ -72,6 +72,7 @@ export class Reporter {
 
   connected(): void {
     this.#isConnected = true;
+    this.#isHeldDue = true;
     this.#flush();
   }
 
@@ -113,10 +114,22 @@ export class Reporter {
     }
   }
 
-  #flush(): void {
-    if (this.#waiting.size === 0) {
-      return;
+  /** What goes out now: everything once something was held back for long enough, else what is urgent. */
+  #due(): StatusMessage['updates'] {
+    const due: { taskId: string; status: TaskStatus }[] = [];
+    for (const [taskId, status] of this.#waiting) {
+      if (due.length === UPDATES_MAX) {
+        return due;
+      }
+      if (this.#isHeldDue || URGENT.has(status.state)) {
+        due.push({ taskId, status });
+      }
     }
+    this.#isHeldDue = false;
+    return due;
+  }
+
+  #flush(): void {
     if (!this.#isConnected) {
       this.#persist([...this.#waiting].map(([taskId, status]) => ({ taskId, status })));
       return;
@@ -124,7 +137,10 @@ export class Reporter {
     if (this.#inFlight !== undefined) {
       return;
     }
-    const updates = [...this.#waiting].slice(0, UPDATES_MAX).map(([taskId, status]) => ({ taskId, status }));
+    const updates = this.#due();
+    if (updates.length === 0) {
+      return;
+    }
     updates.forEach(({ taskId }) => this.#waiting.delete(taskId));
     this.#persist(updates);
     this.#batch += 1;

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 
 import { SwarmError } from '@skep/kernel';
-import type { Task, TaskState, TaskStatus } from '@skep/model';
+import type { PortConfig, Task, TaskState, TaskStatus } from '@skep/model';
 
 import { failedStatus, nextStep, type ObservedContainer, type TaskSituation } from './task-machine.ts';
 
@@ -52,13 +52,30 @@ function situation(
   };
 }
 
+const VOLUME = { type: 'volume', source: 'data', target: '/data' } as const;
+const PORT = { protocol: 'tcp', targetPort: 80, publishedPort: 80 } as const;
+
+/** A task that waits until the one before it in its slot has ended. */
+function waitingFor(
+  container: Partial<Task['spec']['container']>,
+  endpointPorts: PortConfig[] = [],
+): TaskSituation {
+  const { task, ...rest } = situation('ready', 'ready', created);
+  const spec = { ...task.spec, container: { ...task.spec.container, ...container } };
+  return { ...rest, task: { ...task, spec, endpointPorts } };
+}
+
 describe('nextStep', () => {
   test.each<[string, TaskSituation, string]>([
     ['an assigned task is accepted', situation('assigned', 'running', none), 'report accepted'],
     ['an accepted task is prepared', situation('accepted', 'running', none), 'report preparing'],
     ['preparing makes the container', situation('preparing', 'running', none), 'prepare'],
     ['a made container is ready', situation('preparing', 'running', created), 'report ready'],
-    ['a ready task waits while it should only be ready', situation('ready', 'ready', created), 'wait'],
+    ['a ready task is made ready to start', situation('ready', 'ready', created), 'makeReady'],
+    ['then it waits', situation('ready', 'ready', created, { isMadeReady: true }), 'wait'],
+    ['what the one before it may hold is not touched', waitingFor({ mounts: [VOLUME] }), 'wait'],
+    ['nor are ports of the host', waitingFor({}, [{ ...PORT, publishMode: 'host' }]), 'wait'],
+    ['other ports are no reason to wait', waitingFor({}, [{ ...PORT, publishMode: 'ingress' }]), 'makeReady'],
     ['a ready task starts when it may', situation('ready', 'running', created), 'report starting'],
     ['starting starts', situation('starting', 'running', created), 'start'],
     ['a started container runs', situation('starting', 'running', running), 'report running'],

@@ -52,6 +52,8 @@ export interface TaskSituation {
   /** What the health check said when this node gave the container up; absent when it did not. */
   readonly health?: HealthState | undefined;
   readonly postStart: PostStart;
+  /** Whether the engine was asked to make the container ready. */
+  readonly isMadeReady?: boolean;
   /** What went wrong before the stop signal. */
   readonly preStopFailure?: string | undefined;
   readonly nowMs: number;
@@ -62,6 +64,8 @@ export type TaskStep =
   | { readonly kind: 'report'; readonly status: TaskStatus }
   /** Pull the image and create the container. */
   | { readonly kind: 'prepare' }
+  /** Do what can be done before the container may start. */
+  | { readonly kind: 'makeReady' }
   | { readonly kind: 'start' }
   /** Run what the service wants run after the start. */
   | { readonly kind: 'postStart' }
@@ -231,6 +235,15 @@ function lost(situation: TaskSituation): TaskStep {
   });
 }
 
+/** Whether a task uses what the one before it in its slot may hold until it has ended: ports of the host, or files. */
+function needsPredecessorsThings({ endpointPorts = [], spec }: Task): boolean {
+  const { mounts = [], secrets = [], configs = [] } = spec.container;
+  return (
+    endpointPorts.some(({ publishMode }) => publishMode === 'host') ||
+    mounts.length + secrets.length + configs.length > 0
+  );
+}
+
 /**
  * What a node must do next for a task: one step at a time, so that each is reported and can be interrupted. The order
  * of states is Swarm's; a state never goes back.
@@ -255,9 +268,10 @@ export function nextStep(situation: TaskSituation): TaskStep {
         ? { kind: 'prepare' }
         : report(situation, { state: 'ready', message: 'prepared' });
     case 'ready':
-      return compareTaskStates(task.desiredState, 'running') < 0
-        ? WAIT
-        : report(situation, { state: 'starting', message: 'starting' });
+      if (compareTaskStates(task.desiredState, 'running') < 0) {
+        return situation.isMadeReady === true || needsPredecessorsThings(task) ? WAIT : { kind: 'makeReady' };
+      }
+      return report(situation, { state: 'starting', message: 'starting' });
     case 'starting':
       return stepStarting(situation);
     default:

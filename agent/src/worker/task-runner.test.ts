@@ -46,6 +46,10 @@ class FakeHost {
         this.calls.push(`create ${name ?? ''}`);
         return Promise.resolve({ id: 'c1', warnings: [] });
       },
+      makeReady: () => {
+        this.calls.push('makeReady');
+        return Promise.resolve();
+      },
       start: () => {
         this.calls.push('start');
         this.#isRunning = true;

@@ -107,6 +107,7 @@ export class TaskRunner {
   #container: ObservedContainer;
   #isWanted = true;
   #isStopping = false;
+  #isMadeReady = false;
   #health: HealthState | undefined;
   readonly #hooks: TaskHooks;
   #isRunning = false;
@@ -203,6 +204,7 @@ export class TaskRunner {
       health: this.#health,
       postStart: this.#hooks.postStartOf(this.#task),
       preStopFailure: this.#hooks.preStopFailure,
+      isMadeReady: this.#isMadeReady,
       nowMs: this.#ports.nowMs(),
     };
   }
@@ -229,6 +231,9 @@ export class TaskRunner {
         return true;
       case 'prepare':
         return this.#try('prepare', () => this.#prepare());
+      case 'makeReady':
+        await this.#makeReady();
+        return true;
       case 'start':
         return this.#try('start', () => this.#start());
       case 'postStart':
@@ -287,6 +292,21 @@ export class TaskRunner {
     const config = toContainerConfig(this.#task, this.#ports.node(), this.#ports.payloads());
     const { id } = await this.#ports.starts.run(() => this.#ports.containers.create(config));
     this.#container = { kind: 'created', id };
+  }
+
+  /** While the task before it ends. What fails here fails again when it is to start, and is told then. */
+  async #makeReady(): Promise<void> {
+    this.#isMadeReady = true;
+    const id = this.containerId ?? '';
+    await this.#ports.networkReady();
+    const made = this.#ports.starts.run(async () => {
+      if (!this.#isObsolete() && this.#task.desiredState === 'ready') {
+        await this.#ports.containers.makeReady(id);
+      }
+    });
+    await made.catch((error: unknown) => {
+      this.#log.debug({ err: errorMessage(error) }, 'container could not be made ready');
+    });
   }
 
   async #start(): Promise<void> {

@@ -84,7 +84,9 @@ describe.skipIf(!hasRelease())('a cluster of the released version', () => {
   }
 
   async function elect(name: string): Promise<void> {
-    await post('h1', '/api/v1/cluster/raft/transfer', { node: name });
+    // One that has just been started may still be learning what it missed: then it cannot take over, and the answer says so.
+    const take = () => post('h1', '/api/v1/cluster/raft/transfer', { node: name });
+    await vi.waitFor(take, { timeout: 30_000, interval: 500 });
     await untilLeads(name);
   }
 

@@ -10,6 +10,7 @@ import {
 } from '@skep/docker-api';
 import { SwarmError, defined } from '@skep/kernel';
 
+import type { ContainerConfig } from '../../engine/api/container-config.ts';
 import type { WaitCondition } from '../../engine/api/container-api.ts';
 import type { DockerApiContext } from '../context.ts';
 import { containerConfigOf } from '../convert/container-config.ts';
@@ -128,6 +129,10 @@ async function list({ engine }: DockerApiContext, exchange: Exchange): Promise<v
   );
 }
 
+/** How long what was made for a start waits for it, while the client that is to ask for it stays connected. */
+const READY_MS = 1_000;
+const LASTING_NETWORKS: ReadonlySet<string> = new Set(['bridge', 'default', 'none']);
+
 async function create(context: DockerApiContext, exchange: Exchange): Promise<void> {
   const json = await exchange.requiredJson();
   const body = parseBody(DockerContainerCreate, json);
@@ -137,10 +142,30 @@ async function create(context: DockerApiContext, exchange: Exchange): Promise<vo
     version: exchange.version,
     echo: readAsGo(DockerContainerCreate, json),
   });
-  const created = await context.engine.containers.create(
+  const { containers } = context.engine;
+  const created = await containers.create(
     await addVolumesFrom(context.engine, config, body.HostConfig?.VolumesFrom ?? []),
   );
   exchange.sendJson(201, { Id: created.id, Warnings: [...created.warnings, ...portWarnings(body)] });
+  if (isStartedNext(config)) {
+    // A fault is told at the start, which comes upon it once more.
+    containers.makeReady(created.id, exchange.connectionEnds(READY_MS)).catch(() => undefined);
+  }
+}
+
+/**
+ * Whether a container is most likely that of a `docker run --rm`, whose start follows within milliseconds, and needs nothing
+ * that could be refused to others if it does not: a port, or a network that they want to remove.
+ */
+function isStartedNext({ autoRemove, network = {} }: ContainerConfig): boolean {
+  const { mode = 'bridge', attachments = [], publications = [], publishAllPorts } = network;
+  const names = [mode, ...attachments.map((attachment) => attachment.network)];
+  return (
+    autoRemove === true &&
+    publications.length === 0 &&
+    publishAllPorts !== true &&
+    names.every((name) => LASTING_NETWORKS.has(name))
+  );
 }
 
 /** Ports of a container that has the host's network are there anyway. */

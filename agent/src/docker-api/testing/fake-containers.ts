@@ -64,6 +64,9 @@ export class FakeContainers implements ContainerApi {
     return found;
   }
 
+  /** What was made ready, and until when. */
+  readonly readied: { readonly ref: string; readonly until: AbortSignal | undefined }[] = [];
+
   async create(config: ContainerConfig): Promise<{ id: string; warnings: readonly string[] }> {
     if (!this.hasImage(config.image)) {
       throw new SwarmError('not_found', `No such image: ${config.image}`);
@@ -94,6 +97,11 @@ export class FakeContainers implements ContainerApi {
       waiters: [],
     });
     return { id, warnings: [] };
+  }
+
+  makeReady(ref: string, until?: AbortSignal): Promise<void> {
+    this.readied.push({ ref, until });
+    return Promise.resolve();
   }
 
   async start(ref: string): Promise<boolean> {

@@ -13,7 +13,13 @@ import type { AttachedInterface, NetworkAttachment, PublishedPort } from './netw
 
 /** Docker's words for the life of a container. */
 export type ContainerStateName =
-  'created' | 'running' | 'paused' | 'restarting' | 'removing' | 'exited' | 'dead';
+  | 'created'
+  | 'running'
+  | 'paused'
+  | 'restarting'
+  | 'removing'
+  | 'exited'
+  | 'dead';
 
 export type HealthStatus = 'none' | 'starting' | 'healthy' | 'unhealthy';
 
@@ -239,6 +245,11 @@ export interface FilesystemChange {
 export interface ContainerApi {
   /** Answers the new container's id. The image must be there already (`not_found` names it). */
   create(config: ContainerConfig): Promise<{ readonly id: string; readonly warnings: readonly string[] }>;
+  /**
+   * Does what a start does before the program begins, so that `start` is over in a moment. The container still counts as
+   * created, and can be removed. When `until` comes before the start, all of it is undone.
+   */
+  makeReady(ref: string, until?: AbortSignal): Promise<void>;
   /** No-op answer `false` when it runs already. `files` replaces the injected files (they do not survive a reboot). */
   start(ref: string, options?: { readonly files?: readonly InjectedFile[] }): Promise<boolean>;
   /** Stop signal, then SIGKILL after the timeout (-1: never). Answers `false` when it was not running. */

@@ -75,6 +75,8 @@ export class BenchHost {
 
   async #start(engine: readonly string[], registryConfig: string): Promise<void> {
     await mkdir(join(this.#root, 'run'), { recursive: true });
+    // In memory, as /run is on every host.
+    await this.run(['mount', '-t', 'tmpfs', 'tmpfs', join(this.#root, 'run')]);
     const isolated = ['--mount', '--net', '--propagation', 'private', '--', 'sh', '-c', HOST_SCRIPT, 'sh'];
     const daemon = spawn('unshare', [...isolated, ...engine], { stdio: ['ignore', 'ignore', 'pipe'] });
     let complaint = '';
@@ -171,12 +173,20 @@ export class BenchHost {
     return { engineMb, perContainerMb: watchersMb };
   }
 
-  /** Removes all containers, ends the engine and takes its files away. */
-  async stop(): Promise<void> {
-    const ids = (await this.docker('ps', '-aq')).split('\n').filter((id) => id !== '');
+  /** The ids of the containers that run, or of all. */
+  async containers(...options: readonly '--all'[]): Promise<readonly string[]> {
+    return (await this.docker('ps', '--quiet', ...options)).split('\n').filter((id) => id !== '');
+  }
+
+  async remove(ids: readonly string[]): Promise<void> {
     for (let i = 0; i < ids.length; i += 100) {
       await this.docker('rm', '-f', ...ids.slice(i, i + 100));
     }
+  }
+
+  /** Removes all containers, ends the engine and takes its files away. */
+  async stop(): Promise<void> {
+    await this.remove(await this.containers('--all'));
     for (const child of this.#children.reverse()) {
       const ended = new Promise((resolve) => child.once('close', resolve));
       child.kill('SIGTERM');
@@ -188,6 +198,7 @@ export class BenchHost {
         rmdirSync(path);
       }
     }
+    await this.run(['umount', '--recursive', join(this.#root, 'run')]);
     await rm(this.#root, { recursive: true, force: true });
   }
 }

@@ -1,27 +1,38 @@
 import { spawnSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { freemem } from 'node:os';
 import { join } from 'node:path';
+import { setTimeout as delay } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 
+import { median, timesBetter, type BenchFigure } from '@skep/kernel/testing';
 import { buildArchive, buildBusyboxImage, buildImage } from '@skep/oci';
 
 import { BenchHost } from './bench-host.ts';
 
 /**
  * The engine beside Docker's, on this machine, in the same run: `npm run bench -- engine [--json] [--no-peer]
- * [--only run,burst,pull,ps,memory] [--folder DIR]`. Builds first: `npm run build`. Root.
+ * [--only run,burst,pull,ps,memory] [--scale 10] [--folder DIR]`. Builds first: `npm run build`. Root. With `--scale`
+ * everything is measured once more at so many times its size: cost is to grow no faster than the work.
  */
 const SECTIONS = ['run', 'burst', 'pull', 'ps', 'memory'] as const;
 type Section = (typeof SECTIONS)[number];
 
 const RUNS = 15;
+/** Containers that lie there while others run, for each step of the scale. */
+const LYING = 100;
 const BURST = 100;
 const LISTED = 500;
 const LAYERS = 10;
 const LAYER_BYTES = 20_000_000;
 const PULLS = 3;
-const BIG_IMAGE = '127.0.0.1:5000/bench/big:1';
+/** What an engine still does after its answer must not count for the other. */
+const SETTLE_MS = 300;
+/** Until memory of what was measured before has been given back. */
+const CALM_MS = 65_000;
+/** What one running container may need with either engine: more of them than fit would measure the swapping. */
+const CONTAINER_BYTES = 12_000_000;
 
 /** One measured figure; `goal` as the issue words it. */
 interface Figure {
@@ -36,19 +47,44 @@ const { values: flags } = parseArgs({
     json: { type: 'boolean' },
     'no-peer': { type: 'boolean' },
     only: { type: 'string' },
+    scale: { type: 'string', default: '1' },
     folder: { type: 'string', default: '/var/tmp' },
   },
 });
 const wanted = new Set<string>(flags.only?.split(',') ?? SECTIONS);
+const scale = Number(flags.scale);
+if (!Number.isInteger(scale) || scale < 1 || scale > 10) {
+  throw new Error(`--scale takes a number from 1 to 10, not ${flags.scale}`);
+}
+const sizes = scale === 1 ? [1] : [1, scale];
 const figures: Figure[] = [];
+/** Containers of the last burst. */
+let running = 0;
+
+function bigImage(size: number): string {
+  return `127.0.0.1:5000/bench/big:${String(size)}`;
+}
 
 function report(figure: Figure): void {
   figures.push(figure);
   if (flags.json !== true) {
     const values = Object.entries(figure.values).map(([name, value]) => `${name} ${value.toFixed(1)}`);
-    const { skep, docker } = figure.values;
-    const ratio = skep === undefined || docker === undefined ? '' : `, ratio ${(skep / docker).toFixed(2)}`;
+    const times = timesBetter(rowOf(figure));
+    const ratio = times === undefined ? '' : `: ${times.toFixed(1)}x as good`;
     console.log(`${figure.name}: ${values.join(', ')} ${figure.unit}${ratio} (goal ${figure.goal})`);
+  }
+}
+
+function rowOf({ name, unit, goal, values }: Figure): BenchFigure {
+  const { skep = Number.NaN, docker } = values;
+  const peer = docker === undefined ? {} : { peer: { name: 'Docker', value: docker } };
+  return { work: name, unit, goal, value: skep, ...peer };
+}
+
+/** Something that a reader should know and that is no figure. */
+function note(text: string): void {
+  if (flags.json !== true) {
+    console.log(text);
   }
 }
 
@@ -56,10 +92,6 @@ async function timed(work: () => Promise<unknown>): Promise<number> {
   const started = performance.now();
   await work();
   return performance.now() - started;
-}
-
-function median(values: readonly number[]): number {
-  return [...values].sort((a, b) => a - b)[values.length >> 1] ?? 0;
 }
 
 /** Runs one measurement on each host in turn, several times, and answers the median of each. */
@@ -71,30 +103,52 @@ async function compare(
   const taken = new Map<string, number[]>(hosts.map(({ name }) => [name, []]));
   for (let index = 0; index < count; index += 1) {
     for (const host of hosts) {
+      await delay(hosts.length > 1 ? SETTLE_MS : 0);
       taken.get(host.name)?.push(await work(host, index));
     }
   }
   return Object.fromEntries([...taken].map(([name, values]) => [name, median(values)]));
 }
 
-async function measureRun(hosts: readonly BenchHost[]): Promise<void> {
-  for (const [network, goal] of [
-    ['bridge', '<= 120 ms'],
-    ['none', '<= 80 ms'],
-  ] as const) {
+async function measureRun(hosts: readonly BenchHost[], size: number): Promise<void> {
+  const lying = size === 1 ? 0 : LYING * size;
+  await Promise.all(hosts.map((host) => fill(host, lying)));
+  for (const network of ['bridge', 'none']) {
     const run = (host: BenchHost): Promise<string> =>
       host.docker('run', '--rm', '--network', network, 'busybox', '/bin/true');
     await Promise.all(hosts.map(run));
     const values = await compare(hosts, RUNS, (host) => timed(() => run(host)));
-    report({ name: `docker run --rm /bin/true, network ${network}`, unit: 'ms', goal, values });
+    const beside = lying === 0 ? '' : `, beside ${String(lying)} containers`;
+    report({
+      name: `docker run --rm /bin/true, network ${network}${beside}`,
+      unit: 'ms',
+      goal: '6x',
+      values,
+    });
+  }
+}
+
+/** Creates containers until there are so many. */
+async function fill(host: BenchHost, count: number): Promise<void> {
+  const there = (await host.containers('--all')).length;
+  for (let index = there; index < count; index += 1) {
+    const body = { Image: 'busybox', Cmd: ['true'] };
+    await host.call('POST', `/containers/create?name=listed${String(index)}`, body);
   }
 }
 
 /** Creates containers, then starts all at one time through the API. They stay for the sections that follow. */
-async function measureBurst(hosts: readonly BenchHost[]): Promise<void> {
+async function measureBurst(hosts: readonly BenchHost[], size: number): Promise<void> {
+  const count = BURST * size;
+  // A bridge has no more than 1,023 ports.
+  await Promise.all(hosts.map(async (host) => host.remove(await host.containers())));
+  if (count * CONTAINER_BYTES * hosts.length > freemem()) {
+    note(`${String(count)} containers at one time: not measured, they do not fit into the free memory`);
+    return;
+  }
   const body = { Image: 'busybox', Cmd: ['sleep', '100000'], StopSignal: 'SIGKILL' };
   const values = await compare(hosts, 1, async (host) => {
-    const names = Array.from({ length: BURST }, (_, index) => `burst${String(index)}`);
+    const names = Array.from({ length: count }, (_, index) => `burst${String(size)}-${String(index)}`);
     const must = async (path: string, content?: unknown): Promise<void> => {
       const answer = await host.call('POST', path, content);
       if (answer.status >= 400) {
@@ -103,50 +157,46 @@ async function measureBurst(hosts: readonly BenchHost[]): Promise<void> {
     };
     await Promise.all(names.map((name) => must(`/containers/create?name=${name}`, body)));
     const ms = await timed(() => Promise.all(names.map((name) => must(`/containers/${name}/start`))));
-    return (BURST * 1000) / ms;
+    return (count * 1000) / ms;
   });
+  running = count;
   report({
-    name: `${String(BURST)} containers started at one time, bridge`,
+    name: `${String(count)} containers started at one time, bridge`,
     unit: '/s',
-    goal: '>= 35/s',
+    goal: '8x',
     values,
   });
 }
 
-async function measurePull(hosts: readonly BenchHost[]): Promise<void> {
+async function measurePull(hosts: readonly BenchHost[], size: number): Promise<void> {
+  const image = bigImage(size);
   const values = await compare(hosts, PULLS, async (host) => {
-    const ms = await timed(() => host.docker('pull', '-q', BIG_IMAGE));
-    await host.docker('rmi', BIG_IMAGE);
+    const ms = await timed(() => host.docker('pull', '-q', image));
+    await host.docker('rmi', image);
     return ms;
   });
-  const size = `${String((LAYERS * LAYER_BYTES) / 1_000_000)} MB in ${String(LAYERS)} layers`;
-  report({ name: `docker pull of ${size}`, unit: 'ms', goal: 'no slower than Docker', values });
+  const extent = `${String((size * LAYERS * LAYER_BYTES) / 1_000_000)} MB in ${String(size * LAYERS)} layers`;
+  report({ name: `docker pull of ${extent}`, unit: 'ms', goal: 'no slower than Docker', values });
 }
 
-async function measureList(hosts: readonly BenchHost[]): Promise<void> {
-  for (const host of hosts) {
-    const there = (await host.docker('ps', '-aq')).split('\n').filter((id) => id !== '').length;
-    for (let index = there; index < LISTED; index += 1) {
-      const body = { Image: 'busybox', Cmd: ['true'] };
-      await host.call('POST', `/containers/create?name=listed${String(index)}`, body);
-    }
-  }
+async function measureList(hosts: readonly BenchHost[], size: number): Promise<void> {
+  const listed = LISTED * size;
+  await Promise.all(hosts.map((host) => fill(host, listed)));
   const values = await compare(hosts, RUNS, (host) => timed(() => host.docker('ps', '-a')));
-  report({ name: `docker ps -a with ${String(LISTED)} containers`, unit: 'ms', goal: '<= 60 ms', values });
+  report({ name: `docker ps -a with ${String(listed)} containers`, unit: 'ms', goal: '<= 60 ms', values });
 }
 
 async function measureMemory(hosts: readonly BenchHost[]): Promise<void> {
-  // Memory of what was measured before is given back after a while.
-  await new Promise((resolve) => setTimeout(resolve, 5000));
+  await delay(CALM_MS);
   const taken = hosts.map((host) => [host.name, host.memory()] as const);
   report({
-    name: `engine's memory (PSS) with ${String(BURST)} containers`,
+    name: `engine's memory (PSS) with ${String(running)} containers`,
     unit: 'MB',
     goal: '<= 110 MB',
     values: Object.fromEntries(taken.map(([name, { engineMb }]) => [name, engineMb])),
   });
   report({
-    name: `beside ${String(BURST)} containers: conmon, or containerd-shim`,
+    name: `beside ${String(running)} containers: conmon, or containerd-shim`,
     unit: 'MB',
     goal: 'reported',
     values: Object.fromEntries(taken.map(([name, { perContainerMb }]) => [name, perContainerMb])),
@@ -171,21 +221,20 @@ async function loadImages(hosts: readonly BenchHost[], root: string): Promise<vo
   writeFileSync(busybox, buildArchive(buildBusyboxImage(), ['busybox:latest']));
   await Promise.all(hosts.map((host) => host.docker('load', '-qi', busybox)));
   const [first] = hosts;
-  if (!wanted.has('pull') || first === undefined) {
-    return;
+  for (const size of wanted.has('pull') && first !== undefined ? sizes : []) {
+    const big = join(root, 'big.tar');
+    const layers = Array.from({ length: size * LAYERS }, (_, index) => [
+      { path: `file-${String(index)}`, type: 'file' as const, content: randomBytes(LAYER_BYTES) },
+    ]);
+    writeFileSync(big, buildArchive(buildImage({ layers }), [bigImage(size)]));
+    await first?.docker('load', '-qi', big);
+    await first?.docker('push', '-q', bigImage(size));
+    await first?.docker('rmi', bigImage(size));
+    rmSync(big);
   }
-  const big = join(root, 'big.tar');
-  const layers = Array.from({ length: LAYERS }, (_, index) => [
-    { path: `file-${String(index)}`, type: 'file' as const, content: randomBytes(LAYER_BYTES) },
-  ]);
-  writeFileSync(big, buildArchive(buildImage({ layers }), [BIG_IMAGE]));
-  await first.docker('load', '-qi', big);
-  await first.docker('push', '-q', BIG_IMAGE);
-  await first.docker('rmi', BIG_IMAGE);
-  rmSync(big);
 }
 
-const MEASURES: Record<Section, (hosts: readonly BenchHost[]) => Promise<void>> = {
+const MEASURES: Record<Section, (hosts: readonly BenchHost[], size: number) => Promise<void>> = {
   run: measureRun,
   pull: measurePull,
   burst: measureBurst,
@@ -203,13 +252,15 @@ async function main(): Promise<void> {
       hosts.push(await BenchHost.docker(`${root}-d`, config));
     }
     await loadImages(hosts, root);
-    for (const [section, measure] of Object.entries(MEASURES)) {
-      if (wanted.has(section)) {
-        await measure(hosts);
+    for (const size of sizes) {
+      for (const [section, measure] of Object.entries(MEASURES)) {
+        if (wanted.has(section)) {
+          await measure(hosts, size);
+        }
       }
     }
     if (flags.json === true) {
-      console.log(JSON.stringify({ peer: hasPeer ? 'docker' : null, figures }));
+      console.log(JSON.stringify({ peer: hasPeer ? 'docker' : null, figures, table: figures.map(rowOf) }));
     }
   } finally {
     await Promise.all(hosts.map((host) => host.stop()));

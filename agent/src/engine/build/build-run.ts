@@ -248,7 +248,9 @@ async function runtimeOf(
   build: Build,
   rewritten: RewrittenDockerfile,
 ): Promise<string> {
-  const runtime = context.runtimes.get(context.defaultRuntime)?.path ?? context.defaultRuntime;
+  const { crun, runc } = context.programs;
+  // The program itself: the builder has other processes than we, and would not find the copy that we start.
+  const runtime = (context.defaultRuntime === 'runc' ? runc : crun)?.path ?? context.defaultRuntime;
   if (!rewritten.text.includes(KEPT_PREFIX)) {
     return runtime;
   }

@@ -220,11 +220,11 @@ describe('the builder', () => {
     expect(names).toContain('d/g\n');
     expect(names.split('\n')).not.toContain('f');
     await files.close();
-    expect(fixture.leftovers()).toEqual([]);
+    expect(await fixture.remaining()).toEqual([]);
     // The engine ends, or is opened after a crash, with one still open.
     await fixture.engine.builds.openFiles(imageId);
     await fixture.close();
-    expect(fixture.leftovers()).toEqual([]);
+    expect(await fixture.remaining()).toEqual([]);
     await fixture.open();
   });
 

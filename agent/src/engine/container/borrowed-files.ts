@@ -1,10 +1,11 @@
 import type { Readable } from 'node:stream';
 
-import { isAlive, type ContainerEntry } from '../state/container-record.ts';
+import type { ContainerEntry } from '../state/container-record.ts';
 import type { EngineContext } from '../state/engine-context.ts';
 import type { ArchiveRoot } from './container-archive.ts';
 import type { ContainerLifecycle } from './container-lifecycle.ts';
-import { mountRootfs, unmountRootfs } from './rootfs.ts';
+import { unmake } from './made-ahead.ts';
+import { giveRootBack, lendRoot, rootOfProcess } from './own-roots.ts';
 import { openMountOfPath } from './stopped-mounts.ts';
 
 interface Loan {
@@ -16,7 +17,6 @@ interface Loan {
 export class BorrowedFiles {
   readonly #context: EngineContext;
   readonly #lifecycle: ContainerLifecycle;
-  readonly #borrowers = new Map<string, number>();
 
   constructor(context: EngineContext, lifecycle: ContainerLifecycle) {
     this.#context = context;
@@ -24,8 +24,9 @@ export class BorrowedFiles {
   }
 
   /**
-   * Works on a container's files as it sees them. A stopped container's root is mounted for the work; when a stream
-   * comes out of it, until the stream has ended. A path in one of its volumes leads there.
+   * Works on a container's files as it sees them, or, without a path, on all that are its own. What is not there for the host is
+   * mounted for the work; when a stream comes out of it, until the stream has ended. A path in one of the volumes of
+   * a stopped container leads there.
    */
   async use<T>(
     wanted: { readonly entry: ContainerEntry; readonly path?: string },
@@ -46,17 +47,17 @@ export class BorrowedFiles {
     }
   }
 
-  /** Mounts the root of a stopped container; the last borrower's release unmounts it. */
   #borrow(entry: ContainerEntry, path: string | undefined): Promise<Loan> {
-    const { id } = entry.record;
     return this.#lifecycle.exclusive(entry, async () => {
-      const { name, state, idMap } = entry.record;
+      // What it has mounted over its files would hide them.
+      await unmake(this.#context, entry);
+      const { name, idMap } = entry.record;
       const owners = { containerName: name, ...(idMap === undefined ? {} : { idMap }) };
-      if (isAlive(state.status)) {
-        return { at: { ...owners, root: `/proc/${String(state.pid)}/root` }, release: () => undefined };
+      const running = rootOfProcess(entry.record);
+      if (running !== undefined && path !== undefined) {
+        return { at: { ...owners, root: running }, release: () => undefined };
       }
-      const rootfs = mountRootfs(this.#context, entry.record);
-      this.#borrowers.set(id, (this.#borrowers.get(id) ?? 0) + 1);
+      const rootfs = lendRoot(this.#context, entry.record);
       const release = once(() => void this.#giveBack(entry));
       try {
         const opened =
@@ -79,17 +80,8 @@ export class BorrowedFiles {
   }
 
   #giveBack(entry: ContainerEntry): Promise<void> {
-    const { id } = entry.record;
     return this.#lifecycle.exclusive(entry, () => {
-      const left = (this.#borrowers.get(id) ?? 1) - 1;
-      if (left > 0) {
-        this.#borrowers.set(id, left);
-      } else {
-        this.#borrowers.delete(id);
-        if (!isAlive(entry.record.state.status)) {
-          unmountRootfs(this.#context.paths, id);
-        }
-      }
+      giveRootBack(this.#context, entry.record);
       return Promise.resolve();
     });
   }

@@ -1,8 +1,9 @@
 import { SwarmError } from '@skep/kernel';
 
 import type { ExitStatus } from '../api/container-api.ts';
-import { processStartTicks } from '../runtime/oci-runtime.ts';
+import { processStartTicks, setFrozen } from '../runtime/oci-runtime.ts';
 import type { ContainerEntry, ContainerRecord } from '../state/container-record.ts';
+import { cgroupsPathOf, type EngineContext } from '../state/engine-context.ts';
 import { parseSignal } from '../state/signals.ts';
 
 export const SIGKILL = 9;
@@ -16,9 +17,9 @@ export function asksToEnd(signal: number, record: Pick<ContainerRecord, 'effecti
 }
 
 /** Signals the container's first process, never another one that has got its number meanwhile. */
-export async function signalContainer(entry: ContainerEntry, signal: number): Promise<void> {
+export function signalContainer(entry: ContainerEntry, signal: number): void {
   const { pid, pidStartTicks } = entry.record.state;
-  if (pid <= 0 || (await processStartTicks(pid)) !== pidStartTicks) {
+  if (pid <= 0 || processStartTicks(pid) !== pidStartTicks) {
     return;
   }
   try {
@@ -27,6 +28,19 @@ export async function signalContainer(entry: ContainerEntry, signal: number): Pr
     if (!(error instanceof Error && 'code' in error && error.code === 'ESRCH')) {
       throw error;
     }
+  }
+}
+
+export async function freeze(context: EngineContext, entry: ContainerEntry): Promise<void> {
+  await setFrozen(context.cgroups, cgroupsPathOf(context, entry.record), true);
+  await context.containers.updateState(entry, { status: 'paused' });
+}
+
+export async function thaw(context: EngineContext, entry: ContainerEntry): Promise<void> {
+  await setFrozen(context.cgroups, cgroupsPathOf(context, entry.record), false);
+  // One that was killed while it was frozen may have ended by now.
+  if (entry.record.state.status === 'paused') {
+    await context.containers.updateState(entry, { status: 'running' });
   }
 }
 

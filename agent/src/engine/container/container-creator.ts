@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import { chownSync, mkdirSync, statSync } from 'node:fs';
-import { mkdir, rm } from 'node:fs/promises';
+import { rm } from 'node:fs/promises';
 import { hostname } from 'node:os';
 import { posix } from 'node:path';
 
@@ -66,7 +66,7 @@ export async function createContainer(
     const idMap = given.namespaces?.user === 'host' ? undefined : context.userNamespaces.remapping;
     const files = storeFiles(paths, given.files ?? [], idMap);
     for (const directory of [paths.upper, paths.work, paths.merged]) {
-      await mkdir(directory, { recursive: true, mode: 0o755 });
+      mkdirSync(directory, { recursive: true, mode: 0o755 });
     }
     // The root of the container looks as its upper directory does.
     chownSync(paths.upper, hostRoot(idMap).uid, hostRoot(idMap).gid);

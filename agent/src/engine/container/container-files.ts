@@ -1,5 +1,15 @@
-import { chmodSync, chownSync, existsSync, mkdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
-import { chown, readFile, writeFile } from 'node:fs/promises';
+import {
+  chmodSync,
+  chownSync,
+  closeSync,
+  existsSync,
+  mkdirSync,
+  openSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs';
 import { dirname, join } from 'node:path';
 
 import { SwarmError } from '@skep/kernel';
@@ -44,20 +54,27 @@ export function renderHosts(
   return `${[...LOCALHOST_LINES, ...extra, ...own].join('\n')}\n`;
 }
 
+/** Files that can be mounted before it is known what is to be in them. */
+export function makeNetworkFiles(paths: ContainerPaths): void {
+  for (const path of [paths.hosts, paths.hostname, paths.resolvConf]) {
+    closeSync(openSync(path, 'a', 0o644));
+  }
+}
+
 /** Writes `hosts`, `hostname` and `resolv.conf`; they are edited in place later, because they are bind mounts. */
-export async function writeNetworkFiles(
+export function writeNetworkFiles(
   paths: ContainerPaths,
   record: ContainerRecord,
   network: PreparedNetwork | undefined,
   links: readonly HostsEntry[],
-): Promise<void> {
+): void {
   const { config, effective } = record;
   const isHostNetwork = config.network?.mode === 'host';
   const gateway = network?.interfaces.find((each) => each.gateway !== undefined)?.gateway;
   const extraHosts = config.network?.extraHosts ?? [];
   const hosts =
     isHostNetwork && extraHosts.length === 0
-      ? await readOptional('/etc/hosts')
+      ? readOptional('/etc/hosts')
       : renderHosts(
           [...links, ...withDomain(network?.hostsEntries ?? [], record)],
           extraHosts,
@@ -65,21 +82,20 @@ export async function writeNetworkFiles(
         );
   const resolvConf =
     network?.resolvConf ??
-    (isHostNetwork || config.network?.mode === 'none' ? await readOptional('/etc/resolv.conf') : '');
-  await Promise.all([
-    writeFile(paths.hosts, hosts, { mode: 0o644 }),
-    writeFile(paths.hostname, `${effective.hostname}\n`, { mode: 0o644 }),
-    writeFile(paths.resolvConf, resolvConf, { mode: 0o644 }),
-  ]);
-  await giveNetworkFiles(paths, record.idMap);
+    (isHostNetwork || config.network?.mode === 'none' ? readOptional('/etc/resolv.conf') : '');
+  writeFileSync(paths.hosts, hosts, { mode: 0o644 });
+  writeFileSync(paths.hostname, `${effective.hostname}\n`, { mode: 0o644 });
+  writeFileSync(paths.resolvConf, resolvConf, { mode: 0o644 });
+  giveNetworkFiles(paths, record.idMap);
 }
 
 /** Its root may edit them, as in any container. */
-async function giveNetworkFiles(paths: ContainerPaths, idMap: IdMap | undefined): Promise<void> {
+function giveNetworkFiles(paths: ContainerPaths, idMap: IdMap | undefined): void {
   if (idMap !== undefined) {
     const { uid, gid } = hostRoot(idMap);
-    const files = [paths.hosts, paths.hostname, paths.resolvConf];
-    await Promise.all(files.map((path) => chown(path, uid, gid)));
+    for (const path of [paths.hosts, paths.hostname, paths.resolvConf]) {
+      chownSync(path, uid, gid);
+    }
   }
 }
 
@@ -97,8 +113,8 @@ function withDomain(
       );
 }
 
-async function readOptional(path: string): Promise<string> {
-  return existsSync(path) ? readFile(path, 'utf8') : '';
+function readOptional(path: string): string {
+  return existsSync(path) ? readFileSync(path, 'utf8') : '';
 }
 
 /** The bind mounts of the three files, unless the user mounts something there. */

@@ -1,34 +1,35 @@
 import { existsSync } from 'node:fs';
-import { mkdir, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 
 import { SwarmError, errorMessage } from '@skep/kernel';
+import { limitConcurrency, type Limiter } from '@skep/oci';
 
 import type { InjectedFile } from '../api/container-config.ts';
-import { setFrozen } from '../runtime/oci-runtime.ts';
 import { isAlive, type ContainerEntry } from '../state/container-record.ts';
-import { cgroupsPathOf, type EngineContext } from '../state/engine-context.ts';
+import type { EngineContext } from '../state/engine-context.ts';
 import { KeyedMutex } from '../state/keyed-mutex.ts';
-import { limitConcurrency, type Limiter } from '../state/limit-concurrency.ts';
 import { parseSignal } from '../state/signals.ts';
 import {
   SIGKILL,
   asksToEnd,
   conflict,
   exitStatusOf,
+  freeze,
   mustBeStarted,
   removalFault,
   requireRunning,
   settlesWithin,
   signalContainer,
+  thaw,
 } from './container-control.ts';
 import { publishContainerEvent } from './container-creator.ts';
 import { storeFiles } from './container-files.ts';
-import { createProcess, letGo } from './container-starter.ts';
+import { ContainerRemoval } from './container-removal.ts';
+import { letGo } from './container-starter.ts';
 import { teardown } from './container-teardown.ts';
-import { removeAnonymousVolumes } from './container-volumes.ts';
 import { ExitWaiters } from './exit-waiters.ts';
-import { publishNetworkEvents } from './network-events.ts';
+import { makeAhead, takeProcess, unmake } from './made-ahead.ts';
+import { tellNetworks } from './network-events.ts';
 import { decideRestart } from './restart-decision.ts';
 import { startFailureExitCode } from './runtime-errors.ts';
 
@@ -58,13 +59,14 @@ export class ContainerLifecycle {
   readonly #limitStarts: Limiter = limitConcurrency(STARTS_MAX);
   readonly #restartTimers = new Map<string, NodeJS.Timeout>();
   readonly #backoffs = new Map<string, number>();
-  readonly #pins = new Map<string, () => void>();
   /** Containers that are stopped only to be started again: they stay, whatever is to happen at their end. */
   readonly #returning = new Set<string>();
+  readonly #removal: ContainerRemoval;
   #isClosed = false;
 
   constructor(context: EngineContext) {
     this.#context = context;
+    this.#removal = new ContainerRemoval(context, this.waiters);
   }
 
   listen(listener: LifecycleListener): void {
@@ -73,12 +75,29 @@ export class ContainerLifecycle {
 
   /** Keeps the image layers of a container from being collected as long as it exists. */
   hold(entry: ContainerEntry): void {
-    this.#pins.set(entry.record.id, this.#context.images.pin(entry.record.chainIds));
+    this.#removal.hold(entry);
   }
 
   /** Runs work on a container when no other change of it is under way. */
   exclusive<T>(entry: ContainerEntry, work: () => Promise<T>): Promise<T> {
     return this.#mutex.run(entry.record.id, work);
+  }
+
+  /** Makes the process of a container that was never started; it goes again when `until` comes before the start. */
+  async makeReady(entry: ContainerEntry, until?: AbortSignal): Promise<void> {
+    await this.exclusive(entry, () =>
+      this.#limitStarts(async () => {
+        if (until?.aborted !== true) {
+          await makeAhead(this.#context, entry);
+        }
+      }),
+    );
+    const goBack = (): void => void this.exclusive(entry, () => unmake(this.#context, entry));
+    if (until?.aborted === true) {
+      goBack();
+    } else {
+      until?.addEventListener('abort', goBack, { once: true });
+    }
   }
 
   /** Starts a container that does not run; false when it runs. */
@@ -170,7 +189,7 @@ export class ContainerLifecycle {
       throw conflict(`cannot kill container: ${record.id}: container ${record.id} is not running`);
     }
     if (!asksToEnd(signal.value, record)) {
-      await signalContainer(entry, signal.value);
+      signalContainer(entry, signal.value);
       publishContainerEvent(this.#context, entry, 'kill', { signal: String(signal.value) });
       return;
     }
@@ -193,8 +212,7 @@ export class ContainerLifecycle {
   async pause(entry: ContainerEntry): Promise<void> {
     await this.exclusive(entry, async () => {
       requireRunning(entry.record, 'is already paused');
-      await setFrozen(this.#context.cgroups, cgroupsPathOf(this.#context, entry.record), true);
-      await this.#context.containers.updateState(entry, { status: 'paused' });
+      await freeze(this.#context, entry);
       publishContainerEvent(this.#context, entry, 'pause');
     });
   }
@@ -205,8 +223,7 @@ export class ContainerLifecycle {
       if (state.status !== 'paused') {
         throw conflict(`container ${id} is not paused`);
       }
-      await setFrozen(this.#context.cgroups, cgroupsPathOf(this.#context, entry.record), false);
-      await this.#context.containers.updateState(entry, { status: 'running' });
+      await thaw(this.#context, entry);
       publishContainerEvent(this.#context, entry, 'unpause');
     });
   }
@@ -233,7 +250,8 @@ export class ContainerLifecycle {
     await this.exclusive(entry, async () => {
       this.#cancelRestart(entry);
       if (this.#context.containers.find(id) !== undefined) {
-        await this.#removeNow(entry, options.removeVolumes ?? false);
+        await this.#removal.remove(entry, options.removeVolumes ?? false);
+        this.#backoffs.delete(id);
       }
     });
   }
@@ -242,14 +260,14 @@ export class ContainerLifecycle {
   async noticeExit(containerId: string): Promise<void> {
     const entry = this.#context.containers.find(containerId);
     if (entry === undefined || this.#isClosed) {
-      await this.#context.exits.forget(containerId);
+      this.#context.exits.forget(containerId);
       return;
     }
     await this.exclusive(entry, async () => {
       if (!isAlive(entry.record.state.status)) {
         return;
       }
-      const exit = await this.#context.exits.read(containerId);
+      const exit = this.#context.exits.read(containerId);
       if (exit !== undefined) {
         await this.#finish(entry, exit.exitCode, exit.finishedAtMs);
       }
@@ -262,7 +280,7 @@ export class ContainerLifecycle {
       if (!isAlive(entry.record.state.status)) {
         return;
       }
-      const exit = await this.#context.exits.read(entry.record.id);
+      const exit = this.#context.exits.read(entry.record.id);
       await this.#finish(entry, exit?.exitCode ?? 137, exit?.finishedAtMs ?? Date.now());
     });
   }
@@ -311,7 +329,7 @@ export class ContainerLifecycle {
     const startedAtMs = Date.now();
     try {
       await this.#limitStarts(async () => {
-        const { pid, pidStartTicks } = await createProcess(this.#context, entry);
+        const { pid, pidStartTicks } = await takeProcess(this.#context, entry);
         entry.health = undefined;
         for (const listener of this.#listeners) {
           await listener.created(entry);
@@ -334,8 +352,8 @@ export class ContainerLifecycle {
       await this.#startFailed(entry, error);
       throw error;
     }
-    this.#context.networks?.running?.(entry.record.id, true);
-    this.#tellNetworks(entry, 'connect');
+    this.#context.networks?.running?.(entry.record.id, true, entry.record.state.pid);
+    tellNetworks(this.#context.events, entry.record, 'connect');
     publishContainerEvent(this.#context, entry, 'start');
     for (const listener of this.#listeners) {
       listener.started(entry);
@@ -366,7 +384,7 @@ export class ContainerLifecycle {
     }
     if (entry.record.config.autoRemove === true) {
       // Clients of `--rm` wait for the removal, also when nothing ever ran.
-      await this.#removeNow(entry, true);
+      await this.#removal.remove(entry, true);
     }
   }
 
@@ -382,14 +400,15 @@ export class ContainerLifecycle {
       ranForMs: finishedAtMs - state.startedAtMs,
       lastBackoffMs: this.#backoffs.get(record.id) ?? 0,
     });
+    const isLeaving =
+      restart === undefined && record.config.autoRemove === true && !this.#returning.has(record.id);
     const status = restart === undefined ? 'exited' : 'restarting';
-    const saved = this.#context.containers.updateState(entry, {
-      status,
-      pid: 0,
-      exitCode,
-      finishedAtMs,
-      isOomKilled,
-    });
+    const end = { status, pid: 0, exitCode, finishedAtMs, isOomKilled } as const;
+    // Of one that goes now only that is written down: until then its exit file tells.
+    const saved = isLeaving ? undefined : this.#context.containers.updateState(entry, end);
+    if (isLeaving) {
+      entry.record = { ...record, state: { ...state, ...end } };
+    }
     if (isOomKilled) {
       publishContainerEvent(this.#context, entry, 'oom');
     }
@@ -400,49 +419,22 @@ export class ContainerLifecycle {
     for (const listener of this.#listeners) {
       listener.ended(entry);
     }
-    this.#context.networks?.running?.(record.id, false);
+    this.#context.networks?.running?.(record.id, false, 0);
     if (restart === undefined) {
       this.#backoffs.delete(record.id);
       this.#settleEnd(entry);
     } else {
       this.waiters.settle(record.id, 'exit', exitStatusOf(entry));
     }
-    await Promise.all([saved, teardown(this.#context, entry, { hasEnded: true })]);
-    this.#tellNetworks(entry, 'disconnect');
-    await this.#context.exits.forget(record.id);
+    if (isLeaving) {
+      await this.#removal.leave(entry);
+    } else {
+      await Promise.all([saved, teardown(this.#context, entry, { hasEnded: true })]);
+      tellNetworks(this.#context.events, entry.record, 'disconnect');
+    }
+    this.#context.exits.forget(record.id);
     if (restart !== undefined) {
       this.scheduleRestart(entry, restart.backoffMs);
-    } else if (record.config.autoRemove === true && !this.#returning.has(record.id)) {
-      await this.#removeNow(entry, true);
-    }
-  }
-
-  #tellNetworks({ record }: ContainerEntry, action: 'connect' | 'disconnect'): void {
-    const interfaces = record.network?.prepared.interfaces ?? [];
-    publishNetworkEvents(this.#context.events, record, { action, interfaces });
-  }
-
-  async #removeNow(entry: ContainerEntry, removeVolumes: boolean): Promise<void> {
-    const { record } = entry;
-    const { paths } = this.#context;
-    const { root, files } = paths.container(record.id);
-    await teardown(this.#context, entry);
-    const trash = join(paths.scratch, `removed-${record.id}`);
-    await mkdir(paths.scratch, { recursive: true });
-    await this.#context.containers.remove(entry);
-    // From here on everything left belongs to nobody and is collected at the next open at the latest.
-    await rename(root, trash).catch(() => undefined);
-    await rm(files, { recursive: true, force: true });
-    this.#pins.get(record.id)?.();
-    this.#pins.delete(record.id);
-    this.#backoffs.delete(record.id);
-    publishContainerEvent(this.#context, entry, 'destroy');
-    this.waiters.settle(record.id, 'removed', exitStatusOf(entry));
-    rm(trash, { recursive: true, force: true }).catch((err: unknown) => {
-      this.#context.log.warn({ err, containerId: record.id }, 'removing a container left files');
-    });
-    if (removeVolumes) {
-      await removeAnonymousVolumes(this.#context, record);
     }
   }
 
@@ -459,12 +451,9 @@ export class ContainerLifecycle {
   /** Sends a signal that is to end a container; a paused one must go on to get it. */
   async #askToEnd(entry: ContainerEntry, signal: number): Promise<void> {
     publishContainerEvent(this.#context, entry, 'kill', { signal: String(signal) });
-    await signalContainer(entry, signal);
+    signalContainer(entry, signal);
     if (entry.record.state.status === 'paused') {
-      await setFrozen(this.#context.cgroups, cgroupsPathOf(this.#context, entry.record), false);
-    }
-    if (entry.record.state.status === 'paused') {
-      await this.#context.containers.updateState(entry, { status: 'running' });
+      await thaw(this.#context, entry);
     }
   }
 

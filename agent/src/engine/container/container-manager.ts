@@ -87,6 +87,10 @@ export class ContainerManager implements ContainerApi {
     return { id: entry.record.id, warnings };
   }
 
+  async makeReady(ref: string, until?: AbortSignal): Promise<void> {
+    await this.#lifecycle.makeReady(this.#resolve(ref), until);
+  }
+
   async start(ref: string, options: { readonly files?: readonly InjectedFile[] } = {}): Promise<boolean> {
     return this.#lifecycle.start(this.#resolve(ref), options.files);
   }
@@ -379,7 +383,7 @@ export class ContainerManager implements ContainerApi {
       if (isAlive(entry.record.state.status)) {
         const hosts = linkedHosts(this.#context.containers, entry.record);
         const paths = this.#context.paths.container(id);
-        await writeNetworkFiles(paths, entry.record, network?.prepared, hosts);
+        writeNetworkFiles(paths, entry.record, network?.prepared, hosts);
       }
     });
   }
@@ -465,7 +469,7 @@ export class ContainerManager implements ContainerApi {
       const request = { ...network.request, attachments };
       await this.#context.containers.update(entry, { config: next, network: { request, prepared } });
       const links = linkedHosts(this.#context.containers, entry.record);
-      await writeNetworkFiles(this.#context.paths.container(id), entry.record, prepared, links);
+      writeNetworkFiles(this.#context.paths.container(id), entry.record, prepared, links);
       this.#tellNetworkChange(id, network.prepared.interfaces, prepared.interfaces);
     });
   }

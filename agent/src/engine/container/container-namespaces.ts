@@ -39,38 +39,61 @@ export function networkRequest(record: ContainerRecord): NetworkRequest | undefi
   };
 }
 
-/** The namespaces that must be there before the runtime makes the others: network and, with a map of owners, user. */
-export async function makeNamespaces(
-  context: EngineContext,
-  entry: ContainerEntry,
-): Promise<{
-  readonly prepared: PreparedNetwork | undefined;
+/** Namespaces that the runtime is to join. */
+export interface MadeNamespaces {
+  /** Undefined when nobody makes a network for the container. */
+  readonly networkPath: string | undefined;
   readonly userNamespacePath: string | undefined;
-}> {
+  /** Its interfaces may come later: settles when nothing is missing, which must be before the process is let go. */
+  readonly network: Promise<PreparedNetwork | undefined>;
+}
+
+/** The namespaces that must be there before the runtime makes the others: network and, with a map of owners, user. */
+export async function makeNamespaces(context: EngineContext, entry: ContainerEntry): Promise<MadeNamespaces> {
   const { record } = entry;
   const request = networkRequest(record);
-  const prepare = async (namespacePath?: string): Promise<PreparedNetwork | undefined> => {
-    const prepared = request && (await requireProvider(context).prepare(request, namespacePath));
+  const prepare = async (
+    namespacePath?: string,
+    opened?: (path: string) => void,
+  ): Promise<PreparedNetwork | undefined> => {
+    const prepared = request && (await requireProvider(context).prepare(request, namespacePath, opened));
     entry.record = { ...entry.record, network: request && prepared && { request, prepared } };
     return prepared;
   };
+  const complete = async (userNamespacePath?: string, namespacePath?: string): Promise<MadeNamespaces> => {
+    const prepared = await prepare(namespacePath);
+    return { networkPath: prepared?.netnsPath, userNamespacePath, network: Promise.resolve(prepared) };
+  };
   if (record.idMap === undefined) {
-    return { prepared: await prepare(), userNamespacePath: undefined };
+    // The runtime sets those, and they may be an interface's.
+    const hasSysctls = Object.keys(request?.sysctls ?? {}).length > 0;
+    return request === undefined || hasSysctls ? complete() : whenOpened(prepare);
   }
   const owner = userNamespaceOwner(context, record);
   if (owner !== undefined) {
-    const userNamespacePath = `/proc/${String(owner.state.pid)}/ns/user`;
-    return { prepared: await prepare(), userNamespacePath };
+    return complete(`/proc/${String(owner.state.pid)}/ns/user`);
   }
   const { userNamespace } = context.paths.container(record.id);
   const held = await holdNamespaces(record.idMap, { withNetwork: request !== undefined });
   try {
     closeSync(openSync(userNamespace, 'w'));
     mount({ source: held.userPath, target: userNamespace, type: 'none', flags: MS_BIND });
-    return { prepared: await prepare(held.networkPath), userNamespacePath: userNamespace };
+    return await complete(userNamespace, held.networkPath);
   } finally {
     held.release();
   }
+}
+
+/** Goes on when the network's namespace is there. */
+async function whenOpened(
+  prepare: (namespacePath: undefined, opened: (path: string) => void) => Promise<PreparedNetwork | undefined>,
+): Promise<MadeNamespaces> {
+  const opened = Promise.withResolvers<string | undefined>();
+  const network = prepare(undefined, opened.resolve);
+  network.then((prepared) => {
+    opened.resolve(prepared?.netnsPath);
+  }, opened.reject);
+  return { networkPath: await opened.promise, userNamespacePath: undefined, network };
 }
 
 function requireProvider(context: EngineContext): NonNullable<EngineContext['networks']> {
@@ -87,14 +110,14 @@ function requireProvider(context: EngineContext): NonNullable<EngineContext['net
 export function chooseNamespaces(
   context: EngineContext,
   record: ContainerRecord,
-  made: { readonly prepared: PreparedNetwork | undefined; readonly userNamespacePath: string | undefined },
+  made: Pick<MadeNamespaces, 'networkPath' | 'userNamespacePath'>,
 ): OciSpecInput['namespaces'] {
-  const { prepared, userNamespacePath } = made;
+  const { networkPath, userNamespacePath } = made;
   const wishes = record.config.namespaces ?? {};
   const mode = record.config.network?.mode;
   const network: NamespaceChoice =
-    prepared !== undefined
-      ? { kind: 'path', path: prepared.netnsPath }
+    networkPath !== undefined
+      ? { kind: 'path', path: networkPath }
       : choose(context, mode === 'none' ? '' : mode, 'net');
   return {
     network,

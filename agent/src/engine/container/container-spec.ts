@@ -4,7 +4,6 @@ import { SwarmError, defined, unwrap } from '@skep/kernel';
 import { isErrno } from '@skep/oci';
 
 import type { ContainerConfig, GpuRequest } from '../api/container-config.ts';
-import type { PreparedNetwork } from '../api/network-provider.ts';
 import type { OciMount, OciSpec } from '../runtime/oci-types.ts';
 import { readInRoot } from '../runtime/system-calls.ts';
 import { chooseGpus, partsOf, type GpuParts } from '../spec/cdi.ts';
@@ -17,7 +16,7 @@ import { cgroupsPathOf, runtimeOf, type EngineContext } from '../state/engine-co
 import { resolveUser } from '../state/user-lookup.ts';
 import { networkFileMounts } from './container-files.ts';
 import { linkedEnvironment } from './container-links.ts';
-import { chooseNamespaces, prepareShm } from './container-namespaces.ts';
+import { chooseNamespaces, prepareShm, type MadeNamespaces } from './container-namespaces.ts';
 import { prepareProfile } from './container-profile.ts';
 import { findInitProgram } from './init-program.ts';
 
@@ -32,10 +31,8 @@ const INIT_TARGET = '/sbin/docker-init';
 export function makeSpec(
   context: EngineContext,
   record: ContainerRecord,
-  made: {
+  made: Pick<MadeNamespaces, 'networkPath' | 'userNamespacePath'> & {
     readonly rootfs: string;
-    readonly prepared: PreparedNetwork | undefined;
-    readonly userNamespacePath: string | undefined;
     readonly binds: readonly OciMount[];
   },
 ): OciSpec {

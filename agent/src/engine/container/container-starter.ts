@@ -1,23 +1,23 @@
-import { chownSync, statSync } from 'node:fs';
-import { mkdir, writeFile } from 'node:fs/promises';
+import { chownSync, mkdirSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 import { defined } from '@skep/kernel';
 import { toHostOwner } from '@skep/oci';
 
-import { startConmon } from '../runtime/conmon.ts';
+import { startConmon, type ConmonRequest, type WaitingConmon } from '../runtime/conmon.ts';
 import { processStartTicks, startContainer } from '../runtime/oci-runtime.ts';
 import { unmount } from '../runtime/system-calls.ts';
 import type { ContainerEntry, ContainerRecord } from '../state/container-record.ts';
 import { runtimeOf, type EngineContext } from '../state/engine-context.ts';
 import { letRootPass } from '../state/user-namespaces.ts';
-import { writeNetworkFiles } from './container-files.ts';
+import { makeNetworkFiles, writeNetworkFiles } from './container-files.ts';
 import { linkedHosts } from './container-links.ts';
 import { prepareMounts } from './container-mounts.ts';
-import { makeNamespaces } from './container-namespaces.ts';
+import { makeNamespaces, type MadeNamespaces } from './container-namespaces.ts';
 import { makeSpec, requireFilter } from './container-spec.ts';
 import { teardown } from './container-teardown.ts';
 import { hardLimit, logLimits } from './log-rotation.ts';
+import { leaveRootTo } from './own-roots.ts';
 import { mountRootfs } from './rootfs.ts';
 import { translateRuntimeError } from './runtime-errors.ts';
 
@@ -34,50 +34,69 @@ export interface CreatedProcess {
 export async function createProcess(context: EngineContext, entry: ContainerEntry): Promise<CreatedProcess> {
   const { record } = entry;
   const paths = context.paths.container(record.id);
+  let conmon: WaitingConmon | undefined;
+  let network: MadeNamespaces['network'] | undefined;
   try {
-    await Promise.all([
-      mkdir(paths.bundle, { recursive: true, mode: 0o700 }),
-      context.exits.forget(record.id),
-    ]);
+    mkdirSync(paths.bundle, { recursive: true, mode: 0o700 });
+    context.exits.forget(record.id);
+    conmon = startConmon(conmonRequest(context, record));
     if (record.idMap !== undefined) {
       context.userNamespaces.requirePassing(record.idMap, record.name);
       letRootPass(paths.bundle, record.idMap);
     }
-    const rootfs = mountRootfs(context, record);
-    const { prepared, userNamespacePath } = await makeNamespaces(context, entry);
-    const [binds] = await Promise.all([
-      prepareMounts(context, record, rootfs),
-      writeNetworkFiles(paths, record, prepared, linkedHosts(context.containers, record)),
-    ]);
-    const spec = makeSpec(context, entry.record, { rootfs, prepared, userNamespacePath, binds });
-    await writeFile(join(paths.bundle, 'config.json'), JSON.stringify(spec), { mode: 0o600 });
-    const limits = logLimits(record.config.logging);
-    const pid = await startConmon(
-      defined({
-        conmonPath: context.conmonPath,
-        runtime: runtimeOf(context, record),
-        containerId: record.id,
-        sessionId: record.id,
-        bundle: paths.bundle,
-        exitDirectory: context.paths.exits,
-        logPath: record.config.logging?.driver === 'none' ? undefined : paths.log,
-        logBytesMax: limits === undefined ? undefined : hardLimit(limits),
-        tty: record.config.tty ?? false,
-        stdin: record.config.openStdin ?? false,
-        leaveStdinOpen: record.config.tty === true || record.config.stdinOnce !== true,
-      }),
-    );
+    const rootfs = mountRootfs(context, record, { isPassing: record.config.autoRemove === true });
+    const namespaces = await makeNamespaces(context, entry);
+    network = namespaces.network;
+    makeNetworkFiles(paths);
+    const binds = await prepareMounts(context, record, rootfs);
+    const spec = makeSpec(context, record, { ...namespaces, rootfs, binds });
+    writeFileSync(join(paths.bundle, 'config.json'), JSON.stringify(spec), { mode: 0o600 });
+    const waiting = conmon;
+    conmon = undefined;
+    // The interfaces come while the runtime loads: only the process needs them, and it waits to be let go.
+    const connected = network.then((prepared) => {
+      writeNetworkFiles(paths, record, prepared, linkedHosts(context.containers, record));
+    });
+    const [, pid] = await bothEnded(connected, waiting.create());
+    leaveRootTo(pid, context, record);
     unmount(paths.userNamespace);
     requireFilter(spec, { pid, runtime: record.runtime });
     if (record.idMap !== undefined && record.config.tty !== true) {
       giveStdio(pid, toHostOwner(record.idMap, spec.process.user));
     }
-    const pidStartTicks = (await processStartTicks(pid)) ?? 0;
+    const pidStartTicks = processStartTicks(pid) ?? 0;
     return { pid, pidStartTicks };
   } catch (error: unknown) {
+    conmon?.cancel();
+    await network?.catch(() => undefined);
     await teardown(context, entry);
     throw translateRuntimeError(error, programOf(record));
   }
+}
+
+/** What both answer, or the first one's error when neither is at work any more: nothing is unmade that is still being made. */
+async function bothEnded<T, U>(first: Promise<T>, second: Promise<U>): Promise<[T, U]> {
+  await Promise.allSettled([first, second]);
+  return Promise.all([first, second]);
+}
+
+function conmonRequest(context: EngineContext, record: ContainerRecord): ConmonRequest {
+  const { config, id } = record;
+  const { bundle, log } = context.paths.container(id);
+  const limits = logLimits(config.logging);
+  return defined({
+    conmonPath: context.conmonPath,
+    runtime: runtimeOf(context, record),
+    containerId: id,
+    sessionId: id,
+    bundle,
+    exitDirectory: context.paths.exits,
+    logPath: config.logging?.driver === 'none' ? undefined : log,
+    logBytesMax: limits === undefined ? undefined : hardLimit(limits),
+    tty: config.tty ?? false,
+    stdin: config.openStdin ?? false,
+    leaveStdinOpen: config.tty === true || config.stdinOnce !== true,
+  });
 }
 
 /**

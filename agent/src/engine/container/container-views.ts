@@ -9,6 +9,7 @@ import type {
 } from '../api/container-api.ts';
 import type { ContainerEntry, ContainerRecord, ResolvedMount } from '../state/container-record.ts';
 import type { EnginePaths } from '../state/engine-paths.ts';
+import { rootOfProcess } from './own-roots.ts';
 
 /** The state of a container as callers see it. */
 export function toState(entry: ContainerEntry): ContainerState {
@@ -92,7 +93,12 @@ export function toDetails(
     restartCount: record.state.restartCount,
     runtime: record.runtime,
     paths: { log: own.log, hosts: own.hosts, hostname: own.hostname, resolvConf: own.resolvConf },
-    overlay: { lower: record.lower, upper: own.upper, work: own.work, merged: own.merged },
+    overlay: {
+      lower: record.lower,
+      upper: own.upper,
+      work: own.work,
+      merged: rootOfProcess(record) ?? own.merged,
+    },
     netnsPath: record.network?.prepared.netnsPath ?? '',
     execIds: about.execIds,
     ...(about.appArmorProfile === undefined ? {} : { appArmorProfile: about.appArmorProfile }),

@@ -2,6 +2,15 @@ import type { AttachedInterface } from '../api/network-provider.ts';
 import type { ContainerRecord } from '../state/container-record.ts';
 import type { EventBus } from '../state/event-bus.ts';
 
+/** Tells that a container has joined or left all networks it has. */
+export function tellNetworks(
+  events: EventBus,
+  record: Pick<ContainerRecord, 'id' | 'network'>,
+  action: 'connect' | 'disconnect',
+): void {
+  publishNetworkEvents(events, record, { action, interfaces: record.network?.prepared.interfaces ?? [] });
+}
+
 /** Tells that a container has joined or left networks. */
 export function publishNetworkEvents(
   events: EventBus,

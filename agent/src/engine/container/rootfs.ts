@@ -1,5 +1,7 @@
-import { closeSync, constants, mkdirSync, openSync, statSync } from 'node:fs';
+import { closeSync, constants, mkdirSync, openSync, rmSync, statSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
+
+import { isSwarmError } from '@skep/kernel';
 
 import { MS_RDONLY, mount, unmount } from '../runtime/system-calls.ts';
 import type { ContainerRecord } from '../state/container-record.ts';
@@ -16,29 +18,27 @@ interface Overlay {
   readonly upper: string;
   readonly work: string;
   readonly merged: string;
+  /** Nothing written needs to last when the host fails: the kernel need not bring it to the disk at the end. */
+  readonly isPassing: boolean;
 }
 
 /**
  * Mounts a container's root file system and answers its path. Mounted already is fine. With a map of owners the layers
  * lie below it as the container is to see them: they are mounted mapped for a moment, and the overlay keeps what it was
- * given. Its own directory has the owners of the host.
+ * given. Its own directory has the owners of the host. `isPassing` is for one that does not outlive this run.
  */
 export function mountRootfs(
   { paths, userNamespaces }: Pick<EngineContext, 'paths' | 'userNamespaces'>,
   record: ContainerRecord,
+  { isPassing = false }: { readonly isPassing?: boolean } = {},
 ): string {
   const { root, upper, work, merged, mapped } = paths.container(record.id);
   if (isMounted(merged)) {
     return merged;
   }
-  let lower = record.lower;
-  if (lower.length === 0) {
-    const empty = join(root, 'empty');
-    mkdirSync(empty, { recursive: true });
-    lower = [empty];
-  }
+  const lower = layersOf(record, root);
   if (record.idMap === undefined) {
-    mountOverlay({ lower, upper, work, merged });
+    mountOverlay({ lower, upper, work, merged, isPassing });
     return merged;
   }
   // A mapped directory on the way must have owners that the map knows: the directories above these two need not.
@@ -48,13 +48,45 @@ export function mountRootfs(
       const index = trees.findIndex((tree) => path === tree || dirname(path) === tree);
       return join(targets[index] ?? '', relative(trees[index] ?? '', path));
     });
-    mountOverlay({ lower: below, upper, work, merged });
+    mountOverlay({ lower: below, upper, work, merged, isPassing });
   });
   return merged;
 }
 
-function mountOverlay({ lower, upper, work, merged }: Overlay): void {
-  mountLayers(lower, merged, { data: `upperdir=${upper},workdir=${work},`, flags: 0 });
+function layersOf({ lower }: ContainerRecord, root: string): readonly string[] {
+  if (lower.length > 0) {
+    return lower;
+  }
+  const empty = join(root, 'empty');
+  mkdirSync(empty, { recursive: true });
+  return [empty];
+}
+
+/** Mounts what a running container has made of its image, to be read only; the container goes on with its own mount. */
+export function mountChanges(paths: EnginePaths, record: ContainerRecord): string {
+  const { root, upper, merged } = paths.container(record.id);
+  if (!isMounted(merged)) {
+    mountReadOnly([upper, ...layersOf(record, root)], merged);
+  }
+  return merged;
+}
+
+function mountOverlay({ lower, upper, work, merged, isPassing }: Overlay): void {
+  const data = `upperdir=${upper},workdir=${work},`;
+  // The kernel's mark that such a mount was there: it mounts over none.
+  rmSync(join(work, 'work', 'incompat'), { recursive: true, force: true });
+  if (isPassing) {
+    try {
+      mountLayers(lower, merged, { data: `${data}volatile,`, flags: 0 });
+      return;
+    } catch (error: unknown) {
+      // Linux before 5.10 does not know the word.
+      if (!isSwarmError(error) || error.details['errno'] !== 'EINVAL') {
+        throw error;
+      }
+    }
+  }
+  mountLayers(lower, merged, { data, flags: 0 });
 }
 
 /** Mounts layers, the highest first, so that nobody can write to them. */

@@ -1,5 +1,5 @@
 import { fstatSync } from 'node:fs';
-import { setTimeout as delay } from 'node:timers/promises';
+import { setImmediate as nextTurn, setTimeout as delay } from 'node:timers/promises';
 
 import { exchangeNetlink } from './system-calls.ts';
 
@@ -14,6 +14,8 @@ const NO_COOKIE = 0xffffffff;
 const HEADER_BYTES = 16;
 const ATTRIBUTES_AT = HEADER_BYTES + 16;
 
+/** conmon usually accepts within a fraction of a millisecond: so often it is asked without a pause. */
+const EAGER_LOOKS = 20;
 const POLL_MS = 1;
 /** Longer than a loaded machine keeps conmon waiting; shorter than a person waits for a container. */
 const DEADLINE_MS = 2000;
@@ -25,12 +27,13 @@ const DEADLINE_MS = 2000;
 export async function whenAccepted(fd: number): Promise<void> {
   const inode = fstatSync(fd).ino;
   const deadline = performance.now() + DEADLINE_MS;
-  while (peerInode(exchangeNetlink(NETLINK_SOCK_DIAG, peerRequest(inode))) === 0) {
-    if (performance.now() > deadline) {
-      return;
-    }
-    await delay(POLL_MS);
+  for (let look = 1; isUnaccepted(inode) && performance.now() < deadline; look += 1) {
+    await (look < EAGER_LOOKS ? nextTurn() : delay(POLL_MS));
   }
+}
+
+function isUnaccepted(inode: number): boolean {
+  return peerInode(exchangeNetlink(NETLINK_SOCK_DIAG, peerRequest(inode))) === 0;
 }
 
 /** sock_diag(7): asks for the peer of the unix socket with this inode. */

@@ -1,4 +1,4 @@
-import { closeSync } from 'node:fs';
+import { closeSync, writeFileSync, writeSync } from 'node:fs';
 import { Socket } from 'node:net';
 import type { Readable } from 'node:stream';
 
@@ -11,6 +11,7 @@ import type { RuntimeAbilities } from './program-rules.ts';
 const START_TIMEOUT_MS = 60_000;
 const ANSWER_BYTES_MAX = 64 * 1024;
 const SYNC_FD = 3;
+const START_FD = 4;
 
 const answerSchema = z.object({
   data: z.int().optional(),
@@ -21,7 +22,8 @@ const answerSchema = z.object({
 /** One OCI runtime program and where it keeps its state. */
 export interface OciRuntime {
   readonly name: string;
-  readonly path: string;
+  /** What is started for it. */
+  readonly program: { readonly path: string };
   readonly stateRoot: string;
   readonly abilities: RuntimeAbilities;
 }
@@ -47,50 +49,98 @@ export interface ConmonRequest {
   readonly execProcessPath?: string;
 }
 
+/** A `conmon` that has been loaded and waits for what it is to run. One of the two is to be called, once. */
+export interface WaitingConmon {
+  /**
+   * Lets it create the container with the OCI runtime; the bundle must be complete. Answers the pid of the container's
+   * process. Errors carry the runtime's own message.
+   */
+  create(): Promise<number>;
+  /** Ends it before it has done anything. */
+  cancel(): void;
+}
+
+/** Monitors that this process has started, by session: they are its children as long as their containers run. */
+const monitors = new Map<string, number>();
+
 /**
- * Starts a `conmon`, which creates the container (or runs the exec) with the OCI runtime, keeps its log and terminal,
- * and stays its parent when this process ends: it makes its own session and leaves our process group.
- * Answers the pid of the container's process. Errors carry the runtime's own message.
+ * Starts a `conmon`, which is to create the container, keeps its log and terminal, and goes on when this process ends: it
+ * has a session of its own. It loads while the bundle, which must be there, is still being filled.
  */
-export async function startConmon(request: ConmonRequest): Promise<number> {
-  const { readEnd, writeEnd } = openPipe();
-  const answered = readAnswer(new Socket({ fd: readEnd, readable: true, writable: false }));
-  let conmon: number;
+export function startConmon(request: ConmonRequest): WaitingConmon {
+  const answer = openPipe();
+  const gate = openPipe();
+  let pid: number;
   try {
-    conmon = startProgram({
+    pid = startProgram({
       command: request.conmonPath,
       args: conmonArguments(request),
       directory: request.bundle,
       isSessionLeader: true,
-      descriptors: new Map([[SYNC_FD, writeEnd]]),
+      descriptors: new Map([
+        [SYNC_FD, answer.writeEnd],
+        [START_FD, gate.readEnd],
+      ]),
       environment: {
         PATH: process.env['PATH'] ?? '/usr/sbin:/usr/bin:/sbin:/bin',
         _OCI_SYNCPIPE: String(SYNC_FD),
+        _OCI_STARTPIPE: String(START_FD),
       },
     });
   } catch (cause) {
-    answered.catch(() => undefined);
+    closeSync(answer.readEnd);
+    closeSync(gate.writeEnd);
     throw new SwarmError('failed_precondition', `cannot run ${request.conmonPath}: is conmon installed?`, {
       cause,
     });
   } finally {
-    closeSync(writeEnd);
+    closeSync(answer.writeEnd);
+    closeSync(gate.readEnd);
   }
-  // It forks itself off at once: what we started has ended when the answer comes.
-  const answer = await answered.finally(() => {
-    reapLater(conmon);
-  });
+  monitors.set(request.sessionId, pid);
+  return {
+    create: async () => {
+      // Whoever looks for it finds it by this file, which it writes only when it forks itself off.
+      writeFileSync(`${request.bundle}/conmon.pid`, String(pid), { mode: 0o600 });
+      openGate(gate.writeEnd);
+      return pidOf(await readAnswer(new Socket({ fd: answer.readEnd, readable: true, writable: false })));
+    },
+    cancel: () => {
+      // First: a gate that is closed counts as open.
+      process.kill(pid, 'SIGKILL');
+      closeSync(gate.writeEnd);
+      closeSync(answer.readEnd);
+      forgetConmon(request.sessionId);
+    },
+  };
+}
+
+function openGate(fd: number): void {
+  try {
+    writeSync(fd, 'x');
+  } catch {
+    // It has ended already: its answer is missing, and says so.
+  } finally {
+    closeSync(fd);
+  }
+}
+
+function pidOf(answer: z.infer<typeof answerSchema>): number {
   const pid = answer.data ?? answer.pid ?? -1;
   if (pid <= 0) {
-    throw new SwarmError(
-      'failed_precondition',
-      cleanRuntimeMessage(answer.message ?? 'the runtime said nothing'),
-      {
-        temporary: false,
-      },
-    );
+    const reason = cleanRuntimeMessage(answer.message ?? 'the runtime said nothing');
+    throw new SwarmError('failed_precondition', reason, { temporary: false });
   }
   return pid;
+}
+
+/** Takes note that a session's monitor is about to end, if it was started here. */
+export function forgetConmon(sessionId: string): void {
+  const pid = monitors.get(sessionId);
+  if (pid !== undefined) {
+    monitors.delete(sessionId);
+    reapLater(pid);
+  }
 }
 
 function conmonArguments(request: ConmonRequest): string[] {
@@ -98,7 +148,8 @@ function conmonArguments(request: ConmonRequest): string[] {
   return [
     ...['--api-version', '1', '-c', request.containerId, '-u', request.sessionId, '-n', request.containerId],
     ...['-b', bundle, ...runtimeArguments(runtime, bundle)],
-    ...['-p', `${bundle}/pid`, '-P', `${bundle}/conmon.pid`],
+    // Forked once: the second time is for those who wait for it to leave them.
+    ...['--sync', '-p', `${bundle}/pid`],
     ...['--exit-dir', request.exitDirectory, '--persist-dir', bundle, '--full-attach', '--no-sync-log'],
     ...['--log-level', 'error', '-l', request.logPath === undefined ? 'none' : `k8s-file:${request.logPath}`],
     ...(request.logBytesMax === undefined ? [] : ['--log-size-max', String(request.logBytesMax)]),
@@ -119,7 +170,7 @@ export function runtimeArguments(runtime: OciRuntime, directory: string): string
     runtime.stateRoot,
     ...(runtime.name === 'runc' ? ['--log', `${directory}/runtime.log`] : []),
   ];
-  return ['-r', runtime.path, ...own.flatMap((argument) => ['--runtime-arg', argument])];
+  return ['-r', runtime.program.path, ...own.flatMap((argument) => ['--runtime-arg', argument])];
 }
 
 /** Reads conmon's answer: one line of JSON on one of its pipes. */

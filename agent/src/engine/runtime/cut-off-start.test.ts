@@ -43,8 +43,8 @@ test('ends the conmon of the bundle with all it has started, and no other', asyn
   const [conmon, runtime] = await startConmonLike('mine');
   const [other, othersRuntime] = await startConmonLike('mine-too');
   await endCutOffStart(join(folder, 'mine'));
-  expect([await processStartTicks(conmon), await processStartTicks(runtime)]).toEqual([undefined, undefined]);
-  expect(await processStartTicks(other)).toBeGreaterThan(0);
+  expect([processStartTicks(conmon), processStartTicks(runtime)]).toEqual([undefined, undefined]);
+  expect(processStartTicks(other)).toBeGreaterThan(0);
   process.kill(othersRuntime, 'SIGKILL');
 });
 
@@ -60,8 +60,8 @@ test('of the execs that a killed engine has left, only the terminals that it alo
   const [, shell] = await startConmonLike('execs/shell');
   const [, detached] = await startConmonLike('execs/detached');
   await endLeftExecs(execs, pino({ level: 'silent' }));
-  expect(await processStartTicks(shell)).toBeUndefined();
-  expect(await processStartTicks(detached)).toBeGreaterThan(0);
+  expect(processStartTicks(shell)).toBeUndefined();
+  expect(processStartTicks(detached)).toBeGreaterThan(0);
   expect(await readdir(execs)).toEqual([]);
   process.kill(detached, 'SIGKILL');
 });

@@ -42,7 +42,7 @@ export async function endCutOffStart(bundle: string): Promise<void> {
     }
     // The parent first: it must not take note of how its children end.
     for (const seen of found) {
-      await kill(seen);
+      kill(seen);
     }
     await delay(POLL_MS);
   }
@@ -96,8 +96,8 @@ async function see(name: string): Promise<Seen | undefined> {
     : { pid: Number(name), parent, startTicks: Number(startTicks), arguments: (cmdline ?? '').split('\0') };
 }
 
-async function kill({ pid, startTicks }: Seen): Promise<void> {
-  if ((await processStartTicks(pid)) === startTicks) {
+function kill({ pid, startTicks }: Seen): void {
+  if (processStartTicks(pid) === startTicks) {
     try {
       process.kill(pid, 'SIGKILL');
     } catch {

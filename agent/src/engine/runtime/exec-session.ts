@@ -59,7 +59,7 @@ export async function runPipedExec(request: ExecRequest): Promise<RunningExec> {
   const pidPath = join(request.directory, 'pid');
   const args = ['--root', request.runtime.stateRoot, '--log', logPath, '--log-format', 'text'];
   const child = spawn(
-    request.runtime.path,
+    request.runtime.program.path,
     [...args, 'exec', '--process', processPath, '--pid-file', pidPath, request.containerId],
     { stdio: [request.wantsStdin ? 'pipe' : 'ignore', 'pipe', 'pipe'], detached: true },
   );
@@ -194,12 +194,11 @@ async function waitForExit(request: ExecRequest): Promise<number> {
   const exits = join(request.directory, 'exits');
   const exitCode = await new Promise<number>((resolve) => {
     const look = (): void => {
-      void watcher.read(request.containerId).then((exit) => {
-        if (exit !== undefined) {
-          watcher.stop();
-          resolve(exit.exitCode);
-        }
-      });
+      const exit = watcher.read(request.containerId);
+      if (exit !== undefined) {
+        watcher.stop();
+        resolve(exit.exitCode);
+      }
     };
     const watcher = new ExitWatcher(exits, look);
     watcher.start();

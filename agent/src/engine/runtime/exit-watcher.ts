@@ -1,5 +1,5 @@
-import { watch, type FSWatcher } from 'node:fs';
-import { readFile, readdir, rm, stat } from 'node:fs/promises';
+import { readFileSync, rmSync, statSync, watch, type FSWatcher } from 'node:fs';
+import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 
 import { isErrno } from '@skep/oci';
@@ -44,13 +44,14 @@ export class ExitWatcher {
     clearInterval(this.#timer);
   }
 
-  /** What conmon wrote, or undefined when the container has not ended. */
-  async read(containerId: string): Promise<ExitFile | undefined> {
+  /** What conmon wrote, or undefined when the container has not ended. The directory is in memory: nobody waits. */
+  read(containerId: string): ExitFile | undefined {
     const path = join(this.#directory, containerId);
     try {
-      const [text, { mtimeMs }] = await Promise.all([readFile(path, 'utf8'), stat(path)]);
-      const exitCode = Number.parseInt(text.trim(), 10);
-      return Number.isNaN(exitCode) ? undefined : { exitCode, finishedAtMs: Math.round(mtimeMs) };
+      const exitCode = Number.parseInt(readFileSync(path, 'utf8').trim(), 10);
+      return Number.isNaN(exitCode)
+        ? undefined
+        : { exitCode, finishedAtMs: Math.round(statSync(path).mtimeMs) };
     } catch (error: unknown) {
       if (isErrno(error, 'ENOENT')) {
         return undefined;
@@ -60,8 +61,8 @@ export class ExitWatcher {
   }
 
   /** Forgets an exit, before the container starts anew or when it is removed. */
-  async forget(containerId: string): Promise<void> {
-    await rm(join(this.#directory, containerId), { force: true });
+  forget(containerId: string): void {
+    rmSync(join(this.#directory, containerId), { force: true });
   }
 
   async #sweep(): Promise<void> {

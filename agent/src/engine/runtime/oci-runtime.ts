@@ -1,6 +1,15 @@
 import { spawn } from 'node:child_process';
-import { closeSync, constants, openSync, unlinkSync, writeSync } from 'node:fs';
-import { readFile, rm, rmdir, writeFile } from 'node:fs/promises';
+import {
+  closeSync,
+  constants,
+  openSync,
+  readFileSync,
+  rmSync,
+  rmdirSync,
+  unlinkSync,
+  writeSync,
+} from 'node:fs';
+import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 
@@ -18,8 +27,9 @@ const REFREEZE_POLLS = 10;
 
 /** Runs one command of the OCI runtime to its end; the runtime's message is the error's. */
 export function runRuntime(runtime: OciRuntime, args: readonly string[]): Promise<void> {
+  const { path } = runtime.program;
   return new Promise((resolve, reject) => {
-    const child = spawn(runtime.path, ['--root', runtime.stateRoot, ...args], {
+    const child = spawn(path, ['--root', runtime.stateRoot, ...args], {
       stdio: ['ignore', 'ignore', 'pipe'],
       timeout: COMMAND_TIMEOUT_MS,
       killSignal: 'SIGKILL',
@@ -30,7 +40,7 @@ export function runRuntime(runtime: OciRuntime, args: readonly string[]): Promis
     });
     child.once('error', (cause) => {
       reject(
-        new SwarmError('failed_precondition', `cannot run ${runtime.path}: is ${runtime.name} installed?`, {
+        new SwarmError('failed_precondition', `cannot run ${path}: is ${runtime.name} installed?`, {
           cause,
         }),
       );
@@ -84,14 +94,14 @@ function openGate(fifo: string): boolean {
  * Removes the cgroup and the runtime's state of a container whose processes have all ended, without a program start.
  * False when something is still there: then the runtime has to do it.
  */
-export async function removeEndedContainer(
+export function removeEndedContainer(
   runtime: OciRuntime,
   containerId: string,
   cgroups: readonly string[],
-): Promise<boolean> {
+): boolean {
   for (const directory of cgroups) {
     try {
-      await rmdir(directory);
+      rmdirSync(directory);
     } catch (error: unknown) {
       if (isErrno(error, 'EBUSY') || isErrno(error, 'ENOTEMPTY')) {
         return false;
@@ -101,7 +111,7 @@ export async function removeEndedContainer(
       }
     }
   }
-  await rm(join(runtime.stateRoot, containerId), { recursive: true, force: true });
+  rmSync(join(runtime.stateRoot, containerId), { recursive: true, force: true });
   return true;
 }
 
@@ -191,10 +201,13 @@ async function hasState(host: CgroupHost, directory: string, wanted: string): Pr
   return new RegExp(`^frozen ${wanted}$`, 'm').test(events);
 }
 
-/** Start time of a process in clock ticks since boot, or undefined when it has ended: nothing can be sent to it. */
-export async function processStartTicks(pid: number): Promise<number | undefined> {
+/**
+ * Start time of a process in clock ticks since boot, or undefined when it has ended: nothing can be sent to it. The kernel
+ * answers from its memory, in less time than it takes to hand the question to another thread.
+ */
+export function processStartTicks(pid: number): number | undefined {
   try {
-    const { hasEnded, startTicks } = parseProcStat(await readFile(`/proc/${String(pid)}/stat`, 'utf8'));
+    const { hasEnded, startTicks } = parseProcStat(readFileSync(`/proc/${String(pid)}/stat`, 'utf8'));
     return hasEnded ? undefined : Number(startTicks);
   } catch (error: unknown) {
     if (isErrno(error, 'ENOENT') || isErrno(error, 'ESRCH')) {

@@ -53,6 +53,7 @@ export class SeccompCompiler {
   readonly #scratch: string;
   readonly #library: Library | undefined;
   readonly #cache = new Map<string, string>();
+  #latest: { readonly profile: SeccompSection; readonly filter: string | undefined } | undefined;
 
   /** `scratch` is a directory for temporary files. */
   constructor(scratch: string) {
@@ -62,6 +63,13 @@ export class SeccompCompiler {
 
   /** The filter in base64, or undefined when it cannot be compiled here: then the runtime has to. */
   compile(profile: SeccompSection): string | undefined {
+    if (this.#latest?.profile !== profile) {
+      this.#latest = { profile, filter: this.#find(profile) };
+    }
+    return this.#latest.filter;
+  }
+
+  #find(profile: SeccompSection): string | undefined {
     const text = JSON.stringify(profile);
     const key = createHash('sha256').update(text).digest('hex');
     const known = this.#cache.get(key);

@@ -111,12 +111,23 @@ function words(text: string): string[] {
   return text.split(/\s+/).filter((word) => word !== '' && !word.endsWith(UNUSED_SUFFIX));
 }
 
+/** The last answer: most containers of a host ask for the same. */
+let latest: { readonly asked: string; readonly section: SeccompSection } | undefined;
+
 /**
  * The seccomp filter of a container: everything that ordinary programs need is allowed, what reaches beyond the
  * container is refused with EPERM unless a capability is there for it (the same allowances as Docker's default).
  * clone3 answers ENOSYS, so that C libraries fall back to clone, whose flags a filter can look at.
  */
 export function defaultSeccomp(architecture: string, capabilities: readonly string[]): SeccompSection {
+  const asked = [architecture, ...capabilities].join(' ');
+  if (latest?.asked !== asked) {
+    latest = { asked, section: buildDefault(architecture, capabilities) };
+  }
+  return latest.section;
+}
+
+function buildDefault(architecture: string, capabilities: readonly string[]): SeccompSection {
   const granted = capabilities.flatMap((name) => words(BY_CAPABILITY[name] ?? ''));
   const isAdmin = capabilities.includes('CAP_SYS_ADMIN');
   const names = new Set([

@@ -1,4 +1,5 @@
-import { closeSync, fstatSync, openSync, readSync, type Stats } from 'node:fs';
+import { close, closeSync, fstatSync, openSync, readSync, type Stats } from 'node:fs';
+import { promisify } from 'node:util';
 
 import { SwarmError, errorMessage } from '@skep/kernel';
 import koffi from 'koffi';
@@ -111,11 +112,43 @@ export function mountInBackground(request: MountRequest): Promise<void> {
  * Not being mounted, or not being there, is no error.
  */
 export function unmount(target: string): void {
-  if ((nativeUmount(target, 0) as number) === 0) {
-    return;
-  }
-  const code = lastErrno();
-  if (code === 'EINVAL' || code === 'ENOENT') {
+  const code = (nativeUmount(target, 0) as number) === 0 ? '' : lastErrno();
+  detachBusy(target, code);
+}
+
+/** Several at once would only wait for one another in the kernel. */
+let unmounting: Promise<unknown> = Promise.resolve();
+
+/** As {@link unmount}, on another thread: the last mount of a file system waits until all of it is on its disk. */
+export async function unmountInBackground(target: string): Promise<void> {
+  const turn = unmounting.then(() => unmountOnThread(target));
+  unmounting = turn.catch(() => undefined);
+  detachBusy(target, await turn);
+}
+
+/** As {@link unmountInBackground}, for a mount that nothing but this open directory keeps. */
+export function closeInBackground(fd: number): Promise<void> {
+  const turn = unmounting.then(() => promisify(close)(fd));
+  unmounting = turn.catch(() => undefined);
+  return turn;
+}
+
+/** Answers the name of the error, empty when there was none. */
+function unmountOnThread(target: string): Promise<string> {
+  return new Promise((resolve, reject) => {
+    nativeUmount.async(target, 0, (error: unknown, result: number) => {
+      if (error === null) {
+        // Only here the number is the one of that call.
+        resolve(result === 0 ? '' : lastErrno());
+      } else {
+        reject(new SwarmError('internal', `unmounting ${target} failed: ${errorMessage(error)}`));
+      }
+    });
+  });
+}
+
+function detachBusy(target: string, code: string): void {
+  if (code === '' || code === 'EINVAL' || code === 'ENOENT') {
     return;
   }
   if ((nativeUmount(target, MNT_DETACH) as number) !== 0 && lastErrno() !== 'EINVAL') {

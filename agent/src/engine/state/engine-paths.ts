@@ -1,6 +1,9 @@
 import { join } from 'node:path';
 
-/** Where one host's engine keeps its things. Everything under `dataRoot` lasts; everything under `runRoot` is of one boot. */
+/**
+ * Where one host's engine keeps its things. Everything under `dataRoot` lasts; everything under `runRoot` is of one boot.
+ * Asked many times in each start: `join` would look at every character anew.
+ */
 export class EnginePaths {
   readonly dataRoot: string;
   readonly runRoot: string;
@@ -16,78 +19,84 @@ export class EnginePaths {
   }
 
   get database(): string {
-    return join(this.dataRoot, 'state.db');
+    return `${this.dataRoot}/state.db`;
   }
 
   get containers(): string {
-    return join(this.dataRoot, 'containers');
+    return `${this.dataRoot}/containers`;
   }
 
   /** The layer between image and changes of each container; its path is short as those of the layers are. */
   get initLayer(): string {
-    return join(this.dataRoot, 'init');
+    return `${this.dataRoot}/init`;
   }
 
   get scratch(): string {
-    return join(this.dataRoot, 'scratch');
+    return `${this.dataRoot}/scratch`;
   }
 
   /** The builder's storage and the files of builds under way. */
   get builds(): string {
-    return join(this.dataRoot, 'builds');
+    return `${this.dataRoot}/builds`;
   }
 
   get buildRuns(): string {
-    return join(this.runRoot, 'builds');
+    return `${this.runRoot}/builds`;
   }
 
   get exits(): string {
-    return join(this.runRoot, 'exits');
+    return `${this.runRoot}/exits`;
   }
 
   get bundles(): string {
-    return join(this.runRoot, 'bundles');
+    return `${this.runRoot}/bundles`;
   }
 
   get execs(): string {
-    return join(this.runRoot, 'execs');
+    return `${this.runRoot}/execs`;
   }
 
   /** A ramfs with the content of secrets and configs. */
   get secrets(): string {
-    return join(this.runRoot, 'files');
+    return `${this.runRoot}/files`;
   }
 
   /** Where directories are mounted for a moment with other owners. */
   get mapped(): string {
-    return join(this.runRoot, 'mapped');
+    return `${this.runRoot}/mapped`;
   }
 
   /** Where the files of images are mounted for people who take them out. */
   get views(): string {
-    return join(this.runRoot, 'views');
+    return `${this.runRoot}/views`;
   }
 
   runtimeState(runtime: string): string {
-    return join(this.runRoot, runtime);
+    return `${this.runRoot}/${runtime}`;
+  }
+
+  /** Links to programs that are started out of memory. */
+  get sealed(): string {
+    return `${this.runRoot}/sealed`;
   }
 
   container(id: string): ContainerPaths {
-    const root = join(this.containers, id);
+    const root = `${this.containers}/${id}`;
+    const bundle = `${this.bundles}/${id}`;
     return {
       root,
-      upper: join(root, 'upper'),
-      work: join(root, 'work'),
-      merged: join(root, 'merged'),
-      log: join(root, 'container.log'),
-      hosts: join(root, 'hosts'),
-      hostname: join(root, 'hostname'),
-      resolvConf: join(root, 'resolv.conf'),
-      bundle: join(this.bundles, id),
-      shm: join(this.bundles, id, 'shm'),
-      files: join(this.secrets, id),
-      userNamespace: join(this.bundles, id, 'user-namespace'),
-      mapped: join(this.mapped, id),
+      upper: `${root}/upper`,
+      work: `${root}/work`,
+      merged: `${root}/merged`,
+      log: `${root}/container.log`,
+      hosts: `${root}/hosts`,
+      hostname: `${root}/hostname`,
+      resolvConf: `${root}/resolv.conf`,
+      bundle,
+      shm: `${bundle}/shm`,
+      files: `${this.secrets}/${id}`,
+      userNamespace: `${bundle}/user-namespace`,
+      mapped: `${this.mapped}/${id}`,
     };
   }
 }

@@ -1,3 +1,4 @@
+import { closeSync, fdatasync, fdatasyncSync, openSync } from 'node:fs';
 import type { DatabaseSync } from 'node:sqlite';
 
 import { SwarmError } from '@skep/kernel';
@@ -23,6 +24,9 @@ const SCHEMA = `
 
 export type ObjectKind = 'container' | 'volume' | 'meta';
 
+/** Brings an open file to the disk on another thread. */
+export type SyncFile = (fd: number, done: (error: Error | null) => void) => void;
+
 interface PendingWrite {
   readonly kind: ObjectKind;
   readonly id: string;
@@ -33,50 +37,61 @@ interface PendingWrite {
 
 /**
  * The engine's records on disk: one row of JSON per object. Writes that arrive in the same turn of the event loop share
- * one transaction and one fsync; a write's promise settles when it is on the disk.
+ * one transaction; a write's promise settles when it is on the disk. SQLite itself does not wait for the disk: its log is
+ * synced beside, and all transactions that are written meanwhile share the next time.
  */
 export class StateDb {
   readonly #db: DatabaseSync;
   readonly #reserve: DiskReserve;
+  readonly #log: number;
+  readonly #syncFile: SyncFile;
   #pending: PendingWrite[] = [];
   #isScheduled = false;
+  /** In SQLite's log, and perhaps not on the disk yet. */
+  #written: PendingWrite[] = [];
+  #syncing: PendingWrite[] = [];
+  #isClosed = false;
 
-  private constructor(db: DatabaseSync, reserve: DiskReserve) {
+  private constructor(db: DatabaseSync, path: string, parts: { reserve: DiskReserve; syncFile: SyncFile }) {
     this.#db = db;
-    this.#reserve = reserve;
+    this.#log = openSync(`${path}-wal`, 'r');
+    this.#reserve = parts.reserve;
+    this.#syncFile = parts.syncFile;
   }
 
   /** Opens or makes the database file. Refuses files of a newer version. */
-  static open(path: string): StateDb {
+  static open(path: string, syncFile: SyncFile = fdatasync): StateDb {
     const reserve = new DiskReserve(`${path}.reserve`);
     let db: StateDb;
     try {
-      db = StateDb.#openFile(path, reserve);
+      db = StateDb.#openFile(path, { reserve, syncFile });
     } catch (error: unknown) {
       if (!isDiskFull(error)) {
         throw error;
       }
       // A full disk must not keep the engine from coming up: only it can remove what fills the disk.
       reserve.release();
-      db = StateDb.#openFile(path, reserve);
+      db = StateDb.#openFile(path, { reserve, syncFile });
     }
     reserve.take();
     return db;
   }
 
-  static #openFile(path: string, reserve: DiskReserve): StateDb {
+  static #openFile(path: string, parts: { reserve: DiskReserve; syncFile: SyncFile }): StateDb {
     const db = openState(path);
     try {
-      return StateDb.#prepare(db, path, reserve);
+      StateDb.#prepare(db, path);
+      return new StateDb(db, path, parts);
     } catch (error: unknown) {
       db.close();
       throw error;
     }
   }
 
-  static #prepare(db: DatabaseSync, path: string, reserve: DiskReserve): StateDb {
+  static #prepare(db: DatabaseSync, path: string): void {
     db.exec('PRAGMA journal_mode = WAL');
-    db.exec('PRAGMA synchronous = FULL');
+    // Both files are synced when the log is begun anew, and nothing else.
+    db.exec('PRAGMA synchronous = NORMAL');
     db.exec(`PRAGMA wal_autocheckpoint = ${String(CHECKPOINT_PAGES)}`);
     const row = db.prepare('PRAGMA user_version').get() as { user_version: number };
     if (row.user_version > SCHEMA_VERSION) {
@@ -85,7 +100,6 @@ export class StateDb {
     db.exec(SCHEMA);
     db.exec(`PRAGMA user_version = ${String(SCHEMA_VERSION)}`);
     reserveLog(db);
-    return new StateDb(db, reserve);
   }
 
   /** All records of a kind, by id. */
@@ -106,6 +120,12 @@ export class StateDb {
 
   close(): void {
     this.#flush();
+    this.#isClosed = true;
+    fdatasyncSync(this.#log);
+    settle([...this.#syncing, ...this.#written]);
+    if (this.#syncing.length === 0) {
+      closeSync(this.#log);
+    }
     this.#db.close();
     // SQLite has just given back the space of its log.
     this.#reserve.take();
@@ -144,22 +164,48 @@ export class StateDb {
       this.#db.exec('COMMIT');
     } catch (cause) {
       this.#rollback();
-      const error = new SwarmError('resource_exhausted', 'the engine cannot write its state to the disk', {
-        cause,
-      });
-      for (const { settle } of writes) {
-        settle.reject(error);
-      }
+      settle(writes, cause);
       return;
     }
-    for (const { settle } of writes) {
-      settle.resolve();
+    this.#written.push(...writes);
+    this.#sync();
+  }
+
+  #sync(): void {
+    if (this.#syncing.length > 0 || this.#written.length === 0 || this.#isClosed) {
+      return;
     }
+    this.#syncing = this.#written;
+    this.#written = [];
+    this.#syncFile(this.#log, (error) => {
+      const writes = this.#syncing;
+      this.#syncing = [];
+      if (this.#isClosed) {
+        closeSync(this.#log);
+        return;
+      }
+      settle(writes, error ?? undefined);
+      this.#sync();
+    });
   }
 
   #rollback(): void {
     if (this.#db.isTransaction) {
       this.#db.exec('ROLLBACK');
+    }
+  }
+}
+
+function settle(writes: readonly PendingWrite[], cause?: unknown): void {
+  const error =
+    cause === undefined
+      ? undefined
+      : new SwarmError('resource_exhausted', 'the engine cannot write its state to the disk', { cause });
+  for (const write of writes) {
+    if (error === undefined) {
+      write.settle.resolve();
+    } else {
+      write.settle.reject(error);
     }
   }
 }

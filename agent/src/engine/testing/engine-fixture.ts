@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { Readable } from 'node:stream';
 
+import { until } from '@skep/kernel/testing';
 import { buildArchive, buildBusyboxImage, type BusyboxRecipe, type IdMap } from '@skep/oci';
 
 import type { ContainerConfig } from '../api/container-config.ts';
@@ -103,9 +104,16 @@ export class EngineFixture {
       await this.engine.containers.remove(container.id, { force: true, removeVolumes: true });
     }
     await this.close();
-    const left = this.leftovers();
+    const left = await this.remaining();
     spawnSync('umount', ['-R', ...mountsBelow(this.root)]);
     await rm(this.root, { recursive: true, force: true });
+    return left;
+  }
+
+  /** What stays of {@link leftovers}: a conmon that was cut off, or who removes files, needs a moment to end. */
+  async remaining(): Promise<readonly string[]> {
+    let left = this.leftovers();
+    await until(() => (left = this.leftovers()).length === 0).catch(() => undefined);
     return left;
   }
 
@@ -114,8 +122,8 @@ export class EngineFixture {
     const mounts = mountsBelow(this.root).filter((path) => !path.endsWith('/engine/files'));
     const processes = readdirSync('/proc')
       .filter((name) => /^\d+$/.test(name))
-      .filter((pid) => commandLine(pid).includes(this.root))
-      .map((pid) => `process ${pid}: ${commandLine(pid)}`);
+      .map((pid) => `process ${pid}: ${commandLine(pid)}`)
+      .filter((line) => line.includes(this.root));
     const cgroups = this.#cgroups().flatMap((parent) =>
       readdirSync(parent, { withFileTypes: true })
         .filter((entry) => entry.isDirectory())

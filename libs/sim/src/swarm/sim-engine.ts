@@ -97,6 +97,10 @@ export class SimEngine {
       this.#call(process, delayMs, effect);
     const containers: Partial<ContainerApi> = {
       create: ({ image, labels }) => call(() => ({ id: this.#create(image, labels ?? {}).id, warnings: [] })),
+      makeReady: (ref) =>
+        call(() => {
+          this.#find(ref);
+        }),
       start: (ref) => call(() => this.#start(this.#find(ref))),
       stop: (ref) => call(() => this.#find(ref)).then((found) => this.#stop(process, found)),
       remove: (ref) =>

@@ -1,0 +1,85 @@
+import { rmSync } from 'node:fs';
+import { setImmediate as nextTurn } from 'node:timers/promises';
+
+import type { ContainerEntry } from '../state/container-record.ts';
+import type { EngineContext } from '../state/engine-context.ts';
+import { exitStatusOf } from './container-control.ts';
+import { publishContainerEvent } from './container-creator.ts';
+import { endProcesses, giveBack, removeBundle, teardown } from './container-teardown.ts';
+import { ContainerTrash } from './container-trash.ts';
+import { removeAnonymousVolumes } from './container-volumes.ts';
+import type { ExitWaiters } from './exit-waiters.ts';
+import { tellNetworks } from './network-events.ts';
+
+/** Takes containers out of the engine, with all that is theirs alone. */
+export class ContainerRemoval {
+  readonly #context: EngineContext;
+  readonly #waiters: ExitWaiters;
+  readonly #pins = new Map<string, () => void>();
+  readonly #trash: ContainerTrash;
+
+  constructor(context: EngineContext, waiters: ExitWaiters) {
+    this.#context = context;
+    this.#waiters = waiters;
+    this.#trash = new ContainerTrash(context.paths.scratch, context.log);
+  }
+
+  /** Keeps the image layers of a container from being collected as long as it exists. */
+  hold(entry: ContainerEntry): void {
+    this.#pins.set(entry.record.id, this.#context.images.pin(entry.record.chainIds));
+  }
+
+  /** Removes a container that does not run; answers when that lasts. */
+  async remove(entry: ContainerEntry, removeVolumes: boolean): Promise<void> {
+    await teardown(this.#context, entry);
+    await this.#context.containers.remove(entry);
+    this.#announce(entry);
+    await this.#discard(entry, removeVolumes);
+  }
+
+  /**
+   * Removes a container that goes with its process (`--rm`). Whoever waits for that goes on when its name, addresses,
+   * ports and volumes are free: the rest needs no witness. It need not be on the disk either, because a container that is
+   * found there after a failure, although it has ended, is removed then.
+   */
+  async leave(entry: ContainerEntry): Promise<void> {
+    // With the first process of a pid namespace all others have ended.
+    const areAllGone = entry.record.config.namespaces?.pid === undefined;
+    if (!areAllGone) {
+      await endProcesses(this.#context, entry, { hasEnded: true });
+    }
+    await giveBack(this.#context, entry);
+    tellNetworks(this.#context.events, entry.record, 'disconnect');
+    const containerId = entry.record.id;
+    const written = this.#context.containers.remove(entry).catch((err: unknown) => {
+      this.#context.log.warn({ err, containerId }, 'a removed container is removed again at the next start');
+    });
+    this.#announce(entry);
+    // The answers go out first.
+    await nextTurn();
+    if (areAllGone) {
+      await endProcesses(this.#context, entry, { hasEnded: true });
+    }
+    await removeBundle(this.#context, entry);
+    await this.#discard(entry, true);
+    await written;
+  }
+
+  /** From here on everything left belongs to nobody and is collected at the next open at the latest. */
+  #announce(entry: ContainerEntry): void {
+    const { id } = entry.record;
+    this.#pins.get(id)?.();
+    this.#pins.delete(id);
+    publishContainerEvent(this.#context, entry, 'destroy');
+    this.#waiters.settle(id, 'removed', exitStatusOf(entry));
+  }
+
+  async #discard({ record }: ContainerEntry, removeVolumes: boolean): Promise<void> {
+    const { root, files } = this.#context.paths.container(record.id);
+    rmSync(files, { recursive: true, force: true });
+    await this.#trash.put(root, `removed-${record.id}`);
+    if (removeVolumes) {
+      await removeAnonymousVolumes(this.#context, record);
+    }
+  }
+}

@@ -1,0 +1,60 @@
+import { join } from 'node:path';
+
+import { SwarmError } from '@skep/kernel';
+import type { Logger } from 'pino';
+
+import { SealedProgram } from '../process/sealed-program.ts';
+import { makeCrunUsable } from './runtime/cgroup-host.ts';
+import type { OciRuntime } from './runtime/conmon.ts';
+import { abilitiesOf, type HostPrograms } from './runtime/program-rules.ts';
+import type { EnginePaths } from './state/engine-paths.ts';
+
+/** @throws SwarmError `failed_precondition` that names the package. */
+export function requireConmon({ conmon }: HostPrograms['programs']): string {
+  if (conmon === undefined) {
+    throw new SwarmError('failed_precondition', 'conmon is not installed on this host: apt install conmon');
+  }
+  return conmon.path;
+}
+
+/** The runtimes of this host by their names. @throws SwarmError `failed_precondition` when there is none. */
+export function findRuntimes(
+  paths: EnginePaths,
+  programs: HostPrograms['programs'],
+): ReadonlyMap<string, OciRuntime> {
+  const found = (['crun', 'runc'] as const).flatMap((name) => {
+    const facts = programs[name];
+    const stateRoot = paths.runtimeState(name);
+    if (facts === undefined) {
+      return [];
+    }
+    const program = name === 'crun' ? new SealedProgram(facts.path, join(paths.sealed, 'crun')) : facts;
+    return [[name, { name, program, stateRoot, abilities: abilitiesOf(name, facts) }] as const];
+  });
+  if (found.length === 0) {
+    throw new SwarmError('failed_precondition', 'no OCI runtime is installed on this host: apt install crun');
+  }
+  return new Map(found);
+}
+
+/** The runtime of containers that ask for none: crun, where it can work with the cgroups. */
+export function chooseRuntime(choice: {
+  readonly paths: EnginePaths;
+  readonly runtimes: ReadonlyMap<string, OciRuntime>;
+  readonly wanted: string | undefined;
+  readonly log: Logger;
+}): string {
+  const { paths, runtimes, wanted, log } = choice;
+  if (wanted !== undefined && !runtimes.has(wanted)) {
+    throw new SwarmError('failed_precondition', `the OCI runtime ${wanted} is not installed on this host`);
+  }
+  const crunWorks = runtimes.has('crun') && makeCrunUsable(paths.runRoot);
+  if (wanted !== undefined) {
+    return wanted;
+  }
+  if (!crunWorks && runtimes.has('runc')) {
+    log.warn({ runtime: 'runc' }, 'crun cannot work with the cgroups of this host, so runc is used');
+    return 'runc';
+  }
+  return 'crun';
+}

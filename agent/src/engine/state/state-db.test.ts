@@ -1,0 +1,79 @@
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { setImmediate as nextTurn } from 'node:timers/promises';
+
+import { afterEach, beforeEach, expect, test } from 'vitest';
+
+import { StateDb, type SyncFile } from './state-db.ts';
+
+let directory: string;
+let path: string;
+/** Syncs that the disk has been asked for and has not done yet. */
+let asked: ((error: Error | null) => void)[];
+let db: StateDb;
+
+beforeEach(() => {
+  directory = mkdtempSync(join(tmpdir(), 'skep-state-'));
+  path = join(directory, 'state.db');
+  asked = [];
+  const syncFile: SyncFile = (_fd, done) => {
+    asked.push(done);
+  };
+  db = StateDb.open(path, syncFile);
+});
+
+afterEach(() => {
+  rmSync(directory, { recursive: true });
+});
+
+/** Writes in a turn of its own, and notes when that is said to last. */
+async function put(id: string, done: string[]): Promise<void> {
+  db.put('volume', id, { id }).then(
+    () => done.push(id),
+    () => done.push(`${id} failed`),
+  );
+  await nextTurn();
+  await nextTurn();
+}
+
+async function answer(error: Error | null = null): Promise<void> {
+  asked.shift()?.(error);
+  await nextTurn();
+}
+
+test('a write is done when it is on the disk; those that come while the disk is busy share its next turn', async () => {
+  const done: string[] = [];
+  await put('a', done);
+  await put('b', done);
+  await put('c', done);
+  expect([done, asked.length]).toEqual([[], 1]);
+  await answer();
+  expect([done, asked.length]).toEqual([['a'], 1]);
+  await answer();
+  expect([done, asked.length]).toEqual([['a', 'b', 'c'], 0]);
+  db.close();
+});
+
+test('a disk that fails is told to those whose writes it was to take', async () => {
+  const done: string[] = [];
+  await put('a', done);
+  await put('b', done);
+  await answer(new Error('EIO'));
+  await answer();
+  expect(done).toEqual(['a failed', 'b']);
+  db.close();
+});
+
+test('at the end everything is on the disk, and what waits for it is answered', async () => {
+  const done: string[] = [];
+  await put('a', done);
+  await put('b', done);
+  db.close();
+  await answer(new Error('too late to matter'));
+  expect(done).toEqual(['a', 'b']);
+  const next = StateDb.open(path);
+  expect([...next.load('volume').keys()]).toEqual(['a', 'b']);
+  await next.put('volume', 'c', {});
+  next.close();
+});
