@@ -4,11 +4,12 @@ import { join } from 'node:path';
 
 import type { Logger } from 'pino';
 
+import { allPages } from '@skep/contract';
 import { defined, errorMessage } from '@skep/kernel';
 
 import { PRODUCT_VERSION, agentPaths, type AgentConfig } from './config.ts';
 import { hasDocker } from './config/installed.ts';
-import { allPages, connectSwarm } from './docker-api/swarm-api.ts';
+import { connectSwarm } from './docker-api/swarm-api.ts';
 import { DockerApiServer } from './docker-api/server.ts';
 import { followSwarmEvents } from './docker-api/swarm-events.ts';
 import { Engine } from './engine/engine.ts';

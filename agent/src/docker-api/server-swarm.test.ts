@@ -1,7 +1,7 @@
 import { FrameDecoder } from '@skep/docker-api';
 import { SwarmError } from '@skep/kernel';
 import type { ServiceSpec } from '@skep/model';
-import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 
 import { Harness } from './testing/harness.ts';
 
@@ -171,6 +171,25 @@ describe('services', () => {
     });
     const filled = await harness.call('GET', '/services/web?insertDefaults=true');
     expect(filled.json.Spec.UpdateConfig.Parallelism).toBe(1);
+  });
+
+  test('what the managers can look for is not looked for among all services', async () => {
+    await createService();
+    const call = vi.spyOn(harness.swarm, 'call');
+    const list = async (filters: object): Promise<unknown> => {
+      call.mockClear();
+      await harness.call('GET', `/services?filters=${encodeURIComponent(JSON.stringify(filters))}`);
+      return call.mock.calls[0]?.[1];
+    };
+    const stack = 'com.docker.stack.namespace=shop';
+    expect(await list({ label: { [stack]: true }, mode: ['global'] })).toEqual({
+      query: { label: [stack], limit: 10_000 },
+    });
+    expect(await list({ name: ['web', 'api'], id: ['x'] })).toEqual({
+      query: { name: ['web', 'api'], id: ['x'], limit: 10_000 },
+    });
+    const many = Array.from({ length: 200 }, (_, index) => `service-${String(index)}`);
+    expect(await list({ name: many })).toEqual({ query: { limit: 10_000 } });
   });
 
   test('a taken name', async () => {

@@ -1,5 +1,4 @@
 import { createClient, type Client, type LogLine } from '@skep/contract';
-import { defined } from '@skep/kernel';
 
 import { managerLogs } from './manager-logs.ts';
 import { connectManager } from './manager-transport.ts';
@@ -36,26 +35,4 @@ export function connectSwarm(managerSocketPath: string): SwarmApi & { close(): P
     logs: managerLogs(managerSocketPath),
     close: () => connection.close(),
   };
-}
-
-/** Objects per page; the manager's own limit. */
-const PAGE_SIZE = 10_000;
-
-interface Page<T> {
-  readonly items: readonly T[];
-  readonly next?: string | undefined;
-}
-
-/** Everything on a list, however many pages it has: `allPages((query) => swarm.call('listNodes', { query }))`. */
-export async function allPages<T>(
-  read: (paging: { readonly limit: number; readonly cursor?: string }) => Promise<Page<T>>,
-): Promise<readonly T[]> {
-  const items: T[] = [];
-  let cursor: string | undefined;
-  do {
-    const page = await read(defined({ limit: PAGE_SIZE, cursor }));
-    items.push(...page.items);
-    cursor = page.next;
-  } while (cursor !== undefined);
-  return items;
 }

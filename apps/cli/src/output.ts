@@ -24,7 +24,9 @@ export function printJson(value: unknown, indent = 2): void {
 /** Rows for people: columns as wide as their widest cell, two blanks between them. */
 export function renderTable(header: readonly string[], rows: readonly (readonly string[])[]): string {
   const all = [header, ...rows].map((row) => row.map(harmlessLine));
-  const widths = header.map((_, column) => Math.max(...all.map((row) => (row[column] ?? '').length)));
+  const widths = header.map((_, column) =>
+    all.reduce((width, row) => Math.max(width, (row[column] ?? '').length), 0),
+  );
   return all
     .map((row) =>
       row

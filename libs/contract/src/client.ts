@@ -136,7 +136,8 @@ function fromHttpResponse(endpoint: Endpoint, response: HttpResponse): unknown {
     return undefined;
   }
   const body = parseJson(response.body);
-  const parsed = endpoint.response.safeParse(body);
+  const excerpt = excerptOf(body);
+  const parsed = endpoint.response.safeParse(excerpt);
   if (!parsed.success) {
     // A newer manager may say more than this build knows: that is no reason to refuse what it does know.
     if (parsed.error.issues.every((one) => one.code === 'unrecognized_keys')) {
@@ -148,7 +149,21 @@ function fromHttpResponse(endpoint: Endpoint, response: HttpResponse): unknown {
       `the manager's answer is not understood: ${issue?.path.join('.') ?? ''} ${issue?.message ?? ''}`,
     );
   }
-  return parsed.data;
+  return excerpt === body ? parsed.data : body;
+}
+
+/** Items of a list that are checked: one manager has made them all in the same way, and thousands take longer than to send them. */
+const CHECKED_ITEMS = 100;
+
+/** The answer, without what need not be checked of a long list. */
+function excerptOf(body: unknown): unknown {
+  const isLong =
+    typeof body === 'object' &&
+    body !== null &&
+    'items' in body &&
+    Array.isArray(body.items) &&
+    body.items.length > CHECKED_ITEMS;
+  return isLong ? { ...body, items: (body.items as unknown[]).slice(0, CHECKED_ITEMS) } : body;
 }
 
 function parseJson(text: string): unknown {

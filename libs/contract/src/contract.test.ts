@@ -175,6 +175,29 @@ describe('the client', () => {
     expect(isSwarmError(broken, 'data_loss')).toBe(true);
   });
 
+  test('checks the first items of a long list, and gives all of them', async () => {
+    const tokens = Array.from({ length: 5000 }, (_, index) => ({
+      id: String(index),
+      version: 1,
+      createdAtMs: 1,
+      updatedAtMs: 1,
+      name: `token-${String(index)}`,
+      ownerId: 'u',
+      ownerName: 'ada',
+      role: 'viewer',
+      expiresAtMs: 2,
+    }));
+    const { items } = await recording(200, { rev: 1, items: tokens }).client.call('listTokens');
+    expect(items).toEqual(tokens);
+    const failure: unknown = await recording(200, {
+      rev: 1,
+      items: tokens.toSpliced(99, 1, { id: 'x' } as never),
+    })
+      .client.call('listTokens')
+      .catch((error: unknown) => error);
+    expect(isSwarmError(failure, 'data_loss')).toBe(true);
+  });
+
   test('answers nothing for "no content"', async () => {
     await expect(recording(204, '').client.call('signOut')).resolves.toBeUndefined();
   });

@@ -1,3 +1,4 @@
+export { allPages } from './all-pages.ts';
 export {
   createClient,
   toHttpRequest,

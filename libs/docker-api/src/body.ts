@@ -22,20 +22,34 @@ export function parseBody<S extends z.ZodType>(schema: S, json: unknown): z.infe
   throw new SwarmError('invalid_argument', `invalid request body: ${text}`, { fields });
 }
 
-/** A copy without the properties that are undefined, at any depth; null and byte arrays stay as they are. */
+/** Without the properties that are undefined, at any depth; null and byte arrays stay as they are. */
 export function compact<T>(value: T): T {
   return dropUndefined(value) as T;
 }
 
+/**
+ * What has nothing to drop is answered as it is: the parts of an object were compacted before the whole is. So are maps
+ * whose keys people choose, `__proto__` among them.
+ */
 function dropUndefined(value: unknown): unknown {
-  if (Array.isArray(value)) {
-    return value.map(dropUndefined);
-  }
   if (typeof value !== 'object' || value === null || value instanceof Uint8Array) {
     return value;
   }
-  const kept = Object.entries(value).filter(([, item]) => item !== undefined);
-  return Object.fromEntries(kept.map(([key, item]) => [key, dropUndefined(item)]));
+  if (Array.isArray(value)) {
+    const items: unknown[] = value.map(dropUndefined);
+    return items.every((item, at) => item === value[at]) ? value : items;
+  }
+  const all = value as Readonly<Record<string, unknown>>;
+  const kept: Record<string, unknown> = {};
+  let isWhole = true;
+  for (const key of Object.keys(all)) {
+    const item = dropUndefined(all[key]);
+    isWhole &&= item === all[key] && item !== undefined;
+    if (item !== undefined) {
+      kept[key] = item;
+    }
+  }
+  return isWhole ? value : kept;
 }
 
 /** `value`, or undefined for what Go leaves out by `omitempty`: empty text, 0, false, an empty list or map. */

@@ -1,3 +1,4 @@
+import { allPages } from '@skep/contract';
 import {
   DockerNetworkConnect,
   DockerNetworkCreate,
@@ -26,7 +27,6 @@ import { attachmentOf } from '../convert/network-config.ts';
 import { localNetworkToDocker } from '../convert/network-json.ts';
 import type { Exchange } from '../exchange.ts';
 import type { Route } from '../router.ts';
-import { allPages } from '../swarm-api.ts';
 import { checkMembership } from './network-membership.ts';
 import { pruneCutoff } from './prune.ts';
 import { onManager } from './swarm-access.ts';

@@ -1,3 +1,4 @@
+import { allPages } from '@skep/contract';
 import {
   DockerNodeSpec,
   checkFilters,
@@ -15,7 +16,6 @@ import type { Node } from '@skep/model';
 import type { DockerApiContext } from '../context.ts';
 import type { Exchange } from '../exchange.ts';
 import type { Route } from '../router.ts';
-import { allPages } from '../swarm-api.ts';
 import { tlsInfoOf } from './cluster-facts.ts';
 import { onManager } from './swarm-access.ts';
 import { versionParameter } from './version-parameter.ts';
@@ -87,8 +87,5 @@ async function list(context: DockerApiContext, exchange: Exchange): Promise<void
     matchesExactly(filters, 'membership', 'accepted') &&
     matchesLabels(filters, node.description?.engine.labels) &&
     matchesLabels(filters, node.spec.labels, 'node.label');
-  exchange.sendJson(
-    200,
-    nodes.filter(isListed).map((node) => nodeToDocker(node, tls)),
-  );
+  await exchange.sendList(nodes.filter(isListed), (node) => nodeToDocker(node, tls));
 }

@@ -1,4 +1,4 @@
-import type { BodyOf, ResponseOf } from '@skep/contract';
+import { allPages, type BodyOf, type ResponseOf } from '@skep/contract';
 import {
   DockerPayloadSpec,
   checkFilters,
@@ -19,7 +19,7 @@ import { SwarmError, defined } from '@skep/kernel';
 import type { DockerApiContext } from '../context.ts';
 import type { Exchange } from '../exchange.ts';
 import type { Route } from '../router.ts';
-import { allPages, type SwarmApi } from '../swarm-api.ts';
+import type { SwarmApi } from '../swarm-api.ts';
 import { onManager } from './swarm-access.ts';
 import { versionParameter } from './version-parameter.ts';
 
@@ -109,10 +109,8 @@ async function list(context: DockerApiContext, calls: PayloadCalls, exchange: Ex
   const filters = parseFilters(exchange.text('filters'));
   checkFilters(filters, calls.filters);
   const payloads = await onManager(context, { kind: calls.kind }, (swarm) => calls.list(swarm));
-  exchange.sendJson(
-    200,
-    payloads.filter((payload) => isListed(payload, filters)).map((payload) => payloadToDocker(payload)),
-  );
+  const listed = payloads.filter((payload) => isListed(payload, filters));
+  await exchange.sendList(listed, (payload) => payloadToDocker(payload));
 }
 
 async function create(context: DockerApiContext, calls: PayloadCalls, exchange: Exchange): Promise<void> {

@@ -1,4 +1,4 @@
-import type { ServiceView } from '@skep/contract';
+import { allPages, type QueryOf, type ServiceView } from '@skep/contract';
 import {
   DockerServiceSpec,
   checkFilters,
@@ -11,6 +11,7 @@ import {
   serviceToDocker,
   withServiceDefaults,
   withUnspoken,
+  type Filters,
 } from '@skep/docker-api';
 import { SwarmError, isSwarmError } from '@skep/kernel';
 import type { ServiceSpec } from '@skep/model';
@@ -20,7 +21,7 @@ import type { DockerApiContext } from '../context.ts';
 import type { Exchange } from '../exchange.ts';
 import { randomName } from '../random-name.ts';
 import type { Route } from '../router.ts';
-import { allPages, type SwarmApi } from '../swarm-api.ts';
+import type { SwarmApi } from '../swarm-api.ts';
 import { credentialsOf } from './registry-credentials.ts';
 import { onManager } from './swarm-access.ts';
 import { streamSwarmLogs } from './swarm-logs.ts';
@@ -73,12 +74,24 @@ export function serviceRoutes(context: DockerApiContext): Route[] {
   ];
 }
 
+/** Longer filters stay here: they would not fit into the address of a request. */
+const ASKED_LENGTH_MAX = 500;
+
+/** What the managers can look for themselves: a stack has four services, where the cluster has thousands. */
+function selectionOf(filters: Filters): QueryOf<'listServices'> {
+  const asked = (['id', 'name', 'label'] as const).flatMap((key) => {
+    const values = filters.get(key) ?? [];
+    return values.length === 0 || values.join().length > ASKED_LENGTH_MAX ? [] : [[key, values] as const];
+  });
+  return Object.fromEntries(asked);
+}
+
 async function list(context: DockerApiContext, exchange: Exchange): Promise<void> {
   const filters = parseFilters(exchange.text('filters'));
   checkFilters(filters, ['id', 'label', 'mode', 'name', 'runtime']);
   const withStatus = exchange.flag('status');
   const services = await onManager(context, { kind: 'service' }, (swarm) =>
-    allPages((query) => swarm.call('listServices', { query })),
+    allPages((paging) => swarm.call('listServices', { query: { ...selectionOf(filters), ...paging } })),
   );
   const isListed = (service: ServiceView): boolean =>
     matchesPrefix(filters, 'id', service.id) &&
@@ -86,19 +99,16 @@ async function list(context: DockerApiContext, exchange: Exchange): Promise<void
     matchesExactly(filters, 'mode', service.spec.mode.type) &&
     matchesExactly(filters, 'runtime', 'container') &&
     matchesLabels(filters, service.spec.labels);
-  exchange.sendJson(
-    200,
-    services.filter(isListed).map((service) =>
-      serviceToDocker(
-        service,
-        withStatus
-          ? {
-              RunningTasks: service.tasks.running,
-              DesiredTasks: service.tasks.desired,
-              CompletedTasks: service.tasks.completed ?? 0,
-            }
-          : undefined,
-      ),
+  await exchange.sendList(services.filter(isListed), (service) =>
+    serviceToDocker(
+      service,
+      withStatus
+        ? {
+            RunningTasks: service.tasks.running,
+            DesiredTasks: service.tasks.desired,
+            CompletedTasks: service.tasks.completed ?? 0,
+          }
+        : undefined,
     ),
   );
 }

@@ -1,5 +1,6 @@
 import { hostname } from 'node:os';
 
+import { allPages } from '@skep/contract';
 import {
   API_VERSION_MAX,
   API_VERSION_MIN,
@@ -22,7 +23,6 @@ import { infoToDocker } from '../convert/info-json.ts';
 import type { Exchange } from '../exchange.ts';
 import type { Route } from '../router.ts';
 import { writeAll } from '../streams.ts';
-import { allPages } from '../swarm-api.ts';
 import { clusterFactsOf } from './cluster-facts.ts';
 import { diskUsage } from './disk-usage.ts';
 import { toCredentials } from './registry-credentials.ts';

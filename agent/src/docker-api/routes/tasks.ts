@@ -1,4 +1,4 @@
-import type { QueryOf } from '@skep/contract';
+import { allPages, type QueryOf } from '@skep/contract';
 import {
   checkFilters,
   matchesLabels,
@@ -13,7 +13,7 @@ import { TaskState, taskNameOf, type Network, type Task } from '@skep/model';
 import type { DockerApiContext } from '../context.ts';
 import type { Exchange } from '../exchange.ts';
 import type { Route } from '../router.ts';
-import { allPages, type SwarmApi } from '../swarm-api.ts';
+import type { SwarmApi } from '../swarm-api.ts';
 import { onManager } from './swarm-access.ts';
 import { streamSwarmLogs } from './swarm-logs.ts';
 
@@ -69,14 +69,13 @@ async function list(context: DockerApiContext, exchange: Exchange): Promise<void
   const filters = parseFilters(exchange.text('filters'));
   checkFilters(filters, LIST_FILTERS);
   const states = desiredStates(filters);
-  const answer = await onManager(context, { kind: 'task' }, async (swarm) => {
+  const { tasks, networkOf } = await onManager(context, { kind: 'task' }, async (swarm) => {
     const selection = await selectionOf(swarm, filters, states);
     const all = await allPages((paging) => swarm.call('listTasks', { query: { ...selection, ...paging } }));
-    const tasks = all.filter((task) => isListed(task, filters));
-    const networkOf = await networkLookup(swarm, tasks);
-    return tasks.map((task) => taskToDocker(task, networkOf));
+    const listed = all.filter((task) => isListed(task, filters));
+    return { tasks: listed, networkOf: await networkLookup(swarm, listed) };
   });
-  exchange.sendJson(200, answer);
+  await exchange.sendList(tasks, (task) => taskToDocker(task, networkOf));
 }
 
 function desiredStates(filters: Filters): Task['desiredState'][] {

@@ -257,7 +257,7 @@ function registerShowing(stack: Command): void {
   addListOptions(stack.command('services <stack>').description('list the services of a stack')).action(
     action<ListOptions>(async ({ connection, options, args }) => {
       const { items } = await connection.client.call('listServices', { query: { stack: args[0] ?? '' } });
-      printServices(items, await loopingServices(connection), options);
+      printServices(items, await loopingServices(connection, items), options);
     }),
   );
   addTaskListOptions(stack.command('ps <stack>').description('list the tasks of a stack')).action(

@@ -1,7 +1,8 @@
 import type { Command } from 'commander';
 
+import { allPages } from '@skep/contract';
 import { compareTaskStates, type Node, type Task } from '@skep/model';
-import { say, taskFacts, taskTrouble, type Reader } from '@skep/reasons';
+import { say, taskFacts, taskTrouble, type NodeLookup, type Reader } from '@skep/reasons';
 
 import type { Connection } from '../connection/connection.ts';
 import { ago, print, printList, printObjects, shortId, type ListOptions } from '../output.ts';
@@ -45,12 +46,14 @@ export async function printTasks(
   const isTruncated = options.trunc !== false;
   const filters = toQuery(options.filter, FILTERS);
   const { node: onNodes, service: ofServices, 'desired-state': states, ...others } = filters;
-  const [{ items }, nodes] = await Promise.all([
-    connection.client.call('listTasks', { query: { ...query, ...others, limit: 10_000 } }),
-    connection.client.call('listNodes', {}),
+  const [items, nodes] = await Promise.all([
+    allPages((paging) => connection.client.call('listTasks', { query: { ...query, ...others, ...paging } })),
+    allPages((paging) => connection.client.call('listNodes', { query: paging })),
   ]);
-  const names = new Map(nodes.items.map((node) => [node.id, node.description?.hostname ?? node.id]));
-  const nodeOf = ({ nodeId }: Task): string => names.get(nodeId ?? '') ?? '';
+  const byId = new Map(nodes.map((node) => [node.id, node]));
+  const named = (id: string): Node | undefined => byId.get(id);
+  const nodeOf = ({ nodeId = '' }: Task): string =>
+    named(nodeId)?.description?.hostname ?? named(nodeId)?.id ?? '';
   const isAmong = (
     wanted: readonly string[] | undefined,
     ...facts: readonly (string | undefined)[]
@@ -69,7 +72,7 @@ export async function printTasks(
   const isRaw = !isTruncated || (options.format ?? 'table') !== 'table';
   const reader = terminalReader(nowMs);
   const errorOf = (task: Task): string =>
-    (isRaw ? undefined : troubleOf(task, { nodes: nodes.items, nowMs, reader })) ?? task.status.err ?? '';
+    (isRaw ? undefined : troubleOf(task, { nodeOf: named, nowMs, reader })) ?? task.status.err ?? '';
   printList<Task>(
     {
       items: tasks,
@@ -88,7 +91,6 @@ export async function printTasks(
     options,
   );
   if (options.quiet !== true && (options.format ?? 'table') === 'table') {
-    const named = (id: string): Node | undefined => nodes.items.find((node) => node.id === id);
     await showLoops(connection, loops.slice(0, SHOWN_LOOPS_MAX), { reader, nodeOf: named });
   }
 }
@@ -110,14 +112,14 @@ function taskName(task: Task, node: string): string {
 }
 
 interface Beside {
-  readonly nodes: readonly Node[];
+  readonly nodeOf: NodeLookup;
   readonly nowMs: number;
   readonly reader: Reader;
 }
 
 /** What is wrong with a task, in a sentence. That its place loops is said below the table, with the last lines. */
-function troubleOf({ loop: _loop, ...task }: Task, { nodes, nowMs, reader }: Beside): string | undefined {
-  const finding = taskTrouble(taskFacts(task), (id) => nodes.find((node) => node.id === id), nowMs);
+function troubleOf({ loop: _loop, ...task }: Task, { nodeOf, nowMs, reader }: Beside): string | undefined {
+  const finding = taskTrouble(taskFacts(task), nodeOf, nowMs);
   return finding === undefined ? undefined : say(finding, reader).headline;
 }
 

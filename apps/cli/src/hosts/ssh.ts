@@ -79,8 +79,9 @@ export class SshHost implements RemoteHost {
       { stdio: ['ignore', 'ignore', 'pipe'] },
     );
     const cleanUp = (): void => {
-      master.kill();
+      // Before it ends: it removes its socket then, and the two would be in each other's way.
       rmSync(folder, { recursive: true, force: true });
+      master.kill();
     };
     process.once('exit', cleanUp);
     const said: string[] = [];

@@ -1,8 +1,8 @@
 import type { Command } from 'commander';
 
-import type { ServiceView } from '@skep/contract';
+import { allPages, type ServiceView } from '@skep/contract';
 import { SwarmError } from '@skep/kernel';
-import type { PortConfig, ServiceMode } from '@skep/model';
+import type { PortConfig, ServiceMode, Task } from '@skep/model';
 
 import type { Connection } from '../../connection/connection.ts';
 import { print, printExactly, printList, printObjects, shortId, type ListOptions } from '../../output.ts';
@@ -40,25 +40,39 @@ export function registerService(program: Command): void {
 function registerLs(service: Command): void {
   addListOptions(addFilterOption(service.command('ls').description('list services'), FILTERS)).action(
     action<ListOptions & { filter?: string[] }>(async ({ connection, options }) => {
-      const { items } = await connection.client.call('listServices', {
-        query: toQuery(options.filter, FILTERS),
-      });
-      const notes = options.quiet === true ? new Map<string, string>() : await loopingServices(connection);
+      const filters = toQuery(options.filter, FILTERS);
+      const items = await allPages((paging) =>
+        connection.client.call('listServices', { query: { ...filters, ...paging } }),
+      );
+      const notes =
+        options.quiet === true ? new Map<string, string>() : await loopingServices(connection, items);
       printServices(items, notes, options);
     }),
   );
 }
 
-/** A note for each service with a place in a crash loop, by its id. */
-export async function loopingServices({ client }: Connection): Promise<ReadonlyMap<string, string>> {
-  const query = { desiredState: ['running' as const, 'ready' as const], limit: 10_000 };
-  const { items } = await client.call('listTasks', { query });
-  const services = Map.groupBy(items, ({ serviceId }) => serviceId);
+/** Services whose tasks are asked for at once: their ids stand in the address. */
+const ASKED_MAX = 100;
+
+/** A note for each service with a place in a crash loop, by its id. Tasks of services that are well are not asked for. */
+export async function loopingServices(
+  { client }: Pick<Connection, 'client'>,
+  all: readonly Pick<ServiceView, 'id' | 'why'>[],
+): Promise<ReadonlyMap<string, string>> {
+  const ill = all.filter(({ why }) => why !== undefined).map(({ id }) => id);
+  const tasks: Task[] = [];
+  for (let first = 0; first < ill.length; first += ASKED_MAX) {
+    const service = ill.slice(first, first + ASKED_MAX);
+    const query = { service, desiredState: ['running' as const, 'ready' as const] };
+    const found = await allPages((paging) => client.call('listTasks', { query: { ...query, ...paging } }));
+    found.forEach((task) => tasks.push(task));
+  }
+  const services = Map.groupBy(tasks, ({ serviceId }) => serviceId);
   const nowMs = Date.now();
   const reader = terminalReader(nowMs);
   return new Map(
-    [...services].flatMap(([id, tasks]) => {
-      const [worst] = loopsOf(tasks, nowMs);
+    [...services].flatMap(([id, own]) => {
+      const [worst] = loopsOf(own, nowMs);
       return worst === undefined ? [] : [[id, tell(worst, { reader })] as const];
     }),
   );

@@ -1,0 +1,41 @@
+import type { Client } from '@skep/contract';
+import type { Task } from '@skep/model';
+import { expect, test } from 'vitest';
+
+import { loopingServices } from './service.ts';
+
+const why = { code: 'service.looping', headline: '' } as never;
+
+test('the notes of a list ask for tasks of services that are not well, a hundred services at a time', async () => {
+  const asked: number[] = [];
+  const call = (_operation: string, { query }: { query: { service: string[] } }) => {
+    asked.push(query.service.length);
+    return Promise.resolve({ items: query.service.map((serviceId) => taskOf(serviceId)) });
+  };
+  const client = { call } as unknown as Client;
+
+  const well = Array.from({ length: 6000 }, (_, index) => ({ id: `well${String(index)}` }));
+  expect(await loopingServices({ client }, well)).toEqual(new Map());
+  expect(asked).toEqual([]);
+
+  const ill = Array.from({ length: 250 }, (_, index) => ({ id: `ill${String(index)}`, why }));
+  const notes = await loopingServices({ client }, [...well, ...ill]);
+  expect(asked).toEqual([100, 100, 50]);
+  expect([...notes.keys()]).toEqual(ill.map(({ id }) => id));
+});
+
+/** One whose place has ended three times within the last minute. */
+function taskOf(serviceId: string): Task {
+  const nowMs = Date.now();
+  return {
+    id: `task-${serviceId}`,
+    serviceId,
+    serviceName: serviceId,
+    slot: 1,
+    desiredState: 'running',
+    createdAtMs: nowMs,
+    spec: { container: { image: 'crash' } },
+    status: { state: 'running', atMs: nowMs },
+    loop: { count: 3, sinceMs: nowMs - 60_000, lastMs: nowMs },
+  } as unknown as Task;
+}

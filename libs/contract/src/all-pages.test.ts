@@ -1,0 +1,13 @@
+import { expect, test } from 'vitest';
+
+import { allPages } from './all-pages.ts';
+
+test('a list is read to its last page', async () => {
+  const asked: unknown[] = [];
+  const items = await allPages((paging) => {
+    asked.push(paging);
+    return Promise.resolve(paging.cursor === undefined ? { items: [1, 2], next: 'c' } : { items: [3] });
+  });
+  expect(items).toEqual([1, 2, 3]);
+  expect(asked).toEqual([{ limit: 10_000 }, { limit: 10_000, cursor: 'c' }]);
+});
