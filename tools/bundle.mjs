@@ -1,6 +1,6 @@
 // Bundles one program of the project: node tools/bundle.mjs <agent|manager|cli>. Called by the packages' build scripts,
 // and by tools/package.mjs for what is released.
-import { chmodSync, rmSync } from 'node:fs';
+import { chmodSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
@@ -43,6 +43,7 @@ const PROGRAMS = {
       manager: 'src/main.ts',
       'raft-thread': '../../libs/controlplane/src/driver/raft-thread.ts',
       'compose-worker': 'src/stacks/compose-worker.ts',
+      'prisma-client': 'src/history/prisma-client.ts',
     },
   },
   cli: {
@@ -60,6 +61,21 @@ const cliVersion = (version) => ({
       contents: `export const VERSION = ${JSON.stringify(version)};`,
     })),
 });
+
+/**
+ * esbuild escapes what is not ASCII, but not in regular expressions and comments. One such character, and V8 holds the whole
+ * text in two bytes a character.
+ */
+function escapeRest(path) {
+  const text = readFileSync(path, 'utf8');
+  const escaped = text.replace(
+    /[^\x00-\x7f]/g,
+    (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`,
+  );
+  if (escaped !== text) {
+    writeFileSync(path, escaped);
+  }
+}
 
 /**
  * Bundles one program below `root`, at the place it has in the repository. With a `version` it is a release: it shows
@@ -85,7 +101,6 @@ export async function bundle(name, { root = ROOT, version } = {}) {
     platform: 'node',
     target: 'node24',
     format: 'esm',
-    keepNames: true,
     logLevel: 'warning',
     metafile: true,
     external: [...NATIVE, ...ABSENT],
@@ -95,13 +110,18 @@ export async function bundle(name, { root = ROOT, version } = {}) {
     },
     ...(isRelease
       ? {
-          minify: true,
+          // Not the names: reports of errors show them, and esbuild's `keepNames` takes 4 MB of a running manager.
+          minifyWhitespace: true,
+          minifySyntax: true,
           legalComments: 'none',
           define: { 'process.env.SKEP_BUILD': JSON.stringify(version) },
           plugins: [cliVersion(version)],
         }
       : { sourcemap: 'linked' }),
   });
+  for (const file of readdirSync(outdir).filter((name) => name.endsWith('.mjs'))) {
+    escapeRest(join(outdir, file));
+  }
   for (const entry of isRelease ? [] : Object.keys(program.entries)) {
     chmodSync(join(outdir, `${entry}.mjs`), 0o755);
   }

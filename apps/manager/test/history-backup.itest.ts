@@ -113,9 +113,7 @@ const stack = (revision: number, deployedBy: string, source = ''): HistoryRecord
 
 function copy(database: Database): ReturnType<typeof copyHistory> {
   const limits = { bytesMax: Infinity, isLate: () => false };
-  return database.query((client) =>
-    client.$transaction((tx) => copyHistory(storedRecords(tx, CLUSTER), limits), { timeout: 30_000 }),
-  );
+  return database.transaction((tx) => copyHistory(storedRecords(tx, CLUSTER), limits));
 }
 
 async function recordsIn(database: Database): Promise<unknown[]> {
@@ -142,7 +140,7 @@ test('all kinds of records come back as they were, once, however often it is tri
     records.push({ logIndex: 1, seq, record });
   });
   records.push({ logIndex: 2, seq: 0, record: stack(1, 'ada', 'services: {web: {image: a}}\n') });
-  await before.query((client) => client.$transaction(toStatements(client, CLUSTER, records)));
+  await before.write(toStatements(CLUSTER, records));
   const saved = await copy(before);
   expect(saved).toMatchObject({ records: 1204, isWhole: true });
   const wanted = await recordsIn(before);

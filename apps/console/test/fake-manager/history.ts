@@ -5,7 +5,8 @@ import type { Actor, AuditRecord, HistoryEntry } from '@skep/model';
 import type { TestEdgeOptions } from '../../../manager/test/test-edge.ts';
 
 type Database = NonNullable<TestEdgeOptions['database']>;
-type Client = ReturnType<Database['client']>;
+type Client = Parameters<Parameters<Database['query']>[0]>[0];
+type Statement = Parameters<Database['rows']>[0];
 type Row<T extends 'auditEntry' | 'clusterEvent' | 'serviceRevision' | 'stackRevision'> = Awaited<
   ReturnType<Client[T]['findMany']>
 >[number];
@@ -58,19 +59,27 @@ export class History {
   }
 
   async query<T>(work: (client: Client) => Promise<T>): Promise<T> {
+    this.#assertUp();
+    const tables = tablesOf(this.#clusterId, this.#read());
+    const client = Object.fromEntries(Object.entries(tables).map(([name, rows]) => [name, new Table(rows)]));
+    return work(client as unknown as Client);
+  }
+
+  /** The hours of use are the one thing that the manager reads by a statement of its own. */
+  async rows({ text, values }: Statement): Promise<readonly object[]> {
+    await Promise.resolve();
+    this.#assertUp();
+    if (!text.includes('SELECT at, figures FROM usage_hour')) {
+      return [];
+    }
+    const [, kind, targetId, from, until] = values as readonly [string, UsageKind, string, Date, Date];
+    return this.hoursOfUse({ kind, targetId, from, until });
+  }
+
+  #assertUp(): void {
     if (this.reason !== undefined) {
       throw new SwarmError('unavailable', this.reason, { details: { dependency: 'db' } });
     }
-    const tables = tablesOf(this.#clusterId, this.#read());
-    const client = {
-      ...Object.fromEntries(Object.entries(tables).map(([name, rows]) => [name, new Table(rows)])),
-      // The one table that the manager makes by itself, and reads and writes in SQL.
-      $executeRawUnsafe: () => Promise.resolve(0),
-      $executeRaw: () => Promise.resolve(0),
-      $queryRaw: (...[, , kind, targetId, from, until]: [unknown, string, UsageKind, string, Date, Date]) =>
-        Promise.resolve(this.hoursOfUse({ kind, targetId, from, until })),
-    };
-    return work(client as unknown as Client);
   }
 
   /** As the edge wants it. */

@@ -94,7 +94,7 @@ export class PastUse extends UsageHistory {
       nodes.forEach((node) => {
         sample.add(view, usage, node);
       });
-      sample.finish();
+      Array.from(sample.finish());
     }
   }
 }

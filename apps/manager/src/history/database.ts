@@ -1,17 +1,17 @@
 import { dirname } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
-import { PrismaPg } from '@prisma/adapter-pg';
-import type { ClientConfig } from 'pg';
+import { Pool, type ClientConfig } from 'pg';
 import type { Logger } from 'pino';
 
 import { SwarmError, defined, errorMessage } from '@skep/kernel';
 import type { DependencyState } from '@skep/contract';
 
-import { PrismaClient } from './generated/client.ts';
+import type { PrismaClient, prismaFor } from './prisma-client.ts';
 import { findMigrationsDir, migrate, readMigrations } from './migrate.ts';
 import { connectWithConfig, type PostgresAddress } from './postgres-address.ts';
 import { PostgresProcess } from './postgres-process.ts';
+import { sql, type Statement } from './sql.ts';
 
 export interface DatabaseOptions {
   readonly mode: 'embedded' | 'external' | 'off';
@@ -27,15 +27,32 @@ const RETRY_MS_MAX = 15_000;
 /** The database is asked whether it answers this often; an answer later than that is a slow one. */
 const PING_MS = 5000;
 const SLOW_MS = 1000;
+const CONNECTIONS_MAX = 2;
+
+/** Who runs statements. */
+export interface Statements {
+  rows<Row extends object>(statement: Statement): Promise<Row[]>;
+}
+
+/** One server that answers, until it is lost. */
+interface Opened {
+  readonly config: ClientConfig;
+  readonly pool: Pool;
+  /** Made for the first who reads through it. */
+  prisma?: Promise<PrismaClient>;
+}
 
 /**
- * The history database: started, migrated, watched, and started again when it ends. Everything else works without it;
- * who needs it asks for {@link client}, which says in one sentence why there is none.
+ * The history database: started, migrated, watched, and started again when it ends. Everything else works without it, and who
+ * needs it is told in one sentence why there is none.
+ *
+ * What managers do all the time are plain statements: {@link rows} and {@link write}. Prisma is large, and is loaded for
+ * {@link query}, when somebody reads the history.
  */
-export class Database {
+export class Database implements Statements {
   readonly #options: DatabaseOptions;
   readonly #process: PostgresProcess | undefined;
-  #client: PrismaClient | undefined;
+  #opened: Opened | undefined;
   #reason = 'the history database is still starting';
   #isClosed = false;
   #retryMs = RETRY_MS_MIN;
@@ -79,8 +96,9 @@ export class Database {
     clearTimeout(this.#timer);
     clearInterval(this.#pingTimer);
     await this.#opening;
-    await this.#client?.$disconnect();
-    this.#client = undefined;
+    const opened = this.#opened;
+    this.#opened = undefined;
+    await (opened && close(opened));
     await this.#process?.stop();
   }
 
@@ -88,27 +106,65 @@ export class Database {
     if (this.#options.mode === 'off') {
       return 'off';
     }
-    return this.#client === undefined ? 'down' : this.#isSlow ? 'slow' : 'ok';
+    return this.#opened === undefined ? 'down' : this.#isSlow ? 'slow' : 'ok';
   }
 
   /** Why there is no database, in one sentence; undefined when there is one. */
   get reason(): string | undefined {
-    return this.#client === undefined ? this.#reason : undefined;
+    return this.#opened === undefined ? this.#reason : undefined;
   }
 
-  /** @throws SwarmError `unavailable` with the reason. */
-  client(): PrismaClient {
-    if (this.#client === undefined) {
+  /** Reads or changes the history by Prisma. @throws SwarmError `unavailable` with the reason. */
+  query<T>(work: (client: PrismaClient) => Promise<T>): Promise<T> {
+    return this.#use(async (opened) => {
+      opened.prisma ??= loadPrisma(opened.config);
+      return work(await opened.prisma);
+    });
+  }
+
+  /** Runs one statement; answers its rows. @throws SwarmError `unavailable` with the reason. */
+  rows<Row extends object>({ text, values }: Statement): Promise<Row[]> {
+    return this.#use(async ({ pool }) => (await pool.query<Row>(text, [...values])).rows);
+  }
+
+  /** Runs statements wholly or not at all. @throws SwarmError `unavailable` with the reason. */
+  write(statements: readonly Statement[]): Promise<void> {
+    return this.transaction(async (tx) => {
+      for (const statement of statements) {
+        await tx.rows(statement);
+      }
+    });
+  }
+
+  /** Runs what `work` asks for in one transaction. @throws SwarmError `unavailable` with the reason. */
+  transaction<T>(work: (tx: Statements) => Promise<T>): Promise<T> {
+    return this.#use(async ({ pool }) => {
+      const client = await pool.connect();
+      let isDone = false;
+      try {
+        await client.query('BEGIN');
+        const value = await work({
+          rows: async <Row extends object>({ text, values }: Statement) =>
+            (await client.query<Row>(text, [...values])).rows,
+        });
+        await client.query('COMMIT');
+        isDone = true;
+        return value;
+      } finally {
+        // One that failed is in the middle of its transaction, and is not used again.
+        client.release(!isDone);
+      }
+    });
+  }
+
+  /** A connection that broke counts as an outage: the database is opened anew. */
+  async #use<T>(work: (opened: Opened) => Promise<T>): Promise<T> {
+    const opened = this.#opened;
+    if (opened === undefined) {
       throw new SwarmError('unavailable', this.#reason, { details: { dependency: 'db' } });
     }
-    return this.#client;
-  }
-
-  /** Runs a query. A connection that broke counts as an outage: the database is opened anew. */
-  async query<T>(work: (client: PrismaClient) => Promise<T>): Promise<T> {
-    const client = this.client();
     try {
-      return await work(client);
+      return await work(opened);
     } catch (error: unknown) {
       if (isOutage(error)) {
         this.lost('the history database does not answer');
@@ -126,12 +182,12 @@ export class Database {
 
   /** Gives up the present connection and opens a new one. */
   lost(reason: string): void {
-    const client = this.#client;
-    this.#client = undefined;
+    const opened = this.#opened;
+    this.#opened = undefined;
     this.#reason = reason;
-    if (client !== undefined) {
+    if (opened !== undefined) {
       this.#options.logger.warn({ reason }, 'history database lost');
-      client.$disconnect().catch(() => undefined);
+      close(opened).catch(() => undefined);
       this.#listeners.forEach((listener) => {
         listener(false);
       });
@@ -141,12 +197,12 @@ export class Database {
 
   /** Finds out that the database hangs before a person does. */
   async #ping(): Promise<void> {
-    if (this.#client === undefined) {
+    if (this.#opened === undefined) {
       return;
     }
     const startMs = performance.now();
     try {
-      await this.query((client) => client.$queryRaw`SELECT 1`);
+      await this.rows(sql`SELECT 1`);
       this.#isSlow = performance.now() - startMs > SLOW_MS;
     } catch (error: unknown) {
       this.#options.logger.debug({ reason: errorMessage(error) }, 'history database not pinged');
@@ -165,7 +221,7 @@ export class Database {
   async #open(): Promise<void> {
     this.#opening ??= this.#openOnce().finally(() => {
       this.#opening = undefined;
-      if (this.#client === undefined) {
+      if (this.#opened === undefined) {
         this.#retry();
       }
     });
@@ -181,7 +237,7 @@ export class Database {
       if (this.#isClosed) {
         return;
       }
-      this.#client = new PrismaClient({ adapter: new PrismaPg({ ...config, max: 4 }) });
+      this.#opened = { config, pool: poolOf(config) };
       this.#retryMs = RETRY_MS_MIN;
       logger.info({ mode: this.#options.mode }, 'history database ready');
       this.#listeners.forEach((listener) => {
@@ -192,6 +248,24 @@ export class Database {
       logger.warn({ reason: this.#reason }, 'history database not opened');
     }
   }
+}
+
+function poolOf(config: ClientConfig): Pool {
+  const pool = new Pool({ ...config, max: CONNECTIONS_MAX });
+  // A server that goes away between queries is noticed by the next query.
+  pool.on('error', () => undefined);
+  return pool;
+}
+
+async function loadPrisma(config: ClientConfig): Promise<PrismaClient> {
+  const file = import.meta.url.endsWith('.ts') ? './prisma-client.ts' : './prisma-client.mjs';
+  const loaded = (await import(new URL(file, import.meta.url).href)) as { prismaFor: typeof prismaFor };
+  return loaded.prismaFor(config);
+}
+
+async function close({ pool, prisma }: Opened): Promise<void> {
+  await (await prisma)?.$disconnect();
+  await pool.end();
 }
 
 /** Answers the configuration that the server accepted. */

@@ -13,8 +13,6 @@ import { storedRecords } from './stored-records.ts';
 const BYTES_MAX = 16 * 1024 * 1024;
 /** Who asks for a backup waits for it. */
 const COPY_MS = 15_000;
-/** A page that was begun in time may take as long as a query may. */
-const PATIENCE_MS = 10_000;
 
 /** The history for a backup. */
 interface HistoryForBackup {
@@ -44,10 +42,8 @@ export class HistorySaver {
     const endMs = this.clock.monotonicMs() + COPY_MS;
     const limits = { bytesMax: BYTES_MAX, isLate: () => this.clock.monotonicMs() > endMs };
     try {
-      const { file, records, sinceMs, isWhole } = await this.database.query((client) =>
-        client.$transaction((tx) => copyHistory(storedRecords(tx, clusterId), limits), {
-          timeout: COPY_MS + PATIENCE_MS,
-        }),
+      const { file, records, sinceMs, isWhole } = await this.database.transaction((tx) =>
+        copyHistory(storedRecords(tx, clusterId), limits),
       );
       const about = {
         ...(sinceMs === undefined ? {} : { sinceMs }),

@@ -3,7 +3,8 @@ import type { Logger } from 'pino';
 import type { StoredText } from '@skep/compose';
 import { errorMessage } from '@skep/kernel';
 
-import { Prisma, type PrismaClient } from './generated/client.ts';
+import type { Statements } from './database.ts';
+import { sql } from './sql.ts';
 
 const BATCH = 50;
 
@@ -22,19 +23,19 @@ interface Row {
  * Answers how many revisions had any.
  */
 export async function cleanRevisions(
-  client: PrismaClient,
+  database: Statements,
   { clean, logger }: { readonly clean: Clean; readonly logger: Logger },
 ): Promise<number> {
   let count = 0;
   let last: Pick<Row, 'cluster_id' | 'stack_id' | 'revision'> = { cluster_id: '', stack_id: '', revision: 0 };
   for (;;) {
-    const rows = await client.$queryRaw<Row[]>`
+    const rows = await database.rows<Row>(sql`
       SELECT cluster_id, stack_id, revision, source, variables FROM stack_revision
       WHERE (source LIKE '%secrets%' OR variables <> '{}'::jsonb)
         AND (cluster_id, stack_id, revision) > (${last.cluster_id}, ${last.stack_id}, ${last.revision})
-      ORDER BY cluster_id, stack_id, revision LIMIT ${BATCH}`;
+      ORDER BY cluster_id, stack_id, revision LIMIT ${BATCH}`);
     for (const row of rows) {
-      count += await cleanRow(client, row, clean);
+      count += await cleanRow(database, row, clean);
     }
     const end = rows.at(-1);
     if (end === undefined) {
@@ -43,13 +44,13 @@ export async function cleanRevisions(
     last = end;
   }
   if (count > 0) {
-    await forgetOldRows(client, logger);
+    await forgetOldRows(database, logger);
     logger.info({ revisions: count }, 'secrets taken out of old texts of stacks');
   }
   return count;
 }
 
-async function cleanRow(client: PrismaClient, row: Row, clean: Clean): Promise<0 | 1> {
+async function cleanRow(database: Statements, row: Row, clean: Clean): Promise<0 | 1> {
   const stored = await clean(row.source, row.variables ?? {});
   const isSame =
     stored.source === row.source &&
@@ -57,17 +58,17 @@ async function cleanRow(client: PrismaClient, row: Row, clean: Clean): Promise<0
   if (isSame) {
     return 0;
   }
-  await client.$executeRaw`
+  await database.rows(sql`
     UPDATE stack_revision SET source = ${stored.source}, variables = ${JSON.stringify(stored.variables)}::jsonb
-    WHERE cluster_id = ${row.cluster_id} AND stack_id = ${row.stack_id} AND revision = ${row.revision}`;
+    WHERE cluster_id = ${row.cluster_id} AND stack_id = ${row.stack_id} AND revision = ${row.revision}`);
   return 1;
 }
 
 /** PostgreSQL keeps what was overwritten in the table's file and in its log until both are written anew. */
-async function forgetOldRows(client: PrismaClient, logger: Logger): Promise<void> {
+async function forgetOldRows(database: Statements, logger: Logger): Promise<void> {
   for (const statement of ['VACUUM FULL stack_revision', 'SELECT pg_switch_wal()::text', 'CHECKPOINT']) {
     try {
-      await client.$executeRaw(Prisma.raw(statement));
+      await database.rows({ text: statement, values: [] });
     } catch (error: unknown) {
       // A server of one's own may not allow it; its own vacuum does it in time.
       logger.warn({ statement, reason: errorMessage(error) }, 'old texts of stacks are not yet overwritten');

@@ -43,6 +43,7 @@ const SETTINGS: Readonly<Record<string, string>> = {
   min_wal_size: '32MB',
   wal_recycle: 'off',
   max_worker_processes: '2',
+  max_logical_replication_workers: '0',
   max_parallel_workers: '0',
   autovacuum_max_workers: '1',
   autovacuum_worker_slots: '1',

@@ -6,11 +6,11 @@ import type { HistoryEntry } from '@skep/model';
 
 import { ComposeReader } from '../stacks/compose-reader.ts';
 import type { Database } from './database.ts';
-import type { Prisma, PrismaClient } from './generated/client.ts';
 import { cleanRevisions, type Clean } from './old-revisions.ts';
 import { putAside } from './put-aside.ts';
 import { toStatements } from './record-rows.ts';
 import { RestoredHistory } from './restored-history.ts';
+import { sql, type Statement } from './sql.ts';
 
 /** Records written in one transaction. */
 const BATCH_MAX = 500;
@@ -58,12 +58,10 @@ export class Projector {
       restoredIn === undefined
         ? undefined
         : new RestoredHistory(restoredIn, {
-            makeRoom: (logIndex) => database.query((client) => putAside(client, clusterId(), logIndex)),
+            makeRoom: (logIndex) => putAside(database, clusterId(), logIndex),
             write: async (records) => {
               this.#isCleaned = false;
-              await database.query((client) =>
-                client.$transaction(toStatements(client, clusterId(), records)),
-              );
+              await database.write(toStatements(clusterId(), records));
             },
             logger,
           });
@@ -159,7 +157,7 @@ export class Projector {
   async #cleanOnce(): Promise<void> {
     if (!this.#isCleaned) {
       const { database, logger } = this.#options;
-      await database.query((client) => cleanRevisions(client, { clean: this.#clean, logger }));
+      await cleanRevisions(database, { clean: this.#clean, logger });
       this.#isCleaned = true;
     }
   }
@@ -193,22 +191,19 @@ export class Projector {
   async projectBatch(): Promise<number> {
     const { source, database } = this.#options;
     const clusterId = this.#options.clusterId();
-    return database.query(async (client) => {
-      const cursor = await client.projectionCursor.findUnique({ where: { clusterId } });
-      const doneIndex = Number(cursor?.logIndex ?? 0n);
-      const entries = await this.#withoutSecrets(wholeEntries(source.historyAfter(doneIndex, BATCH_MAX + 1)));
-      const last = entries.at(-1);
-      if (last === undefined) {
-        this.#projectedIndex = doneIndex;
-        return 0;
-      }
-      await client.$transaction([
-        ...toStatements(client, clusterId, entries),
-        moveCursor(client, clusterId, last),
-      ]);
-      this.#projectedIndex = last.logIndex;
-      return entries.length;
-    });
+    const [cursor] = await database.rows<{ readonly log_index: string }>(
+      sql`SELECT log_index::text FROM projection_cursor WHERE cluster_id = ${clusterId}`,
+    );
+    const doneIndex = Number(cursor?.log_index ?? 0);
+    const entries = await this.#withoutSecrets(wholeEntries(source.historyAfter(doneIndex, BATCH_MAX + 1)));
+    const last = entries.at(-1);
+    if (last === undefined) {
+      this.#projectedIndex = doneIndex;
+      return 0;
+    }
+    await database.write([...toStatements(clusterId, entries), moveCursor(clusterId, last)]);
+    this.#projectedIndex = last.logIndex;
+    return entries.length;
   }
 }
 
@@ -223,14 +218,10 @@ function wholeEntries(entries: readonly HistoryEntry[]): readonly HistoryEntry[]
 }
 
 /** The cursor never goes back, even when a slower manager shares the database. */
-function moveCursor(
-  client: PrismaClient,
-  clusterId: string,
-  last: HistoryEntry,
-): Prisma.PrismaPromise<unknown> {
-  return client.$executeRaw`
+function moveCursor(clusterId: string, last: HistoryEntry): Statement {
+  return sql`
     INSERT INTO projection_cursor (cluster_id, log_index, seq, updated_at)
-    VALUES (${clusterId}, ${BigInt(last.logIndex)}, ${last.seq}, now())
+    VALUES (${clusterId}, ${last.logIndex}, ${last.seq}, now())
     ON CONFLICT (cluster_id) DO UPDATE SET
       log_index = EXCLUDED.log_index, seq = EXCLUDED.seq, updated_at = now()
     WHERE projection_cursor.log_index < EXCLUDED.log_index`;

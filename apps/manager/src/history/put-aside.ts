@@ -1,4 +1,5 @@
-import { Prisma, type PrismaClient } from './generated/client.ts';
+import type { Database } from './database.ts';
+import { sql } from './sql.ts';
 
 /** Rows that are renumbered in one statement. */
 const ROWS_MAX = 5000;
@@ -10,31 +11,34 @@ const SEQ_MIN = 1_000_000;
  * later ones. They make room: what was done and happened stays, right after the backup's last record; versions of services and
  * stacks that came later are no longer known to the cluster and go. The next projector begins anew.
  */
-export async function putAside(client: PrismaClient, clusterId: string, logIndex: number): Promise<void> {
-  const index = BigInt(logIndex);
-  for (const table of [Prisma.raw('audit_entry'), Prisma.raw('cluster_event')]) {
-    let count: number;
+export async function putAside(
+  database: Pick<Database, 'rows' | 'write'>,
+  clusterId: string,
+  logIndex: number,
+): Promise<void> {
+  for (const table of ['audit_entry', 'cluster_event'] as const) {
+    let moved: object[];
     do {
-      count = await client.$executeRaw`
-        WITH later AS (
-          SELECT log_index, seq, row_number() OVER (ORDER BY log_index, seq) AS place FROM ${table}
-          WHERE cluster_id = ${clusterId} AND log_index > ${index} ORDER BY log_index, seq LIMIT ${ROWS_MAX}
-        ), used AS (
-          SELECT greatest(max(seq) + 1, ${SEQ_MIN}) AS seq FROM ${table}
-          WHERE cluster_id = ${clusterId} AND log_index = ${index}
-        )
-        UPDATE ${table} AS entry SET log_index = ${index}, seq = used.seq + later.place - 1 FROM later, used
-        WHERE entry.cluster_id = ${clusterId} AND entry.log_index = later.log_index AND entry.seq = later.seq`;
-    } while (count > 0);
+      moved = await database.rows({
+        text: `
+          WITH later AS (
+            SELECT log_index, seq, row_number() OVER (ORDER BY log_index, seq) AS place FROM ${table}
+            WHERE cluster_id = $1 AND log_index > $2 ORDER BY log_index, seq LIMIT $3
+          ), used AS (
+            SELECT greatest(max(seq) + 1, $4) AS seq FROM ${table} WHERE cluster_id = $1 AND log_index = $2
+          )
+          UPDATE ${table} AS entry SET log_index = $2, seq = used.seq + later.place - 1 FROM later, used
+          WHERE entry.cluster_id = $1 AND entry.log_index = later.log_index AND entry.seq = later.seq
+          RETURNING entry.seq`,
+        values: [clusterId, logIndex, ROWS_MAX, SEQ_MIN],
+      });
+    } while (moved.length > 0);
   }
-  await client.$transaction([
-    client.serviceRevision.deleteMany({ where: { clusterId, revision: { gt: index } } }),
+  await database.write([
+    sql`DELETE FROM service_revision WHERE cluster_id = ${clusterId} AND revision > ${logIndex}`,
     // One that the backup has as well may have been changed since: whatever is known of it takes its place.
-    client.serviceRevision.updateMany({
-      where: { clusterId, logIndex: { gt: index } },
-      data: { logIndex: 0n },
-    }),
-    client.stackRevision.deleteMany({ where: { clusterId, logIndex: { gt: index } } }),
-    client.projectionCursor.deleteMany({ where: { clusterId } }),
+    sql`UPDATE service_revision SET log_index = 0 WHERE cluster_id = ${clusterId} AND log_index > ${logIndex}`,
+    sql`DELETE FROM stack_revision WHERE cluster_id = ${clusterId} AND log_index > ${logIndex}`,
+    sql`DELETE FROM projection_cursor WHERE cluster_id = ${clusterId}`,
   ]);
 }

@@ -1,103 +1,90 @@
 import { assertNever } from '@skep/kernel';
 import type { HistoryEntry, HistoryRecord } from '@skep/model';
 
-import type { Prisma, PrismaClient } from './generated/client.ts';
+import { sql, type Statement } from './sql.ts';
 
 /** A record with its place in the log. */
 export type PlacedRecord = Omit<HistoryEntry, 'id'>;
 
-/** Writes records. One that is there already stays as it is, so that writing twice changes nothing. */
-export function toStatements(
-  client: PrismaClient,
-  clusterId: string,
-  entries: readonly PlacedRecord[],
-): Prisma.PrismaPromise<unknown>[] {
-  const audits: Prisma.AuditEntryCreateManyInput[] = [];
-  const events: Prisma.ClusterEventCreateManyInput[] = [];
-  const others: Prisma.PrismaPromise<unknown>[] = [];
-  for (const entry of entries) {
-    const { record } = entry;
+type RecordOf<T extends HistoryRecord['type']> = Extract<HistoryRecord, { type: T }>;
+
+/**
+ * Writes records. One that is there already stays as it is, so that writing twice changes nothing. However many records there
+ * are, it is one statement for each kind of which there can be thousands.
+ */
+export function toStatements(clusterId: string, entries: readonly PlacedRecord[]): Statement[] {
+  const audits: object[] = [];
+  const events: object[] = [];
+  const others: Statement[] = [];
+  for (const { logIndex, seq, record } of entries) {
     switch (record.type) {
       case 'audit':
-        audits.push(toAuditRow(clusterId, entry, record));
+        audits.push({ logIndex, seq, ...toAuditRow(record) });
         break;
       case 'event':
-        events.push(toEventRow(clusterId, entry, record));
+        events.push({ logIndex, seq, ...toEventRow(record) });
         break;
       case 'serviceRevision':
-        others.push(putServiceRevision(client, clusterId, { logIndex: entry.logIndex, record }));
+        others.push(putServiceRevision(clusterId, logIndex, record));
         break;
       case 'stackRevision':
-        others.push(putStackRevision(client, clusterId, { logIndex: entry.logIndex, record }));
+        others.push(putStackRevision(clusterId, logIndex, record));
         break;
       default:
         assertNever(record, 'history record');
     }
   }
   return [
-    client.auditEntry.createMany({ data: audits, skipDuplicates: true }),
-    client.clusterEvent.createMany({ data: events, skipDuplicates: true }),
+    ...(audits.length === 0 ? [] : [putAudits(clusterId, audits)]),
+    ...(events.length === 0 ? [] : [putEvents(clusterId, events)]),
     ...others,
   ];
 }
 
-type RecordOf<T extends HistoryRecord['type']> = Extract<HistoryRecord, { type: T }>;
-
-function toAuditRow(
-  clusterId: string,
-  { logIndex, seq }: PlacedRecord,
-  record: RecordOf<'audit'>,
-): Prisma.AuditEntryCreateManyInput {
-  return {
-    clusterId,
-    logIndex: BigInt(logIndex),
-    seq,
-    at: new Date(record.atMs),
-    actorName: record.actor.name,
-    actorFrom: record.actor.from,
-    actorVia: record.actor.via,
-    action: record.action,
-    targetKind: record.target.kind,
-    targetId: record.target.id ?? null,
-    targetName: record.target.name ?? null,
-    outcome: record.outcome,
-    detail: record.detail ?? null,
-    requestId: record.requestId,
-  };
+function toAuditRow(record: RecordOf<'audit'>): object {
+  const { atMs, actor, action, target, outcome, detail, requestId } = record;
+  return { at: new Date(atMs), actor, action, target, outcome, detail, requestId };
 }
 
-function toEventRow(
-  clusterId: string,
-  { logIndex, seq }: PlacedRecord,
-  record: RecordOf<'event'>,
-): Prisma.ClusterEventCreateManyInput {
-  return {
-    clusterId,
-    logIndex: BigInt(logIndex),
-    seq,
-    at: new Date(record.atMs),
-    action: record.action,
-    severity: record.severity,
-    targetKind: record.target.kind,
-    targetId: record.target.id ?? null,
-    targetName: record.target.name ?? null,
-    message: record.message,
-    ...(record.attributes === undefined ? {} : { attributes: record.attributes }),
-  };
+function putAudits(clusterId: string, rows: readonly object[]): Statement {
+  return sql`
+    INSERT INTO audit_entry
+      (cluster_id, log_index, seq, at, actor_name, actor_from, actor_via,
+       action, target_kind, target_id, target_name, outcome, detail, request_id)
+    SELECT ${clusterId}, "logIndex", seq, at, actor->>'name', actor->>'from', actor->>'via',
+       action, target->>'kind', target->>'id', target->>'name', outcome, detail, "requestId"
+    FROM jsonb_to_recordset(${JSON.stringify(rows)}::jsonb) AS part
+      ("logIndex" bigint, seq int, at timestamptz, actor jsonb, action text, target jsonb, outcome text, detail text, "requestId" text)
+    ON CONFLICT DO NOTHING`;
+}
+
+function toEventRow(record: RecordOf<'event'>): object {
+  const { atMs, action, severity, target, message, attributes } = record;
+  return { at: new Date(atMs), action, severity, target, message, attributes };
+}
+
+function putEvents(clusterId: string, rows: readonly object[]): Statement {
+  return sql`
+    INSERT INTO cluster_event
+      (cluster_id, log_index, seq, at, action, severity, target_kind, target_id, target_name, message, attributes)
+    SELECT ${clusterId}, "logIndex", seq, at, action, severity, target->>'kind', target->>'id', target->>'name', message, attributes
+    FROM jsonb_to_recordset(${JSON.stringify(rows)}::jsonb) AS part
+      ("logIndex" bigint, seq int, at timestamptz, action text, severity text, target jsonb, message text, attributes jsonb)
+    ON CONFLICT DO NOTHING`;
 }
 
 /** A revision may be written again by a later entry (a scale within one version of the task): the latest stays. */
 function putServiceRevision(
-  client: PrismaClient,
   clusterId: string,
-  { logIndex, record }: { readonly logIndex: number; readonly record: RecordOf<'serviceRevision'> },
-): Prisma.PrismaPromise<unknown> {
+  logIndex: number,
+  record: RecordOf<'serviceRevision'>,
+): Statement {
   const { actor, spec } = record;
-  return client.$executeRaw`
+  return sql`
     INSERT INTO service_revision
       (cluster_id, service_id, revision, service_name, log_index, at, actor_name, actor_from, actor_via, spec, message)
     VALUES
-      (${clusterId}, ${record.serviceId}, ${BigInt(record.revision)}, ${spec.name}, ${BigInt(logIndex)},
+      (${clusterId}, ${record.serviceId}, ${record.revision}, ${spec.name}, ${logIndex},
        ${new Date(record.atMs)}, ${actor.name}, ${actor.from}, ${actor.via},
        ${JSON.stringify(spec)}::jsonb, ${record.message ?? null})
     ON CONFLICT (cluster_id, service_id, revision) DO UPDATE SET
@@ -107,24 +94,13 @@ function putServiceRevision(
     WHERE service_revision.log_index < EXCLUDED.log_index`;
 }
 
-function putStackRevision(
-  client: PrismaClient,
-  clusterId: string,
-  { logIndex, record }: { readonly logIndex: number; readonly record: RecordOf<'stackRevision'> },
-): Prisma.PrismaPromise<unknown> {
-  return client.stackRevision.createMany({
-    skipDuplicates: true,
-    data: {
-      clusterId,
-      stackId: record.stackId,
-      revision: record.revision,
-      stackName: record.stackName,
-      logIndex: BigInt(logIndex),
-      at: new Date(record.atMs),
-      deployedBy: record.deployedBy,
-      source: record.source,
-      ...(record.variables === undefined ? {} : { variables: record.variables }),
-      message: record.message ?? null,
-    },
-  });
+function putStackRevision(clusterId: string, logIndex: number, record: RecordOf<'stackRevision'>): Statement {
+  return sql`
+    INSERT INTO stack_revision
+      (cluster_id, stack_id, revision, stack_name, log_index, at, deployed_by, source, variables, message)
+    VALUES
+      (${clusterId}, ${record.stackId}, ${record.revision}, ${record.stackName}, ${logIndex},
+       ${new Date(record.atMs)}, ${record.deployedBy}, ${record.source},
+       ${record.variables === undefined ? null : JSON.stringify(record.variables)}::jsonb, ${record.message ?? null})
+    ON CONFLICT DO NOTHING`;
 }

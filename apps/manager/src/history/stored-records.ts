@@ -1,49 +1,47 @@
 import type { Actor, AuditRecord, EventRecord, ServiceSpec } from '@skep/model';
 
-import {
-  Prisma,
-  type AuditEntry,
-  type ClusterEvent,
-  type ServiceRevision,
-  type StackRevision,
-} from './generated/client.ts';
+import type { Statements } from './database.ts';
+import type { AuditEntry, ClusterEvent, ServiceRevision, StackRevision } from './generated/client.ts';
 import { newestFirst } from './history-copy.ts';
 import type { PlacedRecord } from './record-rows.ts';
+import type { Statement } from './sql.ts';
 
 /** Rows that are in memory at a time; the text of a stack may be long. */
 const PAGE = { short: 1000, spec: 100, text: 10 };
 
+const PLACE = 'log_index AS "logIndex", at';
+const ACTOR = 'actor_name AS "actorName", actor_from AS "actorFrom", actor_via AS "actorVia"';
+const TARGET = 'target_kind AS "targetKind", target_id AS "targetId", target_name AS "targetName"';
+
 /** Everything that the database has of a cluster as records of the log, the newest first. Reads within one transaction. */
-export function storedRecords(
-  tx: Prisma.TransactionClient,
-  clusterId: string,
-): AsyncGenerator<PlacedRecord, void, void> {
-  const audit = Prisma.sql`
+export function storedRecords(tx: Statements, clusterId: string): AsyncGenerator<PlacedRecord, void, void> {
+  const ofCluster = (text: string): Statement => ({ text, values: [clusterId] });
+  const audit = ofCluster(`
     SELECT ${PLACE}, seq, ${ACTOR}, ${TARGET}, action, outcome, detail, request_id AS "requestId"
-    FROM audit_entry WHERE cluster_id = ${clusterId} ORDER BY log_index DESC, seq DESC`;
-  const events = Prisma.sql`
+    FROM audit_entry WHERE cluster_id = $1 ORDER BY log_index DESC, seq DESC`);
+  const events = ofCluster(`
     SELECT ${PLACE}, seq, ${TARGET}, action, severity, message, attributes
-    FROM cluster_event WHERE cluster_id = ${clusterId} ORDER BY log_index DESC, seq DESC`;
+    FROM cluster_event WHERE cluster_id = $1 ORDER BY log_index DESC, seq DESC`);
   // No index has these in order: only their keys are sorted, since specs and texts are long.
-  const services = Prisma.sql`
+  const services = ofCluster(`
     SELECT ${PLACE}, ${ACTOR}, service_id AS "serviceId", revision, spec, message
     FROM (
       SELECT service_id AS id, revision AS number FROM service_revision
-      WHERE cluster_id = ${clusterId} ORDER BY log_index DESC OFFSET 0
+      WHERE cluster_id = $1 ORDER BY log_index DESC OFFSET 0
     ) AS newest, LATERAL (
       SELECT * FROM service_revision AS whole
-      WHERE whole.cluster_id = ${clusterId} AND whole.service_id = id AND whole.revision = number OFFSET 0
-    ) AS whole`;
-  const stacks = Prisma.sql`
+      WHERE whole.cluster_id = $1 AND whole.service_id = id AND whole.revision = number OFFSET 0
+    ) AS whole`);
+  const stacks = ofCluster(`
     SELECT ${PLACE}, stack_id AS "stackId", stack_name AS "stackName", revision, deployed_by AS "deployedBy",
       source, variables, message
     FROM (
       SELECT stack_id AS id, revision AS number FROM stack_revision
-      WHERE cluster_id = ${clusterId} ORDER BY log_index DESC OFFSET 0
+      WHERE cluster_id = $1 ORDER BY log_index DESC OFFSET 0
     ) AS newest, LATERAL (
       SELECT * FROM stack_revision AS whole
-      WHERE whole.cluster_id = ${clusterId} AND whole.stack_id = id AND whole.revision = number OFFSET 0
-    ) AS whole`;
+      WHERE whole.cluster_id = $1 AND whole.stack_id = id AND whole.revision = number OFFSET 0
+    ) AS whole`);
   return newestFirst([
     rowsOf(tx, { name: 'audits', query: audit, page: PAGE.short, toRecord: toAudit }),
     rowsOf(tx, { name: 'events', query: events, page: PAGE.short, toRecord: toEvent }),
@@ -52,25 +50,27 @@ export function storedRecords(
   ]);
 }
 
-const PLACE = Prisma.sql`log_index AS "logIndex", at`;
-const ACTOR = Prisma.sql`actor_name AS "actorName", actor_from AS "actorFrom", actor_via AS "actorVia"`;
-const TARGET = Prisma.sql`target_kind AS "targetKind", target_id AS "targetId", target_name AS "targetName"`;
-
 interface Table<Row> {
   /** Of the cursor on the server, which sorts once and hands out page by page. */
   readonly name: string;
-  readonly query: Prisma.Sql;
+  readonly query: Statement;
   readonly page: number;
   readonly toRecord: (row: Row) => PlacedRecord['record'];
 }
 
-async function* rowsOf<Row extends { readonly logIndex: bigint; readonly seq?: number }>(
-  tx: Prisma.TransactionClient,
+/** Numbers of 64 bits come as text. */
+interface Place {
+  readonly logIndex: string;
+  readonly seq?: number;
+}
+
+async function* rowsOf<Row extends object>(
+  tx: Statements,
   { name, query, page, toRecord }: Table<Row>,
 ): AsyncGenerator<PlacedRecord, void, void> {
-  await tx.$executeRaw`DECLARE ${Prisma.raw(name)} NO SCROLL CURSOR FOR ${query}`;
+  await tx.rows({ ...query, text: `DECLARE ${name} NO SCROLL CURSOR FOR ${query.text}` });
   for (;;) {
-    const rows = await tx.$queryRaw<Row[]>(Prisma.raw(`FETCH ${String(page)} FROM ${name}`));
+    const rows = await tx.rows<Row & Place>({ text: `FETCH ${String(page)} FROM ${name}`, values: [] });
     for (const row of rows) {
       yield { logIndex: Number(row.logIndex), seq: row.seq ?? 0, record: toRecord(row) };
     }
@@ -106,7 +106,9 @@ function toEvent(row: ClusterEvent): PlacedRecord['record'] {
   };
 }
 
-function toServiceRevision(row: ServiceRevision): PlacedRecord['record'] {
+function toServiceRevision(
+  row: Omit<ServiceRevision, 'revision'> & { readonly revision: string },
+): PlacedRecord['record'] {
   return {
     type: 'serviceRevision',
     atMs: row.at.getTime(),

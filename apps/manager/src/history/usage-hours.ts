@@ -1,3 +1,5 @@
+import { setImmediate as nextTurn } from 'node:timers/promises';
+
 import { Inject, Injectable } from '@nestjs/common';
 
 import {
@@ -10,15 +12,15 @@ import {
 
 import { CONTROL_PLANE, DATABASE } from '../tokens.ts';
 import type { Database } from './database.ts';
-import type { PrismaClient } from './generated/client.ts';
+import { sql, type Statement } from './sql.ts';
 
 const HOUR_MS = 3_600_000;
 const DAY_HOURS = 24;
 const KEPT_MS = 31 * DAY_HOURS * HOUR_MS;
 /** The managers hear of the end of an hour one after the other. */
 const SETTLED_MS = 300_000;
-/** Rows written in one statement. */
-const ROWS_MAX = 1000;
+/** Rows made in one go and written in one statement: requests are answered in between. */
+const ROWS_MAX = 500;
 const KINDS = ['cluster', 'node', 'service'] as const satisfies readonly UsageKind[];
 
 /**
@@ -38,12 +40,18 @@ const TABLE = `DO $$ BEGIN
   CREATE INDEX IF NOT EXISTS usage_hour_at ON usage_hour (cluster_id, at);
 END $$`;
 
+/** PostgreSQL's code for a table that is not there. */
+const NO_TABLE = '42P01';
+
 /** Of each figure its average and its peak. */
 type Figures = Readonly<Record<string, readonly [average: number, peak: number]>>;
 
-interface Row {
-  readonly kind: UsageKind;
+interface Thing {
+  readonly kind: (typeof KINDS)[number];
   readonly targetId: string;
+}
+
+interface Row extends Thing {
   readonly at: Date;
   readonly figures: Figures;
 }
@@ -56,12 +64,10 @@ interface Row {
 export class UsageHours {
   /** The last hour that this manager has written, counted from 1970. */
   #lastHour = 0;
-  /** The table is there for this client. */
-  #madeFor: PrismaClient | undefined;
 
   constructor(
     @Inject(CONTROL_PLANE) private readonly controlPlane: Pick<ControlPlane, 'status'>,
-    @Inject(DATABASE) private readonly database: Pick<Database, 'reason' | 'query'>,
+    @Inject(DATABASE) private readonly database: Pick<Database, 'reason' | 'rows'>,
   ) {}
 
   /** More has become known of the last day: the next time hours are written, those that are missing are as well. */
@@ -76,25 +82,30 @@ export class UsageHours {
       return;
     }
     const { clusterId } = this.controlPlane.status();
+    const things = KINDS.flatMap((kind) =>
+      history.idsOf(kind).map((targetId): Thing => ({ kind, targetId })),
+    );
+    const whole = things.find(({ kind }) => kind === 'cluster');
     for (let hour = Math.max(this.#lastHour + 1, last - DAY_HOURS + 1); hour <= last; hour += 1) {
-      const rows = rowsOf(history, hour, nowMs);
-      for (let first = 0; first < rows.length; first += ROWS_MAX) {
-        const part = JSON.stringify(rows.slice(first, first + ROWS_MAX));
-        await this.#query(
-          (client) => client.$executeRaw`
+      const rowOfHour = (thing: Thing): Row | undefined => rowOf(history, thing, { hour, nowMs });
+      // What the cluster used is known as soon as anything is.
+      const isKnown = whole === undefined || rowOfHour(whole) !== undefined;
+      for (let first = 0; isKnown && first < things.length; first += ROWS_MAX) {
+        const rows = things.slice(first, first + ROWS_MAX).flatMap((thing) => rowOfHour(thing) ?? []);
+        if (rows.length > 0) {
+          const part = JSON.stringify(rows);
+          await this.#rows(sql`
             INSERT INTO usage_hour (cluster_id, kind, target_id, at, figures)
             SELECT ${clusterId}, kind, "targetId", at, figures
             FROM jsonb_to_recordset(${part}::jsonb) AS part (kind text, "targetId" text, at timestamptz, figures jsonb)
-            ON CONFLICT DO NOTHING`,
-        );
+            ON CONFLICT DO NOTHING`);
+        }
+        await nextTurn();
       }
       this.#lastHour = hour;
     }
     const oldest = new Date(nowMs - KEPT_MS - HOUR_MS);
-    await this.#query(
-      (client) =>
-        client.$executeRaw`DELETE FROM usage_hour WHERE cluster_id = ${clusterId} AND at < ${oldest}`,
-    );
+    await this.#rows(sql`DELETE FROM usage_hour WHERE cluster_id = ${clusterId} AND at < ${oldest}`);
   }
 
   /** The hours from the one with `fromMs` to the one before `untilMs`; all unknown without the database. */
@@ -112,11 +123,9 @@ export class UsageHours {
     }
     const { clusterId } = this.controlPlane.status();
     const [from, until] = [new Date(first * HOUR_MS), new Date(untilMs)];
-    const rows = await this.#query(
-      (client) => client.$queryRaw<Pick<Row, 'at' | 'figures'>[]>`
-        SELECT at, figures FROM usage_hour
-        WHERE cluster_id = ${clusterId} AND kind = ${kind} AND target_id = ${targetId} AND at >= ${from} AND at < ${until}`,
-    );
+    const rows = await this.#rows<Pick<Row, 'at' | 'figures'>>(sql`
+      SELECT at, figures FROM usage_hour
+      WHERE cluster_id = ${clusterId} AND kind = ${kind} AND target_id = ${targetId} AND at >= ${from} AND at < ${until}`);
     for (const { at, figures } of rows) {
       names.forEach((name, figure) => {
         hours.set(at.getTime() / HOUR_MS, figure, figures[name] ?? [Number.NaN, Number.NaN]);
@@ -125,34 +134,38 @@ export class UsageHours {
     return hours;
   }
 
-  /** The database may be another one after a while, and comes with another client then. */
-  async #query<T>(run: (client: PrismaClient) => Promise<T>): Promise<T> {
-    return this.database.query(async (client) => {
-      if (this.#madeFor !== client) {
-        await client.$executeRawUnsafe(TABLE);
-        this.#madeFor = client;
+  /** The database may be another one after a while, without the table. */
+  async #rows<T extends object>(statement: Statement): Promise<T[]> {
+    try {
+      return await this.database.rows<T>(statement);
+    } catch (error: unknown) {
+      if (!(error instanceof Error && 'code' in error && error.code === NO_TABLE)) {
+        throw error;
       }
-      return run(client);
-    });
+    }
+    await this.database.rows({ text: TABLE, values: [] });
+    return this.database.rows<T>(statement);
   }
 }
 
-function rowsOf(history: UsageHistory, hour: number, nowMs: number): Row[] {
+/** Undefined when nothing is known of it in that hour. */
+function rowOf(
+  history: UsageHistory,
+  { kind, targetId }: Thing,
+  { hour, nowMs }: { readonly hour: number; readonly nowMs: number },
+): Row | undefined {
   const fromMs = hour * HOUR_MS;
-  const at = new Date(fromMs);
-  return KINDS.flatMap((kind) =>
-    history.idsOf(kind).flatMap((targetId) => {
-      const found = history.read(kind, targetId, { fromMs, untilMs: fromMs + HOUR_MS, nowMs });
-      const steps = found?.merged(HOUR_MS / found.stepMs);
-      const figures = USAGE_FIGURES[kind].flatMap((name, figure) => {
-        const [average, peak] = [steps?.column(figure, 0)[0], steps?.column(figure, 1)[0]];
-        return typeof average !== 'number' || typeof peak !== 'number'
-          ? []
-          : [[name, [rounded(average), rounded(peak)]] as const];
-      });
-      return figures.length === 0 ? [] : [{ kind, targetId, at, figures: Object.fromEntries(figures) }];
-    }),
-  );
+  const found = history.read(kind, targetId, { fromMs, untilMs: fromMs + HOUR_MS, nowMs });
+  const steps = found?.merged(HOUR_MS / found.stepMs);
+  const figures = USAGE_FIGURES[kind].flatMap((name, figure) => {
+    const [average, peak] = [steps?.column(figure, 0)[0], steps?.column(figure, 1)[0]];
+    return typeof average !== 'number' || typeof peak !== 'number'
+      ? []
+      : [[name, [rounded(average), rounded(peak)]] as const];
+  });
+  return figures.length === 0
+    ? undefined
+    : { kind, targetId, at: new Date(fromMs), figures: Object.fromEntries(figures) };
 }
 
 /** No more digits than are known. */

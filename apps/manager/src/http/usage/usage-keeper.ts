@@ -134,7 +134,9 @@ export class UsageKeeper implements OnApplicationBootstrap, OnApplicationShutdow
       await nextTurn();
     }
     if (this.controlPlane.status().isLeader) {
-      sample.finish();
+      for (const _stop of sample.finish()) {
+        await nextTurn();
+      }
       this.#untilMs = atMs;
       this.#toldBy = undefined;
     }

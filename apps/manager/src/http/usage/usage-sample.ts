@@ -30,6 +30,9 @@ const READ: Readonly<Record<(typeof OF_TASK)[number], (measured: MeasuredTask) =
 };
 const READERS = OF_TASK.map((name) => READ[name]);
 
+/** Services whose sums are written between two stops. */
+const SERVICES_AT_ONCE = 500;
+
 /**
  * One look at what everything uses, written into the history node by node. Services and the cluster are the sum of what is
  * known, and have lines of their own: what tasks used that went since still counts.
@@ -68,11 +71,17 @@ export class UsageSample {
     }
   }
 
-  finish(): void {
+  /** Writes the sums, with stops at which requests can be answered. */
+  *finish(): Generator<undefined, void> {
     if (this.#cluster.count > 0) {
       this.#take('cluster', WHOLE, (name) => this.#cluster.total(name));
     }
+    let written = 0;
     for (const [id, sum] of this.#services) {
+      written += 1;
+      if (written % SERVICES_AT_ONCE === 0) {
+        yield;
+      }
       this.#take('service', id, (name) => {
         switch (name) {
           case 'tasks':
