@@ -4,7 +4,12 @@ import { randomBytes } from 'node:crypto';
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 
-import { createControlPlane, type ControlPlane, type ControlPlaneOptions } from '@skep/controlplane';
+import {
+  createControlPlane,
+  processTimers,
+  type ControlPlane,
+  type ControlPlaneOptions,
+} from '@skep/controlplane';
 import { INVARIANT_EXIT_CODE, defined, errorMessage, type Clock } from '@skep/kernel';
 import type { Logger } from 'pino';
 
@@ -14,6 +19,7 @@ import { Edge } from './edge.ts';
 import { Database } from './history/database.ts';
 import { Projector } from './history/projector.ts';
 import { RestoredHistory } from './history/restored-history.ts';
+import { spareMemory } from './spare-memory.ts';
 import { unpackTexts } from './stacks/stack-copy.ts';
 import { WaitingRoom } from './waiting-room.ts';
 
@@ -65,6 +71,7 @@ async function main(): Promise<void> {
   await edge.start();
   projector.start();
   logger.info({ nodeId: controlPlane.nodeId }, 'manager started');
+  void spareMemory(processTimers, logger);
   await stopped;
   logger.info('manager stopping');
   setTimeout(() => {

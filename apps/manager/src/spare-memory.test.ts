@@ -1,0 +1,60 @@
+import { expect, test } from 'vitest';
+
+import { giveBackWhenQuiet } from './spare-memory.ts';
+
+/** A process that looks at itself when it is told to; answers what it does about its memory. */
+function process(): { readonly look: (busyShare: number) => string; readonly stop: () => void } {
+  let done = '';
+  let share = 0;
+  let look: () => void = () => undefined;
+  const stop = giveBackWhenQuiet({
+    timers: {
+      after: (_, run) => {
+        look = run;
+        return () => undefined;
+      },
+    },
+    busyShare: () => share,
+    collect: (isWanted) => {
+      done += isWanted ? 'collect ' : 'enough ';
+    },
+    trim: () => {
+      done += 'trim ';
+    },
+  });
+  return {
+    look: (busyShare) => {
+      done = '';
+      share = busyShare;
+      look();
+      return done.trim();
+    },
+    stop,
+  };
+}
+
+const looks = (look: (share: number) => string, shares: readonly number[]): string[] => shares.map(look);
+
+test('what a burst left is given back once, when it is over', () => {
+  const { look } = process();
+  // The start of the process was one.
+  expect(looks(look, [0.6, 0.01, 0.01, 0.01])).toEqual(['', 'collect', 'enough trim', '']);
+  expect(looks(look, [0.3, 0.4, 0.04, 0.01, 0.01])).toEqual(['', '', 'collect', 'enough trim', '']);
+});
+
+test('work that begins meanwhile is not slowed down, and what it leaves is given back as well', () => {
+  const { look } = process();
+  expect(looks(look, [0.01, 0.6, 0.01, 0.01])).toEqual(['collect', 'enough', 'collect', 'enough trim']);
+});
+
+test('what gathers while little is done is given back now and then', () => {
+  const { look } = process();
+  const done = Array.from({ length: 200 }, () => look(0.02)).filter((one) => one === 'collect');
+  expect(done).toHaveLength(4);
+});
+
+test('nothing is done after the end', () => {
+  const { look, stop } = process();
+  stop();
+  expect(look(0.01)).toBe('');
+});
