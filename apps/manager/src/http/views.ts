@@ -29,6 +29,7 @@ import type {
   Task,
   User,
 } from '@skep/model';
+import type { NodeLookup } from '@skep/reasons';
 
 import type { Principal } from '../auth/principal.ts';
 import { toGitSummary } from '../git/git-view.ts';
@@ -115,10 +116,14 @@ export function toServiceView(tx: ReadTx, service: Service): ServiceView {
  * host is called down, others take its place.
  */
 export function countTasks(tx: ReadTx, service: Service): TaskCounts {
+  return countIn(service, tx.tasksByService(service.id), (id) => tx.get('node', id));
+}
+
+/** The same from the tasks of the service. */
+export function countIn(service: Service, tasks: readonly Task[], nodeOf: NodeLookup): TaskCounts {
   const { mode } = service.spec;
-  const tasks = tx.tasksByService(service.id);
   const running = tasks.filter(({ status, nodeId = '' }) => {
-    const node = status.state === 'running' ? tx.get('node', nodeId) : undefined;
+    const node = status.state === 'running' ? nodeOf(nodeId) : undefined;
     return node !== undefined && node.status.state !== 'down';
   }).length;
   const wanted = tasks.filter(({ desiredState }) => desiredState === 'running').length;
@@ -159,8 +164,8 @@ export function toStackRow(stack: Stack): StackRow {
   };
 }
 
-export function toStackView(tx: ReadTx, stack: Stack): StackView {
-  const services = servicesOfStack(tx, stack.name);
+/** `services`: those of the stack. */
+export function toStackView(tx: ReadTx, stack: Stack, services: readonly Service[]): StackView {
   const counts = services.map((service) => countTasks(tx, service));
   return {
     ...toStackRow(stack),

@@ -31,6 +31,12 @@ export function nodesOf(tx: ReadTx): NodeLookup {
   return (id): Node | undefined => tx.get('node', id);
 }
 
+/** Nodes as they are now, also when the view is over. */
+export function nodesNow(tx: ReadTx): NodeLookup {
+  const nodes = new Map(tx.list('node').map((node) => [node.id, node]));
+  return (id) => nodes.get(id);
+}
+
 export function troubleOfTask(tx: ReadTx, task: Task, nowMs: number): Finding | undefined {
   return taskTrouble(taskFacts(task), nodesOf(tx), nowMs);
 }

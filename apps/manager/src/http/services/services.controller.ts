@@ -1,4 +1,4 @@
-import { Controller, Inject } from '@nestjs/common';
+import { Controller, Inject, type StreamableFile } from '@nestjs/common';
 
 import type { RequestOf, ResponseOf, ServiceView } from '@skep/contract';
 import type { Reader } from '@skep/reasons';
@@ -23,7 +23,7 @@ export class ServicesController {
   ) {}
 
   @Handles('listServices')
-  list(@Input() { query }: RequestOf<'listServices'>, @Reads() reader: Reader): ResponseOf<'listServices'> {
+  list(@Input() { query }: RequestOf<'listServices'>, @Reads() reader: Reader): Promise<StreamableFile> {
     return this.services.list(query, reader);
   }
 

@@ -1,4 +1,4 @@
-import { Inject, Injectable } from '@nestjs/common';
+import { Inject, Injectable, type StreamableFile } from '@nestjs/common';
 
 import type { RequestOf, ResponseOf, ServiceView } from '@skep/contract';
 import {
@@ -13,7 +13,6 @@ import {
   scaleService,
   updateService,
   type ControlPlane,
-  type ReadTx,
   type WriteTx,
 } from '@skep/controlplane';
 import { defined, type Clock } from '@skep/kernel';
@@ -23,17 +22,19 @@ import type { Reader } from '@skep/reasons';
 import { fieldChanges, summarize } from '../../common/diff.ts';
 import { Ids } from '../../common/ids.ts';
 import { hasLabel, isAny, toPage } from '../../common/list.ts';
+import { listAnswer } from '../../common/long-answer.ts';
 import { mergePatch } from '../../common/merge-patch.ts';
 import type { Caller } from '../../common/request-context.ts';
 import { specTarget, versionOf } from '../../common/targets.ts';
 import { validateValue } from '../../common/validate.ts';
 import { Writer } from '../../common/writer.ts';
 import { CLOCK, CONTROL_PLANE } from '../../tokens.ts';
-import { troubleOfService, withWhy } from '../explain/why.ts';
+import { nodesNow, nodesOf } from '../explain/why.ts';
 import { stackLabel, toServiceView } from '../views.ts';
 import { ImagePins } from './image-pins.ts';
 import { revisionOf } from './revision.ts';
 import { changeEvent, type ServiceChange } from './service-change.ts';
+import { ServiceLines, subjectOf, viewOf } from './service-views.ts';
 
 /** Which service, and the optimistic lock. */
 interface Target {
@@ -56,6 +57,8 @@ type Changed = ResponseOf<'putService'>;
 
 @Injectable()
 export class ServicesService {
+  readonly #lines = new ServiceLines();
+
   constructor(
     @Inject(CONTROL_PLANE) private readonly controlPlane: ControlPlane,
     @Inject(Writer) private readonly writer: Writer,
@@ -64,9 +67,9 @@ export class ServicesService {
     @Inject(ImagePins) private readonly pins: ImagePins,
   ) {}
 
-  list(query: RequestOf<'listServices'>['query'], reader: Reader): ResponseOf<'listServices'> {
+  list(query: RequestOf<'listServices'>['query'], reader: Reader): Promise<StreamableFile> {
     const { mode, stack } = query;
-    return this.controlPlane.view((tx) => {
+    const { page, nodeOf } = this.controlPlane.view((tx) => {
       const services = tx
         .list('service')
         .filter(
@@ -75,18 +78,20 @@ export class ServicesService {
             isAny(mode, (wanted) => spec.mode.type === wanted) &&
             (stack === undefined || hasLabel(spec.labels, stackLabel(stack))),
         );
-      const page = toPage(services, query, ({ id, spec }) => ({ id, name: spec.name, labels: spec.labels }));
-      return { ...page, items: page.items.map((each) => this.#withWhy(tx, each, reader)), rev: tx.logIndex };
+      const found = toPage(services, query, ({ id, spec }) => ({ id, name: spec.name, labels: spec.labels }));
+      const items = found.items.map((service) => subjectOf(tx, service));
+      return { page: { ...found, items, rev: tx.logIndex }, nodeOf: nodesNow(tx) };
     });
+    const reading = { nodeOf, nowMs: this.clock.nowMs(), reader };
+    return listAnswer(page, (subject) => this.#lines.line(subject, reading));
   }
 
   /** For people: with what is wrong. */
   read(ref: string, reader: Reader): ServiceView {
-    return this.controlPlane.view((tx) => this.#withWhy(tx, resolveService(tx, ref), reader));
-  }
-
-  #withWhy(tx: ReadTx, service: Service, reader: Reader): ServiceView {
-    return withWhy(toServiceView(tx, service), troubleOfService(tx, service, this.clock.nowMs()), reader);
+    const nowMs = this.clock.nowMs();
+    return this.controlPlane.view((tx) =>
+      viewOf(subjectOf(tx, resolveService(tx, ref)), { nodeOf: nodesOf(tx), nowMs, reader }),
+    );
   }
 
   get(ref: string): ServiceView {

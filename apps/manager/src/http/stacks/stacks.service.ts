@@ -3,6 +3,7 @@ import { Inject, Injectable } from '@nestjs/common';
 import type { StackSpecs } from '@skep/compose';
 import type { FieldProblem, Plan, PlanAction, RequestOf, ResponseOf, StackView } from '@skep/contract';
 import {
+  STACK_LABEL,
   deployStack,
   formerNameOf,
   objectsOfStack,
@@ -26,7 +27,7 @@ import { composeError } from '../../stacks/compose.port.ts';
 import { toPlan, toPlanAction, type PlannedObject } from '../../stacks/plan-builder.ts';
 import { Planner, toBlockers } from '../../stacks/planner.ts';
 import { CONTROL_PLANE } from '../../tokens.ts';
-import { toStackView } from '../views.ts';
+import { servicesOfStack, toStackView } from '../views.ts';
 import { ImagePins } from '../services/image-pins.ts';
 import { recordHistory, removalEvents, summaryOf, type Deployed } from './deploy-history.ts';
 import { WantedStacks, isOwn, type WantedStack } from './wanted-stacks.ts';
@@ -61,7 +62,9 @@ export class StacksService {
   list(query: RequestOf<'listStacks'>['query']): ResponseOf<'listStacks'> {
     return this.controlPlane.view((tx) => {
       const page = toPage(tx.list('stack'), query, ({ id, name }) => ({ id, name }));
-      return { ...page, items: page.items.map((stack) => toStackView(tx, stack)), rev: tx.logIndex };
+      const services = Map.groupBy(tx.list('service'), ({ spec }) => spec.labels?.[STACK_LABEL]);
+      const items = page.items.map((stack) => toStackView(tx, stack, services.get(stack.name) ?? []));
+      return { ...page, items, rev: tx.logIndex };
     });
   }
 
@@ -70,7 +73,10 @@ export class StacksService {
   }
 
   get(name: string): StackView {
-    return this.controlPlane.view((tx) => toStackView(tx, resolveStack(tx, name)));
+    return this.controlPlane.view((tx) => {
+      const stack = resolveStack(tx, name);
+      return toStackView(tx, stack, servicesOfStack(tx, stack.name));
+    });
   }
 
   async plan(name: string, body: PlanBody, caller: Caller): Promise<Plan> {

@@ -1,4 +1,4 @@
-import { Controller, Inject } from '@nestjs/common';
+import { Controller, Inject, type StreamableFile } from '@nestjs/common';
 
 import type { RequestOf, ResponseOf, TaskView } from '@skep/contract';
 import {
@@ -10,15 +10,16 @@ import {
 } from '@skep/controlplane';
 import { isSwarmError, type Clock } from '@skep/kernel';
 import type { Task } from '@skep/model';
-import type { Reader } from '@skep/reasons';
+import { taskFacts, taskTrouble, type Reader } from '@skep/reasons';
 
 import { Handles, Input } from '../../common/endpoint.decorator.ts';
 import { hasLabel, isAny, toPage, type ListFacts } from '../../common/list.ts';
+import { listAnswer } from '../../common/long-answer.ts';
 import { findNode, taskName } from '../../common/lookup.ts';
 import { Reads } from '../../common/reads.ts';
 import { LogCollector } from '../../ws/log-collector.ts';
 import { CLOCK, CONTROL_PLANE } from '../../tokens.ts';
-import { troubleOfTask, withWhy } from '../explain/why.ts';
+import { nodesNow, troubleOfTask, withWhy } from '../explain/why.ts';
 import { HostsService } from '../hosts/hosts.service.ts';
 import { servicesOfStack } from '../views.ts';
 
@@ -35,13 +36,15 @@ export class TasksController {
   ) {}
 
   @Handles('listTasks')
-  list(@Input() { query }: RequestOf<'listTasks'>, @Reads() reader: Reader): ResponseOf<'listTasks'> {
-    return this.controlPlane.view((tx) => {
+  list(@Input() { query }: RequestOf<'listTasks'>, @Reads() reader: Reader): Promise<StreamableFile> {
+    const { page, nodeOf } = this.controlPlane.view((tx) => {
       const tasks = this.#candidates(tx, query).filter((task) => matchesTask(tx, task, query));
-      const page = toPage(tasks, query, factsOf);
-      const items = page.items.map((task) => this.#withWhy(tx, task, reader));
-      return { ...page, items, rev: tx.logIndex };
+      return { page: { ...toPage(tasks, query, factsOf), rev: tx.logIndex }, nodeOf: nodesNow(tx) };
     });
+    const nowMs = this.clock.nowMs();
+    return listAnswer(page, (task) =>
+      JSON.stringify(withWhy(task, taskTrouble(taskFacts(task), nodeOf, nowMs), reader)),
+    );
   }
 
   @Handles('getTask')

@@ -1,0 +1,35 @@
+import { expect, test } from 'vitest';
+
+import { jsonPieces, listAnswer } from './long-answer.ts';
+
+const view = (value: number): object => ({ value, text: 'ä"', gone: undefined });
+const toText = (value: number): string => JSON.stringify(view(value));
+
+test('a page in pieces has the bytes of the page in one, and gives up its turn between them', async () => {
+  for (const [count, wanted] of [
+    [0, 0],
+    [1, 0],
+    [250, 0],
+    [251, 1],
+    [6000, 23],
+  ] as const) {
+    const items = Array.from({ length: count }, (_, index) => index);
+    let turns = 0;
+    const pieces = await jsonPieces({ items, next: 'c', rev: 7 }, toText, () => {
+      turns += 1;
+      return Promise.resolve();
+    });
+    expect(Buffer.concat(pieces).toString()).toBe(
+      JSON.stringify({ items: items.map(view), next: 'c', rev: 7 }),
+    );
+    expect(turns).toBe(wanted);
+  }
+});
+
+test('the answer tells its length in bytes', async () => {
+  const answer = await listAnswer({ items: [1, 2], rev: 7 }, toText);
+  expect(answer.getHeaders()).toMatchObject({
+    type: 'application/json; charset=utf-8',
+    length: Buffer.byteLength(JSON.stringify({ items: [view(1), view(2)], rev: 7 })),
+  });
+});

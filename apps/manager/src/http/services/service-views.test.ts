@@ -1,0 +1,91 @@
+import { expect, test, vi } from 'vitest';
+
+import { Store } from '@skep/store';
+import type { ReadTx, WriteTx } from '@skep/controlplane';
+import { LANGUAGES } from '@skep/reasons/languages';
+import type { Task } from '@skep/model';
+
+import { nodesNow } from '../explain/why.ts';
+import { ServiceLines, subjectOf, viewOf } from './service-views.ts';
+
+const reader = { texts: LANGUAGES.en, time: String };
+const NOW = 1_000_000;
+
+class Cluster {
+  readonly store = new Store();
+  #index = 0;
+
+  change(fn: (tx: WriteTx) => void): void {
+    const { actions, nowMs } = this.store.plan(fn, { nowMs: 1 });
+    this.#index += 1;
+    this.store.apply({ v: 1, id: String(this.#index), atMs: nowMs, actions }, this.#index);
+  }
+
+  get view(): ReadTx {
+    return this.store.view();
+  }
+}
+
+function cluster(): Cluster {
+  const made = new Cluster();
+  made.change((tx) => {
+    tx.create('node', {
+      id: 'n1',
+      spec: { role: 'worker', availability: 'active' },
+      status: { state: 'ready', addr: '10.0.0.1' },
+    });
+    for (const id of ['a', 'b', 'c']) {
+      const task = { container: { image: 'sample' } };
+      const mode = { type: 'replicated', replicas: 1 } as const;
+      tx.create('service', { id, spec: { name: id, task, mode }, specVersion: 1 });
+      tx.create('task', {
+        id: `${id}1`,
+        serviceId: id,
+        serviceName: id,
+        slot: 1,
+        nodeId: 'n1',
+        spec: task,
+        specVersion: 1,
+        status: { state: 'running', atMs: 1, message: 'started' },
+        desiredState: 'running',
+        networks: [],
+      } satisfies Omit<Task, 'version' | 'createdAtMs' | 'updatedAtMs'>);
+    }
+  });
+  return made;
+}
+
+test('only what has changed is made anew, and every line is that of the view', () => {
+  const made = cluster();
+  const lines = new ServiceLines();
+  const stringify = vi.spyOn(JSON, 'stringify');
+  const list = (): number => {
+    const tx = made.view;
+    const reading = { nodeOf: nodesNow(tx), nowMs: NOW, reader };
+    const before = stringify.mock.calls.length;
+    const texts = tx.list('service').map((service) => lines.line(subjectOf(tx, service), reading));
+    const count = stringify.mock.calls.length - before;
+    expect(texts.map((text) => JSON.parse(text) as unknown)).toEqual(
+      tx.list('service').map((service) => viewOf(subjectOf(tx, service), reading)),
+    );
+    return count;
+  };
+  try {
+    expect(list()).toBe(3);
+    expect(list()).toBe(0);
+    made.change((tx) => tx.setTaskStatus('a1', { state: 'failed', atMs: 2, message: 'ended' }));
+    expect(list()).toBe(1);
+    // Trouble depends on the time.
+    expect(list()).toBe(1);
+    made.change((tx) => tx.patch('service', 'b', { jobIteration: 1 }));
+    expect(list()).toBe(2);
+    made.change((tx) => tx.patch('node', 'n1', { status: { state: 'down', addr: '10.0.0.1' } }));
+    expect(list()).toBe(3);
+    lines.forget();
+    made.change((tx) => tx.patch('node', 'n1', { status: { state: 'ready', addr: '10.0.0.1' } }));
+    expect(list()).toBe(3);
+    expect(list()).toBe(1);
+  } finally {
+    stringify.mockRestore();
+  }
+});

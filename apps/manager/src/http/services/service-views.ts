@@ -1,0 +1,100 @@
+import type { ServiceView } from '@skep/contract';
+import type { ReadTx } from '@skep/controlplane';
+import type { Node, Service, Task } from '@skep/model';
+import { serviceTrouble, summarise, taskFacts, type NodeLookup, type Reader } from '@skep/reasons';
+
+import { withWhy } from '../explain/why.ts';
+import { countIn } from '../views.ts';
+
+/** A service with all that its view is made of. */
+export interface ServiceSubject {
+  readonly service: Service;
+  readonly tasks: readonly Task[];
+}
+
+/** Who reads, and when. */
+interface Reading {
+  readonly nodeOf: NodeLookup;
+  readonly nowMs: number;
+  readonly reader: Reader;
+}
+
+/** What a text was made of, all of it immutable. */
+interface Made {
+  readonly tasks: readonly Task[];
+  readonly nodes: readonly (Node | undefined)[];
+  readonly text: string;
+}
+
+/** Texts that nobody has asked for during this time are forgotten. */
+const KEPT_MS = 60_000;
+
+export function subjectOf(tx: ReadTx, service: Service): ServiceSubject {
+  return { service, tasks: tx.tasksByService(service.id) };
+}
+
+/** A service as people see it: with counts of its tasks and what is wrong. */
+export function viewOf(subject: ServiceSubject, reading: Reading): ServiceView {
+  return judge(subject, reading).view;
+}
+
+interface Judged {
+  readonly view: ServiceView;
+  /** It stays so until something changes; trouble depends on the time, and on who reads. */
+  readonly isSettled: boolean;
+}
+
+function judge({ service, tasks }: ServiceSubject, { nodeOf, nowMs, reader }: Reading): Judged {
+  const summary = summarise(service, tasks.map(taskFacts), nodeOf, nowMs);
+  const trouble = serviceTrouble(service, summary, nodeOf);
+  const { family } = summary.state;
+  return {
+    view: withWhy({ ...service, tasks: countIn(service, tasks, nodeOf) }, trouble, reader),
+    isSettled: trouble === undefined && (family === 'ok' || family === 'off'),
+  };
+}
+
+/**
+ * Services as JSON, for lists. The text of one that is well is kept until the service, one of its tasks or one of their nodes
+ * changes.
+ */
+export class ServiceLines {
+  #made = new WeakMap<Service, Made>();
+  #timer: NodeJS.Timeout | undefined;
+
+  line(subject: ServiceSubject, reading: Reading): string {
+    const { service, tasks } = subject;
+    const { nodeOf } = reading;
+    const known = this.#made.get(service);
+    if (known !== undefined && isSame(known, tasks, nodeOf)) {
+      return known.text;
+    }
+    const { view, isSettled } = judge(subject, reading);
+    const text = JSON.stringify(view);
+    if (isSettled) {
+      this.#made.set(service, { tasks, nodes: tasks.map((task) => nodeOfTask(task, nodeOf)), text });
+      this.#timer ??= setTimeout(() => {
+        this.forget();
+      }, KEPT_MS).unref();
+    }
+    return text;
+  }
+
+  /** Whoever asks again soon costs one list more. */
+  forget(): void {
+    clearTimeout(this.#timer);
+    this.#timer = undefined;
+    this.#made = new WeakMap();
+  }
+}
+
+function isSame({ tasks, nodes }: Made, now: readonly Task[], nodeOf: NodeLookup): boolean {
+  return (
+    tasks.length === now.length &&
+    now.every((task, place) => task === tasks[place] && nodeOfTask(task, nodeOf) === nodes[place])
+  );
+}
+
+function nodeOfTask({ nodeId }: Task, nodeOf: NodeLookup): Node | undefined {
+  return nodeId === undefined ? undefined : nodeOf(nodeId);
+}
