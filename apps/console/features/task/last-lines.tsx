@@ -1,37 +1,80 @@
 'use client';
 
 import { useTranslations } from 'use-intl';
+import { useEffect } from 'react';
+
+import type { ResponseOf } from '@skep/contract';
 
 import { call } from '../../api/call.ts';
 import { useAsk } from '../../api/use-call.ts';
+import { useRow } from '../../live/live.tsx';
 import type { TaskRow } from '../../live/rows.ts';
 
 const LINES = 12;
+/** A host that was too busy, or a cluster without a leader, answers a little later. */
+const AGAIN_MS = 3_000;
 
-/** The last lines a task wrote before it ended: the cause mostly stands there. Asked for once. */
+interface Ending {
+  readonly lines: ResponseOf<'getLogs'>['lines'];
+  /** Why there are none, or why some may be missing; empty when nothing more is known. */
+  readonly problem: string | undefined;
+  /** Asked too late: they went with the task. */
+  readonly isGone?: boolean;
+}
+
+const GONE: Ending = { lines: [], problem: undefined, isGone: true };
+
+async function readEnding(taskId: string, signal: AbortSignal): Promise<Ending> {
+  try {
+    const { tasks, lines } = await call('getLogs', {
+      query: { task: [taskId], previous: true, tail: LINES },
+      signal,
+    });
+    return { lines, problem: tasks.find(({ id }) => id === taskId)?.problem };
+  } catch {
+    return { lines: [], problem: '' };
+  }
+}
+
+/** The last lines a task wrote before it ended: the cause mostly stands there. */
 export function LastLines({ task }: { readonly task: TaskRow }) {
-  const t = useTranslations('task');
-  // A task that was never started has written nothing.
-  const key =
-    task.status.container?.containerId === undefined ? undefined : `${task.id}/${task.status.state}`;
-  const { data, error, isLoading } = useAsk(key, (signal) =>
-    call('getLogs', { query: { task: [task.id], previous: true, tail: LINES }, signal }),
+  // A task that was never started has written nothing. What another task wrote never stands in for this one's lines.
+  return task.status.container?.containerId === undefined ? null : (
+    <ReadLines key={`${task.id}/${task.status.state}`} taskId={task.id} />
   );
-  if (key === undefined || isLoading) {
+}
+
+/** Asks until nothing is missing. */
+function ReadLines({ taskId }: { readonly taskId: string }) {
+  const t = useTranslations('task');
+  const isKept = useRow('tasks', taskId) !== undefined;
+  const { data: ending, reload } = useAsk(taskId, (signal) =>
+    isKept ? readEnding(taskId, signal) : Promise.resolve(GONE),
+  );
+  const isPartial = ending?.problem !== undefined;
+  useEffect(() => {
+    if (!isPartial) {
+      return undefined;
+    }
+    const timer = setInterval(reload, AGAIN_MS);
+    return () => {
+      clearInterval(timer);
+    };
+  }, [isPartial, reload]);
+  if (ending === undefined) {
     return null;
   }
-  const problem = data?.tasks.find(({ id }) => id === task.id)?.problem;
-  if (error !== undefined || data === undefined || (data.lines.length === 0 && problem !== undefined)) {
-    return <p className="mt-2 text-xs text-muted">{t('noLines', { why: problem ?? '' })}</p>;
-  }
-  if (data.lines.length === 0) {
-    return <p className="mt-2 text-xs text-muted">{t('silent')}</p>;
+  const { lines, problem, isGone } = ending;
+  if (lines.length === 0) {
+    const why = problem === '' ? t('noLines') : t('noLinesWhy', { why: problem ?? '' });
+    const none = isGone === true ? t('linesGone') : t('silent');
+    return <p className="mt-2 text-xs text-muted">{problem === undefined ? none : why}</p>;
   }
   return (
     <figure className="mt-2">
       <figcaption className="text-xs text-muted">{t('lastLines')}</figcaption>
       <pre className="mono mt-1 max-h-60 overflow-auto rounded-sm border border-line bg-bg px-2 py-1.5 break-words whitespace-pre-wrap">
-        {data.lines.map(({ text }) => text).join('\n')}
+        {lines.map(({ text }) => text).join('\n')}
       </pre>
     </figure>
   );

@@ -60,3 +60,26 @@ test('a service that was changed by hand says in what it differs from the text o
   await expect(page.getByText('What runs differs from the text of v1')).toBeVisible();
   expect(faults).toEqual([]);
 });
+
+test.describe('in trouble', () => {
+  test.use({ scenario: 'trouble' });
+
+  test('last lines that a busy host could not give at first are there a little later', async ({ page }) => {
+    let asked = 0;
+    await page.route(/\/logs\?.*previous=true/, (route) => {
+      asked += 1;
+      const task = new URL(route.request().url()).searchParams.get('task');
+      return asked === 1
+        ? route.fulfill({ status: 503, json: { error: { code: 'unavailable', message: 'no leader' } } })
+        : asked === 2
+          ? route.fulfill({ json: { tasks: [{ id: task, problem: 'did not answer in time' }], lines: [] } })
+          : route.fallback();
+    });
+    await openLive(page, '/');
+    const line = page.getByRole('listitem').filter({ hasText: 'tick' }).first();
+    await line.getByRole('link', { name: 'Explain' }).click();
+    await expect(page.getByText('Its last lines cannot be read: did not answer in time')).toBeVisible();
+    await expect(page.getByRole('figure').first()).toContainText('unknown key "prot"');
+    expect(asked).toBe(3);
+  });
+});
