@@ -20,13 +20,17 @@ const FAMILIES: readonly string[] = [...STATES, 'wait', 'warn', 'off'];
 
 function countValues(all: readonly Facts[], key: string): ReadonlyMap<string, Counted> {
   const known = key === 'state' ? FAMILIES : [];
-  const counts = new Map(known.map((value): [string, Counted] => [value, { value, count: 0 }]));
+  const counts = new Map(known.map((value) => [value, { value, count: 0 }]));
   for (const facts of all) {
-    // A row may say the same twice, in capitals and without.
-    const own = new Map(valuesOf(facts, key).map((value) => [value.toLowerCase(), value]));
-    for (const [name, value] of own) {
-      counts.set(name, { value, count: (counts.get(name)?.count ?? 0) + 1 });
-    }
+    const names = valuesOf(facts, key).map((value) => value.toLowerCase());
+    valuesOf(facts, key).forEach((value, at) => {
+      const name = names[at] ?? '';
+      // A row may say the same twice, in capitals and without.
+      if (names.lastIndexOf(name) === at) {
+        const counted = counts.get(name) ?? { value, count: 0 };
+        counts.set(name, Object.assign(counted, { value, count: counted.count + 1 }));
+      }
+    });
   }
   return counts;
 }

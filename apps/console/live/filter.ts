@@ -59,14 +59,15 @@ export function valuesOf(facts: Facts, key: string): readonly string[] {
 
 function holds({ key, values }: Term, facts: Facts, names: Counts | undefined): boolean {
   const known = key === undefined ? undefined : names?.get(key);
-  const said =
-    key === undefined ? Object.keys(facts).flatMap((each) => valuesOf(facts, each)) : valuesOf(facts, key);
-  const candidates = said.map((candidate) => candidate.toLowerCase());
-  return values.some((value) =>
-    known?.has(value) === true
-      ? candidates.includes(value)
-      : candidates.some((candidate) => candidate.includes(value)),
-  );
+  const isMeant = (said: string) => {
+    const candidate = said.toLowerCase();
+    return values.some((value) =>
+      known?.has(value) === true ? candidate === value : candidate.includes(value),
+    );
+  };
+  return key === undefined
+    ? Object.keys(facts).some((each) => valuesOf(facts, each).some(isMeant))
+    : valuesOf(facts, key).some(isMeant);
 }
 
 /**

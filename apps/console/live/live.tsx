@@ -60,7 +60,8 @@ export function useIsLoaded(): boolean {
 export function useRow<T extends Topic>(topic: T, id: string | undefined): RowTypes[T] | undefined {
   const key = id === undefined ? 'none' : `${topic}/${id}`;
   return useKey(key, (store) => (id === undefined ? undefined : store.get(topic, id))) as
-    RowTypes[T] | undefined;
+    | RowTypes[T]
+    | undefined;
 }
 
 export function useRows<T extends Topic>(topic: T): readonly RowTypes[T][] {
@@ -72,6 +73,13 @@ export function useTasksBySecond(): readonly TaskRow[] {
   const { store } = useLive();
   useNow(1_000);
   return store.list('tasks') as readonly unknown[] as readonly TaskRow[];
+}
+
+/** More tasks than this are drawn only where the page is scrolled to. */
+const CROWD = 2_000;
+
+export function useIsCrowded(): boolean {
+  return useKey('tasks', (store) => store.list('tasks').length > CROWD);
 }
 
 /** Names of the indexes the console's store keeps. */
@@ -103,11 +111,16 @@ export function useSummary(service: RowTypes['services'] | undefined): ServiceSu
 
 /** All services with what can be said of them, as it is now and at least every 5 s. */
 export function useSummaries(): readonly SummarisedService[] {
+  const { store } = useLive();
   const services = useRows('services');
   const tasks = useRows('tasks');
   const nodes = useRows('nodes');
   const nowMs = useNow(5_000);
-  return useMemo(() => summariesOf({ services, tasks, nodes }, nowMs), [services, tasks, nodes, nowMs]);
+  return useMemo(() => {
+    const tasksOf = (id: string) =>
+      store.indexed('tasksByService', id) as readonly unknown[] as readonly TaskRow[];
+    return summariesOf({ services, tasks, tasksOf, nodes }, nowMs);
+  }, [store, services, tasks, nodes, nowMs]);
 }
 
 export function useCluster(): Cluster {

@@ -22,7 +22,14 @@ export interface StoreOptions {
   readonly schedule: (commit: () => void) => void;
 }
 
-const NO_IDS: readonly string[] = [];
+const NO_ROWS: readonly Row[] = [];
+
+/** Rows with the same value in an indexed column. */
+interface Group {
+  readonly ids: Set<string>;
+  /** Made when somebody asks, and again after a change. */
+  rows: readonly Row[] | undefined;
+}
 
 function sameValue(a: unknown, b: unknown): boolean {
   if (Object.is(a, b)) {
@@ -40,10 +47,25 @@ function sameRow(a: Row, b: Row): boolean {
 }
 
 /** A column that is null is one the object does not have. */
+function isThere(value: unknown): boolean {
+  return value !== null && value !== undefined;
+}
+
+/** Thousands come at once: what has no nulls is not copied. */
 function withoutNulls(columns: Row): Row {
-  return Object.fromEntries(
-    Object.entries(columns).filter(([, value]) => value !== null && value !== undefined),
-  );
+  return Object.values(columns).every(isThere)
+    ? columns
+    : Object.fromEntries(Object.entries(columns).filter(([, value]) => isThere(value)));
+}
+
+function rowOf(columns: readonly string[], values: readonly unknown[]): Row {
+  const row: Record<string, unknown> = {};
+  columns.forEach((column, at) => {
+    if (isThere(values[at])) {
+      row[column] = values[at];
+    }
+  });
+  return row;
 }
 
 /**
@@ -57,8 +79,7 @@ export class LiveStore {
   readonly #options: StoreOptions;
   readonly #rows = new Map<Topic, Map<string, Row>>(TOPICS.map((topic) => [topic, new Map()]));
   readonly #lists = new Map<Topic, readonly Row[]>();
-  readonly #indexes = new Map<string, Map<string, Set<string>>>();
-  readonly #indexRows = new Map<string, readonly Row[]>();
+  readonly #indexes = new Map<string, Map<string, Group>>();
   readonly #listeners = new Map<string, Set<() => void>>();
   readonly #dirty = new Set<string>();
   #queue: Op[] = [];
@@ -133,12 +154,12 @@ export class LiveStore {
     const rows = this.#snapshot.get(frame.topic) ?? new Map<string, Row>();
     this.#snapshot.set(frame.topic, rows);
     for (const values of frame.rows) {
-      const row = withoutNulls(Object.fromEntries(frame.cols.map((column, at) => [column, values[at]])));
+      const row = rowOf(frame.cols, values);
       rows.set(String(row['id']), row);
     }
     if (frame.last) {
       this.#awaited.delete(frame.topic);
-      this.#queue.push(...this.#difference(frame.topic, rows));
+      this.#queue = this.#queue.concat(this.#difference(frame.topic, rows));
       this.#snapshot.delete(frame.topic);
     }
     this.#rev = frame.rev;
@@ -206,7 +227,6 @@ export class LiveStore {
     const awake = new Set<() => void>();
     for (const key of keys) {
       this.#lists.delete(key as Topic);
-      this.#indexRows.delete(key);
       for (const listener of this.#listeners.get(key) ?? []) {
         awake.add(listener);
       }
@@ -228,7 +248,8 @@ export class LiveStore {
       this.#touch(topic, id, old, undefined);
       return;
     }
-    const row = withoutNulls(kind === '+' ? { ...op[3], id } : { ...old, ...op[3], id });
+    const columns = kind === '+' ? op[3] : { ...old, ...op[3] };
+    const row = withoutNulls(columns['id'] === id ? columns : { ...columns, id });
     table.set(id, row);
     this.#touch(topic, id, old, row);
   }
@@ -248,14 +269,18 @@ export class LiveStore {
     if (typeof from === 'string') {
       this.#dirty.add(`index:${index.name}/${from}`);
       const group = groups?.get(from);
-      if (from !== to && group?.delete(id) === true && group.size === 0) {
-        groups?.delete(from);
+      if (group !== undefined) {
+        group.rows = undefined;
+        if (from !== to && group.ids.delete(id) && group.ids.size === 0) {
+          groups?.delete(from);
+        }
       }
     }
     if (typeof to === 'string') {
       this.#dirty.add(`index:${index.name}/${to}`);
-      const group = groups?.get(to) ?? new Set<string>();
-      group.add(id);
+      const group = groups?.get(to) ?? { ids: new Set<string>(), rows: undefined };
+      group.ids.add(id);
+      group.rows = undefined;
       groups?.set(to, group);
     }
   }
@@ -280,16 +305,16 @@ export class LiveStore {
 
   /** Rows of one index entry; the same array until one of them changes. */
   indexed(name: string, value: string): readonly Row[] {
-    const key = `index:${name}/${value}`;
-    let rows = this.#indexRows.get(key);
-    if (rows === undefined) {
+    const group = this.#indexes.get(name)?.get(value);
+    if (group === undefined) {
+      return NO_ROWS;
+    }
+    if (group.rows === undefined) {
       const index = this.#options.indexes.find((definition) => definition.name === name);
       const table = index === undefined ? undefined : this.#table(index.topic);
-      const ids = this.#indexes.get(name)?.get(value) ?? NO_IDS;
-      rows = [...ids].map((id) => table?.get(id)).filter((row) => row !== undefined);
-      this.#indexRows.set(key, rows);
+      group.rows = [...group.ids].map((id) => table?.get(id)).filter((row) => row !== undefined);
     }
-    return rows;
+    return group.rows;
   }
 
   subscribe(key: string, listener: () => void): () => void {

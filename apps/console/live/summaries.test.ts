@@ -26,24 +26,62 @@ function task(serviceId: string, state: string): TaskRow {
   } as unknown as TaskRow;
 }
 
+interface Own {
+  readonly a: readonly TaskRow[];
+  readonly b: readonly TaskRow[];
+}
+
+const factsOf = (own: Own, nodes: readonly NodeRow[] = []) => ({
+  services,
+  tasks: [...own.a, ...own.b],
+  tasksOf: (id: string) => (id === 'a' ? own.a : own.b),
+  nodes,
+});
+
 test('what is said of a service stays the same object until something of it changes', () => {
-  const nodes: readonly NodeRow[] = [];
-  const tasks = [task('a', 'running'), task('b', 'running')];
-  const before = summariesOf({ services, tasks, nodes }, 100_000);
+  const own = { a: [task('a', 'running')], b: [task('b', 'running')] };
+  const before = summariesOf(factsOf(own), 100_000);
   expect(before.map(({ summary }) => summary.healthy)).toEqual([1, 1]);
 
-  const changed = [task('a', 'starting'), ...tasks.slice(1)];
-  const after = summariesOf({ services, tasks: changed, nodes }, 100_000);
+  const changed = { ...own, a: [task('a', 'starting')] };
+  const after = summariesOf(factsOf(changed), 100_000);
   expect(after[0]?.summary.healthy).toBe(0);
   expect(after[1]).toBe(before[1]);
 
-  const without = summariesOf({ services, tasks: changed.slice(0, 1), nodes }, 100_000);
+  const without = summariesOf(factsOf({ ...changed, b: [] }), 100_000);
   expect(without[0]).toBe(after[0]);
   expect(without[1]?.summary.healthy).toBe(0);
-  // Grace and crash loops end by the clock alone, and a task counts only while its node answers.
-  const later = summariesOf({ services, tasks, nodes }, 105_000);
-  expect(later[1]).not.toBe(before[1]);
-  expect(summariesOf({ services, tasks, nodes: [] }, 105_000)[1]).not.toBe(later[1]);
+});
+
+test('time changes what is said of services that are not well, and of no others', () => {
+  const own = { a: [task('a', 'starting')], b: [task('b', 'running')] };
+  const before = summariesOf(factsOf(own), 100_000);
+  const later = summariesOf(factsOf(own), 105_000);
+  // Grace and crash loops end by the clock alone.
+  expect(later[0]).not.toBe(before[0]);
+  expect(later[1]).toBe(before[1]);
+});
+
+test('a node changes what is said of the services that have tasks on it', () => {
+  const node = (id: string, state = 'ready') => ({ id, status: { state } }) as unknown as NodeRow;
+  const own = {
+    a: [{ ...task('a', 'running'), nodeId: 'n1' }],
+    b: [{ ...task('b', 'running'), nodeId: 'n2' }],
+  };
+  const before = summariesOf(factsOf(own, [node('n1'), node('n2')]), 100_000);
+  const still = node('n2');
+  const after = summariesOf(factsOf(own, [node('n1', 'down'), still]), 100_000);
+  expect(before[0]?.summary.healthy).toBe(1);
+  expect(after[0]?.summary.healthy).toBe(0);
+  const last = summariesOf(factsOf(own, [node('n1', 'down'), still]), 100_000);
+  expect(last[1]).toBe(after[1]);
+});
+
+test('the list is the same one while nothing in it changes', () => {
+  const own = { a: [task('a', 'running')], b: [task('b', 'running')] };
+  const before = summariesOf(factsOf(own), 100_000);
+  expect(summariesOf(factsOf(own), 105_000)).toBe(before);
+  expect(summariesOf(factsOf({ ...own, a: [task('a', 'running')] }), 105_000)).not.toBe(before);
 });
 
 test('nodes are looked up by the same function until one of them changes', () => {

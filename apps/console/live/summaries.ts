@@ -5,12 +5,19 @@ import type { NodeRow, ServiceRow, TaskRow } from './rows.ts';
 
 interface Facts {
   readonly services: readonly ServiceRow[];
+  /** All of them; another array when one has changed. */
   readonly tasks: readonly TaskRow[];
+  /** Those of a service; the same array until one of them changes. */
+  readonly tasksOf: (serviceId: string) => readonly TaskRow[];
   readonly nodes: readonly NodeRow[];
 }
 
 interface Said {
-  readonly of: readonly unknown[];
+  readonly tasks: readonly TaskRow[];
+  /** Those the tasks are on. */
+  readonly on: readonly (NodeRow | undefined)[];
+  /** Until when it holds; undefined when only a change can make it untrue. */
+  readonly atMs: number | undefined;
   readonly summary: SummarisedService;
 }
 
@@ -32,22 +39,60 @@ export function nodeLookup(nodes: readonly NodeRow[]): NodeLookup {
   return lookup;
 }
 
+/** Grace and crash loops end by the clock alone. What is well has neither. */
+function isSettled({ summary: { state, loop } }: SummarisedService): boolean {
+  return (state.family === 'ok' || state.family === 'off') && loop === undefined;
+}
+
+function summaryOf(
+  service: ServiceRow,
+  tasks: readonly TaskRow[],
+  { nodeOf, nowMs }: { readonly nodeOf: NodeLookup; readonly nowMs: number },
+): SummarisedService {
+  const last = known.get(service);
+  const nodeOfTask = ({ nodeId }: TaskRow) => (nodeId === undefined ? undefined : nodeOf(nodeId));
+  if (
+    last?.tasks === tasks &&
+    (last.atMs === undefined || last.atMs === nowMs) &&
+    tasks.every((task, at) => nodeOfTask(task) === last.on[at])
+  ) {
+    return last.summary;
+  }
+  const summary = { service, summary: summarise(service, tasks, nodeOf, nowMs) };
+  known.set(service, {
+    tasks,
+    on: tasks.map(nodeOfTask),
+    atMs: isSettled(summary) ? undefined : nowMs,
+    summary,
+  });
+  return summary;
+}
+
+interface All {
+  readonly of: readonly unknown[];
+  readonly summaries: readonly SummarisedService[];
+}
+
+/** What was last said of all: several parts of a page ask for the same. */
+let latest: All | undefined;
+
 /**
  * Services with what can be said of them. One of which nothing has changed is the same object as before: a change of one
- * task costs the summary of one service, and one row of a list is drawn again.
+ * task costs the summary of one service, and one row of a list is drawn again. So is the whole list, as long as nothing in
+ * it has changed.
  */
-export function summariesOf({ services, tasks, nodes }: Facts, nowMs: number): readonly SummarisedService[] {
+export function summariesOf(
+  { services, tasks, tasksOf, nodes }: Facts,
+  nowMs: number,
+): readonly SummarisedService[] {
+  const of = [services, tasks, nodes, nowMs];
+  if (latest !== undefined && latest.of.every((fact, at) => fact === of[at])) {
+    return latest.summaries;
+  }
   const nodeOf = nodeLookup(nodes);
-  const byService = Map.groupBy(tasks, (task) => task.serviceId);
-  return services.map((service) => {
-    const own = byService.get(service.id) ?? [];
-    const of = [nowMs, nodes, ...own];
-    const last = known.get(service);
-    if (last?.of.length === of.length && last.of.every((fact, at) => fact === of[at])) {
-      return last.summary;
-    }
-    const summary = { service, summary: summarise(service, own, nodeOf, nowMs) };
-    known.set(service, { of, summary });
-    return summary;
-  });
+  const before = latest?.summaries ?? [];
+  const now = services.map((service) => summaryOf(service, tasksOf(service.id), { nodeOf, nowMs }));
+  const isSame = now.length === before.length && now.every((summary, at) => summary === before[at]);
+  latest = { of, summaries: isSame ? before : now };
+  return latest.summaries;
 }

@@ -69,11 +69,10 @@ const FREE_PX = 180;
 const ROW_PX = 32;
 const NOTE_PX = 24;
 
+const collator = new Intl.Collator(undefined, { numeric: true });
+
 function compare(a: string | number, b: string | number): number {
-  if (typeof a === 'number' && typeof b === 'number') {
-    return a - b;
-  }
-  return String(a).localeCompare(String(b), undefined, { numeric: true });
+  return typeof a === 'number' && typeof b === 'number' ? a - b : collator.compare(String(a), String(b));
 }
 
 function sortRows<T>(rows: readonly T[], columns: readonly Column<T>[], sort: string): readonly T[] {
@@ -84,7 +83,10 @@ function sortRows<T>(rows: readonly T[], columns: readonly Column<T>[], sort: st
     return rows;
   }
   const sign = isDescending ? -1 : 1;
-  return rows.toSorted((a, b) => sign * compare(by(a), by(b)));
+  return rows
+    .map((row) => ({ row, key: by(row) }))
+    .sort((a, b) => sign * compare(a.key, b.key))
+    .map(({ row }) => row);
 }
 
 /**

@@ -1,7 +1,7 @@
 'use client';
 
 import clsx from 'clsx';
-import { useEffect, useId, useMemo, useState } from 'react';
+import { useEffect, useId, useLayoutEffect, useMemo, useState } from 'react';
 import { useTranslations } from 'use-intl';
 
 import type { Facts } from '../live/filter.ts';
@@ -53,7 +53,8 @@ export function FilterSuggestions({ field, text, facts, onPick, onClose }: Filte
       field.removeAttribute('aria-activedescendant');
     };
   }, [field, activeId]);
-  useEffect(() => {
+  // Together with the list: a key may follow as soon as it is seen.
+  useLayoutEffect(() => {
     const onKey = (event: KeyboardEvent) => {
       const step = STEPS[event.key];
       const picked = found[at];

@@ -1,11 +1,12 @@
 'use client';
 
-import { useState } from 'react';
-import type { ReactNode } from 'react';
+import { useEffect, useRef, useState } from 'react';
+import type { ReactNode, RefObject } from 'react';
 import { useTranslations } from 'use-intl';
 
 import { Button } from './button.tsx';
 import type { Selection } from './data-table.tsx';
+import { watchView } from './near-view.ts';
 import { toggled } from './selection.ts';
 
 interface PhoneListProps<T> {
@@ -16,9 +17,35 @@ interface PhoneListProps<T> {
   readonly selection?: Selection<T> | undefined;
 }
 
+/** Cards that are drawn at once. */
+const CARDS = 60;
+
+/** How many cards are drawn: more of them as the end comes near. */
+function useGrowing(total: number): {
+  readonly count: number;
+  readonly end: RefObject<HTMLLIElement | null>;
+} {
+  const [count, setCount] = useState(CARDS);
+  const end = useRef<HTMLLIElement>(null);
+  const hasMore = count < total;
+  useEffect(() => {
+    const element = end.current;
+    if (!hasMore || element === null) {
+      return undefined;
+    }
+    return watchView(element, '100%', ({ isIntersecting }) => {
+      if (isIntersecting) {
+        setCount(count + CARDS);
+      }
+    });
+  }, [hasMore, count]);
+  return { count, end };
+}
+
 /** Rows as cards. Boxes would take room that a phone has not, so they come when somebody wants to select. */
 export function PhoneList<T>({ label, rows, rowKey, card, selection }: PhoneListProps<T>) {
   const [isWanted, setWanted] = useState(false);
+  const { count, end } = useGrowing(rows.length);
   const shown = isWanted || (selection?.selected.size ?? 0) > 0 ? selection : undefined;
   return (
     <>
@@ -31,7 +58,7 @@ export function PhoneList<T>({ label, rows, rowKey, card, selection }: PhoneList
         />
       )}
       <ul aria-label={label} className="divide-y divide-line border-y border-line">
-        {rows.map((row) => {
+        {rows.slice(0, count).map((row) => {
           const key = rowKey(row);
           return (
             <li key={key} className="flex gap-1 px-4 py-2.5">
@@ -53,6 +80,7 @@ export function PhoneList<T>({ label, rows, rowKey, card, selection }: PhoneList
             </li>
           );
         })}
+        {count < rows.length ? <li ref={end} aria-hidden="true" className="h-px" /> : null}
       </ul>
     </>
   );

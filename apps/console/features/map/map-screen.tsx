@@ -1,13 +1,13 @@
 'use client';
 
-import { lazy, Suspense, useMemo } from 'react';
+import { lazy, Suspense, useDeferredValue, useMemo } from 'react';
 import { useTranslations } from 'use-intl';
 
-import { isWanted, takesPlace } from '@skep/reasons';
+import { isWanted, takesPlace, taskStateAt } from '@skep/reasons';
 
 import { useNodeUsage } from '../../api/use-usage.ts';
 import { useIsLoaded, useLive, useRows, useTasksBySecond } from '../../live/live.tsx';
-import type { NodeRow } from '../../live/rows.ts';
+import type { NodeRow, TaskRow } from '../../live/rows.ts';
 import { Toolbar } from '../../ui/data-table.tsx';
 import { Select } from '../../ui/field.tsx';
 import { FilterBox } from '../../ui/filter-box.tsx';
@@ -20,7 +20,7 @@ import { groupingsOf, groupNodes } from './layout.ts';
 import { Legend } from './legend.tsx';
 import { NodeCard } from './node-card.tsx';
 import { Pointing } from './pointing.tsx';
-import { COLOURS, isColourBy, tilesOf } from './tiles.ts';
+import { COLOURS, isAskedFor, isColourBy } from './tiles.ts';
 import type { Lens } from './tiles.ts';
 import { UnplacedTray } from './unplaced-tray.tsx';
 import { useLens } from './use-lens.ts';
@@ -68,7 +68,8 @@ function Tiles() {
   const [colour, setColour] = useQueryState('colour', 'state');
   const [group, setGroup] = useQueryState('group', 'role');
   const by = isColourBy(colour) ? colour : 'state';
-  const lens = useLens(by, filter);
+  // The box keeps up with who types, whatever the tiles take.
+  const lens = useLens(by, useDeferredValue(filter));
   const groupings = useMemo(() => groupingsOf(nodes), [nodes]);
   const grouping = groupings.includes(group) ? group : 'role';
   const groups = useMemo(() => groupNodes(nodes, grouping), [nodes, grouping]);
@@ -127,12 +128,27 @@ function Tiles() {
   );
 }
 
+/** Whether the filter asks for a task. Each is asked about once, until something of it changes. */
+function remembering(lens: Lens): (task: TaskRow, node: NodeRow | undefined) => boolean {
+  const known = new WeakMap<TaskRow, { readonly node: NodeRow | undefined; readonly isShown: boolean }>();
+  return (task, node) => {
+    const last = known.get(task);
+    if (last !== undefined && last.node === node) {
+      return last.isShown;
+    }
+    const isShown = isAskedFor(task, node, lens, taskStateAt(task, node, lens.nowMs));
+    known.set(task, { node, isShown });
+    return isShown;
+  };
+}
+
 /** How many there are, counted once a second whatever happens meanwhile. */
 function Tally({ lens, nodes }: { readonly lens: Lens; readonly nodes: number }) {
   const t = useTranslations('map');
   const c = useTranslations('common');
   const { store } = useLive();
   const tasks = useTasksBySecond().filter((task) => takesPlace(task));
+  const isShown = useMemo(() => remembering(lens), [lens]);
   if (lens.terms.length === 0) {
     const wanted = tasks.filter((task) => isWanted(task)).length;
     const former = tasks.length - wanted;
@@ -140,7 +156,7 @@ function Tally({ lens, nodes }: { readonly lens: Lens; readonly nodes: number })
   }
   const shown = tasks.filter((task) => {
     const node = task.nodeId === undefined ? undefined : store.get('nodes', task.nodeId);
-    return tilesOf([task], node as unknown as NodeRow | undefined, lens).some(({ isDim }) => !isDim);
+    return isShown(task, node as unknown as NodeRow | undefined);
   }).length;
   return <span className="text-muted figures">{c('shownOf', { shown, total: tasks.length })}</span>;
 }

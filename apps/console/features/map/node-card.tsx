@@ -7,12 +7,13 @@ import { useFormatter, useTranslations } from 'use-intl';
 
 import { clusterFill } from '../../live/fill.ts';
 import type { Fill } from '../../live/fill.ts';
-import { useLive, useTasksOf } from '../../live/live.tsx';
+import { useIsCrowded, useLive, useTasksOf } from '../../live/live.tsx';
 import { nodeName } from '../../live/rows.ts';
 import type { NodeRow, ServiceRow } from '../../live/rows.ts';
-import { nodeState } from '@skep/reasons';
+import { nodeState, takesPlace } from '@skep/reasons';
 import { ShareBar } from '../../ui/gauge.tsx';
 import { LeaderMark } from '../../ui/leader-mark.tsx';
+import { fieldHeight, useNearView } from '../../ui/near-view.ts';
 import { useBytesText } from '../../ui/quantity.tsx';
 import { routes } from '../../ui/routes.ts';
 import { StateBadge } from '../../ui/state-badge.tsx';
@@ -22,6 +23,9 @@ import type { Lens } from './tiles.ts';
 
 /** More are told by their number: a field that fills the window says nothing any more. */
 const TILES_MAX = 240;
+const TILE_PX = 24;
+/** What the card is wider than its tiles. */
+const EDGES_PX = 22;
 
 interface NodeCardProps {
   readonly node: NodeRow;
@@ -34,22 +38,26 @@ export const NodeCard = memo(function NodeCard({ node, use, lens }: NodeCardProp
   const t = useTranslations('map');
   const { store } = useLive();
   const tasks = useTasksOf('node', node.id);
-  const tiles = useMemo(() => tilesOf(tasks, node, lens), [tasks, node, lens]);
+  const { ref, isNear, width } = useNearView<HTMLLIElement>(useIsCrowded());
+  const all = useMemo(() => (isNear ? tilesOf(tasks, node, lens) : []), [isNear, tasks, node, lens]);
   const ready = { ...node, status: { ...node.status, state: 'ready' as const } };
   const fill = clusterFill([ready], tasks, (task) => {
     const service = store.get('services', task.serviceId) as unknown as ServiceRow | undefined;
     return service?.spec.task;
   });
   const name = nodeName(node);
-  const more = tiles.length - TILES_MAX;
+  const more = all.length - TILES_MAX;
+  const tiles = more > 0 ? all.slice(0, TILES_MAX) : all;
+  const held = isNear ? 0 : Math.min(TILES_MAX, tasks.filter((task) => takesPlace(task)).length);
   return (
     <li
+      ref={ref}
       data-node={name}
       className="min-w-0 rounded-md border border-line bg-surface px-3 py-2.5 [contain-intrinsic-size:auto_136px] [content-visibility:auto]"
     >
       <TileField
         label={t('tasksOn', { node: name })}
-        tiles={more > 0 ? tiles.slice(0, TILES_MAX) : tiles}
+        tiles={tiles}
         head={(isStop) => (
           <>
             <div className="flex items-center gap-1.5">
@@ -76,7 +84,9 @@ export const NodeCard = memo(function NodeCard({ node, use, lens }: NodeCardProp
           </>
         )}
         foot={
-          more > 0 ? (
+          held > 0 ? (
+            <div style={{ height: fieldHeight(held, { width: width - EDGES_PX, tile: TILE_PX }) }} />
+          ) : more > 0 ? (
             <Link
               href={routes.node({ name, id: node.id, tab: 'tasks' })}
               prefetch={false}

@@ -121,6 +121,18 @@ function compareTasks(a: TaskRow, b: TaskRow): number {
       : 1;
 }
 
+/** Whether a task is one that the filter asks for. */
+export function isAskedFor(
+  task: TaskRow,
+  node: NodeRow | undefined,
+  { terms, names, word }: Lens,
+  state: ViewState,
+): boolean {
+  return (
+    terms.length === 0 || matchesFilter(terms, taskFacts(task, node, { state, word: word(state) }), names)
+  );
+}
+
 /** The tiles of a node, tasks of a service beside each other. No change of state moves one. */
 export function tilesOf(tasks: readonly TaskRow[], node: NodeRow | undefined, lens: Lens): readonly Tile[] {
   return tasks
@@ -128,18 +140,15 @@ export function tilesOf(tasks: readonly TaskRow[], node: NodeRow | undefined, le
     .toSorted(compareTasks)
     .map((task) => {
       const state = taskStateAt(task, node, lens.nowMs);
-      const word = lens.word(state);
       return {
         id: task.id,
         name: taskName(task, node),
         serviceId: task.serviceId,
-        word,
+        word: lens.word(state),
         family: state.family,
         glyph: state.glyph,
         ...paintOf(task, state, lens),
-        isDim:
-          lens.terms.length > 0 &&
-          !matchesFilter(lens.terms, taskFacts(task, node, { state, word }), lens.names),
+        isDim: !isAskedFor(task, node, lens, state),
       };
     });
 }

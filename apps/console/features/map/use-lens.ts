@@ -22,10 +22,14 @@ export function useLens(by: ColourBy, filter: string): Lens {
   const isMeasured = by === 'cpu' || by === 'memory';
   const usage = useAllTaskUsage(isMeasured);
   // In the order they came, so that a new service changes the colour of no other.
-  const order = services
-    .toSorted((a, b) => a.createdAtMs - b.createdAtMs || (a.id < b.id ? -1 : 1))
-    .map(({ id }) => id)
-    .join(' ');
+  const order = useMemo(
+    () =>
+      services
+        .toSorted((a, b) => a.createdAtMs - b.createdAtMs || (a.id < b.id ? -1 : 1))
+        .map(({ id }) => id)
+        .join(' '),
+    [services],
+  );
   const orderOf = useMemo(() => new Map(order.split(' ').map((id, at) => [id, at])), [order]);
   const versioned = by === 'version' ? services : undefined;
   const serviceOf = useMemo(

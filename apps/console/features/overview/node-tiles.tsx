@@ -5,30 +5,37 @@ import { useTranslations } from 'use-intl';
 
 import { nodeState, takesPlace } from '@skep/reasons';
 
-import { useTasksOf } from '../../live/live.tsx';
+import { useIsCrowded, useTasksOf } from '../../live/live.tsx';
 import { nodeName } from '../../live/rows.ts';
 import type { NodeRow } from '../../live/rows.ts';
 import { useTaskState } from '../../live/task-state.ts';
 import { LeaderMark } from '../../ui/leader-mark.tsx';
+import { fieldHeight, useNearView } from '../../ui/near-view.ts';
 import { EntityLink } from '../../ui/page.tsx';
 import { routes } from '../../ui/routes.ts';
 import { StateBadge } from '../../ui/state-badge.tsx';
 import { FAMILY_FILL } from '../../ui/state-glyph.tsx';
 
 const TILES_MAX = 160;
+/** With the gap to the next one. */
+const TILE_PX = 12;
+/** What a node's place is wider than its tiles, but for the gap that the last one does without. */
+const EDGES_PX = 31;
 
 /** One node and its tasks as a field of tiles: where the work is, and where it hurts. */
 const NodeTile = memo(function NodeTile({ node }: { readonly node: NodeRow }) {
   const t = useTranslations('overview');
   const stateOf = useTaskState();
   const tasks = useTasksOf('node', node.id).filter((task) => takesPlace(task));
-  const families = tasks
+  const { ref, isNear, width } = useNearView<HTMLLIElement>(useIsCrowded());
+  const held = isNear ? 0 : Math.min(TILES_MAX, tasks.length);
+  const families = (isNear ? tasks : [])
     .toSorted((a, b) =>
       a.serviceName < b.serviceName ? -1 : a.serviceName > b.serviceName ? 1 : a.slot - b.slot,
     )
     .map((task) => ({ id: task.id, family: stateOf(task, node).family }));
   return (
-    <li className="min-w-0 border-r border-b border-line/60 px-4 py-3">
+    <li ref={ref} className="min-w-0 border-r border-b border-line/60 px-4 py-3">
       <div className="flex items-center gap-1.5">
         <EntityLink href={routes.node({ name: nodeName(node), id: node.id })} className="min-w-0 truncate">
           {nodeName(node)}
@@ -40,6 +47,9 @@ const NodeTile = memo(function NodeTile({ node }: { readonly node: NodeRow }) {
         <span className="text-muted figures">{t('tasksHere', { count: tasks.length })}</span>
       </div>
       <div aria-hidden="true" className="mt-2 flex min-h-2.5 flex-wrap gap-0.5">
+        {held === 0 ? null : (
+          <span style={{ height: fieldHeight(held, { width: width - EDGES_PX, tile: TILE_PX }) }} />
+        )}
         {families.slice(0, TILES_MAX).map(({ id, family }) => (
           <span key={id} data-slot={family} className={`size-2.5 rounded-[2px] ${FAMILY_FILL[family]}`} />
         ))}

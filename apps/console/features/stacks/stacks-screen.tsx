@@ -34,24 +34,40 @@ export interface StackLine {
   readonly state: ViewState;
 }
 
+/** By the first service of each, or by its text when it has none. */
+const known = new WeakMap<SummarisedService | StackRow, StackLine>();
+
+/** The same object as before, as long as the stack and its services are: its row is not drawn again. */
+function lineOf(
+  name: string,
+  stack: StackRow | undefined,
+  services: readonly SummarisedService[],
+): StackLine {
+  const key = services[0] ?? stack;
+  const last = key === undefined ? undefined : known.get(key);
+  const isSame =
+    last?.stack === stack &&
+    last?.services.length === services.length &&
+    last.services.every((service, at) => service === services[at]);
+  if (last !== undefined && isSame) {
+    return last;
+  }
+  const line = { name, stack, services, state: stackState(services.map(({ summary }) => summary.state)) };
+  if (key !== undefined) {
+    known.set(key, line);
+  }
+  return line;
+}
+
 /** Stacks by name: those with a text, and those that only labels tell of. */
 export function useStacks(): readonly StackLine[] {
   const stacks = useRows('stacks');
   const services = useSummaries();
   return useMemo(() => {
-    const names = new Set([
-      ...stacks.map((stack) => stack.name),
-      ...services.flatMap(({ summary }) => summary.stack ?? []),
-    ]);
-    return [...names].sort().map((name) => {
-      const own = services.filter(({ summary }) => summary.stack === name);
-      return {
-        name,
-        stack: stacks.find((stack) => stack.name === name),
-        services: own,
-        state: stackState(own.map(({ summary }) => summary.state)),
-      };
-    });
+    const byName = new Map(stacks.map((stack) => [stack.name, stack]));
+    const byStack = Map.groupBy(services, ({ summary }) => summary.stack);
+    const names = new Set([...byName.keys(), ...byStack.keys()].filter((name) => name !== undefined));
+    return [...names].sort().map((name) => lineOf(name, byName.get(name), byStack.get(name) ?? []));
   }, [stacks, services]);
 }
 

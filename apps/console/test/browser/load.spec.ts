@@ -142,3 +142,66 @@ test('the page of a service is drawn again for its own tasks, and for no others'
   await playSecond(manager, socket, ({ serviceId }) => serviceId === service?.id);
   expect((await takeDrawings(page)).places).toEqual(['page']);
 });
+
+/** What a page costs must not grow with the cluster, but for what is sent once. */
+test.describe('with 1,200 services and 4,000 tasks', () => {
+  test.use({ scenario: 'crowd' });
+
+  test('the map draws the tiles that the page is scrolled to', async ({ page, faults }) => {
+    const sent: number[] = [];
+    page.on('websocket', (socket) => {
+      socket.on('framereceived', ({ payload }) => sent.push(payload.length));
+    });
+    await openLive(page, '/map');
+    await expect(page.locator('[data-node]')).toHaveCount(100);
+    const tiles = page.locator('a[data-task]');
+    await expect(page.locator('[data-node="manager-1"] a[data-task]')).toHaveCount(40);
+    expect(await tiles.count()).toBeLessThan(2_400);
+    expect(sent.reduce((sum, length) => sum + length, 0) / 5_200).toBeLessThan(600);
+
+    // What is not drawn has its place all the same: the page is as long as it will be.
+    const lengthOf = () => page.locator('main').evaluate((main) => main.scrollHeight);
+    const before = await lengthOf();
+    const last = page.locator('[data-node]').last();
+    await last.scrollIntoViewIfNeeded();
+    await expect(last.locator('a[data-task]')).toHaveCount(40);
+    await expect(page.locator('[data-node="manager-1"] a[data-task]')).toHaveCount(0);
+    expect(await tiles.count()).toBeLessThan(2_400);
+    expect(Math.abs((await lengthOf()) - before) / before).toBeLessThan(0.1);
+
+    // The filter counts all of them.
+    await page.getByRole('searchbox').fill('service:app0001_web');
+    await expect(page.getByText('3 of 4,000')).toBeVisible();
+    expect(faults).toEqual([]);
+  });
+
+  test('a change of one task draws one row of the services and of the stacks', async ({ page, manager }) => {
+    const [first] = manager.world.view.list('service');
+    const name = first?.spec.name ?? '';
+    for (const [path, row] of [
+      [`/services?q=${name}`, first?.id],
+      ['/stacks', name.split('_')[0]],
+    ] as const) {
+      const socket = await openCounted(page, path);
+      await expect(page.locator(`tr[data-row="${row ?? ''}"]`)).toBeVisible();
+      expect(await page.locator('tr[data-row]').count()).toBeLessThan(100);
+      await takeDrawings(page);
+      const second = await playSecond(manager, socket, ({ serviceId }) => serviceId === first?.id);
+      const { commits, places } = await takeDrawings(page);
+      expect(commits).toBeLessThanOrEqual(second.messages.length * COMMITS_PER_MESSAGE);
+      expect(places.filter((place) => place !== 'page')).toEqual([row]);
+    }
+  });
+
+  test('a phone gets the first cards, and more as it is scrolled', async ({ page }) => {
+    await page.setViewportSize({ width: 390, height: 860 });
+    await openLive(page, '/services');
+    const cards = page.getByRole('list', { name: 'Services' }).locator('> li');
+    await expect(cards.first()).toBeVisible();
+    const count = await cards.count();
+    expect(count).toBeLessThan(200);
+    await cards.last().scrollIntoViewIfNeeded();
+    await expect.poll(() => cards.count()).toBeGreaterThan(count);
+    expect(await cards.count()).toBeLessThan(400);
+  });
+});

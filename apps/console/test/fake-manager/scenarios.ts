@@ -1,4 +1,6 @@
 import type { Client } from '@skep/contract';
+import { STACK_LABEL } from '@skep/controlplane';
+import type { ServiceSpec } from '@skep/model';
 
 import { planBackups, failBackups } from './backups.ts';
 import type { World, WorldOptions } from './world.ts';
@@ -165,6 +167,26 @@ async function fill({ world, admin }: Stage): Promise<void> {
   world.pass(10_000);
 }
 
+/** Stacks of four services each, with ten tasks for three services. */
+function crowd(services: number): Scenario['play'] {
+  return ({ world }) => {
+    world.createServices(Array.from({ length: services }, (_, index) => memberOf(index)));
+    world.pass(10_000);
+    return Promise.resolve();
+  };
+}
+
+function memberOf(index: number): ServiceSpec {
+  const stack = `app${String(Math.floor(index / 4) + 1).padStart(4, '0')}`;
+  const image = `registry.example.net/team${String(index % 7)}/app:${String(1 + (index % 9))}.${String(index % 13)}`;
+  return {
+    name: `${stack}_${['web', 'api', 'worker', 'cron'][index % 4] ?? ''}`,
+    labels: { [STACK_LABEL]: stack },
+    task: { container: { image, env: ['TZ=Europe/Paris', 'LOG_LEVEL=info'] } },
+    mode: { type: 'replicated', replicas: index % 3 === 2 ? 4 : 3 },
+  };
+}
+
 /** Worlds by name. */
 export const SCENARIOS: Readonly<Record<string, Scenario>> = {
   calm: { managers: 3, workers: 4, ageMs: 5 * HOUR_MS, hasPast: true, play: furnish },
@@ -190,4 +212,7 @@ export const SCENARIOS: Readonly<Record<string, Scenario>> = {
     },
   },
   big: { managers: 3, workers: 47, ageMs: MINUTE_MS, play: fill },
+  crowd: { managers: 3, workers: 97, ageMs: MINUTE_MS, play: crowd(1_200) },
+  /** As large as a cluster gets, for measuring: it takes ten seconds to begin. */
+  huge: { managers: 3, workers: 97, ageMs: MINUTE_MS, play: crowd(6_000) },
 };

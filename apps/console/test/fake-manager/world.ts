@@ -104,7 +104,13 @@ export class World implements Timers {
   }
 
   createService(spec: ServiceSpec): void {
-    this.cluster.commit((tx) => createService(tx, spec, { newId }));
+    this.createServices([spec]);
+  }
+
+  createServices(specs: readonly ServiceSpec[]): void {
+    this.changeInBatches((tx) => {
+      specs.forEach((spec) => createService(tx, spec, { newId }));
+    });
   }
 
   #addNodes(workers: number): void {
