@@ -18,18 +18,37 @@ const BENCHES = {
     'libs/orchestrator/src/testing/bench/scheduler-bench.ts',
     'placements per second at 10,000 nodes and 1,000,000 tasks',
   ],
+  agents: [
+    'libs/controlplane/src/dispatcher/bench/agents-bench.ts',
+    "one manager's processor time and traffic for 1,000 agents with 20,000 tasks, and for a tenth; --scale",
+  ],
   cluster: [
     'docker-dev/bench/cluster-bench.ts',
     'replicas, updates, removals and failover in labs of real hosts, against the budgets (root)',
+  ],
+  memory: [
+    'docker-dev/bench/memory-bench.ts',
+    'a worker and a manager host with idle tasks, and the worker after many came and went (root; npm run build first)',
   ],
   images: [
     'docker-dev/bench/images-bench.ts',
     'an image of one host to eight others, from the nodes and from a registry (root; npm run build first)',
   ],
+  network: [
+    'docker-dev/bench/network-bench.ts',
+    'overlay beside a bare VXLAN, latency, names, and changes in large networks (root; npm run build first)',
+  ],
 };
 
-const [name, ...args] = process.argv.slice(2);
+const names = Object.keys(BENCHES);
+BENCHES.all = [
+  'tools/bench-all.ts',
+  'all of these, or those named after it, in one table beside their peers',
+];
+
+const [name, ...rest] = process.argv.slice(2);
 const bench = BENCHES[name];
+const args = name === 'all' && rest.length === 0 ? names : rest;
 if (bench === undefined) {
   const isHelp = name === undefined || name === '--help';
   const list = Object.entries(BENCHES).map(([key, [, what]]) => `  ${key.padEnd(10)} ${what}`);

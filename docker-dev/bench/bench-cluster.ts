@@ -4,8 +4,10 @@ import type { Lab } from '../lab/lab.ts';
 import { callSocket } from '../lab/local-api.ts';
 import { waitUntil } from '../lab/processes.ts';
 
-/** How closely the clock of a measurement is read. */
+/** How closely the clock of a measurement is read, for each hundred tasks: to list them is work for the hosts as well. */
 const POLL_MS = 20;
+/** Docker's engine takes this long to start a thousand containers. */
+const DEADLINE_MS = 600_000;
 
 /** A task as the Docker API shows it, as far as the rows look at it. */
 export interface BenchTask {
@@ -15,12 +17,21 @@ export interface BenchTask {
   readonly Status: { readonly State: string };
 }
 
+interface BenchNode {
+  readonly ID: string;
+  readonly Description: { readonly Hostname: string };
+  readonly Status: { readonly State: string };
+  readonly ManagerStatus?: { readonly Leader?: boolean; readonly Reachability?: string };
+}
+
 export interface ServiceOrder {
   readonly name: string;
   readonly replicas: number;
   readonly networks?: readonly string[];
   readonly constraints?: readonly string[];
   readonly parallelism?: number;
+  /** Published under the same number on every host. */
+  readonly ports?: readonly number[];
 }
 
 /** A lab seen through the Docker API of one of its managers: what the measured work is done with. */
@@ -61,7 +72,8 @@ export class BenchCluster {
     return ID;
   }
 
-  #spec({ name, replicas, networks = [], constraints = [], parallelism = 0 }: ServiceOrder): object {
+  #spec(order: ServiceOrder): object {
+    const { name, replicas, networks = [], constraints = [], parallelism = 0, ports = [] } = order;
     return {
       Name: name,
       TaskTemplate: {
@@ -71,6 +83,12 @@ export class BenchCluster {
       },
       Mode: { Replicated: { Replicas: replicas } },
       UpdateConfig: { Parallelism: parallelism },
+      EndpointSpec: {
+        Mode: 'vip',
+        Ports: ports.map((port) => ({
+          ...{ Protocol: 'tcp', TargetPort: port, PublishedPort: port, PublishMode: 'ingress' },
+        })),
+      },
     };
   }
 
@@ -109,7 +127,7 @@ export class BenchCluster {
     await waitUntil(
       `${String(count)} tasks RUNNING`,
       async () => (await this.running(service)).filter(isWanted).length >= count,
-      { timeoutMs: 120_000, everyMs: POLL_MS },
+      { timeoutMs: DEADLINE_MS, everyMs: POLL_MS * Math.max(1, count / 100) },
     );
   }
 
@@ -124,21 +142,44 @@ export class BenchCluster {
         );
         return lists.every((list) => list.length === 0);
       },
-      { timeoutMs: 120_000, everyMs: POLL_MS },
+      { timeoutMs: DEADLINE_MS, everyMs: POLL_MS },
+    );
+  }
+
+  #nodes(): Promise<readonly BenchNode[]> {
+    return this.call('GET', '/nodes');
+  }
+
+  /** Waits until each host of the lab is a Ready node, and each manager reachable. */
+  async waitReady(): Promise<void> {
+    const areReady = async (): Promise<boolean> => {
+      const ready = (await this.#nodes()).filter(
+        ({ Status, ManagerStatus }) =>
+          Status.State === 'ready' && (ManagerStatus?.Reachability ?? 'reachable') === 'reachable',
+      );
+      return ready.length === this.lab.hosts.length;
+    };
+    await waitUntil('all nodes Ready', areReady, { timeoutMs: DEADLINE_MS, everyMs: POLL_MS });
+  }
+
+  /** Waits until this host has no more than so many containers, running or not. */
+  async waitContainers(count: number): Promise<void> {
+    await waitUntil(
+      `no more than ${String(count)} containers`,
+      async () => (await this.call<unknown[]>('GET', '/containers/json?all=1')).length <= count,
+      { timeoutMs: DEADLINE_MS, everyMs: POLL_MS },
     );
   }
 
   /** Host name of the leader; empty while there is none. */
   async leader(): Promise<string> {
-    const nodes = await this.call<
-      { Description: { Hostname: string }; ManagerStatus?: { Leader?: boolean } }[]
-    >('GET', '/nodes');
+    const nodes = await this.#nodes();
     return nodes.find((node) => node.ManagerStatus?.Leader === true)?.Description.Hostname ?? '';
   }
 
   /** Node id of a host. */
   async nodeId(hostname: string): Promise<string> {
-    const nodes = await this.call<{ ID: string; Description: { Hostname: string } }[]>('GET', '/nodes');
+    const nodes = await this.#nodes();
     return nodes.find((node) => node.Description.Hostname === hostname)?.ID ?? '';
   }
 }

@@ -1,42 +1,81 @@
+import { parseArgs } from 'node:util';
+
+import { figureTable, median, type BenchFigure } from '@skep/kernel/testing';
+
+import type { Lab } from '../lab/lab.ts';
 import { BenchCluster } from './bench-cluster.ts';
 import { measureManyTasks, measureOneReplica, measureOverlay } from './deploy-rows.ts';
+import { hasDocker, inDockerLab } from './docker-lab.ts';
 import { measureLeaderLoss } from './failover-rows.ts';
 import { inShortLab } from './short-lab.ts';
 
 /**
- * The cluster's budgets, measured in labs of real hosts. Usage: cluster-bench.ts [--json] [--runs N]
- * [--only many,one,overlay,failover]. `--runs` counts the failovers; the rest is measured three times.
+ * What a cluster does for its users, measured in labs of real hosts, and the same with Docker's engine on such hosts where it is
+ * installed. Usage: cluster-bench.ts [--json] [--no-peer] [--only many,one,overlay,failover] [--rounds N] [--scale N]
+ * `--scale 10` starts ten times as many replicas.
  */
-interface Row {
-  readonly work: string;
-  readonly goalMs: number;
-  /** Docker Swarm 20.10 on the machine that the goals were set on. */
-  readonly peerMs?: number;
-  readonly runsMs: readonly number[];
+const { values: flags } = parseArgs({
+  options: {
+    json: { type: 'boolean', default: false },
+    'no-peer': { type: 'boolean', default: false },
+    only: { type: 'string', default: 'many,one,overlay,failover' },
+    rounds: { type: 'string', default: '3' },
+    scale: { type: 'string', default: '1' },
+    name: { type: 'string', default: 'bench' },
+  },
+});
+const parts = new Set(flags.only.split(','));
+const scale = Number(flags.scale);
+
+/** What is measured, and how many times faster than Docker it shall be, or within what time. */
+const ROWS = {
+  many: { work: `${String(100 * scale)} replicas RUNNING, one host`, goal: '8x' },
+  update: { work: `forced update of ${String(100 * scale)} replicas, all at once`, goal: '8x' },
+  remove: { work: `removing a service of ${String(100 * scale)} tasks`, goal: '8x' },
+  one: { work: 'one replica, create -> RUNNING', goal: '4x' },
+  overlay: { work: `${String(60 * scale)} replicas on an overlay, 3 managers`, goal: '8x' },
+  write: { work: 'leader host lost -> next write accepted', goal: '1 s' },
+  everyWrite: { work: 'the same, on every surviving manager', goal: '1 s' },
+  moved: { work: 'leader host lost -> its tasks RUNNING elsewhere', goal: '3 s' },
+} as const satisfies Record<string, Pick<BenchFigure, 'work' | 'goal'>>;
+type Key = keyof typeof ROWS;
+type Runs = Partial<Record<Key, readonly number[]>>;
+
+interface System {
+  readonly name: string;
+  /** Rounds of what takes long. */
+  readonly rounds: number;
+  readonly inLab: <T>(
+    size: { readonly hosts: number; readonly managers: number },
+    work: (lab: Lab) => Promise<T>,
+  ) => Promise<T>;
 }
 
-const ROUNDS = 3;
-const flags = process.argv.slice(2);
-const valueOf = (name: string): string | undefined => {
-  const at = flags.indexOf(name);
-  return at === -1 ? undefined : flags[at + 1];
+const SKEP: System = {
+  name: 'Skep',
+  rounds: Number(flags.rounds),
+  inLab: (size, work) => inShortLab({ ...size, isBare: false }, flags.name, work),
 };
-const isJson = flags.includes('--json');
-const failovers = Number(valueOf('--runs') ?? 5);
-const only = valueOf('--only')?.split(',');
-const labName = valueOf('--name') ?? 'bench';
-const isWanted = (part: string): boolean => only === undefined || only.includes(part);
-const say = (line: string): void => {
-  process.stderr.write(`${line}\n`);
+/** Once will do: what takes half a minute varies little. */
+const DOCKER: System = {
+  name: 'Docker',
+  rounds: 1,
+  inLab: (size, work) => inDockerLab(size, `${flags.name}-docker`, work),
 };
 
-async function withLab<T>(
-  size: { hosts: number; managers: number },
+function say(line: string): void {
+  process.stderr.write(`${line}\n`);
+}
+
+async function inWarmLab<T>(
+  system: System,
+  size: { readonly hosts: number; readonly managers: number },
   work: (cluster: BenchCluster) => Promise<T>,
 ): Promise<T> {
-  return inShortLab({ ...size, isBare: false }, labName, async (lab) => {
+  return system.inLab(size, async (lab) => {
     const cluster = new BenchCluster(lab, (await lab.status()).sampleImage);
-    // The image is everywhere before the clock runs: the budgets are about starting, not about pulling.
+    await cluster.waitReady();
+    // The image is everywhere before the clock runs: this is about starting, not about pulling.
     const id = await cluster.createService({ name: 'warm-up', replicas: size.hosts * 2 });
     await cluster.waitRunning(id, size.hosts * 2);
     await cluster.removeService(id);
@@ -45,121 +84,94 @@ async function withLab<T>(
   });
 }
 
-async function repeat<T>(count: number, work: (round: number) => Promise<T>): Promise<T[]> {
+async function repeat<T extends object | number>(
+  count: number,
+  work: (round: number) => Promise<T>,
+): Promise<T[]> {
   const results: T[] = [];
   for (let round = 1; round <= count; round += 1) {
     const result = await work(round);
-    say(
-      `  ${JSON.stringify(result, (_, value: unknown) => (typeof value === 'number' ? Math.round(value) : value))}`,
-    );
+    const rounded = (_: string, value: unknown): unknown =>
+      typeof value === 'number' ? Math.round(value) : value;
+    say(`  ${JSON.stringify(result, rounded)}`);
     results.push(result);
   }
   return results;
 }
 
-async function oneHostRows(): Promise<Row[]> {
-  return withLab({ hosts: 1, managers: 1 }, async (cluster) => {
-    const rows: Row[] = [];
-    if (isWanted('many')) {
-      say('100 replicas on one host: create, forced update, remove');
-      const many = await repeat(ROUNDS, (round) => measureManyTasks(cluster, round));
-      rows.push(
-        {
-          work: '100 replicas RUNNING, one host',
-          goalMs: 4_000,
-          peerMs: 32_000,
-          runsMs: many.map(({ createMs }) => createMs),
-        },
-        {
-          work: 'forced update of 100 replicas, all at once',
-          goalMs: 6_000,
-          peerMs: 36_700,
-          runsMs: many.map(({ updateMs }) => updateMs),
-        },
-        {
-          work: 'removing a service of 100 tasks',
-          goalMs: 4_000,
-          peerMs: 19_400,
-          runsMs: many.map(({ removeMs }) => removeMs),
-        },
-      );
-    }
-    if (isWanted('one')) {
-      say('one replica');
-      const runsMs = await repeat(ROUNDS * 3, (round) => measureOneReplica(cluster, round));
-      rows.push({ work: 'one replica, create -> RUNNING', goalMs: 200, peerMs: 550, runsMs });
-    }
-    return rows;
+async function measureDeploys(system: System): Promise<Runs> {
+  if (!parts.has('many') && !parts.has('one')) {
+    return {};
+  }
+  return inWarmLab(system, { hosts: 1, managers: 1 }, async (cluster) => {
+    say(`${system.name}, one host: replicas, forced update, removal; then one replica`);
+    const many = parts.has('many')
+      ? await repeat(system.rounds, (round) => measureManyTasks(cluster, 100 * scale, round))
+      : [];
+    const one = parts.has('one')
+      ? await repeat(system.rounds * 3, (round) => measureOneReplica(cluster, round))
+      : [];
+    return {
+      many: many.map(({ createMs }) => createMs),
+      update: many.map(({ updateMs }) => updateMs),
+      remove: many.map(({ removeMs }) => removeMs),
+      one,
+    };
   });
 }
 
-async function overlayRows(): Promise<Row[]> {
-  return withLab({ hosts: 3, managers: 3 }, async (cluster) => {
-    say('60 replicas on an overlay network, 3 managers');
-    const runsMs = await repeat(ROUNDS, (round) => measureOverlay(cluster, round));
-    return [{ work: '60 replicas on an overlay, 3 managers', goalMs: 4_000, peerMs: 16_700, runsMs }];
+async function measureOverlays(system: System): Promise<Runs> {
+  if (!parts.has('overlay')) {
+    return {};
+  }
+  return inWarmLab(system, { hosts: 3, managers: 3 }, async (cluster) => {
+    say(`${system.name}, three managers: replicas on an overlay network`);
+    return { overlay: await repeat(system.rounds, (round) => measureOverlay(cluster, 60 * scale, round)) };
   });
 }
 
-async function failoverRows(): Promise<Row[]> {
+async function measureFailovers(system: System): Promise<Runs> {
+  if (!parts.has('failover')) {
+    return {};
+  }
   const managers = ['h1', 'h2', 'h3'];
-  return withLab({ hosts: 4, managers: managers.length }, async (cluster) => {
-    say('power loss of the leader: writes, tasks');
-    const runs = await repeat(failovers, (round) => measureLeaderLoss(cluster, managers, round));
-    return [
-      {
-        work: 'leader host lost -> next write accepted',
-        goalMs: 2_000,
-        peerMs: 20_200,
-        runsMs: runs.map(({ firstWriteMs }) => firstWriteMs),
-      },
-      {
-        work: 'the same, on every surviving manager',
-        goalMs: 2_000,
-        runsMs: runs.map(({ lastWriteMs }) => lastWriteMs),
-      },
-      {
-        work: 'leader host lost -> its tasks RUNNING elsewhere',
-        goalMs: 6_000,
-        peerMs: 47_000,
-        runsMs: runs.map(({ movedMs }) => movedMs),
-      },
-    ];
+  return inWarmLab(system, { hosts: 4, managers: managers.length }, async (cluster) => {
+    say(`${system.name}, three managers and a worker: power loss of the leader`);
+    const runs = await repeat(system.rounds, (round) => measureLeaderLoss(cluster, managers, round));
+    return {
+      write: runs.map(({ firstWriteMs }) => firstWriteMs),
+      everyWrite: runs.map(({ lastWriteMs }) => lastWriteMs),
+      moved: runs.map(({ movedMs }) => movedMs),
+    };
   });
 }
 
-function median(values: readonly number[]): number {
-  const sorted = [...values].sort((a, b) => a - b);
-  const middle = Math.floor(sorted.length / 2);
-  const upper = sorted[middle] ?? Number.NaN;
-  return sorted.length % 2 === 1 ? upper : ((sorted[middle - 1] ?? upper) + upper) / 2;
+async function measure(system: System): Promise<Runs> {
+  return {
+    ...(await measureDeploys(system)),
+    ...(await measureOverlays(system)),
+    ...(await measureFailovers(system)),
+  };
 }
 
-const seconds = (ms: number | undefined): string => (ms === undefined ? '-' : (ms / 1000).toFixed(2));
+interface Result extends BenchFigure {
+  readonly runsMs: readonly number[];
+  readonly maxMs: number;
+}
 
-function table(rows: readonly Row[]): string {
-  const lines = rows.map(({ work, goalMs, peerMs, runsMs }) => {
-    const middle = median(runsMs);
-    const max = Math.max(...runsMs);
-    const ratio = peerMs === undefined ? '-' : `${(peerMs / middle).toFixed(1)}x`;
-    const cells = [seconds(middle), seconds(max), seconds(goalMs), seconds(peerMs), ratio];
-    return [work.padEnd(48), ...cells.map((cell) => cell.padStart(8)), max <= goalMs ? '' : '  over'].join(
-      '',
-    );
+function resultsOf(skep: Runs, docker: Runs): Result[] {
+  return (Object.keys(ROWS) as Key[]).flatMap((key): Result[] => {
+    const runsMs = skep[key] ?? [];
+    const theirs = docker[key] ?? [];
+    const peer = theirs.length === 0 ? {} : { peer: { name: 'Docker', value: median(theirs) / 1000 } };
+    const figure = { ...ROWS[key], unit: 's', value: median(runsMs) / 1000, ...peer } as const;
+    return runsMs.length === 0 ? [] : [{ ...figure, runsMs, maxMs: Math.max(...runsMs) }];
   });
-  const head = ['median', 'max', 'goal', 'Swarm', 'faster'].map((cell) => cell.padStart(8)).join('');
-  return [`${'seconds'.padEnd(48)}${head}`, ...lines].join('\n');
 }
 
-const rows: Row[] = [
-  ...(isWanted('many') || isWanted('one') ? await oneHostRows() : []),
-  ...(isWanted('overlay') ? await overlayRows() : []),
-  ...(isWanted('failover') ? await failoverRows() : []),
-];
-console.log(
-  isJson
-    ? JSON.stringify(
-        rows.map((row) => ({ ...row, medianMs: median(row.runsMs), maxMs: Math.max(...row.runsMs) })),
-      )
-    : table(rows),
-);
+const isCompared = !flags['no-peer'] && hasDocker();
+if (!isCompared) {
+  say('without Docker to compare with');
+}
+const results = resultsOf(await measure(SKEP), isCompared ? await measure(DOCKER) : {});
+console.log(flags.json ? JSON.stringify({ table: results }) : figureTable(results));

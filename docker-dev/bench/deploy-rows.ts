@@ -1,8 +1,5 @@
 import type { BenchCluster } from './bench-cluster.ts';
 
-const MANY = 100;
-const SPREAD = 60;
-
 /** Milliseconds that `work` took. */
 async function timed(work: () => Promise<void>): Promise<number> {
   const startedMs = performance.now();
@@ -16,17 +13,21 @@ export interface ManyTasksTimes {
   readonly removeMs: number;
 }
 
-/** 100 replicas on one host: until all run, until a forced update of all has run through, until all are gone. */
-export async function measureManyTasks(cluster: BenchCluster, round: number): Promise<ManyTasksTimes> {
+/** Many replicas on one host: until all run, until a forced update of all has run through, until all are gone. */
+export async function measureManyTasks(
+  cluster: BenchCluster,
+  replicas: number,
+  round: number,
+): Promise<ManyTasksTimes> {
   let id = '';
   const createMs = await timed(async () => {
-    id = await cluster.createService({ name: `many-${String(round)}`, replicas: MANY });
-    await cluster.waitRunning(id, MANY);
+    id = await cluster.createService({ name: `many-${String(round)}`, replicas });
+    await cluster.waitRunning(id, replicas);
   });
   const before = new Set((await cluster.running(id)).map(({ ID }) => ID));
   const updateMs = await timed(async () => {
     await cluster.forceUpdate(id);
-    await cluster.waitRunning(id, MANY, ({ ID }) => !before.has(ID));
+    await cluster.waitRunning(id, replicas, ({ ID }) => !before.has(ID));
   });
   const removeMs = await timed(async () => {
     await cluster.removeService(id);
@@ -47,8 +48,12 @@ export async function measureOneReplica(cluster: BenchCluster, round: number): P
   return tookMs;
 }
 
-/** 60 replicas over all hosts, on an overlay network of their own. */
-export async function measureOverlay(cluster: BenchCluster, round: number): Promise<number> {
+/** Replicas over all hosts, on an overlay network of their own. */
+export async function measureOverlay(
+  cluster: BenchCluster,
+  replicas: number,
+  round: number,
+): Promise<number> {
   const network = await cluster.call<{ Id: string }>('POST', '/networks/create', {
     Name: `overlay-${String(round)}`,
     Driver: 'overlay',
@@ -57,10 +62,10 @@ export async function measureOverlay(cluster: BenchCluster, round: number): Prom
   const tookMs = await timed(async () => {
     id = await cluster.createService({
       name: `spread-${String(round)}`,
-      replicas: SPREAD,
+      replicas,
       networks: [network.Id],
     });
-    await cluster.waitRunning(id, SPREAD);
+    await cluster.waitRunning(id, replicas);
   });
   await cluster.removeService(id);
   await cluster.waitNoContainers();

@@ -1,7 +1,6 @@
 import { setTimeout as delay } from 'node:timers/promises';
 
 import { callSocket } from '../lab/local-api.ts';
-import { waitUntil } from '../lab/processes.ts';
 import type { BenchCluster } from './bench-cluster.ts';
 
 const TASKS = 8;
@@ -72,12 +71,8 @@ async function firstWrite(
 }
 
 async function restore(survivor: BenchCluster, host: string, serviceId: string): Promise<void> {
-  const { lab } = survivor;
-  await lab.start(host);
-  await waitUntil('all nodes Ready', async () => (await lab.readyNodes()) === lab.hosts.length, {
-    timeoutMs: 60_000,
-    everyMs: 100,
-  });
+  await survivor.lab.start(host);
+  await survivor.waitReady();
   await survivor.removeService(serviceId);
   await survivor.waitNoContainers();
 }

@@ -2,6 +2,7 @@ import { randomBytes } from 'node:crypto';
 import { request } from 'node:http';
 
 import { SwarmError, errorMessage } from '@skep/kernel';
+import { median, type BenchFigure } from '@skep/kernel/testing';
 import { buildArchive, buildImage } from '@skep/oci';
 
 import { must } from '../lab/command.ts';
@@ -166,10 +167,6 @@ class ImagesBench {
 
 const seconds = (ms: number): string => (ms / 1000).toFixed(2);
 
-function median(values: readonly number[]): number {
-  return values.toSorted((a, b) => a - b)[Math.floor((values.length - 1) / 2)] ?? Number.NaN;
-}
-
 function row(name: string, ways: readonly Way[]): string {
   const tookMs = median(ways.map((way) => way.tookMs));
   const firstMs = median(ways.map(({ hostsMs }) => Math.min(...hostsMs)));
@@ -196,11 +193,22 @@ function table(results: readonly Run[]): string {
   ].join('\n');
 }
 
+function figureOf(results: readonly Run[]): BenchFigure {
+  return {
+    work: `${String(sizeMb)} MB of an image to ${String(hosts - 1)} hosts`,
+    unit: 's',
+    value: median(results.map(({ nodes }) => nodes.tookMs)) / 1000,
+    peer: { name: 'registry', value: median(results.map(({ registry }) => registry.tookMs)) / 1000 },
+  };
+}
+
 try {
   const results = await inShortLab({ hosts, managers: 1, isBare: false }, 'images', (lab) =>
     new ImagesBench(lab).run(),
   );
-  console.log(flags.includes('--json') ? JSON.stringify(results) : table(results));
+  console.log(
+    flags.includes('--json') ? JSON.stringify({ runs: results, table: [figureOf(results)] }) : table(results),
+  );
 } catch (error) {
   console.error(`images: ${errorMessage(error)}`);
   process.exitCode = 1;

@@ -21,7 +21,7 @@ import {
 } from './paths.ts';
 import { isAlive, signalProcess, waitUntil, type ProcessRecord } from './processes.ts';
 import { inClient, pushSample, startRegistry } from './registry.ts';
-import { agentArgv, assertPrerequisites } from './program.ts';
+import { SKEP_ENGINE, assertPrerequisites, type HostEngine } from './program.ts';
 import { Switch } from './switch.ts';
 
 const API_PORT = 8377;
@@ -37,6 +37,8 @@ export interface UpOptions {
   readonly isWithoutAdmin?: boolean;
   /** Each host has a clock that can be set; needs Debian's `faketime`. */
   readonly hasClocks?: boolean;
+  /** Another engine than Skep's, to compare with; only for bare hosts. */
+  readonly engine?: HostEngine;
   /** Told what happens, one line each. */
   readonly onProgress?: (line: string) => void;
 }
@@ -74,8 +76,10 @@ export class Lab {
   readonly switch: Switch;
   #hosts: Host[] = [];
   #registry: ProcessRecord | undefined;
+  readonly #engine: HostEngine;
 
-  private constructor(name: string) {
+  private constructor(name: string, engine = SKEP_ENGINE) {
+    this.#engine = engine;
     this.paths = labPaths(name);
     this.switch = new Switch(name);
   }
@@ -109,7 +113,7 @@ export class Lab {
       say('removing the lab that was up before');
       await Lab.open(name).down();
     }
-    const lab = new Lab(name);
+    const lab = new Lab(name, options.engine);
     await lab.#sweep();
     try {
       await lab.#up(options, say);
@@ -358,8 +362,8 @@ export class Lab {
   }
 
   #newHost(number: number, init?: ProcessRecord): Host {
-    const paths = hostPaths(this.paths, number);
-    return new Host(paths, this.switch, { agentArgv: agentArgv(paths) }, init);
+    const paths = this.#engine.pathsOf(hostPaths(this.paths, number));
+    return new Host(paths, this.switch, { agentArgv: this.#engine.argvOf(paths) }, init);
   }
 
   #save(): void {

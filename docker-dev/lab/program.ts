@@ -4,7 +4,7 @@ import { fileURLToPath } from 'node:url';
 import { SwarmError } from '@skep/kernel';
 import { proxiesOf } from '@skep/oci';
 
-import { REGISTRY_ADDRESS } from './paths.ts';
+import { REGISTRY_ADDRESS, type HostPaths } from './paths.ts';
 
 const built = (path: string): string => fileURLToPath(new URL(`../../${path}`, import.meta.url));
 
@@ -40,6 +40,15 @@ export function agentArgv(host: AgentPlace): string[] {
     `--no-proxy=${proxiesOf(process.env).none} ${REGISTRY_ADDRESS}`,
   ];
 }
+
+/** What runs the containers of a lab's hosts. */
+export interface HostEngine {
+  /** Where a host keeps its things, as far as this engine differs from Skep's. */
+  readonly pathsOf: (host: HostPaths) => HostPaths;
+  readonly argvOf: (host: HostPaths) => readonly string[];
+}
+
+export const SKEP_ENGINE: HostEngine = { pathsOf: (host) => host, argvOf: agentArgv };
 
 /** @throws SwarmError `failed_precondition` when something the lab stands on is missing. */
 export function assertPrerequisites(): void {

@@ -1,0 +1,64 @@
+import { spawnSync } from 'node:child_process';
+import { join } from 'node:path';
+
+import type { Lab } from '../lab/lab.ts';
+import { mustCall } from '../lab/local-api.ts';
+import { REGISTRY } from '../lab/paths.ts';
+import type { HostEngine } from '../lab/program.ts';
+import { inShortLab } from './short-lab.ts';
+
+/** Docker keeps more below /run than it can be told to keep elsewhere. */
+const OWN_RUN_SCRIPT = 'mount -t tmpfs tmpfs /run && exec "$@"';
+
+/** Docker's engine on the hosts of a lab, which the same measurements then ask through the same API. */
+const DOCKER_ENGINE: HostEngine = {
+  pathsOf: (host) => ({
+    ...host,
+    apiSocket: host.dockerSocket,
+    agentPidFile: join(host.runRoot, 'docker.pid'),
+  }),
+  argvOf: (host) => [
+    ...['sh', '-c', OWN_RUN_SCRIPT, 'sh', 'dockerd', '--storage-driver=overlay2', '--log-level=error'],
+    `--host=unix://${host.dockerSocket}`,
+    `--pidfile=${host.agentPidFile}`,
+    `--data-root=${host.dataRoot}`,
+    `--exec-root=${join(host.runRoot, 'exec')}`,
+    `--cgroup-parent=${host.cgroup}`,
+    `--insecure-registry=${REGISTRY}`,
+  ],
+};
+
+/** Whether this machine has Docker's engine to compare with. */
+export function hasDocker(): boolean {
+  return spawnSync('dockerd', ['--version']).status === 0;
+}
+
+/** Does its work with a swarm of Docker's engines on hosts like those of Skep. */
+export async function inDockerLab<T>(
+  size: { readonly hosts: number; readonly managers: number },
+  name: string,
+  work: (lab: Lab) => Promise<T>,
+): Promise<T> {
+  return inShortLab({ ...size, isBare: true, engine: DOCKER_ENGINE }, name, async (lab) => {
+    await formSwarm(lab, size.managers);
+    return work(lab);
+  });
+}
+
+async function formSwarm(lab: Lab, managers: number): Promise<void> {
+  const [first, ...others] = lab.hosts;
+  if (first === undefined) {
+    return;
+  }
+  const { dockerSocket, address } = first.paths;
+  const addresses = (own: string): object => ({ ListenAddr: '0.0.0.0:2377', AdvertiseAddr: own });
+  await mustCall(dockerSocket, { method: 'POST', path: '/swarm/init', body: addresses(address) });
+  const { JoinTokens } = (await mustCall(dockerSocket, { method: 'GET', path: '/swarm' })) as {
+    readonly JoinTokens: { readonly Worker: string; readonly Manager: string };
+  };
+  for (const [index, { paths }] of others.entries()) {
+    const JoinToken = index + 1 < managers ? JoinTokens.Manager : JoinTokens.Worker;
+    const body = { ...addresses(paths.address), RemoteAddrs: [`${address}:2377`], JoinToken };
+    await mustCall(paths.dockerSocket, { method: 'POST', path: '/swarm/join', body });
+  }
+}

@@ -1,0 +1,169 @@
+import { setTimeout as delay } from 'node:timers/promises';
+import { parseArgs } from 'node:util';
+
+import { errorMessage } from '@skep/kernel';
+import type { BenchFigure } from '@skep/kernel/testing';
+
+import type { Lab } from '../lab/lab.ts';
+import { BenchCluster } from './bench-cluster.ts';
+import { hasDocker, inDockerLab } from './docker-lab.ts';
+import { hostMemory, type ProgramMemory } from './host-memory.ts';
+import { inShortLab } from './short-lab.ts';
+
+/**
+ * What a worker host and a manager host take with idle tasks, what the worker takes after many tasks came and went, and
+ * what Docker takes for the same containers. Usage: memory-bench.ts [--json] [--scale N] [--no-peer] [--only hosts,services]
+ */
+interface Row {
+  readonly what: string;
+  readonly goalMb?: number;
+  readonly programs: readonly ProgramMemory[];
+}
+
+const TASKS = 20;
+/** Tasks that come and go, so many at a time. */
+const ROUNDS = 3;
+const ROUND_TASKS = 100;
+const SERVICES = 5000;
+const SERVICES_AT_ONCE = 20;
+/** Until a daemon has noticed that nothing is to be done, and has given back what it needed. */
+const CALM_MS = 65_000;
+const WORKER = 'h2';
+
+const { values: flags } = parseArgs({
+  options: {
+    json: { type: 'boolean', default: false },
+    scale: { type: 'string', default: '1' },
+    'no-peer': { type: 'boolean', default: false },
+    only: { type: 'string', default: 'hosts,services' },
+  },
+});
+const scale = Number(flags.scale);
+const tasks = TASKS * scale;
+const say = (line: string): void => {
+  process.stderr.write(`${line}\n`);
+};
+
+async function measureHosts(lab: Lab): Promise<Row[]> {
+  const cluster = new BenchCluster(lab, (await lab.status()).sampleImage);
+  const onHost = (name: string, host: string, replicas: number): Promise<string> =>
+    cluster.createService({ name, replicas, constraints: [`node.hostname==${host}`] });
+  for (const { paths } of lab.hosts) {
+    await cluster.waitRunning(await onHost(`idle-${paths.name}`, paths.name, tasks), tasks);
+  }
+  say(`${String(tasks)} tasks run on each host`);
+  await delay(CALM_MS);
+  const goals = scale === 1 ? { worker: { goalMb: 80 }, manager: { goalMb: 220 } } : undefined;
+  const rows: Row[] = [
+    { what: `worker, ${String(tasks)} idle tasks`, ...goals?.worker, programs: hostMemory(lab.host(WORKER)) },
+    { what: `manager, ${String(tasks)} idle tasks`, ...goals?.manager, programs: hostMemory(lab.host('h1')) },
+  ];
+  for (let round = 1; round <= ROUNDS * scale; round += 1) {
+    const id = await onHost(`round-${String(round)}`, WORKER, ROUND_TASKS);
+    await cluster.waitRunning(id, ROUND_TASKS);
+    await cluster.removeService(id);
+    await cluster.through(WORKER).waitContainers(tasks);
+  }
+  const gone = String(ROUNDS * ROUND_TASKS * scale);
+  say(`${gone} more came to ${WORKER} and went`);
+  await delay(CALM_MS);
+  return [
+    ...rows,
+    { what: `worker after ${gone} tasks`, ...goals?.worker, programs: hostMemory(lab.host(WORKER)) },
+  ];
+}
+
+/** What a manager takes for each of many services, in KB, beside what it took before them. */
+async function measureServices(lab: Lab): Promise<number> {
+  const cluster = new BenchCluster(lab, (await lab.status()).sampleImage);
+  const managerMb = (): number =>
+    hostMemory(lab.host('h1')).find(({ program }) => program === 'manager')?.pssMb ?? Number.NaN;
+  await delay(CALM_MS);
+  const beforeMb = managerMb();
+  for (let made = 0; made < SERVICES * scale; made += SERVICES_AT_ONCE) {
+    const names = Array.from({ length: SERVICES_AT_ONCE }, (_, index) => `app-${String(made + index)}`);
+    await Promise.all(names.map((name) => cluster.createService({ name, replicas: 0 })));
+  }
+  say(`${String(SERVICES * scale)} services were made`);
+  await delay(CALM_MS);
+  return ((managerMb() - beforeMb) * 1024) / (SERVICES * scale);
+}
+
+/** A manager as well: Docker's engine is both in one process. */
+async function measurePeer(): Promise<Row[]> {
+  if (flags['no-peer'] || !hasDocker()) {
+    return [];
+  }
+  return inDockerLab({ hosts: 1, managers: 1 }, 'memory-docker', async (lab) => {
+    const cluster = new BenchCluster(lab, (await lab.status()).sampleImage);
+    await cluster.waitRunning(await cluster.createService({ name: 'idle', replicas: tasks }), tasks);
+    await delay(CALM_MS);
+    return [{ what: `Docker, ${String(tasks)} idle tasks`, programs: hostMemory(lab.host('h1')) }];
+  });
+}
+
+const sum = (numbers: readonly number[]): number => numbers.reduce((total, one) => total + one, 0);
+const pssOf = ({ programs }: Row): number => sum(programs.map(({ pssMb }) => pssMb));
+
+function table(rows: readonly Row[]): string {
+  const line = (cells: readonly string[]): string =>
+    cells.map((cell, index) => (index === 0 ? cell.padEnd(34) : cell.padStart(12))).join('');
+  return [
+    line(['MB', 'PSS', 'not of files', 'goal']),
+    ...rows.flatMap(({ what, goalMb, programs }) => [
+      line([
+        what,
+        sum(programs.map(({ pssMb }) => pssMb)).toFixed(1),
+        sum(programs.map(({ ownMb }) => ownMb)).toFixed(1),
+        goalMb === undefined ? '' : String(goalMb),
+      ]),
+      ...programs.map(({ program, processes, pssMb, ownMb }) =>
+        line([`  ${program} (${String(processes)})`, pssMb.toFixed(1), ownMb.toFixed(1)]),
+      ),
+    ]),
+  ].join('\n');
+}
+
+function figuresOf(
+  hosts: readonly Row[],
+  [docker]: readonly Row[],
+  serviceKb: number | undefined,
+): BenchFigure[] {
+  const peer = docker === undefined ? {} : { peer: { name: 'Docker', value: pssOf(docker) } };
+  const service = { work: 'memory of a manager for each service', unit: 'KB', goal: '10 KB' } as const;
+  const rows = hosts.map((row): BenchFigure => ({
+    work: `memory of a ${row.what}`,
+    unit: 'MB',
+    value: pssOf(row),
+    ...peer,
+    ...(row.goalMb === undefined ? {} : { goal: `${String(row.goalMb)} MB` }),
+  }));
+  return serviceKb === undefined ? rows : [...rows, { ...service, value: serviceKb }];
+}
+
+try {
+  const parts = new Set(flags.only.split(','));
+  const hasHosts = parts.has('hosts');
+  const hosts = hasHosts
+    ? await inShortLab({ hosts: 2, managers: 1, isBare: false }, 'memory', measureHosts)
+    : [];
+  const serviceKb = parts.has('services')
+    ? await inShortLab({ hosts: 1, managers: 1, isBare: false }, 'memory', measureServices)
+    : undefined;
+  const peer = hasHosts ? await measurePeer() : [];
+  const rows = [...hosts, ...peer];
+  const service =
+    serviceKb === undefined
+      ? []
+      : [
+          `A manager takes ${serviceKb.toFixed(1)} KB for each of ${String(SERVICES * scale)} services (goal 10).`,
+        ];
+  console.log(
+    flags.json
+      ? JSON.stringify({ rows, table: figuresOf(hosts, peer, serviceKb) })
+      : [...(rows.length === 0 ? [] : [table(rows)]), ...service].join('\n'),
+  );
+} catch (error) {
+  console.error(`memory: ${errorMessage(error)}`);
+  process.exitCode = 1;
+}

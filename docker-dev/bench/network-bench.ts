@@ -1,0 +1,226 @@
+import { fileURLToPath } from 'node:url';
+
+import { errorMessage } from '@skep/kernel';
+import { median, type BenchFigure } from '@skep/kernel/testing';
+
+import { must } from '../lab/command.ts';
+import { hostPaths, labPaths } from '../lab/paths.ts';
+import { inShortLab } from './short-lab.ts';
+import { ECHO_PORT, besideEcho, makeWays, traffic, withServer, type Way, type Ways } from './wire-lab.ts';
+
+/**
+ * Containers' network: throughput and latency from host to host beside a bare VXLAN, names, and what one change costs in a
+ * large network. Usage: network-bench.ts [--json] [--rounds N] [--seconds N] [--scale N] [--only wire,latency,names,changes]
+ */
+interface Spread {
+  readonly medianUs: number;
+  readonly p99Us: number;
+}
+
+interface Names extends Spread {
+  readonly perSecond: number;
+}
+
+interface Cost {
+  readonly ms: number;
+  readonly cpuMs: number;
+}
+
+interface Flow {
+  readonly bitsPerSecond: number;
+  /** Of both ends, for a gigabyte that arrived: the same however busy the machine is. */
+  readonly cpuMsPerGb: number;
+}
+
+/** The ways of {@link Ways} that are compared, in the order of their turns. */
+const COMPARED = ['overlay', 'bare', 'least'] as const;
+
+interface Results {
+  readonly throughput?: Readonly<Record<'tcp' | 'udp', Readonly<Record<(typeof COMPARED)[number], Flow[]>>>>;
+  readonly latency?: Readonly<Record<string, Spread>>;
+  readonly names?: { readonly single: Names; readonly tenAtOnce: Names };
+  readonly changes?: { readonly services: number; readonly first: Cost; readonly change: Cost };
+}
+
+const CHANGES = fileURLToPath(new URL('../../agent/src/network/bench/change-bench.ts', import.meta.url));
+const LAB = 'network';
+const SINK_PORT = 7000;
+const REQUESTS = 2000;
+const QUESTIONS = 10_000;
+const SERVICES = 1000;
+
+const flags = process.argv.slice(2);
+const valueOf = (name: string): string | undefined => {
+  const at = flags.indexOf(name);
+  return at === -1 ? undefined : flags[at + 1];
+};
+const rounds = Number(valueOf('--rounds') ?? 7);
+const seconds = valueOf('--seconds') ?? '2';
+const scale = Number(valueOf('--scale') ?? 1);
+const only = valueOf('--only')?.split(',');
+const isWanted = (part: string): boolean => only === undefined || only.includes(part);
+const say = (line: string): void => {
+  process.stderr.write(`${line}\n`);
+};
+
+async function throughputOf({ near, far }: Way, protocol: 'tcp' | 'udp'): Promise<Flow> {
+  const { done, served } = await withServer(far, ['sink', protocol, String(SINK_PORT)], () =>
+    traffic<{ readonly cpuMs: number }>(near, ['send', protocol, far.address, String(SINK_PORT), seconds]),
+  );
+  const sink = JSON.parse(await served()) as Flow & { readonly bytes: number; readonly cpuMs: number };
+  const cpuMsPerGb = ((done.cpuMs + sink.cpuMs) * 1e9) / sink.bytes;
+  return { bitsPerSecond: sink.bitsPerSecond, cpuMsPerGb };
+}
+
+/** All ways in turns: whatever else the machine does meets each of them. */
+async function measureThroughput(ways: Ways): Promise<Results['throughput']> {
+  const results = {
+    tcp: { overlay: [], bare: [], least: [] },
+    udp: { overlay: [], bare: [], least: [] },
+  } as Required<Results>['throughput'];
+  for (const protocol of ['tcp', 'udp'] as const) {
+    for (let round = 1; round <= rounds; round += 1) {
+      for (const way of COMPARED) {
+        const flow = await throughputOf(ways[way], protocol);
+        results[protocol][way].push(flow);
+        say(`  ${protocol}, ${way}: ${describe(flow)}`);
+      }
+    }
+  }
+  return results;
+}
+
+async function measureLatency({ overlay, bare, serviceAddress, client }: Ways): Promise<Results['latency']> {
+  const count = String(REQUESTS * scale);
+  const ask = (way: Way['near'], address: string): Promise<Spread> =>
+    traffic(way, ['ask', address, String(ECHO_PORT), count]);
+  const rest = await besideEcho(overlay.far, async () => ({
+    'to the task': await ask(overlay.near, overlay.far.address),
+    "by the service's address": await ask(overlay.near, serviceAddress),
+    'from outside, by the port of another host': await ask(client, hostPaths(labPaths(LAB), 1).address),
+  }));
+  return {
+    'bare VXLAN': await besideEcho(bare.far, () => ask(bare.near, bare.far.address)),
+    ...rest,
+  };
+}
+
+async function measureNames({ overlay }: Ways): Promise<Results['names']> {
+  const known = ['on-h1', 'on-h2', 'tasks.on-h1', 'tasks.on-h2'];
+  const ask = (atOnce: number): Promise<Names> =>
+    traffic(overlay.near, ['names', '127.0.0.11', String(QUESTIONS * scale), String(atOnce), ...known]);
+  await ask(1);
+  return { single: await ask(1), tenAtOnce: await ask(10) };
+}
+
+/** In a namespace of its own, without a lab: the tasks are only heard of. */
+async function measureChanges(): Promise<Results['changes']> {
+  const program = [process.execPath, '--disable-warning=ExperimentalWarning', CHANGES];
+  const place = ['unshare', '--net', '--mount', '--propagation', 'private'];
+  const output = await must([...place, ...program, '--services', String(SERVICES * scale)]);
+  return JSON.parse(output) as Results['changes'];
+}
+
+async function measure(): Promise<Results> {
+  const changes = isWanted('changes') ? { changes: await measureChanges() } : {};
+  if (!['wire', 'latency', 'names'].some(isWanted)) {
+    return changes as Results;
+  }
+  return inShortLab({ hosts: 2, managers: 1, isBare: false }, LAB, async (lab) => {
+    const ways = await makeWays(lab);
+    return {
+      ...(isWanted('wire') ? { throughput: await measureThroughput(ways) } : {}),
+      ...(isWanted('latency') ? { latency: await measureLatency(ways) } : {}),
+      ...(isWanted('names') ? { names: await measureNames(ways) } : {}),
+      ...changes,
+    } as Results;
+  });
+}
+
+const describe = ({ bitsPerSecond, cpuMsPerGb }: Flow): string =>
+  `${gigabits(bitsPerSecond)} Gbit/s with ${cpuMsPerGb.toFixed(0)} ms of processor time for a GB`;
+const gigabits = (bits: number): string => (bits / 1e9).toFixed(2);
+const cells = (values: readonly string[]): string => values.map((value) => value.padStart(12)).join('');
+const row = (name: string, ...values: readonly string[]): string => `${name.padEnd(44)}${cells(values)}`;
+
+function table({ throughput, latency, names, changes }: Results): string {
+  const lines: string[] = [];
+  if (throughput !== undefined) {
+    lines.push(row('host to host', 'overlay', 'bare VXLAN', 'ratio', 'at most'));
+    for (const [protocol, flows] of Object.entries(throughput)) {
+      const medians = (of: (flow: Flow) => number): readonly number[] =>
+        COMPARED.map((way) => median(flows[way].map(of)));
+      const [ours = 0, theirs = 0, least = 0] = medians(({ bitsPerSecond }) => bitsPerSecond);
+      const speeds = [gigabits(ours), gigabits(theirs), (ours / theirs).toFixed(2)];
+      lines.push(row(`${protocol}, Gbit/s`, ...speeds, (least / theirs).toFixed(2)));
+      const [cost = 0, bareCost = 0, leastCost = 0] = medians(({ cpuMsPerGb }) => cpuMsPerGb);
+      const costs = [cost.toFixed(0), bareCost.toFixed(0), (bareCost / cost).toFixed(2)];
+      lines.push(row(`${protocol}, processor ms for a GB`, ...costs, (bareCost / leastCost).toFixed(2)));
+    }
+    lines.push('at most: what a cable into a namespace reaches when nothing decides about its packets');
+  }
+  if (latency !== undefined) {
+    lines.push('', row('connection, request, answer; microseconds', 'median', '99 %'));
+    for (const [name, { medianUs, p99Us }] of Object.entries(latency)) {
+      lines.push(row(name, medianUs.toFixed(0), p99Us.toFixed(0)));
+    }
+  }
+  if (names !== undefined) {
+    lines.push('', row('names', 'answers/s', 'median, us', '99 %, us'));
+    for (const [name, { perSecond, medianUs, p99Us }] of [
+      ['one at a time', names.single],
+      ['ten at once', names.tenAtOnce],
+    ] as const) {
+      lines.push(row(name, perSecond.toFixed(0), medianUs.toFixed(0), p99Us.toFixed(0)));
+    }
+  }
+  if (changes !== undefined) {
+    const { services, first, change } = changes;
+    lines.push('', row(`${String(services)} services of 5 tasks; milliseconds`, 'time', 'processor'));
+    lines.push(row('until the first rules stand', first.ms.toFixed(0), first.cpuMs.toFixed(0)));
+    lines.push(row('another task in place of one', change.ms.toFixed(1), change.cpuMs.toFixed(1)));
+  }
+  return lines.join('\n');
+}
+
+function figuresOf({ throughput, latency, names, changes }: Results): BenchFigure[] {
+  const speed = (flows: readonly Flow[]): number => median(flows.map((flow) => flow.bitsPerSecond)) / 1e9;
+  const flows = Object.entries(throughput ?? {}).flatMap(
+    ([protocol, { overlay, bare, least }]): BenchFigure[] => {
+      const compared = { unit: 'Gbit/s', peer: { name: 'bare VXLAN', value: speed(bare) } } as const;
+      return [
+        { work: `${protocol}, host to host`, value: speed(overlay), ...compared, goal: '0.95x' },
+        { work: `${protocol}, the most that a container could reach`, value: speed(least), ...compared },
+      ];
+    },
+  );
+  const answers = Object.entries(latency ?? {}).map(([way, { medianUs }]): BenchFigure => {
+    return { work: `connection, request, answer: ${way}`, unit: 'us', value: medianUs };
+  });
+  return [
+    ...flows,
+    ...answers,
+    ...(names === undefined
+      ? []
+      : [{ work: 'answers of DNS', unit: '/s', value: names.single.perSecond } as const]),
+    ...(changes === undefined
+      ? []
+      : ([
+          {
+            work: `first rules of ${String(changes.services)} services`,
+            unit: 'ms',
+            value: changes.first.ms,
+          },
+          { work: 'another task in place of one there', unit: 'ms', value: changes.change.ms },
+        ] as const)),
+  ];
+}
+
+try {
+  const results = await measure();
+  const report = { ...results, table: figuresOf(results) };
+  console.log(flags.includes('--json') ? JSON.stringify(report) : table(results));
+} catch (error) {
+  console.error(`network: ${errorMessage(error)}`);
+  process.exitCode = 1;
+}

@@ -1,0 +1,209 @@
+import { spawn } from 'node:child_process';
+import { fileURLToPath } from 'node:url';
+
+import { SwarmError, present } from '@skep/kernel';
+
+import { must } from '../lab/command.ts';
+import type { Lab } from '../lab/lab.ts';
+import { namespaceName } from '../lab/paths.ts';
+import { waitUntil } from '../lab/processes.ts';
+import { BenchCluster } from './bench-cluster.ts';
+
+const TRAFFIC = fileURLToPath(new URL('../../agent/src/network/bench/traffic.ts', import.meta.url));
+const LEAST_WAY = fileURLToPath(new URL('../../agent/src/network/bench/least-way.ts', import.meta.url));
+const NETWORK = 'bench';
+/** Far from the numbers that the managers give. */
+const BARE_VNI = 16_000_000;
+const BARE_PREFIX = '192.168.99';
+const LEAST_VNI = BARE_VNI + 1;
+const LEAST_PREFIX = '192.168.98';
+const HOSTS = ['h1', 'h2'] as const;
+/** Published by the task of the second host. */
+export const ECHO_PORT = 7001;
+
+/** Where a program of the traffic runs: a command line that enters the place goes before its own. */
+export interface Place {
+  readonly enter: readonly string[];
+  /** By which the other places of the same way reach it. */
+  readonly address: string;
+}
+
+/** Two places on two hosts and what lies between them. */
+export interface Way {
+  readonly near: Place;
+  readonly far: Place;
+}
+
+export interface Ways {
+  readonly overlay: Way;
+  /** The same underlay with a VXLAN and nothing else on it. */
+  readonly bare: Way;
+  /** The least that can join containers: such a VXLAN on the host, and a cable into a namespace. */
+  readonly least: Way;
+  /** Of the service that the far task belongs to. */
+  readonly serviceAddress: string;
+  /** Outside of all hosts. */
+  readonly client: Place;
+}
+
+/** Starts one end of traffic on one processor, so that both ends never share one; its last line is the result. */
+function start(place: Place, processor: number, args: readonly string[]) {
+  const program = [process.execPath, '--disable-warning=ExperimentalWarning', TRAFFIC, ...args];
+  const [command = '', ...rest] = [...place.enter, 'taskset', '-c', String(processor), ...program];
+  const child = spawn(command, rest, { stdio: ['ignore', 'pipe', 'inherit'] });
+  let output = '';
+  const ready = new Promise<void>((resolve) => {
+    child.stdout.setEncoding('utf8').on('data', (text: string) => {
+      output += text;
+      resolve();
+    });
+    child.once('close', resolve);
+  });
+  const ended = new Promise<string>((resolve, reject) => {
+    child.once('error', reject);
+    child.once('close', (code) => {
+      if (code === 0) {
+        resolve(output.trim().split('\n').at(-1) ?? '');
+      } else {
+        reject(new SwarmError('internal', `traffic ${args.join(' ')} ended with ${String(code)}`));
+      }
+    });
+  });
+  ended.catch(() => undefined);
+  return { ready, ended };
+}
+
+/** Runs one end to its result. */
+export async function traffic<T>(place: Place, args: readonly string[]): Promise<T> {
+  return JSON.parse(await start(place, 0, args).ended) as T;
+}
+
+/** Does its work while the other end serves. */
+export async function withServer<T>(
+  place: Place,
+  args: readonly string[],
+  work: () => Promise<T>,
+): Promise<{ readonly done: T; readonly served: () => Promise<string> }> {
+  const server = start(place, 1, args);
+  await server.ready;
+  const done = await work();
+  return { done, served: () => server.ended };
+}
+
+/** Does its work while small requests are answered at {@link ECHO_PORT}. */
+export async function besideEcho<T>(place: Place, work: () => Promise<T>): Promise<T> {
+  const port = String(ECHO_PORT);
+  const server = start(place, 1, ['echo', port]);
+  await server.ready;
+  try {
+    return await work();
+  } finally {
+    await traffic(place, ['end', port]);
+    await server.ended;
+  }
+}
+
+interface Inspected {
+  readonly State: { readonly Pid: number };
+  readonly NetworkSettings: { readonly Networks: Record<string, { readonly IPAddress: string }> };
+}
+
+async function taskPlace(lab: Lab, cluster: BenchCluster, host: string): Promise<Place> {
+  const engine = cluster.through(host);
+  const [container] = await engine.call<{ readonly Id: string }[]>('GET', '/containers/json');
+  const { State, NetworkSettings } = await engine.call<Inspected>(
+    'GET',
+    `/containers/${present(container, `a container on ${host}`).Id}/json`,
+  );
+  return {
+    enter: lab.host(host).enter(['nsenter', `--net=/proc/${String(State.Pid)}/ns/net`]),
+    address: present(NetworkSettings.Networks[NETWORK], `network ${NETWORK}`).IPAddress,
+  };
+}
+
+/** One task on each host; that of the second one publishes a port. Answers the address of its service. */
+async function makeServices(cluster: BenchCluster): Promise<string> {
+  const { Id } = await cluster.call<{ readonly Id: string }>('POST', '/networks/create', {
+    ...{ Name: NETWORK, Driver: 'overlay' },
+  });
+  const ids: string[] = [];
+  for (const host of HOSTS) {
+    const id = await cluster.createService({
+      ...{ name: `on-${host}`, replicas: 1, networks: [NETWORK], constraints: [`node.hostname==${host}`] },
+      ports: host === HOSTS[1] ? [ECHO_PORT] : [],
+    });
+    ids.push(id);
+    await cluster.waitRunning(id, 1);
+  }
+  const { Endpoint } = await cluster.call<{
+    readonly Endpoint: {
+      readonly VirtualIPs: readonly { readonly NetworkID: string; readonly Addr: string }[];
+    };
+  }>('GET', `/services/${ids.at(-1) ?? ''}`);
+  const virtual = Endpoint.VirtualIPs.find(({ NetworkID }) => NetworkID === Id);
+  return present(virtual, 'the virtual address').Addr.split('/')[0] ?? '';
+}
+
+/** A VXLAN device of the same host, port and MTU, alone in a namespace; the lab takes it away with its own. */
+async function barePlace(lab: Lab, index: number): Promise<Place> {
+  const [own, other] = [lab.host(HOSTS[index] ?? ''), lab.host(HOSTS[1 - index] ?? '')];
+  const netns = namespaceName(lab.paths.name, `bare${String(index + 1)}`);
+  const address = `${BARE_PREFIX}.${String(index + 1)}`;
+  const ends = `local ${own.paths.address} remote ${other.paths.address}`;
+  await must(['ip', 'netns', 'add', netns]);
+  await must(['ip', '-n', own.paths.netns, '-batch', '-'], {
+    input: `link add bare0 mtu 1450 type vxlan id ${String(BARE_VNI)} ${ends} dstport 4789\nlink set bare0 netns ${netns}\n`,
+  });
+  await must(['ip', '-n', netns, '-batch', '-'], {
+    input: `link set lo up\nlink set bare0 up\naddress add ${address}/24 dev bare0\n`,
+  });
+  return { enter: ['nsenter', `--net=/run/netns/${netns}`], address };
+}
+
+/** A namespace with a cable to a VXLAN device of its host, and nothing between the two that decides about packets. */
+async function leastPlace(lab: Lab, index: number): Promise<Place> {
+  const [own, other] = [lab.host(HOSTS[index] ?? ''), lab.host(HOSTS[1 - index] ?? '')];
+  const netns = namespaceName(lab.paths.name, `least${String(index + 1)}`);
+  const addressAt = (place: number): string => `${LEAST_PREFIX}.${String(place + 1)}`;
+  const hardwareAt = (place: number): string => `02:00:00:00:00:0${String(place + 1)}`;
+  const ends = `local ${own.paths.address} remote ${other.paths.address}`;
+  await must(['ip', 'netns', 'add', netns]);
+  await must(['ip', '-n', own.paths.netns, '-batch', '-'], {
+    input:
+      `link add least0 up mtu 1450 type vxlan id ${String(LEAST_VNI)} ${ends} dstport 4789\n` +
+      `link add least1 up mtu 1450 type veth peer name eth0 mtu 1450 address ${hardwareAt(index)} netns ${netns}\n`,
+  });
+  await must(['ip', '-n', netns, '-batch', '-'], {
+    input:
+      `link set lo up\nlink set eth0 up\naddress add ${addressAt(index)}/24 dev eth0\n` +
+      `neighbour add ${addressAt(1 - index)} lladdr ${hardwareAt(1 - index)} dev eth0\n`,
+  });
+  await must(
+    own.enter([process.execPath, '--disable-warning=ExperimentalWarning', LEAST_WAY, 'least0', 'least1']),
+  );
+  return { enter: ['nsenter', `--net=/run/netns/${netns}`], address: addressAt(index) };
+}
+
+/** Makes both ways in a lab of two hosts, and waits until names and addresses are known on both. */
+export async function makeWays(lab: Lab): Promise<Ways> {
+  const cluster = new BenchCluster(lab, (await lab.status()).sampleImage);
+  const serviceAddress = await makeServices(cluster);
+  const [near, far] = [await taskPlace(lab, cluster, HOSTS[0]), await taskPlace(lab, cluster, HOSTS[1])];
+  const bare = { near: await barePlace(lab, 0), far: await barePlace(lab, 1) };
+  const least = { near: await leastPlace(lab, 0), far: await leastPlace(lab, 1) };
+  const client = { enter: lab.client([]), address: '' };
+  await besideEcho(far, () =>
+    waitUntil(
+      'the service answers by its address and port',
+      async () => {
+        const asked = [
+          traffic(near, ['ask', serviceAddress, String(ECHO_PORT), '1']),
+          traffic(client, ['ask', lab.host(HOSTS[0]).paths.address, String(ECHO_PORT), '1']),
+        ];
+        return (await Promise.allSettled(asked)).every(({ status }) => status === 'fulfilled');
+      },
+      { timeoutMs: 30_000, everyMs: 200 },
+    ),
+  );
+  return { overlay: { near, far }, bare, least, serviceAddress, client };
+}

@@ -1,0 +1,37 @@
+import { spawn } from 'node:child_process';
+import { join } from 'node:path';
+
+import { errorMessage } from '@skep/kernel';
+import { figureTable, type BenchFigure } from '@skep/kernel/testing';
+
+/** `npm run bench -- all [name...]`: benchmarks one after the other, and what each says in one table. */
+
+/** What each benchmark prints with `--json`, beside its details. */
+interface Report {
+  readonly table: readonly BenchFigure[];
+}
+
+async function reportOf(name: string): Promise<Report> {
+  const script = join(import.meta.dirname, 'bench.mjs');
+  const child = spawn(process.execPath, [script, name, '--json'], { stdio: ['ignore', 'pipe', 'inherit'] });
+  const chunks: Buffer[] = [];
+  child.stdout.on('data', (chunk: Buffer) => chunks.push(chunk));
+  const code = await new Promise<number | null>((resolve) => child.once('close', resolve));
+  const lines = Buffer.concat(chunks).toString().trim().split('\n');
+  if (code !== 0) {
+    throw new Error(`it ended with ${String(code)}`);
+  }
+  return JSON.parse(lines.at(-1) ?? '') as Report;
+}
+
+const figures: BenchFigure[] = [];
+for (const name of process.argv.slice(2)) {
+  process.stderr.write(`\n== ${name}\n`);
+  try {
+    figures.push(...(await reportOf(name)).table);
+  } catch (error) {
+    process.stderr.write(`${name}: ${errorMessage(error)}\n`);
+    process.exitCode = 1;
+  }
+}
+console.log(figureTable(figures));
