@@ -13,10 +13,11 @@ import { UsageHistory, type ControlPlaneStatus } from '@skep/controlplane';
 import type { HistoryRecord } from '@skep/model';
 import { Store, encodeEntry } from '@skep/store';
 
-import { Database } from '../src/history/database.ts';
+import { Database, type Statements } from '../src/history/database.ts';
 import { findMigrationsDir, migrate, readMigrations } from '../src/history/migrate.ts';
 import { connect } from '../src/history/postgres-address.ts';
 import { Projector } from '../src/history/projector.ts';
+import { sql } from '../src/history/sql.ts';
 import { UsageHours } from '../src/history/usage-hours.ts';
 import { FakeCluster } from './fake-cluster.ts';
 import { DatabasePlace, silent } from './test-database.ts';
@@ -443,6 +444,44 @@ describe('hours of use', () => {
     hours.beginAgain();
     expect(await known()).toBe(1);
   });
+});
+
+describe('a connection that the server ends in a transaction', () => {
+  const endings: Record<string, (tx: Statements) => Promise<unknown>> = {
+    'during a statement': (tx) => tx.rows(sql`SELECT pg_terminate_backend(pg_backend_pid())`),
+    'between two statements': async (tx) => {
+      const [own] = await tx.rows<{ pid: number }>(sql`SELECT pg_backend_pid() AS pid`);
+      // Answers when that one is gone.
+      await database.rows(sql`SELECT pg_terminate_backend(${own?.pid ?? null}, 4000)`);
+      await database.rows(sql`SELECT 1`);
+    },
+  };
+
+  test.each(Object.entries(endings))(
+    '%s is an outage that passes, and no end of the manager',
+    async (_, end) => {
+      const cut = place.external();
+      await cut.start();
+      const uncaught: Error[] = [];
+      const note = (error: Error): number => uncaught.push(error);
+      process.on('uncaughtExceptionMonitor', note);
+      try {
+        const failure: unknown = await cut
+          .transaction(async (tx) => {
+            await tx.rows(sql`CREATE TABLE half_done (id int)`);
+            await end(tx);
+          })
+          .catch((error: unknown) => error);
+        expect(failure).toMatchObject({ code: 'unavailable' });
+        await until('it is back', () => cut.state === 'ok', 30_000);
+        expect(await cut.rows(sql`SELECT to_regclass('half_done') AS found`)).toEqual([{ found: null }]);
+        expect(uncaught).toEqual([]);
+      } finally {
+        process.off('uncaughtExceptionMonitor', note);
+        await cut.stop();
+      }
+    },
+  );
 });
 
 describe('the embedded server', () => {

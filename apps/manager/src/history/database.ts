@@ -252,8 +252,10 @@ export class Database implements Statements {
 
 function poolOf(config: ClientConfig): Pool {
   const pool = new Pool({ ...config, max: CONNECTIONS_MAX });
-  // A server that goes away between queries is noticed by the next query.
+  // A server that goes away between queries is noticed by the next query. The pool hears only the connections that lie in
+  // it; of one that is lent for a transaction the error would end the process.
   pool.on('error', () => undefined);
+  pool.on('connect', (client) => client.on('error', () => undefined));
   return pool;
 }
 
@@ -264,8 +266,9 @@ async function loadPrisma(config: ClientConfig): Promise<PrismaClient> {
 }
 
 async function close({ pool, prisma }: Opened): Promise<void> {
-  await (await prisma)?.$disconnect();
-  await pool.end();
+  // Who asked for one that could not be loaded has been told.
+  const client = await prisma?.catch(() => undefined);
+  await Promise.all([client?.$disconnect(), pool.end()]);
 }
 
 /** Answers the configuration that the server accepted. */
@@ -292,7 +295,7 @@ function isOutage(error: unknown): boolean {
       return true;
     }
     if (
-      /connection (terminated|refused|timeout)|DatabaseNotReachable|ConnectionClosed|socket|read timeout|statement timeout/i.test(
+      /connection (terminated|refused|timeout|error)|DatabaseNotReachable|ConnectionClosed|socket|read timeout|statement timeout/i.test(
         text,
       )
     ) {
