@@ -351,6 +351,33 @@ describe('through the API', () => {
     }
   });
 
+  test('text that PostgreSQL cannot hold does not stop the history', async () => {
+    const cluster = new FakeCluster();
+    const own = place.external();
+    await own.start();
+    const edge = await TestEdge.start(cluster.first, { database: own });
+    try {
+      const client = edge.local();
+      const labels = { 'a\0': 'b\0c', half: '\ud83d', plain: String.raw`\u0000 \\u0000 🐝` };
+      await client.call('createService', {
+        body: { name: 'odd', labels, task: { container: { image: 'x' } }, mode: { type: 'global' } },
+      });
+      await client.call('createConfig', { body: { name: 'after-odd', data: 'eA==' } });
+      await until('it is projected', () => edge.projector.projectedIndex === cluster.logIndex, 5000);
+      const { items } = await client.call('listServiceRevisions', { params: { service: 'odd' } });
+      expect(items[0]?.spec.labels).toEqual({ 'a\ufffd': 'b\ufffdc', half: '\ufffd', plain: labels.plain });
+      const audit = await client.call('listAudit', { query: { action: 'config.' } });
+      expect(audit.items.map(({ target }) => target.name)).toEqual(['after-odd']);
+      await expect(client.call('listAudit', { query: { actor: 'a\0' } })).rejects.toMatchObject({
+        code: 'invalid_argument',
+        message: expect.stringContaining('NUL'),
+      });
+    } finally {
+      await edge.stop();
+      await own.stop();
+    }
+  });
+
   test('an outage of the database costs the history only, and is caught up with', async () => {
     const own = doomed.embedded();
     await own.start();

@@ -223,6 +223,7 @@ export class HistoryReader {
   }
 
   #where(query: HistoryQuery): Prisma.ClusterEventWhereInput & Prisma.AuditEntryWhereInput {
+    refuseNul(query);
     const place = query.cursor === undefined ? undefined : parseCursor(query.cursor);
     const and: (Prisma.ClusterEventWhereInput & Prisma.AuditEntryWhereInput)[] = [];
     if (place !== undefined) {
@@ -257,6 +258,17 @@ export class HistoryReader {
       OR: [{ targetId: node }, { attributes: { path: ['node'], equals: node } }],
       logIndex: { gte: BigInt(Math.max(0, this.controlPlane.appliedRev() - NODE_SCAN_MAX)) },
     };
+  }
+}
+
+/** PostgreSQL would answer with an error of its own. */
+function refuseNul(query: HistoryQuery): void {
+  const [field] = Object.entries(query).find(([, value]) => String(value).includes('\0')) ?? [];
+  if (field !== undefined) {
+    throw new SwarmError(
+      'invalid_argument',
+      `${field}: nothing in the history has the character NUL; leave it out`,
+    );
   }
 }
 

@@ -4,7 +4,7 @@ import type { StoredText } from '@skep/compose';
 import { errorMessage } from '@skep/kernel';
 
 import type { Statements } from './database.ts';
-import { sql } from './sql.ts';
+import { json, sql } from './sql.ts';
 
 const BATCH = 50;
 
@@ -59,7 +59,7 @@ async function cleanRow(database: Statements, row: Row, clean: Clean): Promise<0
     return 0;
   }
   await database.rows(sql`
-    UPDATE stack_revision SET source = ${stored.source}, variables = ${JSON.stringify(stored.variables)}::jsonb
+    UPDATE stack_revision SET source = ${stored.source}, variables = ${json(stored.variables)}::jsonb
     WHERE cluster_id = ${row.cluster_id} AND stack_id = ${row.stack_id} AND revision = ${row.revision}`);
   return 1;
 }

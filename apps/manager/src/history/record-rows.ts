@@ -1,7 +1,7 @@
 import { assertNever } from '@skep/kernel';
 import type { HistoryEntry, HistoryRecord } from '@skep/model';
 
-import { sql, type Statement } from './sql.ts';
+import { json, sql, type Statement } from './sql.ts';
 
 /** A record with its place in the log. */
 export type PlacedRecord = Omit<HistoryEntry, 'id'>;
@@ -53,7 +53,7 @@ function putAudits(clusterId: string, rows: readonly object[]): Statement {
        action, target_kind, target_id, target_name, outcome, detail, request_id)
     SELECT ${clusterId}, "logIndex", seq, at, actor->>'name', actor->>'from', actor->>'via',
        action, target->>'kind', target->>'id', target->>'name', outcome, detail, "requestId"
-    FROM jsonb_to_recordset(${JSON.stringify(rows)}::jsonb) AS part
+    FROM jsonb_to_recordset(${json(rows)}::jsonb) AS part
       ("logIndex" bigint, seq int, at timestamptz, actor jsonb, action text, target jsonb, outcome text, detail text, "requestId" text)
     ON CONFLICT DO NOTHING`;
 }
@@ -68,7 +68,7 @@ function putEvents(clusterId: string, rows: readonly object[]): Statement {
     INSERT INTO cluster_event
       (cluster_id, log_index, seq, at, action, severity, target_kind, target_id, target_name, message, attributes)
     SELECT ${clusterId}, "logIndex", seq, at, action, severity, target->>'kind', target->>'id', target->>'name', message, attributes
-    FROM jsonb_to_recordset(${JSON.stringify(rows)}::jsonb) AS part
+    FROM jsonb_to_recordset(${json(rows)}::jsonb) AS part
       ("logIndex" bigint, seq int, at timestamptz, action text, severity text, target jsonb, message text, attributes jsonb)
     ON CONFLICT DO NOTHING`;
 }
@@ -86,7 +86,7 @@ function putServiceRevision(
     VALUES
       (${clusterId}, ${record.serviceId}, ${record.revision}, ${spec.name}, ${logIndex},
        ${new Date(record.atMs)}, ${actor.name}, ${actor.from}, ${actor.via},
-       ${JSON.stringify(spec)}::jsonb, ${record.message ?? null})
+       ${json(spec)}::jsonb, ${record.message ?? null})
     ON CONFLICT (cluster_id, service_id, revision) DO UPDATE SET
       service_name = EXCLUDED.service_name, log_index = EXCLUDED.log_index, at = EXCLUDED.at,
       actor_name = EXCLUDED.actor_name, actor_from = EXCLUDED.actor_from, actor_via = EXCLUDED.actor_via,
@@ -101,6 +101,6 @@ function putStackRevision(clusterId: string, logIndex: number, record: RecordOf<
     VALUES
       (${clusterId}, ${record.stackId}, ${record.revision}, ${record.stackName}, ${logIndex},
        ${new Date(record.atMs)}, ${record.deployedBy}, ${record.source},
-       ${record.variables === undefined ? null : JSON.stringify(record.variables)}::jsonb, ${record.message ?? null})
+       ${record.variables === undefined ? null : json(record.variables)}::jsonb, ${record.message ?? null})
     ON CONFLICT DO NOTHING`;
 }

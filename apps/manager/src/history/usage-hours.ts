@@ -12,7 +12,7 @@ import {
 
 import { CONTROL_PLANE, DATABASE } from '../tokens.ts';
 import type { Database } from './database.ts';
-import { sql, type Statement } from './sql.ts';
+import { json, sql, type Statement } from './sql.ts';
 
 const HOUR_MS = 3_600_000;
 const DAY_HOURS = 24;
@@ -93,7 +93,7 @@ export class UsageHours {
       for (let first = 0; isKnown && first < things.length; first += ROWS_MAX) {
         const rows = things.slice(first, first + ROWS_MAX).flatMap((thing) => rowOfHour(thing) ?? []);
         if (rows.length > 0) {
-          const part = JSON.stringify(rows);
+          const part = json(rows);
           await this.#rows(sql`
             INSERT INTO usage_hour (cluster_id, kind, target_id, at, figures)
             SELECT ${clusterId}, kind, "targetId", at, figures
