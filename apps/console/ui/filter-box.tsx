@@ -1,7 +1,7 @@
 'use client';
 
 import { Search, X } from 'lucide-react';
-import { lazy, Suspense, useEffect, useRef, useState } from 'react';
+import { lazy, Suspense, useLayoutEffect, useRef, useState } from 'react';
 import { useTranslations } from 'use-intl';
 
 import type { Facts } from '../live/filter.ts';
@@ -38,7 +38,8 @@ export function FilterBox(props: FilterBoxProps) {
   const input = useRef<HTMLInputElement>(null);
   /** The field, while suggestions are wanted below it. */
   const [asking, setAsking] = useState<HTMLInputElement>();
-  useEffect(() => {
+  // The key works as soon as the field is seen.
+  useLayoutEffect(() => {
     if (isAside) {
       return undefined;
     }

@@ -1,6 +1,6 @@
 'use client';
 
-import { useEffect, useRef } from 'react';
+import { useLayoutEffect, useRef } from 'react';
 
 import { preferences } from './preferences.ts';
 
@@ -60,10 +60,11 @@ export function isInSequence({ timeStamp }: { readonly timeStamp: number }): boo
  */
 export function useKeys(bindings: Readonly<Record<string, () => void>>): void {
   const current = useRef(bindings);
-  useEffect(() => {
+  // Keys work as soon as their page is seen.
+  useLayoutEffect(() => {
     current.current = bindings;
   });
-  useEffect(() => {
+  useLayoutEffect(() => {
     let first = '';
     let firstAtMs = 0;
     const onKey = (event: KeyboardEvent) => {

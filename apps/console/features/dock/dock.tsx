@@ -2,7 +2,7 @@
 
 import clsx from 'clsx';
 import { ChevronDown, Pencil, X } from 'lucide-react';
-import { lazy, Suspense, useEffect, useRef, useState } from 'react';
+import { lazy, Suspense, useEffect, useLayoutEffect, useRef, useState } from 'react';
 import { useTranslations } from 'use-intl';
 
 import type { ShellState } from '../../terminal/exec-session.ts';
@@ -30,7 +30,8 @@ const PinnedLogs = lazy(() =>
 /** The dock as it was before a reload, with all that is asked of it since. */
 function useDock(): readonly [DockTabs, (change: (dock: DockTabs) => DockTabs) => void] {
   const [dock, setDock] = useState(() => readDock(sessionStorage.getItem(DOCK_KEY)));
-  useEffect(() => {
+  // At once: a key that came between the dock and its first tab would be a command to the page.
+  useLayoutEffect(() => {
     const answer = () => {
       const requests = takeDockRequests();
       setDock((before) => requests.reduce(answerRequest, before));

@@ -73,6 +73,23 @@ export async function holdScript(page: Page, text: string): Promise<() => void> 
   };
 }
 
+/** A key will be pressed in the very moment in which something appears, as happens by chance on a busy machine. */
+export async function pressOnSight(page: Page, selector: string, key: string): Promise<void> {
+  await page.evaluate(
+    (wanted) => {
+      const changes = new MutationObserver(() => {
+        if (document.querySelector(wanted.selector) !== null) {
+          changes.disconnect();
+          const press = new KeyboardEvent('keydown', { key: wanted.key, bubbles: true, cancelable: true });
+          document.activeElement?.dispatchEvent(press);
+        }
+      });
+      changes.observe(document.body, { childList: true, subtree: true });
+    },
+    { selector, key },
+  );
+}
+
 /** Opens a page and waits until it shows live data. */
 export async function openLive(page: Page, path: string): Promise<void> {
   await page.goto(path);

@@ -326,6 +326,7 @@ test('the keyboard reaches the lists and their verbs', async ({ page }) => {
   await expect(page.getByRole('heading', { level: 1, name })).toBeVisible();
   await page.keyboard.press('3');
   await expect(page).toHaveURL(/tab=logs/);
+  await expect(page.getByRole('region', { name: 'Logs' }).getByRole('searchbox')).toBeVisible();
   await page.keyboard.press('/');
   await expect(page.getByRole('searchbox')).toBeFocused();
 });

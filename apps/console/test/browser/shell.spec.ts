@@ -1,7 +1,7 @@
 import AxeBuilder from '@axe-core/playwright';
 import type { Page } from '@playwright/test';
 
-import { expect, holdScript, openLive, signIn, test } from './fixture.ts';
+import { expect, holdScript, openLive, pressOnSight, signIn, test } from './fixture.ts';
 import type { FakeManager } from '../fake-manager/server.ts';
 
 test.beforeEach(async ({ context, manager }) => {
@@ -98,6 +98,18 @@ test('what is typed before the terminal is there goes to the shell, and acts on 
   await expect(page.getByRole('dialog')).toHaveCount(0);
   letTerminalCome();
   await expect(screenOf(page)).toContainText('restart: not found');
+});
+
+test('a key that comes in the moment when the dock appears is kept too', async ({ page }) => {
+  const letTerminalCome = await holdScript(page, 'xterm-rows');
+  await openLive(page, '/service?name=shop_web&tab=tasks');
+  await page.locator('tr[data-row]').first().focus();
+  await pressOnSight(page, '[aria-label=Dock] [role=tab]', 'q');
+  await page.keyboard.press('x');
+  await expect(page.getByRole('tab', { name: /^shop_web\.1@/ })).toBeVisible();
+  await page.keyboard.type('uit\n');
+  letTerminalCome();
+  await expect(screenOf(page)).toContainText('sh: quit: not found');
 });
 
 test('the same key opens a shell from the page of a task', async ({ page, manager }) => {

@@ -2,7 +2,7 @@ import type { Locator, Page } from '@playwright/test';
 
 import { Prng } from '@skep/kernel';
 
-import { expect, holdScript, openLive, signIn, test } from './fixture.ts';
+import { expect, holdScript, openLive, pressOnSight, signIn, test } from './fixture.ts';
 
 test.beforeEach(async ({ context, manager }) => {
   await signIn(context, manager);
@@ -80,6 +80,20 @@ test('what is typed before the editor is there goes on in it, at the same place'
   await expect(page.locator('.cm-content')).toBeFocused();
   await page.keyboard.type('ne ');
   await expect(page.locator('.cm-line').first()).toHaveText('# mine services:');
+});
+
+test('the key of a filter works from the moment in which it is seen', async ({ page }) => {
+  await openLive(page, '/service?name=shop_web');
+  await pressOnSight(page, '[role=searchbox]', '/');
+  await page.keyboard.press('3');
+  await expect(page.getByRole('searchbox')).toBeFocused();
+});
+
+test('the keys of a page work from the moment in which it is seen', async ({ page }) => {
+  await openLive(page, '/nodes');
+  await pressOnSight(page, 'tr[data-row] a[href^="/service?"]', 'n');
+  await page.keyboard.type('gs');
+  await expect(page).toHaveURL(/\/deploy/);
 });
 
 test('keys that fall to the page when their field vanishes are no commands', async ({ page }) => {
