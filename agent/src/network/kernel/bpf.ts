@@ -54,7 +54,8 @@ export function setInArray(map: number, index: number, value: Buffer): void {
 
 /** Loads a program for packets that come to a device or leave it; answers its descriptor. */
 export function loadProgram(name: string, code: Buffer): number {
-  const license = Buffer.from('GPL\0');
+  // The programs call nothing that the kernel keeps for those under the GPL.
+  const license = Buffer.from('Apache-2.0\0');
   const request = Buffer.alloc(REQUEST_BYTES);
   request.writeUInt32LE(TRAFFIC_CLASSIFIER, 0);
   request.writeUInt32LE(code.length / INSTRUCTION_BYTES, 4);
