@@ -87,6 +87,7 @@ export class BenchHost {
     const deadline = Date.now() + START_DEADLINE_MS;
     while ((await this.call('GET', '/_ping').catch(() => ({ status: 0 }))).status !== 200) {
       if (daemon.exitCode !== null || Date.now() > deadline) {
+        await this.#takeDown();
         throw new Error(`${this.name} does not start: ${complaint}`);
       }
       await delay(50);
@@ -187,7 +188,14 @@ export class BenchHost {
   /** Removes all containers, ends the engine and takes its files away. */
   async stop(): Promise<void> {
     await this.remove(await this.containers('--all'));
-    for (const child of this.#children.reverse()) {
+    await this.#takeDown();
+  }
+
+  async #takeDown(): Promise<void> {
+    const living = this.#children.filter(
+      ({ exitCode, signalCode }) => exitCode === null && signalCode === null,
+    );
+    for (const child of living.reverse()) {
       const ended = new Promise((resolve) => child.once('close', resolve));
       child.kill('SIGTERM');
       await ended;
