@@ -105,7 +105,7 @@ export async function startEtcd(folder: string): Promise<readonly BenchMember[]>
     const child = spawn(
       'etcd',
       [
-        ...['--name', name, '--data-dir', join(folder, name), '--log-level', 'error'],
+        ...['--name', name, '--data-dir', join(folder, name), '--logger', 'zap', '--log-level', 'fatal'],
         ...['--listen-peer-urls', peer, '--initial-advertise-peer-urls', peer],
         ...['--listen-client-urls', client, '--advertise-client-urls', client],
         ...['--initial-cluster', cluster, '--initial-cluster-state', 'new'],

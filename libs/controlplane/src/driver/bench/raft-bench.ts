@@ -3,6 +3,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 
+import { present } from '@skep/kernel';
 import type { BenchFigure } from '@skep/kernel/testing';
 
 import {
@@ -39,7 +40,8 @@ type Figures = Record<string, LoadResult>;
 const { values: flags } = parseArgs({
   options: {
     json: { type: 'boolean', default: false },
-    seconds: { type: 'string', default: '5' },
+    seconds: { type: 'string', default: '1.5' },
+    rounds: { type: 'string', default: '5' },
     folder: { type: 'string', default: '/var/tmp' },
     only: { type: 'string', default: '' },
     profile: { type: 'string', default: '' },
@@ -52,6 +54,11 @@ const { values: flags } = parseArgs({
 const scale = Number(flags.scale);
 if (!Number.isSafeInteger(scale) || scale < 1) {
   throw new Error(`--scale takes a whole number from 1 on, not ${flags.scale}`);
+}
+
+const rounds = Number(flags.rounds);
+if (!Number.isSafeInteger(rounds) || rounds < 1) {
+  throw new Error(`--rounds takes a whole number from 1 on, not ${flags.rounds}`);
 }
 
 function say(line: string): void {
@@ -92,13 +99,26 @@ async function compare(contenders: readonly Contender[]): Promise<void> {
   }
   for (const { kind, clients: count } of RUNS) {
     const clients = count === 1 ? 1 : count * scale;
-    for (const item of contenders) {
-      const result = await load(item, { kind, clients, seconds: Number(flags.seconds) });
+    const results = new Map(contenders.map((item): [Contender, LoadResult[]] => [item, []]));
+    for (let round = 0; round < rounds; round += 1) {
+      for (const [item, own] of results) {
+        own.push(await load(item, { kind, clients, seconds: Number(flags.seconds) }));
+      }
+    }
+    for (const [item, own] of results) {
+      const result = middleOf(own);
       item.figures[`${kind} ${String(clients)}`] = result;
       sayResult(`${item.system.padEnd(5)} ${kind.padEnd(5)} ${String(clients).padStart(5)} clients`, result);
     }
   }
   contenders.forEach(({ client }) => client.kill());
+}
+
+/** The round in the middle, with the errors of all: a single one may meet a bad moment of the machine. */
+function middleOf(results: readonly LoadResult[]): LoadResult {
+  const sorted = results.toSorted((a, b) => a.perSecond - b.perSecond);
+  const errors = results.reduce((sum, result) => sum + result.errors, 0);
+  return { ...present(sorted[(sorted.length - 1) >> 1], 'a round'), errors };
 }
 
 function sayResult(name: string, { perSecond, p50Ms, p99Ms, errors }: LoadResult): void {
