@@ -107,7 +107,7 @@ const pssOf = ({ programs }: Row): number => sum(programs.map(({ pssMb }) => pss
 
 function table(rows: readonly Row[]): string {
   const line = (cells: readonly string[]): string =>
-    cells.map((cell, index) => (index === 0 ? cell.padEnd(34) : cell.padStart(12))).join('');
+    cells.map((cell, index) => (index === 0 ? cell.padEnd(34) : cell.padStart(14))).join('');
   return [
     line(['MB', 'PSS', 'not of files', 'goal']),
     ...rows.flatMap(({ what, goalMb, programs }) => [
