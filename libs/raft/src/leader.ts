@@ -259,6 +259,10 @@ function onHeartbeatReply(state: RaftState, message: MessageOf<'heartbeatReply'>
     progress.isProbeDue = true;
     state.isReplicationDue = true;
   }
+  if (message.from === state.transferee && progress.match === state.log.lastIndex) {
+    // It has not campaigned: the word was lost, or came before it knew that it is a voter.
+    tellToCampaign(state, state.transferee);
+  }
   state.reads.acknowledge(message.readRound, message.from);
   releaseReads(state);
 }
