@@ -119,7 +119,9 @@ test('containers end in order when systemd ends the host, and run again at the n
       expect.arrayContaining(['STOPPING=1', 'EXTEND_TIMEOUT_USEC=30000000', 'WATCHDOG=1']),
     );
     await host.startDaemon();
-    await until('the database', async () => (await host.ok('ps', '-q', '--filter', 'name=database')) !== '');
+    // One that is about to be started again is listed too.
+    const running = ['ps', '-q', '--filter', 'name=database', '--filter', 'status=running'];
+    await until('the database', async () => (await host.ok(...running)) !== '');
     expect(await host.ok('exec', 'database', 'cat', '/data/goodbye')).toBe('flushed');
     expect(await host.ok('ps', '-a', '--format', '{{.Names}}')).toBe('database');
   } finally {
