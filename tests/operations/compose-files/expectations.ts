@@ -90,15 +90,20 @@ function expectPrivileges(container: Container, lines: readonly string[]): void 
   }
 }
 
+/** Of a short task the managers may hear only that it has ended. */
+function startOf({ startedAtMs, endedAtMs }: TaskView): number {
+  return startedAtMs ?? endedAtMs ?? 0;
+}
+
 /** Tasks start after what their services depend on has started, is healthy, or has ended well. */
 export function expectOrder({ services }: StackSpecs, tasks: readonly TaskView[]): void {
   const of = (name: string): TaskView[] => tasks.filter(({ serviceName }) => serviceName === name);
   for (const { name, labels } of services) {
     for (const { service, condition } of startAfterOf(labels)) {
-      const times = of(service).map(({ startedAtMs = 0, endedAtMs = 0 }) =>
-        condition === 'completed' ? endedAtMs : startedAtMs,
+      const times = of(service).map((task) =>
+        condition === 'completed' ? (task.endedAtMs ?? 0) : startOf(task),
       );
-      const started = of(name).map(({ startedAtMs = 0 }) => startedAtMs);
+      const started = of(name).map(startOf);
       expect(Math.min(...started), `${name} starts after ${service}`).toBeGreaterThanOrEqual(
         Math.min(...times),
       );
