@@ -14,6 +14,8 @@ const recorded = JSON.parse(
 const REFUSED_SINCE: readonly string[] = ['425', '426', '427'];
 /** And to allow: name_to_handle_at, process_vm_readv and writev, pkey_mprotect, pkey_alloc, pkey_free. */
 const ALLOWED_SINCE: readonly string[] = ['303', '310', '311', '329', '330', '331'];
+/** landlock_restrict_self, which both profiles allow: the kernel itself answers EPERM, or new ones that its flags are wrong. */
+const OF_THE_KERNEL = '446';
 const ENOSYS = 38;
 /** Where the runtimes hide and lock in ways of their own: what counts is that they do. */
 const LOCKED = /^\/proc\/(bus|fs|irq|sys|sysrq-trigger) \S+ ro/;
@@ -46,7 +48,7 @@ function difference(
   some: IsolationTable['refusedCalls'],
   others: IsolationTable['refusedCalls'],
 ): readonly string[] {
-  return Object.keys(some).filter((number) => others[number] === undefined);
+  return Object.keys(some).filter((number) => others[number] === undefined && number !== OF_THE_KERNEL);
 }
 
 let fixture: EngineFixture;

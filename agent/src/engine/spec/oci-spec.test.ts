@@ -132,6 +132,7 @@ describe('buildOciSpec', () => {
     const { linux } = build({
       resources: {
         memoryBytes: 64e6,
+        memoryReservationBytes: 32e6,
         nanoCpus: 1_500_000_000,
         pidsLimit: 9,
         cpuShares: 512,
@@ -139,7 +140,7 @@ describe('buildOciSpec', () => {
       },
     });
     expect(linux.resources).toMatchObject({
-      memory: { limit: 64e6, swap: 128e6 },
+      memory: { limit: 64e6, reservation: 32e6, swap: 128e6 },
       cpu: { quota: 150_000, period: 100_000, shares: 512, cpus: '0-1' },
       pids: { limit: 9 },
     });

@@ -1,0 +1,27 @@
+import { mkdirSync, readFileSync, rmdirSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+
+import { present } from '@skep/kernel';
+
+import { cgroupDirectory, observeCgroups } from '../runtime/cgroup-host.ts';
+
+/**
+ * What this kernel shows of a reservation of memory that was written to a cgroup. In version 1 new kernels take it and
+ * keep nothing.
+ */
+export function reservationShown(bytes: number): string {
+  const host = observeCgroups();
+  if (host.version === 2) {
+    return String(bytes);
+  }
+  const group = cgroupDirectory(host, 'memory', `skep-soft-limit-${String(process.pid)}`);
+  const folder = present(group, 'the hierarchy of memory');
+  const file = join(folder, 'memory.soft_limit_in_bytes');
+  mkdirSync(folder);
+  try {
+    writeFileSync(file, String(bytes));
+    return readFileSync(file, 'utf8').trim();
+  } finally {
+    rmdirSync(folder);
+  }
+}
