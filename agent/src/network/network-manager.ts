@@ -35,6 +35,7 @@ import type { Naming } from './state/naming.ts';
 import { Shortcuts } from './shortcut/shortcuts.ts';
 import { ClusterFile, LocalNetworksFile, StateFile } from './state/state-file.ts';
 import type { ClusterNetworkState, LocalNetwork } from './state/state.ts';
+import { writeDelayMs } from './state/write-delay.ts';
 
 export interface NetworkManagerOptions {
   /** Keeps what must outlive this process: `<data-root>/network`. */
@@ -53,9 +54,6 @@ export interface NetworkManagerOptions {
 
 /** Owner name under which mesh ports are held. */
 const MESH_OWNER = 'routing mesh';
-const PERSIST_DELAY_MS = { min: 200, max: 10_000 } as const;
-/** How many times as long as the last writing of the cluster's state took the next one waits. */
-const PERSIST_PAUSE = 50;
 
 /** All networks of one host. Open it, hand `provider` to the engine, then tell it of the cluster. */
 export class NetworkManager implements NetworkApi {
@@ -80,7 +78,6 @@ export class NetworkManager implements NetworkApi {
   #listing = '';
   #rotation = 0;
   #persistTimer: NodeJS.Timeout | undefined;
-  #persistDelayMs: number = PERSIST_DELAY_MS.min;
   #isAdopted = false;
   #isClosed = false;
 
@@ -145,7 +142,7 @@ export class NetworkManager implements NetworkApi {
 
   async setClusterState(state: ClusterNetworkState): Promise<void> {
     this.#host.setCluster(state);
-    this.#persistClusterSoon();
+    this.#persistClusterSoon(state);
     for (const clash of this.#host.refusedNetworks().values()) {
       this.#logger.error({ clash }, 'a cluster network is not built on this host');
     }
@@ -448,16 +445,15 @@ export class NetworkManager implements NetworkApi {
   }
 
   /** A burst of states is written once, and a large one less often; the managers tell a lost one again. */
-  #persistClusterSoon(): void {
+  #persistClusterSoon(state: ClusterNetworkState): void {
     this.#persistTimer ??= setTimeout(() => {
       this.#persistCluster();
-    }, this.#persistDelayMs).unref();
+    }, writeDelayMs(state)).unref();
   }
 
   #persistCluster(): void {
     clearTimeout(this.#persistTimer);
     this.#persistTimer = undefined;
-    const startMs = performance.now();
     const { cluster } = this.#host;
     this.#clusterFile.write(
       defined({
@@ -476,7 +472,5 @@ export class NetworkManager implements NetworkApi {
       }),
       { isDurable: false },
     );
-    const pauseMs = (performance.now() - startMs) * PERSIST_PAUSE;
-    this.#persistDelayMs = Math.min(Math.max(pauseMs, PERSIST_DELAY_MS.min), PERSIST_DELAY_MS.max);
   }
 }

@@ -340,6 +340,7 @@ describe('flows that are open', () => {
 
   test('take a shortcut past the rules, on which no packet is lost or uncounted', async () => {
     // The programs of the manager that ended leave their places to those of the next one.
+    await hosts.host(2).untilWritten({ endpoints });
     await hosts.host(2).crash();
     await hosts.host(2).start();
     await push();
@@ -457,6 +458,7 @@ describe('restart and removal', () => {
   test('a manager that comes back changes nothing and serves names before it hears of the cluster', async () => {
     const host = hosts.host(2);
     const before = await listing(host);
+    await host.untilWritten({ endpoints });
     await host.crash();
     expect(await inside('web2', ping('10.0.1.11'))).toBe('reached');
     expect(await hosts.client(ask('10.88.0.2', 8080))).toBe('web2 10.88.0.200');
@@ -471,6 +473,7 @@ describe('restart and removal', () => {
   test('what others change is put right', async () => {
     const host = hosts.host(1);
     const before = await listing(host);
+    await host.untilWritten({ endpoints });
     await host.shell('ip route flush table 5300; nft delete table ip skep; ip link del skx1001');
     await host.crash();
     await host.start();
@@ -484,6 +487,7 @@ describe('restart and removal', () => {
     const isToldApart = (): Promise<string> =>
       host.shell('nft list set ip skep told_apart | grep -c 10.0.0.11 || true');
     await serving('web2', false);
+    await host.untilWritten({ endpoints });
     await host.crash();
     await host.shell('nft flush chain ip skep prerouting_guard; nft delete set ip skep told_apart');
     const talked = hosts.client(talking('tcp', '10.88.0.3', 4000));

@@ -6,11 +6,14 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
-import { defined, newHexId } from '@skep/kernel';
+import { defined, isDeepEqual, newHexId } from '@skep/kernel';
+import { until } from '@skep/kernel/testing';
 
 import type { LiveNetwork, NetworkRequest, PreparedNetwork } from '../../engine/api/network-provider.ts';
 import { runChild } from '../kernel/child.ts';
 import { NetnsDirectory } from '../kernel/netns.ts';
+import { ClusterFile, StateFile } from '../state/state-file.ts';
+import type { ClusterNetworkState } from '../state/state.ts';
 import type { HostAnswer, HostCall, HostCommand, HostCommands } from './host-process.ts';
 
 /** Several hosts on one switch, each a network namespace with a network manager in a process of its own. */
@@ -125,6 +128,12 @@ export class TestHost {
     const [stateDir, runDir] = [join(this.#root, 'data'), join(this.#root, 'run')];
     await this.call('open', defined({ stateDir, runDir, kernelRelease }));
     await this.call('adopt', [...this.containers.values()]);
+  }
+
+  /** Waits until the manager would know of these endpoints after a crash: it writes them down a moment after it hears. */
+  async untilWritten({ endpoints }: Pick<ClusterNetworkState, 'endpoints'>): Promise<void> {
+    const file = new StateFile(join(this.#root, 'data'), 'cluster.json', ClusterFile);
+    await until('the state is written', () => isDeepEqual(file.read()?.state?.endpoints, endpoints));
   }
 
   /** SIGKILL of the manager; containers stay. */
