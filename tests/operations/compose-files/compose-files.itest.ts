@@ -1,3 +1,5 @@
+import { setTimeout as delay } from 'node:timers/promises';
+
 import { beforeAll, expect, test } from 'vitest';
 
 import { createClient, type Client } from '@skep/contract';
@@ -20,11 +22,18 @@ const FILES = wanted ?? NAMES;
 const STACKS_MAX = 20;
 const ends = new Map<string, Promise<void>>();
 
+/** The manager reads one text at a time, and asks those that have waited for long to come again. */
+const BUSY = { status: 429, triesMax: 5, pauseMs: 5000 } as const;
+
 /** Speaks to the first host as its administrator. */
 function clientOf(socket: string): Client {
   return createClient(async ({ method, path, body }) => {
     const request = { method, path, ...(body === undefined ? {} : { body: JSON.parse(body) as unknown }) };
-    const answer = await callSocket(socket, request);
+    let answer = await callSocket(socket, request);
+    for (let tries = 1; answer.status === BUSY.status && tries < BUSY.triesMax; tries += 1) {
+      await delay(BUSY.pauseMs);
+      answer = await callSocket(socket, request);
+    }
     return { status: answer.status, body: JSON.stringify(answer.body) };
   });
 }
