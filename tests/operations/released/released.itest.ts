@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
-import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
+import { afterAll, beforeAll, beforeEach, describe, expect, test, vi } from 'vitest';
 
 import { must, mustCall, waitUntil, type Host } from '@skep/lab';
 
@@ -133,8 +133,16 @@ describe.skipIf(!hasRelease())('a cluster of the released version', () => {
     await docker('h1', 'service update --detach --label-add a=b web');
     await docker('h1', 'run --detach --name alone --restart always', fixture.image, 'sleep', '9999');
     made = await contentOf('h1');
-    running = await containers();
   }, 180_000);
+
+  // Each answers for its own exchanges: on a busy machine released managers elect another leader, which moves tasks too early.
+  beforeEach(async () => {
+    const look = async (): Promise<void> => {
+      running = await containers();
+      expect(running).toHaveLength(HOSTS.length + 1);
+    };
+    await vi.waitFor(look, { timeout: 30_000, interval: 500 });
+  });
 
   afterAll(() => {
     removeRelease();
@@ -159,7 +167,7 @@ describe.skipIf(!hasRelease())('a cluster of the released version', () => {
 
   test('an upgrade does not stand still while a released manager leads: another one takes over', async () => {
     const name = 'skep-9.0.0-linux-x64';
-    mkdirSync(join(folder, name));
+    mkdirSync(join(folder, name), { recursive: true });
     const file = join(folder, 'skep.tar.gz');
     expect(spawnSync('tar', ['-czf', file, '-C', folder, name]).status).toBe(0);
     await fixture.swarmOk('h3', 'upgrade', '--skip-missing', '--detach', file);
