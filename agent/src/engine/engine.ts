@@ -42,6 +42,7 @@ import { ImageCollector, WATERMARKS_DEFAULT } from './image/image-collector.ts';
 import { ImageManager, emptyScratch } from './image/image-manager.ts';
 import { AppArmor } from './runtime/apparmor.ts';
 import { cgroupDirectories, observeCgroups } from './runtime/cgroup-host.ts';
+import { CgroupLock } from './runtime/cgroup-lock.ts';
 import { ExitWatcher } from './runtime/exit-watcher.ts';
 import { observePrograms } from './runtime/host-programs.ts';
 import { measureHost } from './runtime/host-usage.ts';
@@ -216,6 +217,7 @@ export class Engine implements EngineApi {
       pool: new ArchivePool(12),
       usersOf: (name) => volumeUsers(containers, name),
     });
+    const cgroups = observeCgroups();
     const context: EngineContext = {
       log,
       paths,
@@ -232,7 +234,8 @@ export class Engine implements EngineApi {
       }),
       networks: options.networks,
       userNamespaces,
-      cgroups: observeCgroups(),
+      cgroups,
+      cgroupLock: await CgroupLock.open(cgroups),
       cgroupParent: options.cgroupParent ?? '/skep',
       programs,
       conmonPath: requireConmon(programs),
@@ -337,6 +340,7 @@ export class Engine implements EngineApi {
     await Promise.all([this.#context.images.close(), this.#context.volumes.close()]);
     this.#context.db.close();
     this.#context.userNamespaces.close();
+    await this.#context.cgroupLock.close();
     this.#removeEmptyCgroups();
     if ((await readdir(this.#context.paths.secrets)).length === 0) {
       unmountSecretsRoot(this.#context.paths.secrets);

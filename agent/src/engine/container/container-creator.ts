@@ -48,6 +48,8 @@ export async function createContainer(
   context: EngineContext,
   requested: ContainerConfig,
 ): Promise<{ readonly entry: ContainerEntry; readonly warnings: readonly string[] }> {
+  // Most containers are started at once.
+  void context.cgroupLock.warmUp();
   const image = context.images.get(requested.image);
   checkPlatform(image, requested);
   const { config: given, warnings } = checkConfig(context, withSettledReferences(context, requested));

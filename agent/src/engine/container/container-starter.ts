@@ -36,6 +36,7 @@ export async function createProcess(context: EngineContext, entry: ContainerEntr
   const paths = context.paths.container(record.id);
   let conmon: WaitingConmon | undefined;
   let network: MadeNamespaces['network'] | undefined;
+  void context.cgroupLock.warmUp();
   try {
     mkdirSync(paths.bundle, { recursive: true, mode: 0o700 });
     context.exits.forget(record.id);

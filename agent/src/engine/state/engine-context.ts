@@ -8,6 +8,7 @@ import type { LocalVolumes } from '../../volume/local-volumes.ts';
 import type { NetworkProvider } from '../api/network-provider.ts';
 import type { AppArmor } from '../runtime/apparmor.ts';
 import type { CgroupHost } from '../runtime/cgroup-host.ts';
+import type { CgroupLock } from '../runtime/cgroup-lock.ts';
 import type { OciRuntime } from '../runtime/conmon.ts';
 import type { ExitWatcher } from '../runtime/exit-watcher.ts';
 import type { HostPrograms } from '../runtime/program-rules.ts';
@@ -36,6 +37,7 @@ export interface EngineContext {
   readonly networks: NetworkProvider | undefined;
   readonly userNamespaces: UserNamespaces;
   readonly cgroups: CgroupHost;
+  readonly cgroupLock: CgroupLock;
   /** `/skep`: containers' cgroups are `<parent>/<id>`. */
   readonly cgroupParent: string;
   readonly programs: HostPrograms['programs'];

@@ -1,0 +1,70 @@
+import { mkdirSync, readFileSync, rmdirSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+
+import { expect, onTestFinished, test } from 'vitest';
+
+import { observeCgroups, type CgroupHost } from './cgroup-host.ts';
+import { CgroupLock, cgroupOf } from './cgroup-lock.ts';
+
+/*
+ * Goal: the move by which the lock is taken leaves this process where it is, whatever others have done with it. Method:
+ * the kernel's own hierarchy, with this process as the engine's.
+ */
+
+const host = observeCgroups();
+const freezer = host.hierarchies['freezer'] ?? '';
+const withVersion1 = test.runIf(host.version === 1);
+
+const ownCgroups = (): string => readFileSync('/proc/self/cgroup', 'utf8');
+
+async function openLock(of: CgroupHost = host): Promise<CgroupLock> {
+  const lock = await CgroupLock.open(of);
+  onTestFinished(() => lock.close());
+  return lock;
+}
+
+/** An empty cgroup for one test; afterwards this process is where it was. */
+function otherCgroup(): string {
+  const home = join(freezer, cgroupOf(ownCgroups(), 'freezer') ?? '/');
+  const other = join(home, `skep-test-lock-${String(process.pid)}`);
+  mkdirSync(other);
+  onTestFinished(() => {
+    moveTo(home);
+    rmdirSync(other);
+  });
+  return other;
+}
+
+function moveTo(directory: string): void {
+  writeFileSync(join(directory, 'cgroup.procs'), String(process.pid));
+}
+
+test('only version 1 has a use for it, time and again, and the process stays where it is', async () => {
+  const before = ownCgroups();
+  const lock = await openLock();
+  expect([await lock.warmUp(), await lock.warmUp()]).toEqual([host.version === 1, host.version === 1]);
+  expect(ownCgroups()).toBe(before);
+});
+
+test('starts that come together take one thread, and none after the engine has closed', async () => {
+  const lock = await openLock();
+  const first = lock.warmUp();
+  expect(lock.warmUp()).toBe(first);
+  await lock.close();
+  expect([await first, await lock.warmUp()]).toEqual([host.version === 1, false]);
+});
+
+withVersion1('a process that somebody has moved is not moved back', async () => {
+  const lock = await openLock();
+  moveTo(otherCgroup());
+  const moved = ownCgroups();
+  expect(await lock.warmUp()).toBe(false);
+  expect(ownCgroups()).toBe(moved);
+});
+
+withVersion1('a path that names another cgroup, as in a namespace, is not moved to', async () => {
+  const before = ownCgroups();
+  const lock = await openLock({ ...host, hierarchies: { freezer: otherCgroup() } });
+  expect(await lock.warmUp()).toBe(false);
+  expect(ownCgroups()).toBe(before);
+});
