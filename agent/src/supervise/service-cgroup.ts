@@ -6,7 +6,7 @@ import type { Logger } from 'pino';
 
 import { errorMessage } from '@skep/kernel';
 
-import type { CgroupHost } from '../engine/runtime/cgroup-host.ts';
+import { parseMemberships, type CgroupHost } from '../engine/runtime/cgroup-host.ts';
 
 /** Below the containers' cgroup. It never has groups of its own: in version 2 only such a one may hold processes. */
 const NAME = 'monitors';
@@ -31,18 +31,14 @@ export interface ProcessFacts {
  * `membership` is the text of /proc/self/cgroup.
  */
 export function exitsOf(host: CgroupHost, membership: string, cgroupParent: string): readonly Exit[] {
-  return membership
-    .trim()
-    .split('\n')
-    .flatMap((line) => {
-      const [, controllers = '', path = ''] = /^\d+:([^:]*):(.*)$/.exec(line) ?? [];
-      const name = controllers.split(',')[0]?.replace(/^name=/, '') ?? '';
-      const unified = host.version === 2 ? host.hierarchies['unified'] : '/sys/fs/cgroup/unified';
-      const root = name === '' ? unified : host.hierarchies[name];
-      return root === undefined || !path.endsWith('.service')
-        ? []
-        : [{ from: join(root, path), to: join(root, cgroupParent, NAME) }];
-    });
+  return parseMemberships(membership).flatMap(({ controllers, path }) => {
+    const name = controllers[0]?.replace(/^name=/, '') ?? '';
+    const unified = host.version === 2 ? host.hierarchies['unified'] : '/sys/fs/cgroup/unified';
+    const root = name === '' ? unified : host.hierarchies[name];
+    return root === undefined || !path.endsWith('.service')
+      ? []
+      : [{ from: join(root, path), to: join(root, cgroupParent, NAME) }];
+  });
 }
 
 /**

@@ -50,6 +50,20 @@ export function observeCgroups(): CgroupHost {
   return { version: 1, hierarchies, hasMixedControllers: mixedControllers() !== '' };
 }
 
+/** Where a process is in one hierarchy; that of version 2 names no controllers. */
+export interface Membership {
+  readonly controllers: readonly string[];
+  readonly path: string;
+}
+
+/** The lines of a `/proc/<pid>/cgroup`. */
+export function parseMemberships(text: string): readonly Membership[] {
+  return [...text.matchAll(/^\d+:([^:\n]*):(.*)$/gm)].map(([, names = '', path = '']) => ({
+    controllers: names === '' ? [] : names.split(','),
+    path,
+  }));
+}
+
 function mixedControllersPath(): string {
   return join(CGROUP_ROOT, 'unified', 'cgroup.controllers');
 }

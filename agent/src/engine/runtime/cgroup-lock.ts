@@ -1,7 +1,7 @@
 import { open, readFile, type FileHandle } from 'node:fs/promises';
 import { join } from 'node:path';
 
-import { cgroupDirectory, type CgroupHost } from './cgroup-host.ts';
+import { cgroupDirectory, parseMemberships, type CgroupHost } from './cgroup-host.ts';
 
 const OWN_CGROUPS = '/proc/self/cgroup';
 const OWN_CGROUPS_BYTES_MAX = 16 * 1024;
@@ -17,8 +17,7 @@ interface OwnPlace {
 
 /** The cgroup of one controller of version 1 in the text of a `/proc/<pid>/cgroup`. */
 export function cgroupOf(text: string, controller: string): string | undefined {
-  const lines = [...text.matchAll(/^\d+:([^:\n]*):(.*)$/gm)];
-  return lines.find(([, controllers]) => controllers?.split(',').includes(controller))?.[2];
+  return parseMemberships(text).find(({ controllers }) => controllers.includes(controller))?.path;
 }
 
 /**
