@@ -1,3 +1,4 @@
 export { figureTable, median, timesBetter, type BenchFigure } from './bench-figures.ts';
 export { commandWords } from './command-words.ts';
+export { testSize } from './test-size.ts';
 export { until } from './until.ts';
