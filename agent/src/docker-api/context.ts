@@ -8,7 +8,7 @@ import type { SwarmApi } from './swarm-api.ts';
 
 /** What the product says of itself in `/version` and `/info`. */
 export interface ProductVersions {
-  /** Version of this build, `0.2.0`. */
+  /** Version of this build, `0.3.0`. */
   readonly product: string;
   readonly gitCommit?: string;
   /** RFC 3339. */

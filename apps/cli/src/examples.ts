@@ -133,8 +133,8 @@ export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
     'swarm top services --since 24h',
   ],
   upgrade: [
-    'swarm upgrade --dry-run skep_0.2.0_amd64.deb',
-    'swarm upgrade --parallel 5 skep_0.2.0_amd64.deb',
+    'swarm upgrade --dry-run skep_0.3.0_amd64.deb',
+    'swarm upgrade --parallel 5 skep_0.3.0_amd64.deb',
   ],
   'upgrade status': ['swarm upgrade status'],
   'upgrade resume': ['swarm upgrade resume'],
