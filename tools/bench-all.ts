@@ -2,7 +2,7 @@ import { spawn } from 'node:child_process';
 import { join } from 'node:path';
 
 import { errorMessage } from '@skep/kernel';
-import { figureTable, type BenchFigure } from '@skep/kernel/testing';
+import { benchOptions, figureTable, type BenchFigure } from '@skep/kernel/testing';
 
 /** `npm run bench -- all [name...]`: benchmarks one after the other, and what each says in one table. */
 
@@ -24,8 +24,12 @@ async function reportOf(name: string): Promise<Report> {
   return JSON.parse(lines.at(-1) ?? '') as Report;
 }
 
+const flags = benchOptions() as {
+  readonly json: boolean;
+  readonly names: readonly string[];
+};
 const figures: BenchFigure[] = [];
-for (const name of process.argv.slice(2)) {
+for (const name of flags.names) {
   process.stderr.write(`\n== ${name}\n`);
   try {
     figures.push(...(await reportOf(name)).table);
@@ -34,4 +38,4 @@ for (const name of process.argv.slice(2)) {
     process.exitCode = 1;
   }
 }
-console.log(figureTable(figures));
+console.log(flags.json ? JSON.stringify({ table: figures }) : figureTable(figures));

@@ -1,6 +1,4 @@
-import { parseArgs } from 'node:util';
-
-import { figureTable, median, type BenchFigure } from '@skep/kernel/testing';
+import { benchOptions, figureTable, median, type BenchFigure } from '@skep/kernel/testing';
 
 import type { Lab } from '../lab/lab.ts';
 import { BenchCluster } from './bench-cluster.ts';
@@ -11,21 +9,18 @@ import { inShortLab } from './short-lab.ts';
 
 /**
  * What a cluster does for its users, measured in labs of real hosts, and the same with Docker's engine on such hosts where it is
- * installed. Usage: cluster-bench.ts [--json] [--no-peer] [--only many,one,overlay,failover] [--rounds N] [--scale N]
- * `--scale 10` starts ten times as many replicas.
+ * installed.
  */
-const { values: flags } = parseArgs({
-  options: {
-    json: { type: 'boolean', default: false },
-    'no-peer': { type: 'boolean', default: false },
-    only: { type: 'string', default: 'many,one,overlay,failover' },
-    rounds: { type: 'string', default: '3' },
-    scale: { type: 'string', default: '1' },
-    name: { type: 'string', default: 'bench' },
-  },
-});
-const parts = new Set(flags.only.split(','));
-const scale = Number(flags.scale);
+const flags = benchOptions() as {
+  readonly json: boolean;
+  readonly 'no-peer': boolean;
+  readonly only: readonly string[];
+  readonly rounds: number;
+  readonly scale: number;
+  readonly name: string;
+};
+const parts = new Set(flags.only);
+const { scale } = flags;
 
 /** What is measured, and how many times faster than Docker it shall be, or within what time. */
 const ROWS = {
@@ -53,7 +48,7 @@ interface System {
 
 const SKEP: System = {
   name: 'Skep',
-  rounds: Number(flags.rounds),
+  rounds: flags.rounds,
   inLab: (size, work) => inShortLab({ ...size, isBare: false }, flags.name, work),
 };
 /** Once will do: what takes half a minute varies little. */

@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto';
 import { request } from 'node:http';
 
 import { SwarmError, errorMessage } from '@skep/kernel';
-import { median, type BenchFigure } from '@skep/kernel/testing';
+import { benchOptions, median, type BenchFigure } from '@skep/kernel/testing';
 import { buildArchive, buildImage } from '@skep/oci';
 
 import { must } from '../lab/command.ts';
@@ -14,8 +14,7 @@ import { BenchCluster } from './bench-cluster.ts';
 import { inShortLab } from './short-lab.ts';
 
 /**
- * An image that one host has comes to all others at once: from the nodes, and from the lab's registry, in turns. Usage:
- * images-bench.ts [--json] [--runs N] [--hosts N] [--mb N] [--layers N]
+ * An image that one host has comes to all others at once: from the nodes, and from the lab's registry, in turns.
  */
 interface Way {
   /** Until the last host had the image. */
@@ -35,17 +34,14 @@ const MB = 1_000_000;
 const NAME = 'bench-image:latest';
 const IN_REGISTRY = `${REGISTRY}/bench-image`;
 
-const flags = process.argv.slice(2);
-const numberOf = (name: string, standard: number): number => {
-  const at = flags.indexOf(name);
-  return at === -1 ? standard : Number(flags[at + 1]);
+const flags = benchOptions() as {
+  readonly json: boolean;
+  readonly runs: number;
+  readonly hosts: number;
+  readonly mb: number;
+  readonly layers: number;
 };
-const [runs, hosts, sizeMb, layers] = [
-  numberOf('--runs', 3),
-  numberOf('--hosts', 9),
-  numberOf('--mb', 200),
-  numberOf('--layers', 5),
-];
+const { runs, hosts, mb: sizeMb, layers } = flags;
 const say = (line: string): void => {
   process.stderr.write(`${line}\n`);
 };
@@ -206,9 +202,7 @@ try {
   const results = await inShortLab({ hosts, managers: 1, isBare: false }, 'images', (lab) =>
     new ImagesBench(lab).run(),
   );
-  console.log(
-    flags.includes('--json') ? JSON.stringify({ runs: results, table: [figureOf(results)] }) : table(results),
-  );
+  console.log(flags.json ? JSON.stringify({ runs: results, table: [figureOf(results)] }) : table(results));
 } catch (error) {
   console.error(`images: ${errorMessage(error)}`);
   process.exitCode = 1;

@@ -1,8 +1,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
-import { parseArgs } from 'node:util';
 
 import { errorMessage } from '@skep/kernel';
-import type { BenchFigure } from '@skep/kernel/testing';
+import { benchOptions, type BenchFigure } from '@skep/kernel/testing';
 
 import type { Lab } from '../lab/lab.ts';
 import { BenchCluster } from './bench-cluster.ts';
@@ -12,7 +11,7 @@ import { inShortLab } from './short-lab.ts';
 
 /**
  * What a worker host and a manager host take with idle tasks, what the worker takes after many tasks came and went, and
- * what Docker takes for the same containers. Usage: memory-bench.ts [--json] [--scale N] [--no-peer] [--only hosts,services]
+ * what Docker takes for the same containers.
  */
 interface Row {
   readonly what: string;
@@ -30,15 +29,13 @@ const SERVICES_AT_ONCE = 20;
 const CALM_MS = 65_000;
 const WORKER = 'h2';
 
-const { values: flags } = parseArgs({
-  options: {
-    json: { type: 'boolean', default: false },
-    scale: { type: 'string', default: '1' },
-    'no-peer': { type: 'boolean', default: false },
-    only: { type: 'string', default: 'hosts,services' },
-  },
-});
-const scale = Number(flags.scale);
+const flags = benchOptions() as {
+  readonly json: boolean;
+  readonly 'no-peer': boolean;
+  readonly only: readonly string[];
+  readonly scale: number;
+};
+const { scale } = flags;
 const tasks = TASKS * scale;
 const say = (line: string): void => {
   process.stderr.write(`${line}\n`);
@@ -142,7 +139,7 @@ function figuresOf(
 }
 
 try {
-  const parts = new Set(flags.only.split(','));
+  const parts = new Set(flags.only);
   const hasHosts = parts.has('hosts');
   const hosts = hasHosts
     ? await inShortLab({ hosts: 2, managers: 1, isBare: false }, 'memory', measureHosts)

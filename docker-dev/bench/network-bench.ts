@@ -1,7 +1,7 @@
 import { fileURLToPath } from 'node:url';
 
 import { errorMessage } from '@skep/kernel';
-import { median, type BenchFigure } from '@skep/kernel/testing';
+import { benchOptions, median, type BenchFigure } from '@skep/kernel/testing';
 
 import { must } from '../lab/command.ts';
 import { hostPaths, labPaths } from '../lab/paths.ts';
@@ -10,7 +10,7 @@ import { ECHO_PORT, besideEcho, makeWays, traffic, withServer, type Way, type Wa
 
 /**
  * Containers' network: throughput and latency from host to host beside a bare VXLAN, names, and what one change costs in a
- * large network. Usage: network-bench.ts [--json] [--rounds N] [--seconds N] [--scale N] [--only wire,latency,names,changes]
+ * large network.
  */
 interface Spread {
   readonly medianUs: number;
@@ -49,16 +49,16 @@ const REQUESTS = 2000;
 const QUESTIONS = 10_000;
 const SERVICES = 1000;
 
-const flags = process.argv.slice(2);
-const valueOf = (name: string): string | undefined => {
-  const at = flags.indexOf(name);
-  return at === -1 ? undefined : flags[at + 1];
+const flags = benchOptions() as {
+  readonly json: boolean;
+  readonly only: readonly string[];
+  readonly rounds: number;
+  readonly seconds: number;
+  readonly scale: number;
 };
-const rounds = Number(valueOf('--rounds') ?? 7);
-const seconds = valueOf('--seconds') ?? '2';
-const scale = Number(valueOf('--scale') ?? 1);
-const only = valueOf('--only')?.split(',');
-const isWanted = (part: string): boolean => only === undefined || only.includes(part);
+const { rounds, scale } = flags;
+const seconds = String(flags.seconds);
+const isWanted = (part: string): boolean => flags.only.includes(part);
 const say = (line: string): void => {
   process.stderr.write(`${line}\n`);
 };
@@ -219,7 +219,7 @@ function figuresOf({ throughput, latency, names, changes }: Results): BenchFigur
 try {
   const results = await measure();
   const report = { ...results, table: figuresOf(results) };
-  console.log(flags.includes('--json') ? JSON.stringify(report) : table(results));
+  console.log(flags.json ? JSON.stringify(report) : table(results));
 } catch (error) {
   console.error(`network: ${errorMessage(error)}`);
   process.exitCode = 1;

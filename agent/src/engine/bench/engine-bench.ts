@@ -4,16 +4,14 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { freemem } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import { parseArgs } from 'node:util';
 
-import { median, timesBetter, type BenchFigure } from '@skep/kernel/testing';
+import { benchOptions, median, timesBetter, type BenchFigure } from '@skep/kernel/testing';
 import { buildArchive, buildBusyboxImage, buildImage } from '@skep/oci';
 
 import { BenchHost } from './bench-host.ts';
 
 /**
- * The engine beside Docker's, on this machine, in the same run: `npm run bench -- engine [--json] [--no-peer]
- * [--only run,burst,pull,ps,memory] [--scale 10] [--folder DIR]`. Builds first: `npm run build`. Root. With `--scale`
+ * The engine beside Docker's, on this machine, in the same run. With `--scale`
  * everything is measured once more at so many times its size: cost is to grow no faster than the work.
  */
 const SECTIONS = ['run', 'burst', 'pull', 'ps', 'memory'] as const;
@@ -42,20 +40,15 @@ interface Figure {
   readonly values: Record<string, number>;
 }
 
-const { values: flags } = parseArgs({
-  options: {
-    json: { type: 'boolean' },
-    'no-peer': { type: 'boolean' },
-    only: { type: 'string' },
-    scale: { type: 'string', default: '1' },
-    folder: { type: 'string', default: '/var/tmp' },
-  },
-});
-const wanted = new Set<string>(flags.only?.split(',') ?? SECTIONS);
-const scale = Number(flags.scale);
-if (!Number.isInteger(scale) || scale < 1 || scale > 10) {
-  throw new Error(`--scale takes a number from 1 to 10, not ${flags.scale}`);
-}
+const flags = benchOptions() as {
+  readonly json: boolean;
+  readonly 'no-peer': boolean;
+  readonly only: readonly string[];
+  readonly scale: number;
+  readonly folder: string;
+};
+const wanted = new Set(flags.only);
+const { scale } = flags;
 const sizes = scale === 1 ? [1] : [1, scale];
 const figures: Figure[] = [];
 /** Containers of the last burst. */
@@ -67,7 +60,7 @@ function bigImage(size: number): string {
 
 function report(figure: Figure): void {
   figures.push(figure);
-  if (flags.json !== true) {
+  if (!flags.json) {
     const values = Object.entries(figure.values).map(([name, value]) => `${name} ${value.toFixed(1)}`);
     const times = timesBetter(rowOf(figure));
     const ratio = times === undefined ? '' : `: ${times.toFixed(1)}x as good`;
@@ -83,7 +76,7 @@ function rowOf({ name, unit, goal, values }: Figure): BenchFigure {
 
 /** Something that a reader should know and that is no figure. */
 function note(text: string): void {
-  if (flags.json !== true) {
+  if (!flags.json) {
     console.log(text);
   }
 }
@@ -245,7 +238,7 @@ const MEASURES: Record<Section, (hosts: readonly BenchHost[], size: number) => P
 async function main(): Promise<void> {
   const root = mkdtempSync(join(flags.folder, 'skep-bench-'));
   const config = prepareRegistry(root);
-  const hasPeer = flags['no-peer'] !== true && spawnSync('dockerd', ['--version']).status === 0;
+  const hasPeer = !flags['no-peer'] && spawnSync('dockerd', ['--version']).status === 0;
   const hosts = [await BenchHost.skep(`${root}-s`, config)];
   try {
     if (hasPeer) {
@@ -259,7 +252,7 @@ async function main(): Promise<void> {
         }
       }
     }
-    if (flags.json === true) {
+    if (flags.json) {
       console.log(JSON.stringify({ peer: hasPeer ? 'docker' : null, figures, table: figures.map(rowOf) }));
     }
   } finally {

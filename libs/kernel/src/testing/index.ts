@@ -1,4 +1,5 @@
 export { figureTable, median, timesBetter, type BenchFigure } from './bench-figures.ts';
+export { benchOptions } from './bench-options.ts';
 export { commandWords } from './command-words.ts';
 export { testSize } from './test-size.ts';
 export { until } from './until.ts';

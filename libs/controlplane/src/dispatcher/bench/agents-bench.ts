@@ -1,6 +1,4 @@
-import { parseArgs } from 'node:util';
-
-import type { BenchFigure } from '@skep/kernel/testing';
+import { benchOptions, type BenchFigure } from '@skep/kernel/testing';
 import type { ServiceSpec } from '@skep/model';
 import { updateService } from '@skep/orchestrator';
 
@@ -8,17 +6,14 @@ import { BenchRun, until, type Step } from './bench-run.ts';
 
 /**
  * What one manager spends on many agents: processor time of its main thread and bytes sent, at the size asked for and at a
- * tenth of it. The agents are pretended, in a thread of their own. Usage: agents-bench.ts [--json] [--scale N]
- * [--only-full] [--seconds N]
+ * tenth of it. The agents are pretended, in a thread of their own.
  */
-const { values: flags } = parseArgs({
-  options: {
-    json: { type: 'boolean', default: false },
-    scale: { type: 'string', default: '1' },
-    'only-full': { type: 'boolean', default: false },
-    seconds: { type: 'string', default: '20' },
-  },
-});
+const flags = benchOptions() as {
+  readonly json: boolean;
+  readonly scale: number;
+  readonly 'only-full': boolean;
+  readonly seconds: number;
+};
 
 const SIZE = { agents: 1000, replicas: 20_000, updated: 1000, lost: 50 } as const;
 type Size = Record<keyof typeof SIZE, number>;
@@ -142,15 +137,12 @@ function figuresOf({ size, steps }: Result): BenchFigure[] {
   });
 }
 
-const scale = Number(flags.scale);
-if (!(scale > 0 && scale <= 10)) {
-  throw new Error(`--scale ${flags.scale}: give a number above 0 and up to 10, such as 0.1`);
-}
+const { scale } = flags;
 const results: Result[] = [];
 for (const factor of flags['only-full'] ? [scale] : [scale / 10, scale]) {
   const size = scaled(factor);
   process.stderr.write(`${String(size.agents)} agents, ${String(size.replicas)} tasks\n`);
-  results.push({ size, steps: await measure(size, Number(flags.seconds)) });
+  results.push({ size, steps: await measure(size, flags.seconds) });
   globalThis.gc?.();
 }
 process.stdout.write(

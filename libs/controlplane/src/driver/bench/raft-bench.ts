@@ -1,10 +1,9 @@
 import { fork, spawnSync, type ChildProcess } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { parseArgs } from 'node:util';
 
 import { present } from '@skep/kernel';
-import type { BenchFigure } from '@skep/kernel/testing';
+import { benchOptions, type BenchFigure } from '@skep/kernel/testing';
 
 import {
   ask,
@@ -37,29 +36,17 @@ const WARM_UP = { kind: 'write', clients: 64, seconds: 3 } as const;
 type System = LoadOrder['system'];
 type Figures = Record<string, LoadResult>;
 
-const { values: flags } = parseArgs({
-  options: {
-    json: { type: 'boolean', default: false },
-    seconds: { type: 'string', default: '1.5' },
-    rounds: { type: 'string', default: '5' },
-    folder: { type: 'string', default: '/var/tmp' },
-    only: { type: 'string', default: '' },
-    profile: { type: 'string', default: '' },
-    soak: { type: 'string', default: '0' },
-    /** So many times as many clients (but for the lone one), and values as much larger. */
-    scale: { type: 'string', default: '1' },
-  },
-});
-
-const scale = Number(flags.scale);
-if (!Number.isSafeInteger(scale) || scale < 1) {
-  throw new Error(`--scale takes a whole number from 1 on, not ${flags.scale}`);
-}
-
-const rounds = Number(flags.rounds);
-if (!Number.isSafeInteger(rounds) || rounds < 1) {
-  throw new Error(`--rounds takes a whole number from 1 on, not ${flags.rounds}`);
-}
+const flags = benchOptions() as {
+  readonly json: boolean;
+  readonly only?: string;
+  readonly seconds: number;
+  readonly rounds: number;
+  readonly scale: number;
+  readonly soak?: number;
+  readonly profile?: string;
+  readonly folder: string;
+};
+const { scale, rounds } = flags;
 
 function say(line: string): void {
   (flags.json ? process.stderr : process.stdout).write(`${line}\n`);
@@ -102,7 +89,7 @@ async function compare(contenders: readonly Contender[]): Promise<void> {
     const results = new Map(contenders.map((item): [Contender, LoadResult[]] => [item, []]));
     for (let round = 0; round < rounds; round += 1) {
       for (const [item, own] of results) {
-        own.push(await load(item, { kind, clients, seconds: Number(flags.seconds) }));
+        own.push(await load(item, { kind, clients, seconds: flags.seconds }));
       }
     }
     for (const [item, own] of results) {
@@ -129,7 +116,7 @@ function sayResult(name: string, { perSecond, p50Ms, p99Ms, errors }: LoadResult
 }
 
 async function openSkep(folder: string): Promise<Contender> {
-  const profile = flags.profile === '' ? [] : ['--cpu-prof', `--cpu-prof-dir=${flags.profile}`];
+  const profile = flags.profile === undefined ? [] : ['--cpu-prof', `--cpu-prof-dir=${flags.profile}`];
   const members = await startSkep(folder, profile);
   return contender('skep', members, members[0] as BenchMember);
 }
@@ -137,7 +124,7 @@ async function openSkep(folder: string): Promise<Contender> {
 /** Ends the group; says how long it was without a leader when the leader went first, unless that one was profiled. */
 async function closeSkep({ members, leader }: Contender): Promise<readonly number[]> {
   const rest = members.slice(1);
-  if (flags.profile !== '') {
+  if (flags.profile !== undefined) {
     await ask(leader.process, { op: 'stop' });
     leader.process.disconnect();
     await new Promise((resolve) => leader.process.once('exit', resolve));
@@ -229,8 +216,8 @@ function tableOf(skep: Figures, etcd: Figures | undefined): BenchFigure[] {
 async function main(): Promise<void> {
   const folder = mkdtempSync(join(flags.folder, 'skep-raft-bench-'));
   try {
-    if (Number(flags.soak) > 0) {
-      await soak(join(folder, 'soak'), Number(flags.soak));
+    if (flags.soak !== undefined) {
+      await soak(join(folder, 'soak'), flags.soak);
       return;
     }
     const skep = flags.only === 'etcd' ? undefined : await openSkep(join(folder, 'skep'));

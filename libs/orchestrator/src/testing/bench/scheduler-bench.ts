@@ -1,6 +1,4 @@
-import { parseArgs } from 'node:util';
-
-import type { BenchFigure } from '@skep/kernel/testing';
+import { benchOptions, type BenchFigure } from '@skep/kernel/testing';
 import type { GenericResource, Node, Service, ServiceSpec } from '@skep/model';
 
 import { demandOf } from '../../scheduler/demand.ts';
@@ -11,10 +9,14 @@ import { aSpec } from '../test-store.ts';
 /**
  * Placements per second of processor time on many nodes. First services of equal tasks with reservations, a constraint and
  * a preference; then, with a fifth of the tasks each, services that ask for more, and small ones.
- * Usage: node scheduler-bench.ts [--json] [nodes] [tasks] [tasks per service]
  */
-const { positionals } = parseArgs({ options: { json: { type: 'boolean' } }, allowPositionals: true });
-const [NODES = 10_000, TASKS = 1_000_000, GROUP = 1000] = positionals.map(Number);
+const flags = benchOptions() as {
+  readonly json: boolean;
+  readonly nodes: number;
+  readonly tasks: number;
+  readonly replicas: number;
+};
+const { nodes: NODES, tasks: TASKS, replicas: GROUP } = flags;
 
 const GPUS: GenericResource[] = Array.from({ length: 64 }, (_, index) => ({
   kind: 'gpu',

@@ -1,6 +1,4 @@
-import { parseArgs } from 'node:util';
-
-import type { BenchFigure } from '@skep/kernel/testing';
+import { benchOptions, type BenchFigure } from '@skep/kernel/testing';
 import type { Service } from '@skep/model';
 
 import { encodeEntry, toEntries } from '../../index.ts';
@@ -10,13 +8,13 @@ import { aService, aTask } from '../objects.ts';
 /**
  * The store under 100,000 tasks of 1,000 services: apply, list by service, snapshot, restore, and the heap that a service and
  * a task take.
- * Usage: node store-bench.ts [tasks] [--scale 10], always as JSON
  */
-const { values, positionals } = parseArgs({
-  options: { scale: { type: 'string', default: '1' }, json: { type: 'boolean' } },
-  allowPositionals: true,
-});
-const TASKS = Math.round(Number(positionals[0] ?? 100_000) * Number(values.scale));
+const flags = benchOptions() as {
+  readonly json: boolean;
+  readonly tasks: number;
+  readonly scale: number;
+};
+const TASKS = Math.round(flags.tasks * flags.scale);
 const TASKS_EACH = 100;
 const SERVICES = Math.max(1, Math.ceil(TASKS / TASKS_EACH));
 

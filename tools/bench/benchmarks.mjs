@@ -1,0 +1,124 @@
+// The benchmarks and their options. Plain JavaScript without dependencies, so that --help works in a fresh clone.
+import { choice, directory, flag, integer, list, positive, text } from './option-types.mjs';
+
+const json = flag('print the result as JSON');
+const alwaysJson = flag('no effect: the result is always JSON');
+const noPeer = flag('do not measure Docker');
+const folder = directory('parent directory of the temporary data', '/var/tmp');
+const only = (...parts) => list('parts to run', parts);
+
+/** `options` are flags; `positionals` are optional arguments, in order. The entry file reads both with `benchOptions`. */
+const SINGLE = {
+  engine: {
+    entry: 'agent/src/engine/bench/engine-bench.ts',
+    summary: "Compare one host's engine with Docker's: run, start, pull, list, memory",
+    needsRoot: true,
+    options: {
+      json,
+      'no-peer': noPeer,
+      only: only('run', 'burst', 'pull', 'ps', 'memory'),
+      scale: integer('measure again at this multiple of the size', 1, { max: 10 }),
+      folder,
+    },
+  },
+  raft: {
+    entry: 'libs/controlplane/src/driver/bench/raft-bench.ts',
+    summary: 'Compare three Raft members with etcd: writes, linearizable reads, election time',
+    options: {
+      json,
+      only: choice('measure only this system', ['skep', 'etcd']),
+      seconds: positive('duration of each round', 1.5),
+      rounds: integer('rounds of each workload', 5),
+      scale: integer('multiply the number of clients and the value size', 1),
+      soak: positive('write for this many seconds instead of the usual workloads'),
+      profile: text('DIR', 'write CPU profiles of the members to this directory'),
+      folder,
+    },
+  },
+  store: {
+    entry: 'libs/store/src/testing/bench/store-bench.ts',
+    summary: 'Measure the store: apply, list, snapshot, memory',
+    positionals: { tasks: integer('number of tasks', 100_000) },
+    options: { json: alwaysJson, scale: positive('multiply the number of tasks', 1) },
+  },
+  scheduler: {
+    entry: 'libs/orchestrator/src/testing/bench/scheduler-bench.ts',
+    summary: 'Measure placements per second',
+    positionals: {
+      nodes: integer('number of nodes', 10_000),
+      tasks: integer('number of tasks', 1_000_000),
+      replicas: integer('tasks per service', 1000),
+    },
+    options: { json: alwaysJson },
+  },
+  agents: {
+    entry: 'libs/controlplane/src/dispatcher/bench/agents-bench.ts',
+    summary: "Measure one manager's CPU time and traffic with 1,000 simulated agents and 20,000 tasks",
+    options: {
+      json,
+      scale: positive('multiply the number of agents and tasks', 1, { max: 10 }),
+      'only-full': flag('skip the run at a tenth of the size'),
+      seconds: integer('duration of the steady state', 20),
+    },
+  },
+  cluster: {
+    entry: 'docker-dev/bench/cluster-bench.ts',
+    summary: 'Compare a cluster with Docker Swarm: replicas, updates, removals, failover',
+    needsRoot: true,
+    options: {
+      json,
+      'no-peer': noPeer,
+      only: only('many', 'one', 'overlay', 'failover'),
+      rounds: integer('rounds of each measurement', 3),
+      scale: positive('multiply the number of replicas', 1),
+      name: text('NAME', 'name of the lab', 'bench'),
+    },
+  },
+  memory: {
+    entry: 'docker-dev/bench/memory-bench.ts',
+    summary: 'Measure the memory usage of a worker and a manager, idle and after task churn',
+    needsRoot: true,
+    options: {
+      json,
+      'no-peer': noPeer,
+      only: only('hosts', 'services'),
+      scale: positive('multiply the number of tasks and services', 1),
+    },
+  },
+  images: {
+    entry: 'docker-dev/bench/images-bench.ts',
+    summary: 'Compare image distribution between nodes with pulls from a registry',
+    needsRoot: true,
+    options: {
+      json,
+      runs: integer('number of runs', 3),
+      hosts: integer('number of hosts', 9, { min: 2, max: 64 }),
+      mb: positive('image size in MB', 200),
+      layers: integer('number of layers', 5),
+    },
+  },
+  network: {
+    entry: 'docker-dev/bench/network-bench.ts',
+    summary: 'Compare the overlay with a bare VXLAN; measure latency, DNS and changes in large networks',
+    needsRoot: true,
+    options: {
+      json,
+      only: only('wire', 'latency', 'names', 'changes'),
+      rounds: integer('rounds of the throughput test', 7),
+      seconds: positive('duration of each round', 2),
+      scale: positive('multiply the number of requests and services', 1),
+    },
+  },
+};
+
+export const BENCHMARKS = {
+  ...SINGLE,
+  all: {
+    entry: 'tools/bench-all.ts',
+    summary: 'Run all benchmarks, or the named ones, and print one table',
+    needsRoot: true,
+    /** Takes all remaining arguments. */
+    variadic: { names: list('benchmarks to run', Object.keys(SINGLE)) },
+    options: { json },
+  },
+};
