@@ -34,6 +34,13 @@ test('nodes get the same, however many connections they have, and all together w
   expect(Math.abs(sentGreedy - modest.sent())).toBeLessThan(50);
 });
 
-test('without a limit nobody waits', async () => {
-  await new FairShare(0, processTimers, () => Date.now()).take('a', 1e9);
+test('without a limit every transfer starts at once and no timer is set', async () => {
+  const share = new FairShare(0, processTimers, () => Date.now());
+  const started: string[] = [];
+  for (const nodeId of ['a', 'a', 'b']) {
+    void share.take(nodeId, 1e9).then(() => started.push(nodeId));
+  }
+  expect(vi.getTimerCount()).toBe(0);
+  await vi.advanceTimersByTimeAsync(0);
+  expect(started).toEqual(['a', 'a', 'b']);
 });

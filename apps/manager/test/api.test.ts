@@ -473,6 +473,30 @@ networks:
     }
   });
 
+  test('a plan holds whatever text a secret gets', async () => {
+    const client = edge.client(admin);
+    const params = { stack: 'vault' };
+    const withText = (text: string): { source: string } => ({
+      source: `services: {web: {image: a, secrets: [key]}}\nsecrets: {key: {content: ${text}}}\n`,
+    });
+    const secretIds: (string | undefined)[] = [];
+    for (const text of ['one', 'two', 'three', 'three']) {
+      const { planId } = await client.call('planStack', { params, body: withText(text) });
+      await client.call('deployStack', { params, body: { ...withText(text), planId } });
+      const { spec } = await client.call('getService', { params: { service: 'vault_web' } });
+      const secretId = spec.task.container.secrets?.[0]?.secretId;
+      const comparison = await client.call('compareSecret', {
+        params: { secret: secretId ?? '' },
+        body: { data: Buffer.from(text).toString('base64') },
+      });
+      expect(comparison.isEqual, `the service has the text ${text}`).toBe(true);
+      secretIds.push(secretId);
+    }
+    // Each new text is a new secret; the same text is not.
+    expect(secretIds.map((id) => secretIds.indexOf(id))).toEqual([0, 1, 2, 2]);
+    await client.call('removeStack', { params });
+  });
+
   test('a secret says whether it has a value, but not to who asks for very many', async () => {
     const client = edge.client(admin);
     const data = (text: string): string => Buffer.from(text).toString('base64');
@@ -492,19 +516,6 @@ networks:
     // A new minute may have begun among them.
     expect(refused.length).toBeGreaterThanOrEqual(20);
     expect(refused[0]).toMatchObject({ reason: { code: 'resource_exhausted' } });
-  });
-
-  test('a plan holds whatever text a secret gets', async () => {
-    const client = edge.client(admin);
-    const params = { stack: 'vault' };
-    const withText = (text: string): { source: string } => ({
-      source: `services: {web: {image: a, secrets: [key]}}\nsecrets: {key: {content: ${text}}}\n`,
-    });
-    for (const text of ['one', 'two', 'three', 'three']) {
-      const { planId } = await client.call('planStack', { params, body: withText(text) });
-      await client.call('deployStack', { params, body: { ...withText(text), planId } });
-    }
-    await client.call('removeStack', { params });
   });
 
   test('an image that was built is run by its digest, and comes back with its revision', async () => {

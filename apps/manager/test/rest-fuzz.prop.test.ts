@@ -14,13 +14,14 @@ import { TestEdge } from './test-edge.ts';
 
 /** Requests per operation. `SKEP_FUZZ_RUNS=500` looks longer. */
 const RUNS = Number(process.env['SKEP_FUZZ_RUNS'] ?? 12);
+/** The generators must yield this many accepted requests within this many samples. */
+const ACCEPTED_MIN = 2;
+const SEEDS_MAX = 1000;
 
 let edge: TestEdge;
 let admin: Record<string, string>;
 /** What is taken for a mail server: it hangs up. */
 const mailServer = createServer((socket) => socket.destroy());
-/** Operations that took at least one request: what is generated is near enough to be more than refused. */
-const taken = new Set<string>();
 
 beforeAll(async () => {
   await new Promise<void>((resolve) => mailServer.listen(0, '127.0.0.1', resolve));
@@ -73,53 +74,76 @@ function atHome(body: unknown): unknown {
     : body;
 }
 
+interface FuzzRequest {
+  readonly refs: readonly string[];
+  readonly query: string;
+  readonly body: unknown;
+}
+
+function requestOf(endpoint: Endpoint): fc.Arbitrary<FuzzRequest> {
+  return fc
+    .record({
+      refs: fc.array(REFS, { minLength: 2, maxLength: 2 }),
+      query: queryOf(endpoint),
+      body: endpoint.method === 'GET' ? fc.constant(undefined) : bodyOf(endpoint.body),
+    })
+    .filter(({ body }) => !reachesOut(body));
+}
+
+/** Sends a request and checks the response against the contract. Returns whether the manager accepted the request. */
+async function send(endpoint: Endpoint, { refs, query, body }: FuzzRequest): Promise<boolean> {
+  const left = [...refs];
+  const path = endpoint.path.replace(/:\w+/g, () => encodeURIComponent(left.shift() ?? 'x'));
+  const answer = await edge.ask(
+    endpoint.method,
+    `/api/v1${path}${query === '' ? '' : `?${query}`}`,
+    defined({ headers: admin, body: atHome(body) }),
+  );
+  if (answer.status >= 400) {
+    expect(answer.headers.get('content-type')).toContain('application/problem+json');
+    const problem = Problem.parse(answer.json);
+    expect([answer.status, problem.code]).not.toContain('internal');
+    expect(answer.status, answer.text).not.toBe(500);
+    return false;
+  }
+  expect(answer.status).toBe(endpoint.status);
+  if (answer.status !== 204) {
+    const parsed = endpoint.response.safeParse(answer.json);
+    expect(parsed.error?.issues ?? []).toEqual([]);
+  }
+  return true;
+}
+
+/**
+ * Guards the generators: a fuzzer whose requests are all rejected tests only the input validation. The seeds are fixed, and
+ * these tests run before the random ones change the cluster, so the result is the same in every run.
+ */
+test.each<Operation>(['createService', 'patchService', 'createPlan', 'createNetwork'])(
+  'the manager accepts some generated %s requests',
+  async (operation) => {
+    const endpoint: Endpoint = ENDPOINTS[operation];
+    const requests = requestOf(endpoint);
+    let accepted = 0;
+    // One sample per seed, so that no more are generated than needed.
+    for (let seed = 1; seed <= SEEDS_MAX && accepted < ACCEPTED_MIN; seed += 1) {
+      const [request] = fc.sample(requests, { seed, numRuns: 1 });
+      accepted += (await send(endpoint, request!)) ? 1 : 0;
+    }
+    expect(accepted).toBe(ACCEPTED_MIN);
+  },
+  60_000,
+);
+
 test.each(Object.keys(ENDPOINTS) as Operation[])(
   '%s answers what its schema says, or a problem document, and never 500',
   async (operation) => {
     const endpoint: Endpoint = ENDPOINTS[operation];
-    const hasBody = endpoint.method !== 'GET';
     await fc.assert(
-      fc.asyncProperty(
-        fc.array(REFS, { minLength: 2, maxLength: 2 }),
-        queryOf(endpoint),
-        hasBody ? bodyOf(endpoint.body) : fc.constant(undefined),
-        async (refs, query, made) => {
-          fc.pre(!reachesOut(made));
-          const body = atHome(made);
-          const left = [...refs];
-          const path = endpoint.path.replace(/:\w+/g, () => encodeURIComponent(left.shift() ?? 'x'));
-          const answer = await edge.ask(
-            endpoint.method,
-            `/api/v1${path}${query === '' ? '' : `?${query}`}`,
-            defined({
-              headers: admin,
-              body,
-            }),
-          );
-          if (answer.status >= 400) {
-            expect(answer.headers.get('content-type')).toContain('application/problem+json');
-            const problem = Problem.parse(answer.json);
-            expect([answer.status, problem.code]).not.toContain('internal');
-            expect(answer.status, answer.text).not.toBe(500);
-            return;
-          }
-          expect(answer.status).toBe(endpoint.status);
-          taken.add(operation);
-          if (answer.status !== 204) {
-            const parsed = endpoint.response.safeParse(answer.json);
-            expect(parsed.error?.issues ?? []).toEqual([]);
-          }
-        },
-      ),
+      fc.asyncProperty(requestOf(endpoint), async (request) => {
+        await send(endpoint, request);
+      }),
       { numRuns: RUNS },
     );
   },
   60_000,
 );
-
-/** With few requests it is up to chance whether a generated name exists: only a longer look can ask for this. */
-test.runIf(RUNS >= 100)('what was generated was also taken: creations, plans, patches', () => {
-  for (const operation of ['createService', 'patchService', 'createPlan', 'createNetwork']) {
-    expect([...taken]).toContain(operation);
-  }
-});
