@@ -1,8 +1,9 @@
 import { spawnSync } from 'node:child_process';
 
-import { expect, test } from 'vitest';
+import { pino } from 'pino';
+import { expect, onTestFinished, test } from 'vitest';
 
-import { workerFailure } from '../src/stacks/compose-reader.ts';
+import { ComposeReader, workerFailure } from '../src/stacks/compose-reader.ts';
 
 const WORKER = new URL('../src/stacks/compose-worker.ts', import.meta.url).href;
 
@@ -28,4 +29,21 @@ test('only a text that took too much memory is said to be too large', () => {
   const full = Object.assign(new Error('limit'), { code: 'ERR_WORKER_OUT_OF_MEMORY' });
   const refused = Object.assign(new Error('uv_os_setpriority'), { code: 'ERR_SYSTEM_ERROR' });
   expect([full, refused].map((error) => workerFailure(error).code)).toEqual(['too_large', 'internal']);
+});
+
+test('ordinary texts are read in order of arrival, before large ones, and the queue is bounded', async () => {
+  const reader = new ComposeReader(pino({ level: 'silent' }));
+  onTestFinished(() => reader.onApplicationShutdown());
+  const finished: number[] = [];
+  const read = async (length: number): Promise<void> => {
+    await reader.clean('services: {}\n#'.padEnd(length, '-'), {});
+    finished.push(length);
+  };
+  // The queue timeout must not include the start of the worker.
+  await reader.clean('services: {}', {});
+  const ordinary = Array.from({ length: 30 }, (_, index) => 5000 - 100 * index);
+  const accepted = [100, 90_000, 80_000, ...ordinary].map(read);
+  await expect(read(100)).rejects.toMatchObject({ code: 'resource_exhausted' });
+  await Promise.all(accepted);
+  expect(finished).toEqual([100, ...ordinary, 80_000, 90_000]);
 });

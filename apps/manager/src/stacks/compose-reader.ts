@@ -17,6 +17,11 @@ const START_MS = 60_000;
 /** A follower waits 30 seconds for the leader's answer: reading and waiting together must stay below. */
 const WAIT_MS = 15_000;
 const WAITING_MAX = 32;
+/**
+ * Texts up to this length are read in order of arrival. If the shortest always went first, later requests could overtake
+ * an ordinary text until its wait timed out.
+ */
+const ORDINARY_LENGTH = 64 * 1024;
 const HEAP_MIB = 384;
 
 interface Waiting {
@@ -26,7 +31,7 @@ interface Waiting {
   readonly settle: (outcome: ComposeAnswer | SwarmError) => void;
 }
 
-/** Reads compose texts in a worker thread, one at a time, the shortest first, each within a time limit. */
+/** Reads compose texts in a worker thread, one at a time, each within a time limit. Large texts wait for smaller ones. */
 @Injectable()
 export class ComposeReader implements OnApplicationShutdown {
   #worker: Worker | undefined;
@@ -98,7 +103,7 @@ export class ComposeReader implements OnApplicationShutdown {
     if (this.#present !== undefined || this.#waiting.length === 0) {
       return;
     }
-    const next = this.#waiting.reduce((least, other) => (other.size < least.size ? other : least));
+    const next = this.#waiting.reduce((first, other) => (rankOf(other) < rankOf(first) ? other : first));
     this.#waiting = this.#waiting.filter((other) => other !== next);
     clearTimeout(next.timer);
     this.#present = next;
@@ -172,6 +177,8 @@ export class ComposeReader implements OnApplicationShutdown {
     }
   }
 }
+
+const rankOf = ({ size }: Waiting): number => Math.max(size, ORDINARY_LENGTH);
 
 /** What a worker that ended means for the text that it was reading. */
 export function workerFailure(error: unknown): SwarmError {
