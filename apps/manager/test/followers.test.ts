@@ -1,5 +1,6 @@
 import { afterEach, beforeEach, expect, test } from 'vitest';
 
+import { BASE_PERMISSIONS, CLIENT_VERSION_HEADER, PERMISSIONS } from '@skep/contract';
 import { SwarmError } from '@skep/kernel';
 import type { Node } from '@skep/model';
 
@@ -38,6 +39,21 @@ test('a follower sends changes to the leader as the same principal, and answers 
     .find(({ record }) => record.type === 'audit' && record.action === 'secret.create');
   expect(audit?.record).toMatchObject({ actor: { from: '127.0.0.1', via: 'api' } });
 });
+
+test.each([
+  ['a client without a version', {}, BASE_PERMISSIONS],
+  ['a client with a version', { [CLIENT_VERSION_HEADER]: '0.3.0' }, PERMISSIONS],
+  ['the console', { 'x-requested-with': 'console' }, PERMISSIONS],
+])(
+  '%s gets the permission names it accepts, from a follower and through it',
+  async (_name, own, permissions) => {
+    const headers = { ...(await leader.bearer('admin')), ...own };
+    const expected = { permissions, allPermissions: PERMISSIONS };
+    expect((await follower.ask('GET', '/api/v1/me', { headers })).json).toMatchObject(expected);
+    expect((await follower.ask('POST', '/api/v1/session/extend', { headers })).json).toMatchObject(expected);
+    expect(cluster.managers[1]!.forwarded).toHaveLength(1);
+  },
+);
 
 test('refusals of the leader arrive as they are', async () => {
   const headers = await leader.bearer('deployer');

@@ -1,4 +1,4 @@
-import { SwarmError } from '@skep/kernel';
+import { SwarmError, VERSION } from '@skep/kernel';
 
 import type { Endpoint, Method } from './endpoint.ts';
 import {
@@ -10,7 +10,11 @@ import {
   type QueryOf,
   type ResponseOf,
 } from './endpoints.ts';
+import { isNewerValue } from './newer-values.ts';
 import { fromProblem } from './problem.ts';
+
+/** Request header with the version of the client. A client that sends it accepts permission names that it does not know. */
+export const CLIENT_VERSION_HEADER = 'x-skep-client-version';
 
 export interface HttpRequest {
   readonly method: Method;
@@ -56,7 +60,8 @@ type CallArguments<O extends Operation> =
 export interface Client {
   /**
    * @throws SwarmError with the manager's code, message and refused fields; `unavailable` when no manager answered;
-   * `data_loss` when the answer does not have the form the table promises.
+   * `data_loss` when the response lacks a required field or has a field of another type. Keys, enum values and union
+   * members that a newer manager added are returned unchanged, so callers need a default case for them.
    */
   call<O extends Operation>(operation: O, ...input: CallArguments<O>): Promise<ResponseOf<O>>;
 }
@@ -93,6 +98,7 @@ export function toHttpRequest(
     path: API_PREFIX + fillPath(endpoint.path, input.params ?? {}) + toQueryString(input.query ?? {}),
     headers: {
       accept: 'application/json',
+      [CLIENT_VERSION_HEADER]: VERSION,
       ...(hasBody ? { 'content-type': 'application/json' } : {}),
       ...headers,
       ...input.headers,
@@ -137,16 +143,15 @@ function fromHttpResponse(endpoint: Endpoint, response: HttpResponse): unknown {
   }
   const body = parseJson(response.body);
   const excerpt = excerptOf(body);
-  const parsed = endpoint.response.safeParse(excerpt);
+  const parsed = endpoint.response.safeParse(excerpt, { reportInput: true });
   if (!parsed.success) {
-    // A newer manager may say more than this build knows: that is no reason to refuse what it does know.
-    if (parsed.error.issues.every((one) => one.code === 'unrecognized_keys')) {
+    const issue = parsed.error.issues.find((one) => !isNewerValue(one));
+    if (issue === undefined) {
       return body;
     }
-    const issue = parsed.error.issues[0];
     throw new SwarmError(
       'data_loss',
-      `the manager's answer is not understood: ${issue?.path.join('.') ?? ''} ${issue?.message ?? ''}`,
+      `the manager's answer is not understood: ${issue.path.join('.')} ${issue.message}`,
     );
   }
   return excerpt === body ? parsed.data : body;

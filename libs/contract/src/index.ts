@@ -1,5 +1,6 @@
 export { allPages } from './all-pages.ts';
 export {
+  CLIENT_VERSION_HEADER,
   createClient,
   toHttpRequest,
   type CallInput,
@@ -66,6 +67,7 @@ export {
 } from './logs.ts';
 export { toOpenApi } from './openapi.ts';
 export {
+  BASE_PERMISSIONS,
   PERMISSIONS,
   ROLE_PERMISSIONS,
   holdsHostRight,

@@ -46,6 +46,44 @@ export const PERMISSIONS = [
 
 export type Permission = (typeof PERMISSIONS)[number];
 
+/**
+ * The permissions of version 0.1.0, whose client rejects a response with any other name in `MeView.permissions`. This
+ * list never grows.
+ */
+export const BASE_PERMISSIONS: readonly Permission[] = [
+  'cluster.read',
+  'cluster.write',
+  'joinToken.read',
+  'joinToken.rotate',
+  'cluster.backup',
+  'unlockKey.read',
+  'unlockKey.rotate',
+  'node.read',
+  'node.operate',
+  'node.write',
+  'service.read',
+  'service.operate',
+  'service.write',
+  'task.read',
+  'task.logs',
+  'task.exec',
+  'network.read',
+  'network.write',
+  'secret.read',
+  'secret.write',
+  'config.read',
+  'config.write',
+  'stack.read',
+  'stack.write',
+  'event.read',
+  'audit.read',
+  'token.own',
+  'token.all',
+  'user.read',
+  'user.write',
+  'setup.write',
+];
+
 /** What an endpoint asks for: a permission, only a sign-in, or nothing. */
 export type Access = Permission | 'signed-in' | 'public';
 

@@ -30,6 +30,12 @@ export const Problem = z.object({
 });
 export type Problem = z.infer<typeof Problem>;
 
+/** A problem document as a client reads it: a newer manager can add error codes and keys. */
+const ReceivedProblem = Problem.extend({
+  code: z.string(),
+  errors: z.array(z.object(FieldProblem.shape)).optional(),
+});
+
 export const PROBLEM_MEDIA_TYPE = 'application/problem+json';
 
 /** The problem body for a refused operation. `details.diagnostics` of a compose error become `errors` with positions. */
@@ -57,10 +63,10 @@ export function toProblem(
 
 /**
  * The error that an answer with a status over 299 stands for. Bodies that are no problem document (a proxy answered)
- * become the error whose status is nearest.
+ * become the error whose status is nearest, and so do unknown error codes.
  */
 export function fromProblem(status: number, body: unknown): SwarmError {
-  const parsed = Problem.safeParse(body);
+  const parsed = ReceivedProblem.safeParse(body);
   if (!parsed.success) {
     return new SwarmError(codeOfStatus(status), `the manager answered ${String(status)} without a reason`);
   }
@@ -72,8 +78,9 @@ export function fromProblem(status: number, body: unknown): SwarmError {
     requestId: problem.requestId,
     ...(hasPositions ? { diagnostics: errors } : {}),
   };
-  const fields = errors.map(({ path, code, message }) => ({ path, code, message }));
-  return new SwarmError(problem.code, problem.detail, { fields, details });
+  const fields = errors.map(({ line: _line, column: _column, ...field }) => field);
+  const code = ERROR_CODES.find((known) => known === problem.code) ?? codeOfStatus(status);
+  return new SwarmError(code, problem.detail, { fields, details });
 }
 
 const CODE_BY_STATUS: Readonly<Record<number, ErrorCode>> = {

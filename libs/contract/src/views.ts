@@ -235,7 +235,10 @@ export const MeView = z.strictObject({
   userId: z.string().optional(),
   role: Role,
   via: z.enum(['session', 'token', 'local']),
+  /** Only the names of version 0.1.0, unless the request has the header `x-skep-client-version`. */
   permissions: z.array(z.enum(PERMISSIONS)),
+  /** Every permission of the caller; new versions add names. Absent from managers before 0.3.0. */
+  allPermissions: z.array(z.string()).optional(),
   locale: z.string().optional(),
   sessionExpiresAtMs: z.int().optional(),
 });

@@ -8,7 +8,7 @@ import {
 import type { Request, Response } from 'express';
 import { catchError, from, of, switchMap, tap, throwError, type Observable } from 'rxjs';
 
-import { ENDPOINTS, type Endpoint, type Operation } from '@skep/contract';
+import { CLIENT_VERSION_HEADER, ENDPOINTS, type Endpoint, type Operation } from '@skep/contract';
 import type { ControlPlane, ForwardedAnswer } from '@skep/controlplane';
 import { SwarmError, defined } from '@skep/kernel';
 
@@ -126,6 +126,8 @@ export class LeaderInterceptor implements NestInterceptor {
           [SECURE_HEADER]: isSecure ? '1' : '0',
           ...given(request, 'if-match'),
           ...given(request, 'accept-language'),
+          ...given(request, 'x-requested-with'),
+          ...given(request, CLIENT_VERSION_HEADER),
         },
         body: request.body === undefined ? undefined : Buffer.from(JSON.stringify(request.body), 'utf8'),
         principal,

@@ -14,7 +14,7 @@ import type {
   TokenView,
   UserView,
 } from '@skep/contract';
-import { permissionsOf } from '@skep/contract';
+import { BASE_PERMISSIONS, permissionsOf } from '@skep/contract';
 import { STACK_LABEL, type ReadTx } from '@skep/controlplane';
 import { defined } from '@skep/kernel';
 import type {
@@ -178,13 +178,19 @@ export function toStackView(tx: ReadTx, stack: Stack, services: readonly Service
   };
 }
 
-export function toMeView(principal: Principal, deployerRights: readonly HostRight[]): MeView {
+export function toMeView(
+  principal: Principal,
+  deployerRights: readonly HostRight[],
+  client: { readonly acceptsNewPermissions: boolean },
+): MeView {
+  const all = [...permissionsOf(principal.role, deployerRights)];
   return defined({
     principal: principal.id,
     name: principal.name,
     role: principal.role,
     via: principal.kind === 'token' || principal.kind === 'local' ? principal.kind : 'session',
-    permissions: [...permissionsOf(principal.role, deployerRights)],
+    permissions: client.acceptsNewPermissions ? all : all.filter((name) => BASE_PERMISSIONS.includes(name)),
+    allPermissions: all,
     userId: principal.userId,
     locale: principal.locale,
     sessionExpiresAtMs: principal.sessionExpiresAtMs,

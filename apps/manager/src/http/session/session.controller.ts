@@ -1,7 +1,13 @@
 import { Controller, Inject, Req, Res } from '@nestjs/common';
 import type { Request, Response } from 'express';
 
-import type { BootstrapView, MeView, RequestOf, SetupTokenView } from '@skep/contract';
+import {
+  CLIENT_VERSION_HEADER,
+  type BootstrapView,
+  type MeView,
+  type RequestOf,
+  type SetupTokenView,
+} from '@skep/contract';
 import type { ControlPlane } from '@skep/controlplane';
 import { isSwarmError } from '@skep/kernel';
 
@@ -99,24 +105,28 @@ export class SessionController {
   }
 
   @Handles('getMe')
-  getMe(@From() caller: Caller): MeView {
-    return this.#toView(caller.principal);
+  getMe(@From() caller: Caller, @Req() request: Request): MeView {
+    return this.#toView(request, caller.principal);
   }
 
   @Handles('extendSession')
-  async extendSession(@From() caller: Caller): Promise<MeView> {
+  async extendSession(@From() caller: Caller, @Req() request: Request): Promise<MeView> {
     const { principal } = caller;
     if (principal.sessionId === undefined || !this.sessions.needsExtension(principal)) {
-      return this.#toView(principal);
+      return this.#toView(request, principal);
     }
     const sessionExpiresAtMs = await this.sessions.extend(principal, caller.requestId);
-    return this.#toView({ ...principal, sessionExpiresAtMs });
+    return this.#toView(request, { ...principal, sessionExpiresAtMs });
   }
 
   @Handles('updateMe')
-  async updateMe(@Input() { body }: RequestOf<'updateMe'>, @From() caller: Caller): Promise<MeView> {
+  async updateMe(
+    @Input() { body }: RequestOf<'updateMe'>,
+    @From() caller: Caller,
+    @Req() request: Request,
+  ): Promise<MeView> {
     const user = await this.users.updateSelf(caller, body);
-    return this.#toView({
+    return this.#toView(request, {
       ...caller.principal,
       ...(user.locale === undefined ? {} : { locale: user.locale }),
     });
@@ -129,10 +139,13 @@ export class SessionController {
     const { isSecure } = contextOf(request);
     const { cookie, maxAgeSeconds, principal } = session;
     response.setHeader('set-cookie', formatSessionCookie({ isSecure, value: cookie, maxAgeSeconds }));
-    return this.#toView(principal);
+    return this.#toView(request, principal);
   }
 
-  #toView(principal: Principal): MeView {
-    return toMeView(principal, this.controlPlane.view(deployerRightsIn));
+  #toView({ headers }: Request, principal: Principal): MeView {
+    // No version of the console validates responses, and since 0.2.0 it needs the newer names.
+    const acceptsNewPermissions =
+      headers[CLIENT_VERSION_HEADER] !== undefined || headers['x-requested-with'] === 'console';
+    return toMeView(principal, this.controlPlane.view(deployerRightsIn), { acceptsNewPermissions });
   }
 }
