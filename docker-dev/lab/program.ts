@@ -1,17 +1,23 @@
-import { existsSync } from 'node:fs';
+import { chmodSync, existsSync } from 'node:fs';
+import { dirname, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
 import { SwarmError } from '@skep/kernel';
 import { proxiesOf } from '@skep/oci';
 
-import { REGISTRY_ADDRESS, type HostPaths } from './paths.ts';
+import { LABS_ROOT, REGISTRY_ADDRESS, type HostPaths } from './paths.ts';
+import { readableProgram, type Program } from './readable-program.ts';
 
-const built = (path: string): string => fileURLToPath(new URL(`../../${path}`, import.meta.url));
+/** The build in this checkout. */
+export const CHECKOUT: Program = {
+  root: resolve(fileURLToPath(new URL('../..', import.meta.url))),
+  node: process.execPath,
+};
 
 /** The programs a host runs, as `npm run build` makes them. */
-const SWARMD = built('agent/dist/swarmd.mjs');
-const MANAGER = built('apps/manager/dist/manager.mjs');
-const CONSOLE = built('apps/console/out');
+const SWARMD = 'agent/dist/swarmd.mjs';
+const MANAGER = 'apps/manager/dist/manager.mjs';
+const CONSOLE = 'apps/console/out';
 
 /** Where one swarmd keeps its things. */
 export interface AgentPlace {
@@ -23,18 +29,18 @@ export interface AgentPlace {
 }
 
 /** swarmd's command line on one host. */
-export function agentArgv(host: AgentPlace): string[] {
+export function agentArgv(host: AgentPlace, { root, node }: Program): string[] {
   return [
-    process.execPath,
-    SWARMD,
+    node,
+    join(root, SWARMD),
     // Not the settings of a Skep that is installed here.
     '--config=/dev/null',
     `--data-root=${host.dataRoot}`,
     `--run-root=${host.runRoot}`,
     `--cgroup-parent=${host.cgroup}`,
     `--hostname=${host.name}`,
-    `--manager-bin=${MANAGER}`,
-    `--console-dir=${CONSOLE}`,
+    `--manager-bin=${join(root, MANAGER)}`,
+    `--console-dir=${join(root, CONSOLE)}`,
     `--insecure-registry=${REGISTRY_ADDRESS}`,
     // A proxy of this machine does not know the lab's registries.
     `--no-proxy=${proxiesOf(process.env).none} ${REGISTRY_ADDRESS}`,
@@ -48,14 +54,29 @@ export interface HostEngine {
   readonly argvOf: (host: HostPaths) => readonly string[];
 }
 
-export const SKEP_ENGINE: HostEngine = { pathsOf: (host) => host, argvOf: agentArgv };
+export const SKEP_ENGINE: HostEngine = {
+  pathsOf: (host) => host,
+  argvOf: (host) => agentArgv(host, prepareForManager(host)),
+};
+
+/**
+ * Gives the manager's unprivileged user access to the lab's directories and to the program, whatever the shell's umask
+ * and the checkout's permissions are. If a copy is needed, all hosts share it and it is removed with the lab.
+ */
+function prepareForManager(host: HostPaths): Program {
+  const labRoot = dirname(dirname(host.runRoot));
+  process.umask(0o022);
+  chmodSync(LABS_ROOT, 0o755);
+  chmodSync(labRoot, 0o755);
+  return readableProgram(CHECKOUT, join(labRoot, 'program'));
+}
 
 /** @throws SwarmError `failed_precondition` when something the lab stands on is missing. */
 export function assertPrerequisites(): void {
   if (process.getuid?.() !== 0) {
     throw new SwarmError('failed_precondition', 'the lab makes namespaces and mounts: run it as root');
   }
-  for (const file of [SWARMD, MANAGER, CONSOLE]) {
+  for (const file of [SWARMD, MANAGER, CONSOLE].map((path) => join(CHECKOUT.root, path))) {
     if (!existsSync(file)) {
       throw new SwarmError('failed_precondition', `${file} is not built; run npm run build`);
     }

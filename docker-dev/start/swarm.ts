@@ -11,18 +11,15 @@ import {
 } from 'node:fs';
 import { request } from 'node:http';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 
 import { SwarmError, errorMessage } from '@skep/kernel';
 
 import { removeCgroup, remainingCgroups } from '../lab/cgroups.ts';
 import { run } from '../lab/command.ts';
 import { callSocket, mustCall } from '../lab/local-api.ts';
-import { agentArgv, type AgentPlace } from '../lab/program.ts';
-import { readableProgram } from './readable-program.ts';
+import { CHECKOUT, agentArgv, type AgentPlace } from '../lab/program.ts';
+import { readableProgram } from '../lab/readable-program.ts';
 import { isAlive, recordProcess, signalProcess, waitUntil, type ProcessRecord } from '../lab/processes.ts';
-
-const CHECKOUT = fileURLToPath(new URL('../..', import.meta.url)).replace(/\/$/, '');
 
 export interface StartPlace extends AgentPlace {
   readonly root: string;
@@ -54,9 +51,11 @@ export class StartedSwarm {
     mkdirSync(this.#place.runRoot, { recursive: true });
     mkdirSync(this.#place.dataRoot, { recursive: true });
     const log = openSync(this.#place.logFile, 'a');
-    const program = readableProgram(CHECKOUT, join(this.#place.root, 'program'));
-    const argv = [...agentArgv(this.#place), `--api-addr=${this.#place.apiAddr}`];
-    const [node = '', ...args] = argv.map((word) => word.replace(CHECKOUT, program));
+    const copy = join(this.#place.root, 'program');
+    // A killed run may have left a copy of an older build.
+    rmSync(copy, { recursive: true, force: true });
+    const argv = agentArgv(this.#place, readableProgram(CHECKOUT, copy));
+    const [node = '', ...args] = [...argv, `--api-addr=${this.#place.apiAddr}`];
     // A process group of its own: Ctrl-C reaches only this process, which then stops things in order.
     const child = spawn(node, args, { stdio: ['ignore', log, log], detached: true });
     closeSync(log);
