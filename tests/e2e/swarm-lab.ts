@@ -1,4 +1,5 @@
 import { randomBytes } from 'node:crypto';
+import { fileURLToPath } from 'node:url';
 
 import { expect, type Locator, type Page } from '@playwright/test';
 
@@ -53,7 +54,7 @@ export async function tasksOf(
 
 /** Runs the swarm command on a host, by the words after its name. */
 export async function swarm(host: string, ...args: readonly string[]): Promise<string> {
-  const program = new URL('../../apps/cli/dist/swarm.mjs', import.meta.url).pathname;
+  const program = fileURLToPath(new URL('../../apps/cli/dist/swarm.mjs', import.meta.url));
   const socket = `unix://${lab.host(host).paths.apiSocket}`;
   const result = await run([process.execPath, '--', program, '--host', socket, ...args], {
     timeoutMs: 60_000,

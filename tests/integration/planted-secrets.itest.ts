@@ -2,6 +2,7 @@ import { spawn, type ChildProcess } from 'node:child_process';
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
 
 import { afterAll, beforeAll, expect, test } from 'vitest';
 
@@ -43,7 +44,7 @@ secrets: {pin: {file: ./pin}}
 async function scheduleBackups(): Promise<void> {
   const address = fixture.report.registry.replace(/:\d+$/, '');
   const [enter = '', namespace = ''] = fixture.lab.client([]);
-  const server = new URL('../../apps/manager/test/tiny-s3.ts', import.meta.url).pathname;
+  const server = fileURLToPath(new URL('../../apps/manager/test/tiny-s3.ts', import.meta.url));
   bucket = spawn(
     enter,
     [
@@ -91,7 +92,7 @@ beforeAll(async () => {
     JSON.stringify({ auths: { [fixture.report.registry]: { auth } } }),
   );
   expect((await withInput('PLANTED-word', 'secret', 'create', 'word', '-')).exitCode).toBe(0);
-  const swarm = new URL('../../apps/cli/dist/swarm.mjs', import.meta.url).pathname;
+  const swarm = fileURLToPath(new URL('../../apps/cli/dist/swarm.mjs', import.meta.url));
   const host = `unix://${fixture.lab.host('h1').paths.apiSocket}`;
   const login = ['registry', 'login', '--username', 'who', fixture.report.registry];
   const set = await run([swarm, '--host', host, ...login], { input: 'PLANTED-login', timeoutMs: 30_000 });

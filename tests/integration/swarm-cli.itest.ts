@@ -1,6 +1,7 @@
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
 
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 
@@ -10,7 +11,7 @@ import { LabFixture } from './lab-fixture.ts';
 
 /** The swarm command against a real manager: how its waits end, what its verbs do, and its exit codes. */
 const fixture = new LabFixture({ hosts: 2, managers: 1 });
-const CLI = new URL('../../apps/cli/dist/swarm.mjs', import.meta.url).pathname;
+const CLI = fileURLToPath(new URL('../../apps/cli/dist/swarm.mjs', import.meta.url));
 let folder = '';
 
 beforeAll(() => {
