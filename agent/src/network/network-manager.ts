@@ -156,6 +156,7 @@ export class NetworkManager implements NetworkApi {
 
   async clearClusterState(): Promise<void> {
     this.#host.setCluster(undefined);
+    this.#flows.begin(undefined);
     this.#persistCluster();
     if (this.#isAdopted) {
       await this.#follower.follow();

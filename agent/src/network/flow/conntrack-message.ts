@@ -15,7 +15,7 @@ const AF_INET = 2;
 const CTA = { original: 1, reply: 2, id: 12, zone: 18 } as const;
 const TUPLE = { ip: 1, protocol: 2 } as const;
 const IP = { source: 1, destination: 2 } as const;
-const PROTOCOL_NUMBER = 1;
+const PROTOCOL = { number: 1, destinationPort: 3 } as const;
 
 /** One tracked flow over IPv4, as far as it matters here. */
 export interface Flow {
@@ -24,6 +24,8 @@ export interface Flow {
   readonly source: string;
   /** Where the client sent it. */
   readonly destination: string;
+  /** 0 for a protocol without ports. */
+  readonly destinationPort: number;
   /** Who answers: another address than the destination when that was translated. */
   readonly answerer: string;
   /** By which the kernel finds it again. */
@@ -77,6 +79,7 @@ function decodeFlow(body: Buffer): Flow | undefined {
     protocol: original.protocol,
     source: original.source,
     destination: original.destination,
+    destinationPort: original.destinationPort,
     answerer: reply.source,
     // The datagram's memory is used again for the next one.
     identity: Buffer.concat(identity),
@@ -88,12 +91,15 @@ function tupleOf(tuple: Buffer | undefined) {
   const addresses = attributesOf(parts?.get(TUPLE.ip)?.value ?? Buffer.alloc(0));
   const source = addresses.get(IP.source)?.value;
   const destination = addresses.get(IP.destination)?.value;
-  const protocol = attributesOf(parts?.get(TUPLE.protocol)?.value ?? Buffer.alloc(0)).get(PROTOCOL_NUMBER);
+  const transport = attributesOf(parts?.get(TUPLE.protocol)?.value ?? Buffer.alloc(0));
+  const protocol = transport.get(PROTOCOL.number);
+  const port = transport.get(PROTOCOL.destinationPort)?.value;
   return source?.length !== 4 || destination?.length !== 4 || protocol === undefined
     ? undefined
     : {
         source: source.join('.'),
         destination: destination.join('.'),
+        destinationPort: port?.length === 2 ? port.readUInt16BE(0) : 0,
         protocol: protocol.value.readUInt8(0),
       };
 }

@@ -1,36 +1,58 @@
+import { networkInterfaces } from 'node:os';
+
 import type { Logger } from 'pino';
 
 import type { ClusterNetworkState } from '../state/state.ts';
 import { cutFlows } from './flow-cutter.ts';
-import { flowTargets, isStale, staleBetween, type FlowTargets } from './stale-flows.ts';
+import {
+  flowTargets,
+  isStale,
+  isUntranslated,
+  servedUdpPorts,
+  staleBetween,
+  type FlowTargets,
+} from './stale-flows.ts';
 
-/** Ends flows whose task has gone, each time the cluster's state changes. */
+/** Deletes conntrack entries that lead to a task that has left, or past the first task of a published UDP port. */
 export class FlowFollower {
   readonly #logger: Logger;
   /** As of the last state that the kernel follows. */
   #targets: FlowTargets = new Map();
+  /** Empty at startup: after a reboot, flows may be older than the rules. */
+  #udpPorts: ReadonlySet<number> = new Set();
 
   constructor(logger: Logger) {
     this.#logger = logger;
   }
 
-  /** What the kernel followed when this process began. */
+  /** Sets the state that the kernel holds at startup, or after the node has left its cluster. */
   begin(state: ClusterNetworkState | undefined): void {
     this.#targets = state === undefined ? new Map() : flowTargets(state);
+    this.#udpPorts = new Set();
   }
 
   async follow(state: ClusterNetworkState): Promise<void> {
     const targets = flowTargets(state);
     const stale = staleBetween(this.#targets, targets);
     this.#targets = targets;
-    if (stale.left.size + stale.gone.size === 0) {
+    const udpPorts = servedUdpPorts(state);
+    const opened = new Set([...udpPorts].filter((port) => !this.#udpPorts.has(port)));
+    this.#udpPorts = udpPorts;
+    if (stale.left.size + stale.gone.size + opened.size === 0) {
       return;
     }
     try {
-      const count = await cutFlows((flow) => isStale(flow, stale));
-      this.#logger.debug({ count }, 'flows to tasks that are gone were ended');
+      const addresses = opened.size === 0 ? new Set<string>() : hostAddresses();
+      const count = await cutFlows((flow) => isStale(flow, stale) || isUntranslated(flow, opened, addresses));
+      this.#logger.debug({ count }, 'deleted stale conntrack entries');
     } catch (err) {
-      this.#logger.warn({ err }, 'flows to tasks that are gone could not be ended');
+      this.#logger.warn({ err }, 'failed to delete stale conntrack entries');
     }
   }
+}
+
+function hostAddresses(): ReadonlySet<string> {
+  return new Set(
+    Object.values(networkInterfaces()).flatMap((list = []) => list.map(({ address }) => address)),
+  );
 }

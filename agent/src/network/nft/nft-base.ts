@@ -38,6 +38,8 @@ const CLUSTER_SETS: Sets = {
   mesh_returns: { kind: 'set', definition: 'type ipv4_addr . ipv4_addr' },
   /** Tasks of this host for which one client's port counts once for each entry host. */
   told_apart: { kind: 'set', definition: 'type ipv4_addr' },
+  /** Address and target port of each task behind a UDP port of the mesh that is starting or stopping. */
+  udp_not_serving: { kind: 'set', definition: 'type ipv4_addr . inet_service' },
   vip_addresses: { kind: 'set', definition: 'type ipv4_addr' },
   service_vips: { kind: 'map', definition: 'type devgroup . ipv4_addr : verdict' },
   /** A service's address and the number of one of its tasks to the address of that. */
@@ -230,6 +232,9 @@ function sourceNatRules(family: IpFamily, base: BaseParameters): readonly string
     `ct status dnat ip saddr . ip daddr @mesh_returns ${toNode}`,
     `ip saddr 127.0.0.0/8 ${bridge} masquerade`,
     `ip saddr 127.0.0.0/8 ${isOurs('oifgroup')} ${toNode}`,
+    // A late reply of a stopping task starts a new flow. If that flow kept its source port, it could match the published
+    // port, and the client's next datagrams would go back to this task as replies.
+    `ip saddr . udp sport @udp_not_serving ${wayOut} to :49152-65535 random`,
     wayOut,
   ];
 }

@@ -187,6 +187,7 @@ function planMesh(input: PlanInput, overlays: readonly ActiveOverlay[], sink: Si
     const rule = `ct original zone set ether saddr map { ${zones.join(', ')} }`;
     sink.chains.set(ENTRY_ZONES_CHAIN, { rules: [rule] });
   }
+  const notServing = ingress.endpoints.filter(({ isServing }) => !isServing);
   for (const service of servicesById(input)) {
     for (const port of service.ingressPorts) {
       const published = port.publishedPort ?? 0;
@@ -199,6 +200,11 @@ function planMesh(input: PlanInput, overlays: readonly ActiveOverlay[], sink: Si
             'host; stop it or publish another port',
         );
         continue;
+      }
+      if (port.protocol === 'udp') {
+        for (const { address } of notServing.filter(({ serviceId }) => serviceId === service.id)) {
+          sink.into('udp_not_serving').set(`${address} . ${String(port.targetPort)}`, '');
+        }
       }
       const isEven = service.evenPorts?.includes(published) === true;
       const targets = meshTargets(sink.serving, {

@@ -7,6 +7,6 @@ createServer((socket) => {
   socket.on('error', () => socket.destroy());
   socket.on('data', () => socket.write(`${name}\n`));
 }).listen(Number(port), '0.0.0.0');
-const udp = createSocket('udp4');
+const udp = createSocket({ type: 'udp4', reuseAddr: true });
 udp.on('message', (_, { port: from, address }) => udp.send(name, from, address));
 udp.bind(Number(port));
