@@ -243,7 +243,9 @@ export class TestHost {
 
 async function shell(netns: NetnsDirectory, name: string, command: string): Promise<string> {
   const result = await netns.enter(name, () => runChild({ command: 'sh', args: ['-c', command] }));
-  return `${result.stdout}${result.stderr}`.trim();
+  // `ip link` reads all of /run/netns, and warns about a namespace that another test is creating or deleting.
+  const stderr = result.stderr.replaceAll('Error: Peer netns reference is invalid.\n', '');
+  return `${result.stdout}${stderr}`.trim();
 }
 
 async function ip(lines: readonly string[]): Promise<void> {
