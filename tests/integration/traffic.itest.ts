@@ -1,47 +1,66 @@
 import { describe, expect, test, vi } from 'vitest';
 
-import { pushSample, waitUntil } from '@skep/lab';
+import { testSize } from '@skep/kernel/testing';
+import { mustCall, waitUntil } from '@skep/lab';
 
 import { LabFixture } from './lab-fixture.ts';
-import { SERVER, trafficDuring, type Traffic } from './traffic/traffic.ts';
+import { trafficDuring, untilServed, type Traffic } from './traffic/traffic.ts';
+import { createWeb, webTasks, type WebTask } from './traffic/web-service.ts';
 
-/** Traffic that goes on while tasks are replaced, moved and lost: what fails is counted by its cause. */
+/** A client calls a service while its tasks are replaced, moved and lost. Failures are counted by cause. */
 const fixture = new LabFixture({ hosts: 4, managers: 3 });
 vi.setConfig({ testTimeout: 300_000 });
 const HOSTS = ['h1', 'h2', 'h3', 'h4'];
-/** Where commands are given. */
+/** At least one task for each host. */
+const REPLICAS = testSize({ gate: 4, soak: 6 });
+/** The host that receives the commands. */
 let manager = 'h1';
 const docker = (...args: string[]) => fixture.dockerOk(manager, ...args);
+const runningTasks = (): Promise<WebTask[]> => webTasks(fixture.lab.host(manager));
 
-const WEB_IMAGE = '10.88.0.250:5000/skep/web:latest';
 const soon = { timeoutMs: 120_000, everyMs: 300 };
 
-async function runningTasks(): Promise<string[]> {
-  const format = ['--format', '{{.ID}} {{.Node}} {{.CurrentState}}'];
-  const list = await docker('service', 'ps', 'web', '--filter', 'desired-state=running', ...format);
-  return list.split('\n').filter((line) => line.includes(' Running '));
-}
-
-/** Waits until six tasks run, none of them one of those, or on that host. */
-async function sixRunWithout(word: readonly string[]): Promise<void> {
+/** Waits until all replicas run, without the given task ids and hosts. */
+async function allRunWithout(excluded: readonly string[]): Promise<void> {
+  const isAllowed = ({ id, host }: WebTask): boolean => !excluded.includes(id) && !excluded.includes(host);
   await waitUntil(
-    `six tasks run without ${word.join(' ')}`,
-    async () => {
-      const tasks = await runningTasks();
-      return tasks.filter((line) => !line.split(' ').some((part) => word.includes(part))).length === 6;
-    },
+    `${String(REPLICAS)} tasks run without [${excluded.join()}]`,
+    async () => (await runningTasks()).filter(isAllowed).length === REPLICAS,
     soon,
   );
 }
 
-/** Takes a host out as an operator does, and lets it join as a new one with the role that it had. */
+/** Waits until the tasks that were told to stop have ended: their end is what may disturb the traffic. */
+async function stoppingTasksEnd(): Promise<void> {
+  const socket = fixture.lab.host(manager).paths.dockerSocket;
+  const isStopping = ({ DesiredState, Status }: ListedTask): boolean =>
+    DesiredState !== 'running' && Status.State === 'running';
+  await waitUntil(
+    'no task is stopping',
+    async () =>
+      !((await mustCall(socket, { method: 'GET', path: '/tasks' })) as ListedTask[]).some(isStopping),
+    soon,
+  );
+}
+
+interface ListedTask {
+  readonly DesiredState: string;
+  readonly Status: { readonly State: string };
+}
+
+async function drain(name: string): Promise<void> {
+  await docker('node', 'update', '--availability', 'drain', name);
+  await allRunWithout([name]);
+  await stoppingTasksEnd();
+}
+
+/** Removes a host as an operator does, and joins it as a new node with the same role. */
 async function replaceHost(name: string): Promise<void> {
   const role = await docker('node', 'inspect', '--format', '{{.Spec.Role}}', name);
-  await docker('node', 'update', '--availability', 'drain', name);
-  await sixRunWithout([name]);
+  await drain(name);
   if (role === 'manager') {
     await docker('node', 'demote', name);
-    await waitUntil(`${name} is a worker`, async () => (await controls(name)) === 'false', soon);
+    await waitUntil(`${name} is a worker`, () => isWorker(name), soon);
   }
   await fixture.dockerOk(name, 'swarm', 'leave');
   await docker('node', 'rm', '--force', name);
@@ -52,19 +71,19 @@ async function replaceHost(name: string): Promise<void> {
   await waitUntil('four hosts are Ready', async () => (await fixture.lab.readyNodes()) === 4, soon);
 }
 
-async function controls(name: string): Promise<string> {
-  return (await fixture.docker(name, 'info', '--format', '{{.Swarm.ControlAvailable}}')).stdout.trim();
+async function isWorker(name: string): Promise<boolean> {
+  const socket = fixture.lab.host(name).paths.dockerSocket;
+  const info = await mustCall(socket, { method: 'GET', path: '/info' }).catch(() => undefined);
+  return (info as { Swarm: { ControlAvailable: boolean } } | undefined)?.Swarm.ControlAvailable === false;
 }
-
-const pause = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
 
 function expectAnswers(traffic: Traffic): void {
   for (const tally of Object.values(traffic)) {
-    expect(tally.answered).toBeGreaterThan(50);
+    expect(tally.answered, JSON.stringify(traffic)).toBeGreaterThan(50);
   }
 }
 
-/** Planned changes cost nothing, but for datagrams in the moment in which their task ends. */
+/** Planned changes fail no request. Only datagrams may be lost, at the moment when their task ends. */
 function expectNoFailure(traffic: Traffic): void {
   const { http, kept, tcp, udp } = traffic;
   expect({ http: http.failed, kept: kept.failed, tcp: tcp.failed }).toEqual({ http: {}, kept: {}, tcp: {} });
@@ -75,37 +94,33 @@ function expectNoFailure(traffic: Traffic): void {
   expectAnswers(traffic);
 }
 
-async function createWeb(...flags: readonly string[]): Promise<void> {
-  await docker(
-    'service create --detach=false --quiet --name web --replicas 6',
-    ...['--publish', '8080:8080', '--publish', '8081:8081', '--publish', '8082:8082/udp'],
-    ...['--update-parallelism', '2', '--update-monitor', '2s', '--stop-grace-period', '5s'],
-    ...['--health-cmd', 'wget -qO- http://127.0.0.1:8080/', '--health-interval', '500ms'],
-    ...['--health-retries', '20', '--config', 'source=server,target=/srv/traffic.ts'],
-    ...[...flags, WEB_IMAGE, '/usr/bin/node', '/srv/traffic.ts'],
-  );
+async function startWeb({ isEven = false } = {}): Promise<void> {
+  await createWeb(fixture.lab.host(manager), { replicas: REPLICAS, isEven });
+  await allRunWithout([]);
+  await untilServed(fixture.lab, HOSTS);
 }
 
-describe('traffic goes on', () => {
+describe('traffic continues', () => {
   test('while a service is healthy on four hosts', async () => {
-    await pushSample(fixture.lab.paths, 'web', [WEB_IMAGE]);
-    await docker('config', 'create', 'server', SERVER);
-    await createWeb();
-    expectNoFailure(await trafficDuring(fixture.lab, HOSTS, () => pause(3_000)));
+    await startWeb();
+    expectNoFailure(await trafficDuring(fixture.lab, HOSTS));
   });
 
   test.each(['stop-first', 'start-first'])('through an update, %s', async (order) => {
-    const before = (await runningTasks()).map((line) => line.split(' ')[0] ?? '');
+    const before = (await runningTasks()).map(({ id }) => id);
     const traffic = await trafficDuring(fixture.lab, HOSTS, async () => {
       await docker('service', 'update', '--quiet', '--detach', '--force', '--update-order', order, 'web');
-      await sixRunWithout(before);
+      await allRunWithout(before);
+      await stoppingTasksEnd();
     });
     expectNoFailure(traffic);
   });
 
-  test('while there are fewer tasks, and more', async () => {
+  test('while the service is scaled down and up', async () => {
     const traffic = await trafficDuring(fixture.lab, HOSTS, async () => {
-      for (const replicas of ['2', '6', '1', '6']) {
+      for (const replicas of testSize({ gate: [1, REPLICAS], soak: [2, REPLICAS, 1, REPLICAS] }).map(
+        String,
+      )) {
         await docker('service', 'scale', '--detach', `web=${replicas}`);
         await fixture.waitReplicas(manager, 'web', `${replicas}/${replicas}`);
       }
@@ -114,10 +129,9 @@ describe('traffic goes on', () => {
   });
 
   test('while a host is drained, through that host too', async () => {
-    const traffic = await trafficDuring(fixture.lab, ['h1', 'h4'], async () => {
-      await docker('node', 'update', '--availability', 'drain', 'h4');
-      await sixRunWithout(['h4']);
-      await pause(2_000);
+    expect((await runningTasks()).map(({ host }) => host)).toContain('h4');
+    const traffic = await trafficDuring(fixture.lab, ['h1', 'h3', 'h4'], async () => {
+      await drain('h4');
       await docker('node', 'update', '--availability', 'active', 'h4');
     });
     expectNoFailure(traffic);
@@ -137,13 +151,14 @@ describe('traffic goes on', () => {
   });
 
   test.each(['crashes', 'is cut off'])(
-    'when a host %s: others answer again in seconds, and no client waits for ever',
+    'when a host %s: the others respond again within seconds, and no client waits forever',
     async (what) => {
-      // A new service: a host on which tasks of one have just failed gets no more of them for a while.
+      // The scheduler avoids a host on which tasks of a service have just failed, so each case needs a new service.
       await docker('service', 'rm', 'web');
-      // Connections to every host reach the tasks of each: there is something to lose.
-      await createWeb(...['8080', '8081', '8082'].flatMap((port) => ['--label', `skep.mesh.${port}=even`]));
-      expect((await runningTasks()).some((line) => line.includes(' h4 '))).toBe(true);
+      await stoppingTasksEnd();
+      // Every host sends connections to the tasks of every other host, so the loss affects all of them.
+      await startWeb({ isEven: true });
+      expect((await runningTasks()).map(({ host }) => host)).toContain('h4');
       const rest = ['h1', 'h2', 'h3'];
       const [lose, bringBack] =
         what === 'crashes'
@@ -154,22 +169,20 @@ describe('traffic goes on', () => {
             ];
       try {
         const traffic = await trafficDuring(fixture.lab, rest, async () => {
-          await pause(1_000);
           await lose();
-          await sixRunWithout(['h4']);
-          await pause(3_000);
+          await allRunWithout(['h4']);
         });
         process.stdout.write(`a host ${what}: ${JSON.stringify(traffic)}\n`);
         expectAnswers(traffic);
         for (const tally of Object.values(traffic)) {
           expect(tally.silentMs, JSON.stringify(traffic)).toBeLessThan(15_000);
         }
-        expectNoFailure(await trafficDuring(fixture.lab, rest, () => pause(5_000)));
+        expectNoFailure(await trafficDuring(fixture.lab, rest));
       } finally {
         await bringBack();
       }
-      await waitUntil('it is back', async () => (await fixture.lab.readyNodes()) === 4, soon);
-      expectNoFailure(await trafficDuring(fixture.lab, HOSTS, () => pause(5_000)));
+      await waitUntil('h4 is back', async () => (await fixture.lab.readyNodes()) === 4, soon);
+      expectNoFailure(await trafficDuring(fixture.lab, HOSTS, stoppingTasksEnd));
     },
   );
 });

@@ -7,10 +7,12 @@ import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 
 import { errorMessage } from '@skep/kernel';
-import { pushSample, run, waitUntil, type CommandResult } from '@skep/lab';
+import { testSize } from '@skep/kernel/testing';
+import { mustCall, run, waitUntil, type CommandResult } from '@skep/lab';
 
 import { LabFixture } from '../integration/lab-fixture.ts';
-import { SERVER, trafficDuring } from '../integration/traffic/traffic.ts';
+import { trafficDuring, untilServed } from '../integration/traffic/traffic.ts';
+import { createWeb, webTasks } from '../integration/traffic/web-service.ts';
 
 /** Three managers and a worker go to another build and back, while a client outside counts what fails. */
 const fixture = new LabFixture({ hosts: 4, managers: 3 });
@@ -19,7 +21,8 @@ vi.setConfig({ testTimeout: 400_000 });
 const HOSTS = ['h1', 'h2', 'h3', 'h4'];
 const OLD = '0.1.0';
 const NEW = '0.1.1-next';
-const WEB_IMAGE = '10.88.0.250:5000/skep/web:latest';
+/** How long each upgraded host is watched before the next one starts. */
+const MONITOR = testSize({ gate: '200ms', soak: '2s' });
 const built = (path: string): string => fileURLToPath(new URL(`../../${path}`, import.meta.url));
 /** Another build of the manager: the same program with one file more. It must lie within the folder that managers see. */
 const NEXT_MANAGER = built('apps/manager/out/manager.mjs');
@@ -80,11 +83,13 @@ async function restart(name: string): Promise<void> {
   expect(started, started.stderr).toMatchObject({ exitCode: 0 });
 }
 
-const versions = async (): Promise<string[]> => {
-  const nodes = await fixture.swarm('h1', 'node', 'ls', '--format', 'json');
-  const items = JSON.parse(nodes.stdout || '[]') as { description?: { engine: { version: string } } }[];
+async function versions(): Promise<string[]> {
+  const socket = fixture.lab.host('h1').paths.apiSocket;
+  const { items } = (await mustCall(socket, { method: 'GET', path: '/api/v1/nodes' })) as {
+    items: { description?: { engine: { version: string } } }[];
+  };
   return items.map(({ description }) => description?.engine.version ?? '');
-};
+}
 
 const upgrade = (...args: readonly string[]): Promise<CommandResult> =>
   run(
@@ -95,12 +100,16 @@ const upgrade = (...args: readonly string[]): Promise<CommandResult> =>
     { timeoutMs: 300_000 },
   );
 
-/** Tasks with the containers that they run in. */
+/** Returns the ids and names of the running containers of all hosts. */
 async function containers(): Promise<string[]> {
   const lists = await Promise.all(
-    HOSTS.map((name) => fixture.dockerOk(name, 'ps', '--no-trunc', '--format', '{{.ID}} {{.Names}}')),
+    fixture.lab.hosts.map(({ paths }) =>
+      mustCall(paths.dockerSocket, { method: 'GET', path: '/containers/json' }),
+    ),
   );
-  return lists.flatMap((list) => list.split('\n').filter(Boolean)).sort();
+  return (lists.flat() as { Id: string; Names: string[] }[])
+    .map(({ Id, Names }) => `${Id} ${Names.join()}`)
+    .sort();
 }
 
 beforeAll(async () => {
@@ -111,6 +120,13 @@ beforeAll(async () => {
   [OLD, NEW].forEach(makePackage);
   writeCommands();
   await Promise.all(HOSTS.map(restart));
+  // A dry run starts the CLI, so this cheaper check comes first.
+  await waitUntil(
+    'all hosts run the old version',
+    async () =>
+      (await versions().catch(() => [])).filter((version) => version === OLD).length === HOSTS.length,
+    { timeoutMs: 120_000, everyMs: 300 },
+  );
   let told = '';
   await waitUntil(
     'four hosts can be upgraded',
@@ -128,16 +144,13 @@ beforeAll(async () => {
     process.stderr.write(`${logs.join('\n')}\n`);
     throw new Error(`${errorMessage(error)}:\n${told}`, { cause: error });
   });
-  await pushSample(fixture.lab.paths, 'web', [WEB_IMAGE]);
-  await fixture.dockerOk('h1', 'config', 'create', 'server', SERVER);
-  await fixture.dockerOk(
-    'h1',
-    ...['service', 'create', '--detach=false', '--quiet', '--name', 'web', '--mode', 'global'],
-    ...['--publish', '8080:8080', '--publish', '8081:8081', '--publish', '8082:8082/udp'],
-    ...['--health-cmd', 'wget -qO- http://127.0.0.1:8080/', '--health-interval', '500ms'],
-    ...['--health-retries', '20', '--config', 'source=server,target=/srv/traffic.ts'],
-    ...[WEB_IMAGE, '/usr/bin/node', '/srv/traffic.ts'],
-  );
+  const manager = fixture.lab.host('h1');
+  await createWeb(manager);
+  await waitUntil('each host runs a task', async () => (await webTasks(manager)).length === HOSTS.length, {
+    timeoutMs: 120_000,
+    everyMs: 300,
+  });
+  await untilServed(fixture.lab, HOSTS);
 }, 300_000);
 
 afterAll(() => {
@@ -148,6 +161,7 @@ afterAll(() => {
 /** Has an upgrade done under traffic: what fails, and each container that is replaced, is one too many. */
 async function undisturbed(work: () => Promise<CommandResult>): Promise<CommandResult> {
   const before = await containers();
+  expect(before).toHaveLength(HOSTS.length);
   let told: CommandResult | undefined;
   const { http, kept, tcp, udp } = await trafficDuring(fixture.lab, HOSTS, async () => {
     told = await work();
@@ -171,7 +185,7 @@ const orderOf = ({ stderr }: CommandResult): readonly string[] =>
 
 test('every host gets the new version, the leader last, and no request is lost', async () => {
   const leader = await fixture.leader('h1');
-  const told = await undisturbed(() => upgrade('--monitor', '2s', packageOf(NEW)));
+  const told = await undisturbed(() => upgrade('--monitor', MONITOR, packageOf(NEW)));
   const order = orderOf(told);
   expect(sorted(order)).toEqual(HOSTS);
   expect([order[0], order[3]]).toEqual(['h4', leader]);
@@ -182,7 +196,7 @@ test('on the way back an installation fails: nothing else is touched, and resume
   const command = join(folder, 'install');
   const script = readFileSync(command, 'utf8');
   writeFileSync(command, '#!/bin/sh\necho "no room on /usr" >&2\nexit 4\n');
-  const stopped = await upgrade('--monitor', '1s', packageOf(OLD));
+  const stopped = await upgrade('--monitor', MONITOR, packageOf(OLD));
   expect(stopped.exitCode).toBe(6);
   expect(stopped.stderr).toMatch(/stopped at h4: the installation ended with 4: no room on \/usr/);
   expect(await versions()).toEqual(HOSTS.map(() => NEW));

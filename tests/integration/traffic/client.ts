@@ -6,59 +6,88 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { askWeb, causeOf } from './ask.ts';
 
 /**
- * Asks hosts of a cluster in four ways until its input ends, then prints what was answered, and what failed by its cause:
- * `http` on a new connection each time, `kept` on one that is kept, `tcp` on one connection for as long as it lasts, `udp`
- * from one port.
+ * Load generator. Arguments: comma-separated host addresses, pause between requests in milliseconds, number of closing requests.
+ *
+ * It calls each host in four ways: `http` on a new connection per request, `kept` on a keep-alive connection, `tcp` on one
+ * connection for as long as it lasts, and `udp` from one port. It prints a line when every caller has its first result. When
+ * its input ends, every caller waits for the closing number of results, and the totals are printed as a second line.
  */
-const [hosts = ''] = process.argv.slice(2);
-const PATIENCE_MS = 8_000;
+const [hosts = '', interval = '', closing = ''] = process.argv.slice(2);
+const INTERVAL_MS = Number(interval);
+const CLOSING_RESULTS = Number(closing);
+const TIMEOUT_MS = 8_000;
+/** Longer than any silence that a test accepts. */
+const GIVE_UP_MS = 16_000;
 
+let isInputOver = false;
+
+/** Results of one caller. */
 class Tally {
   answered = 0;
-  /** The longest time without any answer. */
+  /** The longest time without a response. */
   silentMs = 0;
   readonly failed: Record<string, number> = {};
+  readonly started = Promise.withResolvers<void>();
+  #closingResults = 0;
   #lastMs = performance.now();
+
+  get isOver(): boolean {
+    return isInputOver && this.#closingResults >= CLOSING_RESULTS;
+  }
 
   answer(): void {
     this.answered += 1;
-    this.look();
-  }
-
-  look(): void {
-    const nowMs = performance.now();
-    this.silentMs = Math.max(this.silentMs, Math.round(nowMs - this.#lastMs));
-    this.#lastMs = nowMs;
+    this.#count(1);
+    this.endSilence();
   }
 
   fail(cause: string): void {
     this.failed[cause] = (this.failed[cause] ?? 0) + 1;
+    this.#count(1);
+  }
+
+  /** Ends the run of a caller that gets no response, so that the test reports it instead of timing out. */
+  giveUp(): void {
+    this.#count(CLOSING_RESULTS);
+  }
+
+  get currentSilenceMs(): number {
+    return performance.now() - this.#lastMs;
+  }
+
+  endSilence(): void {
+    this.silentMs = Math.max(this.silentMs, Math.round(this.currentSilenceMs));
+    this.#lastMs = performance.now();
+  }
+
+  #count(results: number): void {
+    this.started.resolve();
+    this.#closingResults += isInputOver ? results : 0;
   }
 }
 
-let isOver = false;
 async function callHttp(host: string, tally: Tally, agent: Agent | false): Promise<void> {
-  while (!isOver) {
+  while (!tally.isOver) {
     try {
-      await askWeb(host, agent, PATIENCE_MS);
+      await askWeb(host, agent, TIMEOUT_MS);
       tally.answer();
     } catch (error) {
       tally.fail(`${causeOf(error)} by ${host}`);
     }
-    await delay(10);
+    await delay(INTERVAL_MS);
   }
-  tally.look();
+  tally.endSilence();
 }
 
-/** One connection after the other; only what is neither answered nor ended by the other side is a failure. */
+/** Opens one connection after another. A connection that the server closes is not a failure. */
 async function callTcp(host: string, tally: Tally): Promise<void> {
-  while (!isOver) {
+  while (!tally.isOver) {
     await new Promise<void>((resolve) => {
       const socket = connect({ host, port: 8081 });
       let heardMs = performance.now();
-      // The socket's own time-out counts what is written as life.
+      // The socket's own timeout counts writes as activity.
       const ticker = setInterval(() => {
-        if (performance.now() - heardMs > PATIENCE_MS) {
+        if (performance.now() - heardMs > TIMEOUT_MS) {
           socket.destroy(Object.assign(new Error(), { code: 'NO_ANSWER' }));
         } else if (!socket.writableEnded) {
           socket.write('x');
@@ -67,7 +96,7 @@ async function callTcp(host: string, tally: Tally): Promise<void> {
       socket.on('data', () => {
         heardMs = performance.now();
         tally.answer();
-        if (isOver) {
+        if (tally.isOver) {
           socket.end();
         }
       });
@@ -78,25 +107,31 @@ async function callTcp(host: string, tally: Tally): Promise<void> {
       });
     });
   }
-  tally.look();
+  tally.endSilence();
 }
 
 async function callUdp(host: string, tally: Tally): Promise<void> {
   const socket = createSocket('udp4');
-  const waiting = new Map<string, number>();
+  const waiting = new Set<string>();
   socket.on('message', (message) => {
     if (waiting.delete(message.toString())) {
       tally.answer();
     }
   });
   socket.on('error', (error) => tally.fail(`${causeOf(error)} by ${host}`));
-  for (let count = 0; !isOver; count += 1) {
-    waiting.set(String(count), performance.now());
+  for (let count = 0; !tally.isOver; count += 1) {
+    waiting.add(String(count));
     socket.send(String(count), 8082, host);
-    await delay(20);
+    await delay(Math.max(INTERVAL_MS, 20));
   }
-  tally.look();
-  await delay(1_000);
+  tally.endSilence();
+  // A task replies in order: after the reply to one more datagram, no earlier reply is still on its way.
+  const last = 'last';
+  waiting.add(last);
+  socket.send(last, 8082, host);
+  while (waiting.has(last) && tally.currentSilenceMs < TIMEOUT_MS) {
+    await delay(INTERVAL_MS);
+  }
   waiting.forEach(() => tally.fail(`LOST by ${host}`));
   socket.close();
 }
@@ -108,23 +143,27 @@ const ways = {
   udp: callUdp,
 };
 
-process.stdin.resume();
-process.stdin.on('end', () => {
-  isOver = true;
-});
-const results = await Promise.all(
-  Object.entries(ways).map(async ([way, call]) => {
-    const tallies = await Promise.all(
-      hosts.split(',').map(async (host) => {
-        const tally = new Tally();
-        await call(host, tally);
-        return tally;
-      }),
-    );
-    return [way, sumOf(tallies)] as const;
+const callers = Object.entries(ways).flatMap(([way, call]) =>
+  hosts.split(',').map((host) => {
+    const tally = new Tally();
+    return { way, tally, done: call(host, tally) };
   }),
 );
-process.stdout.write(JSON.stringify(Object.fromEntries(results)));
+const watchdog = setInterval(() => {
+  callers.filter(({ tally }) => tally.currentSilenceMs > GIVE_UP_MS).forEach(({ tally }) => tally.giveUp());
+}, 1_000);
+process.stdin.resume().on('end', () => {
+  isInputOver = true;
+});
+await Promise.all(callers.map(({ tally }) => tally.started.promise));
+process.stdout.write('started\n');
+await Promise.all(callers.map(({ done }) => done));
+clearInterval(watchdog);
+const totals = Object.keys(ways).map((way) => [
+  way,
+  sumOf(callers.filter((caller) => caller.way === way).map(({ tally }) => tally)),
+]);
+process.stdout.write(`${JSON.stringify(Object.fromEntries(totals))}\n`);
 process.exit();
 
 function sumOf(tallies: readonly Tally[]): object {

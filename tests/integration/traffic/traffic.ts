@@ -1,10 +1,13 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
+import { join } from 'node:path';
+import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 
-import type { Lab } from '@skep/lab';
+import { testSize } from '@skep/kernel/testing';
+import { run, waitUntil, type Lab } from '@skep/lab';
 
-/** What one way of asking has seen. */
+/** The results of one kind of request, over all hosts. */
 export interface Tally {
   readonly answered: number;
   readonly silentMs: number;
@@ -14,31 +17,48 @@ export interface Tally {
 
 export type Traffic = Readonly<Record<'http' | 'kept' | 'tcp' | 'udp', Tally>>;
 
-export const SERVER = fileURLToPath(new URL('server.ts', import.meta.url));
 const CLIENT = fileURLToPath(new URL('client.ts', import.meta.url));
+const INTERVAL_MS = testSize({ gate: 50, soak: 10 });
+/** Requests of each kind to each host after the work has ended. */
+export const CLOSING_REQUESTS = testSize({ gate: 20, soak: 100 });
 
-/** What was answered and what failed, from a client outside the cluster, while `work` went on. */
+/**
+ * Sends requests to the hosts from a client outside the cluster, and returns the results. The traffic starts before `work`
+ * and continues for {@link CLOSING_REQUESTS} after it.
+ */
 export async function trafficDuring(
   lab: Lab,
   hosts: readonly string[],
-  work: () => Promise<unknown>,
+  work: () => Promise<unknown> = () => Promise.resolve(),
 ): Promise<Traffic> {
   const addresses = hosts.map((name) => lab.host(name).paths.address).join();
+  const node = [process.execPath, '--disable-warning=ExperimentalWarning'];
   const [program = '', ...args] = lab.client([
-    process.execPath,
-    '--disable-warning=ExperimentalWarning',
-    CLIENT,
-    addresses,
+    ...[...node, CLIENT, addresses],
+    ...[String(INTERVAL_MS), String(CLOSING_REQUESTS)],
   ]);
-  const child = spawn(program, args, { stdio: ['pipe', 'pipe', 'inherit'] });
-  let output = '';
-  child.stdout.on('data', (chunk: Buffer) => (output += chunk.toString()));
+  const child = spawn(program, args, {
+    stdio: ['pipe', 'pipe', 'inherit'],
+    // Stripping the types takes most of the client's startup time.
+    env: { NODE_COMPILE_CACHE: join(lab.paths.root, 'compile-cache'), ...process.env },
+  });
   const closed = once(child, 'close');
+  const lines = createInterface({ input: child.stdout })[Symbol.asyncIterator]();
   try {
+    await lines.next();
     await work();
   } finally {
     child.stdin.end();
     await closed;
   }
-  return JSON.parse(output) as Traffic;
+  return JSON.parse(String((await lines.next()).value)) as Traffic;
+}
+
+/** Waits until each host forwards the published port. A host learns of a new service shortly after its tasks are running. */
+export async function untilServed(lab: Lab, hosts: readonly string[]): Promise<void> {
+  for (const name of hosts) {
+    const request = lab.client(['busybox', 'wget', '-qO-', `http://${lab.host(name).paths.address}:8080/`]);
+    const isServed = async (): Promise<boolean> => (await run(request, { timeoutMs: 8_000 })).exitCode === 0;
+    await waitUntil(`${name} serves port 8080`, isServed, { timeoutMs: 60_000, everyMs: 200 });
+  }
 }
