@@ -1,39 +1,33 @@
-import { setTimeout as delay } from 'node:timers/promises';
-
 import { beforeAll, expect, test } from 'vitest';
 
 import { createClient, type Client } from '@skep/contract';
+import { testSize } from '@skep/kernel/testing';
 import { callSocket, must, run } from '@skep/lab';
 
 import { NAMES } from '../../compose/stack-files.ts';
 import { LabFixture } from '../../integration/lab-fixture.ts';
 import { Deployment, type Cluster } from './deployment.ts';
+import { coveringFiles, readKeysByFile } from './key-cover.ts';
 import { thisMachine } from './machine.ts';
 import { HOST_FOLDERS } from './stand-in.ts';
 import { Turns } from './turns.ts';
 
 /**
- * Compose files after the patterns of popular programs, deployed on a real cluster: what they say can be seen in their
- * containers. Many are there at a time; SKEP_COMPOSE_FILES=ghost,gitea takes those alone.
+ * Deploys compose files modelled on popular programs to a real cluster, and checks each setting from inside the containers.
+ * The gate deploys a subset that uses every compose key, and soak deploys all files. SKEP_COMPOSE_FILES=ghost,gitea selects
+ * files by name.
  */
 const fixture = new LabFixture({ hosts: 3, managers: 1 });
 const wanted = process.env['SKEP_COMPOSE_FILES']?.split(',').map((name) => `${name}.yaml`);
-const FILES = wanted ?? NAMES;
-const STACKS_MAX = 20;
+const FILES = wanted ?? testSize({ gate: coveringFiles(readKeysByFile()), soak: NAMES });
+const STACKS_MAX = testSize({ gate: 8, soak: 20 });
 const ends = new Map<string, Promise<void>>();
-
-/** The manager reads one text at a time, and asks those that have waited for long to come again. */
-const BUSY = { status: 429, triesMax: 5, pauseMs: 5000 } as const;
 
 /** Speaks to the first host as its administrator. */
 function clientOf(socket: string): Client {
   return createClient(async ({ method, path, body }) => {
     const request = { method, path, ...(body === undefined ? {} : { body: JSON.parse(body) as unknown }) };
-    let answer = await callSocket(socket, request);
-    for (let tries = 1; answer.status === BUSY.status && tries < BUSY.triesMax; tries += 1) {
-      await delay(BUSY.pauseMs);
-      answer = await callSocket(socket, request);
-    }
+    const answer = await callSocket(socket, request);
     return { status: answer.status, body: JSON.stringify(answer.body) };
   });
 }
@@ -43,6 +37,7 @@ async function clusterOf(client: Client): Promise<Cluster> {
   const hosts = fixture.report.hosts;
   return {
     client,
+    parser: new Turns(1),
     image: fixture.image,
     machine: thisMachine(),
     ask: async (ports, place) => {

@@ -9,6 +9,7 @@ import { expectOrder, expectSights } from './expectations.ts';
 import type { Machine } from './machine.ts';
 import { sightsOf, type Sights } from './sights.ts';
 import { hasToEnd, isMade, standIns, tcpPorts } from './stand-in.ts';
+import type { Turns } from './turns.ts';
 
 /** What is not in a file: text of the secrets and configs that it takes as given. */
 const GIVEN = 'made before the stack';
@@ -23,6 +24,11 @@ export interface PlaceOfPorts {
 
 export interface Cluster {
   readonly client: Client;
+  /**
+   * Serializes the requests that need the manager's compose parser. It handles one request at a time at low priority, and
+   * returns 429 for a request that waits 15 s (docs/compose.md). On a busy machine a few queued requests reach that limit.
+   */
+  readonly parser: Turns;
   readonly image: string;
   readonly machine: Machine;
   /** What somebody outside of the cluster reads from ports of any node, or of that of a task. */
@@ -89,7 +95,10 @@ export class Deployment {
     expectOrder(this.#stack, tasks);
     await this.#expectAnswers(services, tasks);
     expect(changesOf(await this.#deploy(this.#source)), 'the same text again').toEqual([]);
-    const { source } = await this.#cluster.client.call('exportStack', { params: { stack: this.#name } });
+    const { client, parser } = this.#cluster;
+    const { source } = await parser.take([], () =>
+      client.call('exportStack', { params: { stack: this.#name } }),
+    );
     expect(changesOf(await this.#deploy(source)), source).toEqual([]);
     const still = await this.#tasks();
     expect(still.map(({ id }) => id).sort()).toEqual(tasks.map(({ id }) => id).sort());
@@ -97,10 +106,9 @@ export class Deployment {
 
   async #deploy(source: string): Promise<Plan> {
     const variables = { ...VARIABLES, STACK_FOLDER: FOLDER };
-    const { plan } = await this.#cluster.client.call('deployStack', {
-      params: { stack: this.#name },
-      body: { source, variables, files: this.#files },
-    });
+    const { client, parser } = this.#cluster;
+    const request = { params: { stack: this.#name }, body: { source, variables, files: this.#files } };
+    const { plan } = await parser.take([], () => client.call('deployStack', request));
     return plan;
   }
 
