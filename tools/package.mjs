@@ -39,6 +39,7 @@ const USAGE = `npm run package -- [options]
   --version X       instead of package.json's with the time and id of the commit
   --out DIR         where they go (packages)
   --quick           larger packages in less time
+  --no-build        use the existing build and change nothing in the checkout
 `;
 
 const KINDS = ['deb', 'tar', 'npm'];
@@ -97,6 +98,7 @@ function readOptions() {
         version: { type: 'string' },
         out: { type: 'string', default: join(ROOT, 'packages') },
         quick: { type: 'boolean', default: false },
+        'no-build': { type: 'boolean', default: false },
         help: { type: 'boolean', default: false },
       },
     });
@@ -386,6 +388,15 @@ async function makeMachine(deb, work, { architecture, version, out, quick }) {
   }
 }
 
+/** The programs are bundled again for the package, but the console and the manual pages come from the build. */
+function assertBuilt() {
+  const needed = [...DATA, ...MANUALS.map(({ program }) => program)];
+  const missing = needed.find((path) => !existsSync(join(ROOT, path)));
+  if (missing !== undefined) {
+    throw new Obstacle(`${missing} is missing: run npm run build, or leave out --no-build.`);
+  }
+}
+
 async function main() {
   // Whoever makes them, everybody can read what is installed.
   process.umask(0o022);
@@ -407,8 +418,12 @@ async function main() {
     );
   }
   const facts = { ...options, ...identify(options.version) };
-  await installPackages(say);
-  await build(say);
+  if (options['no-build']) {
+    assertBuilt();
+  } else {
+    await installPackages(say);
+    await build(say);
+  }
   mkdirSync(facts.out, { recursive: true });
   const work = join(facts.out, '.work');
   rmSync(work, { recursive: true, force: true });

@@ -16,6 +16,7 @@ done
 mount -t proc proc /mnt/root/proc
 # What programs of this machine have there is not this host's.
 mount -t tmpfs -o mode=1777 tmpfs /mnt/root/tmp
+mount -t tmpfs -o mode=1777 tmpfs /mnt/root/var/tmp
 mkdir -p "/mnt/root$hidden" "/mnt/root$place" /mnt/root/var/lib/skep
 mount -t tmpfs tmpfs "/mnt/root$hidden"
 mount --bind "$place" "/mnt/root$place"
@@ -26,6 +27,10 @@ cd /mnt/root
 pivot_root . mnt
 cd /
 umount --lazy /mnt
+
+# Each run of apt or dpkg would index the machine's package lists and manual pages, which costs more than the test itself.
+mount -t tmpfs tmpfs /var/lib/apt/lists
+rm -f /var/lib/man-db/auto-update
 
 ip link set lo up
 ip link add eth0 type veth peer name eth1

@@ -1,32 +1,31 @@
 import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
 
-import { must, run, waitUntil } from '@skep/lab';
+import { must } from '@skep/lab';
 
-import { VERSION, placePackages } from './made-packages.ts';
+import { PACKAGES_TIMEOUT_MS, VERSION, placePackages } from './made-packages.ts';
+import { LOCK_DEFAULT_CGROUP, SCENARIO_TIMEOUT_MS, onNewHost, removeCgroups } from './test-host.ts';
 
-const ROOT = fileURLToPath(new URL('../..', import.meta.url));
-const here = (name: string): string => fileURLToPath(new URL(name, import.meta.url));
+vi.setConfig({ testTimeout: SCENARIO_TIMEOUT_MS });
 
 /** Outside of the repository, which the hosts do not have. */
 const folder = mkdtempSync(join(tmpdir(), 'skep-packages-'));
 const packages = join(folder, 'packages');
 
-beforeAll(() => placePackages(packages));
+beforeAll(() => placePackages(packages), PACKAGES_TIMEOUT_MS);
 
 afterAll(() => {
   rmSync(folder, { recursive: true, force: true });
 });
 
 /** What a script says on a new host, by what stands before the first colon of each line. */
-async function onNewHost(script: string): Promise<Map<string, string>> {
-  const namespaces = ['--net', '--mount', '--pid', '--fork', '--kill-child', '--mount-proc'];
-  const host = ['sh', here('new-host.sh'), ROOT.replace(/\/$/, ''), folder, here(script)];
-  const said = await must(['unshare', ...namespaces, ...host]);
+async function runScript(script: string, prefix: readonly string[] = []): Promise<Map<string, string>> {
+  const said = await must([...prefix, 'unshare', '--net', ...onNewHost(script, folder)], {
+    timeoutMs: SCENARIO_TIMEOUT_MS,
+  });
   const lines = said.split('\n').map((line) => /^(\w+): (.*)$/.exec(line) ?? ['', 'more', line]);
   return new Map(lines.map(([, name = '', value = '']) => [name, value]));
 }
@@ -41,7 +40,7 @@ function expectSwarm(said: ReadonlyMap<string, string>): void {
 }
 
 test('the Debian package runs a swarm, is upgraded below its containers, and leaves nothing', async () => {
-  const said = await onNewHost('with-dpkg.sh');
+  const said = await runScript('with-dpkg.sh', LOCK_DEFAULT_CGROUP);
   expectSwarm(said);
   expect(said.get('containers')).toBe('2, after an upgrade the same');
   expect(Object.fromEntries(said)).toMatchObject({
@@ -59,14 +58,7 @@ test('the Debian package runs a swarm, is upgraded below its containers, and lea
 test('the npm package runs a swarm on a host that has nothing else of Skep', async () => {
   const [archive = ''] = readdirSync(packages).filter((name) => name.endsWith('.tgz'));
   const install = ['npm', 'install', '--global', '--prefix', join(folder, 'npm'), '--no-audit', '--no-fund'];
-  await must([...install, join(packages, archive)]);
-  expectSwarm(await onNewHost('with-npm.sh'));
-  // Its processes ended with it, but nobody uninstalls what is only tried, and cgroups are this machine's own.
-  await waitUntil('the cgroups are removed', removeCgroups, { timeoutMs: 10_000 });
+  await must([...install, '--prefer-offline', join(packages, archive)]);
+  onTestFinished(() => removeCgroups('skep-npm'));
+  expectSwarm(await runScript('with-npm.sh'));
 });
-
-async function removeCgroups(): Promise<boolean> {
-  const groups = '/sys/fs/cgroup/skep-npm /sys/fs/cgroup/*/skep-npm';
-  await run(['sh', '-c', `find ${groups} -depth -type d -exec rmdir {} \\;`]);
-  return (await run(['sh', '-c', `ls -d ${groups}`])).stdout === '';
-}

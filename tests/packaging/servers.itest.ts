@@ -54,7 +54,7 @@ beforeAll(async () => {
   folder = mkdtempSync(join(tmpdir(), 'skep-servers-'));
   servers = new Servers({ deb: packageOf(OLD), say });
   for (const version of [OLD, NEW]) {
-    const options = ['--quick', '--only', 'deb', '--version', version, '--out', folder];
+    const options = ['--no-build', '--quick', '--only', 'deb', '--version', version, '--out', folder];
     await must([...NODE, join(ROOT, 'tools/package.mjs'), ...options]);
   }
   await servers.prepare();
@@ -136,6 +136,7 @@ test.runIf(isWanted)(
       `chmod 600 .ssh/id_ed25519 && ssh -o StrictHostKeyChecking=accept-new ${three!.address} true`,
     );
     await one!.must(`swarm node add ssh://root@${three!.address}`, 10 * MINUTE_MS);
+    expect(await three!.must('systemctl is-active skep.socket skep.service')).toMatch(/^active\s+active\s*$/);
     await allowRegistry(three!);
     expect(await nodes()).toEqual(['one ready 1.0.0', 'three ready 1.0.0', 'two ready 1.0.0']);
   },
@@ -213,8 +214,14 @@ test.runIf(isWanted)('the cluster is upgraded by apt, and no request is lost', a
   expect(await nodes()).toEqual(['one ready 1.0.1', 'three ready 1.0.1', 'two ready 1.0.1']);
 });
 
+test.runIf(isWanted)('the third host is removed by ssh, with its systemd units', async () => {
+  await one!.must(`swarm node rm --uninstall --purge three ssh://root@${three!.address}`, 10 * MINUTE_MS);
+  expect(await nodes()).toEqual(['one ready 1.0.1', 'two ready 1.0.1']);
+  expect((await three!.run("systemctl list-unit-files 'skep*'")).stdout).toContain('0 unit files');
+});
+
 test.runIf(isWanted)('purged, nothing is left on any of them', async () => {
-  await Promise.all(all.map((server) => server.must('apt-get purge -y skep 2>&1', 10 * MINUTE_MS)));
+  await Promise.all([one!, two!].map((server) => server.must('apt-get purge -y skep 2>&1', 10 * MINUTE_MS)));
   // nftables itself came with the package, and goes now.
   const tables = await Promise.all(all.map((server) => server.must('nft list tables')));
   expect(tables.join('\n')).not.toContain('skep');

@@ -1,5 +1,4 @@
-# The first host of a swarm, which adds the one at 10.9.8.2 and takes it away again. The folder $1 has the package, the
-# keys, and in `flags` what `swarm node add` needs for that host.
+# The first host of a swarm, which adds the one at 10.9.8.2 and takes it away again. The folder $1 has the package and the keys.
 place=$1
 target=ssh://root@10.9.8.2
 ip link delete eth0
@@ -16,7 +15,7 @@ swarm init --advertise-addr 10.9.8.1 >/run/init || {
   exit 1
 }
 
-rm -rf /root/.ssh /tmp/skep-ssh-* /tmp/skep-package-*
+rm -rf /root/.ssh
 mkdir -m 700 /root/.ssh
 on_target() {
   ssh -i "$place/key" -o BatchMode=yes root@10.9.8.2 "$@"
@@ -25,19 +24,18 @@ add() {
   swarm node add --identity "$place/key" --label zone=east "$@" $target </dev/null
 }
 
+wait_for bash -c 'exec 3<>/dev/tcp/10.9.8.2/22'
 echo "stranger: $(add 2>&1 | grep -o 'Host key verification failed.*')"
 echo "10.9.8.2 $(cut -d' ' -f1,2 "$place/host-key.pub")" >/root/.ssh/known_hosts
-wait_for on_target true
-[ ! -s "$place/flags" ] || echo "refused: $(add 2>&1 | grep 'start-command')"
+echo "refused: $(add 2>&1 | grep 'start-command')"
 
 # The package is made of what is installed here.
-echo "added: $(eval "add $(cat "$place/flags")" 2>/run/progress | tail -n 1)"
+echo "added: $(add --start-command start-swarmd 2>/run/progress | tail -n 1)"
 echo "progress: $(tr '\n' '|' </run/progress)"
-echo "again: $(eval "add $(cat "$place/flags")" 2>&1 | tail -n 1)"
+echo "again: $(add --start-command start-swarmd 2>&1 | tail -n 1)"
 echo "nodes: $(swarm node ls --quiet | wc -l)"
 echo "label: $(swarm node inspect --format '{{.Spec.Labels.zone}}' two)"
 echo "version: $(on_target swarm --version)"
-echo "units: $(on_target systemctl is-active skep.socket skep.service 2>/dev/null | tr '\n' ' ')"
 
 echo "removed: $(swarm node rm --uninstall --purge --identity "$place/key" two $target 2>/run/progress | tail -n 1)"
 echo "removal: $(tr '\n' '|' </run/progress)"

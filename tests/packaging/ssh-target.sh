@@ -8,4 +8,10 @@ cat >/usr/local/bin/start-swarmd <<'END'
 setsid swarmd --cgroup-parent=/skep-two >/run/log 2>&1 &
 END
 chmod 755 /usr/local/bin/start-swarmd
-exec sh "$1/sshd.sh" "$1"
+
+# A real sshd that takes the key of the test only, and nothing from this machine's configuration.
+# An account without a password that was never locked, as on images for servers.
+usermod --password '*' root
+mkdir -p /run/sshd
+exec /usr/sbin/sshd -D -e -f /dev/null -h "$1/host-key" -o ListenAddress=10.9.8.2 -o PidFile=none \
+  -o StrictModes=no -o "AuthorizedKeysFile=$1/key.pub"

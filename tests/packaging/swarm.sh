@@ -1,11 +1,16 @@
 set -e
 
-# Waits for up to 20 seconds until a command succeeds.
+# Waits until a command succeeds. Fails after at least two minutes.
 wait_for() {
-  tries=100
-  until "$@" >/dev/null 2>&1 || [ "$tries" = 0 ]; do
-    sleep 0.2
+  tries=600
+  until "$@" >/dev/null 2>&1; do
     tries=$((tries - 1))
+    if [ "$tries" = 0 ]; then
+      echo "timed out waiting for: $*" >&2
+      cat /run/log >&2
+      return 1
+    fi
+    sleep 0.2
   done
 }
 
@@ -33,7 +38,7 @@ run_swarm() {
     curl --silent --show-error --unix-socket /run/skep/docker.sock --request POST \
       --header 'content-type: application/x-tar' --data-binary @- \
       'http://localhost/images/create?fromSrc=-&repo=sample' >/run/import
-  timeout 30 swarm service create --name web --replicas 2 sample:latest /bin/sleep 1000 >/run/create 2>&1 ||
+  timeout 120 swarm service create --name web --replicas 2 sample:latest /bin/sleep 1000 >/run/create 2>&1 ||
     cat /run/import /run/create
   echo "service: $(swarm service ls | grep web)"
   wait_for has_database
