@@ -25,6 +25,8 @@ export interface KernelFollowerOptions {
   readonly plan: () => NetworkPlan;
   /** Told what each look at the kernel saw, before the plan is made. */
   readonly onLook: (observation: Observation) => void;
+  /** Called after each successful pass, including retries. */
+  readonly onFollowed: () => void;
   readonly shortcuts: Shortcuts;
   readonly monotonicMs: () => number;
 }
@@ -155,6 +157,7 @@ export class KernelFollower {
       }
       this.#retries = 0;
       this.#schedule(LOOK_EVERY_MS);
+      this.#options.onFollowed();
     } catch (error) {
       this.stats.failures += 1;
       this.stats.problems = [...plan.problems, errorMessage(error)];

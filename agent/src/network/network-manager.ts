@@ -101,6 +101,7 @@ export class NetworkManager implements NetworkApi {
       onLook: (observation) => {
         this.#onLook(observation);
       },
+      onFollowed: () => void this.#flows.resume(),
     });
     this.#dns = new DnsServer(
       {
@@ -148,9 +149,7 @@ export class NetworkManager implements NetworkApi {
     }
     if (this.#isAdopted) {
       this.#observeUnderlay(state.self.dataPathAddr);
-      await this.#follower.follow();
-      // Only now: before the kernel knows where new flows go, the next packet would take the old way again.
-      await this.#flows.follow(state);
+      await this.#flows.follow(state, this.#follower.follow());
     }
   }
 

@@ -20,6 +20,8 @@ export class FlowFollower {
   #targets: FlowTargets = new Map();
   /** Empty at startup: after a reboot, flows may be older than the rules. */
   #udpPorts: ReadonlySet<number> = new Set();
+  /** A state whose rules the kernel has rejected so far. */
+  #postponed: ClusterNetworkState | undefined;
 
   constructor(logger: Logger) {
     this.#logger = logger;
@@ -29,9 +31,34 @@ export class FlowFollower {
   begin(state: ClusterNetworkState | undefined): void {
     this.#targets = state === undefined ? new Map() : flowTargets(state);
     this.#udpPorts = new Set();
+    this.#postponed = undefined;
   }
 
-  async follow(state: ClusterNetworkState): Promise<void> {
+  /**
+   * Deletes the stale entries once the rules of `state` are applied. Before that, the next packet would recreate them.
+   * Rejects when `applied` does; the deletion then waits for {@link resume}.
+   */
+  async follow(state: ClusterNetworkState, applied: Promise<void>): Promise<void> {
+    this.#postponed = undefined;
+    try {
+      await applied;
+    } catch (error) {
+      this.#postponed = state;
+      throw error;
+    }
+    await this.#deleteStale(state);
+  }
+
+  /** Performs a postponed deletion. Call it when the kernel has accepted the rules. */
+  async resume(): Promise<void> {
+    const state = this.#postponed;
+    this.#postponed = undefined;
+    if (state !== undefined) {
+      await this.#deleteStale(state);
+    }
+  }
+
+  async #deleteStale(state: ClusterNetworkState): Promise<void> {
     const targets = flowTargets(state);
     const stale = staleBetween(this.#targets, targets);
     this.#targets = targets;
