@@ -6,6 +6,7 @@ import {
   SESSION_PROTOCOL_VERSION,
   SHELL_SESSION_LEVEL,
   encodeFrame,
+  type AgentMessage,
   type ManagerMessage,
 } from '@skep/wire';
 import { pino } from 'pino';
@@ -73,8 +74,20 @@ class Leader {
   }
 }
 
-/** The connection of an agent that says hello, and what it is told. */
-function greet({ dispatcher }: Leader, level = 0, told: ManagerMessage[] = []): { isOpen: boolean } {
+/** Connects an agent that sends its hello, and collects the messages to it in `told`. */
+function greet(leader: Leader, level = 0, told: ManagerMessage[] = []): { isOpen: boolean } {
+  return connect(
+    leader,
+    { t: 'hello', v: SESSION_PROTOCOL_VERSION, description: descriptionOf(level) },
+    told,
+  );
+}
+
+function connect(
+  { dispatcher }: Leader,
+  first: AgentMessage,
+  told: ManagerMessage[] = [],
+): { isOpen: boolean } {
   const channel = {
     id: 1,
     path: '/session',
@@ -88,8 +101,7 @@ function greet({ dispatcher }: Leader, level = 0, told: ManagerMessage[] = []): 
     },
     onDrain: () => undefined,
     onFrame: (callback: (frame: Uint8Array) => void) => {
-      const description = descriptionOf(level);
-      callback(encodeFrame({ t: 'hello', v: SESSION_PROTOCOL_VERSION, description }));
+      callback(encodeFrame(first));
     },
     pause: () => undefined,
     resume: () => undefined,
@@ -117,6 +129,34 @@ describe('a node whose agent was restarted', () => {
     await leader.tell();
     expect(leader.state).toBe('ready');
     leader.pass(10_000);
+    expect(leader.state).toBe('down');
+  });
+});
+
+describe('after an election', () => {
+  test('a node that does not connect is down after 2.5 seconds', () => {
+    const leader = new Leader();
+    leader.pass(2_800);
+    expect(leader.state).toBe('down');
+  });
+
+  test('a node that has connected has three heartbeats to open its session', () => {
+    const leader = new Leader();
+    leader.pass(2_000);
+    connect(leader, { t: 'whoLeads' });
+    leader.pass(2_800);
+    expect(leader.state).toBe('ready');
+    leader.pass(600);
+    expect(leader.state).toBe('down');
+  });
+
+  test('a node that keeps connecting without opening a session is down after 15 seconds', () => {
+    const leader = new Leader();
+    for (let seconds = 0; seconds < 16; seconds += 1) {
+      expect(leader.state).toBe('ready');
+      connect(leader, { t: 'whoLeads' });
+      leader.pass(1_000);
+    }
     expect(leader.state).toBe('down');
   });
 });

@@ -181,6 +181,9 @@ export class Dispatcher {
       channel.close(1008, 'a node certificate is needed');
       return;
     }
+    if (this.#isLeading) {
+      this.#liveness.connected(peer.nodeId, this.#ports.clock.monotonicMs(), this.#ports.view(silenceMs));
+    }
     let session: AgentSession | undefined;
     let isGreeting = false;
     const meet = (frame: Uint8Array): void => {

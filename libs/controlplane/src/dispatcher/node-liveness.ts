@@ -66,12 +66,26 @@ export class NodeLiveness {
     this.#nodes.set(nodeId, { lastSeenMs: nowMs, graceMs, isAwaited: true, epoch });
   }
 
+  /**
+   * Records a connection from a node that has no session with this leader yet. The node is alive, so it gets `graceMs` to open
+   * the session: after an election all nodes reconnect at once, which is slow on busy hosts.
+   */
+  connected(nodeId: string, nowMs: number, graceMs: number): void {
+    const watched = this.#nodes.get(nodeId);
+    if (watched !== undefined) {
+      this.#awaitUntil(watched, nowMs + graceMs);
+    }
+  }
+
   #extendAwaited(nowMs: number): void {
-    const end = Math.min(nowMs + NEXT_RETURN_MS, this.#awaitEndMs);
     for (const watched of this.#nodes.values()) {
-      if (watched.isAwaited && watched.lastSeenMs + watched.graceMs < end) {
-        watched.graceMs = end - watched.lastSeenMs;
-      }
+      this.#awaitUntil(watched, nowMs + NEXT_RETURN_MS);
+    }
+  }
+
+  #awaitUntil(watched: Watched, untilMs: number): void {
+    if (watched.isAwaited) {
+      watched.graceMs = Math.max(watched.graceMs, Math.min(untilMs, this.#awaitEndMs) - watched.lastSeenMs);
     }
   }
 
