@@ -51,7 +51,7 @@ async function cacheKey(options: readonly string[]): Promise<string> {
   const list = ['git', 'ls-files', '-z', '--cached', '--others', '--exclude-standard', '--', ...SOURCES];
   const sources = (await must(list, { cwd: ROOT })).split('\0').filter((path) => path !== '');
   const hash = createHash('sha256').update(options.join(' '));
-  for (const path of [...sources, ...BUILD_OUTPUTS]) {
+  for (const path of [...sources.toSorted(), ...BUILD_OUTPUTS]) {
     const stat = statSync(join(ROOT, path), { throwIfNoEntry: false });
     hash.update(JSON.stringify([path, stat?.size, stat?.mtimeMs]));
   }
