@@ -1,4 +1,4 @@
-import { spawnSync } from 'node:child_process';
+import { spawnSync, type StdioOptions } from 'node:child_process';
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -7,7 +7,7 @@ import { fileURLToPath } from 'node:url';
 const CACHE = fileURLToPath(new URL('../../.cache/debian-clients', import.meta.url));
 const KEYRING = '/usr/share/keyrings/debian-archive-keyring.gpg';
 const PLUGINS = 'usr/libexec/docker/cli-plugins';
-const FETCH_TIMEOUT_MS = 120_000;
+const FETCH_TIMEOUT_MS = 300_000;
 
 interface DebianClient {
   readonly suite: string;
@@ -53,18 +53,25 @@ const CLIENTS = {
   },
 } satisfies Readonly<Record<string, DebianClient>>;
 
+type ClientName = keyof typeof CLIENTS;
+
 /**
  * The path of a client out of Debian's packages, or undefined where it cannot be had. Packages are unpacked beside the
  * system and not installed: some would start a daemon of their own, and several versions serve side by side.
  */
-export function findDebianClient(name: keyof typeof CLIENTS): string | undefined {
+export function findDebianClient(name: ClientName): string | undefined {
   const client: DebianClient = CLIENTS[name];
-  const folder = join(CACHE, name);
-  const program = join(folder, client.program);
-  if (!existsSync(program)) {
-    fetchPackage(client, folder);
-  }
+  const program = join(CACHE, name, client.program);
+  fetchMissing([name]);
   return hasVersion(program, client.version) ? program : undefined;
+}
+
+/** Fetches every client that the tests use, and returns the names of those that are not available. */
+export function provideClients(): readonly string[] {
+  const hasOwnDocker = hasVersion('docker', CLIENTS.docker.version);
+  const names = (Object.keys(CLIENTS) as ClientName[]).filter((name) => name !== 'docker' || !hasOwnDocker);
+  fetchMissing(names);
+  return names.filter((name) => findDebianClient(name) === undefined);
 }
 
 /** The docker CLI of today: the machine's own unless that is older. */
@@ -79,32 +86,61 @@ function hasVersion(program: string, version: RegExp): boolean {
   return answer.status === 0 && version.test(answer.stdout);
 }
 
-/** Unpacks beside and renames, so that a broken transfer leaves no half of a package. */
-function fetchPackage(client: DebianClient, target: string): void {
+/** Downloads the package lists once, and then the clients that are not in the cache. */
+function fetchMissing(names: readonly ClientName[]): void {
+  const missing = names.filter((name) => !existsSync(join(CACHE, name, CLIENTS[name].program)));
+  if (missing.length === 0) {
+    return;
+  }
   mkdirSync(CACHE, { recursive: true });
   const folder = mkdtempSync(join(CACHE, 'fetch-'));
   try {
     mkdirSync(join(folder, 'lists', 'partial'), { recursive: true });
     mkdirSync(join(folder, 'cache', 'archives', 'partial'), { recursive: true });
-    const sources = debianMirrors().map((uri) => `deb [signed-by=${KEYRING}] ${uri} ${client.suite} main\n`);
+    const suites = [...new Set(missing.map((name) => CLIENTS[name].suite))];
+    const sources = debianMirrors().flatMap((uri) =>
+      suites.map((suite) => `deb [signed-by=${KEYRING}] ${uri} ${suite} main\n`),
+    );
     writeFileSync(join(folder, 'sources.list'), sources.join(''));
     const options = [
       `Dir::Etc::sourcelist=${folder}/sources.list`,
       'Dir::Etc::sourceparts=/dev/null',
       `Dir::State::Lists=${folder}/lists`,
       `Dir::Cache=${folder}/cache`,
+      // Container images turn these around to save space. Every call would then unpack and parse the lists again.
+      'Dir::Cache::pkgcache=pkgcache.bin',
+      'Acquire::GzipIndexes=false',
       'Acquire::Languages=none',
       'APT::Sandbox::User=root',
     ].flatMap((option) => ['-o', option]);
-    for (const action of [['update'], ['download', client.package]]) {
-      spawnSync('apt-get', ['-qq', ...options, ...action], { cwd: folder, timeout: FETCH_TIMEOUT_MS });
-    }
-    const archive = readdirSync(folder).find((name) => name.endsWith('.deb'));
-    if (archive !== undefined && spawnSync('dpkg', ['-x', archive, 'tree'], { cwd: folder }).status === 0) {
-      renameSync(join(folder, 'tree'), target);
+    const apt = (cwd: string, ...action: readonly string[]): void => {
+      const stdio: StdioOptions = ['ignore', 'ignore', 'inherit'];
+      spawnSync('apt-get', ['-qq', ...options, ...action], { cwd, stdio, timeout: FETCH_TIMEOUT_MS });
+    };
+    apt(folder, 'update');
+    for (const name of missing) {
+      const download = join(folder, name);
+      mkdirSync(download);
+      apt(download, 'download', `${CLIENTS[name].package}/${CLIENTS[name].suite}`);
+      unpack(download, join(CACHE, name));
     }
   } finally {
     rmSync(folder, { recursive: true, force: true });
+  }
+}
+
+/** Unpacks the package in `folder` and renames the result, so that a broken transfer leaves no partial client. */
+function unpack(folder: string, target: string): void {
+  const archive = readdirSync(folder).find((name) => name.endsWith('.deb'));
+  if (archive !== undefined && spawnSync('dpkg', ['-x', archive, 'tree'], { cwd: folder }).status === 0) {
+    try {
+      renameSync(join(folder, 'tree'), target);
+    } catch (error) {
+      // Another test process may have fetched the same client meanwhile.
+      if (!existsSync(target)) {
+        throw error;
+      }
+    }
   }
 }
 

@@ -148,7 +148,8 @@ export class Host {
     }
     await waitUntil(
       `swarmd on ${this.paths.name}`,
-      async () => this.agent !== undefined && (await accepts(this.paths.apiSocket)),
+      // The socket first: finding the process reads all of /proc.
+      async () => (await accepts(this.paths.apiSocket)) && this.agent !== undefined,
       // All hosts of a lab start at once, beside those of another.
       { timeoutMs: 60_000 },
     ).catch((error: unknown) => {
@@ -172,13 +173,10 @@ export class Host {
       return undefined;
     }
     const inner = readFileSync(pidFile, 'utf8').trim().split(/\s/)[0];
-    for (const pid of descendantsOf(this.#init.pid)) {
-      const record = recordProcess(pid);
-      if (innerPid(pid) === inner && isAlive(record)) {
-        return record;
-      }
-    }
-    return undefined;
+    return descendantsOf(this.#init.pid)
+      .filter((pid) => innerPid(pid) === inner)
+      .map(recordProcess)
+      .find(isAlive);
   }
 
   async killAgent(): Promise<void> {
