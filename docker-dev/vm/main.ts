@@ -55,7 +55,7 @@ async function runTests(options: VmOptions, signal: AbortSignal): Promise<TestOu
       );
       say(lastLines(bootLog));
     }
-    return outcome ?? { exitCode: 1, passed: 0, failed: 1 };
+    return outcome ?? { exitCode: 1, passed: 0, failed: 1, skipped: 0 };
   } finally {
     rmSync(scratch, { recursive: true, force: true });
   }
@@ -88,8 +88,8 @@ async function main(): Promise<number> {
     });
   }
   try {
-    const { exitCode, passed, failed } = await runTests(options.value, interruption.signal);
-    say(`${String(passed)} passed, ${String(failed)} failed`);
+    const { exitCode, passed, failed, skipped } = await runTests(options.value, interruption.signal);
+    say(`${String(passed)} passed, ${String(failed)} failed, ${String(skipped)} skipped`);
     return exitCode;
   } catch (error: unknown) {
     process.stderr.write(`vm: ${errorMessage(error)}\n`);

@@ -27,7 +27,7 @@ The first run builds the machine's disk from Debian packages (some minutes); it 
   --help         this text
 
 A test may go on after a reboot: see docker-dev/vm/guest-script.ts.
-The last line is "N passed, N failed"; the exit code is that of the tests. Ctrl-C ends the machine.`;
+The last line is "N passed, N failed, N skipped"; the exit code is that of the tests. Ctrl-C ends the machine.`;
 
 export type Accelerator = 'kvm' | 'tcg';
 

@@ -10,8 +10,8 @@ const report = (passed: number, failed: number, files: readonly object[] = []): 
   JSON.stringify({ numPassedTests: passed, numFailedTests: failed, testResults: files });
 
 test('counts what vitest has counted', () => {
-  expect(readReport(disk(`0\n${report(12, 0)}`))).toEqual({ exitCode: 0, passed: 12, failed: 0 });
-  expect(readReport(disk(`1\n${report(10, 2)}`))).toEqual({ exitCode: 1, passed: 10, failed: 2 });
+  expect(readReport(disk(`0\n${report(12, 0)}`))).toEqual({ exitCode: 0, passed: 12, failed: 0, skipped: 0 });
+  expect(readReport(disk(`1\n${report(10, 2)}`))).toEqual({ exitCode: 1, passed: 10, failed: 2, skipped: 0 });
 });
 
 test('adds up what was run before and after a reboot', () => {
@@ -19,6 +19,7 @@ test('adds up what was run before and after a reboot', () => {
     exitCode: 1,
     passed: 5,
     failed: 1,
+    skipped: 0,
   });
 });
 
@@ -29,11 +30,28 @@ test('a file that could not be loaded counts as one failure', () => {
 });
 
 test('a failure without a reason is a failure all the same', () => {
-  expect(readReport(disk(`1\n${report(3, 0)}`))).toEqual({ exitCode: 1, passed: 3, failed: 1 });
-  expect(readReport(disk('127\n'))).toEqual({ exitCode: 127, passed: 0, failed: 1 });
+  expect(readReport(disk(`1\n${report(3, 0)}`))).toEqual({ exitCode: 1, passed: 3, failed: 1, skipped: 0 });
+  expect(readReport(disk('127\n'))).toEqual({ exitCode: 127, passed: 0, failed: 1, skipped: 0 });
 });
 
 test('a machine that never wrote has no report', () => {
   expect(readReport(Buffer.alloc(1000))).toBeUndefined();
   expect(readReport(disk('half a line'))).toBeUndefined();
+});
+
+test('a test counts as skipped only if it ran in no boot', () => {
+  const boot = (before: string, after: string): string =>
+    report(1, 0, [
+      {
+        name: 'reboot.itest.ts',
+        status: 'passed',
+        assertionResults: [
+          { fullName: 'before', status: before },
+          { fullName: 'after', status: after },
+          { fullName: 'never', status: 'skipped' },
+        ],
+      },
+    ]);
+  const boots = `${boot('passed', 'skipped')}\n${boot('skipped', 'passed')}`;
+  expect(readReport(disk(`0\n${boots}`))).toMatchObject({ passed: 2, skipped: 1 });
 });

@@ -5,12 +5,18 @@ export interface TestOutcome {
   readonly exitCode: number;
   readonly passed: number;
   readonly failed: number;
+  /** Tests that ran in none of the boots. */
+  readonly skipped: number;
 }
 
 interface VitestReport {
   readonly numPassedTests: number;
   readonly numFailedTests: number;
-  readonly testResults: readonly { readonly status: string; readonly assertionResults: readonly unknown[] }[];
+  readonly testResults: readonly {
+    readonly name: string;
+    readonly status: string;
+    readonly assertionResults: readonly { readonly fullName: string; readonly status: string }[];
+  }[];
 }
 
 /**
@@ -31,7 +37,23 @@ export function readReport(disk: Buffer): TestOutcome | undefined {
   const reports = lines.map(parseReport);
   const passed = reports.reduce((sum, { numPassedTests }) => sum + numPassedTests, 0);
   const failed = reports.reduce((sum, report) => sum + failuresIn(report), 0);
-  return { exitCode, passed, failed: failed === 0 && exitCode !== 0 ? 1 : failed };
+  return {
+    exitCode,
+    passed,
+    failed: failed === 0 && exitCode !== 0 ? 1 : failed,
+    skipped: countSkipped(reports),
+  };
+}
+
+/** A file that continues after a reboot skips one part of its tests in each boot. */
+function countSkipped(reports: readonly VitestReport[]): number {
+  const tests = reports
+    .flatMap(({ testResults }) => testResults)
+    .flatMap(({ name, assertionResults }) =>
+      assertionResults.map(({ fullName, status }) => ({ id: `${name} ${fullName}`, status })),
+    );
+  const byTest = Map.groupBy(tests, ({ id }) => id);
+  return [...byTest.values()].filter((runs) => runs.every(({ status }) => status === 'skipped')).length;
 }
 
 /** A file that could not be loaded has no tests that could fail. */
