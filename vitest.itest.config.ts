@@ -1,4 +1,15 @@
 import { defineConfig } from 'vitest/config';
+import { BaseSequencer, type TestSpecification } from 'vitest/node';
+
+/** Runs files in the order of SKEP_TEST_FILES, where `npm test` has set it: files that share a lab rely on that. */
+class ListedOrder extends BaseSequencer {
+  override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
+    const order = JSON.parse(process.env['SKEP_TEST_FILES'] ?? '[]') as string[];
+    return (await super.sort(files)).toSorted(
+      (a, b) => order.indexOf(a.moduleId) - order.indexOf(b.moduleId),
+    );
+  }
+}
 
 /** Tests against the real kernel, runtime, registry and database, one file at a time. Needs root. */
 export default defineConfig({
@@ -12,6 +23,7 @@ export default defineConfig({
     ],
     exclude: ['**/node_modules/**', '**/dist/**'],
     fileParallelism: false,
+    sequence: { sequencer: ListedOrder },
     testTimeout: 120_000,
     hookTimeout: 180_000,
   },

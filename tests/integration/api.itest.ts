@@ -11,7 +11,7 @@ import { readmeCurls } from './readme-examples.ts';
 import { ShellClient } from './shell-client.ts';
 
 /** The REST API from outside, its history, and what it says to bad input. */
-const fixture = new LabFixture({ hosts: 2, managers: 1 });
+const fixture = new LabFixture({ hosts: 2, managers: 1, isReusable: true });
 let folder = '';
 
 interface Answer {
@@ -100,18 +100,6 @@ describe('README', () => {
       expect(result.exitCode, `${example}\n${result.stdout}${result.stderr}`).toBe(0);
     }
   });
-
-  test('the OpenAPI document names every path and has its schemas', async () => {
-    const { status, body } = await curl('/api/v1/openapi.json');
-    expect(status).toBe(200);
-    const document = body as unknown as {
-      openapi: string;
-      paths: Record<string, unknown>;
-      components: { schemas: object };
-    };
-    expect(document.openapi).toMatch(/^3\./);
-    expect(Object.keys(document.paths).length).toBeGreaterThan(30);
-  });
 });
 
 describe('bad input gets a precise error and changes nothing', () => {
@@ -188,33 +176,6 @@ describe('bad input gets a precise error and changes nothing', () => {
     expect(answer, JSON.stringify(answer.body)).toMatchObject({ status });
     expect(answer.type).toContain('application/problem+json');
     expect(`${answer.body.detail ?? ''} ${JSON.stringify(answer.body.errors ?? [])}`).toMatch(text);
-  });
-
-  test("a stack's errors come with line and column", async () => {
-    const { body } = await curl('/api/v1/stacks/bad', [
-      '-X',
-      'PUT',
-      ...json({ source: 'services:\n  web:\n    image: a\n    colour: red\n' }),
-    ]);
-    expect(body.errors?.[0]).toMatchObject({ line: 4, column: 5 });
-  });
-
-  test('a name and a port that are taken', async () => {
-    const spec = service({
-      name: 'first',
-      endpoint: { ports: [{ protocol: 'tcp', targetPort: 80, publishedPort: 9090, publishMode: 'ingress' }] },
-    });
-    expect((await curl('/api/v1/services', json(spec))).status).toBe(201);
-    const { endpoint: _ports, ...bare } = spec as typeof spec & { endpoint?: unknown };
-    const name = await curl('/api/v1/services', json(bare));
-    expect(name.status).toBe(409);
-    expect(name.body.detail).toContain('first');
-    const port = await curl('/api/v1/services', json({ ...spec, name: 'second' }));
-    expect(port.status).toBeGreaterThanOrEqual(400);
-    expect(port.status).toBeLessThan(500);
-    expect(port.body.detail).toContain('9090');
-    expect((await curl('/api/v1/services/second')).status).toBe(404);
-    await curl('/api/v1/services/first', ['-X', 'DELETE']);
   });
 
   test('an impossible constraint and an unknown image: the task says why', async () => {

@@ -2,17 +2,18 @@ import { readFileSync } from 'node:fs';
 import { request } from 'node:http';
 import { setTimeout as delay } from 'node:timers/promises';
 
+import { testSize } from '@skep/kernel/testing';
 import { callSocket, mustCall, waitUntil } from '@skep/lab';
 import { buildArchive, buildImage } from '@skep/oci';
 import { expect, test } from 'vitest';
 
 import { LabFixture } from './lab-fixture.ts';
 
-/** SKEP_BIG_LISTS_SECONDS=300 is the whole measure: 100,000 tasks and 500 MB instead of a fifth of each. */
-const SECONDS = Number(process.env['SKEP_BIG_LISTS_SECONDS'] ?? 25);
-const IS_WHOLE = SECONDS >= 300;
-const TASKS = IS_WHOLE ? 100_000 : 20_000;
-const IMAGE_BYTES = IS_WHOLE ? 500e6 : 100e6;
+/** SKEP_BIG_LISTS_SECONDS=300 selects the largest size. */
+const SECONDS = Number(process.env['SKEP_BIG_LISTS_SECONDS'] ?? testSize({ gate: 8, soak: 25 }));
+const IS_LARGEST = SECONDS >= 300;
+const TASKS = IS_LARGEST ? 100_000 : testSize({ gate: 4000, soak: 20_000 });
+const IMAGE_BYTES = IS_LARGEST ? 500e6 : testSize({ gate: 20e6, soak: 100e6 });
 const CLIENTS = 50;
 const HOSTS = ['h1', 'h2', 'h3'];
 
@@ -41,7 +42,8 @@ interface Tally {
 async function runClient(host: string, endMs: number, tally: Tally): Promise<void> {
   let cursor: string | undefined;
   let count = 0;
-  while (performance.now() < endMs) {
+  // However slow the machine is, one list has to be completed.
+  while (performance.now() < endMs || tally.lists + tally.failures.length === 0) {
     const query = cursor === undefined ? '' : `?cursor=${cursor}`;
     const answer = await callSocket(socketOf(host), { method: 'GET', path: `/api/v1/tasks${query}` }).catch(
       (error: unknown) => ({ status: 0, body: String(error) }),

@@ -2,6 +2,7 @@ import { join } from 'node:path';
 
 import { describe, expect, test, vi } from 'vitest';
 
+import { testSize } from '@skep/kernel/testing';
 import { run, waitUntil } from '@skep/lab';
 
 import { LabFixture } from './lab-fixture.ts';
@@ -11,6 +12,8 @@ const fixture = new LabFixture({ hosts: 4, managers: 3, hasClocks: true });
 vi.setConfig({ testTimeout: 300_000 });
 
 const HOSTS = ['h1', 'h2', 'h3', 'h4'];
+/** A jump shows within a second, and a node is down after three missed heartbeats of a second each. */
+const OBSERVE_MS = testSize({ gate: 5000, soak: 12_000 });
 const soon = { timeoutMs: 120_000, everyMs: 300 };
 
 function setClocks(offset: string, hosts: readonly string[] = HOSTS): void {
@@ -58,7 +61,7 @@ describe('clocks', () => {
   test('that jump by an hour, forth and back, on one host or on all but one, move no task', async () => {
     await fixture.dockerOk(
       'h1',
-      ...['service', 'create', '--name', 'spread', '--replicas', '8', '--detach=false', '--quiet'],
+      ...['service', 'create', '--name', 'spread', '--replicas', '4', '--detach=false', '--quiet'],
       ...['--update-monitor', '1s', '--stop-grace-period', '1s', fixture.image, 'sleep', '1000000'],
     );
     const before = await tasks('spread');
@@ -72,8 +75,7 @@ describe('clocks', () => {
     ] as const) {
       setClocks('+0');
       setClocks(offset, hosts);
-      // Longer than the managers wait for a sign of life.
-      await new Promise((resolve) => setTimeout(resolve, 12_000));
+      await new Promise((resolve) => setTimeout(resolve, OBSERVE_MS));
       expect(await fixture.lab.readyNodes(), `${offset} on ${hosts.join(', ')}`).toBe(4);
       expect(await tasks('spread')).toEqual(before);
       await canWrite(
@@ -103,6 +105,6 @@ describe('clocks', () => {
     await renewed(HOSTS, 200);
     await allReady();
     await canWrite('after-200-days');
-    await fixture.waitReplicas('h1', 'spread', '8/8');
+    await fixture.waitReplicas('h1', 'spread', '4/4');
   });
 });

@@ -20,7 +20,7 @@ interface InspectedService {
 }
 
 /** The unmodified docker CLI against a manager of a real four-host swarm. */
-const fixture = new LabFixture({ hosts: 4, managers: 3 });
+const fixture = new LabFixture({ hosts: 4, managers: 3, isReusable: true });
 const docker = (...args: string[]) => fixture.dockerOk('h1', ...args);
 
 async function noContainersLeft(): Promise<void> {
@@ -65,7 +65,7 @@ describe('docker CLI: the cluster', () => {
 });
 
 describe('docker CLI: a service', () => {
-  test('is created with everything the issue names, and runs', async () => {
+  test('is created with a network, a port, a constraint, a volume and a limit, and runs', async () => {
     await docker('network', 'create', '-d', 'overlay', 'front');
     await docker(
       `service create --stop-grace-period 1s --detach=false --quiet --name web --replicas 6
@@ -112,6 +112,16 @@ describe('docker CLI: a service', () => {
     await docker('service update --quiet --detach=false --image', fixture.image, '--force', 'web');
     await docker('service', 'rollback', '--quiet', '--detach=false', 'web');
     await fixture.waitReplicas('h1', 'web', '3/3');
+  });
+
+  test('rolls back a change of replicas alone, which replaces no task', async () => {
+    const running = async () =>
+      (await docker('service ps --quiet --filter desired-state=running web')).split('\n');
+    await docker('service scale web=4');
+    expect(await running()).toHaveLength(4);
+    await docker('service rollback --quiet web');
+    expect(await running()).toHaveLength(3);
+    expect(await docker('service inspect --pretty web')).toMatch(/State:\s+rollback_completed/);
   });
 
   test('its logs come from every host', async () => {
@@ -171,6 +181,8 @@ describe('docker CLI: a stack', () => {
         '  app:',
         `    image: ${fixture.image}`,
         '    command: ["sh", "-c", "cat /run/secrets/key /site.conf; exec sleep 1000"]',
+        '    user: "1000"',
+        '    stop_grace_period: 1s',
         '    networks: [back]',
         '    secrets: [key]',
         '    configs: [{source: site, target: /site.conf}]',
@@ -181,15 +193,27 @@ describe('docker CLI: a stack', () => {
         '',
       ].join('\n'),
     );
+    const deploy = ['stack', 'deploy', '--compose-file', join(folder, 'stack.yml'), 'demo'];
     try {
-      await docker('stack', 'deploy', '--compose-file', join(folder, 'stack.yml'), 'demo');
+      await docker(...deploy);
       await fixture.waitReplicas('h1', 'demo_app', '2/2');
       expect(await docker('stack', 'services', 'demo', '--format', '{{.Name}} {{.Replicas}}')).toBe(
         'demo_app 2/2',
       );
       expect((await docker('stack', 'ps', 'demo', '--format', '{{.Name}}')).split('\n')).toHaveLength(2);
       expect(await docker('service', 'logs', '--raw', 'demo_app')).toContain('s3crets3cret');
+      expect(await docker('stack ls --format', '{{.Name}} {{.Services}}')).toBe('demo 1');
+      expect(await docker('secret inspect --pretty demo_key')).not.toContain('s3cret');
+      expect(await docker('config inspect --pretty demo_site')).toMatch(/Data:\ns3cret/);
+      const labelled = 'config ls --filter label=com.docker.stack.namespace=demo --format {{.Name}}';
+      expect(await docker(labelled)).toBe('demo_site');
+      const inUse = await fixture.docker('h1', 'secret rm demo_key');
+      expect(inUse.stderr).toContain('is in use by the following service: demo_app');
+      await docker(...deploy);
+      writeFileSync(join(folder, 'key.txt'), 'changed');
+      expect((await fixture.docker('h1', ...deploy)).stderr).toContain('only updates to Labels are allowed');
       await docker('stack', 'rm', 'demo');
+      expect(await docker('stack ls --format {{.Name}}')).toBe('');
       await waitUntil(
         'the stack is gone',
         async () => (await docker('network', 'ls', '--filter', 'name=demo_back', '--quiet')) === '',

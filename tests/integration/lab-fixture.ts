@@ -1,9 +1,10 @@
 import { commandWords } from '@skep/kernel/testing';
 import { afterAll, afterEach, beforeAll, expect } from 'vitest';
 
-import { Lab, callSocket, run, waitUntil, type CommandResult, type LabReport } from '@skep/lab';
+import { callSocket, run, waitUntil, type CommandResult, type Lab, type LabReport } from '@skep/lab';
 
 import { troubleOf } from './lab-trouble.ts';
+import { acquireLab, hasNextFile, releaseLab } from './shared-lab.ts';
 
 /** Another name lets two runs stand side by side on one machine. */
 export const LAB_NAME = process.env['SKEP_LAB'] ?? 'test';
@@ -18,27 +19,40 @@ export interface LabSize {
   /** The hosts are in no swarm yet. */
   readonly isBare?: boolean;
   readonly hasClocks?: boolean;
+  /** The tests leave every host running and in its role, so the next file of the job can use the lab. */
+  readonly isReusable?: boolean;
 }
 
-/** A lab for the tests of one file: up before the first, down after the last, and nothing may be left. */
+/** A lab for the tests of one file: up before the first test, and passed on or removed without leftovers after the last. */
 export class LabFixture {
   #lab: Lab | undefined;
   #report: LabReport | undefined;
 
-  constructor({ isBare = false, ...size }: LabSize) {
+  constructor({ hosts, managers, isBare = false, hasClocks = false, isReusable = false }: LabSize) {
+    const options = { hosts, managers, isBare, hasClocks };
+    // Unknown until a test has run: after a failed `beforeAll` none does.
+    let hasPassed: boolean | undefined;
+    let file = '';
     beforeAll(async () => {
-      this.#lab = await Lab.up({ ...size, isBare }, LAB_NAME);
+      this.#lab = await acquireLab(options, LAB_NAME);
       this.#report = await this.#lab.status();
     }, 180_000);
     afterEach(async ({ task }) => {
-      if (task.result?.state === 'fail' && this.#lab !== undefined) {
+      const hasFailed = task.result?.state === 'fail';
+      hasPassed = hasPassed !== false && !hasFailed;
+      file = task.file.filepath;
+      if (hasFailed && this.#lab !== undefined) {
         process.stderr.write(`after "${task.name}":\n${await troubleOf(this.#lab)}\n`);
       }
     }, 60_000);
     afterAll(async () => {
+      if (isReusable && hasPassed === true && hasNextFile(file)) {
+        await releaseLab(this.lab, options);
+        return;
+      }
       await this.#lab?.down();
       expect((await this.#lab?.leftovers()) ?? []).toEqual([]);
-    }, 120_000);
+    }, 180_000);
   }
 
   get lab(): Lab {

@@ -3,6 +3,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { expect, test } from 'vitest';
 
 import { Prng } from '@skep/kernel';
+import { testSize } from '@skep/kernel/testing';
 import { mustCall, waitUntil } from '@skep/lab';
 
 import { byKey, check } from '../linearizability/checker.ts';
@@ -11,22 +12,39 @@ import { registerModel, type RegisterInput } from '../linearizability/register.t
 import { settle } from '../linearizability/settle.ts';
 import { LabFixture } from './lab-fixture.ts';
 
-/** SKEP_LINEARIZABILITY_SECONDS=1800 makes it longer; SKEP_SEED repeats the choices of a run. */
-const SECONDS = Number(process.env['SKEP_LINEARIZABILITY_SECONDS'] ?? 60);
+/** Each round injects every kind of fault once. Rounds repeat for SKEP_LINEARIZABILITY_SECONDS; SKEP_SEED repeats a run. */
+const SECONDS = Number(process.env['SKEP_LINEARIZABILITY_SECONDS'] ?? testSize({ gate: 0, soak: 120 }));
+const FAULTS = ['crash', 'pause', 'partition', 'kill-manager', 'kill-agent'] as const;
+/** A fault lasts longer than an election takes, and at most this much longer. */
+const EXTRA_HOLD_MS = testSize({ gate: 1000, soak: 4000 });
+/** Between two operations of a client. */
+const PAUSE_MS = testSize({ gate: 40, soak: 0 });
 const SEED = BigInt(process.env['SKEP_SEED'] ?? Date.now());
 const HOSTS = ['h1', 'h2', 'h3'];
 const KEYS = ['register-0', 'register-1', 'register-2', 'register-3'];
 const CLIENTS = 6;
 
-const fixture = new LabFixture({ hosts: 3, managers: 3 });
+const fixture = new LabFixture({ hosts: 4, managers: 3, isReusable: true });
 const socketOf = (host: string): string => fixture.lab.host(host).paths.apiSocket;
 const pick = <T>(random: Prng, items: readonly T[]): T => items[random.nextInt(items.length)] as T;
 
-/** One fault, held for a while and taken back. */
-async function fault(random: Prng): Promise<string> {
-  const victim = pick(random, HOSTS);
-  const holdMs = 1000 + random.nextInt(4000);
-  const kind = pick(random, ['crash', 'pause', 'partition', 'kill-manager', 'kill-agent'] as const);
+async function findLeader(): Promise<string | undefined> {
+  for (const host of HOSTS) {
+    const raft = await mustCall(socketOf(host), { method: 'GET', path: '/api/v1/cluster/raft' }).catch(
+      () => ({}),
+    );
+    if ((raft as { isLeader?: boolean }).isLeader === true) {
+      return host;
+    }
+  }
+  return undefined;
+}
+
+/** Injects one fault, holds it for a while and ends it. */
+async function fault(random: Prng, kind: (typeof FAULTS)[number], hitsLeader: boolean): Promise<string> {
+  const drawn = pick(random, HOSTS);
+  const victim = (hitsLeader ? await findLeader() : undefined) ?? drawn;
+  const holdMs = 1000 + random.nextInt(EXTRA_HOLD_MS);
   const { lab } = fixture;
   const host = lab.host(victim);
   switch (kind) {
@@ -43,7 +61,7 @@ async function fault(random: Prng): Promise<string> {
     case 'partition':
       await lab.switch.partition(
         [victim],
-        HOSTS.filter((name) => name !== victim),
+        lab.hosts.map(({ paths }) => paths.name).filter((name) => name !== victim),
       );
       await delay(holdMs);
       await lab.switch.heal();
@@ -76,13 +94,13 @@ function choose(random: Prng, value: string, lastVersion: number): RegisterInput
 /** A client of its own pace: it goes on with the version it saw last, which may be out of date by then. */
 async function runClient(
   id: number,
-  endMs: number,
+  isOver: () => boolean,
   record: (operation: RecordedOperation) => void,
 ): Promise<void> {
   const random = new Prng(SEED + BigInt(id) * 1_000_003n);
   const client = new RegisterClient(id);
   const versions = new Map<string, number>();
-  for (let count = 0; performance.now() < endMs; count += 1) {
+  for (let count = 0; !isOver(); count += 1) {
     const key = pick(random, KEYS);
     const input = choose(random, `${String(id)}-${String(count)}`, versions.get(key) ?? 0);
     const done = await client.run(socketOf(pick(random, HOSTS)), key, input);
@@ -91,16 +109,15 @@ async function runClient(
       if (done.output.kind === 'value' || done.output.kind === 'written') {
         versions.set(key, done.output.version);
       }
-    } else {
-      await delay(20);
     }
+    await delay(done === undefined ? Math.max(20, PAUSE_MS) : PAUSE_MS);
   }
 }
 
 test(
   'registers stay linearizable while hosts crash, stop and are cut off',
   async () => {
-    process.stdout.write(`linearizability: SKEP_SEED=${String(SEED)}, ${String(SECONDS)} s\n`);
+    process.stdout.write(`linearizability: SKEP_SEED=${String(SEED)}\n`);
     const initial = new Map<string, number>();
     for (const name of KEYS) {
       const made = (await mustCall(socketOf('h1'), {
@@ -113,22 +130,43 @@ test(
     const history: RecordedOperation[] = [];
     const faults: string[] = [];
     const endMs = performance.now() + SECONDS * 1000;
+    let isOver = false;
     const clients = Array.from({ length: CLIENTS }, (_, id) =>
-      runClient(id, endMs, (operation) => history.push(operation)),
+      runClient(
+        id,
+        () => isOver,
+        (operation) => history.push(operation),
+      ),
     );
+    const count = (op: string, kind: string): number =>
+      history.filter(({ input, output }) => input.op === op && output.kind === kind).length;
     const random = new Prng(SEED);
-    while (performance.now() < endMs - 10_000) {
-      faults.push(await fault(random));
-      // A majority must have agreed again before the next one: two faults at once would only stop everything.
-      await waitUntil(
-        'a read of the newest state',
-        async () =>
-          (await new RegisterClient(99).run(socketOf(pick(random, HOSTS)), KEYS[0] ?? '', { op: 'read' })) !==
-          undefined,
-        { timeoutMs: 60_000, everyMs: 100 },
-      );
+    try {
+      for (let round = 0; round === 0 || performance.now() < endMs; round += 1) {
+        const offset = random.nextInt(FAULTS.length);
+        for (const kind of [...FAULTS.slice(offset), ...FAULTS.slice(0, offset)]) {
+          // Stale reads and lost writes come from a deposed leader, so the first round always hits the leader.
+          faults.push(await fault(random, kind, round === 0));
+          // Two faults at once would only stop everything, and a history without successes proves nothing.
+          const [writes, swaps, reads] = [
+            count('write', 'written'),
+            count('cas', 'written'),
+            count('read', 'value'),
+          ];
+          await waitUntil(
+            'writes, compare-and-sets and reads succeed again',
+            () =>
+              count('write', 'written') > writes + 2 &&
+              count('cas', 'written') > swaps + 2 &&
+              count('read', 'value') > reads + 10,
+            { timeoutMs: 60_000, everyMs: 100 },
+          );
+        }
+      }
+    } finally {
+      isOver = true;
+      await Promise.all(clients);
     }
-    await Promise.all(clients);
 
     const kinds = new Map<string, number>();
     for (const { input, output } of history) {
@@ -145,11 +183,6 @@ test(
         isLinearizable: true,
       });
     }
-    // A run in which nothing happened proves nothing.
-    expect(kinds.get('write written') ?? 0).toBeGreaterThan(10);
-    expect(kinds.get('cas written') ?? 0).toBeGreaterThan(10);
-    expect(kinds.get('read value') ?? 0).toBeGreaterThan(50);
-    expect(faults.length).toBeGreaterThan(2);
   },
-  (SECONDS + 120) * 1000,
+  (SECONDS + 300) * 1000,
 );

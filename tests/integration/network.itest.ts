@@ -57,20 +57,9 @@ describe('overlay and mesh', () => {
     'from %s the name leads through the virtual address to all hosts',
     async (host) => {
       const caller = await containerOf(host, 'caller');
-      const answers = new Set<string>();
-      for (let i = 0; i < 30; i += 1) {
-        const page = await fixture.dockerOk(
-          host,
-          'exec',
-          caller,
-          'timeout',
-          '5',
-          'wget',
-          '-qO-',
-          'http://who/cgi-bin/who',
-        );
-        answers.add(page.split(' ')[0] ?? '');
-      }
+      const script = 'for i in $(seq 30); do timeout 5 wget -qO- http://who/cgi-bin/who || exit; done';
+      const pages = await fixture.dockerOk(host, 'exec', caller, 'sh', '-c', script);
+      const answers = new Set(pages.split('\n').map((page) => page.split(' ')[0]));
       expect([...answers].sort()).toEqual(['h1', 'h2', 'h3']);
     },
   );

@@ -6,7 +6,7 @@ import { fileURLToPath } from 'node:url';
 
 import { afterAll, beforeAll, expect, test } from 'vitest';
 
-import { must, run, waitUntil } from '@skep/lab';
+import { must, mustCall, run, waitUntil } from '@skep/lab';
 
 import { LabFixture } from './lab-fixture.ts';
 
@@ -22,7 +22,7 @@ const FORMS = [PLANT, ...ENCODED, 'PRIVATE KEY'];
 const MARK = 'MARKED-for-all';
 
 /** A manager and a worker. */
-const fixture = new LabFixture({ hosts: 2, managers: 1 });
+const fixture = new LabFixture({ hosts: 2, managers: 1, isReusable: true });
 const HOSTS = ['h1', 'h2'] as const;
 const folder = mkdtempSync(join(tmpdir(), 'skep-planted-'));
 const socketOf = (host: string): string => fixture.lab.host(host).paths.dockerSocket;
@@ -138,9 +138,14 @@ beforeAll(async () => {
   }
 }, 180_000);
 
-afterAll(() => {
+afterAll(async () => {
   bucket?.kill('SIGKILL');
   rmSync(folder, { recursive: true, force: true });
+  await on('h1', 'swarm', 'update', '--autolock=false');
+  await mustCall(fixture.lab.host('h1').paths.apiSocket, {
+    method: 'DELETE',
+    path: '/api/v1/cluster/backup-schedule',
+  });
 });
 
 const formsIn = (text: string): string[] => FORMS.filter((form) => text.includes(form));

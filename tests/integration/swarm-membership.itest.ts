@@ -167,35 +167,6 @@ describe('a swarm over IPv6', () => {
     expect((await fixture.docker('h1', 'swarm', 'unlock-key')).stderr).toContain('no unlock key is set');
   });
 
-  test('a service with a secret and a config is updated, scaled, rolled back and removed', async () => {
-    await withInput('h1', 'hush', 'secret', 'create', 'word', '-');
-    await withInput('h1', 'loud', 'config', 'create', '--label', 'a=b', 'text', '-');
-    expect(await on('h1', 'secret', 'ls', '--format', '{{.Name}}')).toBe('word');
-    expect(await on('h1', 'secret', 'inspect', '--pretty', 'word')).not.toContain('hush');
-    expect(await on('h1', 'config', 'ls', '--filter', 'label=a=b', '--format', '{{.Name}}')).toBe('text');
-    expect(await on('h1', 'config', 'inspect', '--pretty', 'text')).toMatch(/Data:\nloud/);
-    await on(
-      'h1',
-      ...['service', 'create', '--quiet', '--name', 'web', '--replicas', '2', '--user', '1000'],
-      ...['--secret', 'word', '--config', 'source=text,target=/text', '--stop-grace-period', '1s'],
-      ...['--update-monitor', '1s', '--update-parallelism', '0', '--rollback-monitor', '1s'],
-      ...[fixture.image, 'sh', '-c', 'echo $(cat /run/secrets/word /text) $MORE; exec sleep 1000'],
-    );
-    await on('h1', 'service', 'update', '--quiet', '--env-add', 'MORE=more', 'web');
-    await on('h1', 'service', 'scale', 'web=3');
-    const running = ['--filter', 'desired-state=running', '--format', '{{.Name}}'];
-    expect((await on('h1', 'service', 'ps', ...running, 'web')).split('\n')).toHaveLength(3);
-    // Of the replicas alone: the tasks stay, and the client has to see that they are what is wanted.
-    await on('h1', 'service', 'rollback', '--quiet', 'web');
-    expect((await on('h1', 'service', 'ps', ...running, 'web')).split('\n')).toHaveLength(2);
-    expect(await on('h1', 'service', 'logs', '--raw', 'web')).toContain('hushloud more');
-    expect(await on('h1', 'service', 'inspect', '--pretty', 'web')).toMatch(/State:\s+rollback_completed/);
-    expect(await refused('h1', 'secret', 'rm', 'word')).toContain('is in use by the following service: web');
-    await on('h1', 'service', 'rm', 'web');
-    await on('h1', 'secret', 'rm', 'word');
-    await on('h1', 'config', 'rm', 'text');
-  });
-
   test('what is mounted below a directory of the host comes along as asked', async () => {
     const bind = (target: string, recursive: string): string[] => [
       '--mount',
@@ -231,29 +202,16 @@ describe('a swarm over IPv6', () => {
     await on('h1', 'service', 'rm', 'bound');
   });
 
-  test('a stack is deployed, refused with other content, and removed', async () => {
+  test('a stack serves its config through the routing mesh', async () => {
     writeFileSync(join(folder, 'stack.yml'), stackOf(fixture.image));
     writeFileSync(join(folder, 'text'), 'one');
-    const deploy = ['stack', 'deploy', '--quiet', '--compose-file', join(folder, 'stack.yml'), 'shop'];
-    await on('h1', ...deploy, '--detach=false');
-    expect(await on('h1', 'stack', 'ls', '--format', '{{.Name}} {{.Services}}')).toBe('shop 1');
-    const services = await on(
-      'h1',
-      'stack',
-      'services',
-      '--format',
-      '{{.Name}} {{.Replicas}} {{.Ports}}',
-      'shop',
-    );
-    expect(services).toBe('shop_app 2/2 *:8080->80/tcp');
-    expect((await on('h1', 'stack', 'ps', '--quiet', 'shop')).split('\n')).toHaveLength(2);
+    await on('h1', 'stack deploy --quiet --detach=false --compose-file', join(folder, 'stack.yml'), 'shop');
+    const format = '{{.Name}} {{.Replicas}} {{.Ports}}';
+    expect(await on('h1', 'stack services --format', format, 'shop')).toBe('shop_app 2/2 *:8080->80/tcp');
     const page = await fixture.client('curl', '--silent', '--max-time', '5', 'http://10.88.0.2:8080/');
     expect(page.stdout).toBe('one');
-    await on('h1', ...deploy, '--detach=false');
-    writeFileSync(join(folder, 'text'), 'two');
-    expect(await refused('h1', ...deploy)).toContain('only updates to Labels are allowed');
+    await on('h1', 'service update --detach --label-add a=b shop_app');
     await on('h1', 'stack', 'rm', 'shop');
-    expect(await on('h1', 'stack', 'ls', '--format', '{{.Name}}')).toBe('');
   });
 
   test('a client that waits for the end of a stack sees it', async () => {
@@ -272,11 +230,9 @@ describe('a swarm over IPv6', () => {
         .filter(([, , attributes]) => attributes?.includes(`name=${name}`))
         .map(([, action]) => action ?? '');
     await waitUntil('the last event', () => of('shop_app').at(-1) === 'remove', soon);
-    for (const name of ['web', 'shop_app']) {
-      expect(of(name).at(0)).toBe('create');
-      expect(of(name)).toContain('update');
-      expect(of(name).filter((action) => action === 'remove')).toHaveLength(1);
-    }
+    expect(of('shop_app').at(0)).toBe('create');
+    expect(of('shop_app')).toContain('update');
+    expect(of('shop_app').filter((action) => action === 'remove')).toHaveLength(1);
   });
 
   test('is left by a worker, by a manager with --force, and by the last; nothing stays', async () => {

@@ -2,7 +2,7 @@ import { spawn, type ChildProcess } from 'node:child_process';
 import { createHash, randomBytes, type Hash } from 'node:crypto';
 import { readFileSync, writeFileSync } from 'node:fs';
 
-import { until } from '@skep/kernel/testing';
+import { testSize, until } from '@skep/kernel/testing';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 
 import { SwarmdFixture, hasDockerCli } from './testing/swarmd-fixture.ts';
@@ -12,14 +12,14 @@ const GIB = 1024 * MIB;
 const BLOCK = randomBytes(MIB);
 /** Pipes and sockets between a client and the program it speaks to, with room to spare. */
 const IN_FLIGHT_BYTES_MAX = 48 * MIB;
-/** How much more memory swarmd may take at its highest while a gigabyte passes. */
+/** How much more memory swarmd may take at its highest while a stream passes. */
 const MEMORY_BYTES_MAX = 48 * MIB;
-/** `SKEP_STREAM_MIB` streams less, for a quick look. */
-const STREAM_BYTES = Number(process.env['SKEP_STREAM_MIB'] ?? '1024') * MIB;
+/** Well above both limits, so that a daemon that buffers the stream fails. */
+const STREAM_BYTES = testSize({ gate: 160 * MIB, soak: GIB });
 
 /**
  * Goal: a stream of any length passes whole, a slow end makes the other one wait, and the daemon between them keeps
- * none of it. Method: a gigabyte each way through the docker CLI, with the ends slowed down. Needs root.
+ * none of it. Method: a long stream each way through the docker CLI, with the ends slowed down. Needs root.
  */
 describe.skipIf(!hasDockerCli())('long streams of the docker CLI', () => {
   let host: SwarmdFixture;
@@ -137,7 +137,7 @@ describe.skipIf(!hasDockerCli())('long streams of the docker CLI', () => {
   );
 
   test('output that is logged as well passes whole, within the bounds of the log', async () => {
-    const bytes = Math.min(STREAM_BYTES, GIB) / 8;
+    const bytes = STREAM_BYTES / 8;
     const child = start([
       ...['run', '--name', 'logged', '--log-opt', 'max-size=1m', '--log-opt', 'max-file=2', 'busybox'],
       ...['sh', '-c', `yes 0123456789abcde | head -c ${String(bytes)}`],

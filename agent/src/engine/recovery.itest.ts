@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 
 import { Prng } from '@skep/kernel';
+import { testSize } from '@skep/kernel/testing';
 import { until } from '@skep/kernel/testing';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 
@@ -144,7 +145,7 @@ describe.each([
   test('a killed engine leaves nothing half done, whenever it is killed', async () => {
     const seed = Number(process.env['SKEP_SEED'] ?? '7');
     const prng = new Prng(seed);
-    const rounds = Number(process.env['SKEP_ROUNDS'] ?? '12');
+    const rounds = Number(process.env['SKEP_ROUNDS'] ?? testSize({ gate: 7, soak: 28 }));
     await fixture.close();
     for (let round = 0; round < rounds; round += 1) {
       const name = `c${String(round)}`;
@@ -157,7 +158,8 @@ describe.each([
         { call: 'containers.start', args: [name] },
         { call: 'containers.remove', args: [name, { force: true }] },
       ]);
-      const steps = prng.nextInt(7);
+      // Seven rounds kill it during each of the six calls, and after the last.
+      const steps = (3 * round + 1) % 7;
       for (let step = 0; step < steps; step += 1) {
         await lines.next();
       }

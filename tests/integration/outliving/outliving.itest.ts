@@ -5,6 +5,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 
 import { Prng, defined } from '@skep/kernel';
+import { testSize } from '@skep/kernel/testing';
 import { Lab, REGISTRY, SAMPLE_IMAGE, waitUntil, type Host } from '@skep/lab';
 
 import { LAB_NAME } from '../lab-fixture.ts';
@@ -19,12 +20,21 @@ import { observeTraces, type Traces } from './traces.ts';
  * (sometimes again while it recovers, sometimes with its whole host); then everything is looked at.
  */
 const SEED = Number(process.env['SKEP_SEED'] ?? Date.now() % 1_000_000);
-const ROUNDS = Number(process.env['SKEP_ROUNDS'] ?? '8');
+const ROUNDS = Number(process.env['SKEP_ROUNDS'] ?? testSize({ gate: 3, soak: 24 }));
 const CLIENTS = 3;
 const KILL_WITHIN_STEPS = 16;
 const KILL_WITHIN_MS = 150;
-const POWER_LOSS_CHANCE = 0.12;
-const KILLED_AGAIN_CHANCE = 0.25;
+/** One for each round, over and over. Three rounds have every kind. */
+const INTERRUPTIONS = [
+  'kill',
+  'kill twice',
+  'power loss',
+  'kill',
+  'kill',
+  'kill twice',
+  'kill',
+  'kill',
+] as const;
 const SETTLE = { timeoutMs: 20_000, everyMs: 50 };
 
 let lab: Lab | undefined;
@@ -96,8 +106,9 @@ async function inspectAll(): Promise<Map<string, Inspected>> {
 }
 
 /** Ends swarmd or the host in one of the ways it can end, and brings it back. */
-async function interrupt(prng: Prng, containers: () => readonly Expected[]): Promise<string> {
-  if (prng.chance(POWER_LOSS_CHANCE)) {
+async function interrupt(round: number, prng: Prng, containers: () => readonly Expected[]): Promise<string> {
+  const kind = INTERRUPTIONS[round % INTERRUPTIONS.length];
+  if (kind === 'power loss') {
     hasPower = false;
     await host.crash();
     wasKilled = true;
@@ -112,7 +123,7 @@ async function interrupt(prng: Prng, containers: () => readonly Expected[]): Pro
   await host.killAgent();
   wasKilled = true;
   await delay(prng.nextInt(600));
-  if (!prng.chance(KILLED_AGAIN_CHANCE)) {
+  if (kind === 'kill') {
     await host.startAgent();
     return 'kill';
   }
@@ -213,7 +224,7 @@ test(
       await Promise.race([working, waitUntil('work is done', isDue, { timeoutMs: 20_000, everyMs: 5 })]);
       await delay(prng.nextInt(KILL_WITHIN_MS));
       const containers = (): Expected[] => actors.flatMap((actor) => actor.containers);
-      const how = await interrupt(prng, containers);
+      const how = await interrupt(round, prng, containers);
       const label = `seed ${String(SEED)} round ${String(round)}, ${how}`;
       await working;
       const now = containers();

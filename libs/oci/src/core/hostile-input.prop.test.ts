@@ -1,4 +1,5 @@
 import { defined, isSwarmError } from '@skep/kernel';
+import { testSize } from '@skep/kernel/testing';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 
@@ -18,7 +19,7 @@ import { encodeTarHeader, tarEnd, tarPadding } from './tar-writer.ts';
  * SKEP_FUZZ_SECONDS=3600 goes on for an hour.
  */
 
-const seconds = Number(process.env['SKEP_FUZZ_SECONDS'] ?? 0);
+const seconds = Number(process.env['SKEP_FUZZ_SECONDS'] ?? testSize({ gate: 0, soak: 120 }));
 const seed = process.env['SKEP_SEED'];
 
 const timeoutMs = 60_000 + seconds * 1000;

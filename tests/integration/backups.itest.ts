@@ -6,13 +6,13 @@ import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 
 import { must, waitUntil } from '@skep/lab';
 
-import { LabFixture } from '../integration/lab-fixture.ts';
+import { LabFixture } from './lab-fixture.ts';
 
 /**
  * What an administrator relies on day by day: the real use of hosts and tasks, and backups on a schedule. The tests follow
  * each other.
  */
-const fixture = new LabFixture({ hosts: 3, managers: 3 });
+const fixture = new LabFixture({ hosts: 3, managers: 3, isReusable: true });
 vi.setConfig({ testTimeout: 200_000 });
 const soon = { timeoutMs: 60_000, everyMs: 200 };
 /** Fills a volume as a database would, with an owner and a mode of its own, and then works on. */
@@ -41,9 +41,14 @@ beforeAll(async () => {
     ...['sh', '-c', WORK],
   );
 });
-afterAll(() => {
-  rmSync(folder, { recursive: true, force: true });
-  rmSync(passphrase, { force: true });
+afterAll(async () => {
+  try {
+    await fixture.lab.waitReady(3);
+    await fixture.swarmOk('h1', 'backup', 'unschedule');
+  } finally {
+    rmSync(folder, { recursive: true, force: true });
+    rmSync(passphrase, { force: true });
+  }
 });
 
 /** What a task uses, as `/metrics` of a host's manager has it. */

@@ -2,11 +2,11 @@ import { describe, expect, test } from 'vitest';
 
 import { run, waitUntil } from '@skep/lab';
 
-import { LabFixture } from '../integration/lab-fixture.ts';
-import { ShellClient } from '../integration/shell-client.ts';
+import { LabFixture } from './lab-fixture.ts';
+import { ShellClient } from './shell-client.ts';
 
 /** What the cluster must survive: each failure by the lab's own verbs. */
-const fixture = new LabFixture({ hosts: 4, managers: 3 });
+const fixture = new LabFixture({ hosts: 4, managers: 3, isReusable: true });
 const managers = ['h1', 'h2', 'h3'];
 
 const sleeper = (name: string, replicas: number, ...more: string[]) => [

@@ -7,15 +7,15 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 
 import { run, waitUntil, type CommandResult } from '@skep/lab';
 
-import { LabFixture } from '../integration/lab-fixture.ts';
+import { LabFixture } from './lab-fixture.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'skep-registries-'));
-// The hosts of the lab find credential helpers here; the manager's user may look into it.
+// The hosts find credential helpers here, so this file must be the one that starts the lab. The manager's user reads it.
 chmodSync(folder, 0o755);
 process.env['PATH'] = `${process.env['PATH'] ?? ''}:${folder}`;
 
 /** Services from a registry that wants a login, on the manager and on a worker. */
-const fixture = new LabFixture({ hosts: 2, managers: 1 });
+const fixture = new LabFixture({ hosts: 2, managers: 1, isReusable: true });
 const PASSWORD = 'open sesame';
 /** bcrypt of the password, for `ada`. */
 const HTPASSWD = 'ada:$2b$05$jpueFhy5EmOLjeInF2X/KuPai.qkHrxs99KnBOd2kcCZf1aN97fZ6\n';
