@@ -288,7 +288,7 @@ const config: OxlintConfig = {
     },
     {
       // Tools that load these take their default export.
-      files: ['**/*.config.ts', 'tools/lint-syntax.ts'],
+      files: ['**/*.config.ts', 'tools/lint-syntax.ts', 'tools/gate/vitest-reporter.ts'],
       rules: { 'skep/no-syntax': ['error', ...bannedSyntax] },
     },
     {

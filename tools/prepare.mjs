@@ -46,11 +46,21 @@ export function quiet(argv, { what, cwd = ROOT } = {}) {
 
 /** Brings everything up to date for a profile of prerequisites.mjs. */
 export async function prepare(profile, say) {
-  checkMachine();
-  installMissing(profile, say);
-  checkNetworking();
-  await installPackages(say);
+  await prepareHost(profile, say);
   await build(say);
+}
+
+/** Installs the Debian packages of a profile and, at the same time, the npm packages. */
+export async function prepareHost(profile, say) {
+  checkMachine();
+  // npm has been started when installPackages returns, and works while apt blocks this process.
+  const npm = installPackages(say);
+  try {
+    installMissing(profile, say);
+    checkNetworking();
+  } finally {
+    await npm;
+  }
 }
 
 /** `npm ci` when node_modules does not stem from this lock file. */

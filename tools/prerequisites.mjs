@@ -35,6 +35,7 @@ const TESTS = {
   tinyproxy: 'tinyproxy-bin',
   runc: 'runc',
   sshd: 'openssh-server',
+  'systemd-socket-activate': 'systemd',
   pgbouncer: 'pgbouncer',
   promtool: 'prometheus',
   'docker-compose': 'docker-compose',
@@ -57,6 +58,7 @@ const PROFILES = {
   lab: { ...RUNTIME, ...LAB },
   tests: { ...RUNTIME, ...TESTS },
   vm: VM,
+  soak: { ...RUNTIME, ...TESTS, ...VM },
 };
 
 /** A condition that stops everything, in one sentence. */
@@ -126,7 +128,7 @@ export function checkNetworking() {
   }
 }
 
-/** Installs what a profile (`runtime`, `lab`, `tests`, `vm`) lacks. Says so through `say`; throws an {@link Obstacle} when it cannot. */
+/** Installs what a profile (`runtime`, `lab`, `tests`, `vm`, `soak`) lacks. Says so through `say`; throws an {@link Obstacle} when it cannot. */
 export function installMissing(profile, say) {
   const missing = [
     ...new Set(

@@ -68,6 +68,19 @@ describe('texts', () => {
     ).toEqual([]);
   });
 
+  test('no test is retried', () => {
+    const configs = sources.filter((path) => /(vitest|playwright)[\w.]*\.config\.ts$/.test(path));
+    expect(configs.length).toBeGreaterThan(3);
+    expect(linesMatching(configs, /\bretr(y|ies): *(?!0\b)\S/)).toEqual([]);
+    const tests = sources.filter((path) => path !== self && isTest(path));
+    expect(
+      linesMatching(
+        tests,
+        /\b(test|it|describe|setConfig|configure)\b.*\{[^}]*\bretry: *[1-9{]|configure\(.*retries/,
+      ),
+    ).toEqual([]);
+  });
+
   test('markdown pages have one title', () => {
     const bad = tracked
       .filter((path) => path.endsWith('.md'))

@@ -1,0 +1,105 @@
+import { spawn } from 'node:child_process';
+import { appendFileSync, closeSync, openSync, readFileSync, writeFileSync } from 'node:fs';
+import { constants, setPriority } from 'node:os';
+import { setTimeout as delay } from 'node:timers/promises';
+
+import { CpuMeter } from './cpu-usage.ts';
+
+export interface ChildOptions {
+  readonly cwd: string;
+  readonly env: NodeJS.ProcessEnv;
+  /** Receives standard output and standard error. */
+  readonly logFile: string;
+  /** Also copies the output to this process's standard output. */
+  readonly isVerbose: boolean;
+  readonly isLowPriority: boolean;
+  /** Stops the child and its process group. */
+  readonly signal: AbortSignal;
+}
+
+export interface ChildResult {
+  /** How the child ended, if not with exit code 0. */
+  readonly error: string | undefined;
+  /** The end of the log. */
+  readonly output: string;
+  /** Undefined where it cannot be measured. */
+  readonly cpuSeconds: number | undefined;
+}
+
+const OUTPUT_KEPT = 20_000;
+const STOP_GRACE_MS = 10_000;
+
+let started = 0;
+
+/** Runs a command in a process group of its own, and kills the processes that it leaves behind. */
+export async function runChild(argv: readonly string[], options: ChildOptions): Promise<ChildResult> {
+  started += 1;
+  const meter = CpuMeter.create(`skep-test-${process.pid}-${started}`);
+  const error = await spawnAndWait(meter?.wrap(argv) ?? argv, options);
+  for (let attempt = 0; meter !== undefined && meter.processes().length > 0 && attempt < 50; attempt += 1) {
+    meter.processes().forEach((pid) => signalIfAlive(pid, 'SIGKILL'));
+    await delay(100);
+  }
+  return {
+    error,
+    output: readFileSync(options.logFile, 'utf8').slice(-OUTPUT_KEPT),
+    cpuSeconds: meter?.close(),
+  };
+}
+
+function spawnAndWait(
+  [program = '', ...args]: readonly string[],
+  options: ChildOptions,
+): Promise<string | undefined> {
+  const { cwd, env, logFile, isVerbose, isLowPriority, signal } = options;
+  const log = openSync(logFile, 'a');
+  const output = isVerbose ? 'pipe' : log;
+  const child = spawn(program, args, { cwd, env, detached: true, stdio: ['ignore', output, output] });
+  closeSync(log);
+  for (const stream of [child.stdout, child.stderr]) {
+    stream?.on('data', (chunk: Buffer) => {
+      appendFileSync(logFile, chunk);
+      process.stdout.write(chunk);
+    });
+  }
+  const { pid } = child;
+  if (pid !== undefined && isLowPriority) {
+    lowerPriority(pid);
+  }
+  let killTimer: NodeJS.Timeout | undefined;
+  const stop = (): void => {
+    if (pid !== undefined) {
+      signalIfAlive(-pid, 'SIGINT');
+      killTimer = setTimeout(() => signalIfAlive(-pid, 'SIGKILL'), STOP_GRACE_MS);
+    }
+  };
+  signal.addEventListener('abort', stop, { once: true });
+  return new Promise<string | undefined>((resolve) => {
+    child.once('error', ({ message }) => resolve(message));
+    child.once('exit', (code, signalName) => {
+      resolve(code === 0 ? undefined : code === null ? `killed by ${signalName ?? ''}` : `exit code ${code}`);
+    });
+  }).finally(() => {
+    signal.removeEventListener('abort', stop);
+    clearTimeout(killTimer);
+  });
+}
+
+function lowerPriority(pid: number): void {
+  const lowest = constants.priority.PRIORITY_LOW;
+  try {
+    setPriority(pid, lowest);
+    // Linux shares the CPU equally between sessions, whatever the priority of their processes. See sched(7).
+    writeFileSync(`/proc/${pid}/autogroup`, String(lowest));
+  } catch {
+    // The process has ended, or the kernel has no autogroups.
+  }
+}
+
+function signalIfAlive(pid: number, signal: NodeJS.Signals): void {
+  try {
+    process.kill(pid, signal);
+  } catch {
+    // It has ended.
+  }
+}

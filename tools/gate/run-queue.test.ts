@@ -1,0 +1,102 @@
+import { setImmediate as tick } from 'node:timers/promises';
+
+import { expect, test } from 'vitest';
+
+import type { Job, Load } from './job.ts';
+import { EMPTY_OUTCOME, failedOutcome } from './outcome.ts';
+import { runQueue } from './run-queue.ts';
+import { capacityOf } from './scheduler.ts';
+import { testJob } from './testing/test-job.ts';
+
+const many = (load: Load, count: number) =>
+  Array.from({ length: count }, (_, index) => testJob(`${load}${index}`, { load }));
+
+/** Runs jobs that end at once, and records which were running whenever one started. */
+async function simulate(
+  jobs: readonly Job[],
+  { failing = '', abortAfter = '', capacity = capacityOf(2, 4) } = {},
+) {
+  const running = new Map<number, Job>();
+  const moments: Job[][] = [];
+  const interruption = new AbortController();
+  const results = await runQueue(jobs, {
+    capacity,
+    signal: interruption.signal,
+    onResult: ({ job }) => {
+      if (job.id === abortAfter) {
+        interruption.abort();
+      }
+    },
+    run: async (job, slot) => {
+      expect(running.has(slot)).toBe(false);
+      running.set(slot, job);
+      moments.push([...running.values()]);
+      await tick();
+      running.delete(slot);
+      const outcome = job.id === failing ? failedOutcome(job.id, 'broken') : EMPTY_OUTCOME;
+      return { job, outcome, seconds: 1, cpuSeconds: 1 };
+    },
+  });
+  const most = (...loads: Load[]) =>
+    Math.max(...moments.map((moment) => moment.filter(({ load }) => loads.includes(load)).length));
+  return { results, moments, most, started: moments.map((moment) => moment.at(-1)?.id) };
+}
+
+test('fills the capacity for each kind of load, and never exceeds it', async () => {
+  const { results, most, moments } = await simulate([
+    ...many('cluster', 6),
+    ...many('normal', 6),
+    ...many('background', 2),
+  ]);
+  expect(results).toHaveLength(14);
+  expect([most('cluster'), most('cluster', 'normal')]).toEqual([2, 4]);
+  expect(moments[4]?.map(({ id }) => id)).toEqual([
+    'cluster0',
+    'cluster1',
+    'normal0',
+    'normal1',
+    'background0',
+  ]);
+});
+
+test('background jobs use all CPUs when nothing else runs', async () => {
+  expect((await simulate(many('background', 5))).most('background')).toBe(2);
+});
+
+test('an exclusive job runs alone', async () => {
+  const { moments } = await simulate([
+    ...many('normal', 2),
+    ...many('exclusive', 2),
+    ...many('background', 3),
+  ]);
+  const withExclusive = moments.filter((moment) => moment.some(({ load }) => load === 'exclusive'));
+  expect(withExclusive.map(({ length }) => length)).toEqual([1, 1]);
+});
+
+test('a job waits for what it needs, and later jobs start meanwhile', async () => {
+  const { started } = await simulate([
+    testJob('build'),
+    testJob('lab', { needs: ['build'] }),
+    testJob('unit'),
+  ]);
+  expect(started).toEqual(['build', 'unit', 'lab']);
+});
+
+test('a job whose need has failed fails without running', async () => {
+  const jobs = [testJob('build'), testJob('lab', { needs: ['build'] }), testJob('after', { needs: ['lab'] })];
+  const { started, results } = await simulate(jobs, { failing: 'build' });
+  expect(started).toEqual(['build']);
+  expect(results.flatMap(({ outcome }) => outcome.failures.map(({ message }) => message))).toEqual([
+    'broken',
+    'did not run, because build failed',
+    'did not run, because lab failed',
+  ]);
+});
+
+test('no job starts after an interruption', async () => {
+  const { started } = await simulate(many('normal', 3), {
+    abortAfter: 'normal0',
+    capacity: capacityOf(2, 1),
+  });
+  expect(started).toEqual(['normal0']);
+});

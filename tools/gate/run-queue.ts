@@ -1,0 +1,64 @@
+import type { Job } from './job.ts';
+import { failedOutcome } from './outcome.ts';
+import type { JobResult } from './run-job.ts';
+import { nextJob, type Capacity } from './scheduler.ts';
+
+export interface QueueOptions {
+  readonly capacity: Capacity;
+  /** Runs one job. No two running jobs have the same `slot`, a small number from 1. */
+  readonly run: (job: Job, slot: number) => Promise<JobResult>;
+  readonly onResult: (result: JobResult) => void;
+  /** Once aborted, no more jobs start. */
+  readonly signal: AbortSignal;
+}
+
+/** Runs the jobs as the scheduler allows. A job fails without running if one that it needs did not pass. */
+export async function runQueue(jobs: readonly Job[], options: QueueOptions): Promise<readonly JobResult[]> {
+  const { capacity, run, onResult, signal } = options;
+  const results = new Map<string, JobResult>();
+  const running = new Map<number, { readonly job: Job; readonly done: Promise<void> }>();
+  let waiting = jobs;
+  const record = (result: JobResult): void => {
+    results.set(result.job.id, result);
+    onResult(result);
+  };
+  while (running.size > 0 || (waiting.length > 0 && !signal.aborted)) {
+    const state = {
+      waiting,
+      running: [...running.values()].map(({ job }) => job),
+      ended: new Set(results.keys()),
+    };
+    const job = signal.aborted ? undefined : nextJob(state, capacity);
+    if (job === undefined) {
+      if (running.size === 0) {
+        throw new Error(
+          `these jobs need a job that is not in the queue: ${waiting.map(({ id }) => id).join(', ')}`,
+        );
+      }
+      await Promise.race([...running.values()].map(({ done }) => done));
+      continue;
+    }
+    waiting = waiting.filter((other) => other !== job);
+    const failedNeed = job.needs.find((id) => results.get(id)?.outcome.failures.length !== 0);
+    if (failedNeed !== undefined) {
+      const outcome = failedOutcome(job.id, `did not run, because ${failedNeed} failed`);
+      record({ job, outcome, seconds: 0, cpuSeconds: undefined });
+      continue;
+    }
+    const slot = firstFreeSlot(running);
+    const done = run(job, slot).then((result) => {
+      running.delete(slot);
+      record(result);
+    });
+    running.set(slot, { job, done });
+  }
+  return [...results.values()];
+}
+
+function firstFreeSlot(taken: ReadonlyMap<number, unknown>): number {
+  let slot = 1;
+  while (taken.has(slot)) {
+    slot += 1;
+  }
+  return slot;
+}

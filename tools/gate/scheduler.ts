@@ -1,0 +1,52 @@
+import type { Job, Load } from './job.ts';
+
+/** How many jobs run at once. */
+export interface Capacity {
+  /** Cluster jobs and normal jobs together. */
+  readonly foreground: number;
+  readonly clusters: number;
+  readonly cpus: number;
+}
+
+/**
+ * Returns the capacity of a machine. Most jobs wait about half of the time, so there are more jobs than CPUs.
+ * `jobs` overrides the number of foreground jobs.
+ */
+export function capacityOf(cpus: number, jobs = Math.min(cpus + 2, 12)): Capacity {
+  return { foreground: jobs, clusters: Math.ceil(jobs / 2), cpus: Math.min(cpus, jobs) };
+}
+
+export interface QueueState {
+  /** In the order of preference. */
+  readonly waiting: readonly Job[];
+  readonly running: readonly Job[];
+  /** Ids of the jobs that have ended. */
+  readonly ended: ReadonlySet<string>;
+}
+
+/** Returns the first waiting job that may start now, if there is one. */
+export function nextJob(state: QueueState, capacity: Capacity): Job | undefined {
+  return state.waiting.find(
+    (job) => job.needs.every((id) => state.ended.has(id)) && hasRoom(job.load, state.running, capacity),
+  );
+}
+
+function hasRoom(load: Load, running: readonly Job[], capacity: Capacity): boolean {
+  const count = (...loads: readonly Load[]): number =>
+    running.filter((job) => loads.includes(job.load)).length;
+  if (count('exclusive') > 0) {
+    return false;
+  }
+  const foreground = count('cluster', 'normal');
+  switch (load) {
+    case 'exclusive':
+      return running.length === 0;
+    case 'background':
+      // One takes the CPU time that the foreground leaves. More start when CPUs would be idle.
+      return count('background') < Math.max(1, capacity.cpus - Math.floor(foreground / 2));
+    case 'cluster':
+      return foreground < capacity.foreground && count('cluster') < capacity.clusters;
+    case 'normal':
+      return foreground < capacity.foreground;
+  }
+}

@@ -1,0 +1,125 @@
+import { describe, expect, test } from 'vitest';
+
+import { unwrap } from '@skep/kernel';
+
+import { affectedJobs, isTestFile } from './changed.ts';
+import { filesOf, type Job } from './job.ts';
+import { listFiles, readDependencies } from './repository.ts';
+import { selectJobs, withNeeds } from './selection.ts';
+import { planJobs, stepsOf } from './steps.ts';
+
+const files = listFiles();
+const gate = planJobs('test', files, 5_000_000);
+const ids = (jobs: readonly Job[]) => jobs.map(({ id }) => id);
+const steps = (jobs: readonly Job[]) => [...new Set(jobs.map(({ step }) => step))].toSorted();
+
+describe('the plan', () => {
+  test('of the gate has every test file of the repository exactly once', () => {
+    expect(gate.flatMap(filesOf).toSorted()).toEqual(files.filter(isTestFile));
+  });
+
+  test.each(['test', 'soak'] as const)(
+    'of %s has jobs for every step, with unique ids and known needs',
+    (mode) => {
+      const jobs = planJobs(mode, files, 1);
+      expect(steps(jobs)).toEqual(stepsOf(mode).toSorted());
+      expect(ids(jobs)).toEqual([...new Set(ids(jobs))]);
+      expect(ids(jobs)).toEqual(expect.arrayContaining(jobs.flatMap(({ needs }) => needs)));
+    },
+  );
+
+  test('of check needs neither a build nor root', () => {
+    const others = planJobs('check', files, 1).filter(({ step }) => step !== 'static');
+    expect(ids(others)).toEqual(['generate', 'unit-tests']);
+  });
+
+  test('takes an integration test in a new folder', () => {
+    expect(planJobs('test', ['libs/new/src/a.itest.ts'], 1).flatMap(filesOf)).toEqual([
+      'libs/new/src/a.itest.ts',
+    ]);
+  });
+
+  test('has fixed simulator seeds in the gate, and fresh ones in a soak run', () => {
+    expect(JSON.stringify(gate)).not.toContain('--from=5000000');
+    expect(JSON.stringify(planJobs('soak', files, 5_000_000))).toContain('--from=5000000');
+  });
+});
+
+describe('a target', () => {
+  const select = (...targets: string[]) => withNeeds(gate, unwrap(selectJobs(gate, targets)));
+
+  test('names a step or a job, and brings only what that needs', () => {
+    expect(steps(select('engine'))).toEqual(['engine']);
+    expect(ids(select('lint', 'e2e'))).toEqual(['generate', 'programs', 'lint', 'e2e-browser']);
+  });
+
+  test('names a path, and reduces a job to the files below it', () => {
+    expect(select('./tests/integration/api').flatMap(filesOf)).toEqual(['tests/integration/api.itest.ts']);
+    expect(select('libs/raft/').flatMap(filesOf)).toEqual(
+      files.filter((file) => isTestFile(file) && file.startsWith('libs/raft/')),
+    );
+  });
+
+  test('that matches nothing is an error, even beside one that does', () => {
+    expect(() => select('unit', 'engin')).toThrow(/"engin" matches no step.*engine/);
+  });
+});
+
+describe('--changed', () => {
+  const dependencies = readDependencies(files);
+  const affected = (...paths: string[]) => affectedJobs(gate, paths, dependencies);
+  const integrationFiles = (jobs: readonly Job[]) =>
+    jobs.filter(({ step }) => step !== 'unit').flatMap(filesOf);
+
+  test('selects nothing without a change', () => {
+    expect(affected()).toEqual([]);
+  });
+
+  test('selects a changed test file alone, beside the checks of the whole repository', () => {
+    const jobs = affected('tests/integration/api.itest.ts');
+    expect(integrationFiles(jobs)).toEqual(['tests/integration/api.itest.ts']);
+    expect(steps(jobs)).toEqual(['cluster', 'static', 'unit']);
+    expect(jobs.flatMap(filesOf)).toContain('tools/tidy.test.ts');
+  });
+
+  test('follows a library to the programs that bundle it', () => {
+    const jobs = affected('libs/raft/src/index.ts');
+    expect(steps(jobs)).toEqual([
+      'cluster',
+      'compatibility',
+      'e2e',
+      'managers',
+      'packaging',
+      'simulation',
+      'static',
+      'unit',
+    ]);
+    expect(jobs.flatMap(filesOf)).toContain('apps/manager/test/api.test.ts');
+    expect(jobs.flatMap(filesOf)).not.toContain('libs/kernel/src/ip.test.ts');
+  });
+
+  test('selects the browser tests, and no cluster test, for the console', () => {
+    expect(steps(affected('apps/console/ui/why.tsx'))).toEqual([
+      'console',
+      'e2e',
+      'packaging',
+      'static',
+      'unit',
+    ]);
+  });
+
+  test('selects the tests that read a changed page', () => {
+    expect(affected('docs/compose.md').flatMap(filesOf)).toContain(
+      'libs/compose/src/shape/key-table.test.ts',
+    );
+    expect(integrationFiles(affected('docs/compose.md'))).toEqual([]);
+    expect(integrationFiles(affected('README.md'))).toContain('tests/integration/api.itest.ts');
+  });
+
+  test.each(['package-lock.json', 'tools/bundle.mjs', 'prisma/schema.prisma'])(
+    'selects everything for %s',
+    (path) => {
+      expect(affected(path)).toEqual(gate);
+    },
+  );
+});

@@ -1,0 +1,262 @@
+import { basename } from 'node:path';
+
+import { isWithin } from './changed.ts';
+import type { Job } from './job.ts';
+
+/** Which command runs: `npm run check`, `npm test` or `npm run soak`. */
+export type Mode = 'check' | 'test' | 'soak';
+
+export const COMMANDS: Readonly<Record<Mode, string>> = {
+  check: 'npm run check',
+  test: 'npm test',
+  soak: 'npm run soak',
+};
+
+export const STEPS = {
+  build: 'build the programs and the console, and fetch the Docker clients',
+  static: 'format, lint, types, import rules and unused code',
+  unit: 'unit and property tests',
+  simulation: 'seeds and planted faults in the simulator',
+  managers: 'real managers, Raft and PostgreSQL on loopback',
+  images: 'layers, archives and registries',
+  engine: 'containers and builds on crun and runc',
+  network: 'bridges, overlays and the eBPF fast path',
+  docker: 'the Docker API with real clients',
+  host: 'everything else that needs one real host',
+  cluster: 'labs of several hosts',
+  compatibility: 'data, clients and clusters of released versions',
+  packaging: 'packages, installation and adding a host over SSH',
+  console: 'the console in a browser, against a fake manager',
+  e2e: 'the console in a browser, against a real cluster',
+  vm: 'systemd, cgroup v2, AppArmor and reboots in virtual machines',
+} as const;
+
+type Step = keyof typeof STEPS;
+
+export function stepsOf(mode: Mode): readonly Step[] {
+  const all = Object.keys(STEPS) as Step[];
+  const left = {
+    check: all.filter((step) => !['static', 'unit'].includes(step)),
+    test: ['vm'],
+    soak: ['static'],
+  };
+  return all.filter((step) => !left[mode].includes(step));
+}
+
+export const NODE = [process.execPath, '--disable-warning=ExperimentalWarning'] as const;
+
+/** What a lab runs. */
+const LAB_INPUTS = ['agent', 'apps/manager', 'apps/cli', 'docker-dev'];
+
+function command(step: Step, id: string, argv: readonly string[], rest: Partial<Job> = {}): Job {
+  return { id, step, runner: { kind: 'command', argv }, load: 'normal', needs: [], inputs: [], ...rest };
+}
+
+const BUILD = [
+  command('build', 'generate', ['node', 'tools/prisma-generate.mjs']),
+  command('build', 'programs', ['turbo', 'run', 'build', '--output-logs=errors-only'], {
+    needs: ['generate'],
+  }),
+  command('build', 'clients', [...NODE, 'docker-dev/clients/main.ts']),
+];
+
+const CODE = ['libs', 'apps', 'agent', 'docker-dev', 'tests', 'tools'];
+
+/** Longest first. The type checkers get one thread each, because every further thread repeats most of the work. */
+const STATIC = Object.entries({
+  lint: ['env', 'GOMAXPROCS=1', 'GOGC=400', 'oxlint', '--type-aware', '--max-warnings', '0', ...CODE],
+  types: ['node', 'node_modules/typescript-native/bin/tsc', '-b', '--checkers', '1', '--builders', '1'],
+  'import-rules': ['depcruise', '--config', '.dependency-cruiser.cjs', ...CODE],
+  'unused-code': ['knip', '--no-progress'],
+  format: ['oxfmt', '--check', '.'],
+}).map(([id, argv]) => command('static', id, argv, { load: 'background', needs: ['generate'] }));
+
+/** The simulator's own tests run the seeds before `from`. Soak runs start at a random seed. */
+const SEEDS = { raft: { from: 41, test: 210, soak: 5000 }, swarm: { from: 5, test: 26, soak: 500 } };
+
+function simulationJobs(mode: Mode, randomSeed: number): readonly Job[] {
+  return Object.entries(SEEDS).map(([world, { from, test, soak }]) => {
+    const [first, count] = mode === 'soak' ? [randomSeed, soak] : [from, test];
+    const argv = [...NODE, 'libs/sim/src/main.ts', `--world=${world}`, `--from=${first}`, `--seeds=${count}`];
+    return command('simulation', `seeds-${world}`, argv, { load: 'background', inputs: ['libs/sim'] });
+  });
+}
+
+/** A rule that turns integration test files into jobs. */
+interface Suite extends Partial<Pick<Job, 'load' | 'needs' | 'inputs'>> {
+  readonly step: Step;
+  /** Files and folders. A file belongs to the first suite that has it. */
+  readonly paths: readonly string[];
+  /** With an id the files are one job, and run in the order of `paths`. Without, each file is a job. */
+  readonly id?: string;
+  readonly prefix?: readonly string[];
+}
+
+const IN_LAB = { load: 'cluster', needs: ['programs'], inputs: LAB_INPUTS } as const;
+const itests = (folder: string, ...names: readonly string[]): string[] =>
+  names.map((name) => `${folder}/${name}.itest.ts`);
+
+/** Jobs start in this order, so the long ones come first. The files of one cluster job share a lab. */
+const SUITES: readonly Suite[] = [
+  {
+    ...IN_LAB,
+    step: 'cluster',
+    id: 'cluster-four-hosts',
+    paths: itests('tests/integration', 'docker-cli', 'linearizability', 'failure', 'recovery'),
+  },
+  {
+    ...IN_LAB,
+    step: 'cluster',
+    id: 'cluster-two-hosts',
+    inputs: [...LAB_INPUTS, 'README.md'],
+    paths: itests('tests/integration', 'registries', 'api', 'planted-secrets', 'swarm-cli'),
+  },
+  {
+    ...IN_LAB,
+    step: 'cluster',
+    id: 'cluster-three-managers',
+    paths: itests('tests/integration', 'backups', 'big-lists'),
+  },
+  { ...IN_LAB, step: 'compatibility', paths: ['tests/compatibility', 'tests/operations/released'] },
+  {
+    ...IN_LAB,
+    step: 'cluster',
+    needs: ['programs', 'clients'],
+    paths: itests('tests/integration', 'network'),
+  },
+  { ...IN_LAB, step: 'cluster', paths: ['tests/integration', 'tests/operations'] },
+  {
+    step: 'packaging',
+    needs: ['programs'],
+    inputs: [...LAB_INPUTS, 'apps/console'],
+    paths: ['tests/packaging'],
+  },
+  { step: 'simulation', id: 'simulator', load: 'background', paths: ['libs/sim'] },
+  // The engine mounts and unmounts as swarmd does: in a mount namespace of its own.
+  { step: 'engine', paths: ['agent/src/engine'], prefix: ['unshare', '--mount', '--propagation', 'private'] },
+  { step: 'docker', needs: ['clients'], inputs: ['apps/cli', 'docker-dev'], paths: ['agent/src/docker-api'] },
+  { step: 'docker', needs: ['clients'], inputs: ['libs/compose'], paths: ['tests/compose'] },
+  { step: 'managers', id: 'controlplane', paths: ['libs/controlplane'] },
+  { step: 'managers', needs: ['generate'], paths: ['apps/manager'] },
+  { step: 'network', paths: ['agent/src/network'] },
+  { step: 'images', id: 'images', paths: ['libs/oci'] },
+  { step: 'host', id: 'host', needs: ['programs'], inputs: ['docker-dev'], paths: [] },
+];
+
+function vitestJob(suite: Suite, id: string, files: readonly string[]): Job {
+  const { step, load = 'normal', needs = [], inputs = [], prefix = [] } = suite;
+  return {
+    id,
+    step,
+    load,
+    needs,
+    inputs,
+    runner: { kind: 'vitest', config: 'vitest.itest.config.ts', files, prefix },
+  };
+}
+
+/** The last suite has no paths and takes every file that no other has, so no file can be left out. */
+function integrationJobs(files: readonly string[]): readonly Job[] {
+  const indexIn = ({ paths }: Suite, file: string): number =>
+    paths.length === 0 ? 0 : paths.findIndex((path) => isWithin(file, path));
+  const bySuite = Map.groupBy(files, (file) => SUITES.find((suite) => indexIn(suite, file) !== -1));
+  return SUITES.flatMap((suite) => {
+    const own = (bySuite.get(suite) ?? []).toSorted((a, b) => indexIn(suite, a) - indexIn(suite, b));
+    if (suite.id !== undefined) {
+      return own.length === 0 ? [] : [vitestJob(suite, suite.id, own)];
+    }
+    return own.map((file) => {
+      const name = basename(file, '.itest.ts');
+      return vitestJob(suite, name.startsWith(suite.step) ? name : `${suite.step}-${name}`, [file]);
+    });
+  });
+}
+
+function unitJob(files: readonly string[]): Job {
+  const runner = { kind: 'vitest', config: 'vitest.config.ts', files } as const;
+  return { id: 'unit-tests', step: 'unit', runner, load: 'normal', needs: ['generate'], inputs: [] };
+}
+
+function browserJobs(specs: readonly string[]): readonly Job[] {
+  const within = (folder: string): readonly string[] => specs.filter((file) => isWithin(file, folder));
+  return [
+    {
+      id: 'console-browser',
+      step: 'console',
+      runner: {
+        kind: 'playwright',
+        argv: ['playwright', 'test'],
+        cwd: 'apps/console',
+        files: within('apps/console'),
+      },
+      load: 'normal',
+      needs: ['programs'],
+      // The fake manager runs the agent's task state machine.
+      inputs: ['agent/src/worker'],
+    },
+    {
+      ...IN_LAB,
+      id: 'e2e-browser',
+      step: 'e2e',
+      runner: {
+        kind: 'playwright',
+        argv: [...NODE, 'tests/e2e/run.ts'],
+        cwd: '.',
+        files: within('tests/e2e'),
+      },
+      inputs: [...LAB_INPUTS, 'apps/console'],
+    },
+  ];
+}
+
+const MACHINE_FOLDER = '.cache/test-machine';
+const MACHINE_VERSION = '9.8.7';
+
+/** They run the tests that the other steps skip. Without KVM their CPUs are emulated, so each needs the whole machine. */
+function virtualMachineJobs(): readonly Job[] {
+  const common = { step: 'vm', load: 'exclusive', needs: ['programs'], inputs: LAB_INPUTS } as const;
+  const inGuest = (id: string, files: readonly string[]): Job => ({
+    ...common,
+    id,
+    runner: { kind: 'counting', argv: ['node', 'tools/vm.mjs', '--minutes=90', ...files] },
+  });
+  const onHost = (id: string, env: Readonly<Record<string, string>>): Job => ({
+    ...vitestJob({ ...common, paths: [] }, `vm-${id}`, itests('tests/packaging', id)),
+    env,
+  });
+  const packageArgs = [
+    '--no-build',
+    '--quick',
+    '--only=machine',
+    `--version=${MACHINE_VERSION}`,
+    `--out=${MACHINE_FOLDER}`,
+  ];
+  const architecture = process.arch === 'x64' ? 'amd64' : process.arch;
+  const image = `${MACHINE_FOLDER}/skep-machine_${MACHINE_VERSION}_${architecture}.tar`;
+  return [
+    inGuest('vm-engine', []),
+    inGuest('vm-systemd', itests('agent/src/supervise', 'systemd', 'reboot')),
+    command('vm', 'vm-machine-image', [...NODE, 'tools/package.mjs', ...packageArgs], common),
+    { ...onHost('machine', { SKEP_MACHINE_IMAGE: image }), needs: ['vm-machine-image'] },
+    onHost('servers', { SKEP_SERVERS: '1' }),
+  ];
+}
+
+/**
+ * Returns every job of a mode, in the order in which they should start.
+ * @param files all files of the repository
+ * @param randomSeed the first simulator seed of a soak run
+ */
+export function planJobs(mode: Mode, files: readonly string[], randomSeed: number): readonly Job[] {
+  const matching = (pattern: RegExp): readonly string[] => files.filter((file) => pattern.test(file));
+  const steps: readonly string[] = stepsOf(mode);
+  return [
+    ...BUILD,
+    unitJob(matching(/\.test\.tsx?$/)),
+    ...STATIC,
+    ...simulationJobs(mode, randomSeed),
+    ...browserJobs(matching(/\.spec\.ts$/)),
+    ...integrationJobs(matching(/\.itest\.ts$/)),
+    ...virtualMachineJobs(),
+  ].filter(({ id, step }) => id === 'generate' || steps.includes(step));
+}
