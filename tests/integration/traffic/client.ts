@@ -27,7 +27,7 @@ class Tally {
   /** The longest time without a response. */
   silentMs = 0;
   readonly failed: Record<string, number> = {};
-  readonly started = Promise.withResolvers<void>();
+  readonly started: PromiseWithResolvers<void> = Promise.withResolvers();
   #closingResults = 0;
   #lastMs = performance.now();
 

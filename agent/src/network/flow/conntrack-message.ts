@@ -86,12 +86,14 @@ function decodeFlow(body: Buffer): Flow | undefined {
   };
 }
 
+const nested = (value: Buffer = Buffer.alloc(0)): ReturnType<typeof attributesOf> => attributesOf(value);
+
 function tupleOf(tuple: Buffer | undefined) {
-  const parts = tuple === undefined ? undefined : attributesOf(tuple);
-  const addresses = attributesOf(parts?.get(TUPLE.ip)?.value ?? Buffer.alloc(0));
+  const parts = nested(tuple);
+  const addresses = nested(parts.get(TUPLE.ip)?.value);
   const source = addresses.get(IP.source)?.value;
   const destination = addresses.get(IP.destination)?.value;
-  const transport = attributesOf(parts?.get(TUPLE.protocol)?.value ?? Buffer.alloc(0));
+  const transport = nested(parts.get(TUPLE.protocol)?.value);
   const protocol = transport.get(PROTOCOL.number);
   const port = transport.get(PROTOCOL.destinationPort)?.value;
   return source?.length !== 4 || destination?.length !== 4 || protocol === undefined

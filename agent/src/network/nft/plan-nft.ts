@@ -62,6 +62,7 @@ export function planNft(input: PlanInput, overlays: readonly ActiveOverlay[], pr
     const sink: Sink = { into, chains, problems, serving: new ServingEndpoints(input, overlays) };
     planServices(input, overlays, sink);
     planMesh(input, overlays, sink);
+    planUdpNotServing(input, ingress, into);
   });
 }
 
@@ -187,7 +188,6 @@ function planMesh(input: PlanInput, overlays: readonly ActiveOverlay[], sink: Si
     const rule = `ct original zone set ether saddr map { ${zones.join(', ')} }`;
     sink.chains.set(ENTRY_ZONES_CHAIN, { rules: [rule] });
   }
-  const notServing = ingress.endpoints.filter(({ isServing }) => !isServing);
   for (const service of servicesById(input)) {
     for (const port of service.ingressPorts) {
       const published = port.publishedPort ?? 0;
@@ -200,11 +200,6 @@ function planMesh(input: PlanInput, overlays: readonly ActiveOverlay[], sink: Si
             'host; stop it or publish another port',
         );
         continue;
-      }
-      if (port.protocol === 'udp') {
-        for (const { address } of notServing.filter(({ serviceId }) => serviceId === service.id)) {
-          sink.into('udp_not_serving').set(`${address} . ${String(port.targetPort)}`, '');
-        }
       }
       const isEven = service.evenPorts?.includes(published) === true;
       const targets = meshTargets(sink.serving, {
@@ -219,6 +214,16 @@ function planMesh(input: PlanInput, overlays: readonly ActiveOverlay[], sink: Si
         });
         sink.into('mesh_ports').set(`${port.protocol} . ${String(published)}`, `goto ${chain}`);
       }
+    }
+  }
+}
+
+/** Lists the UDP target ports of the mesh's tasks that are starting or stopping. */
+function planUdpNotServing({ cluster }: PlanInput, ingress: ActiveOverlay | undefined, into: Into): void {
+  const portsOf = new Map(cluster?.services.map(({ id, ingressPorts }) => [id, ingressPorts]));
+  for (const { address, serviceId } of ingress?.endpoints.filter(({ isServing }) => !isServing) ?? []) {
+    for (const { targetPort } of portsOf.get(serviceId)?.filter(({ protocol }) => protocol === 'udp') ?? []) {
+      into('udp_not_serving').set(`${address} . ${String(targetPort)}`, '');
     }
   }
 }
