@@ -50,7 +50,16 @@ const config: NextConfig = {
   generateBuildId: () => build,
   env: { CONSOLE_BUILD: build },
   devIndicators: false,
-  experimental: { optimizePackageImports: ['radix-ui', 'lucide-react'] },
+  enablePrerenderSourceMaps: false,
+  experimental: {
+    optimizePackageImports: ['radix-ui', 'lucide-react'],
+    // The server bundle only prerenders the pages and is not shipped, so it needs no minifier and no source maps.
+    turbopackMinify: { client: true, server: false },
+    turbopackSourceMaps: false,
+    turbopackInputSourceMaps: false,
+    // Writing this cache takes a quarter of the build, and turbo already skips a build whose sources are unchanged.
+    turbopackFileSystemCacheForBuild: false,
+  },
 };
 
 export default config;
