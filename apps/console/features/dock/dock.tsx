@@ -2,7 +2,7 @@
 
 import clsx from 'clsx';
 import { ChevronDown, Pencil, X } from 'lucide-react';
-import { lazy, Suspense, useEffect, useLayoutEffect, useRef, useState } from 'react';
+import { lazy, Suspense, useLayoutEffect, useRef, useState } from 'react';
 import { useTranslations } from 'use-intl';
 
 import type { ShellState } from '../../terminal/exec-session.ts';
@@ -39,7 +39,8 @@ function useDock(): readonly [DockTabs, (change: (dock: DockTabs) => DockTabs) =
     answer();
     return onDockRequest(answer);
   }, []);
-  useEffect(() => {
+  // Stored in the same task that renders it: a passive effect may not run before a reload.
+  useLayoutEffect(() => {
     if (dock.tabs.length === 0) {
       sessionStorage.removeItem(DOCK_KEY);
     } else {

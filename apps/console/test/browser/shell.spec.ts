@@ -1,6 +1,6 @@
-import AxeBuilder from '@axe-core/playwright';
 import type { Page } from '@playwright/test';
 
+import { axeViolations } from './axe.ts';
 import { expect, holdScript, openLive, pressOnSight, signIn, test } from './fixture.ts';
 import type { FakeManager } from '../fake-manager/server.ts';
 
@@ -49,8 +49,7 @@ test('a shell in a task: from its row by a key, typed into, resized, ended, star
   await expect(page.getByRole('status').filter({ hasText: 'Connected on' })).toBeVisible();
   await page.keyboard.press('Control+Shift+Escape');
   await expect(page.getByRole('button', { name: 'Restart' })).toBeFocused();
-  const { violations } = await new AxeBuilder({ page }).analyze();
-  expect(violations.map(({ id, nodes }) => `${id} ${nodes[0]?.html ?? ''}`)).toEqual([]);
+  expect(await axeViolations(page)).toEqual([]);
   expect(faults).toEqual([]);
 });
 
@@ -171,8 +170,7 @@ test('the dock by keyboard: hidden and shown, resized, a tab renamed, and closed
   await page.locator('[data-terminal] textarea').focus();
   await page.keyboard.type('renamed\n');
   await expect(screenOf(page)).toContainText('sh: renamed: not found');
-  const { violations } = await new AxeBuilder({ page }).analyze();
-  expect(violations.map(({ id, nodes }) => `${id} ${nodes[0]?.html ?? ''}`)).toEqual([]);
+  expect(await axeViolations(page)).toEqual([]);
   await dock.getByRole('button', { name: 'Close tab' }).click();
   await page
     .getByRole('dialog', { name: 'End mine?' })
@@ -204,6 +202,14 @@ test('a shell that has ended stays so after a reload, until it is started again'
   await page.keyboard.press('x');
   const dock = page.getByRole('region', { name: 'Dock' });
   await expect(dock.getByRole('status').filter({ hasText: 'Connected on' })).toBeVisible();
+  // The reload may come at any time. The worst one is when the text appears, so later writes are dropped.
+  await page.evaluate(() => {
+    new MutationObserver(() => {
+      if (document.body.textContent.includes('Ended with code 3')) {
+        Storage.prototype.setItem = () => undefined;
+      }
+    }).observe(document.body, { childList: true, characterData: true, subtree: true });
+  });
   await page.keyboard.type('exit 3\n');
   await expect(dock.getByText('Ended with code 3')).toBeVisible();
   await page.reload();
