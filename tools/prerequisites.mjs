@@ -26,7 +26,7 @@ const LAB = { 'docker-registry': 'docker-registry' };
 const TESTS = {
   ...LAB,
   docker: 'docker.io',
-  chromium: 'chromium',
+  'chromium-headless-shell': 'chromium-headless-shell',
   curl: 'curl',
   jq: 'jq',
   skopeo: 'skopeo',

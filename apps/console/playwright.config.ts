@@ -1,24 +1,44 @@
 import { defineConfig } from '@playwright/test';
 
-/** The built console (`npm run build`) in Debian's chromium, against a manager that exists only in memory. */
+import { testSize } from '@skep/kernel/testing';
+
+// Playwright empties the output folder when it starts, so shards that run at the same time need one each. Workers load
+// this file without the arguments and inherit the variable.
+const shard = (process.env['SKEP_CONSOLE_SHARD'] ??=
+  /--shard[= ](\d+)/.exec(process.argv.join(' '))?.[1] ?? '1');
+
+/** Tests the built console (`npm run build`) in Debian's headless Chromium against an in-memory manager. */
 export default defineConfig({
   testDir: 'test/browser',
   testMatch: '*.spec.ts',
   fullyParallel: true,
   workers: 2,
-  // Generous: a machine that does other work besides is slow, and no assertion waits for time to pass.
+  retries: 0,
+  // Node runs TypeScript itself. Playwright would send every imported file through Babel first.
+  build: { external: ['**/*.ts'] },
+  // Generous, because the suite shares its machine with other jobs.
   timeout: 240_000,
-  // A browser without a screen stands still once in some hundred runs. Each test has a browser page and a manager of its
-  // own, so it can begin again; what passes only then is listed as flaky.
-  retries: 1,
   expect: { timeout: 20_000 },
   reporter: [['list']],
-  outputDir: 'test-results',
+  outputDir: `test-results/shard-${shard}`,
   use: {
     browserName: 'chromium',
-    // There is no graphics card, and nothing here that needs one imitated. The tests on a real cluster run like this too.
-    launchOptions: { executablePath: '/usr/bin/chromium', args: ['--no-sandbox', '--disable-gpu'] },
+    launchOptions: {
+      executablePath: '/usr/bin/chromium-headless-shell',
+      args: [
+        '--no-sandbox',
+        '--disable-gpu',
+        // All pages of a context share one renderer process, which keeps the compiled scripts from test to test.
+        '--disable-site-isolation-trials',
+        '--renderer-process-limit=1',
+        '--js-flags=--no-flush-bytecode',
+      ],
+    },
+    actionTimeout: 60_000,
     viewport: { width: 1440, height: 900 },
-    trace: 'on-first-retry',
+    // Without a GPU, the CPU draws every frame of an animation. phone.spec.ts turns them on.
+    contextOptions: { reducedMotion: testSize({ gate: 'reduce', soak: 'no-preference' } as const) },
+    // Tracing costs more than the tests do. Pass `--trace=on` to record one.
+    screenshot: 'only-on-failure',
   },
 });

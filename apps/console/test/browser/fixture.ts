@@ -1,10 +1,14 @@
+import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 
 import { test as base } from '@playwright/test';
 import type { BrowserContext, Page } from '@playwright/test';
 
+import { defined } from '@skep/kernel';
+
 import { startFakeManager } from '../fake-manager/server.ts';
 import type { FakeManager } from '../fake-manager/server.ts';
+import { SharedContext } from './shared-context.ts';
 
 /** The built console. */
 export const OUT = join(import.meta.dirname, '../../out');
@@ -12,6 +16,8 @@ export const OUT = join(import.meta.dirname, '../../out');
 interface Options {
   /** Which world the manager plays; see scenarios.ts. */
   scenario: string;
+  /** Whether the manager has a day of usage history, which is expensive to generate. */
+  hasPast: boolean;
 }
 
 interface Fixtures {
@@ -20,11 +26,43 @@ interface Fixtures {
   readonly faults: string[];
 }
 
+interface WorkerFixtures {
+  readonly sharedContext: SharedContext;
+}
+
+/** Port of this worker's previous manager. The browser caches by origin, so the next manager takes the same port. */
+let lastPort = 0;
+
+async function startOnLastPort(options: Options): Promise<FakeManager> {
+  const start = (port: number) => startFakeManager({ ...options, root: OUT, stepMs: 150, port });
+  const manager = await start(lastPort).catch((error: unknown) => {
+    // The port was free for a moment, so another process may have it now.
+    if (error instanceof Error && (error.cause as NodeJS.ErrnoException | undefined)?.code === 'EADDRINUSE') {
+      return start(0);
+    }
+    throw error;
+  });
+  lastPort = Number(new URL(manager.url).port);
+  return manager;
+}
+
 /** One manager and one signed-in page per test. A page that reports a fault fails its test. */
-export const test = base.extend<Options & Fixtures>({
+export const test = base.extend<Options & Fixtures, WorkerFixtures>({
   scenario: ['calm', { option: true }],
-  manager: async ({ scenario }, provide) => {
-    const manager = await startFakeManager({ scenario, root: OUT, stepMs: 150 });
+  hasPast: [false, { option: true }],
+  sharedContext: [
+    async ({ browser }, provide) => {
+      const shared = new SharedContext(browser);
+      await provide(shared);
+      await shared.close();
+    },
+    { scope: 'worker' },
+  ],
+  context: async ({ sharedContext, contextOptions, baseURL, locale, timezoneId }, provide) => {
+    await sharedContext.lend({ ...contextOptions, ...defined({ baseURL, locale, timezoneId }) }, provide);
+  },
+  manager: async ({ scenario, hasPast }, provide) => {
+    const manager = await startOnLastPort({ scenario, hasPast });
     await provide(manager);
     await manager.stop();
   },
@@ -57,16 +95,12 @@ export async function signIn(context: BrowserContext, manager: FakeManager): Pro
 export async function holdScript(page: Page, text: string): Promise<() => void> {
   const { promise: isAwaited, resolve } = Promise.withResolvers<undefined>();
   await page.route('**/*.js', async (route) => {
-    // A page that goes away takes its requests with it.
-    const gone = () => '';
-    const script = await route
-      .fetch()
-      .then((response) => response.text())
-      .catch(gone);
+    const script = await readFile(join(OUT, new URL(route.request().url()).pathname), 'utf8');
     if (script.includes(text)) {
       await isAwaited;
     }
-    await route.continue().catch(gone);
+    // A page that closes cancels its requests.
+    await route.continue().catch(() => undefined);
   });
   return () => {
     resolve(undefined);

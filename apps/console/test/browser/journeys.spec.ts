@@ -1,5 +1,7 @@
 import { join } from 'node:path';
 
+import type { Page } from '@playwright/test';
+
 import { PASSWORD } from '../fake-manager/password.ts';
 import { startFakeManager } from '../fake-manager/server.ts';
 import { expect, openLive, signIn, test } from './fixture.ts';
@@ -114,13 +116,29 @@ test('what is typed stays while fifty changes a second arrive', async ({ page, m
   await expect(image).toHaveValue('xregistry.example.net/team/app:1.2.3');
 });
 
+/** Returns all drafts in the browser's database as JSON. */
+function storedDrafts(page: Page): Promise<string> {
+  return page.evaluate(async () => {
+    const resultOf = <T>(request: IDBRequest<T>) =>
+      new Promise<T>((resolve) => {
+        request.addEventListener('success', () => {
+          resolve(request.result);
+        });
+      });
+    const database = await resultOf(indexedDB.open('skep'));
+    const drafts = await resultOf(database.transaction('drafts').objectStore('drafts').getAll());
+    database.close();
+    return JSON.stringify(drafts);
+  });
+}
+
 test('a draft survives a reload, and can be discarded', async ({ page }) => {
   await openLive(page, '/stacks/new');
   await page.getByLabel('Name of the stack').fill('blog');
   await page.locator('.cm-content').click();
   await page.keyboard.press('Control+End');
   await page.keyboard.type('# mine');
-  await page.waitForTimeout(700);
+  await expect.poll(() => storedDrafts(page)).toContain('# mine');
   await page.reload();
   await expect(page.getByText(/Draft of .* restored/)).toBeVisible();
   await expect(page.getByLabel('Name of the stack')).toHaveValue('blog');

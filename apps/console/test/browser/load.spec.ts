@@ -10,7 +10,7 @@ import { expect, openLive, signIn, test } from './fixture.ts';
  * What a busy second costs: 500 changes among 1,000 tasks, in 25 messages. No clock decides here, but what is sent and
  * what is drawn: a component that listens to more than it shows is drawn too often, and is found by its place.
  */
-test.use({ scenario: 'big', trace: 'off' });
+test.use({ scenario: 'big' });
 
 const MESSAGES = 25;
 const CHANGES_EACH = 20;

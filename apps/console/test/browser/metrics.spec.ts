@@ -2,7 +2,7 @@ import { readFile } from 'node:fs/promises';
 
 import { expect, openLive, signIn, test } from './fixture.ts';
 
-test.use({ scenario: 'wasteful' });
+test.use({ scenario: 'wasteful', hasPast: true });
 
 test.beforeEach(async ({ context, manager }) => {
   await signIn(context, manager);

@@ -2,6 +2,8 @@ import { expect, openLive, signIn, test } from './fixture.ts';
 
 test.beforeEach(async ({ context, manager, page }) => {
   await page.setViewportSize({ width: 390, height: 860 });
+  // The other files run without animations; these tests open menus, drawers and dialogs with them.
+  await page.emulateMedia({ reducedMotion: 'no-preference' });
   await signIn(context, manager);
 });
 

@@ -26,6 +26,8 @@ export interface FakeManagerOptions {
   readonly isSetUp?: boolean;
   /** How often the world is brought up to the present. */
   readonly stepMs?: number;
+  /** Whether the manager has a usage history. Defaults to the scenario's setting. */
+  readonly hasPast?: boolean;
 }
 
 const DAY_MS = 86_400_000;
@@ -115,8 +117,13 @@ export class FakeManager {
       throw new Error(`no scenario ${options.scenario}; there are ${Object.keys(SCENARIOS).join(', ')}`);
     }
     const world = new World({ ...scenario, nowMs: Date.now() - scenario.ageMs });
-    const manager = new FakeManager(world, { ...options, hasPast: scenario.hasPast ?? false });
-    await manager.#edge.edge.start();
+    const manager = new FakeManager(world, { hasPast: scenario.hasPast ?? false, ...options });
+    try {
+      await manager.#edge.edge.start();
+    } catch (error: unknown) {
+      await manager.stop();
+      throw error;
+    }
     if (options.isSetUp === false) {
       manager.#printSetupLink();
     } else {
