@@ -7,24 +7,19 @@ export default defineConfig({
   fullyParallel: false,
   workers: 1,
   retries: 0,
-  timeout: 90_000,
+  // Node runs TypeScript itself. Playwright would send every imported file through Babel first.
+  build: { external: ['**/*.ts'] },
+  // Longer than the waits of any test together: the suite shares its machine with other jobs.
+  timeout: 240_000,
   expect: { timeout: 15_000 },
-  outputDir: '../test-results',
+  outputDir: `../test-results/browser-${process.env['SKEP_LAB'] ?? 'e2e'}`,
   use: {
     ignoreHTTPSErrors: true,
-    trace: 'retain-on-failure',
+    // Tracing costs more than the tests do. Pass `--trace=on` to record one.
     screenshot: 'only-on-failure',
     launchOptions: {
-      executablePath: '/usr/bin/chromium',
-      args: [
-        '--no-sandbox',
-        '--disable-gpu',
-        '--disable-quic',
-        '--no-first-run',
-        '--disable-background-networking',
-        '--disable-component-update',
-        '--disable-sync',
-      ],
+      executablePath: '/usr/bin/chromium-headless-shell',
+      args: ['--no-sandbox', '--disable-gpu', '--disable-quic', '--js-flags=--no-flush-bytecode'],
     },
   },
 });

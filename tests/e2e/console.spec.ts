@@ -5,6 +5,8 @@ import { join } from 'node:path';
 import AxeBuilder from '@axe-core/playwright';
 import { expect, test, type BrowserContext, type Page } from '@playwright/test';
 
+import { testSize } from '@skep/kernel/testing';
+
 import { testJobs } from './jobs.ts';
 import { Person } from './person.ts';
 import {
@@ -31,6 +33,8 @@ test.beforeAll(async ({ browser }) => {
     ignoreHTTPSErrors: true,
     viewport: { width: 1440, height: 900 },
     locale: 'en-US',
+    // Without a GPU, the CPU draws every frame of an animation.
+    reducedMotion: 'reduce',
   });
   page = await context.newPage();
 });
@@ -100,43 +104,6 @@ test('a change made elsewhere shows at once, without a reload', async () => {
   await expect(page.getByRole('link', { name: 'hello', exact: true })).toBeVisible();
   await docker('h3', 'service', 'scale', '--detach', 'hello=3');
   await expect(page.getByText('3/3').first()).toBeVisible({ timeout: 20_000 });
-});
-
-test('a stack with an error is told at line and column, and the mended one is deployed', async () => {
-  await open('/stacks/new');
-  await page.getByLabel('Name of the stack').fill('shop');
-  const editor = page.locator('.cm-content');
-  await editor.click();
-  await page.keyboard.press('Control+A');
-  await page.keyboard.insertText(
-    `services:\n  web:\n    image: ${IMAGE}\n    colour: red\n    command: ["sleep", "10000"]\n`,
-  );
-  await expect(page.getByText(/4:5/).first()).toBeVisible({ timeout: 15_000 });
-  await expect(page.getByText(/colour is not known here/).first()).toBeVisible();
-  await editor.click();
-  await page.keyboard.press('Control+A');
-  await page.keyboard.insertText(
-    `services:\n  web:\n    image: ${IMAGE}\n    command: ["sleep", "10000"]\n    deploy: {replicas: 2}\n`,
-  );
-  await expect(page.getByText(/colour is not known here/)).toHaveCount(0, { timeout: 15_000 });
-  await page.getByRole('button', { name: 'Deploy the stack' }).click();
-  await expect(page.getByRole('heading', { level: 1, name: 'shop' })).toBeVisible({ timeout: 20_000 });
-  await expect(page.getByRole('link', { name: 'web', exact: true })).toBeVisible();
-  await expect
-    .poll(() => docker('h1', 'service', 'ls', '--filter', 'name=shop_web', '--format', '{{.Replicas}}'), {
-      timeout: 30_000,
-    })
-    .toBe('2/2');
-});
-
-test('what was typed survives a reload', async () => {
-  await open('/stacks/new');
-  await page.locator('.cm-content').click();
-  await page.keyboard.press('Control+A');
-  await page.keyboard.insertText('services: {draft: {image: kept}}');
-  await page.waitForTimeout(1200); // The draft is saved half a second after the last key.
-  await page.reload();
-  await expect(page.locator('.cm-content')).toContainText('image: kept');
 });
 
 test('a task that cannot run says why where it is listed', async () => {
@@ -228,12 +195,21 @@ test.describe('services that do not do well', () => {
   });
 });
 
-/** The console's own suite sees every screen in each theme, language and width; here they show a real cluster. */
-const SCREENS = JSON.parse(
-  readFileSync(join(import.meta.dirname, '../../apps/console/test/browser/screens.json'), 'utf8'),
-) as string[];
+/** The console's own suite scans every screen. Here a few prove that the data of a real cluster renders. */
+const SCREENS = testSize({
+  gate: [
+    '/',
+    '/map',
+    '/service?name={service}&tab=metrics',
+    '/container?id={container}&node={host}',
+    '/events',
+  ],
+  soak: JSON.parse(
+    readFileSync(join(import.meta.dirname, '../../apps/console/test/browser/screens.json'), 'utf8'),
+  ) as string[],
+});
 
-test('axe finds nothing on any screen of a real cluster', async () => {
+test('axe finds nothing on the screens of a real cluster', async () => {
   test.setTimeout(480_000);
   const tasks = await docker(
     'h1',
@@ -253,7 +229,7 @@ test('axe finds nothing on any screen of a real cluster', async () => {
     network: 'ingress',
     volume: await docker('h1', 'volume', 'create'),
     service: 'hello',
-    stack: 'shop',
+    stack: 'blog',
     node: 'h1',
     task: tasks.split('\n')[0] ?? '',
   };

@@ -84,7 +84,8 @@ export function testJobs(pageOf: () => Page): void {
   test('deploy a stack from a compose file', async () => {
     const person = await atHome();
     await person.goTo('Stacks');
-    await person.click(page.getByRole('link', { name: 'Deploy a stack' }));
+    // An empty list offers the link a second time.
+    await person.click(page.getByRole('link', { name: 'Deploy a stack' }).first());
     await person.type(page.getByLabel('Name of the stack'), 'blog');
     const source = `services: {front: {image: "${IMAGE}", command: [sleep, "1000"], stop_grace_period: 1s}}\n`;
     await person.paste(page.locator('.cm-content'), source);
