@@ -1,0 +1,41 @@
+// Runs command lines of a released CLI in one long-lived process: node cli-worker.ts <module with createProgram>.
+// Starting the CLI costs far more CPU time than most of its commands.
+import { on } from 'node:events';
+
+export interface WorkerResult {
+  readonly exitCode: number;
+  /** The code of the SwarmError that the command threw. */
+  readonly errorCode?: string | undefined;
+  readonly output: string;
+}
+
+interface Program {
+  parseAsync(words: readonly string[], options: { readonly from: 'user' }): Promise<unknown>;
+}
+
+const requests = on(process, 'message') as AsyncIterable<[string[]]>;
+const { createProgram } = (await import(process.argv[2] ?? '')) as { createProgram: () => Program };
+
+let output = '';
+function capture(chunk: string | Uint8Array, ...rest: unknown[]): boolean {
+  output += Buffer.from(chunk).toString();
+  (rest.find((argument) => typeof argument === 'function') as (() => void) | undefined)?.();
+  return true;
+}
+process.stdout.write = capture;
+process.stderr.write = capture;
+
+async function runCommand(words: readonly string[]): Promise<WorkerResult> {
+  output = '';
+  process.exitCode = 0;
+  try {
+    await createProgram().parseAsync(words, { from: 'user' });
+    return { exitCode: process.exitCode, output };
+  } catch (error) {
+    return { exitCode: 1, errorCode: (error as { code?: string }).code, output: output + String(error) };
+  }
+}
+
+for await (const [words] of requests) {
+  process.send?.(await runCommand(words));
+}

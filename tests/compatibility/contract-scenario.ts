@@ -1,0 +1,24 @@
+import type { Client, Operation } from '@skep/contract';
+import type { Role } from '@skep/model';
+
+import type { ClientLab } from './client-lab.ts';
+
+export interface ScenarioContext {
+  /** Calls an operation with the released client: as the role under test if it may, else as the administrator. */
+  readonly call: Client['call'];
+  /** Reports whether the release has an operation. */
+  readonly has: (operation: Operation) => boolean;
+  readonly role: Role;
+  /** A name for the objects that the scenario creates; each run has its own. */
+  readonly name: string;
+  readonly lab: ClientLab;
+}
+
+/** Calls of the released client. A scenario runs once for each role from `lowestRole` up. */
+export interface Scenario {
+  readonly title: string;
+  readonly lowestRole?: Role;
+  /** Releases without this operation do not have the feature. */
+  readonly requires?: Operation;
+  readonly run: (context: ScenarioContext) => Promise<void>;
+}

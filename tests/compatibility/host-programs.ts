@@ -1,0 +1,90 @@
+import { existsSync, readFileSync } from 'node:fs';
+import { resolve } from 'node:path';
+
+import { VERSION } from '@skep/kernel';
+import { callSocket, must, waitUntil, type Host } from '@skep/lab';
+
+import { installRelease } from './release-build.ts';
+import type { Release } from './releases.ts';
+
+const START = { timeoutMs: 120_000, everyMs: 200 };
+
+/** Switches a lab host between today's programs and those of a release. Its flags, disk and containers stay. */
+export class HostPrograms {
+  readonly #host: Host;
+  readonly #today: readonly string[];
+
+  /** @param extraFlags are added to the flags with which the lab started swarmd. */
+  constructor(host: Host, extraFlags: readonly string[] = []) {
+    this.#host = host;
+    const argv = readFileSync(`/proc/${String(host.agent?.pid)}/cmdline`, 'utf8').split('\0');
+    this.#today = [...argv.filter(Boolean), ...extraFlags];
+  }
+
+  async switchToRelease(release: Release): Promise<void> {
+    const [node = ''] = this.#today;
+    const program = this.#today.findIndex((word) => word.endsWith('/agent/dist/swarmd.mjs'));
+    const { swarmd, manager } = await installRelease(
+      release,
+      resolve(this.#today[program] ?? '', '../../..'),
+    );
+    const flags = this.#today
+      .slice(program + 1)
+      .filter((flag) => !release.unknownAgentFlags.some((name) => flag.startsWith(`${name}=`)))
+      .map((flag) => (flag.startsWith('--manager-bin=') ? `--manager-bin=${manager}` : flag));
+    await this.#restart([node, swarmd, ...flags], release.version);
+  }
+
+  switchToToday(): Promise<void> {
+    return this.#restart(this.#today, VERSION);
+  }
+
+  async #restart(argv: readonly string[], version: string): Promise<void> {
+    const host = this.#host;
+    const { agent, manager } = host;
+    await host.killAgent();
+    // A manager outlives swarmd, and swarmd 0.1.0 does not replace a manager of another version.
+    if (manager !== undefined) {
+      await host.killManager();
+    }
+    // Version 0.1.0 does not wait until the kernel has closed the files of a killed process.
+    const pids = [agent, manager].flatMap((record) => record?.pid ?? []);
+    await waitUntil(
+      'the killed processes are gone',
+      () => !pids.some((pid) => existsSync(`/proc/${String(pid)}`)),
+      START,
+    );
+    await must(host.enter(['sh', '-c', `"$@" </dev/null >>${host.paths.agentLog} 2>&1 &`, 'sh', ...argv]));
+    await waitUntil(
+      `swarmd ${version} runs on ${host.paths.name}`,
+      async () => host.agent !== undefined && (await tryGet(host, '/local/v1/info'))?.['version'] === version,
+      START,
+    );
+    if (manager !== undefined) {
+      await waitForManager(host, version);
+    }
+  }
+}
+
+/** Waits until a manager of `version` serves requests, including those for its history database. */
+export async function waitForManager(host: Host, version: string): Promise<void> {
+  await waitUntil(
+    `manager ${version} and its database run on ${host.paths.name}`,
+    async () => {
+      const health = await tryGet(host, '/api/v1/health');
+      return (
+        // Managers of 0.1.0 report `0.1.0-dev`.
+        String(health?.['build']).startsWith(version) &&
+        health?.['quorum'] === true &&
+        (await tryGet(host, '/api/v1/audit?limit=1'))?.['source'] === 'database'
+      );
+    },
+    START,
+  );
+}
+
+async function tryGet({ paths }: Host, path: string): Promise<Readonly<Record<string, unknown>> | undefined> {
+  const request = { method: 'GET', path, timeoutMs: 10_000 };
+  const response = await callSocket(paths.apiSocket, request).catch(() => undefined);
+  return response?.status === 200 ? (response.body as Record<string, unknown>) : undefined;
+}

@@ -1,0 +1,93 @@
+import { spawn, type ChildProcess } from 'node:child_process';
+import { fileURLToPath } from 'node:url';
+
+import { ERROR_CODES, ERROR_FACES } from '@skep/kernel';
+import { testSize } from '@skep/kernel/testing';
+import { run } from '@skep/lab';
+
+import type { WorkerResult } from './cli-worker.ts';
+import type { ClientLab } from './client-lab.ts';
+import type { ReleaseBuild } from './release-build.ts';
+import { loadReleased } from './released-contract.ts';
+
+const WORKER = fileURLToPath(new URL('cli-worker.ts', import.meta.url));
+const USES_WORKER = testSize({ gate: true, soak: false });
+
+export interface CliResult {
+  readonly exitCode: number;
+  /** Standard output and standard error. */
+  readonly output: string;
+}
+
+interface Command {
+  readonly commands: readonly Command[];
+  readonly registeredArguments: readonly unknown[];
+  name(): string;
+}
+
+/** Every command of a released CLI that does something itself, such as `service create`. */
+export function listCommands(build: ReleaseBuild): string[] {
+  const { createProgram } = loadReleased(build.cliProgram) as { createProgram: () => Command };
+  const below = (parent: Command, prefix: string): string[] =>
+    parent.commands.flatMap((command) => {
+      const path = prefix + command.name();
+      const isGroup = command.commands.length > 0 && command.registeredArguments.length === 0;
+      return [...(isGroup ? [] : [path]), ...below(command, `${path} `)];
+    });
+  return below(createProgram(), '');
+}
+
+/** Runs a released CLI in the client's network namespace. */
+export class ReleasedCli {
+  readonly #lab: ClientLab;
+  readonly #build: ReleaseBuild;
+  #worker: ChildProcess | undefined;
+
+  constructor(lab: ClientLab, build: ReleaseBuild) {
+    this.#lab = lab;
+    this.#build = build;
+  }
+
+  /** A command with `input` gets its own process. In the gate, the others share one. */
+  async run(words: readonly string[], input?: string): Promise<CliResult> {
+    if (USES_WORKER && input === undefined) {
+      const { exitCode, errorCode, output } = await this.#runInWorker(words);
+      const code = ERROR_CODES.find((known) => known === errorCode);
+      return { exitCode: code === undefined ? exitCode : ERROR_FACES[code].exitCode, output };
+    }
+    const options = { env: this.#environment(), input: input ?? '', timeoutMs: 120_000 };
+    const { exitCode, stdout, stderr } = await run(this.#node(this.#build.cli, ...words), options);
+    return { exitCode, output: stdout + stderr };
+  }
+
+  stop(): void {
+    this.#worker?.kill();
+  }
+
+  #runInWorker(words: readonly string[]): Promise<WorkerResult> {
+    const [program = '', ...args] = this.#node(WORKER, this.#build.cliProgram);
+    const worker = (this.#worker ??= spawn(program, args, {
+      env: this.#environment(),
+      stdio: ['ignore', 'ignore', 'inherit', 'ipc'],
+    }));
+    return new Promise((resolve, reject) => {
+      const onExit = (code: number | null): void => {
+        this.#worker = undefined;
+        reject(new Error(`the CLI exited with code ${String(code)} in: swarm ${words.join(' ')}`));
+      };
+      worker.once('exit', onExit).once('message', (result) => {
+        worker.off('exit', onExit);
+        resolve(result as WorkerResult);
+      });
+      worker.send(words);
+    });
+  }
+
+  #node(...args: readonly string[]): string[] {
+    return this.#lab.fixture.lab.client([process.execPath, '--', ...args]);
+  }
+
+  #environment(): NodeJS.ProcessEnv {
+    return { PATH: process.env['PATH'], HOME: this.#lab.file('home'), NO_COLOR: '1' };
+  }
+}

@@ -1,0 +1,33 @@
+import { createRequire } from 'node:module';
+
+import type { z } from 'zod';
+
+import type { Client, Endpoint, Transport } from '@skep/contract';
+import type { Role } from '@skep/model';
+
+import type { ReleaseBuild } from './release-build.ts';
+
+/** The exports of a release's `@skep/contract` that the tests use. Today's types stand in for the released ones. */
+export interface ReleasedContract {
+  readonly ENDPOINTS: Readonly<Record<string, Endpoint>>;
+  readonly PERMISSIONS: readonly string[];
+  readonly ROLE_PERMISSIONS: Readonly<Record<Role, readonly string[]>>;
+  /** Absent in 0.1.0, which has the state, log and exec sockets. */
+  readonly SOCKETS?: Readonly<Record<string, { readonly path: string; readonly access: string }>>;
+  readonly STREAM_PATH: string;
+  readonly STREAM_SUBPROTOCOL: string;
+  readonly STREAM_TOPICS: readonly string[];
+  readonly LOGS_PATH: string;
+  readonly StreamClientFrame: z.ZodType;
+  readonly LogsClientFrame: z.ZodType;
+  readonly ExecClientFrame: z.ZodType;
+  readonly Problem: z.ZodType;
+  readonly createClient: (transport: Transport, headers?: Readonly<Record<string, string>>) => Client;
+}
+
+/** Loads a module of a release with Node itself, which is faster than the test runner's loader. */
+export const loadReleased: (path: string) => unknown = createRequire(import.meta.url);
+
+export function loadContract(build: ReleaseBuild): ReleasedContract {
+  return loadReleased(build.contract) as ReleasedContract;
+}

@@ -1,0 +1,73 @@
+import type { Role } from '@skep/model';
+
+/** A schema difference that is accepted although a released client can fail on it. */
+export interface KnownDifference {
+  /** Matches findings of the schema check, such as `getMe response.permissions[]: enum`. */
+  readonly pattern: RegExp;
+  readonly reason: string;
+}
+
+/** A released version that today's programs stay compatible with. */
+export interface Release {
+  readonly version: string;
+  readonly commit: string;
+  /** The level its managers report (docs/store.md); 0 if they report none. */
+  readonly storeLevel: number;
+  readonly hasHistoryInBackups: boolean;
+  /** Flags of today's swarmd that its swarmd rejects. */
+  readonly unknownAgentFlags: readonly string[];
+  /** npm packages that its manager loads from node_modules and today's manager bundles. */
+  readonly unbundledPackages: readonly string[];
+  /** Operations that now need a higher role than its contract states. The changelog names each. */
+  readonly raisedRoles: Readonly<Record<string, Role>>;
+  readonly knownDifferences: readonly KnownDifference[];
+}
+
+/** Every compatibility test runs once for each row. */
+export const RELEASES: readonly Release[] = [
+  {
+    version: '0.1.0',
+    commit: 'a1a109fbbc5428247834487df8af2cab51b21eec',
+    storeLevel: 0,
+    hasHistoryInBackups: false,
+    unknownAgentFlags: ['--config', '--no-proxy', '--upgrade-command'],
+    unbundledPackages: ['@prisma/client', '@prisma/adapter-pg', 'pg'],
+    // The text of a stack can contain the values of variables.
+    raisedRoles: { getStackSource: 'deployer', planStack: 'deployer' },
+    knownDifferences: [
+      {
+        pattern: /^(setUp|signIn|getMe|extendSession|updateMe) response\.permissions\[\]: enum$/,
+        reason: 'the manager sends newer names only to clients that state their version',
+      },
+      {
+        pattern:
+          /(Ns|Bytes|nanoCpus|pids|soft|hard|maxAttempts|maxReplicasPerNode|parallelism): (minimum|maximum)$|\.forceUpdate: type$/,
+        reason: 'only for a spec with a 64-bit number that 0.1.0 rejects; rounding it would change the spec',
+      },
+      {
+        pattern:
+          /^\w*(Service|Stack|Network)\w* response(\.item|\.items\[\])?(\.spec|\.previousSpec)?\.name: pattern$/,
+        reason: 'only for a service, stack or network with a name that 0.1.0 rejects, such as a__b',
+      },
+      {
+        pattern:
+          /^\w*(Service|Stack|Network)\w* (params\.stack|body\.name|body\.spec\.name): pattern$|^createPlan body\.spec\.name: pattern$/,
+        reason: "today's pattern matches every name that the released one matches",
+      },
+      {
+        pattern: /^\w*(Secret|Config)s? \S*\.name: pattern$/,
+        reason: 'both patterns match the same names',
+      },
+    ],
+  },
+  {
+    version: '0.2.0',
+    commit: '07e233caa4ba2184eada01d972d72368acc2e985',
+    storeLevel: 6,
+    hasHistoryInBackups: true,
+    unknownAgentFlags: [],
+    unbundledPackages: [],
+    raisedRoles: {},
+    knownDifferences: [],
+  },
+];

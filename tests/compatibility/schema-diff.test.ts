@@ -1,0 +1,29 @@
+import { expect, test } from 'vitest';
+import { z } from 'zod';
+
+import { findRejected } from './schema-diff.ts';
+
+const a = z.strictObject({ t: z.literal('a') });
+const b = z.strictObject({ t: z.literal('b') });
+const grown = a.extend({ more: z.int() });
+
+test.each<[string, z.ZodType, z.ZodType, string[]]>([
+  ['a new enum value', z.array(z.enum(['x', 'y'])), z.array(z.enum(['x'])), ['[]: enum']],
+  ['a removed enum value', z.enum(['x']), z.enum(['x', 'y']), []],
+  ['an enum that became a string', z.string(), z.enum(['x', 'y']), [': enum']],
+  ['a new union member', z.discriminatedUnion('t', [a, b]), z.discriminatedUnion('t', [a]), ['.t: const']],
+  ['a value that became nullable', z.int().nullable(), z.int(), [': type']],
+  ['a key that became optional', a.partial(), a, ['.t: required']],
+  ['a new key', grown, a, []],
+  ['a new key in a discriminated union', grown, z.discriminatedUnion('t', [a, b]), []],
+  ['a new key in a plain union', grown, z.union([a, b]), ['.more: unknown key']],
+  ['a wider range', z.int().min(0).max(9), z.int().min(1).max(8), [': minimum', ': maximum']],
+  ['another pattern', z.string().regex(/a+/), z.string().regex(/a/), [': pattern']],
+  ['another record value', z.record(z.string(), z.int()), z.record(z.string(), z.string()), ['{}: type']],
+])('response with %s', (_name, sender, receiver, expected) => {
+  expect(findRejected(sender, receiver, { io: 'output' })).toEqual(expected);
+});
+
+test('a request must not have a key that the manager no longer knows', () => {
+  expect(findRejected(grown, a, { io: 'input' })).toEqual(['.more: unknown key']);
+});

@@ -1,0 +1,108 @@
+import { expect } from 'vitest';
+
+import type { ClientLab } from './client-lab.ts';
+import type { ContractSession } from './contract-session.ts';
+import type { ReleasedContract } from './released-contract.ts';
+import { ReleasedSocket } from './released-socket.ts';
+import { post } from './sample-cluster.ts';
+
+interface SocketContext {
+  readonly lab: ClientLab;
+  readonly contract: ReleasedContract;
+  readonly session: ContractSession;
+  /** Path of the socket, with its parameters filled in. */
+  readonly path: string;
+}
+
+type SocketCheck = (context: SocketContext) => Promise<void>;
+
+async function checkStream({
+  lab,
+  contract,
+  session: { role, headers },
+  path,
+}: SocketContext): Promise<void> {
+  const options = {
+    path,
+    headers,
+    frames: contract.StreamClientFrame,
+    protocol: contract.STREAM_SUBPROTOCOL,
+  };
+  using socket = new ReleasedSocket(lab, options, { t: 'hello', v: 1, topics: contract.STREAM_TOPICS });
+  const welcome = await socket.waitFor('welcome');
+  expect(welcome).toMatchObject({ user: { role }, quorum: true, resumed: false });
+  expect(welcome['perms']).toEqual(expect.arrayContaining([...contract.ROLE_PERMISSIONS[role]]));
+  for (const topic of contract.STREAM_TOPICS) {
+    await socket.waitFor('snap', { topic, last: true });
+  }
+  const services = await socket.waitFor('snap', { topic: 'services' });
+  expect(services['cols']).toEqual(expect.arrayContaining(['id', 'version', 'spec']));
+  const body = { name: `stream-${role}`, data: btoa('one') };
+  const { item } = (await post(lab.manager, '/api/v1/configs', body)) as { item: { id: string } };
+  await expect
+    .poll(() => socket.received.flatMap(({ ops }) => ops ?? []), { timeout: 60_000 })
+    .toContainEqual([
+      'configs',
+      '+',
+      item.id,
+      expect.objectContaining({ spec: expect.anything() as unknown }),
+    ]);
+  socket.send({ t: 'sub', id: 1, topic: 'stats', scope: { all: true }, every: 500 });
+  await socket.waitFor('stats', { id: 1 });
+  socket.send({ t: 'unsub', id: 1 });
+  socket.send({ t: 'ping', n: 7 });
+  await socket.waitFor('pong', { n: 7 });
+}
+
+const checkLogs =
+  (select: object): SocketCheck =>
+  async ({ lab, contract, session: { headers }, path }) => {
+    const options = { path, headers, frames: contract.LogsClientFrame };
+    using socket = new ReleasedSocket(lab, options, { t: 'start', select, follow: false });
+    await socket.waitFor('end');
+    const line = [expect.any(String), 0, 1, null, 'hello', expect.any(Number)];
+    expect(await socket.waitFor('l')).toEqual({ t: 'l', b: [line] });
+  };
+
+async function checkExec({ lab, contract, session: { headers }, path }: SocketContext): Promise<void> {
+  const start = { t: 'start', tty: false, cmd: ['sh', '-c', 'echo out; exit 3'] };
+  using socket = new ReleasedSocket(lab, { path, headers, frames: contract.ExecClientFrame }, start);
+  await socket.waitFor('exit', { code: 3 });
+  const taskId = /^\/tasks\/(\w+)/.exec(path)?.[1];
+  expect(socket.received.slice(0, 3)).toMatchObject([
+    { t: 'started', node: 'h1', ...(taskId === undefined ? {} : { taskId }) },
+    { t: 'output', text: '\u0001out\n' },
+    { t: 'exit' },
+  ]);
+}
+
+/** A check for each WebSocket, by its name in the contract. */
+export const SOCKET_CHECKS: Readonly<Record<string, SocketCheck>> = {
+  stream: checkStream,
+  logs: checkLogs({ services: ['web'] }),
+  containerLogs: checkLogs({}),
+  exec: checkExec,
+  containerExec: checkExec,
+};
+
+/** Checks that the manager closes the socket of a role without the permission. */
+export async function checkRejected({
+  lab,
+  contract,
+  session: { headers },
+  path,
+}: SocketContext): Promise<void> {
+  using socket = new ReleasedSocket(lab, { path, headers, frames: contract.ExecClientFrame }, { t: 'eof' });
+  await socket.waitFor('closed', { code: 4403 });
+}
+
+/** The sockets of a release. Version 0.1.0 has no table of them. */
+export function socketsOf(contract: ReleasedContract): NonNullable<ReleasedContract['SOCKETS']> {
+  return (
+    contract.SOCKETS ?? {
+      stream: { path: contract.STREAM_PATH, access: 'signed-in' },
+      logs: { path: contract.LOGS_PATH, access: 'task.logs' },
+      exec: { path: '/tasks/:task/exec', access: 'task.exec' },
+    }
+  );
+}

@@ -1,0 +1,136 @@
+import { globSync, statSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+
+import { beforeAll, describe, expect, test, vi } from 'vitest';
+
+import type { ResponseOf } from '@skep/contract';
+import { VERSION } from '@skep/kernel';
+import { must, type Host } from '@skep/lab';
+
+import { LabFixture } from '../integration/lab-fixture.ts';
+import { HostPrograms, waitForManager } from './host-programs.ts';
+import { buildRelease } from './release-build.ts';
+import { RELEASES } from './releases.ts';
+import {
+  EVENTUALLY,
+  PAGE,
+  createResources,
+  createWorkloads,
+  fetchPage,
+  get,
+  post,
+  readContainers,
+  readHistory,
+  readState,
+  waitForHistory,
+} from './sample-cluster.ts';
+
+vi.setConfig({ testTimeout: 300_000, hookTimeout: 400_000 });
+
+/** One manager only: in a larger cluster the leader would repair what a follower failed to read from its disk. */
+describe.each(RELEASES)('the data that $version stored', (release) => {
+  const fixture = new LabFixture({ hosts: 1, managers: 1, isBare: true });
+  const host = (): Host => fixture.lab.host('h1');
+  const file = (name: string): string => join(fixture.lab.paths.root, name);
+  const find = (pattern: string): string[] => globSync(join(host().paths.dataRoot, pattern));
+  let original: { state: object; history: string[]; engine: object; databaseCreatedAt: number[] };
+
+  async function releasedCli(...args: readonly string[]): Promise<void> {
+    const { cli } = await buildRelease(release);
+    const target = ['--host', `unix://${host().paths.apiSocket}`];
+    await must([process.execPath, '--', cli, ...target, ...args, '--passphrase-file', file('passphrase')]);
+  }
+
+  async function restore(name: string, version: string): Promise<void> {
+    await post(host(), '/local/v1/leave', { force: true });
+    await releasedCli('restore', file(name), '--advertise-addr', host().paths.address);
+    await waitForManager(host(), version);
+  }
+
+  /** A restored manager is a new node. The former one has the same name and address, and never comes back. */
+  async function removeFormerNode(): Promise<void> {
+    const { items } = (await get(host(), '/api/v1/nodes?role=worker')) as ResponseOf<'listNodes'>;
+    await fixture.dockerOk('h1', 'node rm --force', ...items.map(({ id }) => id));
+  }
+
+  const readEngine = async (): Promise<object> => ({
+    container: await fixture.dockerOk('h1', 'inspect', '--format', '{{.Id}} {{.Image}} {{.Args}}', 'alone'),
+    volume: await fixture.dockerOk(
+      'h1',
+      'volume',
+      'inspect',
+      '--format',
+      '{{.Name}} {{.Mountpoint}}',
+      'data',
+    ),
+    images: await fixture.dockerOk('h1', 'images', '--quiet', '--no-trunc'),
+  });
+
+  const databaseCreatedAt = (): number[] => find('postgres/PG_VERSION').map((path) => statSync(path).mtimeMs);
+
+  async function expectServing(): Promise<void> {
+    await vi.waitFor(async () => {
+      expect(await fetchPage(fixture, host())).toBe(PAGE);
+    }, EVENTUALLY);
+  }
+
+  async function expectHistory(): Promise<void> {
+    await vi.waitFor(async () => {
+      expect(await readHistory(host())).toEqual(expect.arrayContaining(original.history));
+    }, EVENTUALLY);
+  }
+
+  beforeAll(async () => {
+    writeFileSync(file('passphrase'), 'correct horse battery');
+    await new HostPrograms(host()).switchToRelease(release);
+    await post(host(), '/local/v1/init', { advertiseAddr: host().paths.address });
+    await createResources(host());
+    // A release writes a snapshot after 10,000 entries or when it restores a backup. After this restore the resources
+    // exist only in the snapshot, and the workloads only in the log.
+    await releasedCli('backup', file('resources.backup'));
+    await restore('resources.backup', release.version);
+    expect(find('raft/snapshots/*.snapshot')).toHaveLength(1);
+    await removeFormerNode();
+    await createWorkloads(fixture);
+    original = {
+      history: await waitForHistory(host()),
+      state: await readState(host()),
+      engine: await readEngine(),
+      databaseCreatedAt: databaseCreatedAt(),
+    };
+    expect(original.databaseCreatedAt).toHaveLength(1);
+    await releasedCli('backup', file('complete.backup'));
+
+    await fixture.lab.crash('h1');
+    await fixture.lab.start('h1');
+    await waitForManager(host(), VERSION);
+  });
+
+  test('has its Raft snapshot and log after a power loss', async () => {
+    expect(await readState(host())).toMatchObject(original.state);
+  });
+
+  test('has its history in the same PostgreSQL database', async () => {
+    await expectHistory();
+    expect(databaseCreatedAt()).toEqual(original.databaseCreatedAt);
+  });
+
+  test('has its images, containers and volumes, and runs its workloads again', async () => {
+    expect(await readEngine()).toEqual(original.engine);
+    await expectServing();
+    await vi.waitFor(async () => {
+      expect(await readContainers(host())).toContainEqual(expect.stringMatching(/^\/alone /));
+    }, EVENTUALLY);
+  });
+
+  test("is restored from its backup by today's manager", async () => {
+    await fixture.dockerOk('h1', 'service rm web');
+    await restore('complete.backup', VERSION);
+    expect(await readState(host())).toMatchObject(original.state);
+    await removeFormerNode();
+    await expectServing();
+    if (release.hasHistoryInBackups) {
+      await expectHistory();
+    }
+  });
+});
