@@ -54,8 +54,8 @@ export class StartedSwarm {
     const copy = join(this.#place.root, 'program');
     // A killed run may have left a copy of an older build.
     rmSync(copy, { recursive: true, force: true });
-    const argv = agentArgv(this.#place, readableProgram(CHECKOUT, copy));
-    const [node = '', ...args] = [...argv, `--api-addr=${this.#place.apiAddr}`];
+    const [node = '', ...args] = agentArgv(this.#place, readableProgram(CHECKOUT, copy));
+    args.push(`--api-addr=${this.#place.apiAddr}`);
     // A process group of its own: Ctrl-C reaches only this process, which then stops things in order.
     const child = spawn(node, args, { stdio: ['ignore', log, log], detached: true });
     closeSync(log);
