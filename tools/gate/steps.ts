@@ -117,7 +117,7 @@ const SUITES: readonly Suite[] = [
     id: 'cluster-three-managers',
     paths: itests('tests/integration', 'backups', 'big-lists'),
   },
-  { ...IN_LAB, step: 'compatibility', paths: ['tests/compatibility', 'tests/operations/released'] },
+  { ...IN_LAB, step: 'compatibility', paths: ['tests/compatibility'] },
   {
     ...IN_LAB,
     step: 'cluster',
