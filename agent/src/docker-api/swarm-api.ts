@@ -1,4 +1,4 @@
-import { createClient, type Client, type LogLine } from '@skep/contract';
+import { LINEARIZABLE, createClient, type Client, type LogLine } from '@skep/contract';
 
 import { managerLogs } from './manager-logs.ts';
 import { connectManager } from './manager-transport.ts';
@@ -21,17 +21,12 @@ export interface SwarmApi extends Client {
   logs(options: SwarmLogOptions): AsyncIterable<LogLine>;
 }
 
-/**
- * As in Docker, each answer is the leader's knowledge, and where there is none there is no answer. What one manager was
- * told can be read on another at once.
- */
-const CURRENT = { 'x-skep-consistency': 'linearizable' };
-
 /** The swarm through the manager of this host. It need not run yet: each call says `unavailable` until it does. */
 export function connectSwarm(managerSocketPath: string): SwarmApi & { close(): Promise<void> } {
   const connection = connectManager(managerSocketPath);
   return {
-    ...createClient(connection.transport, CURRENT),
+    // As in Docker, every read is current or fails. A write through one manager can be read through another at once.
+    ...createClient(connection.transport, LINEARIZABLE),
     logs: managerLogs(managerSocketPath),
     close: () => connection.close(),
   };

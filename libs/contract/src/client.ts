@@ -16,6 +16,15 @@ import { fromProblem } from './problem.ts';
 /** Request header with the version of the client. A client that sends it accepts permission names that it does not know. */
 export const CLIENT_VERSION_HEADER = 'x-skep-client-version';
 
+/** Request header that selects how current a read must be. */
+export const CONSISTENCY_HEADER = 'x-skep-consistency';
+
+/**
+ * Headers of a read that shows every write acknowledged before it. Other reads return what the manager has applied,
+ * which after a restart can be older than what it returned before.
+ */
+export const LINEARIZABLE = { [CONSISTENCY_HEADER]: 'linearizable' } as const;
+
 export interface HttpRequest {
   readonly method: Method;
   /** Path with query, beginning with `/api/v1`. */

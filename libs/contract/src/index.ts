@@ -1,6 +1,8 @@
 export { allPages } from './all-pages.ts';
 export {
   CLIENT_VERSION_HEADER,
+  CONSISTENCY_HEADER,
+  LINEARIZABLE,
   createClient,
   toHttpRequest,
   type CallInput,

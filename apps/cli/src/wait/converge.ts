@@ -1,5 +1,6 @@
 import { setTimeout as delay } from 'node:timers/promises';
 
+import { LINEARIZABLE } from '@skep/contract';
 import { ERROR_FACES, SwarmError, isSwarmError, type ErrorCode } from '@skep/kernel';
 import type { Node } from '@skep/model';
 
@@ -135,8 +136,8 @@ class Wait {
     const { client } = this.#connection;
     const { id } = this.#asked;
     const [view, tasks] = await Promise.all([
-      client.call('getService', { params: { service: id } }),
-      client.call('listTasks', { query: { service: [id], limit: 10_000 } }),
+      client.call('getService', { params: { service: id }, headers: LINEARIZABLE }),
+      client.call('listTasks', { query: { service: [id], limit: 10_000 }, headers: LINEARIZABLE }),
     ]);
     const isStopping = tasks.items.some(
       ({ status, desiredState }) => status.state === 'running' && desiredState !== 'running',

@@ -8,7 +8,13 @@ import {
 import type { Request, Response } from 'express';
 import { catchError, from, of, switchMap, tap, throwError, type Observable } from 'rxjs';
 
-import { CLIENT_VERSION_HEADER, ENDPOINTS, type Endpoint, type Operation } from '@skep/contract';
+import {
+  CLIENT_VERSION_HEADER,
+  CONSISTENCY_HEADER,
+  ENDPOINTS,
+  type Endpoint,
+  type Operation,
+} from '@skep/contract';
 import type { ControlPlane, ForwardedAnswer } from '@skep/controlplane';
 import { SwarmError, defined } from '@skep/kernel';
 
@@ -22,12 +28,6 @@ import { FROM_HEADER, SECURE_HEADER, contextOf } from './request-context.ts';
 
 /** Header of answers to changes: the log index that every manager shows them at. */
 export const REV_HEADER = 'x-skep-rev';
-
-/**
- * Header of reads: `linearizable` waits until this manager has everything that was acknowledged before the request.
- * Without it a read is answered at once from what this manager has applied.
- */
-const CONSISTENCY_HEADER = 'x-skep-consistency';
 
 /** Header of reads that no leader stands behind: the time since when this manager is told nothing new. */
 export const KNOWN_UNTIL_HEADER = 'x-skep-known-until';

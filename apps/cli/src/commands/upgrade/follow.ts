@@ -1,6 +1,6 @@
 import { setTimeout as delay } from 'node:timers/promises';
 
-import type { Client, UpgradeView } from '@skep/contract';
+import { LINEARIZABLE, type Client, type UpgradeView } from '@skep/contract';
 import { ERROR_FACES, SwarmError, isSwarmError } from '@skep/kernel';
 
 import type { ProgressLine } from '../../wait/progress-line.ts';
@@ -71,7 +71,8 @@ function isOver(upgrade: UpgradeView, line: FollowOptions['line']): boolean {
 /** Undefined while nobody answers; `gone` when this manager went back to a version that knows of no upgrades. */
 async function look(client: Client, isPatient: boolean): Promise<UpgradeView | 'gone' | undefined> {
   try {
-    const { item } = await client.call('getUpgrade');
+    // The upgrade restarts this manager too. While it replays its log it shows no upgrade, or an earlier one that is done.
+    const { item } = await client.call('getUpgrade', { headers: LINEARIZABLE });
     return item ?? 'gone';
   } catch (error) {
     if (isSwarmError(error) && (error.code === 'not_found' || error.code === 'unimplemented')) {

@@ -95,6 +95,21 @@ test('an upgrade is told with a line for each node, through the restart of the m
   ]);
 });
 
+test('a manager that is still replaying its log after a restart does not end the wait', async () => {
+  const current = [anUpgrade('running', ['installing']), anUpgrade('paused', ['installing'], 'dpkg: no')];
+  // Its own state has no upgrade yet. Only a linearizable read waits for the rest of the log.
+  const client = {
+    call: (_: string, input?: { headers?: Record<string, string> }) =>
+      Promise.resolve(
+        input?.headers?.['x-skep-consistency'] === 'linearizable'
+          ? { rev: 9, item: current.shift() }
+          : { rev: 1 },
+      ),
+  } as unknown as Client;
+  const line = { show: () => undefined, end: () => undefined, clear: () => undefined };
+  await expect(follow(client, { line, pollMs: 0 })).rejects.toThrow('dpkg: no');
+});
+
 test('one that stops says at which node, why, and what can be done', async () => {
   const [said = ''] = await told(anUpgrade('paused', ['installing', 'ready'], 'dpkg: no'));
   expect(said).toMatch(
