@@ -1,7 +1,10 @@
+import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
 import type { WireEndpoint, WireNetwork, WireService } from '@skep/wire';
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
 
 import type { ClusterNetworkState } from './state/state.ts';
 import { TestHosts } from './testing/hosts.ts';
@@ -106,6 +109,30 @@ const CLIENT = fileURLToPath(new URL('./testing/flow-client.mjs', import.meta.ur
 const PORT = 7000;
 const talking = (protocol: string, address: string, durationMs: number, localPort = 0) =>
   `${process.execPath} ${CLIENT} ${protocol} ${address} ${String(PORT)} ${String(durationMs)} ${String(localPort)}`;
+const EVENTUALLY = { timeout: 30_000 };
+
+/** Starts a client with `run` that keeps sending until the test stops it or its connection fails. */
+function openFlow(
+  run: (command: string) => Promise<string>,
+  protocol: string,
+  address: string,
+  localPort = 0,
+) {
+  const control = mkdtempSync(join(tmpdir(), 'skep-flow-'));
+  const ended = run(`${talking(protocol, address, 60_000, localPort)} ${control}`);
+  const stop = (): Promise<string> => {
+    writeFileSync(join(control, 'stop'), '');
+    return ended;
+  };
+  onTestFinished(async () => {
+    await stop();
+    rmSync(control, { recursive: true });
+  });
+  const reaches = (server: string) =>
+    expect.poll(() => existsSync(join(control, server)), EVENTUALLY).toBe(true);
+  return { ended, stop, reaches };
+}
+
 const change = async (change: (endpoint: WireEndpoint) => WireEndpoint | undefined): Promise<void> => {
   endpoints = endpoints.map(change).filter((endpoint) => endpoint !== undefined);
   await push();
@@ -273,38 +300,40 @@ describe('routing mesh', () => {
 
 describe('flows that are open', () => {
   const LINES = fileURLToPath(new URL('./testing/line-server.mjs', import.meta.url));
-  const talk = (protocol: string, durationMs: number) =>
-    inside('tool', talking(protocol, '10.0.1.2', durationMs));
+  const talk = (protocol: string) => openFlow((command) => inside('tool', command), protocol, '10.0.1.2');
 
-  beforeAll(() => {
+  beforeAll(async () => {
     for (const name of ['web1', 'web2']) {
       const place = ids.get(name);
       place?.host.serve(place.id, process.execPath, [LINES, String(PORT), name]);
+      const listening = `ss -Hltun sport = :${String(PORT)} | wc -l`;
+      await vi.waitFor(async () => expect(await inside(name, listening)).toBe('2'), EVENTUALLY);
     }
   });
 
   test('over UDP go on with another task as soon as theirs serves no more', async () => {
     await serving('web2', false);
-    const talked = talk('udp', 3000);
-    await pause(1500);
+    const flow = talk('udp');
+    await flow.reaches('web1');
     await serving('web2', true);
     await serving('web1', false);
-    expect(await talked).toBe('web1 web2 time');
+    await flow.reaches('web2');
+    expect(await flow.stop()).toBe('web1 web2 time');
     await serving('web1', true);
   });
 
   test('over TCP stay with their task for as long as it is there, and are reset when it is gone', async () => {
     const before = endpoints;
     await serving('web2', false);
-    const talked = talk('tcp', 6000);
-    await pause(1500);
+    const flow = talk('tcp');
+    await flow.reaches('web1');
     await serving('web2', true);
     await serving('web1', false);
     await pause(500);
     // Its host is gone: nobody is there who could say goodbye.
     await hosts.host(1).shell('ip link set eth0 down');
     await change((endpoint) => (endpoint.taskId === 'web1' ? undefined : endpoint));
-    expect(await talked).toBe('web1 ECONNRESET');
+    expect(await flow.ended).toBe('web1 ECONNRESET');
     await hosts.host(1).shell('ip link set eth0 up');
     endpoints = before;
     await push();
@@ -330,6 +359,8 @@ describe('flows that are open', () => {
     );
   const received = async (name: string): Promise<number> =>
     Number(await inside(name, "awk '/eth/ { sum += $3 } END { print sum }' /proc/net/dev"));
+  const sent = async (name: string): Promise<number> =>
+    Number(await inside(name, "awk '/eth/ { sum += $11 } END { print sum }' /proc/net/dev"));
   const watch = (verdict: string, host = 2): Promise<string> => {
     const chain = 'ip watch forward { type filter hook forward priority 10; }';
     const rule = `ip saddr 10.0.1.13 th dport ${String(PORT)} counter ${verdict}`;
@@ -364,25 +395,30 @@ describe('flows that are open', () => {
 
   test('end soon after a firewall of the host has closed their way', async () => {
     await watch('accept');
-    const talked = inside('tool', talking('udp', '10.0.1.11', 5000));
-    await expect.poll(() => seen()).toBeGreaterThan(1);
+    const flow = openFlow((command) => inside('tool', command), 'udp', '10.0.1.11');
+    await flow.reaches('web1');
+    await expect.poll(() => seen(), EVENTUALLY).toBeGreaterThan(1);
     await watch('drop');
     await expect.poll(() => seen(), { timeout: 6000 }).toBeGreaterThan(20);
-    expect(await talked).toBe('web1 time');
+    expect(await flow.stop()).toBe('web1 time');
   });
 
   test('have no shortcut for a neighbour that takes their address', async () => {
-    const talked = inside('web2', talking('udp', '10.0.1.11', 4000, 41_001));
+    const flow = openFlow((command) => inside('web2', command), 'udp', '10.0.1.11', 41_001);
+    await flow.reaches('web1');
+    // The flow takes the fast path after its first packets.
     await pause(1000);
     await inside(
       'tool',
       'ip address add 10.0.1.12/32 dev eth0; ip route add 10.0.1.11 via 10.0.1.1 src 10.0.1.12',
     );
-    const before = await received('web1');
-    expect(await inside('tool', talking('udp', '10.0.1.11', 1000, 41_001))).toBe('time');
-    expect((await received('web1')) - before).toBeLessThan(40);
+    const [sentBefore, receivedBefore] = [await sent('web2'), await received('web1')];
+    expect(await inside('tool', talking('udp', '10.0.1.11', 2000, 41_001))).toBe('time');
+    const [receivedAfter, sentAfter] = [await received('web1'), await sent('web2')];
+    // Beside the packets of the real flow, web1 must not get the neighbour's 40.
+    expect(receivedAfter - receivedBefore - (sentAfter - sentBefore)).toBeLessThan(10);
     await inside('tool', 'ip route del 10.0.1.11; ip address del 10.0.1.12/32 dev eth0');
-    expect(await talked).toBe('web1 time');
+    expect(await flow.stop()).toBe('web1 time');
   });
 });
 
@@ -490,12 +526,14 @@ describe('restart and removal', () => {
     await host.untilWritten({ endpoints });
     await host.crash();
     await host.shell('nft flush chain ip skep prerouting_guard; nft delete set ip skep told_apart');
-    const talked = hosts.client(talking('tcp', '10.88.0.3', 4000));
-    await pause(1000);
+    const flow = openFlow((command) => hosts.client(command), 'tcp', '10.88.0.3');
+    await flow.reaches('web1');
     await host.start();
     await host.crash();
     await host.start();
-    expect(await talked).toBe('web1 time');
+    // Time for a reset to arrive, if the restart has broken the connection.
+    await pause(1000);
+    expect(await flow.stop()).toBe('web1 time');
     expect(await isToldApart()).toBe('0');
     await serving('web2', true);
   });

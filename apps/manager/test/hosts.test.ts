@@ -399,7 +399,7 @@ test('a plan says what nobody uses, and only what is still unused goes', async (
 });
 
 /** A node with one file. */
-function fileStreams(file: { content: Buffer }): void {
+function fileStreams(file: { content: Buffer; loseNode?: () => void }): void {
   cluster.managers[1]!.streams = (request) => {
     const stream = new FakeStream();
     const open = request.kind === 'host' ? request.open : undefined;
@@ -408,9 +408,9 @@ function fileStreams(file: { content: Buffer }): void {
       stream.end();
     } else if (open?.kind === 'readFile' && open.path === '/half') {
       stream.emit({ type: 'output', channel: 'stdout', data: file.content });
-      setTimeout(() => {
+      file.loseNode = () => {
         stream.end(new SwarmError('unavailable', 'the node is gone'));
-      }, 50);
+      };
     } else if (open?.kind === 'writeFile' && open.path === '/full') {
       stream.send = () => {
         stream.end(new SwarmError('unavailable', 'the disk is full', { details: { code: 'too_large' } }));
@@ -435,7 +435,7 @@ function fileStreams(file: { content: Buffer }): void {
 }
 
 test('files of a volume go out and in as they are, through any manager', async () => {
-  const file = { content: Buffer.from([0, 255, 10]) };
+  const file: Parameters<typeof fileStreams>[0] = { content: Buffer.from([0, 255, 10]) };
   fileStreams(file);
   const headers = await leader.bearer('admin');
   const at = (path: string): string =>
@@ -446,7 +446,10 @@ test('files of a volume go out and in as they are, through any manager', async (
   const none = await fetch(at('/none'), { headers });
   expect([none.status, ((await none.json()) as { code: string }).code]).toEqual([404, 'not_found']);
   // Half a file must not pass for a whole one.
-  await expect(fetch(at('/half'), { headers }).then((half) => half.arrayBuffer())).rejects.toThrow();
+  const half = await fetch(at('/half'), { headers });
+  expect(half.status).toBe(200);
+  file.loseNode?.();
+  await expect(half.arrayBuffer()).rejects.toThrow();
   const body = Buffer.from('{"not": json');
   const put = await fetch(at('/x'), { method: 'PUT', headers, body });
   expect([put.status, await put.json()]).toMatchObject([200, { path: '/x', sizeBytes: body.byteLength }]);

@@ -18,6 +18,9 @@ const START_DEADLINE_MS = 60_000;
 
 /** Lines of a shell that make a host of a fresh network namespace: loopback, one uplink, a default route. */
 const NETWORK = [
+  // Names of network namespaces are files. Tests that run in parallel must not share them.
+  'mkdir -p /run/netns',
+  'mount -t tmpfs tmpfs /run/netns',
   'ip link set lo up',
   'ip link add up0 type veth peer name up1',
   'ip addr add 10.99.0.1/24 dev up0',
