@@ -39,29 +39,34 @@ const NODE = 'bin/node';
  * Directories above `source.root` do not matter, because swarmd bind-mounts the root for the manager.
  */
 export function readableProgram(source: Program, destination: string): Program {
-  const copy = { root: destination, node: join(destination, NODE) };
   if (existsSync(destination)) {
-    return copy;
+    return programAt(destination);
   }
-  const paths = [...BUILT, ...packagePaths(source.root)].filter((path) =>
-    existsSync(join(source.root, path)),
-  );
   const isNodeInside = source.node.startsWith(`${source.root}/`);
   const isNodeReadable = isNodeInside
     ? isReadableFrom(source.root, relative(source.root, source.node))
     : isReadableFrom('/', source.node.slice(1));
-  if (isNodeReadable && paths.every((path) => isReadableFrom(source.root, path))) {
-    return source;
-  }
+  const isReadable = isNodeReadable && pathsOf(source).every((path) => isReadableFrom(source.root, path));
+  return isReadable ? source : copyProgram(source, destination);
+}
+
+/** Makes a world-readable copy at `destination`, which must not exist. Do not edit its files: they may be hard links. */
+export function copyProgram(source: Program, destination: string): Program {
   // The rename keeps an interrupted copy from being reused.
   const partial = `${destination}.partial`;
   rmSync(partial, { recursive: true, force: true });
-  for (const path of paths) {
+  for (const path of pathsOf(source)) {
     copyReadable(join(source.root, path), join(partial, path));
   }
   copyReadable(source.node, join(partial, NODE));
   renameSync(partial, destination);
-  return copy;
+  return programAt(destination);
+}
+
+const programAt = (root: string): Program => ({ root, node: join(root, NODE) });
+
+function pathsOf({ root }: Program): readonly string[] {
+  return [...BUILT, ...packagePaths(root)].filter((path) => existsSync(join(root, path)));
 }
 
 /** Whether other users can reach `path` from `root`, and read everything below it. */

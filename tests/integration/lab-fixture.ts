@@ -1,3 +1,5 @@
+import { fileURLToPath } from 'node:url';
+
 import { commandWords } from '@skep/kernel/testing';
 import { afterAll, afterEach, beforeAll, expect } from 'vitest';
 
@@ -8,6 +10,12 @@ import { acquireLab, hasNextFile, releaseLab } from './shared-lab.ts';
 
 /** Another name lets two runs stand side by side on one machine. */
 export const LAB_NAME = process.env['SKEP_LAB'] ?? 'test';
+
+/** The built `swarm` command. */
+export const SWARM_CLI = fileURLToPath(new URL('../../apps/cli/dist/swarm.mjs', import.meta.url));
+
+/** Saves the garbage collections while the command loads: a seventh of its CPU time. */
+const FAST_START = '--min-semi-space-size=32';
 
 /** Without colours: the test runner asks for them, and the command itself takes a CI for a terminal. */
 const { FORCE_COLOR: _colours, ...environment } = process.env;
@@ -102,12 +110,14 @@ export class LabFixture {
 
   /** Runs the swarm CLI against a host's socket. */
   swarm(host: string, ...args: readonly string[]): Promise<CommandResult> {
-    const cli = new URL('../../apps/cli/dist/swarm.mjs', import.meta.url).pathname;
     const socket = this.lab.host(host).paths.apiSocket;
-    return run([process.execPath, '--', cli, '--host', `unix://${socket}`, ...commandWords(args)], {
-      timeoutMs: 90_000,
-      env: PLAIN,
-    });
+    return run(
+      [process.execPath, FAST_START, '--', SWARM_CLI, '--host', `unix://${socket}`, ...commandWords(args)],
+      {
+        timeoutMs: 90_000,
+        env: PLAIN,
+      },
+    );
   }
 
   async swarmOk(host: string, ...args: readonly string[]): Promise<string> {

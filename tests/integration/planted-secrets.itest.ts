@@ -8,7 +8,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 
 import { must, mustCall, run, waitUntil } from '@skep/lab';
 
-import { LabFixture } from './lab-fixture.ts';
+import { LabFixture, SWARM_CLI } from './lab-fixture.ts';
 
 /** Each secret that is planted has this in it. */
 const PLANT = 'PLANTED';
@@ -92,10 +92,9 @@ beforeAll(async () => {
     JSON.stringify({ auths: { [fixture.report.registry]: { auth } } }),
   );
   expect((await withInput('PLANTED-word', 'secret', 'create', 'word', '-')).exitCode).toBe(0);
-  const swarm = fileURLToPath(new URL('../../apps/cli/dist/swarm.mjs', import.meta.url));
   const host = `unix://${fixture.lab.host('h1').paths.apiSocket}`;
   const login = ['registry', 'login', '--username', 'who', fixture.report.registry];
-  const set = await run([swarm, '--host', host, ...login], { input: 'PLANTED-login', timeoutMs: 30_000 });
+  const set = await run([SWARM_CLI, '--host', host, ...login], { input: 'PLANTED-login', timeoutMs: 30_000 });
   expect(set, set.stderr).toMatchObject({ exitCode: 0 });
   await on(
     'h1',

@@ -7,7 +7,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 
 import { run, waitUntil, type CommandResult } from '@skep/lab';
 
-import { LabFixture } from './lab-fixture.ts';
+import { LabFixture, SWARM_CLI } from './lab-fixture.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'skep-registries-'));
 // The hosts find credential helpers here, so this file must be the one that starts the lab. The manager's user reads it.
@@ -34,7 +34,7 @@ const dockerConfig = (password: string): string => {
 const login = (password: string, ...args: string[]): Promise<CommandResult> =>
   run(
     [
-      ...[new URL('../../apps/cli/dist/swarm.mjs', import.meta.url).pathname, '--host'],
+      ...[SWARM_CLI, '--host'],
       ...[`unix://${fixture.lab.host('h1').paths.apiSocket}`, 'registry', 'login', ...args],
     ],
     { input: password, timeoutMs: 30_000 },

@@ -1,17 +1,15 @@
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 
 import { run, waitUntil, type CommandResult } from '@skep/lab';
 
-import { LabFixture } from './lab-fixture.ts';
+import { LabFixture, SWARM_CLI } from './lab-fixture.ts';
 
 /** The swarm command against a real manager: how its waits end, what its verbs do, and its exit codes. */
 const fixture = new LabFixture({ hosts: 2, managers: 1 });
-const CLI = fileURLToPath(new URL('../../apps/cli/dist/swarm.mjs', import.meta.url));
 let folder = '';
 
 beforeAll(() => {
@@ -25,7 +23,7 @@ const swarm = (...args: string[]): Promise<CommandResult> => fixture.swarm('h1',
 const swarmOk = (...args: string[]): Promise<string> => fixture.swarmOk('h1', ...args);
 /** The same with standard input. */
 const swarmWith = (input: string, ...args: string[]): Promise<CommandResult> =>
-  run([CLI, '--host', `unix://${fixture.lab.host('h1').paths.apiSocket}`, ...args], {
+  run([SWARM_CLI, '--host', `unix://${fixture.lab.host('h1').paths.apiSocket}`, ...args], {
     input,
     timeoutMs: 60_000,
   });
@@ -174,7 +172,16 @@ describe('verbs', () => {
     const token = await swarmOk('token', 'create', '--role', 'viewer', '--days', '1', 'ci');
     const ca = file('ca.pem', `${await swarmOk('ca')}\n`);
     const remote = (...args: string[]): Promise<CommandResult> =>
-      fixture.client(CLI, '--host', 'https://10.88.0.1:8377', '--ca-file', ca, '--token', token, ...args);
+      fixture.client(
+        SWARM_CLI,
+        '--host',
+        'https://10.88.0.1:8377',
+        '--ca-file',
+        ca,
+        '--token',
+        token,
+        ...args,
+      );
     const seen = await remote('service', 'ls', '--format', '{{.Name}}');
     expect(seen, seen.stderr).toMatchObject({ exitCode: 0 });
     expect(seen.stdout).toContain('back\n');
@@ -192,7 +199,7 @@ describe('verbs', () => {
     const ca = file('ca.pem', `${await swarmOk('ca')}\n`);
     const deploy = (): Promise<CommandResult> =>
       fixture.client(
-        CLI,
+        SWARM_CLI,
         ...['--host', 'https://10.88.0.1:8377', '--ca-file', ca, '--token', token],
         ...[
           'service',
@@ -400,7 +407,7 @@ describe('trust', () => {
     const logIn = (given: string): Promise<CommandResult> =>
       run(
         fixture.lab.client([
-          CLI,
+          SWARM_CLI,
           'login',
           ...['--user', user, '--password-stdin', '--ca-fingerprint', given],
           'https://10.88.0.1:8377',

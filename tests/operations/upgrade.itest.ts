@@ -1,16 +1,15 @@
 import { spawnSync } from 'node:child_process';
-import { chmodSync, cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { chmodSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 
 import { errorMessage } from '@skep/kernel';
 import { testSize } from '@skep/kernel/testing';
-import { mustCall, run, waitUntil, type CommandResult } from '@skep/lab';
+import { CHECKOUT, copyProgram, mustCall, run, waitUntil, type CommandResult } from '@skep/lab';
 
-import { LabFixture } from '../integration/lab-fixture.ts';
+import { LabFixture, SWARM_CLI } from '../integration/lab-fixture.ts';
 import { trafficDuring, untilServed } from '../integration/traffic/traffic.ts';
 import { createWeb, webTasks } from '../integration/traffic/web-service.ts';
 
@@ -23,9 +22,6 @@ const OLD = '0.1.0';
 const NEW = '0.1.1-next';
 /** How long each upgraded host is watched before the next one starts. */
 const MONITOR = testSize({ gate: '200ms', soak: '2s' });
-const built = (path: string): string => fileURLToPath(new URL(`../../${path}`, import.meta.url));
-/** Another build of the manager: the same program with one file more. It must lie within the folder that managers see. */
-const NEXT_MANAGER = built('apps/manager/out/manager.mjs');
 
 const folder = mkdtempSync(join(tmpdir(), 'skep-upgrade-'));
 const packageOf = (version: string): string => join(folder, `${version}.tar.gz`);
@@ -53,6 +49,9 @@ function writeCommands(): void {
     'echo "installed $version"',
     '',
   ];
+  // Another build: the same program with one more file.
+  const { root, node } = copyProgram(CHECKOUT, join(fixture.lab.paths.root, 'next'));
+  writeFileSync(join(root, 'apps/manager/dist/next.mjs'), '// another build\n');
   writeFileSync(join(folder, 'install'), installer.join('\n'), { mode: 0o755 });
   for (const name of HOSTS) {
     const { agent, paths } = fixture.lab.host(name);
@@ -60,8 +59,10 @@ function writeCommands(): void {
       .split('\0')
       .filter(Boolean);
     const flags = [...argv, `--upgrade-command=${folder}/install`];
-    const next = flags.map((flag) =>
-      flag.startsWith('--manager-bin=') ? `--manager-bin=${NEXT_MANAGER}` : flag,
+    const next = [node, ...flags.slice(1)].map((flag) =>
+      flag
+        .replace(/^--manager-bin=.*/, `--manager-bin=${root}/apps/manager/dist/manager.mjs`)
+        .replace(/^--console-dir=.*/, `--console-dir=${root}/apps/console/out`),
     );
     const start = [
       '#!/bin/sh',
@@ -94,7 +95,7 @@ async function versions(): Promise<string[]> {
 const upgrade = (...args: readonly string[]): Promise<CommandResult> =>
   run(
     [
-      ...[process.execPath, '--', built('apps/cli/dist/swarm.mjs')],
+      ...[process.execPath, '--', SWARM_CLI],
       ...['--host', `unix://${fixture.lab.host('h1').paths.apiSocket}`, 'upgrade', ...args],
     ],
     { timeoutMs: 300_000 },
@@ -114,9 +115,6 @@ async function containers(): Promise<string[]> {
 
 beforeAll(async () => {
   chmodSync(folder, 0o755);
-  rmSync(built('apps/manager/out'), { recursive: true, force: true });
-  cpSync(built('apps/manager/dist'), built('apps/manager/out'), { recursive: true });
-  writeFileSync(built('apps/manager/out/next.mjs'), '// another build\n');
   [OLD, NEW].forEach(makePackage);
   writeCommands();
   await Promise.all(HOSTS.map(restart));
@@ -155,7 +153,6 @@ beforeAll(async () => {
 
 afterAll(() => {
   rmSync(folder, { recursive: true, force: true });
-  rmSync(built('apps/manager/out'), { recursive: true, force: true });
 });
 
 /** Has an upgrade done under traffic: what fails, and each container that is replaced, is one too many. */

@@ -1,6 +1,7 @@
-import { pino } from 'pino';
+import { dirname } from 'node:path';
 
 import { Database } from '../src/history/database.ts';
+import { silent, unprivileged } from './test-database.ts';
 
 /** A process that keeps a database until it is killed: `database-child.ts <data dir> <run dir>`. */
 const [dataDir = '', runDir = ''] = process.argv.slice(2);
@@ -9,8 +10,8 @@ const database = new Database({
   url: undefined,
   dataDir,
   runDir,
-  ...(process.getuid?.() === 0 ? { runAs: { uid: 65_534, gid: 65_534 } } : {}),
-  logger: pino({ level: 'silent' }),
+  ...unprivileged(dirname(runDir)),
+  logger: silent,
 });
 await database.start();
 process.stdout.write(`${database.reason ?? 'ready'}\n`);

@@ -1,12 +1,36 @@
-import { chmodSync, mkdtempSync, rmSync } from 'node:fs';
+import { execFileSync, spawnSync } from 'node:child_process';
+import { chmodSync, existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
 import { pino } from 'pino';
 
 import { Database } from '../src/history/database.ts';
+import { postgresInstallation } from '../src/history/postgres-process.ts';
 
 export const silent = pino({ level: 'silent' });
+
+const NOBODY = { uid: 65_534, gid: 65_534 };
+
+/**
+ * Returns the options that run PostgreSQL as `nobody` when the tests run as root. If that user cannot reach the checkout,
+ * the programs are copied into `dir`.
+ */
+export function unprivileged(dir: string): { runAs?: typeof NOBODY; installation?: string } {
+  if (process.getuid?.() !== 0) {
+    return {};
+  }
+  const original = postgresInstallation();
+  if (spawnSync(join(original, 'bin/postgres'), ['--version'], { ...NOBODY, cwd: '/' }).status === 0) {
+    return { runAs: NOBODY };
+  }
+  const installation = join(dir, 'installation');
+  if (!existsSync(installation)) {
+    execFileSync('cp', ['-R', original, installation]);
+    execFileSync('chmod', ['-R', 'a+rX', installation]);
+  }
+  return { runAs: NOBODY, installation };
+}
 
 /** A folder for a database that an unprivileged user can reach. */
 export class DatabasePlace {
@@ -29,7 +53,7 @@ export class DatabasePlace {
         url: undefined,
         dataDir: this.dataDir,
         runDir: join(this.dir, 'run'),
-        ...(process.getuid?.() === 0 ? { runAs: { uid: 65_534, gid: 65_534 } } : {}),
+        ...unprivileged(this.dir),
         logger: silent,
       }),
     );

@@ -19,6 +19,7 @@ export interface DatabaseOptions {
   readonly dataDir: string;
   readonly runDir: string;
   readonly runAs?: { readonly uid: number; readonly gid: number };
+  readonly installation?: string;
   readonly logger: Logger;
 }
 
@@ -70,6 +71,7 @@ export class Database implements Statements {
           dataDir: options.dataDir,
           runDir: options.runDir,
           runAs: options.runAs,
+          installation: options.installation,
           logger: options.logger,
           onExit: () => {
             this.lost('the history database ended and is being started again');
