@@ -5,6 +5,7 @@ import { test as base } from '@playwright/test';
 import type { BrowserContext, Page } from '@playwright/test';
 
 import { defined } from '@skep/kernel';
+import { testSize } from '@skep/kernel/testing';
 
 import { startFakeManager } from '../fake-manager/server.ts';
 import type { FakeManager } from '../fake-manager/server.ts';
@@ -18,6 +19,11 @@ interface Options {
   scenario: string;
   /** Whether the manager has a day of usage history, which is expensive to generate. */
   hasPast: boolean;
+}
+
+interface PageOptions {
+  /** Whether visible links prefetch their pages. The main navigation makes about 50 requests per page load for that. */
+  hasPrefetch: boolean;
 }
 
 interface Fixtures {
@@ -46,10 +52,22 @@ async function startOnLastPort(options: Options): Promise<FakeManager> {
   return manager;
 }
 
+/** Runs in the page. Next prefetches a link when an IntersectionObserver reports it as visible. */
+function disablePrefetch(): void {
+  window.IntersectionObserver = class extends IntersectionObserver {
+    override observe(target: Element): void {
+      if (!(target instanceof HTMLAnchorElement)) {
+        super.observe(target);
+      }
+    }
+  };
+}
+
 /** One manager and one signed-in page per test. A page that reports a fault fails its test. */
-export const test = base.extend<Options & Fixtures, WorkerFixtures>({
+export const test = base.extend<Options & PageOptions & Fixtures, WorkerFixtures>({
   scenario: ['calm', { option: true }],
   hasPast: [false, { option: true }],
+  hasPrefetch: [testSize({ gate: false, soak: true }), { option: true }],
   sharedContext: [
     async ({ browser }, provide) => {
       const shared = new SharedContext(browser);
@@ -60,6 +78,12 @@ export const test = base.extend<Options & Fixtures, WorkerFixtures>({
   ],
   context: async ({ sharedContext, contextOptions, baseURL, locale, timezoneId }, provide) => {
     await sharedContext.lend({ ...contextOptions, ...defined({ baseURL, locale, timezoneId }) }, provide);
+  },
+  page: async ({ page, hasPrefetch }, provide) => {
+    if (!hasPrefetch) {
+      await page.addInitScript(disablePrefetch);
+    }
+    await provide(page);
   },
   manager: async ({ scenario, hasPast }, provide) => {
     const manager = await startOnLastPort({ scenario, hasPast });

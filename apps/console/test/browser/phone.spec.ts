@@ -1,5 +1,7 @@
 import { expect, openLive, signIn, test } from './fixture.ts';
 
+test.use({ hasPrefetch: true });
+
 test.beforeEach(async ({ context, manager, page }) => {
   await page.setViewportSize({ width: 390, height: 860 });
   // The other files run without animations; these tests open menus, drawers and dialogs with them.
