@@ -19,7 +19,7 @@ const FAULTS = ['crash', 'pause', 'partition', 'kill-manager', 'kill-agent'] as 
 const EXTRA_HOLD_MS = testSize({ gate: 1000, soak: 4000 });
 /** Between two operations of a client. */
 const PAUSE_MS = testSize({ gate: 40, soak: 0 });
-const SEED = BigInt(process.env['SKEP_SEED'] ?? Date.now());
+const SEED = BigInt(process.env['SKEP_SEED'] ?? testSize({ gate: 1, soak: Date.now() }));
 const HOSTS = ['h1', 'h2', 'h3'];
 const KEYS = ['register-0', 'register-1', 'register-2', 'register-3'];
 const CLIENTS = 6;

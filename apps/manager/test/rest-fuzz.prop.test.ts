@@ -2,6 +2,7 @@ import { existsSync } from 'node:fs';
 import { createServer, type AddressInfo } from 'node:net';
 
 import { defined } from '@skep/kernel';
+import { testSize } from '@skep/kernel/testing';
 import fc from 'fast-check';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 
@@ -13,7 +14,7 @@ import { bodyOf } from './schema-arbitrary.ts';
 import { TestEdge } from './test-edge.ts';
 
 /** Requests per operation. `SKEP_FUZZ_RUNS=500` looks longer. */
-const RUNS = Number(process.env['SKEP_FUZZ_RUNS'] ?? 12);
+const RUNS = Number(process.env['SKEP_FUZZ_RUNS'] ?? testSize({ gate: 8, soak: 100 }));
 /** The generators must yield this many accepted requests within this many samples. */
 const ACCEPTED_MIN = 2;
 const SEEDS_MAX = 1000;
@@ -145,5 +146,5 @@ test.each(Object.keys(ENDPOINTS) as Operation[])(
       { numRuns: RUNS },
     );
   },
-  60_000,
+  60_000 + RUNS * 1000,
 );

@@ -1,6 +1,8 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 
+import { testSize } from '@skep/kernel/testing';
+
 import { exportStack } from './export/export-stack.ts';
 import { stackOfOne } from './export/stack-of-one.ts';
 import { parseStack, type StackResult, type StackSpecs } from './parse-stack.ts';
@@ -11,15 +13,13 @@ import { decodeText } from './text/decode-text.ts';
  * Whatever stands in a compose file, it is read or refused with a place in the text, and means the same however it is
  * saved. A failure prints its seed; SKEP_SEED repeats it.
  */
-const seed = process.env['SKEP_SEED'];
+const RUNS = testSize({ gate: 24, soak: 240 });
+/** For the properties that are checked in several variants. */
+const VARIANT_RUNS = RUNS / 3;
+const TIMEOUT_MS = testSize({ gate: 60_000, soak: 600_000 });
 
-const TIMEOUT_MS = 60_000;
-
-function check<T>(arbitrary: fc.Arbitrary<T>, property: (value: T) => void, numRuns = 60): void {
-  fc.assert(fc.property(arbitrary, property), {
-    numRuns,
-    ...(seed === undefined ? {} : { seed: Number(seed) }),
-  });
+function check<T>(arbitrary: fc.Arbitrary<T>, property: (value: T) => void, numRuns = RUNS): void {
+  fc.assert(fc.property(arbitrary, property), { numRuns });
 }
 
 const parse = (text: string): StackResult => parseStack({ name: 'shop', text });
@@ -56,7 +56,7 @@ test(
       read += result.ok ? 1 : 0;
     });
     // Else the other properties would say nothing.
-    expect(read).toBeGreaterThan(10);
+    expect(read).toBeGreaterThan(RUNS / 6);
   },
   TIMEOUT_MS,
 );
@@ -143,7 +143,7 @@ test.each(Object.entries(SAVED))(
         expect(said(again)).toEqual(said(first));
         expect(specsOf(again)).toEqual(specsOf(first));
       },
-      25,
+      VARIANT_RUNS,
     );
   },
   TIMEOUT_MS,
@@ -160,7 +160,7 @@ test.each(['---\n', '---\n{}\n', '---\nservices:\n', '---\n# a remark\n'])(
           specsOf(parse(text)),
         );
       },
-      25,
+      VARIANT_RUNS,
     );
   },
   TIMEOUT_MS,

@@ -19,7 +19,7 @@ import { observeTraces, type Traces } from './traces.ts';
  * Method: a few clients create, start, exec, stop, remove and pull without pause; at a random moment swarmd is killed
  * (sometimes again while it recovers, sometimes with its whole host); then everything is looked at.
  */
-const SEED = Number(process.env['SKEP_SEED'] ?? Date.now() % 1_000_000);
+const SEED = Number(process.env['SKEP_SEED'] ?? testSize({ gate: 1, soak: Date.now() % 1_000_000 }));
 const ROUNDS = Number(process.env['SKEP_ROUNDS'] ?? testSize({ gate: 3, soak: 24 }));
 const CLIENTS = 3;
 const KILL_WITHIN_STEPS = 16;

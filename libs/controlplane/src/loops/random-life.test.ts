@@ -10,6 +10,7 @@ import type { StoreEvent } from '@skep/store';
 import { describe, expect, test } from 'vitest';
 
 import { Prng, isSwarmError } from '@skep/kernel';
+import { testSize } from '@skep/kernel/testing';
 import { isTerminalState, type ServiceSpec } from '@skep/model';
 import {
   NodeSet,
@@ -26,7 +27,7 @@ import {
 import { MiniCluster } from './testing/mini-cluster.ts';
 import { WorkList } from './work-list.ts';
 
-const SEEDS = Number(process.env['SEEDS'] ?? 12);
+const SEEDS = Number(process.env['SEEDS'] ?? testSize({ gate: 4, soak: 60 }));
 const FIRST = Number(process.env['FIRST'] ?? 1);
 const STEPS = 120;
 const NAMES = ['a', 'b', 'c', 'd'];

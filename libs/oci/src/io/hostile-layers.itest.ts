@@ -6,6 +6,7 @@ import { Readable } from 'node:stream';
 import { constants, gzipSync, zstdCompressSync } from 'node:zlib';
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
 import { Prng } from '@skep/kernel';
+import { testSize } from '@skep/kernel/testing';
 import { encodeTarHeader, tarEnd } from '../core/tar-writer.ts';
 import { ArchivePool } from './archive-pool.ts';
 import type { UnpackResult } from './archive-job.ts';
@@ -139,12 +140,13 @@ test('bombs: too many bytes, too many entries, a size that lies', async () => {
   await expect(unpack(lie)).rejects.toThrow('ends in the middle');
 });
 
-test('a hundred thousand entries are unpacked', async () => {
-  const files = Array.from({ length: 100_000 }, (_, index) =>
+test('a layer with very many entries is unpacked', async () => {
+  const count = testSize({ gate: 20_000, soak: 100_000 });
+  const files = Array.from({ length: count }, (_, index) =>
     file(`d${String(index % 100)}/f${String(index)}`, 'x'),
   );
   const result = await unpack(gzipSync(buildTar(files)));
-  expect(result).toMatchObject({ entryCount: 100_000, sizeBytes: 100_000 });
+  expect(result).toMatchObject({ entryCount: count, sizeBytes: count });
 }, 300_000);
 
 test('broken compression is an error of the archive, the worker goes on', async () => {

@@ -7,6 +7,7 @@ import { Readable } from 'node:stream';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 
 import { Prng } from '@skep/kernel';
+import { testSize } from '@skep/kernel/testing';
 
 import { buildArchive, buildImage } from './image-builder.ts';
 import { ImageStore } from './image-store.ts';
@@ -44,7 +45,7 @@ async function load(name: string): Promise<string> {
 }
 
 test('what is loaded while other images are removed is whole', async () => {
-  const seed = Number(process.env['SKEP_SEED'] ?? Date.now() % 1_000_000);
+  const seed = Number(process.env['SKEP_SEED'] ?? testSize({ gate: 1, soak: Date.now() % 1_000_000 }));
   const random = new Prng(seed);
   const names = ['aaa', 'aab', 'abb', 'baa', 'bab'];
   for (let round = 0; round < ROUNDS; round += 1) {
