@@ -56,7 +56,10 @@ const layerRules = Object.entries(mayImport).map(([from, names]) => {
     name: `layer-${from.replace('/', '-')}`,
     comment: `${from} may import ${names.length === 0 ? 'no other package' : names.join(', ')}.`,
     severity: 'error',
-    from: { path: `^${escape(from)}/`, pathNot: '\\.(test|itest|prop\\.test)\\.ts$|/(test|testing)/' },
+    from: {
+      path: `^${escape(from)}/`,
+      pathNot: '\\.(test|itest|prop\\.test)\\.ts$|/(test|testing)/|/playwright\\.config\\.ts$',
+    },
     to: { path: forbidden.map((folder) => `^${escape(folder)}/`) },
   };
 });
@@ -96,6 +99,7 @@ module.exports = {
           '^libs/orchestrator/src/checkers/index\\.ts$',
           '^libs/kernel/src/testing/index\\.ts$',
           '^libs/kernel/src/(closest|errors|host-port|units)\\.ts$',
+          '^libs/compose/src/testing/used-keys\\.ts$',
           '^libs/compose/src/text/env-file\\.ts$',
           '^libs/compose/src/shape/key-(tree|help-en|help-fr)\\.ts$',
           '^libs/model/src/(constraint|defaults|looping|bind-recursive)\\.ts$',

@@ -26,6 +26,8 @@ export interface ChildResult {
   readonly cpuSeconds: number | undefined;
 }
 
+/** A tenth of the CPU share of a normal job. */
+const LOW_PRIORITY = constants.priority.PRIORITY_BELOW_NORMAL;
 const OUTPUT_KEPT = 20_000;
 const STOP_GRACE_MS = 10_000;
 
@@ -36,7 +38,7 @@ export async function runChild(argv: readonly string[], options: ChildOptions): 
   started += 1;
   const meter = CpuMeter.create(`skep-test-${process.pid}-${started}`);
   const error = await spawnAndWait(meter?.wrap(argv) ?? argv, options);
-  for (let attempt = 0; meter !== undefined && meter.processes().length > 0 && attempt < 50; attempt += 1) {
+  for (let attempt = 0; meter?.isPopulated() === true && attempt < 50; attempt += 1) {
     meter.processes().forEach((pid) => signalIfAlive(pid, 'SIGKILL'));
     await delay(100);
   }
@@ -86,11 +88,10 @@ function spawnAndWait(
 }
 
 function lowerPriority(pid: number): void {
-  const lowest = constants.priority.PRIORITY_LOW;
   try {
-    setPriority(pid, lowest);
+    setPriority(pid, LOW_PRIORITY);
     // Linux shares the CPU equally between sessions, whatever the priority of their processes. See sched(7).
-    writeFileSync(`/proc/${pid}/autogroup`, String(lowest));
+    writeFileSync(`/proc/${pid}/autogroup`, String(LOW_PRIORITY));
   } catch {
     // The process has ended, or the kernel has no autogroups.
   }

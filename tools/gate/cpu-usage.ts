@@ -38,6 +38,11 @@ export class CpuMeter {
     return ['sh', '-c', 'echo $$ > "$0"; exec "$@"', join(this.#folder, 'cgroup.procs'), ...argv];
   }
 
+  /** Also true while a process is exiting and is no longer listed. */
+  isPopulated(): boolean {
+    return /^populated 1$/m.test(readFileSync(join(this.#folder, 'cgroup.events'), 'utf8'));
+  }
+
   /** Returns the processes that are still in the cgroup. */
   processes(): readonly number[] {
     return readFileSync(join(this.#folder, 'cgroup.procs'), 'utf8').split('\n').filter(Boolean).map(Number);

@@ -23,7 +23,7 @@ export type Runner =
  * How a job uses the machine.
  * - `cluster`: runs a lab. It mostly waits, but its elections and heartbeats need the CPU promptly.
  * - `normal`: a mix of work and waiting, with timeouts.
- * - `background`: CPU-bound, with the same result at any speed. It runs at the lowest priority.
+ * - `background`: CPU-bound, with the same result at any speed. It runs at a low priority.
  * - `exclusive`: needs the whole machine.
  */
 export type Load = 'cluster' | 'normal' | 'background' | 'exclusive';
@@ -37,6 +37,8 @@ export interface Job {
   readonly load: Load;
   /** Jobs that must have passed first. Selecting this job selects them too. */
   readonly needs: readonly string[];
+  /** Jobs that must have ended first, if they are selected at all. */
+  readonly after?: readonly string[];
   /** Workspaces and paths that the job runs or reads, besides the workspace of its test files. */
   readonly inputs: readonly string[];
   readonly env?: Readonly<Record<string, string>>;

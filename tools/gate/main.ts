@@ -33,7 +33,7 @@ import {
 
 const EXIT_USAGE = 2;
 const EXIT_INTERRUPTED = 130;
-const JOB_TIMEOUT_MINUTES: Readonly<Record<Mode, number>> = { check: 15, test: 30, soak: 180 };
+const JOB_TIMEOUT_MINUTES: Readonly<Record<Mode, number>> = { check: 15, test: 45, soak: 240 };
 
 /** When the run began, before the installation of packages. */
 const START = JSON.parse(process.env['SKEP_TEST_START'] ?? 'null') as { ms: number; cpus: CpuInfo[] } | null;
@@ -91,8 +91,11 @@ function run(
     onResult: (result) => {
       ended += 1;
       const progress = `${String(ended).padStart(String(jobs.length).length)}/${jobs.length}`;
-      print([`${formatClock(elapsedSeconds()).padStart(6)} ${progress} ${formatJob(result)}`]);
-      print(signal.aborted ? [] : formatFailures(result.outcome.failures));
+      // A job that was interrupted has not failed.
+      if (!signal.aborted) {
+        const clock = formatClock(elapsedSeconds()).padStart(6);
+        print([`${clock} ${progress} ${formatJob(result)}`, ...formatFailures(result.outcome.failures)]);
+      }
     },
   });
 }

@@ -82,6 +82,12 @@ test('a job waits for what it needs, and later jobs start meanwhile', async () =
   expect(started).toEqual(['build', 'unit', 'lab']);
 });
 
+test('a job runs after another if that is in the queue, also if it fails', async () => {
+  const lint = testJob('lint', { after: ['build'] });
+  expect((await simulate([lint, testJob('build')], { failing: 'build' })).started).toEqual(['build', 'lint']);
+  expect((await simulate([lint])).started).toEqual(['lint']);
+});
+
 test('a job whose need has failed fails without running', async () => {
   const jobs = [testJob('build'), testJob('lab', { needs: ['build'] }), testJob('after', { needs: ['lab'] })];
   const { started, results } = await simulate(jobs, { failing: 'build' });

@@ -23,17 +23,11 @@ export async function runQueue(jobs: readonly Job[], options: QueueOptions): Pro
     onResult(result);
   };
   while (running.size > 0 || (waiting.length > 0 && !signal.aborted)) {
-    const state = {
-      waiting,
-      running: [...running.values()].map(({ job }) => job),
-      ended: new Set(results.keys()),
-    };
+    const state = { waiting, running: [...running.values()].map(({ job }) => job) };
     const job = signal.aborted ? undefined : nextJob(state, capacity);
     if (job === undefined) {
       if (running.size === 0) {
-        throw new Error(
-          `these jobs need a job that is not in the queue: ${waiting.map(({ id }) => id).join(', ')}`,
-        );
+        throw new Error(`these jobs wait for each other: ${waiting.map(({ id }) => id).join(', ')}`);
       }
       await Promise.race([...running.values()].map(({ done }) => done));
       continue;

@@ -20,14 +20,14 @@ export interface QueueState {
   /** In the order of preference. */
   readonly waiting: readonly Job[];
   readonly running: readonly Job[];
-  /** Ids of the jobs that have ended. */
-  readonly ended: ReadonlySet<string>;
 }
 
 /** Returns the first waiting job that may start now, if there is one. */
 export function nextJob(state: QueueState, capacity: Capacity): Job | undefined {
+  const unfinished = new Set([...state.waiting, ...state.running].map(({ id }) => id));
   return state.waiting.find(
-    (job) => job.needs.every((id) => state.ended.has(id)) && hasRoom(job.load, state.running, capacity),
+    ({ needs, after = [], load }) =>
+      ![...needs, ...after].some((id) => unfinished.has(id)) && hasRoom(load, state.running, capacity),
   );
 }
 

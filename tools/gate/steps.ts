@@ -62,14 +62,17 @@ const BUILD = [
 
 const CODE = ['libs', 'apps', 'agent', 'docker-dev', 'tests', 'tools'];
 
-/** Longest first. The type checkers get one thread each, because every further thread repeats most of the work. */
+/**
+ * Longest first, and after the build, which writes files that they read. The type checkers get one thread each, because
+ * every further thread repeats most of the work.
+ */
 const STATIC = Object.entries({
   lint: ['env', 'GOMAXPROCS=1', 'GOGC=400', 'oxlint', '--type-aware', '--max-warnings', '0', ...CODE],
   types: ['node', 'node_modules/typescript-native/bin/tsc', '-b', '--checkers', '1', '--builders', '1'],
   'import-rules': ['depcruise', '--config', '.dependency-cruiser.cjs', ...CODE],
   'unused-code': ['knip', '--no-progress'],
   format: ['oxfmt', '--check', '.'],
-}).map(([id, argv]) => command('static', id, argv, { load: 'background', needs: ['generate'] }));
+}).map(([id, argv]) => command('static', id, argv, { needs: ['generate'], after: ['programs'] }));
 
 /** The simulator's own tests run the seeds before `from`. Soak runs start at a random seed. */
 const SEEDS = { raft: { from: 41, test: 210, soak: 5000 }, swarm: { from: 5, test: 26, soak: 500 } };
@@ -124,14 +127,18 @@ const SUITES: readonly Suite[] = [
     needs: ['programs', 'clients'],
     paths: itests('tests/integration', 'network'),
   },
-  { ...IN_LAB, step: 'cluster', paths: ['tests/integration', 'tests/operations'] },
+  {
+    ...IN_LAB,
+    step: 'cluster',
+    paths: ['tests/operations', 'tests/integration/traffic.itest.ts', 'tests/integration'],
+  },
   {
     step: 'packaging',
     needs: ['programs'],
     inputs: [...LAB_INPUTS, 'apps/console'],
     paths: ['tests/packaging'],
   },
-  { step: 'simulation', id: 'simulator', load: 'background', paths: ['libs/sim'] },
+  { step: 'simulation', id: 'simulator', paths: ['libs/sim'] },
   // The engine mounts and unmounts as swarmd does: in a mount namespace of its own.
   { step: 'engine', paths: ['agent/src/engine'], prefix: ['unshare', '--mount', '--propagation', 'private'] },
   { step: 'docker', needs: ['clients'], inputs: ['apps/cli', 'docker-dev'], paths: ['agent/src/docker-api'] },
@@ -185,7 +192,7 @@ function browserJobs(specs: readonly string[]): readonly Job[] {
       step: 'console',
       runner: {
         kind: 'playwright',
-        argv: ['playwright', 'test'],
+        argv: ['playwright', 'test', '--workers=1'],
         cwd: 'apps/console',
         files: within('apps/console'),
       },
@@ -253,7 +260,8 @@ export function planJobs(mode: Mode, files: readonly string[], randomSeed: numbe
   return [
     ...BUILD,
     unitJob(matching(/\.test\.tsx?$/)),
-    ...STATIC,
+    // Early, so that a slip fails the gate within minutes. In `check` they only give way to the unit tests.
+    ...STATIC.map((job): Job => ({ ...job, load: mode === 'check' ? 'background' : 'normal' })),
     ...simulationJobs(mode, randomSeed),
     ...browserJobs(matching(/\.spec\.ts$/)),
     ...integrationJobs(matching(/\.itest\.ts$/)),
