@@ -1,7 +1,7 @@
 'use client';
 
 import type { LogsSelect, LogsTask } from '@skep/contract';
-import { useCallback, useEffect, useRef, useState } from 'react';
+import { startTransition, useCallback, useEffect, useRef, useState } from 'react';
 
 import type { FromWorker, LogRange, Refusal, SourceNote, ToWorker } from './messages.ts';
 import { NO_FILTER } from './matcher.ts';
@@ -136,7 +136,10 @@ export function useLogs(select: LogsSelect, range: LogRange, path = '/logs/strea
         if (message.t === 'filtered' && message.id === turn.current) {
           clearTimeout(watchdog.current);
         }
-        setState((old) => next(old, message));
+        // Urgent updates would interrupt a navigation again and again, and a slow device could not leave the page.
+        startTransition(() => {
+          setState((old) => next(old, message));
+        });
       };
       const open: ToWorker = {
         t: 'open',

@@ -141,3 +141,17 @@ test.describe('far from Greenwich', () => {
       .toMatch(/^[A-Z][a-z]+ \d+, (?:\d+, )?([\d:.]+) \S+T\1Z$/);
   });
 });
+
+test('a slow device can leave the page while lines arrive', async ({ context, page }) => {
+  await openLive(page, '/logs?services=shop_web');
+  const devtools = await context.newCDPSession(page);
+  await devtools.send('Emulation.setCPUThrottlingRate', { rate: 8 });
+  try {
+    await page.locator('nav a[href="/stacks"]').first().dispatchEvent('click');
+    await page.waitForURL('**/stacks', { timeout: 120_000 });
+  } finally {
+    // The next test uses the same renderer.
+    await devtools.send('Emulation.setCPUThrottlingRate', { rate: 1 });
+  }
+  await expect(page.locator('main h1')).toHaveText(/^Stacks/);
+});
