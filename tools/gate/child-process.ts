@@ -1,6 +1,6 @@
 import { spawn } from 'node:child_process';
 import { appendFileSync, closeSync, openSync, readFileSync, writeFileSync } from 'node:fs';
-import { constants, setPriority } from 'node:os';
+import { setPriority } from 'node:os';
 import { setTimeout as delay } from 'node:timers/promises';
 
 import { CpuMeter } from './cpu-usage.ts';
@@ -12,7 +12,8 @@ export interface ChildOptions {
   readonly logFile: string;
   /** Also copies the output to this process's standard output. */
   readonly isVerbose: boolean;
-  readonly isLowPriority: boolean;
+  /** The nice value of the child's session. */
+  readonly nice: number;
   /** Stops the child and its process group. */
   readonly signal: AbortSignal;
 }
@@ -26,8 +27,6 @@ export interface ChildResult {
   readonly cpuSeconds: number | undefined;
 }
 
-/** A tenth of the CPU share of a normal job. */
-const LOW_PRIORITY = constants.priority.PRIORITY_BELOW_NORMAL;
 const OUTPUT_KEPT = 20_000;
 const STOP_GRACE_MS = 10_000;
 
@@ -53,7 +52,7 @@ function spawnAndWait(
   [program = '', ...args]: readonly string[],
   options: ChildOptions,
 ): Promise<string | undefined> {
-  const { cwd, env, logFile, isVerbose, isLowPriority, signal } = options;
+  const { cwd, env, logFile, isVerbose, nice, signal } = options;
   const log = openSync(logFile, 'a');
   const output = isVerbose ? 'pipe' : log;
   const child = spawn(program, args, { cwd, env, detached: true, stdio: ['ignore', output, output] });
@@ -65,8 +64,8 @@ function spawnAndWait(
     });
   }
   const { pid } = child;
-  if (pid !== undefined && isLowPriority) {
-    lowerPriority(pid);
+  if (pid !== undefined && nice !== 0) {
+    setSessionNice(pid, nice);
   }
   let killTimer: NodeJS.Timeout | undefined;
   const stop = (): void => {
@@ -87,13 +86,14 @@ function spawnAndWait(
   });
 }
 
-function lowerPriority(pid: number): void {
+/** With autogroups, Linux shares the CPU between sessions, however many processes each has. See sched(7). */
+function setSessionNice(pid: number, nice: number): void {
   try {
-    setPriority(pid, LOW_PRIORITY);
-    // Linux shares the CPU equally between sessions, whatever the priority of their processes. See sched(7).
-    writeFileSync(`/proc/${pid}/autogroup`, String(LOW_PRIORITY));
+    // For kernels without autogroups. There each process has a share of its own, so none needs a larger one.
+    setPriority(pid, Math.max(0, nice));
+    writeFileSync(`/proc/${pid}/autogroup`, String(nice));
   } catch {
-    // The process has ended, or the kernel has no autogroups.
+    // The process has ended, the kernel has no autogroups, or a negative value needs root.
   }
 }
 

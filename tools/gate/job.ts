@@ -35,6 +35,8 @@ export interface Job {
   readonly step: string;
   readonly runner: Runner;
   readonly load: Load;
+  /** How many CPU-bound processes the job runs at once. Default: 1. */
+  readonly processes?: number;
   /** Jobs that must have passed first. Selecting this job selects them too. */
   readonly needs: readonly string[];
   /** Jobs that must have ended first, if they are selected at all. */

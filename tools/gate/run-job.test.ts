@@ -100,7 +100,7 @@ describe('a command', () => {
     expect([bad.passed, bad.failures]).toEqual([0, { bad: 'exit code 3\nbroken\n' }]);
   });
 
-  test('that prints counts is believed only if its exit code agrees', async () => {
+  test('that prints counts passes only if its exit code agrees', async () => {
     const counts = 'echo "4 passed, 0 failed, 1 skipped"';
     const agrees = await run(shell('agrees', counts, 'counting'));
     expect([agrees.passed, agrees.skipped.length, agrees.failures]).toEqual([4, 1, {}]);

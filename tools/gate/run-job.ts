@@ -5,6 +5,7 @@ import { runChild, type ChildResult } from './child-process.ts';
 import type { Job, Runner } from './job.ts';
 import { EMPTY_OUTCOME, countedOutcome, failedOutcome, mergeOutcomes, type Outcome } from './outcome.ts';
 import { playwrightOutcome, type PlaywrightReport } from './playwright-outcome.ts';
+import { niceOf } from './scheduler.ts';
 import { crashedFiles, vitestOutcome, withRerun, type VitestReport } from './vitest-outcome.ts';
 
 export interface JobContext {
@@ -125,7 +126,7 @@ class JobRun {
       env: { ...env, ...this.#job.env, ...moreEnv, ...reportEnv },
       logFile: join(outputFolder, `${this.#job.id}.log`),
       isVerbose,
-      isLowPriority: this.#job.load === 'background',
+      nice: niceOf(this.#job),
       signal: this.#signal(),
     });
     this.#last = result;

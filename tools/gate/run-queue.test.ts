@@ -5,7 +5,7 @@ import { expect, test } from 'vitest';
 import type { Job, Load } from './job.ts';
 import { EMPTY_OUTCOME, failedOutcome } from './outcome.ts';
 import { runQueue } from './run-queue.ts';
-import { capacityOf } from './scheduler.ts';
+import { capacityOf, niceOf } from './scheduler.ts';
 import { testJob } from './testing/test-job.ts';
 
 const many = (load: Load, count: number) =>
@@ -105,4 +105,9 @@ test('no job starts after an interruption', async () => {
     capacity: capacityOf(2, 1),
   });
   expect(started).toEqual(['normal0']);
+});
+
+test('the CPU share of a job follows its number of processes', () => {
+  const jobs = [testJob('one'), testJob('four', { processes: 4 }), testJob('idle', { load: 'background' })];
+  expect(jobs.map(niceOf)).toEqual([0, -6, 10]);
 });

@@ -16,6 +16,15 @@ export function capacityOf(cpus: number, jobs = Math.min(cpus + 2, 12)): Capacit
   return { foreground: jobs, clusters: Math.ceil(jobs / 2), cpus: Math.min(cpus, jobs) };
 }
 
+/**
+ * Returns the nice value that gives each process of a job the CPU share of a whole job, and a background job a tenth of
+ * that. One step of the nice value changes the share by a factor of 1.25.
+ */
+export function niceOf({ load, processes = 1 }: Job): number {
+  const share = load === 'background' ? 0.1 : processes;
+  return Math.round(Math.log(1 / share) / Math.log(1.25));
+}
+
 export interface QueueState {
   /** In the order of preference. */
   readonly waiting: readonly Job[];

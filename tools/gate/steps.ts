@@ -181,7 +181,16 @@ function integrationJobs(files: readonly string[]): readonly Job[] {
 
 function unitJob(files: readonly string[]): Job {
   const runner = { kind: 'vitest', config: 'vitest.config.ts', files } as const;
-  return { id: 'unit-tests', step: 'unit', runner, load: 'normal', needs: ['generate'], inputs: [] };
+  // Three workers, and the main process, which transforms their modules.
+  return {
+    id: 'unit-tests',
+    step: 'unit',
+    runner,
+    load: 'normal',
+    processes: 4,
+    needs: ['generate'],
+    inputs: [],
+  };
 }
 
 function browserJobs(specs: readonly string[]): readonly Job[] {
