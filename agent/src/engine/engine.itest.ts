@@ -177,6 +177,41 @@ test('what is typed right before leaving a terminal still arrives', async () => 
   await containers.remove(id, { force: true });
 });
 
+test.each(['not-running', 'next-exit', 'removed'] as const)(
+  'wait for %s returns after an attached client has read the output',
+  async (condition) => {
+    const { containers } = fixture.engine;
+    const cmd = ['sh', '-c', 'echo out; echo err >&2'];
+    const { id } = await containers.create({ image: 'busybox', ...none, cmd });
+    const streams = await containers.attach(id, { stdout: true, stderr: true });
+    const read: string[] = [];
+    const readAtExit = () => containers.wait(id, condition).then(() => read.toSorted());
+    const early = condition === 'not-running' ? undefined : readAtExit();
+    await containers.start(id);
+    await until(async () => (await containers.inspect(id)).state.status === 'exited');
+    const result = early ?? readAtExit();
+    await containers.remove(id);
+    for (const stream of [streams.stdout, streams.stderr]) {
+      stream?.on('data', (chunk) => read.push(String(chunk)));
+    }
+    expect(await result).toEqual(['err\n', 'out\n']);
+  },
+);
+
+test('an attached client that never reads does not block wait', async () => {
+  const { containers } = fixture.engine;
+  const { id } = await containers.create({
+    image: 'busybox',
+    ...none,
+    cmd: ['sh', '-c', 'echo out; exit 4'],
+  });
+  const streams = await containers.attach(id, { stdout: true, stderr: true });
+  await containers.start(id);
+  expect((await containers.wait(id)).exitCode).toBe(4);
+  expect(await textOf(streams.stdout)).toBe('out\n');
+  await containers.remove(id);
+});
+
 test('a slow reader gets every byte', async () => {
   const { containers } = fixture.engine;
   const { id } = await containers.create({

@@ -270,7 +270,10 @@ export interface ContainerApi {
     ref: string,
     options?: { readonly force?: boolean; readonly removeVolumes?: boolean },
   ): Promise<void>;
-  /** `not-running` answers at once for a container that does not run. */
+  /**
+   * Returns the exit status after attached clients have read the output, or have had 2 seconds to do so. `not-running`
+   * does not wait for a start.
+   */
   wait(ref: string, condition?: WaitCondition, signal?: AbortSignal): Promise<ExitStatus>;
 
   /** The id behind a reference. */

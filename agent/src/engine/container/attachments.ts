@@ -1,4 +1,5 @@
 import { PassThrough, Writable } from 'node:stream';
+import { finished } from 'node:stream/promises';
 
 import { SwarmError } from '@skep/kernel';
 
@@ -9,11 +10,15 @@ import { isAlive, type ContainerEntry } from '../state/container-record.ts';
 import type { EnginePaths } from '../state/engine-paths.ts';
 
 const WAITING_MAX = 64;
+/** How long a slow client can delay the exit status. Docker has the same limit. */
+const DRAIN_TIMEOUT_MS = 2000;
 
 /** Attaches to running containers, and to those that are yet to start: then nothing of their output is missed. */
 export class Attachments {
   readonly #paths: EnginePaths;
   readonly #waiting = new Map<string, Set<WaitingAttachment>>();
+  /** By container, one promise per connected client. It resolves when the client has read all output. */
+  readonly #reading = new Map<string, Set<Promise<unknown>>>();
 
   constructor(paths: EnginePaths) {
     this.#paths = paths;
@@ -31,7 +36,9 @@ export class Attachments {
       );
     }
     if (isAlive(record.state.status)) {
-      return this.#open(entry, options);
+      const streams = this.#open(entry, options);
+      this.#trackReading(record.id, streams);
+      return streams;
     }
     const waiting = this.#waiting.get(record.id) ?? new Set();
     if (waiting.size >= WAITING_MAX) {
@@ -55,6 +62,7 @@ export class Attachments {
     for (const attachment of waiting ?? []) {
       const streams = this.#open(entry, attachment.options);
       attachment.connect(streams);
+      this.#trackReading(entry.record.id, attachment.streams);
       accepted.push(streams.accepted);
     }
     await Promise.all(accepted);
@@ -67,6 +75,30 @@ export class Attachments {
     for (const attachment of waiting ?? []) {
       attachment.streams.detach();
     }
+  }
+
+  /** Waits until the attached clients have read the output of a container that has exited. */
+  async drained(containerId: string): Promise<void> {
+    const reading = this.#reading.get(containerId);
+    if (reading === undefined) {
+      return;
+    }
+    const { promise: timeout, resolve } = Promise.withResolvers<undefined>();
+    const timer = setTimeout(resolve, DRAIN_TIMEOUT_MS, undefined);
+    await Promise.race([Promise.all(reading), timeout]);
+    clearTimeout(timer);
+  }
+
+  #trackReading(containerId: string, { stdout, stderr }: AttachedStreams): void {
+    const reading = this.#reading.get(containerId) ?? new Set();
+    const outputs = [stdout, stderr].filter((output) => output !== undefined);
+    const done = Promise.allSettled(outputs.map((output) => finished(output))).then(() => {
+      reading.delete(done);
+      if (reading.size === 0) {
+        this.#reading.delete(containerId);
+      }
+    });
+    this.#reading.set(containerId, reading.add(done));
   }
 
   #open(entry: ContainerEntry, options: AttachOptions): ReturnType<typeof openAttachSocket> {

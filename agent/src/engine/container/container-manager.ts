@@ -179,15 +179,18 @@ export class ContainerManager implements ContainerApi {
     signal?: AbortSignal,
   ): Promise<ExitStatus> {
     const entry = this.#resolve(ref);
-    const { status } = entry.record.state;
-    if (condition === 'not-running' && !isAlive(status) && status !== 'restarting') {
-      return exitStatusOf(entry);
-    }
-    return this.#lifecycle.waiters.wait(
-      entry.record.id,
-      condition === 'removed' ? ['removed'] : ['exit', 'removed'],
-      signal,
-    );
+    const { id, state } = entry.record;
+    const hasExited = condition === 'not-running' && !isAlive(state.status) && state.status !== 'restarting';
+    const exit = hasExited
+      ? exitStatusOf(entry)
+      : await this.#lifecycle.waiters.wait(
+          id,
+          condition === 'removed' ? ['removed'] : ['exit', 'removed'],
+          signal,
+        );
+    // Clients such as dockerode stop reading their attach stream as soon as they have the exit status.
+    await this.attachments.drained(id);
+    return exit;
   }
 
   resolve(ref: string): string {
