@@ -2,11 +2,6 @@ import { defineConfig } from '@playwright/test';
 
 import { testSize } from '@skep/kernel/testing';
 
-// Playwright empties the output folder when it starts, so shards that run at the same time need one each. Workers load
-// this file without the arguments and inherit the variable.
-const shard = (process.env['SKEP_CONSOLE_SHARD'] ??=
-  /--shard[= ](\d+)/.exec(process.argv.join(' '))?.[1] ?? '1');
-
 /** Tests the built console (`npm run build`) in Debian's headless Chromium against an in-memory manager. */
 export default defineConfig({
   testDir: 'test/browser',
@@ -20,7 +15,6 @@ export default defineConfig({
   timeout: 240_000,
   expect: { timeout: 20_000 },
   reporter: [['list']],
-  outputDir: `test-results/shard-${shard}`,
   use: {
     browserName: 'chromium',
     launchOptions: {

@@ -2,7 +2,7 @@ import { mkdirSync, renameSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 
-import { build } from 'esbuild';
+import { build, type Plugin } from 'esbuild';
 
 import type * as Parts from './manager.ts';
 import type { FakeManager, FakeManagerOptions } from './manager.ts';
@@ -13,16 +13,19 @@ const ROOT = join(import.meta.dirname, '../../../..');
 /** Among the packages, because the browser tests translate all other modules that they load. */
 const OUT = join(ROOT, 'node_modules/.cache/fake-manager');
 
-/**
- * The manager's sources have decorators, which neither Node nor the browser tests can read: they are put together as for
- * a release, but for the packages from elsewhere.
- */
+/** Leaves npm packages out of a bundle. */
+const EXTERNAL_PACKAGES: Plugin = {
+  name: 'external-packages',
+  setup: ({ onResolve }) => {
+    onResolve({ filter: /^[^./]/ }, ({ path, kind }) =>
+      kind === 'entry-point' || path.startsWith('@skep/') ? undefined : { path, external: true },
+    );
+  },
+};
+
+/** Bundles the manager, whose sources have decorators that Node cannot run. */
 async function bundle(): Promise<string> {
-  const { outputFiles } = await build({
-    entryPoints: {
-      manager: join(import.meta.dirname, 'manager.ts'),
-      'compose-worker': join(ROOT, 'apps/manager/src/stacks/compose-worker.ts'),
-    },
+  const common = {
     outdir: OUT,
     outExtension: { '.js': '.mjs' },
     bundle: true,
@@ -30,21 +33,26 @@ async function bundle(): Promise<string> {
     platform: 'node',
     target: 'node24',
     format: 'esm',
-    sourcemap: 'inline',
-    keepNames: true,
-    plugins: [
-      {
-        name: 'packages-from-elsewhere',
-        setup: ({ onResolve }) => {
-          onResolve({ filter: /^[^./]/ }, ({ path, kind }) =>
-            kind === 'entry-point' || path.startsWith('@skep/') ? undefined : { path, external: true },
-          );
-        },
+  } as const;
+  const builds = await Promise.all([
+    build({
+      ...common,
+      entryPoints: [join(import.meta.dirname, 'manager.ts')],
+      sourcemap: 'inline',
+      keepNames: true,
+      plugins: [EXTERNAL_PACKAGES],
+    }),
+    // Every test starts this worker again. With its packages in one file it loads in half the time.
+    build({
+      ...common,
+      entryPoints: [join(ROOT, 'apps/manager/src/stacks/compose-worker.ts')],
+      banner: {
+        js: "import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);",
       },
-    ],
-  });
+    }),
+  ]);
   mkdirSync(OUT, { recursive: true });
-  for (const { path, contents } of outputFiles) {
+  for (const { path, contents } of builds.flatMap(({ outputFiles }) => outputFiles)) {
     // Another process may be reading the file, or writing the same.
     const draft = join(OUT, `${String(process.pid)}-${basename(path)}`);
     writeFileSync(draft, contents);
