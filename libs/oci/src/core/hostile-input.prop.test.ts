@@ -1,4 +1,4 @@
-import { defined, isSwarmError } from '@skep/kernel';
+import { isSwarmError } from '@skep/kernel';
 import { testSize } from '@skep/kernel/testing';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
@@ -20,7 +20,6 @@ import { encodeTarHeader, tarEnd, tarPadding } from './tar-writer.ts';
  */
 
 const seconds = Number(process.env['SKEP_FUZZ_SECONDS'] ?? testSize({ gate: 0, soak: 120 }));
-const seed = process.env['SKEP_SEED'];
 
 const timeoutMs = 60_000 + seconds * 1000;
 
@@ -28,10 +27,7 @@ function check<T>(arbitrary: fc.Arbitrary<T>, property: (value: T) => void): voi
   const untilTime = { interruptAfterTimeLimit: (seconds * 1000) / 6, markInterruptAsFailure: false };
   fc.assert(
     fc.property(arbitrary, property),
-    defined({
-      seed: seed === undefined ? undefined : Number(seed),
-      ...(seconds === 0 ? { numRuns: 400 } : { numRuns: Number.MAX_SAFE_INTEGER, ...untilTime }),
-    }),
+    seconds === 0 ? { numRuns: 400 } : { numRuns: Number.MAX_SAFE_INTEGER, ...untilTime },
   );
 }
 
