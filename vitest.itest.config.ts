@@ -20,6 +20,7 @@ export default defineConfig({
       'apps/**/*.itest.ts',
       'docker-dev/**/*.itest.ts',
       'tests/**/*.itest.ts',
+      'tools/**/*.itest.ts',
     ],
     exclude: ['**/node_modules/**', '**/dist/**'],
     fileParallelism: false,

@@ -10,6 +10,8 @@ export interface Dependencies {
 
 export const isTestFile = (path: string): boolean => /\.(test|itest|spec)\.tsx?$/.test(path);
 
+export const isUnitTest = (path: string): boolean => /\.test\.tsx?$/.test(path);
+
 export const isWithin = (path: string, folder: string): boolean =>
   path === folder || path.startsWith(`${folder}/`);
 
@@ -49,7 +51,7 @@ export function affectedJobs(
     const isAffected = (file: string): boolean =>
       changed.includes(file) ||
       changedWorkspaces.has(workspaceOf(file) ?? '') ||
-      (job.step === 'unit' && readsRepository(file));
+      (isUnitTest(file) && readsRepository(file));
     return filesOf(job).length === 0 ? [] : (narrow(job, isAffected) ?? []);
   });
 }

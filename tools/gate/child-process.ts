@@ -32,7 +32,7 @@ const STOP_GRACE_MS = 10_000;
 
 let started = 0;
 
-/** Runs a command in a process group of its own, and kills the processes that it leaves behind. */
+/** Runs a command in a new process group, and kills the processes that it leaves behind. */
 export async function runChild(argv: readonly string[], options: ChildOptions): Promise<ChildResult> {
   started += 1;
   const meter = CpuMeter.create(`skep-test-${process.pid}-${started}`);
@@ -89,7 +89,7 @@ function spawnAndWait(
 /** With autogroups, Linux shares the CPU between sessions, however many processes each has. See sched(7). */
 function setSessionNice(pid: number, nice: number): void {
   try {
-    // For kernels without autogroups. There each process has a share of its own, so none needs a larger one.
+    // For kernels without autogroups. There each process gets a full share, so none needs a larger one.
     setPriority(pid, Math.max(0, nice));
     writeFileSync(`/proc/${pid}/autogroup`, String(nice));
   } catch {

@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 
 import { unwrap } from '@skep/kernel';
 
-import { affectedJobs, isTestFile } from './changed.ts';
+import { affectedJobs, isTestFile, isUnitTest } from './changed.ts';
 import { filesOf, type Job } from './job.ts';
 import { listFiles, readDependencies } from './repository.ts';
 import { selectJobs, withNeeds } from './selection.ts';
@@ -50,7 +50,7 @@ describe('a target', () => {
 
   test('names a step or a job, and brings only what that needs', () => {
     expect(steps(select('engine'))).toEqual(['engine']);
-    expect(ids(select('lint', 'e2e'))).toEqual(['generate', 'programs', 'lint', 'e2e-browser']);
+    expect(ids(select('lint', 'e2e'))).toEqual(['generate', 'programs', 'e2e-browser', 'lint']);
   });
 
   test('names a path, and reduces a job to the files below it', () => {
@@ -60,7 +60,7 @@ describe('a target', () => {
     );
   });
 
-  test('that matches nothing is an error, even beside one that does', () => {
+  test('that matches nothing is an error, even if another one does', () => {
     expect(() => select('unit', 'engin')).toThrow(/"engin" matches no step.*engine/);
   });
 });
@@ -69,16 +69,16 @@ describe('--changed', () => {
   const dependencies = readDependencies(files);
   const affected = (...paths: string[]) => affectedJobs(gate, paths, dependencies);
   const integrationFiles = (jobs: readonly Job[]) =>
-    jobs.filter(({ step }) => step !== 'unit').flatMap(filesOf);
+    jobs.flatMap(filesOf).filter((file) => !isUnitTest(file));
 
   test('selects nothing without a change', () => {
     expect(affected()).toEqual([]);
   });
 
-  test('selects a changed test file alone, beside the checks of the whole repository', () => {
+  test('selects a changed test file alone, with the checks of the whole repository', () => {
     const jobs = affected('tests/integration/api.itest.ts');
     expect(integrationFiles(jobs)).toEqual(['tests/integration/api.itest.ts']);
-    expect(steps(jobs)).toEqual(['cluster', 'static', 'unit']);
+    expect(steps(jobs)).toEqual(['cluster', 'managers', 'static', 'unit']);
     expect(jobs.flatMap(filesOf)).toContain('tools/tidy.test.ts');
   });
 
@@ -102,6 +102,7 @@ describe('--changed', () => {
     expect(steps(affected('apps/console/ui/why.tsx'))).toEqual([
       'console',
       'e2e',
+      'managers',
       'packaging',
       'static',
       'unit',

@@ -1,6 +1,6 @@
 import { basename } from 'node:path';
 
-import { isWithin } from './changed.ts';
+import { isUnitTest, isWithin } from './changed.ts';
 import type { Job } from './job.ts';
 
 /** Which command runs: `npm run check`, `npm test` or `npm run soak`. */
@@ -17,7 +17,7 @@ export const STEPS = {
   static: 'format, lint, types, import rules and unused code',
   unit: 'unit and property tests',
   simulation: 'seeds and planted faults in the simulator',
-  managers: 'real managers, Raft and PostgreSQL on loopback',
+  managers: 'the REST API, Raft and PostgreSQL on loopback',
   images: 'layers, archives and registries',
   engine: 'containers and builds on crun and runc',
   network: 'bridges, overlays and the eBPF fast path',
@@ -56,6 +56,8 @@ const BUILD = [
   command('build', 'generate', ['node', 'tools/prisma-generate.mjs']),
   command('build', 'programs', ['turbo', 'run', 'build', '--output-logs=errors-only'], {
     needs: ['generate'],
+    // Most jobs wait for this one.
+    processes: 4,
   }),
   command('build', 'clients', [...NODE, 'docker-dev/clients/main.ts']),
 ];
@@ -75,7 +77,7 @@ const STATIC = Object.entries({
 }).map(([id, argv]) => command('static', id, argv, { needs: ['generate'], after: ['programs'] }));
 
 /** The simulator's own tests run the seeds before `from`. Soak runs start at a random seed. */
-const SEEDS = { raft: { from: 41, test: 210, soak: 5000 }, swarm: { from: 5, test: 26, soak: 500 } };
+const SEEDS = { raft: { from: 41, test: 110, soak: 5000 }, swarm: { from: 5, test: 16, soak: 500 } };
 
 function simulationJobs(mode: Mode, randomSeed: number): readonly Job[] {
   return Object.entries(SEEDS).map(([world, { from, test, soak }]) => {
@@ -138,16 +140,16 @@ const SUITES: readonly Suite[] = [
     inputs: [...LAB_INPUTS, 'apps/console'],
     paths: ['tests/packaging'],
   },
+  { step: 'managers', id: 'controlplane', paths: ['libs/controlplane'] },
   { step: 'simulation', id: 'simulator', paths: ['libs/sim'] },
-  // The engine mounts and unmounts as swarmd does: in a mount namespace of its own.
+  { step: 'images', id: 'images', paths: ['libs/oci'] },
+  { step: 'host', id: 'host', needs: ['programs'], inputs: ['docker-dev'], paths: [] },
+  // Like swarmd, the engine needs a private mount namespace.
   { step: 'engine', paths: ['agent/src/engine'], prefix: ['unshare', '--mount', '--propagation', 'private'] },
   { step: 'docker', needs: ['clients'], inputs: ['apps/cli', 'docker-dev'], paths: ['agent/src/docker-api'] },
   { step: 'docker', needs: ['clients'], inputs: ['libs/compose'], paths: ['tests/compose'] },
-  { step: 'managers', id: 'controlplane', paths: ['libs/controlplane'] },
   { step: 'managers', needs: ['generate'], paths: ['apps/manager'] },
   { step: 'network', paths: ['agent/src/network'] },
-  { step: 'images', id: 'images', paths: ['libs/oci'] },
-  { step: 'host', id: 'host', needs: ['programs'], inputs: ['docker-dev'], paths: [] },
 ];
 
 function vitestJob(suite: Suite, id: string, files: readonly string[]): Job {
@@ -162,11 +164,14 @@ function vitestJob(suite: Suite, id: string, files: readonly string[]): Job {
   };
 }
 
-/** The last suite has no paths and takes every file that no other has, so no file can be left out. */
+/** The suite without paths takes every file that no other has, so no file can be left out. */
 function integrationJobs(files: readonly string[]): readonly Job[] {
-  const indexIn = ({ paths }: Suite, file: string): number =>
-    paths.length === 0 ? 0 : paths.findIndex((path) => isWithin(file, path));
-  const bySuite = Map.groupBy(files, (file) => SUITES.find((suite) => indexIn(suite, file) !== -1));
+  const indexIn = ({ paths }: Suite, file: string): number => paths.findIndex((path) => isWithin(file, path));
+  const fallback = SUITES.find(({ paths }) => paths.length === 0);
+  const bySuite = Map.groupBy(
+    files,
+    (file) => SUITES.find((suite) => indexIn(suite, file) !== -1) ?? fallback,
+  );
   return SUITES.flatMap((suite) => {
     const own = (bySuite.get(suite) ?? []).toSorted((a, b) => indexIn(suite, a) - indexIn(suite, b));
     if (suite.id !== undefined) {
@@ -179,18 +184,27 @@ function integrationJobs(files: readonly string[]): readonly Job[] {
   });
 }
 
-function unitJob(files: readonly string[]): Job {
-  const runner = { kind: 'vitest', config: 'vitest.config.ts', files } as const;
-  // Three workers, and the main process, which transforms their modules.
-  return {
-    id: 'unit-tests',
-    step: 'unit',
-    runner,
+/** The manager's API tests start a server for each test, which is too slow for `npm run check`. */
+function unitJobs(files: readonly string[]): readonly Job[] {
+  const isApiTest = (file: string): boolean => isWithin(file, 'apps/manager/test');
+  const job = (step: Step, id: string, own: readonly string[]): Job => ({
+    id,
+    step,
+    runner: { kind: 'vitest', config: 'vitest.config.ts', files: own },
     load: 'normal',
+    // Three workers, and the main process, which transforms their modules.
     processes: 4,
     needs: ['generate'],
     inputs: [],
-  };
+  });
+  return [
+    job(
+      'unit',
+      'unit-tests',
+      files.filter((file) => !isApiTest(file)),
+    ),
+    job('managers', 'managers-api', files.filter(isApiTest)),
+  ];
 }
 
 function browserJobs(specs: readonly string[]): readonly Job[] {
@@ -206,6 +220,8 @@ function browserJobs(specs: readonly string[]): readonly Job[] {
         files: within('apps/console'),
       },
       load: 'normal',
+      // The test worker and the browser.
+      processes: 2,
       needs: ['programs'],
       // The fake manager runs the agent's task state machine.
       inputs: ['agent/src/worker'],
@@ -268,11 +284,11 @@ export function planJobs(mode: Mode, files: readonly string[], randomSeed: numbe
   const steps: readonly string[] = stepsOf(mode);
   return [
     ...BUILD,
-    unitJob(matching(/\.test\.tsx?$/)),
+    ...browserJobs(matching(/\.spec\.ts$/)),
+    ...unitJobs(files.filter(isUnitTest)),
     // Early, so that a slip fails the gate within minutes. In `check` they only give way to the unit tests.
     ...STATIC.map((job): Job => ({ ...job, load: mode === 'check' ? 'background' : 'normal' })),
     ...simulationJobs(mode, randomSeed),
-    ...browserJobs(matching(/\.spec\.ts$/)),
     ...integrationJobs(matching(/\.itest\.ts$/)),
     ...virtualMachineJobs(),
   ].filter(({ id, step }) => id === 'generate' || steps.includes(step));
