@@ -418,6 +418,24 @@ describe('three managers', () => {
   });
 });
 
+test('a restarted manager has replayed its log when start() returns, even without a quorum', async () => {
+  const group = (cluster = new TestCluster());
+  const first = await group.bootstrap();
+  const second = await group.join(tokens(first).manager, group.addr(first.nodeId));
+  await eventually(
+    'two voters',
+    () => first.status().managers.filter(({ isLearner }) => !isLearner).length === 2,
+  );
+  const create = (id: string) => first.update(context(), (tx) => tx.create('task', newTask(id, 'nowhere')));
+  const results = await Promise.all(Array.from({ length: 100 }, (_, index) => create(`t${String(index)}`)));
+  // The commit index reaches the disk with the next entry.
+  await create('last');
+  await group.stop(second.nodeId);
+  await group.stop(first.nodeId);
+  const restarted = await group.restart(first.nodeId);
+  expect(restarted.appliedRev()).toBeGreaterThanOrEqual(Math.max(...results.map(({ rev }) => rev)));
+});
+
 test('concurrent updates do not disturb each other, and hundreds a second go through', async () => {
   cluster = new TestCluster();
   const manager = await cluster.bootstrap();

@@ -35,6 +35,8 @@ import { serveChannels } from './serve-channels.ts';
 import type { StreamChannel, StreamRequest } from './stream-api.ts';
 import type { PackageShelf } from './upgrades/package-shelf.ts';
 
+const REPLAY_TIMEOUT_MS = 10 * 60_000;
+
 const systemClock: Clock = { nowMs: () => Date.now(), monotonicMs: () => performance.now() };
 
 /**
@@ -100,6 +102,8 @@ class Manager implements ControlPlane {
     this.#isStarted = true;
     this.#parts.admitManagers();
     this.#observe(raft.status());
+    // Until the stored log is replayed, a read would show the state of the last snapshot.
+    await this.waitApplied(raft.status().commit, REPLAY_TIMEOUT_MS);
     await finishStart(this, { ...options, bootstrap: this.#bootstrap, newId });
     this.#parts.membership.check();
     this.#stopWatchingCertificate = watchCertificate({
