@@ -1,14 +1,13 @@
-import { existsSync, watch, type FSWatcher } from 'node:fs';
-import { open, stat, writeFile, type FileHandle } from 'node:fs/promises';
+import { watch, type FSWatcher } from 'node:fs';
+import { writeFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
 
-import { isErrno } from '@skep/oci';
-
 import type { LogOptions, LogRecord } from '../api/container-api.ts';
+import { closeLogFiles, openLogFiles, type LogFile } from './log-file.ts';
 
-const READ_BYTES = 64 * 1024;
 const POLL_MS = 1000;
-const ROTATED_MAX = 1000;
+/** Enough for the timestamp, the stream and the flag of a line. */
+const LINE_PREFIX_BYTES = 64;
 
 /** Parses one line of conmon's log: `<time> <stream> <F or P> <text>`; P means that no newline followed the text. */
 export function parseLogLine(line: Buffer): LogRecord | undefined {
@@ -131,190 +130,95 @@ async function* readLines(
   options: LogOptions,
   tail: number | undefined,
 ): AsyncGenerator<Buffer> {
-  const files = rotatedPaths(source.path);
-  const starts = await findTail(files, tail);
-  for (const [index, path] of files.entries()) {
-    const start = starts[index];
-    if (start === undefined || (path === source.path && options.follow === true)) {
-      continue;
+  const queue = await openLogFiles(source.path);
+  try {
+    if (tail !== undefined) {
+      await seekTail(queue, tail);
     }
-    yield* readFileLines(path, start);
-  }
-  if (options.follow === true) {
-    yield* followLines(source, starts.at(-1) ?? 0, options.signal);
+    if (options.follow === true) {
+      yield* followLines(source, queue, options.signal);
+      return;
+    }
+    for (const file of queue) {
+      yield* file.available();
+    }
+  } finally {
+    await closeLogFiles(queue);
   }
 }
 
-/** Oldest first: `log.2`, `log.1`, `log`. */
-function rotatedPaths(path: string): string[] {
-  const paths = [path];
-  for (let number = 1; number <= ROTATED_MAX && existsSync(`${path}.${String(number)}`); number += 1) {
-    paths.unshift(`${path}.${String(number)}`);
-  }
-  return paths;
-}
-
-/** Where to begin in each file for the last `tail` lines; undefined: nothing of this file. */
-async function findTail(paths: readonly string[], tail: number | undefined): Promise<(number | undefined)[]> {
-  if (tail === undefined) {
-    return paths.map(() => 0);
-  }
-  const starts: (number | undefined)[] = [];
+async function seekTail(files: readonly LogFile[], tail: number): Promise<void> {
   let missing = tail;
-  for (const path of [...paths].reverse()) {
-    if (missing === 0 && starts.length > 0) {
-      starts.unshift(undefined);
-      continue;
-    }
-    const { offset, lines } = await tailOffset(path, missing);
-    starts.unshift(offset);
-    missing -= lines;
-  }
-  return starts;
-}
-
-async function tailOffset(path: string, count: number): Promise<{ offset: number; lines: number }> {
-  const file = await openOptional(path);
-  if (file === undefined) {
-    return { offset: 0, lines: 0 };
-  }
-  try {
-    const { size } = await file.stat();
-    return count === 0 ? { offset: size, lines: 0 } : await scanBackwards(file, size, count);
-  } finally {
-    await file.close();
+  for (const file of files.toReversed()) {
+    missing -= await file.seekTail(missing);
   }
 }
 
-async function scanBackwards(
-  file: FileHandle,
-  size: number,
-  count: number,
-): Promise<{ offset: number; lines: number }> {
-  const buffer = Buffer.alloc(READ_BYTES);
-  let found = 0;
-  let position = size;
-  while (position > 0) {
-    const length = Math.min(READ_BYTES, position);
-    position -= length;
-    const { bytesRead } = await file.read(buffer, 0, length, position);
-    for (let index = bytesRead - 1; index >= 0; index -= 1) {
-      // The newline at the very end closes the last line and begins none.
-      const isBetweenLines = buffer[index] === 0x0a && position + index !== size - 1;
-      found += isBetweenLines ? 1 : 0;
-      if (isBetweenLines && found === count) {
-        return { offset: position + index + 1, lines: count };
-      }
-    }
-  }
-  return { offset: 0, lines: size === 0 ? 0 : found + 1 };
-}
-
-async function openOptional(path: string): Promise<FileHandle | undefined> {
-  try {
-    return await open(path, 'r');
-  } catch (error: unknown) {
-    if (isErrno(error, 'ENOENT')) {
-      return undefined;
-    }
-    throw error;
-  }
-}
-
-async function* readFileLines(path: string, start: number): AsyncGenerator<Buffer> {
-  const file = await openOptional(path);
-  if (file === undefined) {
-    return;
-  }
-  try {
-    yield* new LineCursor(file, start).available();
-  } finally {
-    await file.close();
-  }
-}
-
-/** Reads whole lines from a file that may grow. */
-class LineCursor {
-  readonly #file: FileHandle;
-  #position: number;
-  #rest: Buffer = Buffer.alloc(0);
-
-  constructor(file: FileHandle, position: number) {
-    this.#file = file;
-    this.#position = position;
-  }
-
-  async *available(): AsyncGenerator<Buffer> {
-    for (;;) {
-      const buffer = Buffer.allocUnsafe(READ_BYTES);
-      const { bytesRead } = await this.#file.read(buffer, 0, buffer.length, this.#position);
-      if (bytesRead === 0) {
-        return;
-      }
-      this.#position += bytesRead;
-      let chunk = Buffer.concat([this.#rest, buffer.subarray(0, bytesRead)]);
-      for (let end = chunk.indexOf(0x0a); end !== -1; end = chunk.indexOf(0x0a)) {
-        yield chunk.subarray(0, end);
-        chunk = chunk.subarray(end + 1);
-      }
-      this.#rest = chunk;
-    }
-  }
-}
-
-async function* followLines(source: LogSource, start: number, signal?: AbortSignal): AsyncGenerator<Buffer> {
+/** Reads the files of `queue` and their successors. The caller closes the files that remain in it. */
+async function* followLines(
+  source: LogSource,
+  queue: LogFile[],
+  signal?: AbortSignal,
+): AsyncGenerator<Buffer> {
   const news = new NewsWaiter(source, signal);
-  let position = start;
+  let lastLine: Buffer | undefined;
   try {
-    for (;;) {
+    while (!news.isAborted) {
+      // Both checks come before the read, so that it sees everything that was written until then.
       const wasLive = source.isLive();
-      const file = await openOptional(source.path);
-      if (file !== undefined) {
-        yield* followFile({ file, position, source, news });
-        position = 0;
+      const [file] = queue;
+      const isComplete = file === undefined || queue.length > 1 || (await file.isReplacedAt(source.path));
+      for await (const line of file?.available() ?? []) {
+        lastLine = line;
+        yield line;
       }
-      if (news.isAborted || !wasLive || !source.isLive()) {
+      if (isComplete && queue.length <= 1) {
+        queue.push(...(await openSuccessors(source.path, file, lastLine)));
+      }
+      const next = queue.findIndex((other) => other !== file);
+      if (next !== -1) {
+        await closeLogFiles(queue.splice(0, next));
+      } else if (wasLive) {
+        await news.wait();
+      } else {
         return;
       }
-      await news.wait();
     }
   } finally {
     news.close();
   }
 }
 
-/** Follows one file until another one takes its place, the container has ended, or the reader has gone. */
-async function* followFile(follow: {
-  readonly file: FileHandle;
-  readonly position: number;
-  readonly source: LogSource;
-  readonly news: NewsWaiter;
-}): AsyncGenerator<Buffer> {
-  const { file, source, news } = follow;
-  const cursor = new LineCursor(file, follow.position);
+/** Opens the files that were started after `file`, oldest first. */
+async function openSuccessors(
+  path: string,
+  file: LogFile | undefined,
+  lastLine: Buffer | undefined,
+): Promise<LogFile[]> {
+  const files = await openLogFiles(path);
   try {
-    for (;;) {
-      // Asked before the look: what was written until then is seen by it.
-      const isLast = news.isAborted || !source.isLive() || (await isReplaced(file, source.path));
-      yield* cursor.available();
-      if (isLast) {
-        return;
-      }
-      await news.wait();
-    }
-  } finally {
-    await file.close();
+    const index = files.findIndex(({ inode }) => inode === file?.inode);
+    const older = file === undefined || index !== -1 ? index + 1 : await countRead(files, lastLine);
+    await closeLogFiles(files.splice(0, older));
+    return files;
+  } catch (error: unknown) {
+    await closeLogFiles(files);
+    throw error;
   }
 }
 
 /**
- * Whether the path now names another file than the open one: the log was rotated and conmon writes to the new file.
- * While the path names nothing, conmon still writes to the old one.
+ * Returns how many of the oldest files must be skipped after the reader's file was removed, or replaced by a shorter
+ * copy. Only the timestamps show that. The newest file is never skipped.
  */
-async function isReplaced(file: FileHandle, path: string): Promise<boolean> {
-  const opened = await file.stat();
-  const named = await stat(path).catch(() => undefined);
-  return named !== undefined && named.ino !== opened.ino;
+async function countRead(files: readonly LogFile[], lastLine: Buffer | undefined): Promise<number> {
+  const timeOf = (line: Buffer | undefined): number => (line && parseLogLine(line))?.timeMs ?? Infinity;
+  for (const [index, file] of files.slice(0, -1).entries()) {
+    if (timeOf(await file.head(LINE_PREFIX_BYTES)) > timeOf(lastLine)) {
+      return index;
+    }
+  }
+  return Math.max(0, files.length - 1);
 }
 
 /** Waits until the log may have grown, the container has ended, or the reader has gone. */
