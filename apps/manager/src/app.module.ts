@@ -120,6 +120,8 @@ export interface AppParts {
   readonly build: string;
   /** What was used before this manager started; nothing when left out. */
   readonly usageHistory?: UsageHistory | undefined;
+  /** Default: a new reader, with a new worker thread. */
+  readonly composeReader?: ComposeReader;
 }
 
 /** Every controller; a test checks that together they handle the whole table of the contract. */
@@ -155,7 +157,6 @@ const SERVICES: Provider[] = [
   AuditNotes,
   Authenticator,
   BackupDuty,
-  ComposeReader,
   ContainerExecGateway,
   ContainerLogsGateway,
   ExecAuditor,
@@ -227,6 +228,7 @@ export class AppModule {
         { provide: LOGGER, useValue: parts.logger },
         { provide: RANDOM_BYTES, useValue: parts.randomBytes },
         { provide: USAGE_HISTORY, useValue: parts.usageHistory ?? new UsageHistory() },
+        { provide: ComposeReader, useValue: parts.composeReader ?? new ComposeReader(parts.logger) },
         { provide: CONSOLE_BUILD, useValue: parts.build },
         { provide: APP_GUARD, useClass: AuthGuard },
         { provide: APP_INTERCEPTOR, useClass: LeaderInterceptor },

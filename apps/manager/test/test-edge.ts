@@ -18,6 +18,7 @@ import { readConfig, type ManagerConfig } from '../src/config.ts';
 import { Edge } from '../src/edge.ts';
 import { Database } from '../src/history/database.ts';
 import { Projector } from '../src/history/projector.ts';
+import { ComposeReader } from '../src/stacks/compose-reader.ts';
 import type { FakeManager } from './fake-cluster.ts';
 
 export { UsageSample } from '../src/http/usage/usage-sample.ts';
@@ -42,6 +43,15 @@ export interface TestEdgeOptions {
   /** What was used before. */
   readonly usageHistory?: UsageHistory;
 }
+
+/** Outlives the edges of this process, because starting its worker thread costs more than starting an edge. */
+class SharedComposeReader extends ComposeReader {
+  override onApplicationShutdown(): Promise<void> {
+    return Promise.resolve();
+  }
+}
+
+const composeReader = new SharedComposeReader(pino({ level: 'silent' }));
 
 /** A manager's edge on a port of its own, over a fake control plane. */
 export class TestEdge {
@@ -93,6 +103,7 @@ export class TestEdge {
       logger,
       randomBytes: (count) => randomBytes(count),
       usageHistory: options.usageHistory,
+      composeReader,
     });
   }
 

@@ -2,7 +2,7 @@ import { mkdirSync, renameSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 
-import { build, type Plugin } from 'esbuild';
+import { build } from 'esbuild';
 
 import type * as Parts from './manager.ts';
 import type { FakeManager, FakeManagerOptions } from './manager.ts';
@@ -13,19 +13,16 @@ const ROOT = join(import.meta.dirname, '../../../..');
 /** Among the packages, because the browser tests translate all other modules that they load. */
 const OUT = join(ROOT, 'node_modules/.cache/fake-manager');
 
-/** Leaves npm packages out of a bundle. */
-const EXTERNAL_PACKAGES: Plugin = {
-  name: 'external-packages',
-  setup: ({ onResolve }) => {
-    onResolve({ filter: /^[^./]/ }, ({ path, kind }) =>
-      kind === 'entry-point' || path.startsWith('@skep/') ? undefined : { path, external: true },
-    );
-  },
-};
-
-/** Bundles the manager, whose sources have decorators that Node cannot run. */
+/**
+ * The manager's sources have decorators, which neither Node nor the browser tests can read: they are put together as for
+ * a release, but for the packages from elsewhere.
+ */
 async function bundle(): Promise<string> {
-  const common = {
+  const { outputFiles } = await build({
+    entryPoints: {
+      manager: join(import.meta.dirname, 'manager.ts'),
+      'compose-worker': join(ROOT, 'apps/manager/src/stacks/compose-worker.ts'),
+    },
     outdir: OUT,
     outExtension: { '.js': '.mjs' },
     bundle: true,
@@ -33,26 +30,21 @@ async function bundle(): Promise<string> {
     platform: 'node',
     target: 'node24',
     format: 'esm',
-  } as const;
-  const builds = await Promise.all([
-    build({
-      ...common,
-      entryPoints: [join(import.meta.dirname, 'manager.ts')],
-      sourcemap: 'inline',
-      keepNames: true,
-      plugins: [EXTERNAL_PACKAGES],
-    }),
-    // Every test starts this worker again. With its packages in one file it loads in half the time.
-    build({
-      ...common,
-      entryPoints: [join(ROOT, 'apps/manager/src/stacks/compose-worker.ts')],
-      banner: {
-        js: "import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);",
+    sourcemap: 'inline',
+    keepNames: true,
+    plugins: [
+      {
+        name: 'packages-from-elsewhere',
+        setup: ({ onResolve }) => {
+          onResolve({ filter: /^[^./]/ }, ({ path, kind }) =>
+            kind === 'entry-point' || path.startsWith('@skep/') ? undefined : { path, external: true },
+          );
+        },
       },
-    }),
-  ]);
+    ],
+  });
   mkdirSync(OUT, { recursive: true });
-  for (const { path, contents } of builds.flatMap(({ outputFiles }) => outputFiles)) {
+  for (const { path, contents } of outputFiles) {
     // Another process may be reading the file, or writing the same.
     const draft = join(OUT, `${String(process.pid)}-${basename(path)}`);
     writeFileSync(draft, contents);

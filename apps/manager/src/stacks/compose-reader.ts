@@ -1,12 +1,11 @@
 import { Worker } from 'node:worker_threads';
 
-import { Inject, Injectable, type OnApplicationShutdown } from '@nestjs/common';
+import type { OnApplicationShutdown } from '@nestjs/common';
 import type { Logger } from 'pino';
 
 import type { ExportInput, StoredText } from '@skep/compose';
 import { SwarmError, errorMessage } from '@skep/kernel';
 
-import { LOGGER } from '../tokens.ts';
 import type { ComposeAnswer, ComposeJob } from './compose-job.ts';
 import type { ComposeReading, ComposeText, KeptPayloads } from './compose.port.ts';
 
@@ -32,7 +31,6 @@ interface Waiting {
 }
 
 /** Reads compose texts in a worker thread, one at a time, each within a time limit. Large texts wait for smaller ones. */
-@Injectable()
 export class ComposeReader implements OnApplicationShutdown {
   #worker: Worker | undefined;
   #present: Waiting | undefined;
@@ -40,7 +38,7 @@ export class ComposeReader implements OnApplicationShutdown {
   #isReady = false;
   #waiting: Waiting[] = [];
 
-  constructor(@Inject(LOGGER) private readonly logger: Logger) {}
+  constructor(private readonly logger: Logger) {}
 
   /** @throws SwarmError `too_large` for a text that takes too long, `resource_exhausted` while too many wait. */
   async read(text: ComposeText, kept: KeptPayloads): Promise<ComposeReading> {
