@@ -19,7 +19,12 @@ export default defineConfig({
     screenshot: 'only-on-failure',
     launchOptions: {
       executablePath: '/usr/bin/chromium-headless-shell',
-      args: ['--no-sandbox', '--disable-gpu', '--disable-quic', '--js-flags=--no-flush-bytecode'],
+      args: [
+        '--no-sandbox',
+        '--disable-gpu',
+        '--disable-quic',
+        '--js-flags=--no-flush-bytecode,--no-turbofan,--single-threaded-gc,--min-semi-space-size=32',
+      ],
     },
   },
 });

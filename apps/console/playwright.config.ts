@@ -25,7 +25,8 @@ export default defineConfig({
         // All pages of a context share one renderer process, which keeps the compiled scripts from test to test.
         '--disable-site-isolation-trials',
         '--renderer-process-limit=1',
-        '--js-flags=--no-flush-bytecode',
+        // Pages are too short-lived to profit from the optimizing compiler.
+        '--js-flags=--no-flush-bytecode,--no-turbofan,--single-threaded-gc,--min-semi-space-size=32',
       ],
     },
     actionTimeout: 60_000,

@@ -54,18 +54,16 @@ async function filled(page: Page): Promise<void> {
   await awaited.waitFor({ state: 'detached', timeout: 5_000 }).catch(() => undefined);
 }
 
-/** How the page fits its window at each width. */
-async function overflows(page: Page): Promise<string[]> {
-  const before = page.viewportSize();
+/** Checks that the page fits its window at each width, and leaves it at the width `current`. */
+async function overflows(page: Page, current: number): Promise<string[]> {
   const found: string[] = [];
-  for (const width of WIDTHS) {
+  for (const width of [...WIDTHS.filter((other) => other !== current), current]) {
     await page.setViewportSize({ width, height: HEIGHT });
     const excess = await page.evaluate(() => document.documentElement.scrollWidth - window.innerWidth);
     if (excess > 0) {
       found.push(`the page is ${String(excess)} px wider than its window of ${String(width)} px`);
     }
   }
-  await page.setViewportSize(before ?? { width: 1440, height: HEIGHT });
   return found;
 }
 
@@ -136,7 +134,7 @@ for (const { theme, locale, width, group, screens } of CASES) {
         await filled(page);
         await page.waitForTimeout(250);
         await expect(page.locator('html')).toHaveAttribute('data-theme', theme);
-        const faults = [...(await axeViolations(page)), ...(await overflows(page))];
+        const faults = [...(await axeViolations(page)), ...(await overflows(page, width))];
         found.push(...faults.map((fault) => `${path}: ${fault}`));
       }
       expect(found.join('\n')).toBe('');
