@@ -21,7 +21,7 @@ import {
 } from './paths.ts';
 import { isAlive, signalProcess, waitUntil, type ProcessRecord } from './processes.ts';
 import { inClient, pushSample, startRegistry } from './registry.ts';
-import { SKEP_ENGINE, assertPrerequisites, type HostEngine } from './program.ts';
+import { SKEP_ENGINE, SKEP_WITHOUT_DATABASE, assertPrerequisites, type HostEngine } from './program.ts';
 import { Switch } from './switch.ts';
 
 const API_PORT = 8377;
@@ -37,6 +37,8 @@ export interface UpOptions {
   readonly isWithoutAdmin?: boolean;
   /** Each host has a clock that can be set; needs Debian's `faketime`. */
   readonly hasClocks?: boolean;
+  /** Whether managers keep their history in PostgreSQL. Default: true. */
+  readonly hasDatabase?: boolean;
   /** Another engine than Skep's, to compare with; only for bare hosts. */
   readonly engine?: HostEngine;
   /** Told what happens, one line each. */
@@ -113,7 +115,7 @@ export class Lab {
       say('removing the lab that was up before');
       await Lab.open(name).down();
     }
-    const lab = new Lab(name, options.engine);
+    const lab = new Lab(name, options.hasDatabase === false ? SKEP_WITHOUT_DATABASE : options.engine);
     await lab.#sweep();
     try {
       await lab.#up(options, say);

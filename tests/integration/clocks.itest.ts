@@ -8,7 +8,7 @@ import { run, waitUntil } from '@skep/lab';
 import { LabFixture } from './lab-fixture.ts';
 
 /** Hosts whose clocks are wrong, and hosts that were off for longer than their certificates last. */
-const fixture = new LabFixture({ hosts: 4, managers: 3, hasClocks: true });
+const fixture = new LabFixture({ hosts: 4, managers: 3, hasClocks: true, readsHistory: false });
 vi.setConfig({ testTimeout: 300_000 });
 
 const HOSTS = ['h1', 'h2', 'h3', 'h4'];

@@ -1,6 +1,6 @@
 import { fileURLToPath } from 'node:url';
 
-import { commandWords } from '@skep/kernel/testing';
+import { commandWords, testSize } from '@skep/kernel/testing';
 import { afterAll, afterEach, beforeAll, expect } from 'vitest';
 
 import { callSocket, run, waitUntil, type CommandResult, type Lab, type LabReport } from '@skep/lab';
@@ -27,6 +27,8 @@ export interface LabSize {
   /** The hosts are in no swarm yet. */
   readonly isBare?: boolean;
   readonly hasClocks?: boolean;
+  /** False if no test reads the history. The gate then saves the CPU time of PostgreSQL; a soak run still starts it. */
+  readonly readsHistory?: boolean;
   /** The tests leave every host running and in its role, so the next file of the job can use the lab. */
   readonly isReusable?: boolean;
 }
@@ -36,8 +38,21 @@ export class LabFixture {
   #lab: Lab | undefined;
   #report: LabReport | undefined;
 
-  constructor({ hosts, managers, isBare = false, hasClocks = false, isReusable = false }: LabSize) {
-    const options = { hosts, managers, isBare, hasClocks };
+  constructor({
+    hosts,
+    managers,
+    isBare = false,
+    hasClocks = false,
+    readsHistory = true,
+    isReusable = false,
+  }: LabSize) {
+    const options = {
+      hosts,
+      managers,
+      isBare,
+      hasClocks,
+      hasDatabase: testSize({ gate: readsHistory, soak: true }),
+    };
     // Unknown until a test has run: after a failed `beforeAll` none does.
     let hasPassed: boolean | undefined;
     let file = '';

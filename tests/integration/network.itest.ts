@@ -10,7 +10,7 @@ import { findDebianClient } from '@skep/lab/clients';
 import { LabFixture } from './lab-fixture.ts';
 
 /** Overlay, service names, virtual addresses and the routing mesh between three real hosts. */
-const fixture = new LabFixture({ hosts: 3, managers: 1 });
+const fixture = new LabFixture({ hosts: 3, managers: 1, readsHistory: false });
 const docker = (...args: string[]) => fixture.dockerOk('h1', ...args);
 
 /** A container of a service on a host, as the docker CLI of that host lists it. */

@@ -8,7 +8,7 @@ import { trafficDuring, untilServed, type Traffic } from './traffic/traffic.ts';
 import { createWeb, webTasks, type WebTask } from './traffic/web-service.ts';
 
 /** A client calls a service while its tasks are replaced, moved and lost. Failures are counted by cause. */
-const fixture = new LabFixture({ hosts: 4, managers: 3 });
+const fixture = new LabFixture({ hosts: 4, managers: 3, readsHistory: false });
 vi.setConfig({ testTimeout: 300_000 });
 const HOSTS = ['h1', 'h2', 'h3', 'h4'];
 /** At least one task for each host. */

@@ -14,7 +14,7 @@ import { trafficDuring, untilServed } from '../integration/traffic/traffic.ts';
 import { createWeb, webTasks } from '../integration/traffic/web-service.ts';
 
 /** Three managers and a worker go to another build and back, while a client outside counts what fails. */
-const fixture = new LabFixture({ hosts: 4, managers: 3 });
+const fixture = new LabFixture({ hosts: 4, managers: 3, readsHistory: false });
 vi.setConfig({ testTimeout: 400_000 });
 
 const HOSTS = ['h1', 'h2', 'h3', 'h4'];

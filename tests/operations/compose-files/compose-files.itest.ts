@@ -17,7 +17,7 @@ import { Turns } from './turns.ts';
  * The gate deploys a subset that uses every compose key, and soak deploys all files. SKEP_COMPOSE_FILES=ghost,gitea selects
  * files by name.
  */
-const fixture = new LabFixture({ hosts: 3, managers: 1 });
+const fixture = new LabFixture({ hosts: 3, managers: 1, readsHistory: false });
 const wanted = process.env['SKEP_COMPOSE_FILES']?.split(',').map((name) => `${name}.yaml`);
 const FILES = wanted ?? testSize({ gate: coveringFiles(readKeysByFile()), soak: NAMES });
 const STACKS_MAX = testSize({ gate: 8, soak: 20 });
