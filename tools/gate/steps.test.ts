@@ -50,7 +50,7 @@ describe('a target', () => {
 
   test('names a step or a job, and brings only what that needs', () => {
     expect(steps(select('engine'))).toEqual(['engine']);
-    expect(ids(select('lint', 'e2e'))).toEqual(['generate', 'programs', 'e2e-browser', 'lint']);
+    expect(ids(select('lint', 'e2e'))).toEqual(['generate', 'programs', 'lint', 'e2e-browser']);
   });
 
   test('names a path, and reduces a job to the files below it', () => {

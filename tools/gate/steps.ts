@@ -284,11 +284,12 @@ export function planJobs(mode: Mode, files: readonly string[], randomSeed: numbe
   const steps: readonly string[] = stepsOf(mode);
   return [
     ...BUILD,
-    ...browserJobs(matching(/\.spec\.ts$/)),
+    // CPU-bound jobs come first: labs and browsers use CPU time while they wait, so they must not be slowed down.
     ...unitJobs(files.filter(isUnitTest)),
     // Early, so that a slip fails the gate within minutes. In `check` they only give way to the unit tests.
     ...STATIC.map((job): Job => ({ ...job, load: mode === 'check' ? 'background' : 'normal' })),
     ...simulationJobs(mode, randomSeed),
+    ...browserJobs(matching(/\.spec\.ts$/)),
     ...integrationJobs(matching(/\.itest\.ts$/)),
     ...virtualMachineJobs(),
   ].filter(({ id, step }) => id === 'generate' || steps.includes(step));
