@@ -1,5 +1,5 @@
 import { existsSync } from 'node:fs';
-import { readFile, readdir, rm } from 'node:fs/promises';
+import { readFile, readdir, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 
 import type { ContainerLifecycle } from './container/container-lifecycle.ts';
@@ -93,10 +93,7 @@ async function observe(context: EngineContext, entry: ContainerEntry): Promise<v
   const { record } = entry;
   const { bundle } = context.paths.container(record.id);
   const found = await findProcess(context, entry);
-  if (
-    found === 'started' ||
-    (isAlive(record.state.status) && existsSync(join(context.paths.exits, record.id)))
-  ) {
+  if (found === 'started' || hasUnrecordedExit(context, entry)) {
     // Its exit, if there is one, is dealt with as if it came now.
     if (!isAlive(record.state.status)) {
       await adoptUnrecorded(context, entry);
@@ -123,16 +120,36 @@ async function observe(context: EngineContext, entry: ContainerEntry): Promise<v
   }
 }
 
-/** A container whose process was let go just before the record could say so. */
+/** Whether a container's process has run and exited, and its record does not show that exit. */
+function hasUnrecordedExit(context: EngineContext, { record }: ContainerEntry): boolean {
+  if (isAlive(record.state.status)) {
+    return existsSync(join(context.paths.exits, record.id));
+  }
+  // The start is recorded while the process already runs, so the record may lack both the start and the exit.
+  const runtimeState = join(context.runtimes.get(record.runtime)?.stateRoot ?? '', record.id);
+  const wasStarted =
+    existsSync(join(context.paths.container(record.id).bundle, 'pid')) &&
+    existsSync(runtimeState) &&
+    !existsSync(join(runtimeState, 'exec.fifo'));
+  return wasStarted && (context.exits.read(record.id)?.finishedAtMs ?? 0) > record.state.finishedAtMs;
+}
+
+/** Records the start of a container whose engine was killed before it could do so. */
 async function adoptUnrecorded(context: EngineContext, entry: ContainerEntry): Promise<void> {
-  const { bundle } = context.paths.container(entry.record.id);
-  const pid = Number.parseInt(await readFile(join(bundle, 'pid'), 'utf8'), 10);
+  const pidFile = join(context.paths.container(entry.record.id).bundle, 'pid');
+  const pid = Number.parseInt(await readFile(pidFile, 'utf8'), 10);
+  // After the exit, another process may have the pid.
+  const hasExited = context.exits.read(entry.record.id) !== undefined;
   await context.containers.updateState(entry, {
     status: 'running',
     pid,
-    pidStartTicks: processStartTicks(pid) ?? 0,
-    startedAtMs: Date.now(),
+    pidStartTicks: hasExited ? 0 : (processStartTicks(pid) ?? 0),
+    startedAtMs: Math.round((await stat(pidFile)).mtimeMs),
+    finishedAtMs: 0,
+    exitCode: 0,
     error: '',
+    isOomKilled: false,
+    isStoppedByUser: false,
   });
 }
 

@@ -1,4 +1,4 @@
-import { existsSync } from 'node:fs';
+import { copyFileSync, existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 
@@ -13,6 +13,7 @@ import { EngineProcess, type EngineStep } from './testing/engine-process.ts';
 
 const none = { image: 'busybox', network: { mode: 'none' } } as const;
 const range = [{ containerId: 0, hostId: 1_000_000, size: 65_536 }];
+const ROUNDS = Number(process.env['SKEP_ROUNDS'] ?? testSize({ gate: 7, soak: 28 }));
 
 let fixture: EngineFixture;
 let child: EngineProcess | undefined;
@@ -30,6 +31,20 @@ async function killChild(): Promise<void> {
 /** Without an engine: conmon leaves word of the end. */
 async function untilEnded(id: string): Promise<void> {
   await until(() => existsSync(join(fixture.root, 'run/engine/exits', id)));
+}
+
+/** Returns the settings of a container that runs `script` only after `release()`. */
+function held(script: string): Pick<ContainerConfig, 'cmd' | 'mounts'> {
+  const source = join(fixture.root, 'signals');
+  mkdirSync(source, { recursive: true, mode: 0o755 });
+  return {
+    cmd: ['sh', '-c', `until [ -e /signals/go ]; do sleep 0.05; done; ${script}`],
+    mounts: [{ type: 'bind', source, target: '/signals' }],
+  };
+}
+
+function release(): void {
+  writeFileSync(join(fixture.root, 'signals/go'), '');
 }
 
 async function makeContainer(config: Omit<ContainerConfig, 'image'>): Promise<string> {
@@ -72,10 +87,11 @@ describe.each([
   });
 
   test('an end that happened meanwhile is reported with its exit code and time', async () => {
-    const id = await makeContainer({ cmd: ['sh', '-c', 'sleep 0.5; echo bye; exit 42'] });
+    const id = await makeContainer(held('echo bye; exit 42'));
     const lines = startChild([{ call: 'containers.start', args: [id] }]);
     expect(await lines.next()).toBe('true');
     await killChild();
+    release();
     await untilEnded(id);
     const knownMs = Date.now();
     const engine = await fixture.open();
@@ -85,14 +101,31 @@ describe.each([
     expect(state.finishedAtMs).toBeLessThanOrEqual(knownMs);
   });
 
+  test('a container that ran and exited before its start was recorded is reported as exited', async () => {
+    const id = await makeContainer(held('exit 42'));
+    const database = join(fixture.root, 'data/engine/state.db');
+    copyFileSync(database, `${database}.before`);
+    const lines = startChild([{ call: 'containers.start', args: [id] }]);
+    expect(await lines.next()).toBe('true');
+    await killChild();
+    release();
+    await untilEnded(id);
+    // As if the engine had been killed before it wrote the record.
+    rmSync(`${database}-wal`, { force: true });
+    rmSync(`${database}-shm`, { force: true });
+    copyFileSync(`${database}.before`, database);
+    const { state } = await (await fixture.open()).containers.inspect(id);
+    expect(state).toMatchObject({ status: 'exited', exitCode: 42 });
+    expect(state.startedAtMs).toBeLessThanOrEqual(state.finishedAtMs);
+  });
+
   test('restart policies are honoured when the engine returns', async () => {
     const { containers } = fixture.engine;
-    const cmd = ['sh', '-c', 'sleep 0.4; exit 1'];
     const made = await Promise.all(
       (['always', 'no', 'on-failure'] as const).map((name) =>
         containers.create({
           ...none,
-          cmd,
+          ...held('exit 1'),
           restartPolicy: { name, maximumRetryCount: name === 'on-failure' ? 5 : 0 },
         }),
       ),
@@ -103,6 +136,7 @@ describe.each([
       expect(await lines.next()).toBe('true');
     }
     await killChild();
+    release();
     await Promise.all(made.map(({ id }) => untilEnded(id)));
     const engine = await fixture.open();
     const count = async (index: number): Promise<number> =>
@@ -113,25 +147,25 @@ describe.each([
 
   test('what has ended for good while the engine was away stays ended', async () => {
     const { containers } = fixture.engine;
-    const ends = (code: number) => ['sh', '-c', `sleep 0.3; exit ${String(code)}`];
-    const done = await containers.create({ ...none, cmd: ends(0), restartPolicy: { name: 'on-failure' } });
+    const done = await containers.create({
+      ...none,
+      ...held('exit 0'),
+      restartPolicy: { name: 'on-failure' },
+    });
     const twice = await containers.create({
       ...none,
-      cmd: ends(3),
+      cmd: ['sh', '-c', 'exit 3'],
       restartPolicy: { name: 'on-failure', maximumRetryCount: 1 },
     });
     await containers.start(twice.id);
     await until(async () => (await containers.inspect(twice.id)).restartCount === 1);
     await until(async () => (await containers.inspect(twice.id)).state.status === 'exited');
     await fixture.close();
-    const lines = startChild([
-      { call: 'containers.start', args: [done.id] },
-      { call: 'containers.inspect', args: [done.id] },
-    ]);
+    const lines = startChild([{ call: 'containers.start', args: [done.id] }]);
     expect(await lines.next()).toBe('true');
-    const { state: started } = JSON.parse(await lines.next()) as { state: { pid: number } };
     await killChild();
-    await until(() => !existsSync(`/proc/${String(started.pid)}`));
+    release();
+    await untilEnded(done.id);
     const engine = await fixture.open();
     for (const { id } of [done, twice]) {
       const { state, restartCount } = await engine.containers.inspect(id);
@@ -142,41 +176,44 @@ describe.each([
     }
   });
 
-  test('a killed engine leaves nothing half done, whenever it is killed', async () => {
-    const seed = Number(process.env['SKEP_SEED'] ?? '7');
-    const prng = new Prng(seed);
-    const rounds = Number(process.env['SKEP_ROUNDS'] ?? testSize({ gate: 7, soak: 28 }));
-    await fixture.close();
-    for (let round = 0; round < rounds; round += 1) {
-      const name = `c${String(round)}`;
-      const config = { ...none, name, cmd: ['sh', '-c', 'echo up; exec sleep 1000'] };
-      const lines = startChild([
-        { call: 'containers.create', args: [config] },
-        { call: 'containers.start', args: [name] },
-        { call: 'execs.run', args: [name, { cmd: ['true'] }] },
-        { call: 'containers.stop', args: [name, { timeoutSeconds: 0 }] },
-        { call: 'containers.start', args: [name] },
-        { call: 'containers.remove', args: [name, { force: true }] },
-      ]);
-      // Seven rounds kill it during each of the six calls, and after the last.
-      const steps = (3 * round + 1) % 7;
-      for (let step = 0; step < steps; step += 1) {
-        await lines.next();
-      }
-      await delay(prng.nextInt(60));
-      await killChild();
-      const engine = await fixture.open();
-      const found = (await engine.containers.list({ all: true })).filter((each) => each.name === name);
-      expect(found.length, `seed ${String(seed)} round ${String(round)}`).toBeLessThanOrEqual(1);
-      const [container] = found;
-      if (container !== undefined) {
-        // Whatever it is, it can be started, used and removed.
-        await engine.containers.start(container.id);
-        expect((await engine.execs.run(container.id, { cmd: ['true'] })).exitCode).toBe(0);
-        await engine.containers.remove(container.id, { force: true });
-      }
-      expect(await fixture.remaining(), `seed ${String(seed)} round ${String(round)}`).toEqual([]);
+  test(
+    'a killed engine leaves nothing half done, whenever it is killed',
+    { timeout: 60_000 + ROUNDS * 30_000 },
+    async () => {
+      const seed = Number(process.env['SKEP_SEED'] ?? '7');
+      const prng = new Prng(seed);
       await fixture.close();
-    }
-  });
+      for (let round = 0; round < ROUNDS; round += 1) {
+        const name = `c${String(round)}`;
+        const config = { ...none, name, cmd: ['sh', '-c', 'echo up; exec sleep 1000'] };
+        const lines = startChild([
+          { call: 'containers.create', args: [config] },
+          { call: 'containers.start', args: [name] },
+          { call: 'execs.run', args: [name, { cmd: ['true'] }] },
+          { call: 'containers.stop', args: [name, { timeoutSeconds: 0 }] },
+          { call: 'containers.start', args: [name] },
+          { call: 'containers.remove', args: [name, { force: true }] },
+        ]);
+        // Seven rounds kill it during each of the six calls, and after the last.
+        const steps = (3 * round + 1) % 7;
+        for (let step = 0; step < steps; step += 1) {
+          await lines.next();
+        }
+        await delay(prng.nextInt(60));
+        await killChild();
+        const engine = await fixture.open();
+        const found = (await engine.containers.list({ all: true })).filter((each) => each.name === name);
+        expect(found.length, `seed ${String(seed)} round ${String(round)}`).toBeLessThanOrEqual(1);
+        const [container] = found;
+        if (container !== undefined) {
+          // Whatever it is, it can be started, used and removed.
+          await engine.containers.start(container.id);
+          expect((await engine.execs.run(container.id, { cmd: ['true'] })).exitCode).toBe(0);
+          await engine.containers.remove(container.id, { force: true });
+        }
+        expect(await fixture.remaining(), `seed ${String(seed)} round ${String(round)}`).toEqual([]);
+        await fixture.close();
+      }
+    },
+  );
 });

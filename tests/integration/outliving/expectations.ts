@@ -18,6 +18,8 @@ export interface Expected {
   pid: number;
   /** The host lost its power while it ran, or a removal that was cut off had killed it already: it may end anyhow. */
   isEndUnknown: boolean;
+  /** The host lost power during a start. As in Docker, the process may have run although no record says so. */
+  mayHaveRunUnrecorded?: boolean;
 }
 
 /** The part of `GET /containers/<name>/json` that is looked at. */

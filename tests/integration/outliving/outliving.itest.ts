@@ -115,6 +115,7 @@ async function interrupt(round: number, prng: Prng, containers: () => readonly E
     // Only now: clients work on until the very end.
     for (const container of containers()) {
       container.isEndUnknown ||= container.started !== 'no';
+      container.mayHaveRunUnrecorded ||= container.started === 'maybe';
     }
     await host.start();
     hasPower = true;
@@ -160,10 +161,19 @@ async function settle(containers: readonly Expected[]): Promise<string[]> {
 
 /** What ended by itself must have said everything, once. */
 async function checkLogs(containers: readonly Expected[]): Promise<void> {
-  for (const { name, role, created, started, removed, stopped, isEndUnknown } of containers) {
+  for (const {
+    name,
+    role,
+    created,
+    started,
+    removed,
+    stopped,
+    isEndUnknown,
+    mayHaveRunUnrecorded,
+  } of containers) {
     const isSure =
       created === 'yes' && started === 'yes' && stopped === 'no' && removed === 'no' && !isEndUnknown;
-    if (isSure && (role === 'ender' || role === 'finisher')) {
+    if (isSure && mayHaveRunUnrecorded !== true && (role === 'ender' || role === 'finisher')) {
       const { text } = await engine.call({ method: 'GET', path: `/containers/${name}/logs?stdout=1` });
       expect(text.replace(/[^a-z]+/g, ' ').trim(), `log of ${name}`).toBe('begin end');
     }

@@ -66,7 +66,8 @@ export class ExitWatcher {
   }
 
   async #sweep(): Promise<void> {
-    for (const name of await readdir(this.#directory)) {
+    // After an error, such as a lack of file descriptors, the next sweep tries again.
+    for (const name of await readdir(this.#directory).catch(() => [])) {
       if (/^[0-9a-f]{64}$/.test(name)) {
         this.#listener(name);
       }
