@@ -46,6 +46,9 @@ export interface Job {
   readonly env?: Readonly<Record<string, string>>;
 }
 
+/** Whether a job may start a lab. */
+export const mayStartLab = ({ load }: Job): boolean => load === 'cluster' || load === 'exclusive';
+
 /** Returns the test files of a job; none for a plain command. */
 export function filesOf({ runner }: Job): readonly string[] {
   return 'files' in runner ? runner.files : [];

@@ -9,7 +9,7 @@ import { isSwarmError, unwrap } from '@skep/kernel';
 import { affectedJobs } from './changed.ts';
 import { machineCpuSeconds } from './cpu-usage.ts';
 import { failUnexpectedSkips, formatSkips, skipReason } from './expected-skips.ts';
-import { filesOf, type Job } from './job.ts';
+import { filesOf, mayStartLab, type Job } from './job.ts';
 import { observeMachine } from './machine.ts';
 import { parseOptions, usage, type Options } from './options.ts';
 import { mergeOutcomes, type SkippedTest } from './outcome.ts';
@@ -77,7 +77,7 @@ function run(
         timeoutMs: JOB_TIMEOUT_MINUTES[mode] * 60_000,
         signal,
       });
-      if (job.load === 'cluster' && result.outcome.failures.length > 0) {
+      if (mayStartLab(job) && result.outcome.failures.length > 0) {
         // A job that was killed has not removed its lab.
         spawnSync(NODE[0], [...NODE.slice(1), 'docker-dev/lab/main.ts', '--name', lab, 'down'], {
           cwd: ROOT,

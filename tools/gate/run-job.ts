@@ -2,7 +2,7 @@ import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 
 import { runChild, type ChildResult } from './child-process.ts';
-import type { Job, Runner } from './job.ts';
+import { mayStartLab, type Job, type Runner } from './job.ts';
 import { EMPTY_OUTCOME, countedOutcome, failedOutcome, mergeOutcomes, type Outcome } from './outcome.ts';
 import { playwrightOutcome, type PlaywrightReport } from './playwright-outcome.ts';
 import { niceOf } from './scheduler.ts';
@@ -104,7 +104,7 @@ class JobRun {
       const absolute = paths.map((path) => join(this.#context.root, path));
       await this.#run([...prefix, 'vitest', 'run', '--config', config, ...reporters, ...absolute], '.', {
         // Only labs use the list, and that of the unit tests is long.
-        SKEP_TEST_FILES: this.#job.load === 'cluster' ? JSON.stringify(absolute) : undefined,
+        SKEP_TEST_FILES: mayStartLab(this.#job) ? JSON.stringify(absolute) : undefined,
       });
       return this.#readReport() as VitestReport | undefined;
     };

@@ -95,6 +95,8 @@ interface Suite extends Partial<Pick<Job, 'load' | 'needs' | 'inputs'>> {
   /** With an id the files are one job, and run in the order of `paths`. Without, each file is a job. */
   readonly id?: string;
   readonly prefix?: readonly string[];
+  /** What differs in a soak run; only with an id. */
+  readonly inSoak?: Pick<Job, 'load'>;
 }
 
 const IN_LAB = { load: 'cluster', needs: ['programs'], inputs: LAB_INPUTS } as const;
@@ -121,6 +123,8 @@ const SUITES: readonly Suite[] = [
     step: 'cluster',
     id: 'cluster-three-managers',
     paths: itests('tests/integration', 'backups', 'big-lists'),
+    // At its full size, big-lists saturates the machine by itself.
+    inSoak: { load: 'exclusive' },
   },
   { ...IN_LAB, step: 'compatibility', paths: ['tests/compatibility'] },
   {
@@ -165,7 +169,7 @@ function vitestJob(suite: Suite, id: string, files: readonly string[]): Job {
 }
 
 /** The suite without paths takes every file that no other has, so no file can be left out. */
-function integrationJobs(files: readonly string[]): readonly Job[] {
+function integrationJobs(mode: Mode, files: readonly string[]): readonly Job[] {
   const indexIn = ({ paths }: Suite, file: string): number => paths.findIndex((path) => isWithin(file, path));
   const fallback = SUITES.find(({ paths }) => paths.length === 0);
   const bySuite = Map.groupBy(
@@ -175,7 +179,9 @@ function integrationJobs(files: readonly string[]): readonly Job[] {
   return SUITES.flatMap((suite) => {
     const own = (bySuite.get(suite) ?? []).toSorted((a, b) => indexIn(suite, a) - indexIn(suite, b));
     if (suite.id !== undefined) {
-      return own.length === 0 ? [] : [vitestJob(suite, suite.id, own)];
+      return own.length === 0
+        ? []
+        : [vitestJob({ ...suite, ...(mode === 'soak' ? suite.inSoak : {}) }, suite.id, own)];
     }
     return own.map((file) => {
       const name = basename(file, '.itest.ts');
@@ -290,7 +296,7 @@ export function planJobs(mode: Mode, files: readonly string[], randomSeed: numbe
     ...STATIC.map((job): Job => ({ ...job, load: mode === 'check' ? 'background' : 'normal' })),
     ...simulationJobs(mode, randomSeed),
     ...browserJobs(matching(/\.spec\.ts$/)),
-    ...integrationJobs(matching(/\.itest\.ts$/)),
+    ...integrationJobs(mode, matching(/\.itest\.ts$/)),
     ...virtualMachineJobs(),
   ].filter(({ id, step }) => id === 'generate' || steps.includes(step));
 }
