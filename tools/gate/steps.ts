@@ -123,7 +123,7 @@ const SUITES: readonly Suite[] = [
     step: 'cluster',
     id: 'cluster-three-managers',
     paths: itests('tests/integration', 'backups', 'big-lists'),
-    // At its full size, big-lists saturates the machine by itself.
+    // At its full size, big-lists needs all CPUs of a small machine.
     inSoak: { load: 'exclusive' },
   },
   { ...IN_LAB, step: 'compatibility', paths: ['tests/compatibility'] },
