@@ -1,4 +1,6 @@
-import { isSwarmError } from '@skep/kernel';
+import { readFileSync } from 'node:fs';
+
+import { isSwarmError, lacksHardwareVirtualization } from '@skep/kernel';
 
 import { run } from '../lab/command.ts';
 import { runLong } from './command.ts';
@@ -10,6 +12,9 @@ const PROBE_TIMEOUT_MS = 20_000;
 
 /** KVM where a machine can be made with it, which needs more than its device file; else software emulation. */
 export async function chooseAccelerator(): Promise<Accelerator> {
+  if (lacksHardwareVirtualization(readFileSync('/proc/cpuinfo', 'utf8'))) {
+    return 'tcg';
+  }
   const probe = await run([QEMU, ...probeArguments('kvm')], { input: 'quit\n', timeoutMs: PROBE_TIMEOUT_MS });
   return probe.exitCode === 0 ? 'kvm' : 'tcg';
 }

@@ -2,6 +2,7 @@ export { assert, assertNever, present, InvariantError, INVARIANT_EXIT_CODE } fro
 export { ManualClock, type Clock, type TimestampMs } from './clock.ts';
 export { closest } from './closest.ts';
 export { decodeCbor, encodeCbor } from './codec.ts';
+export { lacksHardwareVirtualization } from './cpu-info.ts';
 export { defined } from './defined.ts';
 export { isDeepEqual } from './deep-equal.ts';
 export { sha256Hex, toHex } from './digest.ts';

@@ -1,6 +1,7 @@
 import { spawn } from 'node:child_process';
+import { readFileSync } from 'node:fs';
 
-import { SwarmError } from '@skep/kernel';
+import { SwarmError, lacksHardwareVirtualization } from '@skep/kernel';
 
 import { acceleratorFor, probeArguments, qemuProgram } from './qemu-arguments.ts';
 import type { Accelerator, ImageArchitecture } from './record.ts';
@@ -49,7 +50,9 @@ export function qemuRemedy(os: NodeJS.Platform, architecture: ImageArchitecture)
  */
 export async function chooseAccelerator(architecture: ImageArchitecture): Promise<Choice> {
   const wanted = acceleratorFor({ os: process.platform, arch: process.arch }, architecture);
-  if (await works(architecture, wanted)) {
+  const isUnusable = wanted === 'kvm' && lacksHardwareVirtualization(readFileSync('/proc/cpuinfo', 'utf8'));
+  // The probe always runs, because it also reports a missing qemu.
+  if ((await works(architecture, wanted)) && !isUnusable) {
     return wanted === 'tcg' ? { accelerator: wanted, remedy: REMEDIES.tcg } : { accelerator: wanted };
   }
   return { accelerator: 'tcg', remedy: REMEDIES[wanted] };
