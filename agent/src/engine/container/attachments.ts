@@ -8,6 +8,7 @@ import type { AttachedStreams } from '../api/engine-api.ts';
 import { openAttachSocket } from '../runtime/attach-socket.ts';
 import { isAlive, type ContainerEntry } from '../state/container-record.ts';
 import type { EnginePaths } from '../state/engine-paths.ts';
+import { settlesWithin } from './container-control.ts';
 
 const WAITING_MAX = 64;
 /** How long a slow client can delay the exit status. Docker has the same limit. */
@@ -80,13 +81,9 @@ export class Attachments {
   /** Waits until the attached clients have read the output of a container that has exited. */
   async drained(containerId: string): Promise<void> {
     const reading = this.#reading.get(containerId);
-    if (reading === undefined) {
-      return;
+    if (reading !== undefined) {
+      await settlesWithin(Promise.all(reading), DRAIN_TIMEOUT_MS);
     }
-    const { promise: timeout, resolve } = Promise.withResolvers<undefined>();
-    const timer = setTimeout(resolve, DRAIN_TIMEOUT_MS, undefined);
-    await Promise.race([Promise.all(reading), timeout]);
-    clearTimeout(timer);
   }
 
   #trackReading(containerId: string, { stdout, stderr }: AttachedStreams): void {
