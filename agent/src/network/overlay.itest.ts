@@ -415,7 +415,7 @@ describe('flows that are open', () => {
     const [sentBefore, receivedBefore] = [await sent('web2'), await received('web1')];
     expect(await inside('tool', talking('udp', '10.0.1.11', 2000, 41_001))).toBe('time');
     const [receivedAfter, sentAfter] = [await received('web1'), await sent('web2')];
-    // Beside the packets of the real flow, web1 must not get the neighbour's 40.
+    // web1 must receive the packets of the real flow, but not the neighbour's 40.
     expect(receivedAfter - receivedBefore - (sentAfter - sentBefore)).toBeLessThan(10);
     await inside('tool', 'ip route del 10.0.1.11; ip address del 10.0.1.12/32 dev eth0');
     expect(await flow.stop()).toBe('web1 time');

@@ -71,7 +71,7 @@ function isOver(upgrade: UpgradeView, line: FollowOptions['line']): boolean {
 /** Undefined while nobody answers; `gone` when this manager went back to a version that knows of no upgrades. */
 async function look(client: Client, isPatient: boolean): Promise<UpgradeView | 'gone' | undefined> {
   try {
-    // The upgrade restarts this manager too. While it replays its log it shows no upgrade, or an earlier one that is done.
+    // The upgrade restarts this manager too. Until it has caught up with the leader, its own state can lack the upgrade.
     const { item } = await client.call('getUpgrade', { headers: LINEARIZABLE });
     return item ?? 'gone';
   } catch (error) {
