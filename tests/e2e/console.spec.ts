@@ -124,6 +124,8 @@ test.describe('services that do not do well', () => {
 
   test.beforeAll(async () => {
     const says = 'echo INFO: begins; echo WARNING: nearly full; echo ERROR: cannot go on; exit 0';
+    // A task's log is removed with it. At the default limit, that is five seconds after it has ended.
+    await docker('h1', 'swarm', 'update', '--task-history-limit', '50');
     await Promise.all([
       createService('comes_and_goes', '--restart-delay', '1s', IMAGE, 'sh', '-c', says),
       createService('lacks_program', '--restart-delay', '1s', IMAGE, 'nosuchprogram'),

@@ -64,6 +64,11 @@ export function useRow<T extends Topic>(topic: T, id: string | undefined): RowTy
     | undefined;
 }
 
+/** Returns the last state of a row that was removed recently. */
+export function useRemovedRow<T extends Topic>(topic: T, id: string): RowTypes[T] | undefined {
+  return useKey(`${topic}/${id}`, (store) => store.getRemoved(topic, id)) as RowTypes[T] | undefined;
+}
+
 export function useRows<T extends Topic>(topic: T): readonly RowTypes[T][] {
   return useKey(topic, (store) => store.list(topic)) as readonly unknown[] as readonly RowTypes[T][];
 }

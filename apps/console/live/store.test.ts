@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 
 import { TOPICS, topicsFor, TOPIC_PERMISSIONS } from './protocol.ts';
 import type { DeltaFrame, Op, Row, SnapFrame, Topic, WelcomeFrame } from './protocol.ts';
-import { LiveStore } from './store.ts';
+import { LiveStore, REMOVED_ROWS_MAX } from './store.ts';
 
 const ALL = Object.values(TOPIC_PERMISSIONS);
 
@@ -298,4 +298,21 @@ test('whatever is lost, cut off or resumed, the client ends where the manager is
     }),
     { numRuns: 400 },
   );
+});
+
+test('keeps the last state of a limited number of removed rows', () => {
+  const tasks = Array.from({ length: REMOVED_ROWS_MAX + 1 }, (_, at) => ({ id: `t${String(at)}`, slot: at }));
+  const { store, flush } = loaded({ tasks });
+  expect(store.getRemoved('tasks', 't1')).toBeUndefined();
+  store.ingest(
+    delta(
+      10,
+      11,
+      tasks.map(({ id }) => ['tasks', '-', id]),
+    ),
+  );
+  flush();
+  expect(store.getRemoved('tasks', 't0')).toBeUndefined();
+  expect(store.getRemoved('tasks', 't1')).toEqual({ id: 't1', slot: 1 });
+  expect(store.getRemoved('nodes', 't1')).toBeUndefined();
 });

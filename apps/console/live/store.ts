@@ -24,6 +24,8 @@ export interface StoreOptions {
 
 const NO_ROWS: readonly Row[] = [];
 
+export const REMOVED_ROWS_MAX = 1_000;
+
 /** Rows with the same value in an indexed column. */
 interface Group {
   readonly ids: Set<string>;
@@ -78,6 +80,8 @@ function rowOf(columns: readonly string[], values: readonly unknown[]): Row {
 export class LiveStore {
   readonly #options: StoreOptions;
   readonly #rows = new Map<Topic, Map<string, Row>>(TOPICS.map((topic) => [topic, new Map()]));
+  /** The most recently removed rows by `topic/id`, oldest first. */
+  readonly #removed = new Map<string, Row>();
   readonly #lists = new Map<Topic, readonly Row[]>();
   readonly #indexes = new Map<string, Map<string, Group>>();
   readonly #listeners = new Map<string, Set<() => void>>();
@@ -245,6 +249,7 @@ export class LiveStore {
     const old = table.get(id);
     if (kind === '-') {
       table.delete(id);
+      this.#keepRemoved(`${topic}/${id}`, old);
       this.#touch(topic, id, old, undefined);
       return;
     }
@@ -252,6 +257,16 @@ export class LiveStore {
     const row = withoutNulls(columns['id'] === id ? columns : { ...columns, id });
     table.set(id, row);
     this.#touch(topic, id, old, row);
+  }
+
+  #keepRemoved(key: string, row: Row | undefined): void {
+    if (row !== undefined) {
+      this.#removed.set(key, row);
+    }
+    const [oldest] = this.#removed.keys();
+    if (oldest !== undefined && this.#removed.size > REMOVED_ROWS_MAX) {
+      this.#removed.delete(oldest);
+    }
   }
 
   #touch(topic: Topic, id: string, old: Row | undefined, row: Row | undefined): void {
@@ -291,6 +306,11 @@ export class LiveStore {
 
   get(topic: Topic, id: string): Row | undefined {
     return this.#table(topic).get(id);
+  }
+
+  /** Returns the last state of a row that was removed recently. */
+  getRemoved(topic: Topic, id: string): Row | undefined {
+    return this.#removed.get(`${topic}/${id}`);
   }
 
   /** All rows of a topic; the same array until one of them changes. */

@@ -14,11 +14,16 @@ function newestFirst(a: TaskFacts, b: TaskFacts): number {
   return b.createdAtMs - a.createdAtMs || (a.id < b.id ? 1 : -1);
 }
 
+/** Returns the key of the slot that a task belongs to. */
+export function slotKeyOf(task: TaskFacts): string {
+  return task.slot > 0 ? String(task.slot) : (task.nodeId ?? task.id);
+}
+
 /** Groups the tasks of one service by slot; slots in order, global ones by node id. */
 export function slotsOf(tasks: readonly TaskFacts[]): readonly Slot[] {
   const groups = new Map<string, TaskFacts[]>();
   for (const task of tasks) {
-    const key = task.slot > 0 ? String(task.slot) : (task.nodeId ?? task.id);
+    const key = slotKeyOf(task);
     const group = groups.get(key) ?? [];
     group.push(task);
     groups.set(key, group);

@@ -3,7 +3,7 @@
 import { lazy, Suspense } from 'react';
 import { useTranslations } from 'use-intl';
 
-import { isEnded, slotsOf, taskState } from '@skep/reasons';
+import { isEnded, slotKeyOf, slotsOf, taskState } from '@skep/reasons';
 import type { Slot } from '@skep/reasons';
 
 import { useTaskUsage } from '../../api/use-usage.ts';
@@ -135,9 +135,7 @@ function Where({ task, isExitTold }: WhereProps) {
 
 function useSlot(task: TaskRow): Slot | undefined {
   const siblings = useTasksOf('service', task.serviceId);
-  return slotsOf(siblings).find(
-    (each) => each.current?.id === task.id || each.history.some(({ id }) => id === task.id),
-  );
+  return slotsOf(siblings).find(({ key }) => key === slotKeyOf(task));
 }
 
 interface AttemptsProps {

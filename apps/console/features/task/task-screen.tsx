@@ -7,7 +7,7 @@ import { useTranslations } from 'use-intl';
 
 import { isEnded } from '@skep/reasons';
 
-import { useIsLoaded, useRow, useTasksOf } from '../../live/live.tsx';
+import { useIsLoaded, useRemovedRow, useRow, useTasksOf } from '../../live/live.tsx';
 import { shellName, taskName } from '../../live/rows.ts';
 import type { TaskRow } from '../../live/rows.ts';
 import { useTaskState } from '../../live/task-state.ts';
@@ -40,7 +40,9 @@ export function TaskScreen() {
   const id = search.get('id') ?? '';
   const isLoaded = useIsLoaded();
   const found = useRow('tasks', id);
-  const task = useLastKnown(found, id);
+  // A crash loop removes old tasks within seconds, possibly while this page loads.
+  const removed = useRemovedRow('tasks', id);
+  const task = useLastKnown(found ?? removed, id);
   if (!isLoaded) {
     return (
       <Page title={t('title')}>

@@ -1,4 +1,4 @@
-import { expect, openLive, signIn, test } from './fixture.ts';
+import { expect, holdScript, openLive, signIn, test } from './fixture.ts';
 
 test.beforeEach(async ({ context, manager }) => {
   await signIn(context, manager);
@@ -81,5 +81,25 @@ test.describe('in trouble', () => {
     await expect(page.getByText('Its last lines cannot be read: did not answer in time')).toBeVisible();
     await expect(page.getByRole('figure').first()).toContainText('unknown key "prot"');
     expect(asked).toBe(3);
+  });
+
+  test('a task that a crash loop removes while its page loads is shown, with links to newer attempts', async ({
+    page,
+    manager,
+  }) => {
+    await openLive(page, '/');
+    const release = await holdScript(page, '"attempts"');
+    const loading = page.waitForRequest(/\/task\.txt/);
+    const line = page.getByRole('listitem').filter({ hasText: 'tick' }).first();
+    await line.getByRole('link', { name: 'Explain' }).click();
+    const id = new URL((await loading).url()).searchParams.get('id') ?? '';
+    manager.world.pass(120_000);
+    const tasks = manager.world.view.list('task').filter(({ serviceName }) => serviceName === 'tick');
+    expect(tasks.map((task) => task.id)).not.toContain(id);
+    await expect(line.getByRole('link', { name: 'Explain' })).not.toHaveAttribute('href', new RegExp(id));
+    release();
+    await expect(page.getByText('tick.1 was removed. This is its last state.')).toBeVisible();
+    const attempts = page.locator('section').filter({ hasText: 'Attempts in this slot' });
+    await expect(attempts.getByRole('link')).toHaveCount(tasks.length);
   });
 });
