@@ -2,11 +2,17 @@ import { expect, test } from 'vitest';
 
 import { playwrightOutcome } from './playwright-outcome.ts';
 
-const spec = (status: 'expected' | 'unexpected' | 'flaky' | 'skipped', message?: string) => ({
+const spec = (
+  status: 'expected' | 'unexpected' | 'flaky' | 'skipped',
+  message?: string,
+  attachments: { name: string; path: string }[] = [],
+) => ({
   title: status,
   file: 'a.spec.ts',
   line: 7,
-  tests: [{ status, results: [{ duration: 500, errors: message === undefined ? [] : [{ message }] }] }],
+  tests: [
+    { status, results: [{ duration: 500, errors: message === undefined ? [] : [{ message }], attachments }] },
+  ],
 });
 
 test('counts nested suites, and takes a pass on a retry as a failure', () => {
@@ -16,7 +22,7 @@ test('counts nested suites, and takes a pass on a retry as a failure', () => {
     errors: [{ message: 'worker ended' }],
     suites: [{ specs: [spec('expected')], suites: [nested] }],
   };
-  expect(playwrightOutcome('e2e', '/repo', report)).toEqual({
+  expect(playwrightOutcome('e2e', '/repo', report, () => '')).toEqual({
     passed: 1,
     failures: [
       { name: 'tests/e2e/a.spec.ts:7 > unexpected', message: 'not visible' },
@@ -27,4 +33,13 @@ test('counts nested suites, and takes a pass on a retry as a failure', () => {
     reruns: [],
     fileTimes: [{ file: 'tests/e2e/a.spec.ts', seconds: 2 }],
   });
+});
+
+test('adds the main content of the page to a failure', () => {
+  const failed = spec('unexpected', 'not visible', [{ name: 'error-context', path: '/context.md' }]);
+  const report = { config: { rootDir: '/repo' }, errors: [], specs: [failed] };
+  const context =
+    '```yaml\n- navigation:\n  - link "Home"\n- main:\n  - heading "Not found"\n```\n\n# Test source\n';
+  const { failures } = playwrightOutcome('e2e', '/repo', report, () => context);
+  expect(failures[0]?.message).toBe('not visible\nThe page showed:\n- main:\n  - heading "Not found"');
 });

@@ -84,7 +84,7 @@ class JobRun {
         const files = runner.files.map((file) => join(root, file));
         await this.#run([...runner.argv, '--reporter=line,json', ...files], runner.cwd);
         const report = this.#readReport() as PlaywrightReport | undefined;
-        return report && playwrightOutcome(id, root, report);
+        return report && playwrightOutcome(id, root, report, (path) => readFileSync(path, 'utf8'));
       }
     }
   }
