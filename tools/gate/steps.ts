@@ -150,7 +150,12 @@ const SUITES: readonly Suite[] = [
   { step: 'host', id: 'host', needs: ['programs'], inputs: ['docker-dev'], paths: [] },
   // Like swarmd, the engine needs a private mount namespace.
   { step: 'engine', paths: ['agent/src/engine'], prefix: ['unshare', '--mount', '--propagation', 'private'] },
-  { step: 'docker', needs: ['clients'], inputs: ['apps/cli', 'docker-dev'], paths: ['agent/src/docker-api'] },
+  {
+    step: 'docker',
+    needs: ['programs', 'clients'],
+    inputs: ['apps/cli', 'docker-dev'],
+    paths: ['agent/src/docker-api'],
+  },
   { step: 'docker', needs: ['clients'], inputs: ['libs/compose'], paths: ['tests/compose'] },
   { step: 'managers', needs: ['generate'], paths: ['apps/manager'] },
   { step: 'network', paths: ['agent/src/network'] },

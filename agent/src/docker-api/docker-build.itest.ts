@@ -12,7 +12,7 @@ import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
 import { SwarmdFixture, hasDockerCli, type CliResult } from './testing/swarmd-fixture.ts';
 
 const BUILD_TIMEOUT_MS = 120_000;
-const CLI = fileURLToPath(new URL('../../../apps/cli/src/main.ts', import.meta.url));
+const CLI = fileURLToPath(new URL('../../../apps/cli/dist/swarm.mjs', import.meta.url));
 
 /** `docker build` by the unmodified docker CLI, against the real builder. Needs root, buildah and git. */
 describe.skipIf(!hasDockerCli())('docker build', () => {
@@ -152,7 +152,7 @@ describe.skipIf(!hasDockerCli())('docker build', () => {
     const socket = join(context, 'agent');
     const agent = createServer((client) => client.end()).listen(socket);
     const swarm = (...args: readonly string[]): Promise<CliResult> =>
-      host.client(process.execPath, ['--disable-warning=ExperimentalWarning', CLI, ...args], {
+      host.client(process.execPath, ['--', CLI, ...args], {
         timeoutMs: BUILD_TIMEOUT_MS,
         env: {
           SKEP_HOST: `unix://${join(host.root, 'run/skep.sock')}`,

@@ -13,7 +13,8 @@ import { buildArchive, buildBusyboxImage } from '@skep/oci';
 
 import { findDocker } from '@skep/lab/clients';
 
-const MAIN = fileURLToPath(new URL('../../main.ts', import.meta.url));
+/** The built program (`npm run build`). It starts in less than half the time of the sources. */
+const MAIN = fileURLToPath(new URL('../../../dist/swarmd.mjs', import.meta.url));
 const START_DEADLINE_MS = 60_000;
 
 /** Lines of a shell that make a host of a fresh network namespace: loopback, one uplink, a default route. */
@@ -120,7 +121,7 @@ export class SwarmdFixture {
   static async failure(flags: readonly string[]): Promise<string> {
     const root = await mkdtemp('/tmp/skep-dockerd-');
     const roots = ['--config=/dev/null', `--data-root=${root}/data`, `--run-root=${root}/run`];
-    const swarmd = [process.execPath, '--disable-warning=ExperimentalWarning', MAIN, ...roots, ...flags];
+    const swarmd = [process.execPath, MAIN, ...roots, ...flags];
     const { stderr } = spawnSync('unshare', ['--mount', '--net', '--', ...swarmd], {
       encoding: 'utf8',
       timeout: START_DEADLINE_MS,
@@ -136,7 +137,6 @@ export class SwarmdFixture {
       [
         ...this.#namespaces(),
         process.execPath,
-        '--disable-warning=ExperimentalWarning',
         MAIN,
         // Not the settings of a Skep that is installed here.
         '--config=/dev/null',
