@@ -36,7 +36,7 @@ test('counts nested suites, and takes a pass on a retry as a failure', () => {
 });
 
 test('adds the main content of the page to a failure', () => {
-  const failed = spec('unexpected', 'not visible', [{ name: 'error-context', path: '/context.md' }]);
+  const failed = spec('unexpected', 'not visible', [{ name: 'error-context', path: '/context' }]);
   const report = { config: { rootDir: '/repo' }, errors: [], specs: [failed] };
   const context =
     '```yaml\n- navigation:\n  - link "Home"\n- main:\n  - heading "Not found"\n```\n\n# Test source\n';
