@@ -1,9 +1,11 @@
+import { X509Certificate } from 'node:crypto';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 import { describe, expect, test, vi } from 'vitest';
 
 import { testSize } from '@skep/kernel/testing';
-import { run, waitUntil } from '@skep/lab';
+import { waitUntil } from '@skep/lab';
 
 import { LabFixture } from './lab-fixture.ts';
 
@@ -35,16 +37,16 @@ async function tasks(service: string): Promise<string[]> {
 }
 
 /** Whether a certificate of a host is good for another 30 days, by the machine's clock and so many days more. */
-async function isGoodAfter(name: string, days: number): Promise<boolean> {
+function isGoodAfter(name: string, days: number): boolean {
   const file = join(fixture.lab.host(name).paths.dataRoot, 'node', 'node.crt');
-  const seconds = String((days + 30) * 86_400);
-  return (await run(['openssl', 'x509', '-in', file, '-noout', '-checkend', seconds])).exitCode === 0;
+  const { validToDate } = new X509Certificate(readFileSync(file));
+  return validToDate.getTime() > Date.now() + (days + 30) * 86_400_000;
 }
 
 async function renewed(names: readonly string[], days: number): Promise<void> {
   await waitUntil(
     `${names.join(', ')} have renewed their certificates`,
-    async () => (await Promise.all(names.map((name) => isGoodAfter(name, days)))).every(Boolean),
+    () => names.every((name) => isGoodAfter(name, days)),
     soon,
   );
 }
@@ -91,10 +93,10 @@ describe('clocks', () => {
     setClocks('+100d');
     await renewed(running, 100);
     await canWrite('after-100-days');
-    expect(await isGoodAfter('h4', 100)).toBe(false);
+    expect(isGoodAfter('h4', 100)).toBe(false);
     await fixture.lab.start('h4');
     await allReady();
-    expect(await isGoodAfter('h4', 100)).toBe(true);
+    expect(isGoodAfter('h4', 100)).toBe(true);
   });
 
   test('a whole cluster comes back after 100 days more, with its services', async () => {
