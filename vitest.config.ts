@@ -15,6 +15,7 @@ export default defineConfig({
   test: {
     testTimeout: 30_000,
     hookTimeout: 30_000,
+    fsModuleCache: true,
     setupFiles: ['tools/seed-properties.ts'],
     // One more than the smallest machine has cores: some tests wait. The default there would be a single worker.
     maxWorkers: Math.max(3, availableParallelism() - 1),

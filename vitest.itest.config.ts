@@ -23,6 +23,8 @@ export default defineConfig({
       'tools/**/*.itest.ts',
     ],
     exclude: ['**/node_modules/**', '**/dist/**'],
+    // Each job is a separate process, and most of them import the same modules.
+    fsModuleCache: true,
     fileParallelism: false,
     sequence: { sequencer: ListedOrder },
     testTimeout: 120_000,

@@ -148,6 +148,7 @@ const SUITES: readonly Suite[] = [
   { step: 'simulation', id: 'simulator', paths: ['libs/sim'] },
   { step: 'images', id: 'images', paths: ['libs/oci'] },
   { step: 'host', id: 'host', needs: ['programs'], inputs: ['docker-dev'], paths: [] },
+  { step: 'network', paths: ['agent/src/network'] },
   // Like swarmd, the engine needs a private mount namespace.
   { step: 'engine', paths: ['agent/src/engine'], prefix: ['unshare', '--mount', '--propagation', 'private'] },
   {
@@ -158,7 +159,6 @@ const SUITES: readonly Suite[] = [
   },
   { step: 'docker', needs: ['clients'], inputs: ['libs/compose'], paths: ['tests/compose'] },
   { step: 'managers', needs: ['generate'], paths: ['apps/manager'] },
-  { step: 'network', paths: ['agent/src/network'] },
 ];
 
 function vitestJob(suite: Suite, id: string, files: readonly string[]): Job {
