@@ -9,7 +9,7 @@ import { leaveRootTo } from './container/own-roots.ts';
 import { startsWithEngine } from './container/restart-decision.ts';
 import { isMounted } from './container/rootfs.ts';
 import { endCutOffStart, endLeftExecs } from './runtime/cut-off-start.ts';
-import { deleteContainer, processStartTicks } from './runtime/oci-runtime.ts';
+import { deleteContainer, processStartTicks, startFifoPath } from './runtime/oci-runtime.ts';
 import { unmount } from './runtime/system-calls.ts';
 import { isAlive, type ContainerEntry } from './state/container-record.ts';
 import type { EngineContext } from './state/engine-context.ts';
@@ -126,11 +126,11 @@ function hasUnrecordedExit(context: EngineContext, { record }: ContainerEntry): 
     return existsSync(join(context.paths.exits, record.id));
   }
   // The start is recorded while the process already runs, so the record may lack both the start and the exit.
-  const runtimeState = join(context.runtimes.get(record.runtime)?.stateRoot ?? '', record.id);
+  const stateRoot = context.runtimes.get(record.runtime)?.stateRoot ?? '';
   const wasStarted =
     existsSync(join(context.paths.container(record.id).bundle, 'pid')) &&
-    existsSync(runtimeState) &&
-    !existsSync(join(runtimeState, 'exec.fifo'));
+    existsSync(join(stateRoot, record.id)) &&
+    !existsSync(startFifoPath(stateRoot, record.id));
   return wasStarted && (context.exits.read(record.id)?.finishedAtMs ?? 0) > record.state.finishedAtMs;
 }
 
@@ -168,8 +168,7 @@ async function findProcess(
     return 'none';
   }
   const stateRoot = context.runtimes.get(record.runtime)?.stateRoot ?? '';
-  // Both runtimes keep this fifo exactly as long as the process waits for `start`.
-  return existsSync(join(stateRoot, record.id, 'exec.fifo')) ? 'waiting' : 'started';
+  return existsSync(startFifoPath(stateRoot, record.id)) ? 'waiting' : 'started';
 }
 
 function restartAtOpen(lifecycle: ContainerLifecycle, entry: ContainerEntry, wasUp: boolean): void {

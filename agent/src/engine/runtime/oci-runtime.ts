@@ -61,12 +61,17 @@ export function runRuntime(runtime: OciRuntime, args: readonly string[]): Promis
   });
 }
 
+/** Both runtimes keep this FIFO exactly as long as the container's process waits for `start`. */
+export function startFifoPath(stateRoot: string, containerId: string): string {
+  return join(stateRoot, containerId, 'exec.fifo');
+}
+
 /**
  * Lets a created container's process go. `crun start` would only write one byte to the fifo at which that process
  * waits; doing it here saves a program start for each container. Other runtimes are asked.
  */
 export async function startContainer(runtime: OciRuntime, containerId: string): Promise<void> {
-  if (runtime.name !== 'crun' || !openGate(join(runtime.stateRoot, containerId, 'exec.fifo'))) {
+  if (runtime.name !== 'crun' || !openGate(startFifoPath(runtime.stateRoot, containerId))) {
     await runRuntime(runtime, ['start', containerId]);
   }
 }
