@@ -9,6 +9,7 @@ import { fileURLToPath } from 'node:url';
 import { until } from '@skep/kernel/testing';
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 
+import { processesWith } from '../engine/testing/leftovers.ts';
 import { SwarmdFixture, hasDockerCli, type CliResult } from './testing/swarmd-fixture.ts';
 
 const BUILD_TIMEOUT_MS = 120_000;
@@ -53,9 +54,7 @@ describe.skipIf(!hasDockerCli())('docker build', () => {
 
   function leftBehind(): string[] {
     const builds = join(host.root, 'data/engine/builds/work');
-    const processes = readdirSync('/proc')
-      .filter((name) => /^\d+$/.test(name) && existsSync(`/proc/${name}/cmdline`))
-      .filter((pid) => /buildah/.test(commandLine(pid)) && commandLine(pid).includes(host.root));
+    const processes = processesWith('buildah', host.root);
     return [...(existsSync(builds) ? readdirSync(builds) : []), ...processes];
   }
 
@@ -409,12 +408,3 @@ describe.skipIf(!hasDockerCli())('docker build', () => {
     }
   });
 });
-
-function commandLine(pid: string): string {
-  try {
-    return readFileSync(`/proc/${pid}/cmdline`, 'utf8');
-  } catch (error) {
-    // It has ended meanwhile.
-    return error instanceof Error ? '' : String(error);
-  }
-}

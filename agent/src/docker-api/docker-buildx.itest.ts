@@ -1,11 +1,11 @@
 import { spawn } from 'node:child_process';
-import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { mkdir, mkdtemp, readFile, writeFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 
 import { findDebianClient } from '@skep/lab/clients';
+import { processesWith } from '../engine/testing/leftovers.ts';
 import { SwarmdFixture, hasDockerCli, type CliResult } from './testing/swarmd-fixture.ts';
 
 const BUILD_TIMEOUT_MS = 120_000;
@@ -174,7 +174,7 @@ describe.each(VERSIONS)('%s plugins', (_name, buildx, compose) => {
     const ended = new Promise((resolve) => client.once('close', resolve));
     client.kill('SIGINT');
     await ended;
-    await expect.poll(() => builders(host.root), { timeout: 10_000 }).toEqual([]);
+    await expect.poll(() => processesWith('buildah', host.root), { timeout: 10_000 }).toEqual([]);
   });
 
   test('the cache can be seen and pruned; the builder says what it is', async () => {
@@ -184,12 +184,3 @@ describe.each(VERSIONS)('%s plugins', (_name, buildx, compose) => {
     expect(await said('buildx', 'inspect')).toMatch(/linux\/(amd64|arm64)/);
   });
 });
-
-/** Builders that still run below a root. */
-function builders(root: string): string[] {
-  return readdirSync('/proc').filter((pid) => {
-    const path = `/proc/${pid}/cmdline`;
-    const words = /^\d+$/.test(pid) && existsSync(path) ? readFileSync(path, 'latin1') : '';
-    return words.includes('buildah') && words.includes(root);
-  });
-}

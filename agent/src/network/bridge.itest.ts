@@ -1,4 +1,3 @@
-import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
@@ -205,12 +204,11 @@ describe('changes of a running container', () => {
   test('the host has neither plan nor mount for one that publishes nothing', async () => {
     const passes = async (): Promise<number> => (await host.call('stats', null)).reconciles;
     const before = await passes();
-    const mounts = (): number => readFileSync('/proc/self/mounts', 'utf8').split('\n').length;
-    const mountsBefore = mounts();
+    const mountsBefore = host.mounts();
     for (const name of ['first', 'second', 'third', 'fourth']) {
       const { id: started } = await host.run({ name, attachments: [{ network: 'app' }] });
       expect(await host.inside(started, ping('172.18.0.1'))).toBe('reached');
-      expect(mounts()).toBe(mountsBefore);
+      expect(host.mounts()).toEqual(mountsBefore);
       await host.remove(started);
     }
     // One is due each minute.

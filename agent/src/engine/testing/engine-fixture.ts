@@ -1,5 +1,5 @@
 import { spawnSync } from 'node:child_process';
-import { existsSync, readFileSync, readdirSync, rmdirSync } from 'node:fs';
+import { existsSync, readdirSync, rmdirSync } from 'node:fs';
 import { chmod, mkdir, mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
@@ -12,6 +12,7 @@ import type { ContainerConfig } from '../api/container-config.ts';
 import type { EngineEvent } from '../api/engine-api.ts';
 import { Engine, type EngineOptions } from '../engine.ts';
 import { hasPrivateMounts } from '../runtime/cgroup-host.ts';
+import { mountsBelow, processesWith } from './leftovers.ts';
 
 /** A real engine on roots of its own, for integration tests. Opens again on the same roots as often as is wanted. */
 export class EngineFixture {
@@ -120,10 +121,7 @@ export class EngineFixture {
   /** Mounts, processes and cgroups of this engine that are there now, apart from its own ramfs. */
   leftovers(): string[] {
     const mounts = mountsBelow(this.root).filter((path) => !path.endsWith('/engine/files'));
-    const processes = readdirSync('/proc')
-      .filter((name) => /^\d+$/.test(name))
-      .map((pid) => `process ${pid}: ${commandLine(pid)}`)
-      .filter((line) => line.includes(this.root));
+    const processes = processesWith(this.root);
     const cgroups = this.#cgroups().flatMap((parent) =>
       readdirSync(parent, { withFileTypes: true })
         .filter((entry) => entry.isDirectory())
@@ -141,23 +139,6 @@ export class EngineFixture {
     return ['', ...readdirSync('/sys/fs/cgroup')]
       .map((name) => join('/sys/fs/cgroup', name, this.cgroupParent))
       .filter((path) => existsSync(path));
-  }
-}
-
-function mountsBelow(root: string): string[] {
-  return readFileSync('/proc/self/mountinfo', 'utf8')
-    .split('\n')
-    .map((line) => line.split(' ')[4] ?? '')
-    .filter((path) => path.startsWith(`${root}/`))
-    .reverse();
-}
-
-function commandLine(pid: string): string {
-  try {
-    return readFileSync(`/proc/${pid}/cmdline`, 'utf8').replaceAll('\0', ' ');
-  } catch (error: unknown) {
-    // The process has ended between the listing and the reading.
-    return error instanceof Error ? '' : String(error);
   }
 }
 

@@ -10,6 +10,7 @@ import { defined, isDeepEqual, newHexId } from '@skep/kernel';
 import { until } from '@skep/kernel/testing';
 
 import type { LiveNetwork, NetworkRequest, PreparedNetwork } from '../../engine/api/network-provider.ts';
+import { mountsBelow } from '../../engine/testing/leftovers.ts';
 import { runChild } from '../kernel/child.ts';
 import { NetnsDirectory } from '../kernel/netns.ts';
 import { ClusterFile, StateFile } from '../state/state-file.ts';
@@ -193,6 +194,11 @@ export class TestHost {
     this.#programs.find((program) => program.pid === pid)?.kill('SIGKILL');
     this.containers.delete(containerId);
     await this.call('release', containerId);
+  }
+
+  /** The mount points that this host's network manager has made. */
+  mounts(): readonly string[] {
+    return mountsBelow(this.#root);
   }
 
   /** Runs a shell command in a container's namespace. */
