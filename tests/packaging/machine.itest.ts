@@ -1,11 +1,11 @@
 import { mkdirSync, mkdtempSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
-import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 
+import { reservePort } from '@skep/kernel/testing';
 import { must, run, waitUntil, type CommandResult } from '@skep/lab';
 
 /**
@@ -32,7 +32,7 @@ describe.skipIf(IMAGE === undefined)('a machine', { timeout: 30 * MINUTE_MS }, (
   let [web, local] = [0, 0];
 
   beforeAll(async () => {
-    [web, local] = [await freePort(), await freePort()];
+    [web, local] = [await reservePort(), await reservePort()];
     mkdirSync(join(home, 'site'));
     writeFileSync(join(home, 'site/index.html'), 'from the laptop\n');
     const tree = join(home, 'tree');
@@ -123,15 +123,4 @@ async function answers(port: number, words: string): Promise<void> {
   };
   await waitUntil(`port ${String(port)} answers`, ask, { timeoutMs: 3 * MINUTE_MS }).catch(() => undefined);
   expect(said).toBe(words);
-}
-
-function freePort(): Promise<number> {
-  return new Promise((resolve) => {
-    const server = createServer().listen(0, '127.0.0.1', () => {
-      const address = server.address();
-      server.close(() => {
-        resolve(typeof address === 'object' && address !== null ? address.port : 0);
-      });
-    });
-  });
 }

@@ -1,10 +1,9 @@
 import { execFileSync, spawn, type ChildProcess } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
-import { createServer, type AddressInfo } from 'node:net';
 import { join } from 'node:path';
 
 import { unwrap } from '@skep/kernel';
-import { until } from '@skep/kernel/testing';
+import { reservePort, until } from '@skep/kernel/testing';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 
 import { parseGitAddress } from '../src/git/git-address.ts';
@@ -25,10 +24,7 @@ beforeAll(async () => {
     execFileSync('ssh-keygen', ['-q', '-t', 'ed25519', '-N', '', '-f', file(name)]);
   }
   writeFileSync(file('shadow'), 'root:*:20000:0:99999:7:::\n', { mode: 0o600 });
-  const free = createServer();
-  await new Promise<void>((resolve) => free.listen(0, '127.0.0.1', resolve));
-  port = (free.address() as AddressInfo).port;
-  await new Promise((resolve) => free.close(resolve));
+  port = await reservePort();
   start();
   await until('sshd listens', () => said.includes('Server listening'));
 });

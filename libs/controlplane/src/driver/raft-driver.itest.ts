@@ -1,9 +1,9 @@
-import { until } from '@skep/kernel/testing';
+import { reservePort, until } from '@skep/kernel/testing';
 import { afterEach, describe, expect, test } from 'vitest';
 
 import type { SwarmError } from '@skep/kernel';
 
-import { TestGroup, freePort } from './testing/test-group.ts';
+import { TestGroup } from './testing/test-group.ts';
 
 let group: TestGroup | undefined;
 afterEach(async () => {
@@ -207,7 +207,7 @@ describe('three managers over TLS', { timeout: 90_000 }, () => {
     const leader = await group.leader();
     const moving = ['n1', 'n2', 'n3'].find((nodeId) => nodeId !== leader.nodeId) ?? '';
     await group.stop(moving);
-    const addr = `127.0.0.1:${String(await freePort())}`;
+    const addr = `127.0.0.1:${String(await reservePort())}`;
     const moved = await group.restart(moving, addr);
     await until('the leader knows the address', () =>
       leader.handle.status().members.some((member) => member.addr === addr),

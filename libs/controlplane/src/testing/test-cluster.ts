@@ -9,13 +9,13 @@ import { Pkcs10CertificateRequestGenerator } from '@peculiar/x509';
 import { pino } from 'pino';
 import { WebSocket } from 'ws';
 
+import { reservePort } from '@skep/kernel/testing';
 import { encodeFrame, decodeFrame, CertificateAnswer, type CertificateRequest } from '@skep/wire';
 
 import type { ControlPlane } from '../control-plane-api.ts';
 import type { ControlPlaneOptions } from '../control-plane-options.ts';
 import { createControlPlane } from '../control-plane.ts';
 import type { TlsMaterial } from '../driver/raft-handle.ts';
-import { freePort } from '../driver/testing/test-group.ts';
 
 export const silentLog = pino({ level: process.env['SKEP_TEST_LOG'] ?? 'silent' });
 
@@ -139,7 +139,7 @@ export class TestCluster {
   /** Tries to join with the identity in a folder, but without the Raft state there. */
   async rejoin(dir: string, via: string): Promise<ControlPlane> {
     rmSync(join(dir, 'raft'), { recursive: true, force: true });
-    const port = await freePort();
+    const port = await reservePort();
     const manager = await this.#create(
       { dir, port, addr: `127.0.0.1:${String(port)}` },
       { origin: { kind: 'join', peers: [via] } },
@@ -216,7 +216,7 @@ export class TestCluster {
     this.#count += 1;
     const dir = join(this.root, `m${String(this.#count)}`);
     mkdirSync(join(dir, 'node'), { recursive: true });
-    const port = await freePort();
+    const port = await reservePort();
     return { dir, port, addr: `127.0.0.1:${String(port)}` };
   }
 

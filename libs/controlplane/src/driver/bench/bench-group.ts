@@ -2,8 +2,10 @@ import { fork, spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
 
+import { reservePort } from '@skep/kernel/testing';
+
 import type { RaftStartOptions, RaftStatus } from '../raft-handle.ts';
-import { TestAuthority, freePort } from '../testing/test-group.ts';
+import { TestAuthority } from '../testing/test-group.ts';
 
 /** Asks a forked process for something and waits for its answer; one question at a time. */
 export async function ask<T>(child: ChildProcess, order: object): Promise<T> {
@@ -57,8 +59,8 @@ export async function startSkep(
   let firstAddr = '';
   for (let i = 1; i <= 3; i += 1) {
     const nodeId = `n${String(i)}`;
-    const port = await freePort();
-    const clientPort = await freePort();
+    const port = await reservePort();
+    const clientPort = await reservePort();
     const addr = `127.0.0.1:${String(port)}`;
     const child = fork(new URL('./raft-bench-member.ts', import.meta.url), {
       execArgv: [...process.execArgv, ...(i === 1 ? execArgv : [])],
@@ -96,7 +98,7 @@ export async function statusOf(member: BenchMember): Promise<RaftStatus> {
 export async function startEtcd(folder: string): Promise<readonly BenchMember[]> {
   const names = ['e1', 'e2', 'e3'];
   const ports = await Promise.all(
-    names.map(async () => ({ peer: await freePort(), client: await freePort() })),
+    names.map(async () => ({ peer: await reservePort(), client: await reservePort() })),
   );
   const cluster = names.map((name, i) => `${name}=http://127.0.0.1:${String(ports[i]?.peer)}`).join(',');
   const members = names.map((name, i): BenchMember => {

@@ -2,12 +2,11 @@ import 'reflect-metadata';
 
 import { createPrivateKey, randomBytes, webcrypto } from 'node:crypto';
 import { mkdtempSync, rmSync } from 'node:fs';
-import { createServer, type AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
 import { Pkcs10CertificateRequestGenerator } from '@peculiar/x509';
-import { until } from '@skep/kernel/testing';
+import { reservePort, until } from '@skep/kernel/testing';
 import { pino } from 'pino';
 
 import { newObjectId } from '@skep/kernel';
@@ -71,15 +70,6 @@ export class TestAuthority {
   }
 }
 
-/** A port that nobody listens on now. */
-export async function freePort(): Promise<number> {
-  const server = createServer();
-  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
-  const { port } = server.address() as AddressInfo;
-  await new Promise((resolve) => server.close(resolve));
-  return port;
-}
-
 /** One member as a test sees it: a counter of what was applied, and the list itself. */
 export interface TestMember {
   readonly nodeId: string;
@@ -115,7 +105,7 @@ export class TestGroup {
   async add(nodeId: string, origin: RaftOrigin, addr?: string): Promise<TestMember> {
     const member: TestMember = {
       nodeId,
-      addr: addr ?? `127.0.0.1:${String(await freePort())}`,
+      addr: addr ?? `127.0.0.1:${String(await reservePort())}`,
       applied: [],
       handle: createRaftHandle({ logger: pino({ level: process.env['RAFT_TEST_LOG'] ?? 'silent' }) }),
       lastIndex: 0,
