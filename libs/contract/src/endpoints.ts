@@ -20,6 +20,8 @@ import { upgradeEndpoints } from './endpoints/upgrade.ts';
 import { usageHistoryEndpoints } from './endpoints/usage-history.ts';
 import { usageTrendEndpoints } from './endpoints/usage-trends.ts';
 import { usageEndpoints } from './endpoints/usage.ts';
+import { volumePlacementEndpoints } from './endpoints/volume-placements.ts';
+import { volumeTransferEndpoints } from './endpoints/volume-transfers.ts';
 import { volumeEndpoints } from './endpoints/volumes.ts';
 
 /** Where every path of the table begins. */
@@ -38,6 +40,8 @@ export type Endpoints = typeof sessionEndpoints &
   typeof containerEndpoints &
   typeof imageEndpoints &
   typeof volumeEndpoints &
+  typeof volumePlacementEndpoints &
+  typeof volumeTransferEndpoints &
   typeof pruneEndpoints &
   typeof networkEndpoints &
   typeof secretEndpoints &
@@ -67,6 +71,8 @@ export const ENDPOINTS: Endpoints = {
   ...containerEndpoints,
   ...imageEndpoints,
   ...volumeEndpoints,
+  ...volumePlacementEndpoints,
+  ...volumeTransferEndpoints,
   ...pruneEndpoints,
   ...networkEndpoints,
   ...secretEndpoints,

@@ -24,7 +24,7 @@ export {
   type ResponseOf,
 } from './endpoints.ts';
 export { TokenCreated } from './endpoints/access.ts';
-export { BackupScheduleView } from './endpoints/backups.ts';
+export { BackupJobView, BackupScheduleView } from './endpoints/backups.ts';
 export { MergePatch } from './endpoints/cluster.ts';
 export { ContainerView } from './endpoints/containers.ts';
 export { ImageView } from './endpoints/images.ts';
@@ -131,3 +131,5 @@ export {
 } from './views.ts';
 export { ExplainView, WhyView } from './why.ts';
 export { SOCKETS } from './sockets.ts';
+export { VolumePlacementView } from './endpoints/volume-placements.ts';
+export { SkippedVolume, VolumeTransferView } from './endpoints/volume-transfers.ts';

@@ -45,6 +45,8 @@ export const ClusterView = z.strictObject({
   subnetPrefixLength: clusterShape.subnetPrefixLength,
   dataPathPort: clusterShape.dataPathPort,
   deployerRights: clusterShape.deployerRights,
+  volumeFailover: clusterShape.volumeFailover,
+  recovery: clusterShape.recovery,
 });
 export type ClusterView = z.infer<typeof ClusterView>;
 

@@ -151,6 +151,7 @@ function createFirstObjects(
       subnetPrefixLength: settings.subnetPrefixLength ?? DEFAULT_SUBNET_PREFIX_LENGTH,
       dataPathPort: settings.dataPathPort ?? DEFAULT_DATA_PATH_PORT,
       deployerRights: [],
+      volumeFailover: false,
     },
     {
       newId: options.newId,

@@ -66,6 +66,7 @@ export {
   followedGit,
   NodeSet,
   STACK_LABEL,
+  VolumeIndex,
   assertVersion,
   beginUpgrade,
   cancelUpgrade,

@@ -79,12 +79,27 @@ export const SavedVolume = z.strictObject({
   /** Hostname; empty name: the node's volumes could not be listed. */
   node: z.string(),
   name: z.string(),
-  /** Of its tar. */
+  /** The size of its files. */
   sizeBytes: z.int().optional(),
+  /** What this backup added to the destination. */
+  uploadedBytes: z.int().optional(),
+  /** How long its containers were frozen. Absent for a copy by 0.2.0, which is not the state of one instant. */
+  frozenMs: z.int().optional(),
   /** Why it is not in the backup. */
   error: z.string().optional(),
 });
 export type SavedVolume = z.infer<typeof SavedVolume>;
+
+/** An image in a backup. */
+export const SavedImage = z.strictObject({
+  /** The reference that a service uses. */
+  name: z.string(),
+  sizeBytes: z.int().optional(),
+  uploadedBytes: z.int().optional(),
+  /** Why it is not in the backup. */
+  error: z.string().optional(),
+});
+export type SavedImage = z.infer<typeof SavedImage>;
 
 /** What a backup has of the history: audit log, events, and former versions of services and stacks. */
 export const SavedHistory = z.strictObject({
@@ -106,6 +121,8 @@ export const BackupPlan = z.strictObject({
   keep: BackupKeep,
   passphrase: BackupPassphrase,
   volumes: BackupVolumes.optional(),
+  /** Include the images that services need and no registry holds. */
+  images: z.boolean().optional(),
 });
 export type BackupPlan = z.infer<typeof BackupPlan>;
 
@@ -129,6 +146,9 @@ export const BackupRecord = z.strictObject({
   checkedAtMs: z.int().optional(),
   contents: z.record(z.string(), z.int()).optional(),
   volumes: z.array(SavedVolume).optional(),
+  images: z.array(SavedImage).optional(),
+  /** The retention rules have expired it. It remains because `volumes` lists the newest copies of those volumes. */
+  isKeptForVolumes: z.boolean().optional(),
   /** Absent: the manager keeps none. */
   history: SavedHistory.optional(),
   /** Why there is none, or why it is of no use. */

@@ -38,6 +38,13 @@ export const Cluster = z.strictObject({
    * deployers could do then. Beside the spec, for version 0.1.0 refuses a spec with fields that it does not know.
    */
   deployerRights: z.array(HostRight).max(16).optional(),
+  /**
+   * Whether a task may start on another node, without its data, while the node of its volume is unavailable. False in new
+   * clusters. Absent in clusters created by 0.1.0 and 0.2.0, where it means true.
+   */
+  volumeFailover: z.boolean().optional(),
+  /** Set from a restore of the cluster until its volumes are back. Volume failover and scheduled backups are suspended. */
+  recovery: z.strictObject({ sinceMs: z.int() }).optional(),
   /** One-time link that lets a browser create the first administrator: SHA-256 of the token, and its end. */
   setup: z.strictObject({ tokenSha256: z.string(), expiresAtMs: z.int() }).optional(),
   /** Who is told what happens, and what they were told. Apart, for people write the one and the leader the other. */

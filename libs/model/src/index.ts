@@ -10,6 +10,7 @@ export {
   BackupTiming,
   BackupVolumes,
   SavedHistory,
+  SavedImage,
   SavedVolume,
   backupPlaceTitle,
 } from './backup.ts';
@@ -160,3 +161,28 @@ export {
 } from './upgrade.ts';
 export { ApiToken, Role, Session, User, UserName } from './user.ts';
 export { CRASH_LOOP_COUNT_MIN, crashLoopOf } from './looping.ts';
+export {
+  ObservedVolume,
+  StaleVolume,
+  TransferBackup,
+  TransferPhase,
+  Volume,
+  VolumeStorage,
+  VolumeTransfer,
+  VolumeUser,
+  isDataDirectory,
+  isTransferActive,
+  volumeIdOf,
+} from './volume.ts';
+export {
+  CONCURRENT_WRITES_LABEL,
+  DATA_DIRECTORIES_LABEL,
+  DISPOSABLE_LABEL,
+  formatDataDirectories,
+  isLabelSet,
+  isNodeLocal,
+  volumeClaimsOf,
+  volumeOptionsDigest,
+  volumeStorageOf,
+  type VolumeClaim,
+} from './volume-claims.ts';

@@ -97,7 +97,7 @@ test.each(CASES)('%s', (_name, before, after) => {
       existing === undefined
         ? createService(tx, toSpec(after), cluster)
         : updateService(tx, { service: existing.id, spec: toSpec(after) });
-    return forecastTasks(tx, existing, changed, NodeSet.fromStore(tx));
+    return forecastTasks(tx, existing, changed, { nodes: NodeSet.fromStore(tx) });
   });
   cluster.settle();
   const has = cluster.places('web');

@@ -45,7 +45,7 @@ function forecast(store: TestStore, wanted: ServiceSpec): Forecast {
       before === undefined
         ? createService(tx, wanted, store)
         : updateService(tx, { service: before.id, spec: wanted });
-    return forecastTasks(tx, before, after, NodeSet.fromStore(tx));
+    return forecastTasks(tx, before, after, { nodes: NodeSet.fromStore(tx) });
   });
 }
 

@@ -8,9 +8,12 @@ import { eligibleNodes } from './reconcile-global.ts';
 import { rolloutPolicy } from './rollout-policy.ts';
 import { demandOf } from './scheduler/demand.ts';
 import type { NodeSet } from './scheduler/node-set.ts';
-import { scheduleGroup } from './scheduler/schedule.ts';
+import { scheduleGroup, type GroupResult } from './scheduler/schedule.ts';
 import { isAlive, isWanted, slotsByNumber } from './slot.ts';
 import { isTaskCurrent, specChange } from './spec-change.ts';
+import { serviceClaims } from './volumes/claims.ts';
+import { placeWithVolumes, type PlaceContext } from './volumes/place.ts';
+import { VolumeIndex } from './volumes/volume-index.ts';
 
 /** Whether the scheduler has looked for a node for the task in vain. */
 function isStuck(task: Task): boolean {
@@ -22,7 +25,7 @@ export function forecastTasks(
   tx: WriteTx,
   before: Service | undefined,
   after: Service | undefined,
-  nodes: NodeSet,
+  { nodes, index = new VolumeIndex(tx) }: { readonly nodes: NodeSet; readonly index?: VolumeIndex },
 ): Forecast {
   if (after?.spec.mode.type.startsWith('global') === true) {
     return forecastGlobal(tx, before, after, nodes);
@@ -54,7 +57,9 @@ export function forecastTasks(
   const { unplaced, because, untouched } = rollOut({
     nowMs: tx.nowMs,
     nodes,
+    index,
     service: after,
+    had,
     wanted,
     old,
     misplaced,
@@ -86,7 +91,10 @@ const BATCHES_MAX = 50;
 interface Rollout {
   readonly nowMs: number;
   readonly nodes: NodeSet;
+  readonly index: VolumeIndex;
   readonly service: Service;
+  /** How many slots there are now. */
+  readonly had: number;
   /** How many more tasks there will be. */
   readonly wanted: number;
   /** Tasks that will be replaced. */
@@ -100,7 +108,7 @@ interface Rollout {
  * more of them; start-first, only once the next ones run. Tasks that find no node hold up the batches that follow, but
  * for those in places that are new.
  */
-function rollOut({ nowMs, nodes, service, wanted, old, misplaced }: Rollout): {
+function rollOut({ nowMs, nodes, index, service, had, wanted, old, misplaced }: Rollout): {
   readonly unplaced: readonly string[];
   readonly because: string;
   /** Old tasks that stay, since the next ones wait. */
@@ -108,9 +116,17 @@ function rollOut({ nowMs, nodes, service, wanted, old, misplaced }: Rollout): {
 } {
   const demand = demandOf(service, { spec: service.spec.task });
   const { parallelism, order } = rolloutPolicy(service);
+  const added = Array.from({ length: wanted }, (_, at) => `${NEW}${service.id}/${String(at)}`);
+  const slots = new Map([
+    ...added.map((id, at) => [id, had + at + 1] as const),
+    ...old.map(({ id, slot }) => [`${NEXT}${id}`, slot] as const),
+  ]);
   let because = '';
   const place = (ids: readonly string[]): readonly string[] => {
-    const { unplaced, explanation } = scheduleGroup(nodes, demand, ids, nowMs);
+    const { unplaced, explanation } =
+      serviceClaims(service).length === 0
+        ? scheduleGroup(nodes, demand, ids, nowMs)
+        : placeSlots({ index, nodes, service, demand, nowMs }, ids, slots);
     because = explanation?.text ?? because;
     return unplaced;
   };
@@ -122,7 +138,7 @@ function rollOut({ nowMs, nodes, service, wanted, old, misplaced }: Rollout): {
     const waiting = new Set(unplaced);
     batch.filter(({ id }) => !waiting.has(`${NEXT}${id}`)).forEach(({ id }) => nodes.unplace(id));
   };
-  let unplaced = place(Array.from({ length: wanted }, (_, index) => `${NEW}${service.id}/${String(index)}`));
+  let unplaced = place(added);
   const first = old.filter(({ id }) => misplaced.has(id));
   if (first.length > 0) {
     replace(first, true);
@@ -139,6 +155,21 @@ function rollOut({ nowMs, nodes, service, wanted, old, misplaced }: Rollout): {
   const isHeld = (id: string): boolean =>
     order === 'start-first' && id.startsWith(NEXT) && !misplaced.has(id.slice(NEXT.length));
   return { unplaced, because, untouched: left.length + unplaced.filter(isHeld).length };
+}
+
+/** A search for a data directory takes a moment and is no reason for a warning. */
+function placeSlots(
+  context: PlaceContext,
+  ids: readonly string[],
+  slots: ReadonlyMap<string, number>,
+): Omit<GroupResult, 'placed'> {
+  const { task: spec } = context.service.spec;
+  const failed = ids
+    .map((id) => placeWithVolumes(context, { id, spec, slot: slots.get(id) ?? 0 }))
+    .filter(
+      ({ explanation }) => explanation !== undefined && explanation.reason.code !== 'sched.volumeSearching',
+    );
+  return { ...failed.at(-1), unplaced: failed.flatMap(({ unplaced }) => unplaced) };
 }
 
 /** Tasks that a service keeps running; for global services one on each node that may take one. */

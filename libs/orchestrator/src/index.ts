@@ -131,3 +131,47 @@ export {
 } from './upgrade/control.ts';
 export type { UpgradePlan } from './upgrade/plan.ts';
 export { seeCluster, type LeaderKnowledge } from './upgrade/see-cluster.ts';
+export {
+  adoptRestoredTasks,
+  beginRecovery,
+  copiesOnNode,
+  endRecovery,
+  forgetVolume,
+  useVolume,
+} from './control/volume.ts';
+export {
+  cancelTransfer,
+  moveNodeVolumes,
+  moveVolume,
+  resolveTransfer,
+  restoreVolume,
+  startEach,
+  type StartedTransfers,
+} from './control/volume-transfer.ts';
+export { adoptTasks } from './volumes/adopt.ts';
+export { evictionOf, heldNodeOf } from './volumes/holds.ts';
+export {
+  RESERVATION_MS,
+  applyInventories,
+  dropSearchResults,
+  recordDirectory,
+  unconfirmedCopies,
+  unsearchedDirectories,
+  type Inventory,
+} from './volumes/inventory.ts';
+export {
+  canTransfer,
+  lastNodeName,
+  lostCopies,
+  overlappingTransfer,
+  repinWarnings,
+  servicesOfTransfer,
+} from './volumes/transfer-plan.ts';
+export {
+  enterPhase,
+  expiredTransfers,
+  nextTransferStep,
+  type TransferStep,
+} from './volumes/transfer-steps.ts';
+export { VolumeIndex, isFailoverEnabled } from './volumes/volume-index.ts';
+export { copyNodeState, isCopyLost } from './volumes/wait-reasons.ts';

@@ -1,4 +1,4 @@
-import type { Service, Task } from '@skep/model';
+import { isNodeLocal, type Service, type Task } from '@skep/model';
 
 import { crowdedTasks } from './crowded-tasks.ts';
 import { isRunning, slotsByNumber, stoppingTasks, type Slot } from './slot.ts';
@@ -6,6 +6,7 @@ import { keepUpSlot, type Upkeep } from './slot-upkeep.ts';
 import { startWaiting } from './start-waiting.ts';
 import { STOP_MAX, emptyPlan, type ReconcileInput, type TaskPlan } from './task-plan.ts';
 import { planUpdate } from './update-plan.ts';
+import { serviceClaims } from './volumes/claims.ts';
 
 /**
  * What a replicated service needs: as many filled slots as it has replicas, each with one task of the current spec.
@@ -26,7 +27,7 @@ export function reconcileReplicated(found: ReconcileInput): TaskPlan {
     }
   }
   const replicas = replicasOf(input.service);
-  const staying = kept.length > replicas ? scaleDown(kept, replicas, plan) : kept;
+  const staying = kept.length > replicas ? scaleDown(input.service, kept, plan) : kept;
   if (staying.length < replicas) {
     scaleUp({ input, plan, staying, vacant, count: replicas - staying.length });
   }
@@ -78,9 +79,12 @@ const isKept = (task: Task): boolean => task.desiredState === 'shutdown';
 
 /**
  * Takes away slots that do not serve first, then those on the nodes that have most of the service, so that what stays
- * is spread; then the highest numbers.
+ * is spread; then the highest numbers. A service with local volumes always loses its highest numbers, so that the same
+ * copies stay in use after it is removed and created again.
  */
-function scaleDown(slots: readonly Upkeep[], replicas: number, plan: TaskPlan): Upkeep[] {
+function scaleDown(service: Service, slots: readonly Upkeep[], plan: TaskPlan): Upkeep[] {
+  const replicas = replicasOf(service);
+  const hasData = serviceClaims(service).some(isNodeLocal);
   const countByNode = new Map<string, number>();
   const ranked = [...slots]
     .sort((a, b) => a.facts.slot.slot - b.facts.slot.slot)
@@ -93,8 +97,7 @@ function scaleDown(slots: readonly Upkeep[], replicas: number, plan: TaskPlan): 
     })
     .sort(
       (a, b) =>
-        Number(b.isRunning) - Number(a.isRunning) ||
-        a.place - b.place ||
+        (hasData ? 0 : Number(b.isRunning) - Number(a.isRunning) || a.place - b.place) ||
         a.upkeep.facts.slot.slot - b.upkeep.facts.slot.slot,
     );
   const surplus = new Set(ranked.slice(replicas).map(({ upkeep }) => upkeep.facts.slot));

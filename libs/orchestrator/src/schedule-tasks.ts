@@ -1,5 +1,5 @@
 import { isDeepEqual } from '@skep/kernel';
-import type { Service, Task, TaskReason } from '@skep/model';
+import type { Service, Task, TaskReason, Volume } from '@skep/model';
 import type { ReadTx, WriteTx } from '@skep/store';
 
 import { demandOf, type Demand } from './scheduler/demand.ts';
@@ -8,6 +8,10 @@ import { withServiceName } from './scheduler/fit.ts';
 import type { NodeSet } from './scheduler/node-set.ts';
 import { scheduleGroup, schedulePreassigned, type GroupResult } from './scheduler/schedule.ts';
 import { isRunning, isWanted } from './slot.ts';
+import { nodeTitle } from './upgrade/control.ts';
+import { claimsOf } from './volumes/claims.ts';
+import { placeWithVolumes, type PlaceContext } from './volumes/place.ts';
+import { VolumeIndex } from './volumes/volume-index.ts';
 
 /** Tasks that ask the same of a node, because they are of one service and spec. */
 export interface TaskGroup {
@@ -53,14 +57,23 @@ function followersFirst(tx: ReadTx, tasks: readonly Task[]): readonly Task[] {
 
 /**
  * Assigns the tasks of a group to nodes: PENDING becomes ASSIGNED. A task for which there is none stays PENDING and
- * says why. Answers how many were left over.
+ * says why. Returns how many were left over. The groups of one transaction can share `index`.
  */
-export function scheduleTasks(tx: WriteTx, nodes: NodeSet, group: TaskGroup): number {
+export function scheduleTasks(
+  tx: WriteTx,
+  nodes: NodeSet,
+  group: TaskGroup,
+  index = new VolumeIndex(tx),
+): number {
   const [first] = group.tasks;
   if (first === undefined) {
     return 0;
   }
   const demand = demandOf(group.service, first);
+  if (claimsOf(group.service, first).length > 0) {
+    const context = { index, nodes, service: group.service, demand, nowMs: tx.nowMs };
+    return group.tasks.filter((task) => !scheduleWithVolumes(tx, context, task)).length;
+  }
   const free = group.tasks.filter(({ nodeId }) => nodeId === undefined);
   const results: GroupResult[] = [];
   if (free.length > 0) {
@@ -81,6 +94,41 @@ export function scheduleTasks(tx: WriteTx, nodes: NodeSet, group: TaskGroup): nu
     left += result.unplaced.length;
   }
   return left;
+}
+
+/** Each slot has its own bindings, so these tasks are placed one by one. Returns whether the task got a node. */
+function scheduleWithVolumes(tx: WriteTx, context: PlaceContext, task: Task): boolean {
+  const { index, demand } = context;
+  const isBeside = demand.maxReplicasPerNode > 0 && replacedBy(tx, task) !== undefined;
+  const { abandoned = [], ...result } = placeWithVolumes(
+    isBeside
+      ? { ...context, demand: { ...demand, maxReplicasPerNode: demand.maxReplicasPerNode + 1 } }
+      : context,
+    task,
+  );
+  index.write(tx);
+  write(tx, result);
+  for (const { nodeId } of result.placed) {
+    abandoned.forEach((copy) => recordFailover(tx, task, { copy, nodeId }));
+  }
+  return result.placed.length > 0;
+}
+
+function recordFailover(
+  tx: WriteTx,
+  { serviceId, serviceName }: Task,
+  { copy, nodeId }: { readonly copy: Volume; readonly nodeId: string },
+): void {
+  const node = nodeTitle(tx, nodeId);
+  tx.record({
+    type: 'event',
+    atMs: tx.nowMs,
+    action: 'volume.failover',
+    severity: 'error',
+    target: { kind: 'service', id: serviceId, name: serviceName },
+    message: `${serviceName} starts on ${node} without the data of volume ${copy.name}, which is on ${copy.nodeName}`,
+    attributes: { volume: copy.name, from: copy.nodeName, node },
+  });
 }
 
 /**

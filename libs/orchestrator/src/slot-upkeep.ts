@@ -148,11 +148,15 @@ function afterStopping(made: NewTask, stopping: readonly Task[]): NewTask {
   return made.desiredState === 'running' && stopping.length > 0 ? { ...made, desiredState: 'ready' } : made;
 }
 
-function unfitOf(task: Task, input: ReconcileInput): Unfit | undefined {
+/** Why a task cannot continue: because of its node, or with the given reason because of a volume. */
+type Eviction = Unfit | TaskReason;
+
+function unfitOf(task: Task, input: ReconcileInput): Eviction | undefined {
   if (task.nodeId === undefined) {
     return undefined;
   }
-  return unfitNode(task.nodeId, input) ?? (input.crowded?.has(task.id) === true ? 'crowded' : undefined);
+  const isCrowded = input.crowded?.has(task.id) === true;
+  return unfitNode(task.nodeId, input) ?? (isCrowded ? 'crowded' : input.eviction?.(task));
 }
 
 /** Many tasks are on one node: it is judged once. */
@@ -251,19 +255,20 @@ function reasonAttributes(reason: TaskReason | undefined): Record<string, string
 function replaceUnfit(
   slot: Slot,
   task: Task,
-  context: { readonly input: ReconcileInput; readonly plan: TaskPlan; readonly unfit: Unfit },
+  context: { readonly input: ReconcileInput; readonly plan: TaskPlan; readonly unfit: Eviction },
 ): NewTask | undefined {
   const { input, plan, unfit } = context;
   const node = task.nodeId === undefined ? undefined : input.node(task.nodeId);
   const canReportEnd = unfit !== 'gone' && unfit !== 'down';
-  const reason = unfitReason(unfit, node, input.service);
+  const isForVolume = typeof unfit !== 'string';
+  const reason = isForVolume ? unfit : unfitReason(unfit, node, input.service);
   plan.stop.push({ taskId: task.id, desiredState: 'shutdown', reason });
   // A global service leaves a node that it may not be on; it is not moved.
-  if (slot.nodeId !== undefined || !isReplaceable(input.service)) {
+  if (!isForVolume && (slot.nodeId !== undefined || !isReplaceable(input.service))) {
     return undefined;
   }
   return defined({
-    slot: slot.slot,
+    ...placeOf(slot),
     desiredState: canReportEnd ? 'ready' : 'running',
     restarts: task.restarts,
     loop: task.loop,

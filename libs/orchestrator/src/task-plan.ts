@@ -90,6 +90,8 @@ export interface ReconcileInput {
   /** Those that have to go because their node has more of the service than it may have. */
   readonly crowded?: ReadonlySet<string>;
   readonly node: (id: string) => Node | undefined;
+  /** Why a task must stop because of one of its volumes; see `evictionOf`. */
+  readonly eviction?: (task: Task) => TaskReason | undefined;
   /** What was found out in this look of nodes that have tasks of the service. */
   readonly judged?: Map<string, Unfit | 'fit'>;
   readonly nowMs: number;

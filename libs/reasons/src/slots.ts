@@ -15,7 +15,7 @@ function newestFirst(a: TaskFacts, b: TaskFacts): number {
 }
 
 /** Returns the key of the slot that a task belongs to. */
-export function slotKeyOf(task: TaskFacts): string {
+export function slotKeyOf(task: Pick<TaskFacts, 'slot' | 'nodeId' | 'id'>): string {
   return task.slot > 0 ? String(task.slot) : (task.nodeId ?? task.id);
 }
 

@@ -1,7 +1,13 @@
 import { SwarmError, assertNever, isSwarmError } from '@skep/kernel';
 import type { HistoryEntry, Task } from '@skep/model';
 
-import { type Entry, type SetAction, type StoreAction, type UnknownAction } from './entry.ts';
+import {
+  type Entry,
+  type MergeAction,
+  type SetAction,
+  type StoreAction,
+  type UnknownAction,
+} from './entry.ts';
 import { deepFreeze } from './freeze.ts';
 import { KIND_TITLES, type Kind, type ObjectOf } from './objects.ts';
 import { Overlay, assertWhen, outOfSequence, withFields } from './overlay.ts';
@@ -98,6 +104,9 @@ function applyAction(overlay: Overlay, action: StoreAction | UnknownAction): voi
     case 'set':
       applySet(overlay, action);
       return;
+    case 'merge':
+      applyMerge(overlay, action);
+      return;
     case 'status':
       overlay.setTaskStatus(action.id, action.s);
       return;
@@ -124,6 +133,13 @@ function applyAction(overlay: Overlay, action: StoreAction | UnknownAction): voi
 
 function versionOf(action: { readonly ver?: number }): { readonly version?: number } {
   return action.ver === undefined ? {} : { version: action.ver };
+}
+
+function applyMerge(overlay: Overlay, { k: kind, o: object, f: fields }: MergeAction): void {
+  const current: AnyObject | undefined = overlay.get(kind, object.id);
+  const values = object as unknown as Readonly<Record<string, unknown>>;
+  const changes = Object.fromEntries(fields.map((field) => [field, values[field]]));
+  overlay.put(kind, current === undefined ? object : deepFreeze(withFields(current, changes)));
 }
 
 function applySet(overlay: Overlay, action: SetAction): void {

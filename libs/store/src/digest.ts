@@ -1,7 +1,7 @@
 import { encodeCbor, sha256Hex } from '@skep/kernel';
 
 import type { StoreEvent } from './apply.ts';
-import { KINDS, isIgnorable, type Kind } from './objects.ts';
+import { KINDS, isIgnorable, isMerged, type Kind } from './objects.ts';
 import type { AnyObject, StoreState } from './state.ts';
 
 /**
@@ -10,7 +10,7 @@ import type { AnyObject, StoreState } from './state.ts';
  */
 const DIGEST_VERSION = 1;
 const DIGEST_VERSION_WITH_IGNORABLE = 2;
-const IGNORABLE_KINDS = KINDS.filter(isIgnorable);
+const IGNORABLE_KINDS = KINDS.filter((kind) => isIgnorable(kind) && !isMerged(kind));
 
 const MODULUS = 2 ** 48;
 
@@ -31,7 +31,7 @@ export class StateDigest {
   note(events: readonly StoreEvent[]): void {
     for (const { kind, id, old } of events) {
       const key = `${kind}/${id}`;
-      if (!this.#dirty.has(key)) {
+      if (!isMerged(kind) && !this.#dirty.has(key)) {
         this.#dirty.set(key, { kind, id, was: old });
       }
     }
@@ -42,7 +42,7 @@ export class StateDigest {
     this.#low = 0;
     this.#high = 0;
     this.#dirty = new Map();
-    for (const kind of KINDS) {
+    for (const kind of KINDS.filter((each) => !isMerged(each))) {
       for (const id of state.tables[kind].keys()) {
         this.#dirty.set(`${kind}/${id}`, { kind, id, was: undefined });
       }

@@ -63,14 +63,14 @@ describe('entries of other versions', () => {
   const wire = (action: object): Uint8Array => encodeCbor({ v: 1, id: 'e', atMs: 1, actions: [action] });
 
   test('an unknown action that is marked may be passed over', () => {
-    const applied = new Store().apply(wire({ op: 'put', k: 'volume', o: { id: 'v' }, ign: true }), 1);
+    const applied = new Store().apply(wire({ op: 'put', k: 'widget', o: { id: 'v' }, ign: true }), 1);
     expect(applied.error).toBeUndefined();
     expect(applied.events).toEqual([]);
   });
 
   test('an unknown action without the mark stops the manager', () => {
     const store = new Store();
-    expect(() => store.apply(wire({ op: 'put', k: 'volume', o: { id: 'v' } }), 1)).toThrow('upgrade it');
+    expect(() => store.apply(wire({ op: 'put', k: 'widget', o: { id: 'v' } }), 1)).toThrow('upgrade it');
     expect(store.logIndex).toBe(0);
   });
 

@@ -33,6 +33,14 @@ export interface SetAction {
   readonly when?: Readonly<Record<string, Scalar>>;
 }
 
+/** Adds an object, or copies the fields named in `f` to the one that exists. It has no conditions. */
+export interface MergeAction {
+  readonly op: 'merge';
+  readonly k: Kind;
+  readonly o: AnyObject;
+  readonly f: readonly string[];
+}
+
 /** Moves a task's status forward; does nothing when the task is gone or further already. */
 export interface StatusAction {
   readonly op: 'status';
@@ -67,7 +75,7 @@ export interface UnknownAction {
   readonly isIgnorable: boolean;
 }
 
-export type StoreAction = PutAction | SetAction | StatusAction | DeleteAction | TrimAction;
+export type StoreAction = PutAction | SetAction | MergeAction | StatusAction | DeleteAction | TrimAction;
 
 /** One proposal to Raft: applied wholly or not at all. */
 export interface Entry {
@@ -193,19 +201,27 @@ export function decodeEntry(bytes: Uint8Array): Entry {
 }
 
 function decodeAction(wire: Wire, shared: readonly unknown[]): StoreAction | UnknownAction {
-  const { op, k, id } = wire;
+  const { op, k } = wire;
   if (typeof op !== 'string' || typeof k !== 'string') {
     throw damaged('action has no operation or kind');
   }
   if (op === 'trim' && k === 'history' && typeof wire['upTo'] === 'number') {
     return { op, k, upTo: wire['upTo'] };
   }
-  if (!isKind(k) || !['put', 'set', 'status', 'del'].includes(op)) {
+  if (!isKind(k) || !['put', 'set', 'merge', 'status', 'del'].includes(op)) {
     return { op: 'unknown', k, name: op, isIgnorable: wire['ign'] === true };
   }
   if (op === 'put') {
     return { op, k, o: decodePut(wire, shared) };
   }
+  if (op === 'merge') {
+    return { op, k, o: decodePut(wire, shared), f: Array.isArray(wire['f']) ? (wire['f'] as string[]) : [] };
+  }
+  return decodeChange(wire, op, k);
+}
+
+function decodeChange(wire: Wire, op: string, k: Kind): StoreAction {
+  const { id } = wire;
   if (typeof id !== 'string') {
     throw damaged('action names no object');
   }

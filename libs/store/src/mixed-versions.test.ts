@@ -16,7 +16,7 @@ function newerEntry(id: string, isIgnorable: boolean): Uint8Array {
     id,
     atMs: 5,
     actions: [
-      { op: 'put', k: 'volume', o: { id: 'v1', spec: { name: 'data' } }, ...mark },
+      { op: 'put', k: 'widget', o: { id: 'v1', spec: { name: 'data' } }, ...mark },
       { op: 'resize', k: 'service', id: 's1', to: 7, ...mark },
     ],
   });
@@ -73,7 +73,7 @@ describe('old managers beside newer ones', () => {
   test("take a newer manager's snapshot without the tables that are marked, and no other", () => {
     const store = new Store();
     new StoreDriver(store).run((tx) => tx.create('service', aService('s1')));
-    const table = { t: 'table', k: 'volume', o: [{ id: 'v1' }] };
+    const table = { t: 'table', k: 'widget', o: [{ id: 'v1' }] };
     const restored = new Store();
     restored.restore(snapshotWith(store, { ...table, ign: true }));
     expect(restored.digest()).toBe(store.digest());
@@ -81,13 +81,20 @@ describe('old managers beside newer ones', () => {
     expect(restored.digest()).toBe(store.digest());
     expect(() => {
       restored.restore(snapshotWith(store, table));
-    }).toThrow(/volume.*upgrade it/);
+    }).toThrow(/widget.*upgrade it/);
     expect(restored.digest()).toBe(store.digest());
   });
 });
 
 test('kinds that managers before this one do not know are marked for them', () => {
-  expect(KINDS.filter(isIgnorable)).toEqual(['login', 'backupPlan', 'backup', 'upgrade']);
+  expect(KINDS.filter(isIgnorable)).toEqual([
+    'login',
+    'backupPlan',
+    'backup',
+    'upgrade',
+    'volume',
+    'volumeTransfer',
+  ]);
 });
 
 test('what managers before this one do not know is marked for them, and their digest is not compared', () => {
@@ -109,4 +116,41 @@ test('what managers before this one do not know is marked for them, and their di
   expect(restored.view().list('login')).toHaveLength(1);
   driver.commit(removed);
   expect(versionOf(store.digest())).toBe(versionOf(before));
+});
+
+describe('volume records', () => {
+  const volume = { id: 'n1/data', name: 'data', nodeId: 'n1', nodeName: 'one' };
+  const users = [{ service: 'db', slot: 1 }];
+  const stale = { reason: 'moved', sinceMs: 1 } as const;
+
+  test('never cause an entry to be rejected, which an older manager would apply', () => {
+    const store = new Store();
+    const driver = new StoreDriver(store);
+    const first = driver.plan((tx) => tx.create('volume', { ...volume, users }));
+    const second = driver.plan((tx) => tx.create('volume', { ...volume, stale }));
+    driver.commit(first);
+    driver.commit(second);
+    expect(store.view().get('volume', volume.id)).toMatchObject({ users, stale });
+
+    const change = driver.plan((tx) => {
+      tx.patch('volume', volume.id, { stale: undefined });
+      tx.create('service', aService('s1'));
+    });
+    driver.run((tx) => tx.remove('volume', volume.id));
+    driver.commit(change);
+    expect(store.view().count('service')).toBe(1);
+    expect(store.view().get('volume', volume.id)?.stale).toBeUndefined();
+    expect(decodeCbor(encodeEntry(change))).toMatchObject({
+      actions: [{ k: 'volume', ign: true }, { k: 'service' }],
+    });
+  });
+
+  test('do not make a manager that lacks them look diverged', () => {
+    const [complete, lacking] = [new Store(), new Store()];
+    const entry = new StoreDriver(complete).plan((tx) => tx.create('volume', volume));
+    complete.apply(encodeEntry(entry), 1);
+    lacking.apply(encodeEntry({ ...entry, actions: [] }), 1);
+    expect(complete.view().count('volume')).toBe(1);
+    expect(complete.digest()).toBe(lacking.digest());
+  });
 });

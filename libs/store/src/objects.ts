@@ -15,6 +15,8 @@ import type {
   Task,
   Upgrade,
   User,
+  Volume,
+  VolumeTransfer,
 } from '@skep/model';
 
 /** Every kind of stored object and its type. Append only: the names travel in log entries and snapshots. */
@@ -35,6 +37,8 @@ export interface ObjectOf {
   backup: BackupRecord;
   upgrade: Upgrade;
   attachment: Attachment;
+  volume: Volume;
+  volumeTransfer: VolumeTransfer;
 }
 
 export type Kind = keyof ObjectOf;
@@ -57,6 +61,8 @@ export const KINDS = [
   'backup',
   'upgrade',
   'attachment',
+  'volume',
+  'volumeTransfer',
 ] as const satisfies readonly Kind[];
 
 /**
@@ -65,8 +71,19 @@ export const KINDS = [
  */
 const IGNORABLE: ReadonlySet<string> = new Set<Kind>(['login', 'backupPlan', 'backup', 'upgrade']);
 
+/**
+ * Ignorable kinds whose objects change. They are written with the `merge` action, which cannot fail, so one entry can hold
+ * them and other objects. They are not part of the digest, because a manager that ran an earlier version lacks some of
+ * them until the leader writes them again.
+ */
+const MERGED: ReadonlySet<string> = new Set<Kind>(['volume', 'volumeTransfer']);
+
 export function isIgnorable(kind: string): boolean {
-  return IGNORABLE.has(kind);
+  return IGNORABLE.has(kind) || MERGED.has(kind);
+}
+
+export function isMerged(kind: string): boolean {
+  return MERGED.has(kind);
 }
 
 const KNOWN: ReadonlySet<string> = new Set(KINDS);
@@ -96,6 +113,8 @@ export const KIND_TITLES: Readonly<Record<Kind, string>> = {
   backup: 'backup',
   upgrade: 'upgrade',
   attachment: 'container',
+  volume: 'volume',
+  volumeTransfer: 'volume transfer',
 };
 
 /** Name of an object in messages; its id when it has none. */

@@ -1,7 +1,14 @@
 import { SwarmError, defined, isDeepEqual } from '@skep/kernel';
 import type { HistoryRecord, Task } from '@skep/model';
 
-import { ENTRY_CHANGES_MAX, type Entry, type SetAction, type StoreAction } from './entry.ts';
+import {
+  ENTRY_CHANGES_MAX,
+  type Entry,
+  type MergeAction,
+  type SetAction,
+  type StoreAction,
+} from './entry.ts';
+import { isMerged } from './objects.ts';
 import type { Overlay, Touch } from './overlay.ts';
 import type { AnyObject } from './state.ts';
 import type { Scalar } from './tx.ts';
@@ -20,8 +27,18 @@ const META_FIELDS: ReadonlySet<string> = new Set(['id', 'version', 'createdAtMs'
 /** Task fields that follow from its status. */
 const STATUS_FIELDS: ReadonlySet<string> = new Set(['status', 'startedAtMs', 'endedAtMs']);
 
-/** Order of actions in an entry: what gives up names and addresses comes before what takes them. */
-const OP_ORDER: Readonly<Record<StoreAction['op'], number>> = { del: 0, status: 1, set: 2, put: 3, trim: 4 };
+/**
+ * Order of actions in an entry: what gives up names and addresses comes before what takes them. A volume binding comes
+ * first, so that it is in the log before the task that depends on it, even when a plan takes several entries.
+ */
+const OP_ORDER: Readonly<Record<StoreAction['op'], number>> = {
+  merge: 0,
+  del: 1,
+  status: 2,
+  set: 3,
+  put: 4,
+  trim: 5,
+};
 
 /** The actions that make an overlay's changes. */
 export function compileActions(overlay: Overlay): StoreAction[] {
@@ -40,6 +57,12 @@ export function compileActions(overlay: Overlay): StoreAction[] {
 
 function compileTouch(touch: Touch, actions: StoreAction[]): void {
   const { kind, id, base, next, version } = touch;
+  if (isMerged(kind)) {
+    if (next !== base) {
+      actions.push(next === undefined ? { op: 'del', k: kind, id } : compileMerge(touch, next));
+    }
+    return;
+  }
   if (base === undefined) {
     if (next !== undefined) {
       actions.push({ op: 'put', k: kind, o: next });
@@ -58,6 +81,16 @@ function compileTouch(touch: Touch, actions: StoreAction[]): void {
   if (set !== undefined) {
     actions.push({ ...set, ...ver });
   }
+}
+
+/** Names only the changed fields, so writers of different fields do not overwrite each other. */
+function compileMerge({ kind, base }: Touch, next: AnyObject): MergeAction {
+  const before = (base ?? {}) as Readonly<Record<string, unknown>>;
+  const after = next as unknown as Readonly<Record<string, unknown>>;
+  const changed = [...new Set([...Object.keys(before), ...Object.keys(after)])].filter(
+    (field) => !META_FIELDS.has(field) && !isDeepEqual(before[field], after[field]),
+  );
+  return { op: 'merge', k: kind, o: next, f: changed };
 }
 
 function compileSet(touch: Touch, base: AnyObject, next: AnyObject): SetAction | undefined {

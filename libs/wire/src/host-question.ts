@@ -2,6 +2,8 @@ import { z } from 'zod';
 
 import { RegistryCredentials } from '@skep/model';
 
+import { VOLUME_REQUESTS, VOLUME_RESPONSES } from './volumes.ts';
+
 /** Agents of this session level and later answer questions about their host, and serve containers that are of no task. */
 export const HOST_SESSION_LEVEL = 6;
 
@@ -44,7 +46,13 @@ export const HostQuestion = z.discriminatedUnion('ask', [
     logins: z.array(RegistryCredentials).max(10),
   }),
   z.strictObject({ ask: z.literal('removeImage'), image: z.string().min(1).max(1024), force: z.boolean() }),
-  z.strictObject({ ask: z.literal('removeVolume'), volume: Name }),
+  z.strictObject({
+    ask: z.literal('removeVolume'),
+    volume: Name,
+    /** First remove the containers of ended tasks that mount it. Only for agents of `VOLUMES_SESSION_LEVEL`. */
+    withEndedTasks: z.boolean().optional(),
+  }),
+  ...VOLUME_REQUESTS,
 ]);
 export type HostQuestion = z.infer<typeof HostQuestion>;
 
@@ -125,6 +133,8 @@ export const HostVolume = z.object({
   isAnonymous: z.boolean(),
   /** Where its files are when they are not on the host itself, such as `nfs :/share`. */
   mountedFrom: z.string().optional(),
+  /** Identifies the data across moves. Agents before `VOLUMES_SESSION_LEVEL` do not report it. */
+  dataId: z.string().optional(),
   sizeBytes: z.number().optional(),
   measuredAtMs: z.number().optional(),
   usedBy: z.array(HostUser),
@@ -178,6 +188,7 @@ export const HOST_ANSWERS = {
   resolveImage: z.object({ digest: z.string() }),
   removeImage: z.object({ untagged: z.array(z.string()), deleted: z.array(z.string()) }),
   removeVolume: z.null(),
+  ...VOLUME_RESPONSES,
 } as const satisfies Record<HostQuestion['ask'], z.ZodType>;
 
 export type HostAnswer<A extends HostQuestion['ask']> = z.infer<(typeof HOST_ANSWERS)[A]>;

@@ -74,3 +74,13 @@ export {
   UpgradeAnswer,
   UpgradeQuestion,
 } from './upgrade.ts';
+export {
+  BackupHooks,
+  NodeVolume,
+  VOLUMES_SESSION_LEVEL,
+  VOLUME_REPORT_MAX,
+  VolumeReport,
+  type VolumeRequest,
+  type VolumeStreamOpen,
+} from './volumes.ts';
+export { CHUNK_BYTES, type SnapshotSummary, type TreeEntry, type TreeRecord } from './tree-records.ts';

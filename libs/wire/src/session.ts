@@ -7,6 +7,7 @@ import { HostQuestion } from './host-question.ts';
 import { ImageReport } from './images.ts';
 import { ShellEnded, ShellPlace, ShellWish } from './kept-shell.ts';
 import { UsageReport } from './usage.ts';
+import { VOLUME_STREAMS, VolumeReport } from './volumes.ts';
 
 /** Version of this protocol. A manager refuses agents whose major version it does not know. */
 export const SESSION_PROTOCOL_VERSION = 1;
@@ -61,6 +62,7 @@ export const HostStreamOpen = z.discriminatedUnion('kind', [
   }),
   /** Makes or replaces a file of a volume, once all of it has come. */
   z.strictObject({ kind: z.literal('writeFile'), volume: z.string(), path: z.string().max(4096) }),
+  ...VOLUME_STREAMS,
 ]);
 export type HostStreamOpen = z.infer<typeof HostStreamOpen>;
 
@@ -159,6 +161,7 @@ export const AgentMessage = z.discriminatedUnion('t', [
   /** Sent only when `measure` has asked for it: managers of the first version do not know it. */
   UsageReport,
   ImageReport,
+  VolumeReport,
   ShellEnded,
   StreamPart,
 ]);

@@ -1,5 +1,6 @@
 import { resolveNode, type ReadTx } from '@skep/controlplane';
 import type { Node, Task } from '@skep/model';
+import { slotKeyOf } from '@skep/reasons';
 
 /** A node by id, name or host name; `self` is the node that answers. @throws SwarmError `not_found`. */
 export function findNode(tx: ReadTx, ref: string, selfId: string): Node {
@@ -14,5 +15,5 @@ export function nodeName(node: Node): string {
 
 /** `web.3`; tasks of global services carry the node. */
 export function taskName(task: Task): string {
-  return `${task.serviceName}.${task.slot > 0 ? String(task.slot) : (task.nodeId ?? task.id)}`;
+  return `${task.serviceName}.${slotKeyOf(task)}`;
 }

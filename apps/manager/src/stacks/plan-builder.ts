@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 
 import type { FieldChange, FieldProblem, Plan, PlanAction } from '@skep/contract';
-import { NodeSet, forecastTasks, type StackChange, type WriteTx } from '@skep/controlplane';
+import { NodeSet, VolumeIndex, forecastTasks, type StackChange, type WriteTx } from '@skep/controlplane';
 import { defined } from '@skep/kernel';
 import type { Config, Network, Secret, Service, ServiceSpec } from '@skep/model';
 
@@ -76,13 +76,13 @@ type TaskImpact = Pick<PlanAction, 'tasksStarted' | 'tasksRestarted' | 'tasksSto
 
 const NO_TASKS: TaskImpact = { tasksStarted: 0, tasksRestarted: 0, tasksStopped: 0 };
 
-/** What is free on the nodes, for all services of one plan: each takes its room before the next. */
-const nodeSets = new WeakMap<WriteTx, NodeSet>();
+/** What is free on the nodes and where volumes are, for all services of one plan: each is placed before the next. */
+const placements = new WeakMap<WriteTx, { readonly nodes: NodeSet; readonly index: VolumeIndex }>();
 
 function taskImpact(tx: WriteTx, before: Service | undefined, after: Service | undefined): TaskImpact {
-  const nodes = nodeSets.get(tx) ?? NodeSet.fromStore(tx);
-  nodeSets.set(tx, nodes);
-  const { started, restarted, stopped, waiting } = forecastTasks(tx, before, after, nodes);
+  const placement = placements.get(tx) ?? { nodes: NodeSet.fromStore(tx), index: new VolumeIndex(tx) };
+  placements.set(tx, placement);
+  const { started, restarted, stopped, waiting } = forecastTasks(tx, before, after, placement);
   return defined({
     tasksStarted: started,
     tasksRestarted: restarted,

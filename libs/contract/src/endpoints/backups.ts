@@ -12,7 +12,7 @@ import {
 } from '@skep/model';
 
 import { endpoint } from '../endpoint.ts';
-import { Removed, changed, page } from '../query.ts';
+import { QueryFlag, Ref, Removed, changed, page } from '../query.ts';
 
 /** When and where the cluster backs itself up. Nobody reads the passphrase, nor the secret key of the storage. */
 export const BackupScheduleView = z.strictObject({
@@ -20,10 +20,32 @@ export const BackupScheduleView = z.strictObject({
   timing: BackupTiming,
   keep: BackupKeep,
   volumes: BackupVolumes.optional(),
+  images: z.boolean().optional(),
   setAtMs: z.int(),
   nextAtMs: z.int(),
 });
 export type BackupScheduleView = z.infer<typeof BackupScheduleView>;
+
+/** Work on backups. The leader runs one job at a time and keeps the last ones in memory. */
+export const BackupJobView = z.object({
+  id: z.string(),
+  type: z.enum(['backup', 'check', 'restore-images']),
+  state: z.enum(['queued', 'running', 'completed', 'failed']),
+  /** The volume (`node/name`) or image in progress. */
+  current: z.string().optional(),
+  /** Bytes processed so far. */
+  bytes: z.number(),
+  /** The backup that a completed job made or read. It can still lack volumes, each with its `error`. */
+  backup: BackupRecord.optional(),
+  error: z.object({ code: z.string(), message: z.string() }).optional(),
+});
+export type BackupJobView = z.infer<typeof BackupJobView>;
+
+/** Absent: the newest backup, and the passphrase of the schedule. */
+const backupChoice = {
+  name: z.string().min(1).max(256).optional(),
+  passphrase: z.string().min(1).max(1024).optional(),
+};
 
 export const backupEndpoints = {
   getBackupSchedule: endpoint({
@@ -48,6 +70,8 @@ export const backupEndpoints = {
       passphrase: BackupPassphrase.optional(),
       /** Absent: backups hold the state of the cluster alone. */
       volumes: BackupVolumes.optional(),
+      /** Include the images that services need and no registry holds. */
+      images: z.boolean().optional(),
     }),
     response: changed(BackupScheduleView),
     example: {
@@ -88,14 +112,46 @@ export const backupEndpoints = {
     tag: 'cluster',
     summary: 'Restore drill: fetch a backup, open it, load it aside, and tell what is in it',
     access: 'cluster.backup',
-    body: z.strictObject({
-      /** Absent: the newest. */
-      name: z.string().min(1).max(256).optional(),
-      /** Absent: that of the schedule. */
-      passphrase: z.string().min(1).max(1024).optional(),
-    }),
+    body: z.strictObject(backupChoice),
     response: z.strictObject({ item: BackupRecord }),
     example: { name: 'skep-2hq5xk0v4m1n-20261129T033000Z.backup' },
+  }),
+  startBackupJob: endpoint({
+    method: 'POST',
+    path: '/cluster/backup-jobs',
+    tag: 'cluster',
+    summary: 'Start a backup, a check of a backup, or a restore of its images, and return the job at once',
+    access: 'cluster.backup',
+    status: 201,
+    body: z.discriminatedUnion('type', [
+      z.strictObject({ type: z.literal('backup') }),
+      z.strictObject({ type: z.literal('check'), ...backupChoice }),
+      /** Without `node`, the leader's node loads them. Other nodes get them from there. */
+      z.strictObject({ type: z.literal('restore-images'), ...backupChoice, node: Ref.optional() }),
+    ]),
+    response: z.object({ item: BackupJobView }),
+    example: { type: 'backup' },
+  }),
+  getBackupJob: endpoint({
+    method: 'GET',
+    path: '/cluster/backup-jobs/:job',
+    tag: 'cluster',
+    summary: 'Progress and result of a backup job. A change of leader ends the job, which is then not found',
+    access: 'cluster.backup',
+    isAtLeader: true,
+    params: z.strictObject({ job: Ref }),
+    response: z.object({ item: BackupJobView }),
+  }),
+  removeBackup: endpoint({
+    method: 'DELETE',
+    path: '/cluster/backups/:backup',
+    tag: 'cluster',
+    summary:
+      'Delete a backup. Requires `force` if it is the newest good backup or has the newest copy of a volume',
+    access: 'cluster.backup',
+    params: z.strictObject({ backup: Ref }),
+    query: z.strictObject({ force: QueryFlag.optional() }),
+    response: Removed,
   }),
   restoreVolume: endpoint({
     method: 'POST',
@@ -126,7 +182,7 @@ export const backupEndpoints = {
       backup: z.string(),
       node: z.string(),
       volume: z.string(),
-      /** Of the tar, so far. */
+      /** Restored so far. */
       sizeBytes: z.int(),
     }),
     example: { volume: 'data', node: 'worker-2' },

@@ -23,7 +23,7 @@ export const clusterEndpoints = {
     method: 'PATCH',
     path: '/cluster',
     tag: 'cluster',
-    summary: 'Change cluster settings (merge patch of spec, and deployerRights)',
+    summary: 'Change cluster settings (merge patch of spec, deployerRights and volumeFailover)',
     access: 'cluster.write',
     query: z.strictObject({ version: Version.optional() }),
     body: MergePatch,

@@ -62,7 +62,7 @@ export const volumeEndpoints = {
     method: 'DELETE',
     path: '/volumes/:volume',
     tag: 'volumes',
-    summary: 'Remove a volume and all that is in it; refused while a container has it',
+    summary: 'Remove a volume and all that is in it; fails while a container other than an ended task has it',
     access: 'volume.write',
     params,
     query: OnNode,

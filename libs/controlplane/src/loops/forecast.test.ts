@@ -63,7 +63,7 @@ test.each<[name: string, present: Present, wanted: Wanted, waiting: number]>([
   const update = (tx: WriteTx) => {
     const before = tx.get('service', id);
     const after = updateService(tx, { service: id, spec: specOf(wanted, 'web:2') });
-    return forecastTasks(tx, before, after, NodeSet.fromStore(tx));
+    return forecastTasks(tx, before, after, { nodes: NodeSet.fromStore(tx) });
   };
   const forecast = cluster.run(update);
   cluster.pass(60_000);

@@ -2,6 +2,7 @@ import type { Task } from '@skep/model';
 import {
   allocateService,
   applyTaskPlan,
+  evictionOf,
   growService,
   isSettled,
   reapService,
@@ -10,13 +11,14 @@ import {
   reconcileService,
   removeEmptied,
   waitsFor,
+  type VolumeIndex,
 } from '@skep/orchestrator';
 import type { WriteTx } from '@skep/store';
 
 import type { TurnContext } from './turn.ts';
 import { ROLLOUT_PLACE, placeKey } from './work-list.ts';
 
-export type ServiceContext = TurnContext & { readonly created: Task[] };
+export type ServiceContext = TurnContext & { readonly created: Task[]; readonly volumes: VolumeIndex };
 
 /** Reconciles one service; true when it wants another turn at once. */
 export function turnService(tx: WriteTx, serviceId: string, context: ServiceContext): boolean {
@@ -36,6 +38,7 @@ export function turnService(tx: WriteTx, serviceId: string, context: ServiceCont
     service,
     tasks,
     heldBy: waitsFor(tx, service, tasks),
+    eviction: (task) => evictionOf(context.volumes, service, task),
     node: (id) => tx.get('node', id),
     nodes: () => tx.list('node'),
     nowMs: tx.nowMs,
@@ -104,6 +107,7 @@ export function turnPlaces(
     {
       service,
       tasksOf: (slot) => tx.tasksBySlot(serviceId, slot),
+      eviction: (task) => evictionOf(context.volumes, service, task),
       node: (id) => tx.get('node', id),
       nowMs: tx.nowMs,
       createMax: context.createMax,

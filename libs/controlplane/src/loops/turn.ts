@@ -1,5 +1,7 @@
 import type { Task } from '@skep/model';
 import {
+  VolumeIndex,
+  adoptTasks,
   allocateNetwork,
   allocateTask,
   groupTasks,
@@ -46,18 +48,24 @@ export interface TurnResult {
  */
 export function runTurn(tx: WriteTx, context: TurnContext): TurnResult {
   const { work } = context;
+  if (work.isAdoptionDue) {
+    work.isAdoptionDue = false;
+    adoptTasks(tx);
+  }
   allocateNetworks(tx, context);
   const created: Task[] = [];
+  const volumes = new VolumeIndex(tx);
+  const shared = { ...context, created, volumes };
   const unfinished: string[] = [];
   const look = (serviceId: string): void => {
-    if (created.length >= context.createMax || turnService(tx, serviceId, { ...context, created })) {
+    if (created.length >= context.createMax || turnService(tx, serviceId, shared)) {
       unfinished.push(serviceId);
     }
   };
-  const leftPlaces = lookAtPlaces(tx, { ...context, created }, look);
+  const leftPlaces = lookAtPlaces(tx, shared, look);
   work.services.forEach(look);
-  growServices(tx, { ...context, created });
-  const unplacedCount = placeTasks(tx, tasksToPlace(tx, created, work), context);
+  growServices(tx, shared);
+  const unplacedCount = placeTasks(tx, tasksToPlace(tx, created, work), shared);
   releaseNetworks(tx);
   return { unfinished, leftPlaces, unplacedCount };
 }
@@ -128,7 +136,7 @@ function tasksToPlace(tx: ReadTx, created: readonly Task[], work: WorkList): Tas
 }
 
 /** Answers how many tasks were left without address or node. */
-function placeTasks(tx: WriteTx, tasks: readonly Task[], { work, picker }: TurnContext): number {
+function placeTasks(tx: WriteTx, tasks: readonly Task[], { work, picker, volumes }: ServiceContext): number {
   const ready: Task[] = [];
   let left = Math.max(0, tasks.length - TURN_PLACE_MAX);
   for (const { id } of tasks.slice(0, TURN_PLACE_MAX)) {
@@ -144,7 +152,7 @@ function placeTasks(tx: WriteTx, tasks: readonly Task[], { work, picker }: TurnC
     }
   }
   for (const group of groupTasks(tx, ready)) {
-    left += scheduleTasks(tx, work.nodes, group);
+    left += scheduleTasks(tx, work.nodes, group, volumes);
   }
   return left;
 }

@@ -1,6 +1,20 @@
 import { isDeepEqual } from '@skep/kernel';
-import { isTerminalState, type Node, type Service, type Task } from '@skep/model';
-import { NodeSet, isWanted, type Growth, type RolloutBook, type TaskPlan } from '@skep/orchestrator';
+import {
+  isTerminalState,
+  type Node,
+  type Service,
+  type Task,
+  type Volume,
+  type VolumeTransfer,
+} from '@skep/model';
+import {
+  NodeSet,
+  heldNodeOf,
+  isWanted,
+  type Growth,
+  type RolloutBook,
+  type TaskPlan,
+} from '@skep/orchestrator';
 import type { ReadTx, StoreEvent } from '@skep/store';
 
 /** A task that still needs addresses or a node. */
@@ -75,6 +89,8 @@ export class WorkList {
   /** Something changed that may help tasks that wait. */
   isRetryDue = false;
   hasNewNetworks = false;
+  /** Tasks may run without a binding to their volumes; see `adoptTasks`. */
+  isAdoptionDue = false;
 
   get hasServices(): boolean {
     return this.services.size > 0 || this.places.size > 0 || this.growth.size > 0;
@@ -104,6 +120,7 @@ export class WorkList {
     }
     this.isRetryDue = true;
     this.hasNewNetworks = true;
+    this.isAdoptionDue = true;
   }
 
   /** Takes the changes of one applied entry. */
@@ -125,6 +142,13 @@ export class WorkList {
           break;
         case 'cluster':
           tx.list('service').forEach(({ id }) => this.services.add(id));
+          this.isRetryDue = true;
+          break;
+        case 'volume':
+          this.#noteVolume(tx, event.old, event.new);
+          break;
+        case 'volumeTransfer':
+          this.#noteTransfer(tx, event.new);
           break;
         default:
           break;
@@ -232,6 +256,20 @@ export class WorkList {
     this.isRetryDue = true;
     this.noteNodeTasks(tx, id);
     this.#onAllNodes.forEach((serviceId) => this.services.add(serviceId));
+  }
+
+  #noteVolume(tx: ReadTx, before: Volume | undefined, after: Volume | undefined): void {
+    this.isRetryDue = true;
+    if (after?.stale !== undefined && before?.stale === undefined) {
+      this.noteNodeTasks(tx, after.nodeId);
+    }
+  }
+
+  #noteTransfer(tx: ReadTx, transfer: VolumeTransfer | undefined): void {
+    this.isRetryDue = true;
+    if (transfer?.phase === 'stopping') {
+      this.noteNodeTasks(tx, heldNodeOf(transfer));
+    }
   }
 
   #noteNetwork(tx: ReadTx, id: string): void {

@@ -6,7 +6,7 @@ import { rangesOf } from '../allocator/host-ranges.ts';
 import { chooseSubnets } from '../allocator/ipam.ts';
 import { chooseVni } from '../allocator/vni.ts';
 import { assertVersion, invalidField, type ControlEnv } from './env.ts';
-import { assertManagerLevel } from './manager-level.ts';
+import { VOLUMES_LEVEL, assertManagerLevel } from './manager-level.ts';
 
 /** Managers below it let every deployer do what they could do before. */
 const RIGHTS_LEVEL = 4;
@@ -57,6 +57,8 @@ export interface UpdateClusterInput {
   readonly spec: ClusterSpec;
   /** Absent: they stay as they are. */
   readonly deployerRights?: readonly HostRight[] | undefined;
+  /** Absent: it stays as it is. */
+  readonly volumeFailover?: boolean | undefined;
   readonly version?: number;
 }
 
@@ -70,7 +72,16 @@ export function updateCluster(tx: WriteTx, input: UpdateClusterInput): Cluster {
   if (input.spec.raft.electionTick <= input.spec.raft.heartbeatTick) {
     throw invalidField('raft.electionTick', 'election tick must be greater than heartbeat tick');
   }
-  const changed = { ...cluster, changedFrom: cluster.version, spec: input.spec };
+  const { volumeFailover } = input;
+  if (volumeFailover === false && cluster.volumeFailover !== false) {
+    assertManagerLevel(tx, VOLUMES_LEVEL, 'volumes without failover');
+  }
+  const changed = {
+    ...cluster,
+    changedFrom: cluster.version,
+    spec: input.spec,
+    ...(volumeFailover === undefined ? {} : { volumeFailover }),
+  };
   if (input.deployerRights === undefined) {
     return tx.update('cluster', changed);
   }

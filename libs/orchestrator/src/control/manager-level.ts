@@ -9,14 +9,18 @@ import type { ReadTx } from '@skep/store';
  * 4: rights of deployers on the hosts.
  * 5: stacks that follow git.
  * 6: containers on cluster networks that are no tasks.
+ * 7: volume bindings and transfers.
  */
-export const MANAGER_LEVEL = 6;
+export const MANAGER_LEVEL = 7;
 
 /** From this level on managers know the addresses that a service may ask for. */
 export const ADDRESSES_LEVEL = 3;
 
 /** From this level on managers know containers that are no tasks, and their addresses. */
 export const ATTACHMENTS_LEVEL = 6;
+
+/** From this level on managers keep tasks with their volumes. */
+export const VOLUMES_LEVEL = 7;
 
 /** Names of the managers below a level; none when the whole cluster has it. */
 function managersBelow(tx: ReadTx, level: number): string[] {

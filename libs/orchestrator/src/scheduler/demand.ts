@@ -34,6 +34,8 @@ export interface Demand {
   readonly maxReplicasPerNode: number;
   readonly volumeDrivers: readonly string[];
   readonly logDriver: string | undefined;
+  /** Limits the search to some nodes; the others do not appear in the explanation. */
+  readonly among?: (nodeId: string) => boolean;
   /** Node attributes to spread over, outermost first. */
   readonly spread: readonly string[];
 }

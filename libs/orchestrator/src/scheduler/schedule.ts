@@ -34,7 +34,7 @@ export function scheduleGroup(
   const pipeline = new Pipeline(nodes.withAddressHolders(demand));
   const candidates: NodeInfo[] = [];
   for (const info of nodes.all()) {
-    if (pipeline.accept(info)) {
+    if (demand.among?.(info.id) !== false && pipeline.accept(info)) {
       candidates.push(info);
     }
   }

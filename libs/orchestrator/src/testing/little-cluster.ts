@@ -8,6 +8,8 @@ import { groupTasks, scheduleTasks } from '../schedule-tasks.ts';
 import { NodeSet } from '../scheduler/node-set.ts';
 import { isAlive, isWanted } from '../slot.ts';
 import { waitsFor } from '../start-order.ts';
+import { evictionOf } from '../volumes/holds.ts';
+import { VolumeIndex } from '../volumes/volume-index.ts';
 import { TestStore } from './test-store.ts';
 
 const ROUNDS = 60;
@@ -53,6 +55,7 @@ export class LittleCluster extends TestStore {
         service,
         tasks,
         heldBy: waitsFor(tx, service, tasks),
+        eviction: (task) => evictionOf(new VolumeIndex(tx), service, task),
         node: (id) => tx.get('node', id),
         nodes: () => tx.list('node'),
         nowMs: tx.nowMs,

@@ -18,11 +18,15 @@ import { CONTROL_PLANE, RANDOM_BYTES } from '../../tokens.ts';
 import { toClusterView } from '../views.ts';
 import { RaftReporter } from './raft-reporter.ts';
 
-/** The setting that is not part of the spec. */
-const DeployerRights = Cluster.pick({ deployerRights: true });
+/** The settings that are not part of the spec. */
+const ExtraSettings = Cluster.pick({ deployerRights: true, volumeFailover: true });
 
-function settingsOf({ spec, deployerRights }: Pick<Cluster, 'spec' | 'deployerRights'>): unknown {
-  return { ...spec, deployerRights };
+function settingsOf({
+  spec,
+  deployerRights,
+  volumeFailover,
+}: Pick<Cluster, 'spec' | 'deployerRights' | 'volumeFailover'>): unknown {
+  return { ...spec, deployerRights, volumeFailover };
 }
 
 @Controller()
@@ -45,8 +49,8 @@ export class ClusterController {
     @Input() { query, body }: RequestOf<'patchCluster'>,
     @From() caller: Caller,
   ): Promise<ResponseOf<'patchCluster'>> {
-    const { deployerRights: given, ...patch } = body;
-    const { deployerRights } = validateValue(DeployerRights, { deployerRights: given });
+    const { deployerRights, volumeFailover, ...patch } = body;
+    const extra = validateValue(ExtraSettings, { deployerRights, volumeFailover });
     const before = settingsOf(this.get());
     const { rev } = await this.writer.write<Cluster>(
       caller,
@@ -57,7 +61,7 @@ export class ClusterController {
       },
       (tx) => {
         const spec = validateValue(ClusterSpec, mergePatch(theCluster(tx).spec, patch));
-        const cluster = updateCluster(tx, { spec, deployerRights, ...versionOf(query) });
+        const cluster = updateCluster(tx, { spec, ...extra, ...versionOf(query) });
         return settleUnlockKey(tx, cluster, this.randomBytes);
       },
     );

@@ -1,0 +1,86 @@
+import { z } from 'zod';
+
+import { StaleVolume, VolumeStorage } from '@skep/model';
+
+import { endpoint } from '../endpoint.ts';
+import { onNode } from '../host-lists.ts';
+import { QueryList, Ref, Removed, changed } from '../query.ts';
+
+/** The name of a volume, or the absolute path of a data directory. */
+const VolumeName = z.string().min(1).max(4096);
+
+/** One copy of a named volume or data directory, as the replicated store knows it. The node may be down or removed. */
+export const VolumePlacementView = z.object({
+  name: z.string(),
+  type: z.enum(['volume', 'directory']),
+  ...onNode,
+  nodeState: z.enum(['ready', 'paused', 'drained', 'down', 'removed']),
+  storage: VolumeStorage,
+  /**
+   * `bound`: slots of services return to it. `unused`: no existing service is bound to it. `stale`: no task may use it.
+   * `lost`: bound, but its node is down or removed.
+   */
+  state: z.enum(['bound', 'unused', 'stale', 'lost']),
+  stale: StaleVolume.optional(),
+  /** Absent until the node has reported the copy. */
+  hasData: z.boolean().optional(),
+  /** `serviceId` is absent for a service that was removed. A service of the same name takes the binding over. */
+  users: z.array(z.object({ service: z.string(), slot: z.int(), serviceId: z.string().optional() })),
+  /** The active move or restore that involves it. */
+  transferId: z.string().optional(),
+  /** The newest backup that has it. */
+  lastBackup: z.object({ name: z.string(), atMs: z.int() }).optional(),
+});
+export type VolumePlacementView = z.infer<typeof VolumePlacementView>;
+
+export const volumePlacementEndpoints = {
+  listVolumePlacements: endpoint({
+    method: 'GET',
+    path: '/volume-placements',
+    tag: 'volumes',
+    summary: 'Which nodes hold each named volume and data directory, and which services are bound to them',
+    access: 'node.read',
+    /** Exact names of volumes; ids or names of nodes and services. */
+    query: z.strictObject({
+      volume: QueryList.optional(),
+      node: QueryList.optional(),
+      service: QueryList.optional(),
+    }),
+    response: z.object({
+      items: z.array(VolumePlacementView),
+      rev: z.int(),
+      /** Whether tasks start without their data when its node is unavailable; see `volumeFailover` of the cluster. */
+      isFailoverEnabled: z.boolean(),
+      /** Set while a restored cluster waits for its volumes. */
+      recoverySinceMs: z.int().optional(),
+    }),
+  }),
+  useVolume: endpoint({
+    method: 'PUT',
+    path: '/volume-placements',
+    tag: 'volumes',
+    summary: 'Bind services to the copy of a volume on a node. No data is copied or deleted',
+    access: 'volume.write',
+    body: z.strictObject({
+      volume: VolumeName,
+      node: Ref,
+      /** Absent: every service that mounts it. */
+      service: Ref.optional(),
+      /** Required when the slots of the service are bound to different copies. */
+      slot: z.int().positive().optional(),
+      /** Accept that the node has no copy, so that the tasks start with an empty one. */
+      allowEmpty: z.boolean().optional(),
+    }),
+    response: changed(VolumePlacementView),
+    example: { volume: 'shop_pgdata', node: 'worker-2' },
+  }),
+  forgetVolume: endpoint({
+    method: 'DELETE',
+    path: '/volume-placements',
+    tag: 'volumes',
+    summary: 'Forget a data directory, or a volume on a node that is down or removed. No file is deleted',
+    access: 'volume.write',
+    query: z.strictObject({ volume: VolumeName, node: Ref }),
+    response: Removed,
+  }),
+};

@@ -1,0 +1,170 @@
+import { z } from 'zod';
+
+import { TransferPhase } from '@skep/model';
+
+import { endpoint } from '../endpoint.ts';
+import { onNode } from '../host-lists.ts';
+import { Ref, Removed, changed, page } from '../query.ts';
+
+/** A move of volumes to another node, or their restore from a backup. It continues after a change of leader. */
+export const VolumeTransferView = z.object({
+  id: z.string(),
+  type: z.enum(['move', 'restore']),
+  /** The requested volume, and those that must stay on one node with it. */
+  volumes: z.array(z.string()),
+  /** The source of a move, or the lost node that a restore replaces. */
+  from: z.object(onNode).optional(),
+  to: z.object(onNode),
+  backup: z.string().optional(),
+  /** The services that stop briefly and start on the target. */
+  services: z.array(z.string()),
+  phase: TransferPhase,
+  isCancelRequested: z.boolean().optional(),
+  /** Copied since the current leader took over, and the expected total. */
+  bytes: z.number(),
+  totalBytes: z.number().optional(),
+  /** Why it failed. In an active phase: why the last attempt is being retried. */
+  error: z.string().optional(),
+  createdAtMs: z.int(),
+  stoppedAtMs: z.int().optional(),
+  endedAtMs: z.int().optional(),
+});
+export type VolumeTransferView = z.infer<typeof VolumeTransferView>;
+
+/** A volume that a request for many volumes could not include. */
+export const SkippedVolume = z.object({ volume: z.string(), ...onNode, reason: z.string() });
+export type SkippedVolume = z.infer<typeof SkippedVolume>;
+
+const Started = z.object({
+  rev: z.int(),
+  items: z.array(VolumeTransferView),
+  skipped: z.array(SkippedVolume),
+  warnings: z.array(z.string()),
+});
+
+const params = z.strictObject({ transfer: Ref });
+const volume = z.string().min(1).max(4096);
+/** Absent: the passphrase of the schedule. */
+const passphrase = z.string().min(1).max(1024).optional();
+
+export const volumeTransferEndpoints = {
+  listVolumeTransfers: endpoint({
+    method: 'GET',
+    path: '/volume-transfers',
+    tag: 'volumes',
+    summary: 'Active moves and restores of volumes, and those that ended in the last day, newest first',
+    access: 'node.read',
+    isAtLeader: true,
+    response: page(VolumeTransferView),
+  }),
+  getVolumeTransfer: endpoint({
+    method: 'GET',
+    path: '/volume-transfers/:transfer',
+    tag: 'volumes',
+    summary: 'Phase and progress of a move or restore',
+    access: 'node.read',
+    isAtLeader: true,
+    params,
+    response: z.object({ item: VolumeTransferView }),
+  }),
+  moveVolume: endpoint({
+    method: 'POST',
+    path: '/volume-transfers',
+    tag: 'volumes',
+    summary:
+      'Start to move a volume and its services to another node. The same request returns the active move',
+    access: 'volume.write',
+    status: 201,
+    body: z.strictObject({
+      volume,
+      /** Required when several nodes have a current copy. */
+      from: Ref.optional(),
+      /** Absent: the scheduler chooses. */
+      to: Ref.optional(),
+      /** Overwrite a copy on the target that no service is bound to. */
+      replace: z.boolean().optional(),
+    }),
+    response: changed(VolumeTransferView),
+    example: { volume: 'shop_pgdata', to: 'worker-2' },
+  }),
+  moveNodeVolumes: endpoint({
+    method: 'POST',
+    path: '/nodes/:node/move-volumes',
+    tag: 'volumes',
+    summary: 'Start to move every volume of a node that a replicated service or job is bound to',
+    access: 'volume.write',
+    params: z.strictObject({ node: Ref }),
+    body: z.strictObject({
+      to: Ref.optional(),
+      replace: z.boolean().optional(),
+      /** Drain the node when all moves have completed. Nothing starts if a volume cannot be moved. */
+      drain: z.boolean().optional(),
+    }),
+    response: Started,
+    example: { drain: true },
+  }),
+  startVolumeRestore: endpoint({
+    method: 'POST',
+    path: '/volume-transfers/restore',
+    tag: 'volumes',
+    summary:
+      'Start to restore a volume from a backup. If its node is down or removed, its services follow it',
+    access: 'cluster.backup',
+    status: 201,
+    body: z.strictObject({
+      volume,
+      /** The node that it was on. Required when several nodes had a volume of this name. */
+      node: Ref.optional(),
+      /** Absent: the newest backup that has it. */
+      backup: Ref.optional(),
+      /** Absent: its node if that is ready, then a ready node of the same name, then the scheduler's choice. */
+      toNode: Ref.optional(),
+      /** Restore under another name. No service is affected. */
+      toVolume: z
+        .string()
+        .max(255)
+        .regex(/^[a-zA-Z0-9][a-zA-Z0-9_.-]+$/, 'must be a name for a volume')
+        .optional(),
+      /** Overwrite a volume that has data. Its services stop for the switch. */
+      replace: z.boolean().optional(),
+      passphrase,
+    }),
+    response: changed(VolumeTransferView),
+    example: { volume: 'shop_pgdata', toNode: 'worker-2' },
+  }),
+  cancelVolumeTransfer: endpoint({
+    method: 'POST',
+    path: '/volume-transfers/:transfer/cancel',
+    tag: 'volumes',
+    summary: 'Cancel a move or restore. Services stay where they were',
+    access: 'volume.write',
+    params,
+    response: changed(VolumeTransferView),
+  }),
+  recoverVolumes: endpoint({
+    method: 'POST',
+    path: '/cluster/recovery',
+    tag: 'cluster',
+    summary: 'Start to restore every lost volume from its newest backup, and move its services to it',
+    access: 'cluster.backup',
+    body: z.strictObject({
+      /** Only the volumes of this lost node. */
+      node: Ref.optional(),
+      /** Absent: a ready node with the name of the lost one, or else the scheduler's choice. */
+      to: Ref.optional(),
+      /** Return what would be started, and change nothing. */
+      dryRun: z.boolean().optional(),
+      passphrase,
+    }),
+    response: Started,
+    example: { node: 'worker-3', to: 'worker-2' },
+  }),
+  endRecovery: endpoint({
+    method: 'DELETE',
+    path: '/cluster/recovery',
+    tag: 'cluster',
+    summary: 'Resume scheduled backups after a restore of the cluster, although some volumes are still lost',
+    access: 'cluster.backup',
+    response: Removed,
+  }),
+};

@@ -1,0 +1,112 @@
+import { z } from 'zod';
+
+import { objectMetaShape } from './meta.ts';
+
+/**
+ * Where the files of a volume are. `local`: in the node's data directory. `device`: on a disk or host path of the node.
+ * `network`: on a server that every node can mount. `disposable`: nowhere that matters.
+ */
+export const VolumeStorage = z.enum(['local', 'device', 'network', 'disposable']);
+export type VolumeStorage = z.infer<typeof VolumeStorage>;
+
+/** What a node reports about one of its volumes. */
+export const ObservedVolume = z.strictObject({
+  storage: VolumeStorage,
+  /** Identifies the copy. Two nodes report the same value only when they see the same files. */
+  copyId: z.string().max(128),
+  hasData: z.boolean(),
+  /** See `volumeOptionsDigest`; absent without driver options. The options themselves can hold a password. */
+  optionsDigest: z.string().max(64).optional(),
+});
+export type ObservedVolume = z.infer<typeof ObservedVolume>;
+
+/** A slot that is bound to a copy. It names the service, so the binding outlives the service object. */
+export const VolumeUser = z.strictObject({
+  service: z.string(),
+  /** 0 for a global service. */
+  slot: z.int().nonnegative(),
+});
+export type VolumeUser = z.infer<typeof VolumeUser>;
+
+/** Why no task may use a copy. */
+export const StaleVolume = z.strictObject({
+  /** `moved` and `replaced`: another copy took over. `incomplete`: the target of a move that did not finish. */
+  reason: z.enum(['moved', 'replaced', 'incomplete']),
+  sinceMs: z.int(),
+});
+export type StaleVolume = z.infer<typeof StaleVolume>;
+
+/**
+ * One copy of a named volume or data directory, on one node. The record outlives its services and its node. It is removed
+ * when the node reports that the volume is gone, or when a user removes it.
+ */
+export const Volume = z.strictObject({
+  ...objectMetaShape,
+  /** The name of a volume, or the absolute path of a data directory. */
+  name: z.string(),
+  /** Empty in the record that marks a data directory as not found on any node. */
+  nodeId: z.string(),
+  /** The last known name of the node. */
+  nodeName: z.string(),
+  /** Absent until the node has reported the copy. */
+  observed: ObservedVolume.optional(),
+  users: z.array(VolumeUser).optional(),
+  stale: StaleVolume.optional(),
+});
+export type Volume = z.infer<typeof Volume>;
+
+export const volumeIdOf = (nodeId: string, name: string): string => `${nodeId}/${name}`;
+
+/** Whether a name is the path of a data directory. */
+export const isDataDirectory = (name: string): boolean => name.startsWith('/');
+
+/**
+ * `copying`: services run while the data is copied. `stopping`: their tasks stop. `syncing`: the difference is copied and
+ * verified. `switching`: the target node makes the copy visible.
+ */
+export const TransferPhase = z.enum([
+  'copying',
+  'stopping',
+  'syncing',
+  'switching',
+  'completed',
+  'failed',
+  'cancelled',
+]);
+export type TransferPhase = z.infer<typeof TransferPhase>;
+
+/** The backup that a restore reads. */
+export const TransferBackup = z.strictObject({
+  name: z.string(),
+  /** The node name under which the backup holds the volumes. */
+  node: z.string(),
+  /** Absent: the passphrase of the schedule. Removed when the transfer ends. */
+  passphrase: z.string().optional(),
+});
+export type TransferBackup = z.infer<typeof TransferBackup>;
+
+/** A move of volumes between two nodes, or a restore from a backup. Volumes that share a task are transferred together. */
+export const VolumeTransfer = z.strictObject({
+  ...objectMetaShape,
+  volumes: z.array(z.strictObject({ name: z.string(), sourceName: z.string() })),
+  /** The node whose bindings the target takes over. Absent for a restore that only makes a copy. */
+  fromNodeId: z.string().optional(),
+  toNodeId: z.string(),
+  /** Absent for a move. */
+  backup: TransferBackup.optional(),
+  /** Overwrite a volume of the same name on the target. */
+  replace: z.boolean().optional(),
+  /** Drain the source node when all of its moves have completed. */
+  drainSource: z.boolean().optional(),
+  phase: TransferPhase,
+  isCancelRequested: z.boolean().optional(),
+  /** Why it failed, or why the last attempt is being retried. */
+  error: z.string().optional(),
+  /** When the tasks were told to stop. */
+  stoppedAtMs: z.int().optional(),
+  endedAtMs: z.int().optional(),
+});
+export type VolumeTransfer = z.infer<typeof VolumeTransfer>;
+
+export const isTransferActive = ({ phase }: Pick<VolumeTransfer, 'phase'>): boolean =>
+  phase !== 'completed' && phase !== 'failed' && phase !== 'cancelled';

@@ -1,0 +1,311 @@
+import { SwarmError, defined, isSwarmError } from '@skep/kernel';
+import {
+  isDataDirectory,
+  isTransferActive,
+  type Node,
+  type TransferBackup,
+  type Volume,
+  type VolumeTransfer,
+} from '@skep/model';
+import type { ReadTx, WriteTx } from '@skep/store';
+
+import { NodeSet } from '../scheduler/node-set.ts';
+import { nodeTitle } from '../upgrade/control.ts';
+import { isGlobal } from '../volumes/claims.ts';
+import {
+  canTransfer,
+  chooseTarget,
+  companions,
+  obstacleOf,
+  overlappingTransfer,
+  precondition,
+} from '../volumes/transfer-plan.ts';
+import { VolumeIndex } from '../volumes/volume-index.ts';
+import { isCopyLost, nodeNames } from '../volumes/wait-reasons.ts';
+import type { ControlEnv } from './env.ts';
+import { VOLUMES_LEVEL, assertManagerLevel } from './manager-level.ts';
+import { updateNode } from './node.ts';
+import { notFound, resolveNode } from './resolve.ts';
+import { copiesOnNode } from './volume.ts';
+
+export interface MoveVolumeInput {
+  readonly volume: string;
+  readonly from?: string | undefined;
+  readonly to?: string | undefined;
+  readonly replace?: boolean | undefined;
+}
+
+/** A volume that a request for many volumes leaves out, and why. */
+export interface SkippedCopy {
+  readonly copy: Volume;
+  readonly reason: string;
+}
+
+export interface StartedTransfers {
+  readonly transfers: readonly VolumeTransfer[];
+  readonly skipped: readonly SkippedCopy[];
+}
+
+/** Resolves the target of a transfer. Of several nodes with one name, the one that is ready is meant. */
+function resolveTarget(tx: ReadTx, ref: string | undefined): Node | undefined {
+  if (ref === undefined) {
+    return undefined;
+  }
+  const [ready, ...others] = readyNodesNamed(tx, ref);
+  return ready !== undefined && others.length === 0 ? ready : resolveNode(tx, ref);
+}
+
+function readyNodesNamed(tx: ReadTx, name: string): Node[] {
+  return tx.list('node').filter(({ id, status }) => status.state === 'ready' && nodeTitle(tx, id) === name);
+}
+
+/**
+ * Starts the move of a volume, and of the volumes that its tasks use as well. The same request again returns that move.
+ * @throws SwarmError `not_found`, `invalid_argument`, `failed_precondition`.
+ */
+export function moveVolume(tx: WriteTx, input: MoveVolumeInput, env: ControlEnv): VolumeTransfer {
+  const index = new VolumeIndex(tx);
+  const all = index.copies(input.volume);
+  const onNode = input.from === undefined ? all : copiesOnNode(all, tx, input.from);
+  const current = onNode.filter(({ stale }) => stale === undefined);
+  const bound = current.filter((copy) => index.boundServices(copy).length > 0);
+  const [source, ...others] = bound.length > 0 ? bound : current;
+  if (source === undefined) {
+    throw onNode.length === 0
+      ? notFound('volume', input.volume)
+      : precondition(
+          `the copy of ${input.volume} on ${nodeNames(onNode)} is stale; select it with "swarm volume use" first`,
+        );
+  }
+  if (others.length > 0) {
+    const nodes = nodeNames([source, ...others]);
+    throw new SwarmError('invalid_argument', `volume ${input.volume} is on ${nodes}; choose one with --from`);
+  }
+  return startMove(tx, source, { ...input, ...env, nodes: NodeSet.fromStore(tx) });
+}
+
+type MoveOptions = ControlEnv &
+  Pick<MoveVolumeInput, 'to' | 'replace'> & { readonly nodes: NodeSet; readonly drain?: boolean | undefined };
+
+function startMove(tx: WriteTx, source: Volume, options: MoveOptions): VolumeTransfer {
+  assertManagerLevel(tx, VOLUMES_LEVEL, 'volume moves');
+  const index = new VolumeIndex(tx);
+  const wanted = resolveTarget(tx, options.to);
+  const sources = companions(index, source);
+  const volumes = sources.map(({ name }) => ({ name, sourceName: name }));
+  const active = overlappingTransfer(index.activeTransfers(), { volumes, fromNodeId: source.nodeId });
+  if (active !== undefined) {
+    const isSame = active.backup === undefined && (wanted?.id ?? active.toNodeId) === active.toNodeId;
+    if (!isSame) {
+      throw busy(tx, active);
+    }
+    return options.drain === true ? tx.patch('volumeTransfer', active.id, { drainSource: true }) : active;
+  }
+  const obstacle = sources.map((copy) => obstacleOf(index, copy)).find((text) => text !== undefined);
+  if (obstacle !== undefined) {
+    throw precondition(obstacle);
+  }
+  assertCanSend(tx, source, wanted);
+  const replace = options.replace === true;
+  const names = sources.map(({ name }) => name);
+  const target = chooseTarget({ index, nodes: options.nodes, names, sources, isMove: true, replace }, wanted);
+  return create(tx, {
+    id: options.newId(),
+    volumes,
+    fromNodeId: source.nodeId,
+    toNodeId: target.id,
+    ...(replace ? { replace } : {}),
+    ...(options.drain === true ? { drainSource: true } : {}),
+  });
+}
+
+function assertCanSend(tx: ReadTx, source: Volume, wanted: Node | undefined): void {
+  const { name, nodeId, nodeName } = source;
+  if (wanted?.id === nodeId) {
+    throw precondition(`volume ${name} is already on ${nodeName}`);
+  }
+  if (isCopyLost(tx, source)) {
+    throw precondition(
+      `${nodeName}, which has volume ${name}, is unavailable; bring it back, or restore the volume with "swarm volume restore ${name}"`,
+    );
+  }
+  if (!canTransfer(tx.get('node', nodeId))) {
+    throw precondition(`${nodeName} runs a version of Skep that cannot send volumes; upgrade it`);
+  }
+}
+
+function busy(tx: ReadTx, { volumes, toNodeId, backup }: VolumeTransfer): SwarmError {
+  const names = volumes.map(({ name }) => name).join(', ');
+  const verb = backup === undefined ? 'moved' : 'restored';
+  return precondition(
+    `volume ${names} is being ${verb} to ${nodeTitle(tx, toNodeId)}; wait for that to end, or cancel it`,
+  );
+}
+
+function create(
+  tx: WriteTx,
+  transfer: Omit<VolumeTransfer, 'phase' | 'version' | 'createdAtMs' | 'updatedAtMs'>,
+): VolumeTransfer {
+  const active = overlappingTransfer(new VolumeIndex(tx).activeTransfers(), transfer);
+  if (active !== undefined) {
+    throw busy(tx, active);
+  }
+  return tx.create('volumeTransfer', { ...transfer, phase: 'copying' });
+}
+
+/** Runs `start` for each copy that no transfer of this request covers yet, and collects the reasons of refusals. */
+export function startEach(
+  copies: readonly Volume[],
+  start: (copy: Volume) => VolumeTransfer,
+): StartedTransfers {
+  const transfers = new Map<string, VolumeTransfer>();
+  const skipped: SkippedCopy[] = [];
+  for (const copy of copies) {
+    const volumes = [{ name: copy.name, sourceName: copy.name }];
+    if (overlappingTransfer([...transfers.values()], { volumes, fromNodeId: copy.nodeId }) !== undefined) {
+      continue;
+    }
+    try {
+      const transfer = start(copy);
+      transfers.set(transfer.id, transfer);
+    } catch (error) {
+      if (!isSwarmError(error, 'failed_precondition') && !isSwarmError(error, 'not_found')) {
+        throw error;
+      }
+      skipped.push({ copy, reason: error.message });
+    }
+  }
+  return { transfers: [...transfers.values()], skipped };
+}
+
+export interface MoveNodeVolumesInput extends Pick<MoveVolumeInput, 'to' | 'replace'> {
+  readonly node: string;
+  readonly drain?: boolean | undefined;
+}
+
+/**
+ * Starts to move the volumes of a node that replicated services and jobs are bound to.
+ * @throws SwarmError `failed_precondition` for a drain, when one of them cannot be moved.
+ */
+export function moveNodeVolumes(tx: WriteTx, input: MoveNodeVolumesInput, env: ControlEnv): StartedTransfers {
+  const node = resolveNode(tx, input.node);
+  resolveTarget(tx, input.to);
+  const index = new VolumeIndex(tx);
+  const copies = tx
+    .list('volume')
+    .filter(
+      (copy) => copy.nodeId === node.id && index.boundServices(copy).some((service) => !isGlobal(service)),
+    )
+    .sort((a, b) => (a.name < b.name ? -1 : 1));
+  const options = { ...input, ...env, nodes: NodeSet.fromStore(tx) };
+  const started = startEach(copies, (copy) => startMove(tx, copy, options));
+  if (input.drain === true && started.skipped.length > 0) {
+    const reasons = [...new Set(started.skipped.map(({ reason }) => reason))].join('; ');
+    throw precondition(`${nodeTitle(tx, node.id)} was not drained, and nothing was moved: ${reasons}`);
+  }
+  if (input.drain === true && copies.length === 0) {
+    updateNode(tx, { node: node.id, spec: { ...node.spec, availability: 'drain' } });
+  }
+  return started;
+}
+
+export interface RestoreVolumeInput {
+  readonly volume: string;
+  readonly backup: TransferBackup;
+  /** The volumes that this backup has of that node. */
+  readonly available: readonly string[];
+  readonly toNode?: string | undefined;
+  readonly toVolume?: string | undefined;
+  readonly replace?: boolean | undefined;
+}
+
+/**
+ * Starts the restore of a volume. When the volume's node is lost, the restore includes the other volumes of its tasks, and
+ * their services follow. The same request again returns that restore.
+ * @throws SwarmError `not_found`, `failed_precondition`.
+ */
+export function restoreVolume(
+  tx: WriteTx,
+  input: RestoreVolumeInput,
+  env: ControlEnv & { readonly nodes?: NodeSet },
+): VolumeTransfer {
+  const { backup, volume: sourceName, toVolume: name = sourceName, replace = false } = input;
+  const index = new VolumeIndex(tx);
+  const wanted = resolveTarget(tx, input.toNode);
+  const active = index
+    .activeTransfers()
+    .find(
+      (each) =>
+        each.backup?.name === backup.name &&
+        each.backup.node === backup.node &&
+        (wanted?.id ?? each.toNodeId) === each.toNodeId &&
+        each.volumes.some((volume) => volume.name === name && volume.sourceName === sourceName),
+    );
+  if (active !== undefined) {
+    return active;
+  }
+  if (replace) {
+    assertManagerLevel(tx, VOLUMES_LEVEL, 'restores that replace a volume');
+  }
+  const origin = name === sourceName ? originOf(index, sourceName, backup.node) : undefined;
+  const lost = origin !== undefined && isCopyLost(tx, origin) ? origin : undefined;
+  const sources = lost === undefined ? [] : lostGroup(index, lost, input.available);
+  const volumes =
+    lost === undefined
+      ? [{ name, sourceName }]
+      : sources.map((copy) => ({ name: copy.name, sourceName: copy.name }));
+  const home = homeOf(tx, origin, backup.node);
+  const nodes = env.nodes ?? NodeSet.fromStore(tx);
+  const request = { index, nodes, names: volumes.map((each) => each.name), sources, isMove: false, replace };
+  const target = chooseTarget(request, wanted ?? (lost === undefined ? home : undefined), home && [home]);
+  return create(
+    tx,
+    defined({
+      id: env.newId(),
+      volumes,
+      fromNodeId: lost?.nodeId,
+      toNodeId: target.id,
+      backup,
+      replace: replace || undefined,
+    }),
+  );
+}
+
+/** The current copy that a backup of `node` is a backup of. After a move, that is the only copy in use. */
+function originOf(index: VolumeIndex, name: string, node: string): Volume | undefined {
+  const current = index.copies(name).filter(({ stale }) => stale === undefined);
+  const named = current.filter(({ nodeId, nodeName }) => nodeId === node || nodeName === node);
+  const bound = current.filter(({ users = [] }) => users.length > 0);
+  return (
+    named.find((copy) => bound.includes(copy)) ?? named[0] ?? (bound.length === 1 ? bound[0] : undefined)
+  );
+}
+
+/** Where a volume goes when no node is given: to its own node, or to a ready node that has taken that node's name. */
+function homeOf(tx: ReadTx, origin: Volume | undefined, backupNode: string): Node | undefined {
+  const own = tx.get('node', origin?.nodeId ?? backupNode);
+  return own?.status.state === 'ready' ? own : readyNodesNamed(tx, origin?.nodeName ?? backupNode)[0];
+}
+
+/** The lost volumes to restore together. Those that the backup lacks stay lost, and their tasks keep waiting. */
+function lostGroup(index: VolumeIndex, lost: Volume, available: readonly string[]): Volume[] {
+  return companions(index, lost).filter(({ name }) => !isDataDirectory(name) && available.includes(name));
+}
+
+/** Requests the end of a transfer. @throws SwarmError `not_found`, `failed_precondition` when it is too late. */
+export function cancelTransfer(tx: WriteTx, ref: string): VolumeTransfer {
+  const transfer = resolveTransfer(tx, ref);
+  if (!isTransferActive(transfer)) {
+    throw precondition(`the transfer has already ended (${transfer.phase})`);
+  }
+  return tx.patch('volumeTransfer', transfer.id, { isCancelRequested: true });
+}
+
+/** By id, or by an unambiguous beginning of an id. */
+export function resolveTransfer(tx: ReadTx, ref: string): VolumeTransfer {
+  const [transfer, other] = tx.byIdPrefix('volumeTransfer', ref);
+  if (transfer === undefined || other !== undefined) {
+    throw notFound('volumeTransfer', ref);
+  }
+  return transfer;
+}

@@ -1,0 +1,30 @@
+import { compareTaskStates, type Task } from '@skep/model';
+import type { WriteTx } from '@skep/store';
+
+import { byNewest, isAlive, isWanted } from '../slot.ts';
+import { bindTask } from './place.ts';
+import { VolumeIndex } from './volume-index.ts';
+
+const isAssigned = (task: Task): boolean =>
+  isWanted(task) && isAlive(task) && compareTaskStates(task.status.state, 'assigned') >= 0;
+
+/**
+ * Binds every slot to the node on which its task runs. This covers tasks that a leader of an earlier version placed. With
+ * `withEnded`, a slot without such a task is bound to the node on which it ran last.
+ */
+export function adoptTasks(tx: WriteTx, { withEnded = false }: { readonly withEnded?: boolean } = {}): void {
+  const index = new VolumeIndex(tx);
+  const tasks = tx
+    .list('task')
+    .filter((task) => task.spec.container.mounts !== undefined)
+    .filter((task) => isAssigned(task) || (withEnded && task.startedAtMs !== undefined))
+    // The last binding of a slot wins.
+    .sort((a, b) => Number(isAssigned(a)) - Number(isAssigned(b)) || byNewest(b, a));
+  for (const task of tasks) {
+    const service = tx.get('service', task.serviceId);
+    if (service !== undefined && task.nodeId !== undefined) {
+      bindTask(index, service, { ...task, nodeId: task.nodeId });
+    }
+  }
+  index.write(tx);
+}

@@ -1,0 +1,72 @@
+import {
+  CONCURRENT_WRITES_LABEL,
+  isLabelSet,
+  isNodeLocal,
+  volumeClaimsOf,
+  type Node,
+  type Service,
+  type Task,
+  type VolumeClaim,
+} from '@skep/model';
+
+/** The part of a task that determines its volumes. */
+export type SlotSpec = Pick<Task, 'spec' | 'slot'>;
+
+/** What the templates in a volume name can know of a node. */
+export interface NodeIdentity {
+  readonly id: string;
+  readonly hostname: string;
+}
+
+export const identityOf = (node: Node): NodeIdentity => ({
+  id: node.id,
+  hostname: node.description?.hostname ?? '',
+});
+
+export const isGlobal = ({ spec }: Service): boolean => spec.mode.type.startsWith('global');
+
+/** The volumes of one task. The mounts are the task's own; the labels are those the service has now. */
+export function claimsOf(service: Service, task: SlotSpec, node?: NodeIdentity): readonly VolumeClaim[] {
+  return volumeClaimsOf({
+    serviceId: service.id,
+    serviceName: service.spec.name,
+    serviceLabels: service.spec.labels,
+    mounts: task.spec.container.mounts,
+    slot: task.slot,
+    node,
+  });
+}
+
+const firstSlotClaims = new WeakMap<Service, readonly VolumeClaim[]>();
+
+/** The volumes of the first slot of a service. Only names with templates differ in other slots. */
+export function serviceClaims(service: Service): readonly VolumeClaim[] {
+  let claims = firstSlotClaims.get(service);
+  if (claims === undefined) {
+    claims = claimsOf(service, { spec: service.spec.task, slot: isGlobal(service) ? 0 : 1 });
+    firstSlotClaims.set(service, claims);
+  }
+  return claims;
+}
+
+/** How many tasks of a service run at the same time; for a global service, on one node. */
+export function concurrentTasks({ spec: { mode } }: Service): number {
+  if (mode.type === 'replicated') {
+    return mode.replicas;
+  }
+  return mode.type === 'replicated-job' ? Math.min(mode.maxConcurrent, mode.totalCompletions) : 1;
+}
+
+/**
+ * The volumes that an old and a new task must not write at the same time. Several replicas on one network volume write
+ * concurrently anyway.
+ */
+export function exclusiveClaims(service: Service): readonly VolumeClaim[] {
+  if (isLabelSet(service.spec.labels, CONCURRENT_WRITES_LABEL)) {
+    return [];
+  }
+  const isSingle = !isGlobal(service) && concurrentTasks(service) <= 1;
+  return serviceClaims(service).filter(
+    (claim) => claim.isWritable && (isNodeLocal(claim) || (claim.storage === 'network' && isSingle)),
+  );
+}

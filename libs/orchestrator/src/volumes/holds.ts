@@ -1,0 +1,63 @@
+import {
+  compareTaskStates,
+  volumeIdOf,
+  type Service,
+  type Task,
+  type TaskReason,
+  type VolumeTransfer,
+} from '@skep/model';
+import type { ReadTx } from '@skep/store';
+
+import { isAlive } from '../slot.ts';
+import { nodeTitle } from '../upgrade/control.ts';
+import { claimsOf, identityOf } from './claims.ts';
+import type { VolumeIndex } from './volume-index.ts';
+
+/** Whether a transfer has reached the phases in which no task may use its volumes. */
+export const isStoppingTasks = ({ phase }: VolumeTransfer): boolean =>
+  phase === 'stopping' || phase === 'syncing' || phase === 'switching';
+
+/** The node whose copy must not change: the source of a move, or the target of a restore. */
+export const heldNodeOf = ({ backup, fromNodeId = '', toNodeId }: VolumeTransfer): string =>
+  backup === undefined ? fromNodeId : toNodeId;
+
+/** The names of the volumes that a task uses on its node. Empty until it is assigned. */
+export function volumesInUse(tx: ReadTx, task: Task, service = tx.get('service', task.serviceId)): string[] {
+  if (task.spec.container.mounts === undefined || compareTaskStates(task.status.state, 'assigned') < 0) {
+    return [];
+  }
+  const node = tx.get('node', task.nodeId ?? '');
+  return service === undefined
+    ? []
+    : claimsOf(service, task, node && identityOf(node)).map(({ name }) => name);
+}
+
+/** The tasks on a node that use one of the volumes and have not ended. */
+export function liveTasksOn(tx: ReadTx, nodeId: string, names: readonly string[]): Task[] {
+  return tx
+    .tasksByNode(nodeId)
+    .filter((task) => isAlive(task) && volumesInUse(tx, task).some((name) => names.includes(name)));
+}
+
+/** Why a task must stop because of one of its volumes; undefined when it may continue. */
+export function evictionOf(index: VolumeIndex, service: Service, task: Task): TaskReason | undefined {
+  const { tx } = index;
+  const nodeId = task.nodeId ?? '';
+  for (const volume of volumesInUse(tx, task, service)) {
+    const transfer = index
+      .activeTransfers()
+      .find(
+        (each) =>
+          isStoppingTasks(each) &&
+          heldNodeOf(each) === nodeId &&
+          each.volumes.some(({ name }) => name === volume),
+      );
+    if (transfer !== undefined) {
+      return { code: 'volume.transfer', params: { volume, node: nodeTitle(tx, transfer.toNodeId) } };
+    }
+    if (tx.get('volume', volumeIdOf(nodeId, volume))?.stale !== undefined) {
+      return { code: 'volume.replaced', params: { volume, node: nodeTitle(tx, nodeId) } };
+    }
+  }
+  return undefined;
+}

@@ -1,0 +1,150 @@
+import { isDeepEqual } from '@skep/kernel';
+import { isDataDirectory, isNodeLocal, volumeIdOf, type ObservedVolume, type Volume } from '@skep/model';
+import type { ReadTx, WriteTx } from '@skep/store';
+
+import { nodeTitle } from '../upgrade/control.ts';
+import { isGlobal, serviceClaims } from './claims.ts';
+import { liveTasksOn } from './holds.ts';
+import { VolumeIndex } from './volume-index.ts';
+import { isCopyLost } from './wait-reasons.ts';
+
+/** How long a binding outlives its task when the node has never reported the volume: the report may be on its way. */
+export const RESERVATION_MS = 5_000;
+
+/** What one node has reported in its current session. */
+export interface Inventory {
+  readonly nodeId: string;
+  readonly volumes: readonly (ObservedVolume & { readonly name: string })[];
+  /** False when the node has more volumes than fit into a report. */
+  readonly isComplete: boolean;
+}
+
+/** Makes the volume records of some nodes match what they report. Returns whether a reservation has yet to expire. */
+export function applyInventories(tx: WriteTx, inventories: readonly Inventory[]): boolean {
+  const index = new VolumeIndex(tx);
+  const byNode = Map.groupBy(tx.list('volume'), ({ nodeId }) => nodeId);
+  let isWaiting = false;
+  for (const { nodeId, volumes, isComplete } of inventories) {
+    for (const { name, ...observed } of volumes) {
+      observe(tx, index, { name, nodeId, observed });
+    }
+    const reported = new Set(volumes.map(({ name }) => name));
+    const absent = (byNode.get(nodeId) ?? []).filter(
+      ({ name }) => !reported.has(name) && !isDataDirectory(name),
+    );
+    for (const copy of isComplete ? absent : []) {
+      isWaiting = !dropAbsent(tx, index, copy) || isWaiting;
+    }
+  }
+  return isWaiting;
+}
+
+function observe(
+  tx: WriteTx,
+  index: VolumeIndex,
+  { name, nodeId, observed }: Pick<Volume, 'name' | 'nodeId'> & { readonly observed: ObservedVolume },
+): void {
+  const id = volumeIdOf(nodeId, name);
+  const nodeName = nodeTitle(tx, nodeId);
+  const known = tx.get('volume', id) ?? tx.create('volume', { id, name, nodeId, nodeName });
+  if (known.nodeName !== nodeName || !isDeepEqual(known.observed, observed)) {
+    const isRecreated = known.observed !== undefined && known.observed.copyId !== observed.copyId;
+    tx.patch('volume', id, {
+      nodeName,
+      observed,
+      ...(isRecreated ? { stale: undefined } : {}),
+      ...(isNodeLocal(observed) ? {} : { users: undefined }),
+    });
+  }
+  // A host that has joined again has a new node id, but the same files.
+  const former = index
+    .copies(name)
+    .find(
+      (copy) => copy.nodeId !== nodeId && copy.observed?.copyId === observed.copyId && isCopyLost(tx, copy),
+    );
+  if (former !== undefined && tx.remove('volume', former.id)) {
+    tx.patch('volume', id, { users: former.users ?? known.users, stale: former.stale });
+  }
+}
+
+/** Removes the record of a volume that its node does not have. Returns false while the volume may still appear. */
+function dropAbsent(tx: WriteTx, index: VolumeIndex, copy: Volume): boolean {
+  const { name, nodeId, nodeName, observed } = copy;
+  const isExpected =
+    liveTasksOn(tx, nodeId, [name]).length > 0 ||
+    index
+      .activeTransfers()
+      .some(({ toNodeId, volumes }) => toNodeId === nodeId && volumes.some((each) => each.name === name)) ||
+    (observed === undefined && Math.abs(tx.nowMs - copy.updatedAtMs) < RESERVATION_MS);
+  if (isExpected) {
+    return false;
+  }
+  const services = index.boundServices(copy).map(({ spec }) => spec.name);
+  tx.remove('volume', copy.id);
+  if (observed?.hasData === true && services.length > 0) {
+    tx.record({
+      type: 'event',
+      atMs: tx.nowMs,
+      action: 'volume.removed',
+      severity: 'warning',
+      target: { kind: 'volume', name },
+      message: `Volume ${name} was removed from ${nodeName}; ${services.join(', ')} will start without its data`,
+      attributes: { node: nodeName, services: services.join(', ') },
+    });
+  }
+  return true;
+}
+
+/** The data directories that services need and that the nodes have not been searched for. */
+export function unsearchedDirectories(tx: ReadTx): string[] {
+  const index = new VolumeIndex(tx);
+  const paths = tx
+    .list('service')
+    .filter((service) => service.pendingDelete !== true && !isGlobal(service))
+    .flatMap((service) => serviceClaims(service).filter(isNodeLocal))
+    .map(({ name }) => name)
+    .filter((name) => isDataDirectory(name) && !index.isKnown(name));
+  return [...new Set(paths)].sort();
+}
+
+/** Records which nodes have a data directory. With no node, a record without a node says that the search is done. */
+export function recordDirectory(tx: WriteTx, name: string, found: ReadonlyMap<string, ObservedVolume>): void {
+  if (found.size === 0 && tx.get('volume', volumeIdOf('', name)) === undefined) {
+    tx.create('volume', { id: volumeIdOf('', name), name, nodeId: '', nodeName: '' });
+  }
+  for (const [nodeId, observed] of found) {
+    const id = volumeIdOf(nodeId, name);
+    if (tx.get('volume', id) === undefined) {
+      tx.create('volume', { id, name, nodeId, nodeName: nodeTitle(tx, nodeId), observed });
+    }
+  }
+}
+
+/** Removes search results that no longer matter, so that the next service with such a directory searches again. */
+export function dropSearchResults(tx: WriteTx): void {
+  const index = new VolumeIndex(tx);
+  for (const { id, name, nodeId, users = [], stale } of tx.list('volume')) {
+    if (!isDataDirectory(name) || users.length > 0 || stale !== undefined) {
+      continue;
+    }
+    const copies = index.copies(name);
+    const bound = copies.filter((copy) => copy.users !== undefined && copy.users.length > 0);
+    const self = copies.find((copy) => copy.id === id)?.observed;
+    // Several nodes see one directory when it is on a shared file system.
+    const isDuplicate = bound.some(
+      ({ observed }) => observed !== undefined && observed.copyId === self?.copyId,
+    );
+    if (index.servicesOf(name).length === 0 || isDuplicate || (nodeId === '' && copies.length > 0)) {
+      tx.remove('volume', id);
+    }
+  }
+}
+
+/** The copies that services are bound to and that no connected node has confirmed. */
+export function unconfirmedCopies(tx: ReadTx, confirmedNodeIds: ReadonlySet<string>): Volume[] {
+  const index = new VolumeIndex(tx);
+  return tx
+    .list('volume')
+    .filter((copy) => !confirmedNodeIds.has(copy.nodeId) && copy.stale === undefined)
+    .filter((copy) => index.boundServices(copy).some((service) => !isGlobal(service)));
+}

@@ -1,0 +1,173 @@
+import {
+  constraintsOf,
+  isDataDirectory,
+  isNodeLocal,
+  matchesConstraint,
+  constraintSubject,
+  type Service,
+  type Volume,
+  type VolumeClaim,
+} from '@skep/model';
+import type { ReadTx } from '@skep/store';
+
+import type { Explanation } from '../scheduler/explain.ts';
+import { nodeTitle } from '../upgrade/control.ts';
+import { concurrentTasks, isGlobal, type SlotSpec } from './claims.ts';
+import { heldNodeOf, isStoppingTasks } from './holds.ts';
+import { hasUser, isFailoverEnabled, type VolumeIndex } from './volume-index.ts';
+import { WAIT } from './wait-reasons.ts';
+
+/** What one volume means for the placement of a task. With no field set, every node will do. */
+export interface Location {
+  /** No node will do at the moment. */
+  readonly wait?: Explanation;
+  /** The task must run on the node of one of these copies. */
+  readonly required?: readonly Volume[];
+  /** These nodes come first. */
+  readonly preferred?: readonly Volume[];
+  /** The task must not run on the node of any of these copies. */
+  readonly excluded?: readonly Volume[];
+}
+
+/** A slot of a service, and one of its volumes. */
+export interface Claimed {
+  readonly service: Service;
+  readonly task: SlotSpec & { readonly nodeId?: string | undefined };
+  readonly claim: VolumeClaim;
+}
+
+/** Whether the copy on a node binds the tasks that use it. */
+export const isBinding = (claim: VolumeClaim, copy: Volume | undefined): boolean =>
+  isNodeLocal(claim) && (copy?.observed === undefined || isNodeLocal(copy.observed));
+
+/** A copy that its node has not reported yet may have data. */
+export const mayHaveData = ({ observed }: Volume): boolean => observed?.hasData !== false;
+
+export function meetsConstraints(tx: ReadTx, service: Service, nodeId: string): boolean {
+  const node = tx.get('node', nodeId);
+  return (
+    node !== undefined &&
+    constraintsOf(service.spec.task.placement).every((constraint) =>
+      matchesConstraint(constraint, constraintSubject(node)),
+    )
+  );
+}
+
+/** Decides where a task can find one of its volumes. docs/storage.md lists the rules. */
+export function locate(index: VolumeIndex, claimed: Claimed): Location {
+  const { service, task, claim } = claimed;
+  const all = index.copiesFor(service, task, claim);
+  const copies = isGlobal(service) ? all.filter(({ nodeId }) => nodeId === task.nodeId) : all;
+  const current = copies.filter(({ stale }) => stale === undefined);
+  const excluded = copies.filter(({ stale }) => stale !== undefined);
+  const location =
+    current.length === 0 ? locateAbsent(index, claimed, excluded) : choose(index, claimed, current);
+  const wait = transferWait(index, claimed, location) ?? location.wait;
+  return wait === undefined ? { ...location, excluded } : { wait };
+}
+
+/** A task waits for a transfer unless it must use a copy that the transfer does not touch. */
+function transferWait(
+  index: VolumeIndex,
+  { claim, task }: Claimed,
+  location: Location,
+): Explanation | undefined {
+  const nodeIds = task.nodeId === undefined ? location.required?.map(({ nodeId }) => nodeId) : [task.nodeId];
+  for (const transfer of index.activeTransfers()) {
+    const isRestore = transfer.backup !== undefined;
+    const isAffected =
+      transfer.volumes.some(({ name }) => name === claim.name) &&
+      (nodeIds?.some((id) => id === heldNodeOf(transfer) || id === transfer.fromNodeId) ?? true);
+    // While a move copies, the source stays usable; only the target must not get a volume of its own.
+    if (isAffected && (isRestore || isStoppingTasks(transfer))) {
+      return (isRestore ? WAIT.restoring : WAIT.moving)(claim.name, nodeTitle(index.tx, transfer.toNodeId));
+    }
+  }
+  return undefined;
+}
+
+function locateAbsent(index: VolumeIndex, { service, claim }: Claimed, stale: readonly Volume[]): Location {
+  if (stale.length > 0 && isNodeLocal(claim)) {
+    return { wait: WAIT.stale(claim.name, stale) };
+  }
+  if (claim.isExternal && !claim.isPerNode && !isFailoverEnabled(index.tx)) {
+    return { wait: WAIT.missing(claim.name) };
+  }
+  const isUnsearched =
+    isDataDirectory(claim.name) && isNodeLocal(claim) && !isGlobal(service) && !index.isKnown(claim.name);
+  return isUnsearched ? { wait: WAIT.searching(claim.name) } : {};
+}
+
+function choose(index: VolumeIndex, claimed: Claimed, current: readonly Volume[]): Location {
+  const { service, task, claim } = claimed;
+  if (isGlobal(service)) {
+    return {};
+  }
+  if (!isNodeLocal(claim)) {
+    return claim.isExternal ? { required: current } : {};
+  }
+  const local = current.filter((copy) => isBinding(claim, copy));
+  const own = local.filter((copy) => hasUser(copy, { service: service.spec.name, slot: task.slot }));
+  if (own.length > 0) {
+    return own.length === 1 ? { required: own } : { wait: WAIT.ambiguous(claim.name, own) };
+  }
+  // The mount does not have the options of these volumes, so any other node would create a plain directory.
+  const network = current.filter(({ observed }) => observed?.storage === 'network');
+  if (network.length > 0) {
+    return { required: network };
+  }
+  if (local.length === 0) {
+    return claim.isExternal ? { required: current } : {};
+  }
+  return chooseAmongBound(index, claimed, local) ?? chooseAmongUnbound(index, claimed, local);
+}
+
+/** For a slot without a binding, when other slots or services have one. */
+function chooseAmongBound(
+  index: VolumeIndex,
+  { service, claim }: Claimed,
+  copies: readonly Volume[],
+): Location | undefined {
+  const isPeer = (other: Service): boolean => other.id !== service.id && !isGlobal(other);
+  const slotsOn = ({ users = [] }: Volume): number[] =>
+    users.filter((user) => user.service === service.spec.name).map(({ slot }) => slot);
+  const shared = copies.filter((copy) => index.boundServices(copy).some(isPeer));
+  if (shared.length > 0) {
+    return { required: shared };
+  }
+  const ours = copies.filter((copy) => slotsOn(copy).length > 0);
+  const vacated = ours.filter((copy) => !slotsOn(copy).some((slot) => index.isSlotLive(service, slot)));
+  if (vacated.length > 0) {
+    return { required: vacated };
+  }
+  if (ours.length === 0) {
+    return undefined;
+  }
+  if (index.servicesOf(claim.name).some(isPeer)) {
+    return { required: ours };
+  }
+  // A further replica gets a copy of its own.
+  const preferred = copies.filter((copy) => !ours.includes(copy));
+  return claim.isExternal ? { required: copies, preferred } : { preferred };
+}
+
+/** For the first slot that uses a volume which exists already. */
+function chooseAmongUnbound(
+  index: VolumeIndex,
+  { service, claim }: Claimed,
+  copies: readonly Volume[],
+): Location {
+  const withData = copies.filter(mayHaveData);
+  if (withData.length === 0) {
+    const isSpecial = claim.isExternal || copies.some(({ observed }) => observed?.storage === 'device');
+    return isSpecial ? { required: copies } : { preferred: copies };
+  }
+  const allowed = withData.filter(({ nodeId }) => meetsConstraints(index.tx, service, nodeId));
+  const isConstrained = constraintsOf(service.spec.task.placement).length > 0 && allowed.length > 0;
+  const candidates = isConstrained ? allowed : withData;
+  const distinct = new Set(candidates.map(({ id, observed }) => observed?.copyId ?? id));
+  const isPerNodeData = candidates.every((copy) => index.boundServices(copy).some(isGlobal));
+  return distinct.size <= Math.max(1, concurrentTasks(service)) || isPerNodeData
+    ? { required: candidates }
+    : { wait: WAIT.ambiguous(claim.name, candidates) };
+}

@@ -1,0 +1,196 @@
+import { isNodeLocal, type Service, type Task, type Volume, type VolumeClaim } from '@skep/model';
+
+import type { Demand } from '../scheduler/demand.ts';
+import type { Explanation } from '../scheduler/explain.ts';
+import type { NodeSet } from '../scheduler/node-set.ts';
+import { scheduleGroup, schedulePreassigned, type GroupResult } from '../scheduler/schedule.ts';
+import { claimsOf, identityOf, isGlobal, serviceClaims, type SlotSpec } from './claims.ts';
+import { isBinding, locate, meetsConstraints, type Location } from './locate.ts';
+import { isFailoverEnabled, type VolumeIndex } from './volume-index.ts';
+import { WAIT, copyNodeState } from './wait-reasons.ts';
+
+export interface PlaceContext {
+  readonly index: VolumeIndex;
+  readonly nodes: NodeSet;
+  readonly service: Service;
+  readonly demand: Demand;
+  readonly nowMs: number;
+}
+
+export type PlacedTask = SlotSpec & Pick<Task, 'id' | 'nodeId'>;
+
+export interface VolumeResult extends GroupResult {
+  /** The copies that the task left behind, because volume failover is enabled. */
+  readonly abandoned?: readonly Volume[];
+}
+
+const has = (copies: readonly Volume[] | undefined, nodeId: string): boolean =>
+  copies?.some((copy) => copy.nodeId === nodeId) === true;
+
+/** Finds a node for one task that has volumes, and binds its slot to the copies on that node. */
+export function placeWithVolumes(context: PlaceContext, task: PlacedTask): VolumeResult {
+  const { index, nodes, service, demand } = context;
+  const preassigned = task.nodeId === undefined ? undefined : index.tx.get('node', task.nodeId);
+  const claims = claimsOf(service, task, preassigned && identityOf(preassigned));
+  const locations = claims.map((claim) => locate(index, { service, task, claim }));
+  const wait = locations.find((location) => location.wait !== undefined)?.wait;
+  if (wait !== undefined) {
+    return unplaced(task, wait);
+  }
+  const result =
+    task.nodeId === undefined
+      ? placeFree(context, task, { claims, locations })
+      : schedulePreassigned(nodes, { ...demand, maxReplicasPerNode: 0 }, { ...task, nodeId: task.nodeId });
+  result.placed.forEach(({ nodeId }) => bindTask(index, service, { ...task, nodeId }));
+  return result;
+}
+
+/** Binds the slot of a task to the volumes that it uses on its node. */
+export function bindTask(
+  index: VolumeIndex,
+  service: Service,
+  task: SlotSpec & { readonly nodeId: string },
+): void {
+  const { nodeId, slot } = task;
+  const node = index.tx.get('node', nodeId);
+  for (const claim of claimsOf(service, task, node && identityOf(node))) {
+    const copy = index.copies(claim.name).find((each) => each.nodeId === nodeId);
+    if (isBinding(claim, copy) && copy?.stale === undefined) {
+      // Only a name with a node template can leave a binding under another name behind.
+      const former = claim.isPerNode && slot > 0 ? index.copiesFor(service, task, claim) : [];
+      former
+        .filter((each) => each.nodeId !== nodeId)
+        .forEach((each) => index.unbind(each, { service: service.spec.name, slot }));
+      index.bind(service, slot, { name: claim.name, nodeId });
+    }
+  }
+}
+
+function unplaced({ id }: PlacedTask, explanation: Explanation): GroupResult {
+  return { placed: [], unplaced: [id], explanation };
+}
+
+interface Located {
+  readonly claims: readonly VolumeClaim[];
+  readonly locations: readonly Location[];
+}
+
+function placeFree(context: PlaceContext, task: PlacedTask, located: Located): VolumeResult {
+  const { index, service } = context;
+  const { tx } = index;
+  const required = located.locations.flatMap(({ required: copies }) =>
+    copies === undefined ? [] : [copies],
+  );
+  const [first, ...others] = required;
+  if (first === undefined) {
+    return placeAmong(context, task, located, () => true);
+  }
+  const common = first.filter(({ nodeId }) => others.every((copies) => has(copies, nodeId)));
+  const [copy] = common;
+  if (copy === undefined) {
+    return unplaced(task, splitOf(required));
+  }
+  const usable = common.filter((each) => copyNodeState(tx, each) === 'ready');
+  if (isFailoverEnabled(tx) && !usable.some(({ nodeId }) => meetsConstraints(tx, service, nodeId))) {
+    const result = placeAmong(context, task, located, () => true);
+    return result.placed.length > 0 ? { ...result, abandoned: required.flat() } : result;
+  }
+  const [candidate = copy] = usable;
+  const state = copyNodeState(tx, candidate);
+  if (state !== 'ready') {
+    return unplaced(task, WAIT.nodeUnavailable(candidate, state));
+  }
+  const result = placeAmong(context, task, located, (nodeId) => has(usable, nodeId));
+  const { explanation } = result;
+  return explanation === undefined || explanation.reason.code === 'sched.volumeStale'
+    ? result
+    : unplaced(task, WAIT.nodeUnfit(candidate, explanation));
+}
+
+/** Two volumes that no node has together. */
+function splitOf(required: readonly (readonly Volume[])[]): Explanation {
+  const copies = required.flat();
+  for (const one of copies) {
+    const other = required.find((each) => !has(each, one.nodeId))?.[0];
+    if (other !== undefined) {
+      return WAIT.split(one, other);
+    }
+  }
+  return WAIT.ambiguous(copies[0]?.name ?? '', copies);
+}
+
+/** Tries the preferred nodes first, then all that `isAllowed` accepts. */
+function placeAmong(
+  context: PlaceContext,
+  task: PlacedTask,
+  { claims, locations }: Located,
+  isAllowed: (nodeId: string) => boolean,
+): GroupResult {
+  const { index, nodes, service, demand, nowMs } = context;
+  const excluded = locations.flatMap((location) => location.excluded ?? []);
+  // The target of a move must not get a volume of that name by itself.
+  const targets = index
+    .activeTransfers()
+    .filter(({ volumes }) => volumes.some(({ name }) => claims.some((claim) => claim.name === name)))
+    .filter(({ backup }) => backup === undefined)
+    .map(({ toNodeId }) => toNodeId);
+  const attempt = (isWanted: (nodeId: string) => boolean): GroupResult => {
+    const among = (nodeId: string): boolean =>
+      isAllowed(nodeId) && isWanted(nodeId) && !has(excluded, nodeId) && !targets.includes(nodeId);
+    return scheduleGroup(nodes, { ...demand, among }, [task.id], nowMs);
+  };
+  for (const isPreferred of preferences(index, service, { claims, locations })) {
+    const result = attempt(isPreferred);
+    if (result.placed.length > 0) {
+      return result;
+    }
+  }
+  const result = attempt(() => true);
+  const blocking = excluded.filter(
+    ({ nodeId }) => isAllowed(nodeId) && meetsConstraints(index.tx, service, nodeId),
+  );
+  const [stale] = blocking;
+  return result.placed.length === 0 && stale !== undefined
+    ? unplaced(task, WAIT.stale(stale.name, blocking))
+    : result;
+}
+
+/** Sets of nodes to try before all others, the best first. */
+function preferences(
+  index: VolumeIndex,
+  service: Service,
+  { claims, locations }: Located,
+): ((nodeId: string) => boolean)[] {
+  const preferred = locations.flatMap((location) => location.preferred ?? []);
+  const { peers, names } = sharingGroup(index, service, claims);
+  const withCopy = preferred.length === 0 ? [] : [(nodeId: string) => has(preferred, nodeId)];
+  if (peers.length === 0) {
+    return withCopy;
+  }
+  const anchors = [...names].flatMap((name) => index.copies(name)).filter(({ stale }) => stale === undefined);
+  const suitsPeers = (nodeId: string): boolean =>
+    peers.every((peer) => meetsConstraints(index.tx, peer, nodeId));
+  return [(nodeId) => has(anchors, nodeId) && suitsPeers(nodeId), suitsPeers, ...withCopy];
+}
+
+/** The other services that must run on the same node, directly or through further volumes, and all their volumes. */
+function sharingGroup(
+  index: VolumeIndex,
+  service: Service,
+  claims: readonly VolumeClaim[],
+): { readonly peers: readonly Service[]; readonly names: ReadonlySet<string> } {
+  const sharedNames = (all: readonly VolumeClaim[]): string[] =>
+    all.filter(isNodeLocal).map(({ name }) => name);
+  const names = new Set(sharedNames(claims));
+  const peers = new Set<Service>();
+  // A set also iterates over what is added meanwhile.
+  for (const name of names) {
+    for (const other of index.servicesOf(name)) {
+      if (other.id !== service.id && !isGlobal(other) && !peers.has(other)) {
+        peers.add(other);
+        sharedNames(serviceClaims(other)).forEach((each) => names.add(each));
+      }
+    }
+  }
+  return { peers: [...peers], names };
+}

@@ -1,0 +1,277 @@
+import { SwarmError } from '@skep/kernel';
+import {
+  isDataDirectory,
+  isNodeLocal,
+  parseConstraint,
+  sessionLevelOf,
+  volumeIdOf,
+  type Node,
+  type Service,
+  type ServiceSpec,
+  type Volume,
+  type VolumeTransfer,
+} from '@skep/model';
+import type { ReadTx } from '@skep/store';
+
+import { demandOf } from '../scheduler/demand.ts';
+import type { NodeSet } from '../scheduler/node-set.ts';
+import { scheduleGroup } from '../scheduler/schedule.ts';
+import { nodeTitle } from '../upgrade/control.ts';
+import { claimsOf, isGlobal } from './claims.ts';
+import { mayHaveData } from './locate.ts';
+import type { VolumeIndex } from './volume-index.ts';
+import { isCopyLost } from './wait-reasons.ts';
+
+/** Agents of this session level and later report and transfer volumes. */
+const TRANSFERS_SESSION_LEVEL = 9;
+
+export const precondition = (message: string): SwarmError => new SwarmError('failed_precondition', message);
+
+export const canTransfer = (node: Node | undefined): boolean =>
+  sessionLevelOf(node?.description) >= TRANSFERS_SESSION_LEVEL;
+
+/** A copy, and the copies on its node that must stay with it because a task uses both. */
+export function companions(index: VolumeIndex, first: Volume): Volume[] {
+  const copies = new Map([[first.name, first]]);
+  // A map also iterates over what is added meanwhile.
+  for (const copy of copies.values()) {
+    for (const { service, slot } of boundSlots(index, [copy])) {
+      const claims = claimsOf(
+        service,
+        { spec: service.spec.task, slot },
+        { id: copy.nodeId, hostname: copy.nodeName },
+      );
+      for (const { name } of claims.filter(isNodeLocal)) {
+        const other = index.tx.get('volume', volumeIdOf(first.nodeId, name));
+        if (
+          other !== undefined &&
+          other.stale === undefined &&
+          (other.observed === undefined || isNodeLocal(other.observed))
+        ) {
+          copies.set(name, other);
+        }
+      }
+    }
+  }
+  return [...copies.values()];
+}
+
+interface BoundSlot {
+  readonly service: Service;
+  readonly slot: number;
+}
+
+/** The slots of replicated services and jobs that are bound to one of the copies. */
+function boundSlots(index: VolumeIndex, copies: readonly Volume[]): BoundSlot[] {
+  const slots = new Map<string, BoundSlot>();
+  for (const copy of copies) {
+    for (const { service: name, slot } of copy.users ?? []) {
+      const service = index.tx.byName('service', name);
+      if (service !== undefined && !isGlobal(service) && index.mounts(service, slot, copy)) {
+        slots.set(`${service.id}/${String(slot)}`, { service, slot });
+      }
+    }
+  }
+  return [...slots.values()];
+}
+
+/** Why a copy cannot be transferred to another node; undefined when it can. */
+export function obstacleOf(index: VolumeIndex, copy: Volume): string | undefined {
+  const { name, nodeName, observed } = copy;
+  if (isDataDirectory(name)) {
+    return `${name} is a directory of ${nodeName}; stop its services, copy it to the other node, then run "swarm volume use ${name} --node NODE"`;
+  }
+  if (observed !== undefined && (observed.storage === 'network' || observed.optionsDigest !== undefined)) {
+    return `volume ${name} has driver options, so its files are not in the data directory of ${nodeName}`;
+  }
+  const perNode = boundSlots(index, [copy]).find(({ service, slot }) =>
+    claimsOf(service, { spec: service.spec.task, slot }, { id: copy.nodeId, hostname: nodeName }).some(
+      (claim) => claim.name === name && claim.isPerNode,
+    ),
+  );
+  if (perNode !== undefined) {
+    return `service ${perNode.service.spec.name} uses another volume name on each node`;
+  }
+  const global = index.boundServices(copy).find(isGlobal);
+  return global === undefined
+    ? undefined
+    : `volume ${name} belongs to the global service ${global.spec.name}, which keeps one copy on each node`;
+}
+
+/** The spec with constraints that name the node of `from` changed to name `to`; the same object if there are none. */
+export function repinned(
+  spec: ServiceSpec,
+  from: Pick<Volume, 'nodeId' | 'nodeName'>,
+  to: Node,
+): ServiceSpec {
+  const { constraints = [] } = spec.task.placement ?? {};
+  const changed = constraints.map((text) => {
+    const parsed = parseConstraint(text);
+    const { key = '', operator = '', value = '' } = parsed.ok ? parsed.value : {};
+    const pins: Readonly<Record<string, readonly [string, string | undefined]>> = {
+      'node.id': [from.nodeId, to.id],
+      'node.hostname': [from.nodeName, to.description?.hostname],
+    };
+    const [before, after] = pins[key.toLowerCase()] ?? [];
+    const isPin = operator === '==' && before?.toLowerCase() === value.toLowerCase();
+    return isPin && after !== undefined && after !== value ? `${key} == ${after}` : text;
+  });
+  return changed.every((text, at) => text === constraints[at])
+    ? spec
+    : { ...spec, task: { ...spec.task, placement: { ...spec.task.placement, constraints: changed } } };
+}
+
+export interface TargetRequest {
+  readonly index: VolumeIndex;
+  /** Receives the reservations, so that several transfers of one request do not count on the same room. */
+  readonly nodes: NodeSet;
+  readonly names: readonly string[];
+  /** The copies whose services follow. */
+  readonly sources: readonly Volume[];
+  readonly isMove: boolean;
+  readonly replace: boolean;
+}
+
+/** Why a node cannot be the target of a transfer; undefined when it can. */
+function targetProblem(request: TargetRequest, node: Node): string | undefined {
+  const { index, names, isMove, replace } = request;
+  const title = nodeTitle(index.tx, node.id);
+  if (node.status.state !== 'ready') {
+    return `${title} is ${node.status.state}`;
+  }
+  if (isMove && !canTransfer(node)) {
+    return `${title} runs a version of Skep that cannot receive volumes; upgrade it`;
+  }
+  for (const copy of names.flatMap((name) => index.tx.get('volume', volumeIdOf(node.id, name)) ?? [])) {
+    const [service] = isMove ? index.boundServices(copy) : [];
+    if (service !== undefined) {
+      return `${title} has its own copy of volume ${copy.name}, which service ${service.spec.name} uses`;
+    }
+    if (copy.observed !== undefined && mayHaveData(copy) && !replace) {
+      const what =
+        copy.stale === undefined ? `volume ${copy.name} with data` : `a stale copy of volume ${copy.name}`;
+      return `${title} already has ${what}; remove it first, or overwrite it with --replace`;
+    }
+  }
+  const misfit = reserve(request, node);
+  return misfit === undefined ? undefined : `${misfit.name} cannot run on ${title}: ${misfit.why}`;
+}
+
+const reservationId = ({ service, slot }: BoundSlot): string => `transfer/${service.id}/${String(slot)}`;
+
+/** Reserves room on a node for the tasks that follow the volumes. On failure nothing stays reserved. */
+function reserve(
+  { index, nodes, sources }: TargetRequest,
+  node: Node,
+): { readonly name: string; readonly why: string } | undefined {
+  const [from] = sources;
+  const slots = boundSlots(index, sources);
+  if (from === undefined) {
+    return undefined;
+  }
+  for (const bound of slots) {
+    const spec = repinned(bound.service.spec, from, node);
+    const demand = demandOf({ ...bound.service, spec }, { spec: spec.task });
+    const among = (nodeId: string): boolean => nodeId === node.id;
+    // A slot without a task needs no room, but the node must suit it.
+    const { explanation } = scheduleGroup(nodes, { ...demand, among }, [reservationId(bound)], 0);
+    if (!index.isSlotLive(bound.service, bound.slot)) {
+      nodes.unplace(reservationId(bound));
+    }
+    if (explanation !== undefined) {
+      slots.forEach((each) => nodes.unplace(reservationId(each)));
+      return { name: spec.name, why: explanation.text };
+    }
+  }
+  return undefined;
+}
+
+/**
+ * Checks the requested node, or chooses the first suitable one of `favorites`, then the least busy.
+ * @throws SwarmError `failed_precondition`.
+ */
+export function chooseTarget(
+  request: TargetRequest,
+  wanted: Node | undefined,
+  favorites: readonly Node[] = [],
+): Node {
+  const [source] = request.sources;
+  const others = [...request.nodes.all()]
+    .filter((info) => info.isReady && info.id !== source?.nodeId)
+    .sort((a, b) => a.taskCount - b.taskCount || (a.id < b.id ? -1 : 1))
+    .map(({ node }) => node);
+  const problems = new Set<string>();
+  for (const node of wanted === undefined ? [...favorites, ...others] : [wanted]) {
+    const problem = targetProblem(request, node);
+    if (problem === undefined) {
+      return node;
+    }
+    problems.add(problem);
+  }
+  const why = [...problems].slice(0, 3).join('; ');
+  throw precondition(
+    wanted === undefined
+      ? `no node can take volume ${request.names.join(', ')}: ${why || 'no other node is ready and active'}`
+      : why,
+  );
+}
+
+/** The active transfer that involves one of the volumes on one of the nodes. */
+export function overlappingTransfer(
+  transfers: readonly VolumeTransfer[],
+  {
+    volumes,
+    fromNodeId,
+    toNodeId,
+  }: Pick<VolumeTransfer, 'volumes' | 'fromNodeId'> & { readonly toNodeId?: string },
+): VolumeTransfer | undefined {
+  const nodeIds = [fromNodeId, toNodeId].filter((id) => id !== undefined);
+  return transfers.find(
+    (other) =>
+      nodeIds.some((id) => id === other.fromNodeId || id === other.toNodeId) &&
+      other.volumes.some(({ name }) => volumes.some((each) => each.name === name)),
+  );
+}
+
+/** The names of the services that a transfer stops or moves. */
+export function servicesOfTransfer(index: VolumeIndex, transfer: VolumeTransfer): string[] {
+  const copies = [transfer.fromNodeId ?? '', transfer.toNodeId].flatMap((nodeId) =>
+    transfer.volumes.flatMap(({ name }) => index.tx.get('volume', volumeIdOf(nodeId, name)) ?? []),
+  );
+  return [
+    ...new Set(copies.flatMap((copy) => index.boundServices(copy)).map(({ spec }) => spec.name)),
+  ].sort();
+}
+
+/** One message for each service whose constraints the transfer will change. */
+export function repinWarnings(index: VolumeIndex, transfer: VolumeTransfer): string[] {
+  const { tx } = index;
+  const to = tx.get('node', transfer.toNodeId);
+  const from = tx.get('volume', volumeIdOf(transfer.fromNodeId ?? '', transfer.volumes[0]?.name ?? ''));
+  return servicesOfTransfer(index, transfer).flatMap((name) => {
+    const spec = tx.byName('service', name)?.spec;
+    return spec === undefined || from === undefined || to === undefined || repinned(spec, from, to) === spec
+      ? []
+      : [
+          `the constraint of ${name} changes from ${from.nodeName} to ${nodeTitle(tx, to.id)}; change it in your stack file too`,
+        ];
+  });
+}
+
+/** The lost copies that replicated services or jobs are bound to. */
+export function lostCopies(index: VolumeIndex): Volume[] {
+  return index.tx
+    .list('volume')
+    .filter(
+      (copy) =>
+        copy.stale === undefined && isCopyLost(index.tx, copy) && boundSlots(index, [copy]).length > 0,
+    )
+    .sort((a, b) => (a.id < b.id ? -1 : 1));
+}
+
+/** The name of a node, also of one that was removed. */
+export function lastNodeName(tx: ReadTx, nodeId: string): string {
+  return tx.get('node', nodeId) !== undefined
+    ? nodeTitle(tx, nodeId)
+    : (tx.list('volume').find((copy) => copy.nodeId === nodeId)?.nodeName ?? nodeId);
+}

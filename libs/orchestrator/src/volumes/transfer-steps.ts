@@ -1,0 +1,215 @@
+import {
+  isTransferActive,
+  volumeIdOf,
+  type EventRecord,
+  type Node,
+  type TransferPhase,
+  type Volume,
+  type VolumeTransfer,
+} from '@skep/model';
+import type { ReadTx, WriteTx } from '@skep/store';
+
+import { nodeTitle } from '../upgrade/control.ts';
+import { heldNodeOf, liveTasksOn } from './holds.ts';
+import { lastNodeName, overlappingTransfer, repinned } from './transfer-plan.ts';
+import { VolumeIndex, isSameUser } from './volume-index.ts';
+
+/** How long a transfer stays in the store after it has ended. */
+const HISTORY_MS = 86_400_000;
+
+/** What the controller does next for one transfer. */
+export type TransferStep =
+  | { readonly kind: 'wait' }
+  /** Work on the nodes. `copy` leads to `stopping`, `sync` to `switching`, and `commit` to `completed`. */
+  | { readonly kind: 'copy' | 'sync' | 'commit' }
+  | { readonly kind: 'enter'; readonly phase: TransferPhase; readonly error?: string };
+
+const WAIT: TransferStep = { kind: 'wait' };
+
+const byAge = (a: VolumeTransfer, b: VolumeTransfer): number =>
+  a.createdAtMs - b.createdAtMs || (a.id < b.id ? -1 : 1);
+
+/** The nodes that must be connected. The source of a restore is the backup. */
+const nodesOf = ({ backup, fromNodeId = '', toNodeId }: VolumeTransfer): string[] =>
+  backup === undefined ? [fromNodeId, toNodeId] : [toNodeId];
+
+/**
+ * Decides the next step of an active transfer from the store alone, so that a new leader continues where the last one
+ * stopped. Services never stay stopped for a node that is away: the transfer returns to `copying`.
+ */
+export function nextTransferStep(tx: ReadTx, transfer: VolumeTransfer): TransferStep {
+  const { phase } = transfer;
+  // In `switching` the target may have replaced its volume already.
+  if (transfer.isCancelRequested === true && phase !== 'switching') {
+    return { kind: 'enter', phase: 'cancelled' };
+  }
+  const earlier = tx
+    .list('volumeTransfer')
+    .filter((other) => isTransferActive(other) && byAge(other, transfer) < 0);
+  const error = failureOf(tx, transfer, earlier);
+  if (error !== undefined) {
+    return { kind: 'enter', phase: 'failed', error };
+  }
+  const away = nodesOf(transfer).find((nodeId) => tx.get('node', nodeId)?.status.state === 'down');
+  if (away !== undefined) {
+    const waiting = `waiting for ${nodeTitle(tx, away)}, which is down`;
+    return transfer.error === waiting && phase === 'copying'
+      ? WAIT
+      : { kind: 'enter', phase: 'copying', error: waiting };
+  }
+  if (phase === 'copying') {
+    // One transfer at a time on each node keeps its disk usable, and the downtime of each short.
+    const isQueued = earlier.some(
+      (other) => other.error === undefined && nodesOf(other).some((id) => nodesOf(transfer).includes(id)),
+    );
+    return isQueued ? WAIT : { kind: 'copy' };
+  }
+  if (hasLiveTasks(tx, transfer)) {
+    // A task that was assigned just before the hold may have written since the last pass.
+    return phase === 'stopping' ? WAIT : { kind: 'enter', phase: 'stopping' };
+  }
+  // The entry for `syncing` follows every assignment that was planned without the hold.
+  return phase === 'stopping'
+    ? { kind: 'enter', phase: 'syncing' }
+    : { kind: phase === 'syncing' ? 'sync' : 'commit' };
+}
+
+function hasLiveTasks(tx: ReadTx, transfer: VolumeTransfer): boolean {
+  const names = transfer.volumes.map(({ name }) => name);
+  return liveTasksOn(tx, heldNodeOf(transfer), names).length > 0;
+}
+
+function failureOf(
+  tx: ReadTx,
+  transfer: VolumeTransfer,
+  earlier: readonly VolumeTransfer[],
+): string | undefined {
+  const gone = nodesOf(transfer).find((nodeId) => tx.get('node', nodeId) === undefined);
+  if (gone !== undefined) {
+    return `node ${lastNodeName(tx, gone)} was removed`;
+  }
+  if (overlappingTransfer(earlier, transfer) !== undefined) {
+    return 'another transfer of the same volume started first';
+  }
+  if (transfer.backup !== undefined) {
+    return undefined;
+  }
+  for (const { name } of transfer.volumes) {
+    const source = tx.get('volume', volumeIdOf(transfer.fromNodeId ?? '', name));
+    if (source === undefined || source.stale !== undefined) {
+      return `volume ${name} is no longer current on ${nodeTitle(tx, transfer.fromNodeId ?? '')}`;
+    }
+    if (
+      (tx.get('volume', volumeIdOf(transfer.toNodeId, name))?.users ?? []).some((user) =>
+        tx.byName('service', user.service),
+      )
+    ) {
+      return `a service has started to use volume ${name} on ${nodeTitle(tx, transfer.toNodeId)}`;
+    }
+  }
+  return undefined;
+}
+
+/** Moves a transfer to another phase, with everything that belongs to that phase. */
+export function enterPhase(
+  tx: WriteTx,
+  transfer: VolumeTransfer,
+  phase: TransferPhase,
+  error?: string,
+): void {
+  const hasEnded = !isTransferActive({ phase });
+  const { backup } = transfer;
+  tx.patch('volumeTransfer', transfer.id, {
+    phase,
+    error,
+    ...(phase === 'copying' ? { stoppedAtMs: undefined } : {}),
+    ...(phase === 'stopping' ? { stoppedAtMs: transfer.stoppedAtMs ?? tx.nowMs } : {}),
+    ...(hasEnded ? { endedAtMs: tx.nowMs, backup: backup && { name: backup.name, node: backup.node } } : {}),
+  });
+  if (phase === 'switching' && backup === undefined) {
+    // Should the move stop here, the copy that appears on the target must not look like a current one.
+    for (const { name } of transfer.volumes) {
+      const target = copyOn(tx, transfer.toNodeId, name);
+      tx.patch('volume', target.id, { stale: target.stale ?? { reason: 'incomplete', sinceMs: tx.nowMs } });
+    }
+  }
+  if (phase === 'completed') {
+    transfer.volumes.forEach(({ name }) => takeOver(tx, transfer, name));
+    drainIfDone(tx, transfer);
+  }
+  if (hasEnded) {
+    tx.record(endEvent(tx, transfer, phase, error));
+  }
+}
+
+/** The record of a copy, created if there is none. */
+export function copyOn(tx: WriteTx, nodeId: string, name: string): Volume {
+  const id = volumeIdOf(nodeId, name);
+  return tx.get('volume', id) ?? tx.create('volume', { id, name, nodeId, nodeName: nodeTitle(tx, nodeId) });
+}
+
+/** Gives the bindings of the source to the target. The source keeps its files. */
+function takeOver(tx: WriteTx, transfer: VolumeTransfer, name: string): void {
+  const target = copyOn(tx, transfer.toNodeId, name);
+  const source = tx.get('volume', volumeIdOf(transfer.fromNodeId ?? '', name));
+  const to = tx.get('node', transfer.toNodeId);
+  if (source === undefined || to === undefined) {
+    tx.patch('volume', target.id, { stale: undefined });
+    return;
+  }
+  repinServices(tx, source, to);
+  const moved = (source.users ?? []).filter(({ slot }) => slot > 0);
+  const kept = (target.users ?? []).filter((user) => !moved.some((each) => isSameUser(each, user)));
+  tx.patch('volume', target.id, { stale: undefined, users: [...kept, ...moved] });
+  const reason = transfer.backup === undefined ? 'moved' : 'replaced';
+  tx.patch('volume', source.id, { users: undefined, stale: { reason, sinceMs: tx.nowMs } });
+}
+
+/** A constraint that names the old node would keep a service from following its data, also after a rollback. */
+export function repinServices(tx: WriteTx, source: Volume, to: Node): void {
+  for (const service of new VolumeIndex(tx).boundServices(source)) {
+    const spec = repinned(service.spec, source, to);
+    const previous = service.previousSpec && { previousSpec: repinned(service.previousSpec, source, to) };
+    if (spec !== service.spec) {
+      tx.update('service', { ...service, ...previous, spec, changedFrom: service.version });
+    }
+  }
+}
+
+function drainIfDone(tx: WriteTx, { drainSource, fromNodeId = '', createdAtMs }: VolumeTransfer): void {
+  const node = tx.get('node', fromNodeId);
+  if (drainSource !== true || node === undefined) {
+    return;
+  }
+  const isUnfinished = (other: VolumeTransfer): boolean =>
+    other.fromNodeId === fromNodeId &&
+    (isTransferActive(other) || (other.createdAtMs === createdAtMs && other.phase !== 'completed'));
+  if (!tx.list('volumeTransfer').some(isUnfinished)) {
+    tx.update('node', { ...node, changedFrom: node.version, spec: { ...node.spec, availability: 'drain' } });
+  }
+}
+
+function endEvent(tx: WriteTx, transfer: VolumeTransfer, phase: TransferPhase, error?: string): EventRecord {
+  const name = transfer.volumes.map((volume) => volume.name).join(', ');
+  const node = lastNodeName(tx, transfer.toNodeId);
+  const [noun, done] = transfer.backup === undefined ? ['move', 'moved'] : ['restore', 'restored'];
+  const about = { type: 'event', atMs: tx.nowMs, target: { kind: 'volume', name } } as const;
+  if (phase === 'completed') {
+    const message = `Volume ${name} was ${done} to ${node}`;
+    return { ...about, action: `volume.${done}`, severity: 'info', message, attributes: { node } };
+  }
+  const why = error ?? 'cancelled by a user';
+  return {
+    ...about,
+    action: `volume.${noun}-failed`,
+    severity: phase === 'failed' ? 'error' : 'info',
+    message: `The ${noun} of volume ${name} to ${node} did not complete: ${why}`,
+    attributes: { node, why: why.slice(0, 1_000) },
+  };
+}
+
+export function expiredTransfers(tx: ReadTx, nowMs: number): VolumeTransfer[] {
+  return tx
+    .list('volumeTransfer')
+    .filter(({ endedAtMs }) => endedAtMs !== undefined && nowMs - endedAtMs > HISTORY_MS);
+}

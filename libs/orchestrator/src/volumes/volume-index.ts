@@ -1,0 +1,181 @@
+import { defined, isDeepEqual } from '@skep/kernel';
+import {
+  isTransferActive,
+  volumeIdOf,
+  type Service,
+  type Volume,
+  type VolumeClaim,
+  type VolumeTransfer,
+  type VolumeUser,
+} from '@skep/model';
+import type { ReadTx, WriteTx } from '@skep/store';
+
+import { isWanted } from '../slot.ts';
+import { nodeTitle } from '../upgrade/control.ts';
+import { claimsOf, serviceClaims, type NodeIdentity, type SlotSpec } from './claims.ts';
+
+export const isSameUser = (a: VolumeUser, b: VolumeUser): boolean =>
+  a.service === b.service && a.slot === b.slot;
+
+export const hasUser = ({ users = [] }: Volume, user: VolumeUser): boolean =>
+  users.some((each) => isSameUser(each, user));
+
+/** Whether a task may start without its data while the data's node is unavailable. */
+export function isFailoverEnabled(tx: ReadTx): boolean {
+  const cluster = tx.cluster();
+  return cluster?.volumeFailover !== false && cluster?.recovery === undefined;
+}
+
+/**
+ * The volume records of one transaction, by name. New bindings stay in the index until {@link write}, so a plan can use
+ * the scheduler's rules without changing the store. The tables are built on first use.
+ */
+export class VolumeIndex {
+  readonly tx: ReadTx;
+  #copies: Map<string, Map<string, Volume>> | undefined;
+  #services: Map<string, Service[]> | undefined;
+  #transfers: readonly VolumeTransfer[] | undefined;
+  readonly #changed = new Map<string, Volume>();
+  /** Slots that were bound through this index; in a plan they have no task. */
+  readonly #boundSlots = new Set<string>();
+
+  constructor(tx: ReadTx) {
+    this.tx = tx;
+  }
+
+  /** The copies of a volume, in the order of node ids. */
+  copies(name: string): Volume[] {
+    const copies = [...(this.#table().get(name)?.values() ?? [])];
+    return copies.filter(({ nodeId }) => nodeId !== '').sort((a, b) => (a.nodeId < b.nodeId ? -1 : 1));
+  }
+
+  /** Whether there is any record of a name, even one that says that no node has it. */
+  isKnown(name: string): boolean {
+    return this.#table().has(name);
+  }
+
+  /** The copies that a claim can mean. A name with a node template means another volume on each node. */
+  copiesFor(service: Service, task: SlotSpec, claim: VolumeClaim): Volume[] {
+    if (!claim.isPerNode) {
+      return this.copies(claim.name);
+    }
+    const all = [...this.#table().values()].flatMap((byNode) => [...byNode.values()]);
+    return all.filter(
+      (copy) =>
+        copy.users?.some((user) => user.service === service.spec.name) === true &&
+        claimsOf(service, task, this.#identity(copy)).some(
+          ({ mount, name }) => mount === claim.mount && name === copy.name,
+        ),
+    );
+  }
+
+  /** The services that mount a volume in their first slot. */
+  servicesOf(name: string): readonly Service[] {
+    if (this.#services === undefined) {
+      this.#services = new Map();
+      for (const service of this.tx.list('service').filter(({ pendingDelete }) => pendingDelete !== true)) {
+        for (const claim of serviceClaims(service)) {
+          const known = this.#services.get(claim.name) ?? [];
+          known.push(service);
+          this.#services.set(claim.name, known);
+        }
+      }
+    }
+    return this.#services.get(name) ?? [];
+  }
+
+  /** The services that are bound to a copy and still mount it. */
+  boundServices(copy: Volume): Service[] {
+    const found = new Set<Service>();
+    for (const user of copy.users ?? []) {
+      const service = this.tx.byName('service', user.service);
+      if (service !== undefined && !found.has(service) && this.mounts(service, user.slot, copy)) {
+        found.add(service);
+      }
+    }
+    return [...found];
+  }
+
+  /** Whether a slot mounts a copy under the current spec of its service. */
+  mounts(service: Service, slot: number, copy: Volume): boolean {
+    const claims = claimsOf(service, { spec: service.spec.task, slot }, this.#identity(copy));
+    return claims.some(({ name }) => name === copy.name);
+  }
+
+  /** Whether a slot has a task that should run. */
+  isSlotLive(service: Service, slot: number): boolean {
+    return (
+      this.#boundSlots.has(`${service.id}/${String(slot)}`) ||
+      this.tx.tasksBySlot(service.id, slot).some(isWanted)
+    );
+  }
+
+  activeTransfers(): readonly VolumeTransfer[] {
+    this.#transfers ??= this.tx.list('volumeTransfer').filter(isTransferActive);
+    return this.#transfers;
+  }
+
+  /** Binds a slot to the copy on a node, and to no other copy of that name. A global service has one on each node. */
+  bind(service: Service, slot: number, { name, nodeId }: Pick<Volume, 'name' | 'nodeId'>): void {
+    const user = { service: service.spec.name, slot };
+    this.#boundSlots.add(`${service.id}/${String(slot)}`);
+    const target = this.#table().get(name)?.get(nodeId) ?? this.#newCopy(name, nodeId);
+    if (!hasUser(target, user)) {
+      // A slot takes the place of one that no longer exists; otherwise scaling up would put both on this copy.
+      const users = target.users ?? [];
+      const vacated = users.find(
+        (each) => each.service === user.service && !this.isSlotLive(service, each.slot),
+      );
+      this.#set({ ...target, users: [...users.filter((each) => each !== vacated), user] });
+    }
+    if (slot > 0) {
+      const others = this.copies(name).filter((copy) => copy.nodeId !== nodeId && hasUser(copy, user));
+      others.forEach((copy) => this.unbind(copy, user));
+    }
+  }
+
+  unbind(copy: Volume, user: VolumeUser): void {
+    const current = this.#table().get(copy.name)?.get(copy.nodeId) ?? copy;
+    this.#set({ ...current, users: (current.users ?? []).filter((each) => !isSameUser(each, user)) });
+  }
+
+  /** Writes the bindings that have changed. */
+  write(tx: WriteTx): void {
+    for (const copy of this.#changed.values()) {
+      const stored = tx.get('volume', copy.id);
+      if (stored === undefined) {
+        tx.create('volume', defined(copy));
+      } else if (!isDeepEqual(stored.users, copy.users)) {
+        tx.patch('volume', copy.id, { users: copy.users });
+      }
+    }
+    this.#changed.clear();
+  }
+
+  #identity({ nodeId, nodeName }: Volume): NodeIdentity {
+    return { id: nodeId, hostname: this.tx.get('node', nodeId)?.description?.hostname ?? nodeName };
+  }
+
+  #newCopy(name: string, nodeId: string): Volume {
+    const meta = { id: volumeIdOf(nodeId, name), version: 0, createdAtMs: 0, updatedAtMs: 0 };
+    return { ...meta, name, nodeId, nodeName: nodeTitle(this.tx, nodeId) };
+  }
+
+  #set(copy: Volume): void {
+    insert(this.#table(), copy);
+    this.#changed.set(copy.id, copy);
+  }
+
+  #table(): Map<string, Map<string, Volume>> {
+    if (this.#copies === undefined) {
+      const table = new Map<string, Map<string, Volume>>();
+      this.tx.list('volume').forEach((copy) => insert(table, copy));
+      this.#copies = table;
+    }
+    return this.#copies;
+  }
+}
+
+function insert(table: Map<string, Map<string, Volume>>, copy: Volume): void {
+  table.set(copy.name, (table.get(copy.name) ?? new Map<string, Volume>()).set(copy.nodeId, copy));
+}

@@ -1,0 +1,74 @@
+import type { Volume } from '@skep/model';
+import type { ReadTx } from '@skep/store';
+
+import type { Explanation } from '../scheduler/explain.ts';
+
+/** Whether the node of a copy can run a task, and why not. */
+export type CopyNodeState = 'ready' | 'paused' | 'drained' | 'down' | 'removed';
+
+export function copyNodeState(tx: ReadTx, { nodeId }: Pick<Volume, 'nodeId'>): CopyNodeState {
+  const node = tx.get('node', nodeId);
+  if (node === undefined) {
+    return 'removed';
+  }
+  if (node.status.state === 'down') {
+    return 'down';
+  }
+  return ({ active: 'ready', pause: 'paused', drain: 'drained' } as const)[node.spec.availability];
+}
+
+/** Whether the node of a copy is down or removed. */
+export const isCopyLost = (tx: ReadTx, copy: Pick<Volume, 'nodeId'>): boolean =>
+  ['down', 'removed'].includes(copyNodeState(tx, copy));
+
+export const nodeNames = (copies: readonly Volume[]): string =>
+  copies
+    .map(({ nodeName }) => nodeName)
+    .sort()
+    .join(', ');
+
+function waiting(code: string, params: Record<string, string>, text: string): Explanation {
+  return { text: `no suitable node (${text})`, reason: { code: `sched.${code}`, params }, counts: {} };
+}
+
+const UNAVAILABLE = {
+  paused: ['volumeNodePaused', 'is paused'],
+  drained: ['volumeNodeDrained', 'is drained'],
+  down: ['volumeNodeDown', 'is down'],
+  removed: ['volumeNodeRemoved', 'was removed'],
+} as const;
+
+/** The reasons for which a task waits for a volume. Each names the volume and, where there is one, the node. */
+export const WAIT = {
+  nodeUnavailable({ name, nodeName }: Volume, state: keyof typeof UNAVAILABLE): Explanation {
+    const [code, text] = UNAVAILABLE[state];
+    return waiting(code, { volume: name, node: nodeName }, `volume ${name} is on ${nodeName}, which ${text}`);
+  },
+  /** The node has the volume, but fails another filter of the scheduler. */
+  nodeUnfit({ name, nodeName }: Volume, { text }: Explanation): Explanation {
+    const cause = /\((.*)\)$/.exec(text)?.[1]?.replaceAll(/ on \d+ nodes?/g, '') ?? text;
+    const params = { volume: name, node: nodeName, cause };
+    return waiting('volumeNodeUnfit', params, `volume ${name} is on ${nodeName}: ${cause}`);
+  },
+  ambiguous(volume: string, copies: readonly Volume[]): Explanation {
+    const nodes = nodeNames(copies);
+    return waiting('volumeAmbiguous', { volume, nodes }, `volume ${volume} has different copies on ${nodes}`);
+  },
+  stale(volume: string, copies: readonly Volume[]): Explanation {
+    const nodes = nodeNames(copies);
+    return waiting('volumeStale', { volume, nodes }, `the copy of volume ${volume} on ${nodes} is stale`);
+  },
+  missing: (volume: string): Explanation =>
+    waiting('volumeMissing', { volume }, `external volume ${volume} does not exist`),
+  split(one: Volume, other: Volume): Explanation {
+    const params = { volume: one.name, node: one.nodeName, other: other.name, otherNode: other.nodeName };
+    const text = `volume ${one.name} is on ${one.nodeName}, but ${other.name} is on ${other.nodeName}`;
+    return waiting('volumeSplit', params, text);
+  },
+  moving: (volume: string, node: string): Explanation =>
+    waiting('volumeMoving', { volume, node }, `volume ${volume} is being moved to ${node}`),
+  restoring: (volume: string, node: string): Explanation =>
+    waiting('volumeRestoring', { volume, node }, `volume ${volume} is being restored on ${node}`),
+  searching: (volume: string): Explanation =>
+    waiting('volumeSearching', { volume }, `searching the nodes for ${volume}`),
+};

@@ -1,0 +1,98 @@
+import { z } from 'zod';
+
+import { Labels, ObservedVolume } from '@skep/model';
+
+/** Agents and managers of this session level and later understand everything in this file. */
+export const VOLUMES_SESSION_LEVEL = 9;
+/** Most volumes in one report. A report of this length may be incomplete. */
+export const VOLUME_REPORT_MAX = 10_000;
+
+const Name = z.string().regex(/^[a-zA-Z0-9][a-zA-Z0-9_.-]{1,254}$/);
+const Id = z.string().regex(/^[a-zA-Z0-9-]{1,64}$/);
+const transferred = { transferId: Id, volume: Name };
+
+export const NodeVolume = ObservedVolume.extend({ name: Name });
+export type NodeVolume = z.infer<typeof NodeVolume>;
+
+/** The named volumes of a node. The agent sends it when a session opens and after each change. */
+export const VolumeReport = z.strictObject({
+  t: z.literal('volumes'),
+  volumes: z.array(NodeVolume).max(VOLUME_REPORT_MAX),
+  /** The transfers for which the node holds temporary files. */
+  transferIds: z.array(Id).max(1_000),
+});
+export type VolumeReport = z.infer<typeof VolumeReport>;
+
+/** Requests of the leader, as members of `HostQuestion`. Each can be repeated safely. */
+export const VOLUME_REQUESTS = [
+  /** Looks for a data directory. */
+  z.strictObject({ ask: z.literal('findDirectory'), path: z.string().startsWith('/').max(4096) }),
+  /** To the source: let one node read the volume. With `isFinal`, only while no container runs on it. */
+  z.strictObject({
+    ask: z.literal('offerVolume'),
+    ...transferred,
+    toNodeId: z.string(),
+    isFinal: z.boolean(),
+  }),
+  /** To the target: bring the staged copy up to date. Responds within a second; the same `passId` follows that pass. */
+  z.strictObject({
+    ask: z.literal('pullVolume'),
+    ...transferred,
+    passId: Id,
+    from: z.strictObject({ nodeId: z.string(), addr: z.string() }),
+  }),
+  /** To the target: turn the staged copy into the volume. */
+  z.strictObject({
+    ask: z.literal('commitVolume'),
+    ...transferred,
+    replace: z.boolean(),
+    labels: Labels,
+    /** Absent for a restore, which starts a new history of the data. */
+    dataId: z.string().max(128).optional(),
+  }),
+  /** To either node: stop work on a transfer and delete its temporary files. */
+  z.strictObject({ ask: z.literal('discardTransfer'), transferId: Id }),
+] as const;
+export type VolumeRequest = z.infer<(typeof VOLUME_REQUESTS)[number]>;
+
+export const VOLUME_RESPONSES = {
+  findDirectory: ObservedVolume.nullable(),
+  offerVolume: z.object({ port: z.int(), labels: Labels, dataId: z.string() }),
+  pullVolume: z.object({
+    isDone: z.boolean(),
+    /** Received in this pass. */
+    bytes: z.number(),
+    /** The disk usage of the source, once it is known. */
+    totalBytes: z.number().optional(),
+  }),
+  commitVolume: z.null(),
+  discardTransfer: z.null(),
+} as const;
+
+const Command = z.array(z.string()).min(1).max(1024);
+
+/** Commands that run in one container before and after the snapshot of its volumes. */
+export const BackupHooks = z.strictObject({
+  container: z.string(),
+  before: Command.optional(),
+  after: Command.optional(),
+  timeoutMs: z.int().positive(),
+});
+export type BackupHooks = z.infer<typeof BackupHooks>;
+
+/** Streams for backups and restores, as members of `HostStreamOpen`. */
+export const VOLUME_STREAMS = [
+  /** Input: the SHA-256 of each chunk that the manager has. Output: tree records of the volumes at one instant. */
+  z.strictObject({
+    kind: z.literal('snapshotVolumes'),
+    volumes: z.array(Name).min(1).max(1_000),
+    hooks: z.array(BackupHooks).max(1_000),
+    freezeTimeoutMs: z.int().positive(),
+  }),
+  /** Input: tree records, or the tar archive of a backup by 0.2.0. `commitVolume` follows. */
+  z.strictObject({ kind: z.literal('stageVolume'), ...transferred, format: z.enum(['tree', 'tar']) }),
+  /** The archive of `docker save`, as output and as input. */
+  z.strictObject({ kind: z.literal('saveImage'), image: z.string().min(1).max(1024) }),
+  z.strictObject({ kind: z.literal('loadImage') }),
+] as const;
+export type VolumeStreamOpen = z.infer<(typeof VOLUME_STREAMS)[number]>;
