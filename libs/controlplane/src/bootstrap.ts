@@ -8,7 +8,7 @@ import {
   DEFAULT_SUBNET_PREFIX_LENGTH,
   defaultClusterSpec,
 } from '@skep/model';
-import { createCluster } from '@skep/orchestrator';
+import { beginRecovery, createCluster } from '@skep/orchestrator';
 import type { WriteTx } from '@skep/store';
 import { caDigest, newJoinToken, type BootstrapIdentity, type BootstrapSettings } from '@skep/wire';
 import type { Logger } from 'pino';
@@ -239,6 +239,7 @@ async function takeOverRestored(
     (tx) => {
       demoteLostManagers(tx, identity.nodeId);
       createFirstNode(tx, options);
+      beginRecovery(tx);
     },
   );
   options.log.warn({ clusterId: identity.clusterId }, 'cluster was restored from a backup');

@@ -102,6 +102,8 @@ export const VolumeTransfer = z.strictObject({
   isCancelRequested: z.boolean().optional(),
   /** Why it failed, or why the last attempt is being retried. */
   error: z.string().optional(),
+  /** The code of `error`, when a node or the backup destination reported it. */
+  errorCode: z.string().optional(),
   /** When the tasks were told to stop. */
   stoppedAtMs: z.int().optional(),
   endedAtMs: z.int().optional(),

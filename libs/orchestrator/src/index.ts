@@ -37,13 +37,32 @@ export {
   type UpdateClusterInput,
 } from './control/cluster.ts';
 export {
-  forgetBackups,
+  BACKUP_RECORDS_MAX,
+  backupResultOf,
+  updateBackupRecords,
   recordBackup,
   removeBackupPlan,
   setBackupPlan,
   type BackupPlanInput,
   type BackupResult,
 } from './control/backup.ts';
+export { backupNamePrefix, backupTimeOf, isOwnBackup, newBackupName } from './backups/names.ts';
+export {
+  copyHealthOf,
+  hookFailure,
+  isGoodBackup,
+  missingBackupParts,
+  withCheckResult,
+  type BackupDamage,
+} from './backups/health.ts';
+export {
+  lastCopiesIn,
+  planRetention,
+  type RetentionInput,
+  type StoredImageCopy,
+  type StoredVolumeCopy,
+} from './backups/retention.ts';
+export { dueBackup, nextBackupTime } from './backups/timing.ts';
 export { assertVersion, type ControlEnv } from './control/env.ts';
 export { giveServiceLogin, loginsFor, removeLogin, setLogin } from './control/login.ts';
 export { MANAGER_LEVEL } from './control/manager-level.ts';
@@ -110,7 +129,7 @@ export { waitsFor } from './start-order.ts';
 export { groupTasks, scheduleTasks, type TaskGroup } from './schedule-tasks.ts';
 export { demandOf, type Demand } from './scheduler/demand.ts';
 export type { Explanation } from './scheduler/explain.ts';
-export { fitsOf, type NodeFit } from './scheduler/fit.ts';
+export { fitsOf, hasLocalData, withVolumeReason, type NodeFit } from './scheduler/fit.ts';
 export { NodeSet } from './scheduler/node-set.ts';
 export { scheduleGroup, type GroupResult } from './scheduler/schedule.ts';
 export { isAlive, isWanted } from './slot.ts';
@@ -132,7 +151,6 @@ export {
 export type { UpgradePlan } from './upgrade/plan.ts';
 export { seeCluster, type LeaderKnowledge } from './upgrade/see-cluster.ts';
 export {
-  adoptRestoredTasks,
   beginRecovery,
   copiesOnNode,
   endRecovery,
@@ -144,10 +162,9 @@ export {
   moveNodeVolumes,
   moveVolume,
   resolveTransfer,
-  restoreVolume,
-  startEach,
   type StartedTransfers,
 } from './control/volume-transfer.ts';
+export { recoverVolumes, restoreVolume } from './control/volume-restore.ts';
 export { adoptTasks } from './volumes/adopt.ts';
 export { evictionOf, heldNodeOf } from './volumes/holds.ts';
 export {
@@ -155,14 +172,15 @@ export {
   applyInventories,
   dropSearchResults,
   recordDirectory,
-  unconfirmedCopies,
+  isRecovered,
+  rewriteVolumeRecords,
   unsearchedDirectories,
   type Inventory,
 } from './volumes/inventory.ts';
 export {
+  assertNotInTransfer,
   canTransfer,
   lastNodeName,
-  lostCopies,
   overlappingTransfer,
   repinWarnings,
   servicesOfTransfer,
@@ -171,7 +189,9 @@ export {
   enterPhase,
   expiredTransfers,
   nextTransferStep,
+  stepAfterFailure,
   type TransferStep,
 } from './volumes/transfer-steps.ts';
 export { VolumeIndex, isFailoverEnabled } from './volumes/volume-index.ts';
+export { volumeWarnings } from './volumes/warnings.ts';
 export { copyNodeState, isCopyLost } from './volumes/wait-reasons.ts';

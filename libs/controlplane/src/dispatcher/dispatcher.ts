@@ -20,6 +20,7 @@ import { Listeners } from '../listeners.ts';
 import { processTimers } from '../process-timers.ts';
 import type { ChangesStateInBatches } from '../state-access.ts';
 import type { Channel } from '../transport/channel.ts';
+import { VolumeReports } from '../volumes/volume-reports.ts';
 import { readAgentFrame } from './agent-frame.ts';
 import { AgentSession } from './agent-session.ts';
 import { AssignmentFlow } from './assignment-flow.ts';
@@ -62,6 +63,7 @@ export class Dispatcher {
   readonly #greetings: ShortTurns;
   /** What images the nodes have told of; nothing on managers that do not lead. */
   readonly images = new ImageBook();
+  readonly volumes = new VolumeReports();
   readonly #onSession = new Listeners<string>();
   #isLeading = false;
   #stopSweep: () => void = () => undefined;
@@ -131,6 +133,7 @@ export class Dispatcher {
     this.#liveness.clear();
     this.#usage.clear();
     this.images.clear();
+    this.volumes.clear();
     const answer = this.#notLeader();
     for (const session of this.#sessions.values()) {
       session.post(answer);
@@ -372,6 +375,9 @@ export class Dispatcher {
       case 'images':
         this.images.take(session.nodeId, message);
         return;
+      case 'volumes':
+        this.volumes.take(session.nodeId, message);
+        return;
       case 'shellEnded':
         recordShellEnd(this.#ports, session.nodeId, message);
         return;
@@ -452,6 +458,7 @@ export class Dispatcher {
     this.#flow.leave(session);
     if (this.#sessions.get(session.nodeId) === session) {
       this.#sessions.delete(session.nodeId);
+      this.volumes.forget(session.nodeId);
     }
   }
 

@@ -1,12 +1,5 @@
-import { SwarmError, defined, isSwarmError } from '@skep/kernel';
-import {
-  isDataDirectory,
-  isTransferActive,
-  type Node,
-  type TransferBackup,
-  type Volume,
-  type VolumeTransfer,
-} from '@skep/model';
+import { SwarmError, isSwarmError } from '@skep/kernel';
+import { isTransferActive, type Node, type Volume, type VolumeTransfer } from '@skep/model';
 import type { ReadTx, WriteTx } from '@skep/store';
 
 import { NodeSet } from '../scheduler/node-set.ts';
@@ -47,7 +40,7 @@ export interface StartedTransfers {
 }
 
 /** Resolves the target of a transfer. Of several nodes with one name, the one that is ready is meant. */
-function resolveTarget(tx: ReadTx, ref: string | undefined): Node | undefined {
+export function resolveTarget(tx: ReadTx, ref: string | undefined): Node | undefined {
   if (ref === undefined) {
     return undefined;
   }
@@ -55,7 +48,7 @@ function resolveTarget(tx: ReadTx, ref: string | undefined): Node | undefined {
   return ready !== undefined && others.length === 0 ? ready : resolveNode(tx, ref);
 }
 
-function readyNodesNamed(tx: ReadTx, name: string): Node[] {
+export function readyNodesNamed(tx: ReadTx, name: string): Node[] {
   return tx.list('node').filter(({ id, status }) => status.state === 'ready' && nodeTitle(tx, id) === name);
 }
 
@@ -109,7 +102,7 @@ function startMove(tx: WriteTx, source: Volume, options: MoveOptions): VolumeTra
   const replace = options.replace === true;
   const names = sources.map(({ name }) => name);
   const target = chooseTarget({ index, nodes: options.nodes, names, sources, isMove: true, replace }, wanted);
-  return create(tx, {
+  return createTransfer(tx, {
     id: options.newId(),
     volumes,
     fromNodeId: source.nodeId,
@@ -142,7 +135,7 @@ function busy(tx: ReadTx, { volumes, toNodeId, backup }: VolumeTransfer): SwarmE
   );
 }
 
-function create(
+export function createTransfer(
   tx: WriteTx,
   transfer: Omit<VolumeTransfer, 'phase' | 'version' | 'createdAtMs' | 'updatedAtMs'>,
 ): VolumeTransfer {
@@ -207,89 +200,6 @@ export function moveNodeVolumes(tx: WriteTx, input: MoveNodeVolumesInput, env: C
     updateNode(tx, { node: node.id, spec: { ...node.spec, availability: 'drain' } });
   }
   return started;
-}
-
-export interface RestoreVolumeInput {
-  readonly volume: string;
-  readonly backup: TransferBackup;
-  /** The volumes that this backup has of that node. */
-  readonly available: readonly string[];
-  readonly toNode?: string | undefined;
-  readonly toVolume?: string | undefined;
-  readonly replace?: boolean | undefined;
-}
-
-/**
- * Starts the restore of a volume. When the volume's node is lost, the restore includes the other volumes of its tasks, and
- * their services follow. The same request again returns that restore.
- * @throws SwarmError `not_found`, `failed_precondition`.
- */
-export function restoreVolume(
-  tx: WriteTx,
-  input: RestoreVolumeInput,
-  env: ControlEnv & { readonly nodes?: NodeSet },
-): VolumeTransfer {
-  const { backup, volume: sourceName, toVolume: name = sourceName, replace = false } = input;
-  const index = new VolumeIndex(tx);
-  const wanted = resolveTarget(tx, input.toNode);
-  const active = index
-    .activeTransfers()
-    .find(
-      (each) =>
-        each.backup?.name === backup.name &&
-        each.backup.node === backup.node &&
-        (wanted?.id ?? each.toNodeId) === each.toNodeId &&
-        each.volumes.some((volume) => volume.name === name && volume.sourceName === sourceName),
-    );
-  if (active !== undefined) {
-    return active;
-  }
-  if (replace) {
-    assertManagerLevel(tx, VOLUMES_LEVEL, 'restores that replace a volume');
-  }
-  const origin = name === sourceName ? originOf(index, sourceName, backup.node) : undefined;
-  const lost = origin !== undefined && isCopyLost(tx, origin) ? origin : undefined;
-  const sources = lost === undefined ? [] : lostGroup(index, lost, input.available);
-  const volumes =
-    lost === undefined
-      ? [{ name, sourceName }]
-      : sources.map((copy) => ({ name: copy.name, sourceName: copy.name }));
-  const home = homeOf(tx, origin, backup.node);
-  const nodes = env.nodes ?? NodeSet.fromStore(tx);
-  const request = { index, nodes, names: volumes.map((each) => each.name), sources, isMove: false, replace };
-  const target = chooseTarget(request, wanted ?? (lost === undefined ? home : undefined), home && [home]);
-  return create(
-    tx,
-    defined({
-      id: env.newId(),
-      volumes,
-      fromNodeId: lost?.nodeId,
-      toNodeId: target.id,
-      backup,
-      replace: replace || undefined,
-    }),
-  );
-}
-
-/** The current copy that a backup of `node` is a backup of. After a move, that is the only copy in use. */
-function originOf(index: VolumeIndex, name: string, node: string): Volume | undefined {
-  const current = index.copies(name).filter(({ stale }) => stale === undefined);
-  const named = current.filter(({ nodeId, nodeName }) => nodeId === node || nodeName === node);
-  const bound = current.filter(({ users = [] }) => users.length > 0);
-  return (
-    named.find((copy) => bound.includes(copy)) ?? named[0] ?? (bound.length === 1 ? bound[0] : undefined)
-  );
-}
-
-/** Where a volume goes when no node is given: to its own node, or to a ready node that has taken that node's name. */
-function homeOf(tx: ReadTx, origin: Volume | undefined, backupNode: string): Node | undefined {
-  const own = tx.get('node', origin?.nodeId ?? backupNode);
-  return own?.status.state === 'ready' ? own : readyNodesNamed(tx, origin?.nodeName ?? backupNode)[0];
-}
-
-/** The lost volumes to restore together. Those that the backup lacks stay lost, and their tasks keep waiting. */
-function lostGroup(index: VolumeIndex, lost: Volume, available: readonly string[]): Volume[] {
-  return companions(index, lost).filter(({ name }) => !isDataDirectory(name) && available.includes(name));
 }
 
 /** Requests the end of a transfer. @throws SwarmError `not_found`, `failed_precondition` when it is too late. */

@@ -3,10 +3,9 @@ import { isDataDirectory, volumeIdOf, type Service, type Volume, type VolumeUser
 import type { ReadTx, WriteTx } from '@skep/store';
 
 import { nodeTitle } from '../upgrade/control.ts';
-import { adoptTasks } from '../volumes/adopt.ts';
 import { concurrentTasks, isGlobal } from '../volumes/claims.ts';
 import { liveTasksOn } from '../volumes/holds.ts';
-import { overlappingTransfer, precondition } from '../volumes/transfer-plan.ts';
+import { assertNotInTransfer, precondition } from '../volumes/transfer-plan.ts';
 import { copyOn, repinServices } from '../volumes/transfer-steps.ts';
 import { VolumeIndex } from '../volumes/volume-index.ts';
 import { isCopyLost, nodeNames } from '../volumes/wait-reasons.ts';
@@ -53,9 +52,7 @@ export function useVolume(tx: WriteTx, input: UseVolumeInput): Volume {
       `${title} has no volume ${name}${where}; move it there with "swarm volume move", or pass --empty to start without its data`,
     );
   }
-  if (index.activeTransfers().some(({ volumes }) => volumes.some((each) => each.name === name))) {
-    throw precondition(`volume ${name} is being moved or restored; wait for that to end, or cancel it`);
-  }
+  [...copies, { name, nodeId: node.id }].forEach((copy) => assertNotInTransfer(index, copy));
   const users = services.flatMap((service) => slotsToBind(index, service, input));
   const isRebound = (user: VolumeUser): boolean =>
     users.some(({ service, slot }) => service === user.service && slot === user.slot);
@@ -137,10 +134,7 @@ export function forgetVolume(tx: WriteTx, input: { readonly volume: string; read
   if (task !== undefined) {
     throw precondition(`${name} is in use by service ${task.serviceName}`);
   }
-  const volumes = [{ name, sourceName: name }];
-  if (overlappingTransfer(index.activeTransfers(), { volumes, fromNodeId: copy.nodeId }) !== undefined) {
-    throw precondition(`volume ${name} is being moved or restored; wait for that to end, or cancel it`);
-  }
+  assertNotInTransfer(index, copy);
   tx.remove('volume', volumeIdOf(copy.nodeId, name));
   return copy;
 }
@@ -148,11 +142,9 @@ export function forgetVolume(tx: WriteTx, input: { readonly volume: string; read
 /** Starts the recovery of a cluster that was restored from a backup: its services wait for their data. */
 export function beginRecovery(tx: WriteTx): void {
   tx.patch('cluster', theCluster(tx).id, { recovery: { sinceMs: tx.nowMs } });
-}
-
-/** Binds the services of a restored state that has no volume records, because an earlier version saved it. */
-export function adoptRestoredTasks(tx: WriteTx): void {
-  adoptTasks(tx, { withEnded: tx.count('volume') === 0 });
+  for (const { id } of new VolumeIndex(tx).activeTransfers()) {
+    tx.patch('volumeTransfer', id, { isCancelRequested: true });
+  }
 }
 
 /** Resumes scheduled backups. @throws SwarmError `failed_precondition` when no recovery is in progress. */

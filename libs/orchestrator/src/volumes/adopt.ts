@@ -2,6 +2,7 @@ import { compareTaskStates, type Task } from '@skep/model';
 import type { WriteTx } from '@skep/store';
 
 import { byNewest, isAlive, isWanted } from '../slot.ts';
+import { volumesInUse } from './holds.ts';
 import { bindTask } from './place.ts';
 import { VolumeIndex } from './volume-index.ts';
 
@@ -10,14 +11,15 @@ const isAssigned = (task: Task): boolean =>
 
 /**
  * Binds every slot to the node on which its task runs. This covers tasks that a leader of an earlier version placed. With
- * `withEnded`, a slot without such a task is bound to the node on which it ran last.
+ * `withEnded`, a slot whose volumes have no record is bound to the node on which it ran last.
  */
 export function adoptTasks(tx: WriteTx, { withEnded = false }: { readonly withEnded?: boolean } = {}): void {
   const index = new VolumeIndex(tx);
+  const isUnknown = (task: Task): boolean => !volumesInUse(tx, task).some((name) => index.isKnown(name));
   const tasks = tx
     .list('task')
     .filter((task) => task.spec.container.mounts !== undefined)
-    .filter((task) => isAssigned(task) || (withEnded && task.startedAtMs !== undefined))
+    .filter((task) => isAssigned(task) || (withEnded && task.startedAtMs !== undefined && isUnknown(task)))
     // The last binding of a slot wins.
     .sort((a, b) => Number(isAssigned(a)) - Number(isAssigned(b)) || byNewest(b, a));
   for (const task of tasks) {

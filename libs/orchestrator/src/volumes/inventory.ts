@@ -19,11 +19,11 @@ export interface Inventory {
   readonly isComplete: boolean;
 }
 
-/** Makes the volume records of some nodes match what they report. Returns whether a reservation has yet to expire. */
-export function applyInventories(tx: WriteTx, inventories: readonly Inventory[]): boolean {
+/** Makes the volume records of some nodes match what they report. Returns the nodes that may yet report a volume. */
+export function applyInventories(tx: WriteTx, inventories: readonly Inventory[]): string[] {
   const index = new VolumeIndex(tx);
   const byNode = Map.groupBy(tx.list('volume'), ({ nodeId }) => nodeId);
-  let isWaiting = false;
+  const waiting = new Set<string>();
   for (const { nodeId, volumes, isComplete } of inventories) {
     for (const { name, ...observed } of volumes) {
       observe(tx, index, { name, nodeId, observed });
@@ -33,10 +33,12 @@ export function applyInventories(tx: WriteTx, inventories: readonly Inventory[])
       ({ name }) => !reported.has(name) && !isDataDirectory(name),
     );
     for (const copy of isComplete ? absent : []) {
-      isWaiting = !dropAbsent(tx, index, copy) || isWaiting;
+      if (!dropAbsent(tx, index, copy)) {
+        waiting.add(nodeId);
+      }
     }
   }
-  return isWaiting;
+  return [...waiting];
 }
 
 function observe(
@@ -140,11 +142,16 @@ export function dropSearchResults(tx: WriteTx): void {
   }
 }
 
-/** The copies that services are bound to and that no connected node has confirmed. */
-export function unconfirmedCopies(tx: ReadTx, confirmedNodeIds: ReadonlySet<string>): Volume[] {
+/** Whether every copy that a replicated service or job is bound to is on a connected node. */
+export function isRecovered(tx: ReadTx, connectedNodeIds: ReadonlySet<string>): boolean {
   const index = new VolumeIndex(tx);
   return tx
     .list('volume')
-    .filter((copy) => !confirmedNodeIds.has(copy.nodeId) && copy.stale === undefined)
-    .filter((copy) => index.boundServices(copy).some((service) => !isGlobal(service)));
+    .every((copy) => connectedNodeIds.has(copy.nodeId) || index.boundServices(copy).every(isGlobal));
+}
+
+/** Writes every record again without changing it, for a manager that lacks some. */
+export function rewriteVolumeRecords(tx: WriteTx): void {
+  tx.list('volume').forEach((copy) => tx.update('volume', copy));
+  tx.list('volumeTransfer').forEach((transfer) => tx.update('volumeTransfer', transfer));
 }

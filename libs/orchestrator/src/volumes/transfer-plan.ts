@@ -233,6 +233,17 @@ export function overlappingTransfer(
   );
 }
 
+/** @throws SwarmError `failed_precondition` while an active transfer involves the copy. */
+export function assertNotInTransfer(
+  index: VolumeIndex,
+  { name, nodeId }: Pick<Volume, 'name' | 'nodeId'>,
+): void {
+  const volumes = [{ name, sourceName: name }];
+  if (overlappingTransfer(index.activeTransfers(), { volumes, fromNodeId: nodeId }) !== undefined) {
+    throw precondition(`volume ${name} is being moved or restored; wait for that to end, or cancel it`);
+  }
+}
+
 /** The names of the services that a transfer stops or moves. */
 export function servicesOfTransfer(index: VolumeIndex, transfer: VolumeTransfer): string[] {
   const copies = [transfer.fromNodeId ?? '', transfer.toNodeId].flatMap((nodeId) =>

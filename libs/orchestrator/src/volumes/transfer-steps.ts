@@ -74,6 +74,39 @@ export function nextTransferStep(tx: ReadTx, transfer: VolumeTransfer): Transfer
     : { kind: phase === 'syncing' ? 'sync' : 'commit' };
 }
 
+/** Attempts in a row without progress: while services run, and while they are stopped. */
+const COPY_ATTEMPTS_MAX = 8;
+const STOPPED_ATTEMPTS_MAX = 10;
+/** How often the services may be stopped in vain. */
+const FALLBACKS_MAX = 3;
+
+export interface WorkFailure {
+  readonly kind: 'copy' | 'sync' | 'commit';
+  readonly isTransient: boolean;
+  readonly attempts: number;
+  readonly fallbacks: number;
+}
+
+/** Decides what follows a failed step: another attempt, a return to `copying` so that services run, or the end. */
+export function stepAfterFailure({
+  kind,
+  isTransient,
+  attempts,
+  fallbacks,
+}: WorkFailure): { kind: 'retry'; delayMs: number } | { kind: 'enter'; phase: 'copying' | 'failed' } {
+  if (!isTransient) {
+    return { kind: 'enter', phase: 'failed' };
+  }
+  if (kind === 'copy') {
+    return attempts < COPY_ATTEMPTS_MAX
+      ? { kind: 'retry', delayMs: Math.min(15_000, 500 * 2 ** (attempts - 1)) }
+      : { kind: 'enter', phase: 'failed' };
+  }
+  return attempts < STOPPED_ATTEMPTS_MAX
+    ? { kind: 'retry', delayMs: 500 }
+    : { kind: 'enter', phase: fallbacks < FALLBACKS_MAX ? 'copying' : 'failed' };
+}
+
 function hasLiveTasks(tx: ReadTx, transfer: VolumeTransfer): boolean {
   const names = transfer.volumes.map(({ name }) => name);
   return liveTasksOn(tx, heldNodeOf(transfer), names).length > 0;

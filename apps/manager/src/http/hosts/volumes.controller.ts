@@ -5,7 +5,7 @@ import { Controller, Inject, Req, Res, StreamableFile } from '@nestjs/common';
 import type { Request, Response } from 'express';
 
 import type { RequestOf, ResponseOf } from '@skep/contract';
-import type { HostStreamOpen } from '@skep/controlplane';
+import { VolumeIndex, assertNotInTransfer, canTransfer, type HostStreamOpen } from '@skep/controlplane';
 import { SwarmError } from '@skep/kernel';
 
 import { From, Handles, Input } from '../../common/endpoint.decorator.ts';
@@ -49,7 +49,15 @@ export class VolumesController {
   ): Promise<ResponseOf<'removeVolume'>> {
     const { volume } = params;
     const place = this.hosts.place(query.node);
-    await this.hosts.ask(place.nodeId, { ask: 'removeVolume', volume });
+    const canRemoveTasks = this.hosts.view((tx) => {
+      assertNotInTransfer(new VolumeIndex(tx), { name: volume, nodeId: place.nodeId });
+      return canTransfer(tx.get('node', place.nodeId));
+    });
+    await this.hosts.ask(place.nodeId, {
+      ask: 'removeVolume',
+      volume,
+      ...(canRemoveTasks ? { withEndedTasks: true } : {}),
+    });
     await this.hosts.note(caller, place, { action: 'volume.remove', target: targetOf(volume) });
     return { ...place, volume };
   }

@@ -1,0 +1,93 @@
+import { Controller, Inject } from '@nestjs/common';
+import type { RequestOf, ResponseOf } from '@skep/contract';
+import {
+  VolumeIndex,
+  copiesOnNode,
+  forgetVolume,
+  isFailoverEnabled,
+  resolveService,
+  useVolume,
+  type ControlPlane,
+  type ReadTx,
+} from '@skep/controlplane';
+import { defined } from '@skep/kernel';
+import type { Volume } from '@skep/model';
+
+import { From, Handles, Input } from '../../common/endpoint.decorator.ts';
+import type { Caller } from '../../common/request-context.ts';
+import { Writer } from '../../common/writer.ts';
+import { CONTROL_PLANE } from '../../tokens.ts';
+import { lastBackups, toPlacementView } from './volume-views.ts';
+
+/** Where the copies of volumes are, and which services are bound to them. */
+@Controller()
+export class PlacementsController {
+  constructor(
+    @Inject(CONTROL_PLANE) private readonly controlPlane: ControlPlane,
+    @Inject(Writer) private readonly writer: Writer,
+  ) {}
+
+  @Handles('listVolumePlacements')
+  list(@Input() { query }: RequestOf<'listVolumePlacements'>): ResponseOf<'listVolumePlacements'> {
+    const node = query.node?.map((ref) => (ref === 'self' ? this.controlPlane.nodeId : ref));
+    return this.controlPlane.view((tx) => {
+      const [index, backups] = [new VolumeIndex(tx), lastBackups(tx)];
+      const copies = select(tx, { ...query, node }).sort(
+        (a, b) => a.name.localeCompare(b.name, 'en') || a.nodeName.localeCompare(b.nodeName, 'en'),
+      );
+      return defined({
+        items: copies.map((copy) => toPlacementView(index, copy, backups)),
+        rev: tx.logIndex,
+        isFailoverEnabled: isFailoverEnabled(tx),
+        recoverySinceMs: tx.cluster()?.recovery?.sinceMs,
+      });
+    });
+  }
+
+  @Handles('useVolume')
+  async use(
+    @Input() { body }: RequestOf<'useVolume'>,
+    @From() caller: Caller,
+  ): Promise<ResponseOf<'useVolume'>> {
+    const { value, rev } = await this.writer.write<Volume>(
+      caller,
+      {
+        action: 'volume.use',
+        target: { kind: 'volume', name: body.volume },
+        detail: ({ nodeName, observed }) =>
+          `on ${nodeName}${observed === undefined ? ', without a known copy' : ''}`,
+      },
+      (tx) => useVolume(tx, body),
+    );
+    return {
+      rev,
+      item: this.controlPlane.view((tx) => toPlacementView(new VolumeIndex(tx), value, lastBackups(tx))),
+    };
+  }
+
+  @Handles('forgetVolume')
+  async forget(
+    @Input() { query }: RequestOf<'forgetVolume'>,
+    @From() caller: Caller,
+  ): Promise<ResponseOf<'forgetVolume'>> {
+    const { rev } = await this.writer.write<Volume>(
+      caller,
+      {
+        action: 'volume.forget',
+        target: { kind: 'volume', name: query.volume },
+        detail: ({ nodeName }) => `on ${nodeName}`,
+      },
+      (tx) => forgetVolume(tx, query),
+    );
+    return { rev };
+  }
+}
+
+function select(tx: ReadTx, { volume, node, service }: RequestOf<'listVolumePlacements'>['query']): Volume[] {
+  const names = service?.map((ref) => resolveService(tx, ref).spec.name);
+  const copies = tx
+    .list('volume')
+    .filter((copy) => copy.nodeId !== '' && (volume?.includes(copy.name) ?? true))
+    .filter(({ users = [] }) => names === undefined || users.some((user) => names.includes(user.service)));
+  return node === undefined ? copies : [...new Set(node.flatMap((ref) => copiesOnNode(copies, tx, ref)))];
+}

@@ -1,0 +1,132 @@
+import { setTimeout as delay } from 'node:timers/promises';
+
+import { Controller, Inject } from '@nestjs/common';
+import type { RequestOf, ResponseOf, VolumeTransferView } from '@skep/contract';
+import {
+  endRecovery,
+  recoverVolumes,
+  restoreVolume,
+  type ControlPlane,
+  type WriteTx,
+} from '@skep/controlplane';
+import { ERROR_CODES, SwarmError } from '@skep/kernel';
+import { isTransferActive, type VolumeTransfer } from '@skep/model';
+
+import { From, Handles, Input } from '../../common/endpoint.decorator.ts';
+import { Ids } from '../../common/ids.ts';
+import type { Caller } from '../../common/request-context.ts';
+import { Writer } from '../../common/writer.ts';
+import { Planner } from '../../stacks/planner.ts';
+import { CONTROL_PLANE } from '../../tokens.ts';
+import { startedResponse, transferResponse } from './volume-views.ts';
+
+/** `restoreVolume` responds after this time at the latest, before a follower gives up on the leader. */
+const RESPONSE_MS = 20_000;
+const POLL_MS = 100;
+const FOLLOWED_MAX = 1_000;
+
+/** Restores of volumes from backups, and recovery from the loss of a node or of the cluster. */
+@Controller()
+export class RestoresController {
+  /** The transfer behind each `restoreVolume` request whose result the client has yet to see. */
+  readonly #followed = new Map<string, VolumeTransferView>();
+
+  constructor(
+    @Inject(CONTROL_PLANE) private readonly controlPlane: ControlPlane,
+    @Inject(Writer) private readonly writer: Writer,
+    @Inject(Planner) private readonly planner: Planner,
+    @Inject(Ids) private readonly ids: Ids,
+  ) {}
+
+  @Handles('startVolumeRestore')
+  async start(
+    @Input() { body }: RequestOf<'startVolumeRestore'>,
+    @From() caller: Caller,
+  ): Promise<ResponseOf<'startVolumeRestore'>> {
+    const copies = await this.controlPlane.backups.listCopies();
+    const { value, rev } = await this.writer.write(
+      caller,
+      {
+        action: 'volume.restore',
+        target: { kind: 'volume', name: body.volume },
+        detail: ({ item }: { readonly item: VolumeTransferView }) =>
+          `${item.volumes.join(', ')} to ${item.to.node} from ${item.backup ?? ''}`,
+      },
+      (tx) => transferResponse(tx, restoreVolume(tx, { ...body, copies }, this.ids)),
+    );
+    return { ...value, rev };
+  }
+
+  /** The released operation: the same request follows the restore until it is done. */
+  @Handles('restoreVolume')
+  async follow(
+    @Input() request: RequestOf<'restoreVolume'>,
+    @From() caller: Caller,
+  ): Promise<ResponseOf<'restoreVolume'>> {
+    const { volume, node, backup, toNode, toVolume } = request.body;
+    const key = JSON.stringify([volume, node, backup, toNode, toVolume]);
+    const item = this.#followed.get(key) ?? (await this.start(request, caller)).item;
+    this.#followed.set(key, item);
+    [...this.#followed.keys()].slice(0, -FOLLOWED_MAX).forEach((oldest) => this.#followed.delete(oldest));
+    const read = (): VolumeTransfer | undefined =>
+      this.controlPlane.view((tx) => tx.get('volumeTransfer', item.id));
+    let transfer = read();
+    for (
+      let waitedMs = 0;
+      transfer !== undefined && isTransferActive(transfer) && waitedMs < RESPONSE_MS;
+      waitedMs += POLL_MS
+    ) {
+      await delay(POLL_MS);
+      transfer = read();
+    }
+    const isActive = transfer !== undefined && isTransferActive(transfer);
+    if (!isActive) {
+      this.#followed.delete(key);
+    }
+    if (!isActive && transfer?.phase !== 'completed') {
+      const code = ERROR_CODES.find((known) => known === transfer?.errorCode) ?? 'failed_precondition';
+      throw new SwarmError(code, transfer?.error ?? 'the restore was cancelled');
+    }
+    const sizeBytes = this.controlPlane.transferProgress(item.id)?.bytes ?? 0;
+    return {
+      isDone: !isActive,
+      backup: item.backup ?? '',
+      node: item.to.node,
+      volume: toVolume ?? volume,
+      sizeBytes,
+    };
+  }
+
+  @Handles('recoverVolumes')
+  async recover(
+    @Input() { body }: RequestOf<'recoverVolumes'>,
+    @From() caller: Caller,
+  ): Promise<ResponseOf<'recoverVolumes'>> {
+    const hasSchedule = this.controlPlane.view((tx) => tx.count('backupPlan') > 0);
+    const copies = hasSchedule ? await this.controlPlane.backups.listCopies() : [];
+    const start = (tx: WriteTx): ReturnType<typeof startedResponse> =>
+      startedResponse(tx, recoverVolumes(tx, { ...body, copies }, this.ids));
+    if (body.dryRun === true) {
+      const { value } = await this.planner.rehearse(caller, start);
+      return { ...value, rev: this.controlPlane.appliedRev() };
+    }
+    const { value, rev } = await this.writer.write<ReturnType<typeof start>>(
+      caller,
+      {
+        action: 'cluster.recover',
+        target: { kind: 'cluster' },
+        detail: ({ items }) =>
+          items.map(({ volumes, to }) => `${volumes.join(', ')} to ${to.node}`).join('; '),
+      },
+      start,
+    );
+    return { ...value, rev };
+  }
+
+  @Handles('endRecovery')
+  async end(@From() caller: Caller): Promise<ResponseOf<'endRecovery'>> {
+    const change = { action: 'cluster.recover', target: { kind: 'cluster' }, detail: 'ended' };
+    const { rev } = await this.writer.write(caller, change, endRecovery);
+    return { rev };
+  }
+}

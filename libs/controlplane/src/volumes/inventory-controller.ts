@@ -1,0 +1,213 @@
+import { errorMessage } from '@skep/kernel';
+import type { ObservedVolume } from '@skep/model';
+import {
+  RESERVATION_MS,
+  adoptTasks,
+  applyInventories,
+  canTransfer,
+  dropSearchResults,
+  endRecovery,
+  isRecovered,
+  recordDirectory,
+  rewriteVolumeRecords,
+  unsearchedDirectories,
+  type Inventory,
+} from '@skep/orchestrator';
+import type { StoreEvent, WriteTx } from '@skep/store';
+import { VOLUME_REPORT_MAX } from '@skep/wire';
+
+import type { LeaderDuty } from '../leadership.ts';
+import { leaderContext, type VolumePorts } from './volume-ports.ts';
+
+const RETRY_MS = 1_000;
+
+export interface InventoryPorts extends VolumePorts {
+  connectedNodeIds(): readonly string[];
+}
+
+/** The work that has accumulated for the next pass. */
+interface Work {
+  readonly nodeIds: Set<string>;
+  /** A manager was upgraded, and lacks the records that were written while it ran the earlier version. */
+  isRewriteDue: boolean;
+  /** The cluster was restored from a backup. */
+  isAdoptionDue: boolean;
+}
+
+const noWork = (): Work => ({ nodeIds: new Set(), isRewriteDue: false, isAdoptionDue: false });
+
+/**
+ * Keeps the volume records equal to what the nodes report, searches the nodes for data directories, and ends the recovery
+ * of a restored cluster. One pass runs at a time.
+ */
+export class InventoryController implements LeaderDuty {
+  readonly #ports: InventoryPorts;
+  readonly #searching = new Set<string>();
+  #work = noWork();
+  #subscriptions: (() => void)[] = [];
+  #timer: { readonly atMs: number; readonly cancel: () => void } | undefined;
+  /** Identifies one period of leadership; undefined between them. */
+  #term: object | undefined;
+  #isPassRunning = false;
+  #isPassDue = false;
+
+  constructor(ports: InventoryPorts) {
+    this.#ports = ports;
+  }
+
+  start(): void {
+    const ports = this.#ports;
+    this.#term = {};
+    this.#isPassRunning = false;
+    this.#work = { ...noWork(), nodeIds: new Set(ports.reports.nodeIds()) };
+    this.#subscriptions = [
+      ports.reports.onReport((nodeId) => {
+        this.#work.nodeIds.add(nodeId);
+        this.#wake();
+      }),
+      ports.onApplied(({ events }) => {
+        if (events.filter((event) => this.#note(event)).length > 0) {
+          this.#wake();
+        }
+      }),
+    ];
+    this.#wake();
+  }
+
+  stop(): void {
+    this.#term = undefined;
+    this.#subscriptions.splice(0).forEach((unsubscribe) => unsubscribe());
+    this.#timer?.cancel();
+    this.#timer = undefined;
+  }
+
+  /** Returns whether the change calls for a pass. */
+  #note(event: StoreEvent): boolean {
+    switch (event.kind) {
+      case 'volume':
+        this.#work.nodeIds.add((event.new ?? event.old)?.nodeId ?? '');
+        return true;
+      case 'service':
+        return (event.new ?? event.old)?.spec.task.container.mounts !== undefined;
+      case 'cluster':
+        this.#work.isAdoptionDue ||= event.new?.recovery !== undefined && event.old?.recovery === undefined;
+        return true;
+      case 'node':
+        this.#work.isRewriteDue ||= (event.new?.manager?.level ?? 0) > (event.old?.manager?.level ?? 0);
+        if (event.new?.status.state !== 'ready') {
+          // Its host may be here under a new node id.
+          this.#ports.reports.nodeIds().forEach((nodeId) => this.#work.nodeIds.add(nodeId));
+          return true;
+        }
+        return this.#work.isRewriteDue || event.new.sessionEpoch !== event.old?.sessionEpoch;
+      case 'volumeTransfer':
+        return true;
+      default:
+        return false;
+    }
+  }
+
+  #wake(delayMs = 0): void {
+    const atMs = this.#ports.clock.monotonicMs() + delayMs;
+    if (this.#term === undefined || (this.#timer !== undefined && this.#timer.atMs <= atMs)) {
+      return;
+    }
+    this.#timer?.cancel();
+    const cancel = this.#ports.timers.after(delayMs, () => {
+      this.#timer = undefined;
+      this.#isPassDue = true;
+      void this.#run();
+    });
+    this.#timer = { atMs, cancel };
+  }
+
+  async #run(): Promise<void> {
+    if (this.#isPassRunning) {
+      return;
+    }
+    const term = this.#term;
+    this.#isPassRunning = true;
+    while (this.#isPassDue && term === this.#term) {
+      this.#isPassDue = false;
+      await this.#pass();
+    }
+    if (term === this.#term) {
+      this.#isPassRunning = false;
+    }
+  }
+
+  async #pass(): Promise<void> {
+    const ports = this.#ports;
+    const work = this.#work;
+    this.#work = noWork();
+    ports.view(unsearchedDirectories).forEach((path) => void this.#search(path));
+    try {
+      const { value: waiting } = await ports.updateInBatches(leaderContext<readonly string[]>(ports), (tx) =>
+        this.#decide(tx, work),
+      );
+      waiting.forEach((nodeId) => this.#work.nodeIds.add(nodeId));
+      if (waiting.length > 0) {
+        this.#wake(RESERVATION_MS);
+      }
+    } catch (error) {
+      ports.log.debug({ err: errorMessage(error) }, 'volume records were not written');
+      work.nodeIds.forEach((nodeId) => this.#work.nodeIds.add(nodeId));
+      this.#work.isRewriteDue ||= work.isRewriteDue;
+      this.#work.isAdoptionDue ||= work.isAdoptionDue;
+      this.#wake(RETRY_MS);
+    }
+  }
+
+  /** Returns the nodes to look at again later. */
+  #decide(tx: WriteTx, work: Work): readonly string[] {
+    if (work.isRewriteDue) {
+      rewriteVolumeRecords(tx);
+    }
+    if (work.isAdoptionDue) {
+      adoptTasks(tx, { withEnded: true });
+    }
+    const inventories = [...work.nodeIds].flatMap((nodeId): Inventory[] => {
+      const volumes = tx.get('node', nodeId) && this.#ports.reports.get(nodeId)?.volumes;
+      return volumes === undefined
+        ? []
+        : [{ nodeId, volumes, isComplete: volumes.length < VOLUME_REPORT_MAX }];
+    });
+    const waiting = applyInventories(tx, inventories);
+    dropSearchResults(tx);
+    if (tx.cluster()?.recovery !== undefined && isRecovered(tx, new Set(this.#ports.connectedNodeIds()))) {
+      endRecovery(tx);
+    }
+    return waiting;
+  }
+
+  /** Every node that is up must respond: the one that does not may be the one with the data. */
+  async #search(path: string): Promise<void> {
+    const ports = this.#ports;
+    if (this.#searching.has(path)) {
+      return;
+    }
+    this.#searching.add(path);
+    const nodes = ports
+      .view((tx) => tx.list('node'))
+      .filter((node) => node.status.state === 'ready' && canTransfer(node));
+    try {
+      const found = new Map<string, ObservedVolume>();
+      await Promise.all(
+        nodes.map(async ({ id }) => {
+          const observed = await ports.ask(id, { ask: 'findDirectory', path });
+          if (observed !== null) {
+            found.set(id, observed);
+          }
+        }),
+      );
+      await ports.updateInBatches(leaderContext(ports), (tx) => {
+        recordDirectory(tx, path, found);
+      });
+    } catch (error) {
+      ports.log.debug({ path, err: errorMessage(error) }, 'the search for a data directory failed');
+      this.#wake(RETRY_MS);
+    } finally {
+      this.#searching.delete(path);
+    }
+  }
+}

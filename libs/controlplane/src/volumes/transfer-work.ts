@@ -1,0 +1,137 @@
+import { SwarmError, formatHostPort, hostOf } from '@skep/kernel';
+import type { Labels, TransferBackup, VolumeTransfer } from '@skep/model';
+
+import type { VolumePorts } from './volume-ports.ts';
+
+/** A pass that takes less than this leaves so little for the final pass that the services can stop. */
+const SHORT_PASS_MS = 2_000;
+const LIVE_PASSES_MAX = 4;
+
+/** A volume of a backup, and where it goes. */
+export interface StageRequest {
+  readonly backup: TransferBackup;
+  readonly sourceName: string;
+  readonly to: { readonly nodeId: string; readonly transferId: string; readonly volume: string };
+  readonly signal: AbortSignal;
+  readonly onProgress: (bytes: number, totalBytes: number | undefined) => void;
+}
+
+export interface StagedVolume {
+  readonly labels: Labels;
+  /** False when an agent of an earlier version has created the volume directly. */
+  readonly needsCommit: boolean;
+}
+
+export interface TransferPorts extends VolumePorts {
+  /** Copies a volume from a backup into the staging area of a node. */
+  stage(request: StageRequest): Promise<StagedVolume>;
+}
+
+/** The work of one transfer on its nodes. Every step can be repeated, also by another leader. */
+export class TransferWork {
+  readonly #ports: TransferPorts;
+  readonly #transfer: VolumeTransfer;
+  readonly #staged = new Map<string, StagedVolume>();
+  readonly #totals = new Map<string, number>();
+  #bytes = 0;
+
+  constructor(ports: TransferPorts, transfer: VolumeTransfer) {
+    this.#ports = ports;
+    this.#transfer = transfer;
+  }
+
+  get progress(): { readonly bytes: number; readonly totalBytes?: number } {
+    const totalBytes = [...this.#totals.values()].reduce((sum, bytes) => sum + bytes, 0);
+    return this.#totals.size === 0 ? { bytes: this.#bytes } : { bytes: this.#bytes, totalBytes };
+  }
+
+  /** False when a restore was staged by another leader, which alone knows the labels of its volumes. */
+  get canCommit(): boolean {
+    const { backup, volumes } = this.#transfer;
+    return backup === undefined || volumes.every(({ name }) => this.#staged.has(name));
+  }
+
+  /** Copies while the services run. */
+  async copy(signal: AbortSignal): Promise<void> {
+    const { backup } = this.#transfer;
+    if (backup !== undefined) {
+      await this.#stage(backup, signal);
+      return;
+    }
+    for (let pass = 1; pass <= LIVE_PASSES_MAX; pass += 1) {
+      const startMs = this.#ports.clock.monotonicMs();
+      await this.#pass(false, signal);
+      if (this.#ports.clock.monotonicMs() - startMs < SHORT_PASS_MS) {
+        return;
+      }
+    }
+  }
+
+  /** Copies and verifies the difference while no task runs. */
+  async sync(signal: AbortSignal): Promise<void> {
+    if (this.#transfer.backup === undefined) {
+      await this.#pass(true, signal);
+    }
+  }
+
+  async commit(signal: AbortSignal): Promise<void> {
+    const { id: transferId, backup, volumes, toNodeId, replace = false } = this.#transfer;
+    for (const { name: volume } of volumes) {
+      const staged = this.#staged.get(volume);
+      const offer = backup === undefined ? await this.#offer(volume, true) : undefined;
+      signal.throwIfAborted();
+      if (staged?.needsCommit !== false) {
+        const origin =
+          offer === undefined
+            ? { labels: staged?.labels ?? {} }
+            : { labels: offer.labels, dataId: offer.dataId };
+        await this.#ports.ask(toNodeId, { ask: 'commitVolume', transferId, volume, replace, ...origin });
+      }
+    }
+  }
+
+  async #stage(backup: TransferBackup, signal: AbortSignal): Promise<void> {
+    const { id: transferId, volumes, toNodeId: nodeId } = this.#transfer;
+    // A commit consumes the staged copy, so a second attempt needs all of them again.
+    this.#staged.clear();
+    this.#bytes = 0;
+    for (const { name: volume, sourceName } of volumes) {
+      const onProgress = (bytes: number, totalBytes: number | undefined): void => {
+        this.#note(volume, bytes, totalBytes);
+      };
+      const to = { nodeId, transferId, volume };
+      this.#staged.set(volume, await this.#ports.stage({ backup, sourceName, to, signal, onProgress }));
+    }
+  }
+
+  #offer(volume: string, isFinal: boolean): Promise<{ port: number; labels: Labels; dataId: string }> {
+    const { id: transferId, fromNodeId = '', toNodeId } = this.#transfer;
+    return this.#ports.ask(fromNodeId, { ask: 'offerVolume', transferId, volume, toNodeId, isFinal });
+  }
+
+  async #pass(isFinal: boolean, signal: AbortSignal): Promise<void> {
+    const { id: transferId, volumes, fromNodeId = '', toNodeId } = this.#transfer;
+    for (const { name: volume } of volumes) {
+      const { port } = await this.#offer(volume, isFinal);
+      const source = this.#ports.view((tx) => tx.get('node', fromNodeId));
+      if (source === undefined) {
+        throw new SwarmError('unavailable', 'the source node was removed');
+      }
+      const from = { nodeId: fromNodeId, addr: formatHostPort(hostOf(source.status.addr), port) };
+      const request = { ask: 'pullVolume', transferId, volume, passId: this.#ports.newId(), from } as const;
+      for (let isDone = false, counted = 0; !isDone;) {
+        signal.throwIfAborted();
+        const response = await this.#ports.ask(toNodeId, request);
+        this.#note(volume, Math.max(0, response.bytes - counted), response.totalBytes);
+        ({ isDone, bytes: counted } = response);
+      }
+    }
+  }
+
+  #note(volume: string, bytes: number, totalBytes: number | undefined): void {
+    this.#bytes += bytes;
+    if (totalBytes !== undefined) {
+      this.#totals.set(volume, totalBytes);
+    }
+  }
+}

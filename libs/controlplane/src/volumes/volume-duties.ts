@@ -1,0 +1,64 @@
+import { SwarmError } from '@skep/kernel';
+import type { Logger } from 'pino';
+
+import { HostClient } from '../broker/host-client.ts';
+import type { LeaderStreams } from '../broker/leader-streams.ts';
+import type { ControlPlane } from '../control-plane-api.ts';
+import type { PartPorts } from '../control-plane-options.ts';
+import type { Dispatcher } from '../dispatcher/dispatcher.ts';
+import { processTimers } from '../process-timers.ts';
+import type { Replica } from '../replica.ts';
+import { InventoryController } from './inventory-controller.ts';
+import { TransferController } from './transfer-controller.ts';
+import type { StageRequest, StagedVolume } from './transfer-work.ts';
+import type { VolumePorts } from './volume-ports.ts';
+
+const REQUEST_TIMEOUT_MS = 30_000;
+
+interface Parts {
+  readonly replica: Replica;
+  readonly dispatcher: Dispatcher;
+  readonly streams: LeaderStreams;
+  readonly backups: Pick<ControlPlane['backups'], 'listCopies' | 'stage'>;
+}
+
+/** Connects the volume controllers to the sessions, the store and the backups of a real manager. */
+export function volumeDuties(
+  base: PartPorts & { readonly log: Logger },
+  parts: Parts,
+): { readonly inventory: InventoryController; readonly transfers: TransferController } {
+  const { replica, dispatcher } = parts;
+  const client = new HostClient({ openStream: (request) => Promise.resolve(parts.streams.open(request)) });
+  const ports: VolumePorts = {
+    ...base,
+    timers: processTimers,
+    reports: dispatcher.volumes,
+    onApplied: (callback) => replica.store.onApplied(callback),
+    onRestored: (callback) => replica.store.onRestored(callback),
+    ask: (nodeId, request) => client.ask(nodeId, request, REQUEST_TIMEOUT_MS),
+  };
+  return {
+    inventory: new InventoryController({ ...ports, connectedNodeIds: () => dispatcher.connectedNodeIds() }),
+    transfers: new TransferController({ ...ports, stage: (request) => stage(parts.backups, request) }),
+  };
+}
+
+async function stage(backups: Parts['backups'], request: StageRequest): Promise<StagedVolume> {
+  const { backup, sourceName, to, signal, onProgress } = request;
+  const copy = (await backups.listCopies()).find(
+    (each) => each.backup === backup.name && each.node === backup.node && each.name === sourceName,
+  );
+  if (copy === undefined) {
+    throw new SwarmError(
+      'not_found',
+      `volume ${sourceName} of ${backup.node} is no longer in ${backup.name}`,
+    );
+  }
+  return backups.stage(copy, to, {
+    ...(backup.passphrase === undefined ? {} : { passphrase: backup.passphrase }),
+    signal,
+    onProgress: (bytes) => {
+      onProgress(bytes, copy.sizeBytes);
+    },
+  });
+}

@@ -1,0 +1,230 @@
+import { SwarmError, defined } from '@skep/kernel';
+import {
+  isDataDirectory,
+  type Node,
+  type TransferBackup,
+  type Volume,
+  type VolumeTransfer,
+} from '@skep/model';
+import type { ReadTx, WriteTx } from '@skep/store';
+
+import { NodeSet } from '../scheduler/node-set.ts';
+import { chooseTarget, companions, lostCopies, precondition } from '../volumes/transfer-plan.ts';
+import { VolumeIndex } from '../volumes/volume-index.ts';
+import { isCopyLost } from '../volumes/wait-reasons.ts';
+import type { ControlEnv } from './env.ts';
+import { VOLUMES_LEVEL, assertManagerLevel } from './manager-level.ts';
+import { copiesOnNode } from './volume.ts';
+import {
+  createTransfer,
+  readyNodesNamed,
+  resolveTarget,
+  startEach,
+  type StartedTransfers,
+} from './volume-transfer.ts';
+
+/** A volume in a backup. Backup names end in their time, so they sort by age. */
+export interface BackedUpVolume {
+  readonly backup: string;
+  /** The name of its node, or the id if the name was not unique. */
+  readonly node: string;
+  readonly name: string;
+}
+
+export interface RestoreVolumeInput {
+  readonly volume: string;
+  /** Everything that the backup destination holds. */
+  readonly copies: readonly BackedUpVolume[];
+  readonly node?: string | undefined;
+  readonly backup?: string | undefined;
+  readonly toNode?: string | undefined;
+  readonly toVolume?: string | undefined;
+  readonly replace?: boolean | undefined;
+  readonly passphrase?: string | undefined;
+}
+
+const newestFirst = (a: BackedUpVolume, b: BackedUpVolume): number => b.backup.localeCompare(a.backup, 'en');
+
+const isFrom = ({ node }: Pick<BackedUpVolume, 'node'>, { nodeId, nodeName }: Volume): boolean =>
+  node === nodeId || node === nodeName;
+
+/**
+ * Finds the newest copy that fits a request.
+ * @throws SwarmError `not_found`, `invalid_argument` when it can mean the volumes of several nodes.
+ */
+function findCopy(index: VolumeIndex, { copies, volume, node, backup }: RestoreVolumeInput): BackedUpVolume {
+  const fitting = copies
+    .filter(
+      (copy) =>
+        copy.name === volume && (node ?? copy.node) === copy.node && (backup ?? copy.backup) === copy.backup,
+    )
+    .sort(newestFirst);
+  const [newest] = fitting;
+  if (newest === undefined) {
+    const whose = node === undefined ? '' : ` of ${node}`;
+    throw new SwarmError(
+      'not_found',
+      `volume ${volume}${whose} is in no backup${backup === undefined ? '' : ` ${backup}`}`,
+    );
+  }
+  // The newest backup lacks the volume of a node that is lost, and that is the one that users usually mean.
+  const lost = index.copies(volume).filter((copy) => copy.stale === undefined && isCopyLost(index.tx, copy));
+  const rivals = fitting.filter(
+    (copy) => copy.backup === newest.backup || lost.some((each) => isFrom(copy, each)),
+  );
+  const nodes = [...new Set(rivals.map((copy) => copy.node))];
+  if (nodes.length > 1) {
+    const choice = nodes.map((each) => `${each}/${volume}`).join(', ');
+    throw new SwarmError(
+      'invalid_argument',
+      `volume: several nodes had one of this name; specify one of: ${choice}`,
+    );
+  }
+  return newest;
+}
+
+/**
+ * Starts the restore of a volume. When the volume's node is lost, the restore includes the other volumes of its tasks, and
+ * their services follow. The same request again returns that restore.
+ * @throws SwarmError `not_found`, `invalid_argument`, `failed_precondition`.
+ */
+export function restoreVolume(tx: WriteTx, input: RestoreVolumeInput, env: ControlEnv): VolumeTransfer {
+  const index = new VolumeIndex(tx);
+  const copy = findCopy(index, input);
+  const isRenamed = (input.toVolume ?? copy.name) !== copy.name;
+  const origin = isRenamed ? undefined : originOf(index, copy);
+  return startRestore(tx, { ...input, copy, origin }, { ...env, nodes: NodeSet.fromStore(tx) });
+}
+
+interface Restore extends Pick<
+  RestoreVolumeInput,
+  'copies' | 'toNode' | 'toVolume' | 'replace' | 'passphrase'
+> {
+  readonly copy: BackedUpVolume;
+  /** The copy in the cluster that the backup was made of. */
+  readonly origin: Volume | undefined;
+}
+
+function startRestore(
+  tx: WriteTx,
+  restore: Restore,
+  env: ControlEnv & { readonly nodes: NodeSet },
+): VolumeTransfer {
+  const { copy, origin, toVolume: name = copy.name, replace = false, passphrase } = restore;
+  const index = new VolumeIndex(tx);
+  const wanted = resolveTarget(tx, restore.toNode);
+  const active = index
+    .activeTransfers()
+    .filter(({ backup, toNodeId }) => backup?.name === copy.backup && (wanted?.id ?? toNodeId) === toNodeId)
+    .find(
+      ({ backup, volumes }) =>
+        backup?.node === copy.node &&
+        volumes.some((each) => each.name === name && each.sourceName === copy.name),
+    );
+  if (active !== undefined) {
+    return active;
+  }
+  if (replace) {
+    assertManagerLevel(tx, VOLUMES_LEVEL, 'restores that replace a volume');
+  }
+  const lost = origin !== undefined && isCopyLost(tx, origin) ? origin : undefined;
+  const sources = lost === undefined ? [] : lostGroup(index, lost, restore);
+  const volumes =
+    lost === undefined
+      ? [{ name, sourceName: copy.name }]
+      : sources.map((each) => ({ name: each.name, sourceName: each.name }));
+  const home = homeOf(tx, origin, copy.node);
+  const request = {
+    index,
+    nodes: env.nodes,
+    names: volumes.map((each) => each.name),
+    sources,
+    isMove: false,
+    replace,
+  };
+  const target = chooseTarget(request, wanted ?? (lost === undefined ? home : undefined), home && [home]);
+  return createTransfer(tx, {
+    id: env.newId(),
+    volumes,
+    toNodeId: target.id,
+    backup: defined<TransferBackup>({ name: copy.backup, node: copy.node, passphrase }),
+    ...defined<Pick<VolumeTransfer, 'fromNodeId' | 'replace'>>({
+      fromNodeId: lost?.nodeId,
+      replace: replace || undefined,
+    }),
+  });
+}
+
+/** The current copy that a backup was made of. After a move, that is the only copy in use. */
+function originOf(index: VolumeIndex, copy: BackedUpVolume): Volume | undefined {
+  const current = index.copies(copy.name).filter(({ stale }) => stale === undefined);
+  const named = current.filter((each) => isFrom(copy, each));
+  const bound = current.filter(({ users = [] }) => users.length > 0);
+  return (
+    named.find((each) => bound.includes(each)) ?? named[0] ?? (bound.length === 1 ? bound[0] : undefined)
+  );
+}
+
+/** Where a volume goes when no node is given: to its own node, or to a ready node that has taken that node's name. */
+function homeOf(tx: ReadTx, origin: Volume | undefined, backupNode: string): Node | undefined {
+  const own = tx.get('node', origin?.nodeId ?? backupNode);
+  return own?.status.state === 'ready' ? own : readyNodesNamed(tx, origin?.nodeName ?? backupNode)[0];
+}
+
+/** The lost volumes to restore together. Those that the backup lacks stay lost, and their tasks keep waiting. */
+function lostGroup(index: VolumeIndex, lost: Volume, { copy, copies }: Restore): Volume[] {
+  return companions(index, lost).filter(({ name }) =>
+    copies.some((each) => each.backup === copy.backup && each.node === copy.node && each.name === name),
+  );
+}
+
+export interface RecoverVolumesInput extends Pick<RestoreVolumeInput, 'copies' | 'passphrase'> {
+  /** Absent: every lost node. */
+  readonly node?: string | undefined;
+  readonly to?: string | undefined;
+}
+
+/**
+ * Starts to restore every lost volume that a service is bound to.
+ * @throws SwarmError `not_found`, `failed_precondition` for a node that is up.
+ */
+export function recoverVolumes(tx: WriteTx, input: RecoverVolumesInput, env: ControlEnv): StartedTransfers {
+  const index = new VolumeIndex(tx);
+  const { copies, passphrase, node, to: toNode } = input;
+  resolveTarget(tx, toNode);
+  const lost = node === undefined ? lostCopies(index) : copiesOnNode(lostCopies(index), tx, node);
+  if (node !== undefined && lost.length === 0 && readyNodesNamed(tx, node).length > 0) {
+    throw precondition(
+      `${node} is up and has no lost volume; to empty it, run "swarm node drain ${node} --move-volumes"`,
+    );
+  }
+  const nodes = NodeSet.fromStore(tx);
+  return startEach(lost, (origin) => {
+    const copy = newestBackupOf(index, origin, copies);
+    return startRestore(tx, { copy, origin, copies, toNode, passphrase }, { ...env, nodes });
+  });
+}
+
+/** @throws SwarmError `not_found` with what the user can do instead. */
+function newestBackupOf(index: VolumeIndex, lost: Volume, copies: readonly BackedUpVolume[]): BackedUpVolume {
+  const { name, nodeName } = lost;
+  if (isDataDirectory(name)) {
+    const remedy = `put its files on another node, then run "swarm volume use ${name} --node NODE"`;
+    throw new SwarmError('not_found', `backups do not include directories; ${remedy}`);
+  }
+  const all = index.copies(name);
+  // A volume that was moved is in earlier backups under its former node. That is only certain if no other copy is in use.
+  const isOnlyOne = !all.some(
+    (other) => other !== lost && other.stale === undefined && (other.users ?? []).length > 0,
+  );
+  const fitting = copies.filter((copy) => copy.name === name).sort(newestFirst);
+  const formerly = fitting.filter(
+    (copy) => !all.some((other) => other.stale?.reason !== 'moved' && isFrom(copy, other)),
+  );
+  const copy = fitting.find((each) => isFrom(each, lost)) ?? (isOnlyOne ? formerly[0] : undefined);
+  if (copy === undefined) {
+    const remedy = `bring ${nodeName} back, or choose another copy or an empty one with "swarm volume use ${name}"`;
+    throw new SwarmError('not_found', `volume ${name} of ${nodeName} is in no backup; ${remedy}`);
+  }
+  return copy;
+}

@@ -1,0 +1,95 @@
+import {
+  SESSION_LEVEL_LABEL,
+  type Mount,
+  type Node,
+  type ObservedVolume,
+  type ServiceSpec,
+  type TaskReason,
+} from '@skep/model';
+import type { WriteTx } from '@skep/store';
+
+import { createService } from '../control/service.ts';
+import { applyInventories } from '../volumes/inventory.ts';
+import { LittleCluster } from './little-cluster.ts';
+import { aSpec } from './test-store.ts';
+
+export const mount = (source: string, changes: Partial<Mount> = {}): Mount => ({
+  type: 'volume',
+  source,
+  target: `/mnt/${source.replaceAll(/\W/g, '')}`,
+  ...changes,
+});
+
+export function withMounts(
+  name: string,
+  mounts: Mount[],
+  changes: Partial<ServiceSpec> = {},
+  constraints: string[] = [],
+): ServiceSpec {
+  return aSpec(name, {
+    task: { container: { image: 'sample', mounts }, placement: { constraints } },
+    ...changes,
+  });
+}
+
+/** A cluster of the nodes `a`, `b` and `c`, whose agents know volumes. */
+export class VolumeCluster extends LittleCluster {
+  constructor({ isUpgraded = false }: { readonly isUpgraded?: boolean } = {}) {
+    super();
+    ['a', 'b', 'c'].forEach((id) => this.addNode(id));
+    if (!isUpgraded) {
+      this.run((tx) => tx.patch('cluster', 'cluster', { volumeFailover: false }));
+    }
+  }
+
+  override addNode(id: string): Node {
+    const { description } = super.addNode(id);
+    const engine = { version: '1', labels: { [SESSION_LEVEL_LABEL]: '9' } };
+    return this.run((tx) => tx.patch('node', id, { description: description && { ...description, engine } }));
+  }
+
+  /** Makes a change and lets everything come to rest. */
+  change<T>(fn: (tx: WriteTx) => T): T {
+    const value = this.run(fn);
+    this.settle();
+    return value;
+  }
+
+  deploy(...specs: readonly ServiceSpec[]): void {
+    this.change((tx) => specs.map((spec) => createService(tx, spec, this)));
+  }
+
+  setNode(id: string, state: 'ready' | 'down' | 'drain'): void {
+    this.change((tx) =>
+      tx.patch('node', id, {
+        spec: { role: 'worker', availability: state === 'drain' ? 'drain' : 'active' },
+        status: { state: state === 'down' ? 'down' : 'ready', addr: '10.1.0.1' },
+      }),
+    );
+  }
+
+  /** A node reports these volumes. By default each is local, has data, and is a copy of its own. */
+  report(nodeId: string, byName: Readonly<Record<string, Partial<ObservedVolume>>>): void {
+    const volumes = Object.entries(byName).map(([name, observed]) => ({
+      ...({ name, storage: 'local', copyId: `${nodeId}-${name}`, hasData: true } as const),
+      ...observed,
+    }));
+    this.run((tx) => applyInventories(tx, [{ nodeId, volumes, isComplete: true }]));
+  }
+
+  /** The nodes on which the slots of a service run, in the order of the slots. */
+  nodesOf(service: string): string[] {
+    const tasks = [...this.places(service).values()].sort((a, b) => a.slot - b.slot);
+    return tasks.flatMap(({ status, nodeId }) => (status.state === 'running' ? (nodeId ?? []) : []));
+  }
+
+  reasonOf(service: string): TaskReason | undefined {
+    return this.places(service).get('1')?.status.reason;
+  }
+
+  events(): string[] {
+    return this.store
+      .historyAfter(0, 10_000)
+      .flatMap(({ record }) => (record.type === 'event' ? record.action : []));
+  }
+}

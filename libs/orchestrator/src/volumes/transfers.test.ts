@@ -1,0 +1,192 @@
+import type { VolumeTransfer } from '@skep/model';
+import { describe, expect, test } from 'vitest';
+
+import { recoverVolumes, restoreVolume } from '../control/volume-restore.ts';
+import { cancelTransfer, moveNodeVolumes, moveVolume } from '../control/volume-transfer.ts';
+import { VolumeCluster, mount, withMounts } from '../testing/volume-cluster.ts';
+import { enterPhase, nextTransferStep, stepAfterFailure } from './transfer-steps.ts';
+
+const NEXT = { copy: 'stopping', sync: 'switching', commit: 'completed' } as const;
+
+/** Runs a transfer as if all work on the nodes succeeded, until it is in phase `until` or can go no further. */
+function drive(cluster: VolumeCluster, { id }: VolumeTransfer, until = 'completed'): VolumeTransfer {
+  for (;;) {
+    const transfer = cluster.view.get('volumeTransfer', id)!;
+    const step =
+      transfer.phase === until || transfer.endedAtMs ? undefined : nextTransferStep(cluster.view, transfer);
+    if (step === undefined || step.kind === 'wait') {
+      return transfer;
+    }
+    cluster.change((tx) =>
+      step.kind === 'enter'
+        ? enterPhase(tx, transfer, step.phase, step.error)
+        : enterPhase(tx, transfer, NEXT[step.kind]),
+    );
+  }
+}
+
+/** A database with two volumes, pinned to node `a`, and a service that shares one of them. */
+function withDatabase(): VolumeCluster {
+  const cluster = new VolumeCluster();
+  cluster.deploy(
+    withMounts('db', [mount('data'), mount('wal')], {}, ['node.hostname == host-a']),
+    withMounts('archiver', [mount('wal')]),
+  );
+  cluster.report('a', { data: {}, wal: {} });
+  return cluster;
+}
+
+const move = (cluster: VolumeCluster, to = 'b', replace = false) =>
+  cluster.run((tx) => moveVolume(tx, { volume: 'data', to, replace }, cluster));
+
+describe('a move', () => {
+  test('takes the other volumes and services along, and leaves a stale source', () => {
+    const cluster = withDatabase();
+    const transfer = move(cluster);
+    expect(transfer.volumes.map(({ name }) => name)).toEqual(['data', 'wal']);
+    expect(move(cluster).id).toBe(transfer.id);
+
+    drive(cluster, transfer, 'syncing');
+    expect([...cluster.nodesOf('db'), ...cluster.nodesOf('archiver')]).toEqual([]);
+    expect(cluster.reasonOf('db')?.code).toBe('sched.volumeMoving');
+
+    expect(drive(cluster, transfer).phase).toBe('completed');
+    expect([...cluster.nodesOf('db'), ...cluster.nodesOf('archiver')]).toEqual(['b', 'b']);
+    expect(cluster.view.byName('service', 'db')?.spec.task.placement?.constraints).toEqual([
+      'node.hostname == host-b',
+    ]);
+    expect(cluster.view.get('volume', 'a/data')?.stale?.reason).toBe('moved');
+
+    expect(cluster.refusal((tx) => moveVolume(tx, { volume: 'data', to: 'a' }, cluster))).toContain(
+      '--replace',
+    );
+    drive(cluster, move(cluster, 'a', true));
+    expect(cluster.nodesOf('db')).toEqual(['a']);
+  });
+
+  test.each(['stopping', 'syncing', 'switching'])(
+    'restarts the service when the target fails in %s',
+    (phase) => {
+      const cluster = withDatabase();
+      const transfer = drive(cluster, move(cluster), phase);
+      cluster.setNode('b', 'down');
+      expect(drive(cluster, transfer)).toMatchObject({
+        phase: 'copying',
+        error: 'waiting for host-b, which is down',
+      });
+      expect(cluster.nodesOf('db')).toEqual(['a']);
+      cluster.setNode('b', 'ready');
+      drive(cluster, transfer);
+      expect(cluster.nodesOf('db')).toEqual(['b']);
+    },
+  );
+
+  test('that is cancelled changes nothing', () => {
+    const cluster = withDatabase();
+    const transfer = drive(cluster, move(cluster), 'syncing');
+    cluster.run((tx) => cancelTransfer(tx, transfer.id));
+    expect(drive(cluster, transfer).phase).toBe('cancelled');
+    expect(cluster.nodesOf('db')).toEqual(['a']);
+    expect(
+      cluster.view
+        .list('volume')
+        .map(({ id }) => id)
+        .sort(),
+    ).toEqual(['a/data', 'a/wal']);
+  });
+
+  test('is rejected when a service could not run on the target', () => {
+    const cluster = new VolumeCluster();
+    cluster.deploy(withMounts('db', [mount('data')], {}, ['node.id != b']));
+    expect(cluster.refusal((tx) => moveVolume(tx, { volume: 'data', to: 'b' }, cluster))).toContain(
+      'db cannot run on host-b',
+    );
+  });
+
+  test('of all volumes drains the node only after the last one', () => {
+    const cluster = withDatabase();
+    cluster.report('a', { data: {}, wal: {}, cache: {} });
+    cluster.deploy(withMounts('redis', [mount('cache')]));
+    const { transfers } = cluster.run((tx) => moveNodeVolumes(tx, { node: 'a', drain: true }, cluster));
+    const availability = () => cluster.view.get('node', 'a')?.spec.availability;
+    expect(transfers).toHaveLength(2);
+    drive(cluster, transfers[0]!);
+    expect(availability()).toBe('active');
+    drive(cluster, transfers[1]!);
+    expect(availability()).toBe('drain');
+    expect(['db', 'archiver', 'redis'].flatMap((name) => cluster.nodesOf(name))).toHaveLength(3);
+  });
+});
+
+describe('a restore', () => {
+  const inBackup = (backup: string, node: string, ...names: string[]) =>
+    names.map((name) => ({ backup, node, name }));
+  const copies = [...inBackup('1', 'host-a', 'data', 'wal'), ...inBackup('2', 'host-a', 'data', 'wal')];
+
+  test('of a lost node moves its services, which do not return to the old data', () => {
+    const cluster = withDatabase();
+    cluster.setNode('a', 'down');
+    const { transfers, skipped } = cluster.run((tx) => recoverVolumes(tx, { copies, to: 'c' }, cluster));
+    expect(skipped).toEqual([]);
+    expect(transfers).toMatchObject([
+      { backup: { name: '2' }, volumes: [{ name: 'data' }, { name: 'wal' }] },
+    ]);
+    drive(cluster, transfers[0]!);
+    cluster.setNode('a', 'ready');
+    expect([...cluster.nodesOf('db'), ...cluster.nodesOf('archiver')]).toEqual(['c', 'c']);
+    expect(cluster.view.get('volume', 'a/data')?.stale?.reason).toBe('replaced');
+  });
+
+  test('reports what no backup has', () => {
+    const cluster = withDatabase();
+    cluster.setNode('a', 'down');
+    const { skipped } = cluster.run((tx) => recoverVolumes(tx, { copies: [] }, cluster));
+    expect(skipped.map(({ reason }) => reason)).toEqual([
+      expect.stringContaining('data of host-a is in no backup'),
+      expect.stringContaining('wal of host-a is in no backup'),
+    ]);
+  });
+
+  test('overwrites data only on request, and another name affects no service', () => {
+    const cluster = withDatabase();
+    expect(cluster.refusal((tx) => restoreVolume(tx, { volume: 'data', copies }, cluster))).toContain(
+      '--replace',
+    );
+    const renamed = cluster.run((tx) =>
+      restoreVolume(tx, { volume: 'data', toVolume: 'peek', copies }, cluster),
+    );
+    drive(cluster, renamed, 'syncing');
+    expect(cluster.nodesOf('db')).toEqual(['a']);
+    drive(cluster, renamed);
+    const replacing = cluster.run((tx) =>
+      restoreVolume(tx, { volume: 'data', replace: true, copies }, cluster),
+    );
+    drive(cluster, replacing, 'syncing');
+    expect(cluster.nodesOf('db')).toEqual([]);
+    drive(cluster, replacing);
+    expect(cluster.nodesOf('db')).toEqual(['a']);
+  });
+
+  test('does not guess between the volumes of several nodes', () => {
+    const cluster = withDatabase();
+    cluster.setNode('a', 'down');
+    const both = [...copies, ...inBackup('3', 'host-b', 'data')];
+    expect(cluster.refusal((tx) => restoreVolume(tx, { volume: 'data', copies: both }, cluster))).toContain(
+      'host-b/data, host-a/data',
+    );
+    expect(cluster.refusal((tx) => restoreVolume(tx, { volume: 'date', copies }, cluster))).toContain(
+      'is in no backup',
+    );
+  });
+});
+
+test('a failed step is retried, but services are not kept stopped for long', () => {
+  const failure = { kind: 'sync', isTransient: true, attempts: 1, fallbacks: 0 } as const;
+  expect(stepAfterFailure(failure).kind).toBe('retry');
+  expect(stepAfterFailure({ ...failure, attempts: 10 })).toEqual({ kind: 'enter', phase: 'copying' });
+  expect(stepAfterFailure({ ...failure, attempts: 10, fallbacks: 3 })).toEqual({
+    kind: 'enter',
+    phase: 'failed',
+  });
+  expect(stepAfterFailure({ ...failure, isTransient: false })).toEqual({ kind: 'enter', phase: 'failed' });
+});
