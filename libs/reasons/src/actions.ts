@@ -18,15 +18,18 @@ const VERBS: Readonly<Record<string, Said>> = {
   end: said('End {what}', 'Terminer {what}'),
   explain: said('Explain {what}', 'Expliquer {what}'),
   export: said('Export {what}', 'Exporter {what}'),
+  forget: said('Forget {what}', 'Oublier {what}'),
   get: said('Read {what}', 'Lire {what}'),
   list: said('Read {what}', 'Lire {what}'),
   make: said('Make {what}', 'Faire {what}'),
+  move: said('Move {what}', 'Déplacer {what}'),
   pause: said('Pause {what}', 'Suspendre {what}'),
   plan: said('Plan {what}', 'Planifier {what}'),
   promote: said('Make a manager of {what}', 'Promouvoir {what}'),
   prune: said('Clean up {what}', 'Nettoyer {what}'),
   pull: said('Pull {what}', 'Tirer {what}'),
   read: said('Read {what}', 'Lire {what}'),
+  recover: said('Recover {what}', 'Récupérer {what}'),
   remove: said('Remove {what}', 'Supprimer {what}'),
   restart: said('Restart {what}', 'Redémarrer {what}'),
   restore: said('Restore {what}', 'Restaurer {what}'),
@@ -46,6 +49,8 @@ const VERBS: Readonly<Record<string, Said>> = {
 const NOUNS: Readonly<Record<string, Said>> = {
   audit: said('the audit', 'l’audit'),
   backup: said('a backup', 'une sauvegarde'),
+  backupImages: said('the images of a backup', 'les images d’une sauvegarde'),
+  backupJob: said('a backup job', 'une opération de sauvegarde'),
   backupSchedule: said('the schedule of backups', 'le calendrier des sauvegardes'),
   backups: said('the backups', 'les sauvegardes'),
   bootstrap: said('what the console begins with', 'ce par quoi la console commence'),
@@ -70,6 +75,7 @@ const NOUNS: Readonly<Record<string, Said>> = {
   networkContainers: said('the containers on networks', 'les conteneurs des réseaux'),
   node: said('a node', 'un nœud'),
   nodeUsage: said('what nodes use', 'ce que les nœuds utilisent'),
+  nodeVolumes: said('the volumes of a node', 'les volumes d’un nœud'),
   nodes: said('the nodes', 'les nœuds'),
   notificationChannel: said('a channel for notifications', 'un canal de notifications'),
   notificationChannels: said('the channels for notifications', 'les canaux de notifications'),
@@ -78,6 +84,7 @@ const NOUNS: Readonly<Record<string, Said>> = {
   prune: said('a clean-up', 'un nettoyage'),
   raft: said('the state of Raft', 'l’état de Raft'),
   raftProgress: said('the state of Raft', 'l’état de Raft'),
+  recovery: said('the recovery of the cluster', 'la récupération du cluster'),
   registryLogin: said('a registry login', 'une connexion à un registre'),
   registryLogins: said('the registry logins', 'les connexions aux registres'),
   roles: said('the roles', 'les rôles'),
@@ -111,6 +118,10 @@ const NOUNS: Readonly<Record<string, Said>> = {
   volume: said('a volume', 'un volume'),
   volumeFile: said('a file of a volume', 'un fichier d’un volume'),
   volumeFiles: said('the files of a volume', 'les fichiers d’un volume'),
+  volumePlacements: said('the locations of volumes', 'les emplacements des volumes'),
+  volumeRestore: said('a volume restore', 'une restauration de volume'),
+  volumeTransfer: said('a volume transfer', 'un transfert de volume'),
+  volumeTransfers: said('the volume transfers', 'les transferts de volume'),
   volumes: said('the volumes', 'les volumes'),
 };
 
@@ -137,6 +148,8 @@ const WHOLE: Readonly<Record<string, Said>> = {
   'task.exec': said('Open a shell', 'Ouvrir un terminal'),
   'task.execEnd': said('End a shell', 'Terminer un terminal'),
   'up.set': said('Set up the first account', 'Créer le premier compte'),
+  'volume.use': said('Select a copy of a volume', 'Choisir une copie d’un volume'),
+  'volumeTransfer.cancel': said('Cancel a volume transfer', 'Annuler un transfert de volume'),
 };
 
 /** What an entry of the audit log says was done, or tried; undefined for a code of a newer manager. */

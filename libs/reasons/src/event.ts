@@ -40,6 +40,9 @@ function variantOf(action: string, { severity, attributes }: EventFacts): string
   if (action === 'rollout.completed' && severity !== 'info') {
     return 'rollout.incomplete';
   }
+  if (action.startsWith('volume.') && severity === 'info') {
+    return action.replace(/-failed$/, '-cancelled');
+  }
   return action === 'rollout.paused' && attributes?.['by'] !== undefined ? 'rollout.pausedBy' : action;
 }
 

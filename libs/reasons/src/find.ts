@@ -1,7 +1,12 @@
 import { nodeName, type NodeFacts, type NodeLookup, type ServiceFacts, type TaskFacts } from './facts.ts';
 import { faultTolerance } from './managers.ts';
 import type { Finding } from './say.ts';
-import type { CrashLoop, ServiceSummary } from './service-state.ts';
+import {
+  isWaitingForLostVolume,
+  isWaitingForTransfer,
+  type CrashLoop,
+  type ServiceSummary,
+} from './service-state.ts';
 import type { Params } from './texts.ts';
 import { isWanted, loopAround, nodeState, taskState } from './view-state.ts';
 
@@ -90,7 +95,7 @@ export function causeFinding(
     return undefined;
   }
   const last = taskFinding(culprit, nodeOf);
-  if (loop === undefined) {
+  if (loop === undefined || isWaitingForLostVolume(culprit)) {
     return last;
   }
   const isSaid = SAID_BY_LOOP.has(last.code) || culprit.status.reason === undefined;
@@ -108,6 +113,9 @@ export function serviceTrouble(
   const isIll = family === 'bad' || family === 'warn';
   if (!isIll && (family === 'ok' || family === 'off' || cause === undefined)) {
     return undefined;
+  }
+  if (!isIll && isWaitingForTransfer(summary.culprit)) {
+    return cause;
   }
   const { completedAtMs, startedAtMs } = service.updateStatus ?? {};
   return {

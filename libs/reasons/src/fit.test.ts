@@ -157,3 +157,9 @@ describe('nodes that lack the same', () => {
     ).toEqual([]);
   });
 });
+
+test('the smallest change never removes a constraint of a task with local data', () => {
+  const hosts = [host({ lacks: [unmet('node.hostname == h3')] })];
+  expect(smallestChange(hosts, wish)).toContain('--constraint-rm');
+  expect(smallestChange(hosts, { ...wish, hasLocalData: true })).toBeUndefined();
+});

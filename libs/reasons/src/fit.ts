@@ -15,6 +15,8 @@ interface Wish {
   readonly service: string;
   readonly nanoCpus: number;
   readonly memoryBytes: number;
+  /** The task has data on a node. Its constraints may be all that keeps it there. */
+  readonly hasLocalData?: boolean;
 }
 
 /** What a node lacks, a sentence each. */
@@ -91,7 +93,7 @@ function changeFor(fit: NodeFit, wish: Wish): Change | undefined {
       // What a service reserves beside memory and processors, it needs: a graphics card is not made smaller.
       return res === 'memory' || res === 'CPU' ? reserveLess(fit, wish, update) : undefined;
     case 'sched.constraint':
-      return SAFE.test(constraint)
+      return SAFE.test(constraint) && wish.hasLocalData !== true
         ? { cost: 3, command: update(`--constraint-rm '${constraint}'`) }
         : undefined;
     default:

@@ -16,6 +16,26 @@ export const fr: Texts = {
     'sched.networkUnnamed': 'Un de ses réseaux n’a plus d’adresse libre.',
     'sched.after': 'Attend le service {service}.',
     'sched.afterUnnamed': 'Attend les services dont elle dépend.',
+    'sched.volumeNodeDown': 'Le volume {volume} est sur {node}, qui est hors service.',
+    'sched.volumeNodeRemoved': 'Le volume {volume} est sur {node}, qui a été retiré du cluster.',
+    'sched.volumeNodeDrained': 'Le volume {volume} est sur {node}, qui est drainé.',
+    'sched.volumeNodePaused': 'Le volume {volume} est sur {node}, qui est suspendu.',
+    'sched.volumeNodeUnfit':
+      'Le volume {volume} est sur {node}, qui ne peut pas exécuter la tâche : {cause}.',
+    'sched.volumeAmbiguous': 'Le volume {volume} a des copies différentes sur {nodes}.',
+    'sched.volumeStale': 'La copie du volume {volume} sur {nodes} est obsolète.',
+    'sched.volumeMissing': 'Le volume externe {volume} n’existe sur aucun nœud.',
+    'sched.volumeSplit': 'Le volume {volume} est sur {node}, mais le volume {other} est sur {otherNode}.',
+    'sched.volumeMoving': 'Le volume {volume} est en cours de déplacement vers {node}.',
+    'sched.volumeRestoring': 'Le volume {volume} est en cours de restauration sur {node}.',
+    'sched.volumeSearching': 'Recherche du répertoire de données {volume} sur les nœuds.',
+    'volume.transfer': 'Arrêtée pendant le transfert du volume {volume} vers {node}.',
+    'volume.replaced': 'Arrêtée, car une autre copie a remplacé le volume {volume} sur {node}.',
+    'volume.failover': 'Démarré sur {node} sans les données du volume {volume}, qui est sur {from}.',
+    'volume.removed':
+      'Le volume {volume} a été supprimé de {node}. Les nouvelles tâches démarrent sans ses données.',
+    'volume.move-failed': 'Le déplacement du volume {volume} vers {node} a échoué : {why}',
+    'volume.restore-failed': 'La restauration du volume {volume} sur {node} a échoué : {why}',
     'image.notfound': 'L’image {ref} n’existe pas dans {registry}.',
     'image.auth': '{registry} refuse les identifiants pour {ref}.',
     'image.login': '{registry} exige des identifiants pour {ref}.',
@@ -79,6 +99,8 @@ export const fr: Texts = {
     'cluster.quorumUncounted':
       'Les gestionnaires ont perdu leur majorité : les tâches continuent, rien ne peut être modifié.',
     'cluster.backup': 'La dernière sauvegarde n’est pas bonne : {why}',
+    'cluster.recovery':
+      'Les sauvegardes planifiées sont suspendues jusqu’à la fin de la récupération du cluster.',
     'cluster.certificate': 'Le certificat de {node} expire dans {days} jours et n’a pas été renouvelé.',
     'cluster.root': 'Le certificat racine du cluster expire dans {days} jours.',
     'cluster.disk': 'Il reste {free} sur {size} au disque de {node}.',
@@ -96,6 +118,32 @@ export const fr: Texts = {
     'sched.version': 'Mettre les nœuds à niveau.',
     'sched.network': 'Supprimer ce qui n’a plus besoin du réseau, ou en utiliser un qui a plus d’adresses.',
     'sched.after': 'Elle démarrera alors d’elle-même ; voir ce qui retient l’autre.',
+    'sched.volumeNodeDown':
+      'Remettre {node} en service. S’il est perdu, restaurer ses volumes sur un autre nœud depuis une sauvegarde.',
+    'sched.volumeNodeRemoved':
+      'Rattacher l’hôte au cluster avec ses données, ou restaurer ses volumes sur un autre nœud depuis une sauvegarde.',
+    'sched.volumeNodeDrained':
+      'Activer {node}, ou déplacer le volume vers un autre nœud avec « swarm volume move {volume} ».',
+    'sched.volumeNodePaused':
+      'Activer {node}, ou déplacer le volume vers un autre nœud avec « swarm volume move {volume} ».',
+    'sched.volumeNodeUnfit': 'Adapter {node} à la tâche, ou déplacer le volume vers un nœud qui convient.',
+    'sched.volumeAmbiguous':
+      'Comparer les copies, puis choisir celle à utiliser. Les autres copies sont conservées.',
+    'sched.volumeStale':
+      'Trouver la copie à jour, ou restaurer le volume depuis une sauvegarde. « swarm volume use » choisit une copie obsolète, sans les écritures ultérieures.',
+    'sched.volumeMissing': 'Créer le volume sur un nœud, ou le restaurer depuis une sauvegarde.',
+    'sched.volumeSplit': 'Déplacer l’un des volumes pour que les deux soient sur le même nœud.',
+    'sched.volumeMoving': 'Aucune action n’est requise. La tâche démarre à la fin du déplacement.',
+    'sched.volumeRestoring': 'Aucune action n’est requise. La tâche démarre à la fin de la restauration.',
+    'sched.volumeSearching':
+      'Attendre la réponse de tous les nœuds. Si cela dure, vérifier si des nœuds sont hors service.',
+    'volume.transfer': 'Aucune action n’est requise. Une nouvelle tâche démarre à la fin du transfert.',
+    'volume.replaced': 'Aucune action n’est requise. Une nouvelle tâche démarre sur la copie à jour.',
+    'volume.failover':
+      'Quand {from} est disponible, choisir sa copie pour retrouver les données. Pour que les tâches attendent leurs données, lancer « swarm update --volume-failover=false ».',
+    'volume.removed': 'Si ce n’était pas voulu, restaurer le volume depuis une sauvegarde.',
+    'volume.move-failed': 'La copie source est inchangée. Corriger la cause, puis relancer le déplacement.',
+    'volume.restore-failed': 'Corriger la cause, puis relancer la restauration.',
     'image.notfound': 'Corriger le nom ou l’étiquette de l’image.',
     'image.auth': 'Renouveler les identifiants.',
     'image.login': 'Se connecter au registre ; si l’image n’existe pas du tout, corriger son nom.',
@@ -147,6 +195,7 @@ export const fr: Texts = {
     'cluster.quorum':
       'Rétablir les hôtes des gestionnaires qui ne répondent pas ; il en faut plus de la moitié.',
     'cluster.backup': 'Corriger ce qu’elle nomme, puis en faire une.',
+    'cluster.recovery': 'Restaurer les volumes restants, ou terminer la récupération sans eux.',
     'cluster.certificate':
       'Vérifier que l’hôte joint les gestionnaires ; il renouvelle alors son certificat de lui-même.',
     'cluster.root': 'Créer un nouveau cluster avant ce jour, et y déployer les piles.',
@@ -162,6 +211,7 @@ export const fr: Texts = {
     'sched.port': 'Le port {port} est utilisé par {service}.',
     'sched.maxreplicas': 'A déjà {n} de ses tâches.',
     'sched.drained': 'Ne prend pas de nouvelles tâches.',
+    'sched.volumeElsewhere': 'N’a pas les données du volume {volume}, qui est sur {nodes}.',
     'node.drained': 'Est drainé.',
     'node.paused': 'Est suspendu.',
     'node.down': 'Ne répond pas.',
@@ -203,6 +253,16 @@ export const fr: Texts = {
     'backup.incomplete': 'La sauvegarde {name} est incomplète : {why}',
     'backup.damaged': 'La sauvegarde {name} est abîmée : {why}',
     'backup.failed': 'Aucune sauvegarde n’a pu être faite : {why}',
+    'volume.failover': '{name} a démarré sur {node} sans les données du volume {volume}, qui est sur {from}.',
+    'volume.removed':
+      'Le volume {name} a été supprimé de {node}. Les nouvelles tâches de {services} démarrent sans ses données.',
+    'volume.moved': 'Le volume {name} a été déplacé vers {node}.',
+    'volume.restored': 'Le volume {name} a été restauré sur {node}.',
+    'volume.move-failed': 'Le déplacement du volume {name} vers {node} a échoué : {why}',
+    'volume.move-cancelled': 'Le déplacement du volume {name} vers {node} a été annulé.',
+    'volume.restore-failed': 'La restauration du volume {name} sur {node} a échoué : {why}',
+    'volume.restore-cancelled': 'La restauration du volume {name} sur {node} a été annulée.',
+    'cluster.recovered': 'La récupération du cluster est terminée. Les sauvegardes planifiées reprennent.',
   },
   details: {
     none: 'aucun changement',
@@ -264,6 +324,10 @@ export const fr: Texts = {
     disk: '{count} disques sont presque pleins',
     updated: '{count} mises à jour sont terminées',
     rolledBack: '{count} mises à jour ont été annulées',
+    'volume.failover': '{count} basculements de volume : des services ont démarré sans leurs données',
+    'volume.removed': '{count} volumes utilisés par des services ont été supprimés',
+    'volume.move-failed': '{count} déplacements de volume ont échoué',
+    'volume.restore-failed': '{count} restaurations de volume ont échoué',
     'over.service': '{name} va de nouveau bien',
     'over.rollout': 'La mise à jour de {name} n’attend plus',
     'over.node': 'Le nœud {name} est de retour',

@@ -25,7 +25,14 @@ export {
 } from './find.ts';
 export { faultTolerance, faultToleranceWith, faultToleranceWithout } from './managers.ts';
 export { exitMeaning, say, type Finding, type Reader, type Why } from './say.ts';
-export { isOnVersion, pausedBy, summarise, type CrashLoop, type ServiceSummary } from './service-state.ts';
+export {
+  isOnVersion,
+  isWaitingForLostVolume,
+  pausedBy,
+  summarise,
+  type CrashLoop,
+  type ServiceSummary,
+} from './service-state.ts';
 export { slotKeyOf, slotsOf, type Slot } from './slots.ts';
 export { fill, type Texts } from './texts.ts';
 export {

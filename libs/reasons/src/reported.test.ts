@@ -13,7 +13,7 @@ import { fill, holesOf } from './texts.ts';
  * nobody can be told of it yet.
  */
 const ROOT = join(import.meta.dirname, '../../..');
-const REASON_CODE = /^(?:sched|image|start|run|node|engine)\.[a-z]+$/;
+const REASON_CODE = /^(?:sched|image|start|run|node|engine|volume)\.[a-z]+$/;
 
 interface Report {
   readonly code: string;
@@ -92,9 +92,21 @@ function reportsIn(path: string): Report[] {
   return found.map((report) => (report.params.length === 0 ? { ...report, params: sentLater } : report));
 }
 
+/** `wait-reasons.ts` builds its codes from a prefix and a name. */
+function volumeWaits(): Report[] {
+  const where = 'libs/orchestrator/src/volumes/wait-reasons.ts';
+  const names = readFileSync(join(ROOT, where), 'utf8').matchAll(/'(volume[A-Z]\w+)'/g);
+  const says: Readonly<Record<string, string>> = LANGUAGES.en.says;
+  return [...names].map(([, name = '']) => {
+    const code = `sched.${name}`;
+    return { code, params: holesOf(says[code] ?? ''), where };
+  });
+}
+
 const reports = globSync(['libs/{orchestrator,controlplane}/src/**/*.ts', 'agent/src/**/*.ts'], { cwd: ROOT })
   .filter((path) => !/\.i?test\.ts$|\/(?:testing|bench)\//.test(path))
-  .flatMap(reportsIn);
+  .flatMap(reportsIn)
+  .concat(volumeWaits());
 
 /** What is known of every task, whatever is reported; see `taskFinding`. */
 const KNOWN = { self: 'web', ref: 'web:1', node: 'worker-1' };
@@ -104,6 +116,7 @@ test('the sources tell what is reported', () => {
   expect(codes).toContain('run.hook');
   expect(codes).toContain('sched.resources');
   expect(codes).toContain('start.command');
+  expect(codes).toContain('sched.volumeNodeDown');
   expect(reports.find(({ code }) => code === 'run.crashloop')?.params).toEqual(['n', 't', 'd']);
 });
 
@@ -125,7 +138,7 @@ describe.each(Object.entries(LANGUAGES))('in %s', (_language, texts) => {
   test('no sentence is for a reason that nobody reports', () => {
     const reported = new Set(reports.map(({ code }) => code));
     const own =
-      /^(?:service|cluster|manager|task)\.|^run\.(?:loop|left|done)|^node\.(?:unknown|drained|paused)/;
+      /^(?:service|cluster|manager|task)\.|^run\.(?:loop|left|done)|^node\.(?:unknown|drained|paused)|^volume\.(?:failover|removed|\w+-failed)/;
     const codes = Object.keys(says).map(
       (key) =>
         Object.entries(VARIANTS).find(([, keys]) => (keys as readonly string[]).includes(key))?.[0] ?? key,

@@ -142,11 +142,46 @@ function isUnplaced(task: TaskFacts | undefined): boolean {
   return task?.status.state === 'pending' && (task.status.reason?.code.startsWith('sched.') ?? false);
 }
 
+/** A transfer that keeps a task stopped for longer than this counts as an outage. */
+export const TRANSFER_GRACE_MS = 900_000;
+
+const reasonCodeOf = (task: TaskFacts | undefined): string => task?.status.reason?.code ?? '';
+
+/** Whether a task waits for a move or restore that a user has started. */
+export const isWaitingForTransfer = (task: TaskFacts | undefined): boolean =>
+  isUnplaced(task) && ['sched.volumeMoving', 'sched.volumeRestoring'].includes(reasonCodeOf(task));
+
+/** Whether a task waits because the node that has its volume is down or removed. */
+export const isWaitingForLostVolume = (task: TaskFacts | undefined): boolean =>
+  isUnplaced(task) && ['sched.volumeNodeDown', 'sched.volumeNodeRemoved'].includes(reasonCodeOf(task));
+
+interface Waiting {
+  /** Tasks without a node; those whose volume is lost come first. */
+  readonly unplaced: readonly TaskFacts[];
+  /** Tasks that a transfer holds, which is planned downtime. */
+  readonly held: readonly TaskFacts[];
+}
+
+function waitingTasks(slots: readonly Slot[], nowMs: number): Waiting {
+  const all = slots.flatMap(({ current }) => current ?? []).filter(isUnplaced);
+  const isHeld = (task: TaskFacts): boolean =>
+    isWaitingForTransfer(task) && nowMs - task.status.atMs < TRANSFER_GRACE_MS;
+  return {
+    unplaced: [
+      ...all.filter(isWaitingForLostVolume),
+      ...all.filter((task) => !isWaitingForLostVolume(task) && !isHeld(task)),
+    ],
+    held: all.filter(isHeld),
+  };
+}
+
 interface Facts {
   readonly desired: number;
   readonly healthy: number;
   readonly failures: readonly TaskFacts[];
   readonly unplaced: number;
+  readonly held: number;
+  readonly hasLostVolume: boolean;
   readonly looping: number;
   readonly isInGrace: boolean;
 }
@@ -168,7 +203,7 @@ function updateState(service: ServiceFacts, facts: Facts, updated: number): View
   }
   switch (service.updateStatus?.state) {
     case 'updating':
-      if (facts.looping > 0) {
+      if (facts.looping > 0 || facts.hasLostVolume) {
         return undefined;
       }
       return view('go', 'updating', 'service.updating', counts);
@@ -189,6 +224,16 @@ function jobState({ healthy, desired }: Facts): ViewState {
   return healthy < desired
     ? view('go', 'updating', 'service.jobRunning', { healthy, desired })
     : view('ok', 'complete', 'service.jobDone');
+}
+
+/** The state of a service that its volumes determine; undefined when they do not. */
+function volumeState({ healthy, desired, held, hasLostVolume }: Facts): ViewState | undefined {
+  if (hasLostVolume && healthy === 0) {
+    return view('bad', 'failed', 'service.down', { healthy, desired });
+  }
+  return held > 0 && healthy + held >= desired
+    ? view('go', 'starting', 'service.starting', { healthy, desired })
+    : undefined;
 }
 
 function healthState(service: ServiceFacts, facts: Facts): ViewState {
@@ -252,9 +297,7 @@ export function summarise(
   const failures = slots.flatMap((slot) => failureOf(slot, isJob) ?? []);
   const waiting = slots.filter((slot) => !isHealthy(slot.current, isJob, nodeOfTask(slot.current)));
   const youngest = Math.max(service.updatedAtMs, ...waiting.map((slot) => slot.current?.createdAtMs ?? 0));
-  const unplacedTasks = slots.flatMap((slot) =>
-    slot.current !== undefined && isUnplaced(slot.current) ? slot.current : [],
-  );
+  const { unplaced: unplacedTasks, held } = waitingTasks(slots, nowMs);
   const updated = slots.filter(
     (slot) =>
       slot.current !== undefined &&
@@ -266,13 +309,16 @@ export function summarise(
     healthy,
     failures,
     unplaced: unplacedTasks.length,
+    held: held.length,
+    hasLostVolume: unplacedTasks.some(isWaitingForLostVolume),
     looping: looping.keys.size,
     isInGrace: nowMs - youngest < START_GRACE_MS,
   };
   const state =
     service.pendingDelete === true
       ? view('off', 'stopped', 'service.removing')
-      : (updateState(service, facts, updated) ?? (isJob ? jobState(facts) : healthState(service, facts)));
+      : (updateState(service, facts, updated) ??
+        (isJob ? jobState(facts) : (volumeState(facts) ?? healthState(service, facts))));
   const bar = shown.map((slot): Family => {
     if (looping.keys.has(slot.key)) {
       return 'bad';
@@ -292,7 +338,13 @@ export function summarise(
     culprit:
       state.family === 'ok' || state.family === 'off'
         ? undefined
-        : (looping.culprit ?? failures[0] ?? unplacedTasks[0] ?? leftBehind(all, desired, isJob)),
+        : ([
+            ...unplacedTasks.filter(isWaitingForLostVolume),
+            looping.culprit,
+            ...failures,
+            ...unplacedTasks,
+            ...held,
+          ].find((task) => task !== undefined) ?? leftBehind(all, desired, isJob)),
     loop: looping.loop,
     unplaced: unplacedTasks.length,
     isJob,

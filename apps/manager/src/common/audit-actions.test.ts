@@ -11,6 +11,7 @@ const RECORDED = [
   'cluster.backup',
   'cluster.force-new',
   'cluster.init',
+  'cluster.recover',
   'cluster.restore',
   'joinToken.read',
   'node.join',

@@ -1,12 +1,17 @@
-import type { ReadTx, UsageView } from '@skep/controlplane';
+import { missingBackupParts, type ReadTx, type UsageView } from '@skep/controlplane';
 
-import { missingParts } from '../backups/backup-keeper.ts';
 import { summaryOf } from '../http/explain/why.ts';
 import { certificateEnd } from '../http/views.ts';
 import type { ClusterFacts } from './conditions.ts';
+import { incidentOf, type VolumeEvent } from './volume-events.ts';
 
 /** What the leader knows of everything that may be worth a message. */
-export function clusterFacts(tx: ReadTx, usage: UsageView, nowMs: number): ClusterFacts {
+export function clusterFacts(
+  tx: ReadTx,
+  usage: UsageView,
+  events: readonly VolumeEvent[],
+  nowMs: number,
+): ClusterFacts {
   const cluster = tx.cluster();
   const [backup] = tx.list('backup').toSorted((a, b) => b.endedAtMs - a.endedAtMs);
   const isScheduled = tx.list('backupPlan').length > 0;
@@ -18,7 +23,9 @@ export function clusterFacts(tx: ReadTx, usage: UsageView, nowMs: number): Clust
     backup:
       backup === undefined || !isScheduled
         ? undefined
-        : { rev: backup.rev, error: backup.error, missing: missingParts(backup) },
+        : { rev: backup.rev, error: backup.error, missing: missingBackupParts(backup) },
+    isRecovering: isScheduled && cluster?.recovery !== undefined,
+    incidents: events.map((event) => incidentOf(tx, event)),
     nowMs,
   };
 }

@@ -41,6 +41,8 @@ function look({ services = [], nodes = [], ...more }: Given) {
     diskOf: () => ({ diskBytes: 100e9, diskFreeBytes: 50e9 }),
     rootEndsMs: NOW + 1000 * DAY,
     backup: undefined,
+    isRecovering: false,
+    incidents: [],
     nowMs: NOW,
     ...more,
   });
@@ -125,5 +127,12 @@ test('certificates, disks and backups', () => {
   ]);
   expect(told({ backup: { ...backup, rev: undefined, error: 'no room' } })).toEqual([
     'error backup cluster.backup',
+  ]);
+});
+
+test('during a recovery, the paused schedule is reported instead of the last backup', () => {
+  const backup = { rev: undefined, error: 'no room', missing: [] };
+  expect(look({ backup, isRecovering: true }).conditions).toMatchObject([
+    { severity: 'warning', finding: { code: 'cluster.recovery' }, holdMs: 3_600_000 },
   ]);
 });

@@ -1,6 +1,7 @@
 import { formatBytes } from '@skep/kernel';
 import type { BackupRecord, NotificationKind, NotificationSeverity } from '@skep/model';
 import {
+  isWaitingForLostVolume,
   nodeName,
   pausedBy,
   problemsOf,
@@ -57,7 +58,18 @@ export interface ClusterFacts {
   readonly backup:
     | (Pick<BackupRecord, 'rev' | 'error'> & { readonly missing: readonly string[] })
     | undefined;
+  /** The cluster was restored from a backup, and scheduled backups are paused. */
+  readonly isRecovering: boolean;
+  readonly incidents: readonly VolumeIncident[];
   readonly nowMs: number;
+}
+
+/** A recent event that put the data of a volume at risk. */
+export interface VolumeIncident extends Omit<Subject, 'kind'> {
+  /** Identifies the event on every manager. */
+  readonly id: string;
+  readonly severity: NotificationSeverity;
+  readonly finding: Finding;
 }
 
 /** Keys of what happened once. It is told or not, but never "well again". */
@@ -80,6 +92,7 @@ const SERVICE_HOLD_MS: Readonly<Record<string, number>> = {
   'service.unplaced': 2 * MINUTE_MS,
 };
 const DEGRADED_HOLD_MS = 5 * MINUTE_MS;
+const RECOVERY_HOLD_MS = 60 * MINUTE_MS;
 
 /** Everything that is worth a message, if it lasts. */
 export function situationOf(facts: ClusterFacts): Situation {
@@ -93,6 +106,7 @@ export function situationOf(facts: ClusterFacts): Situation {
     conditions: [
       ...problems.flatMap((problem) => ofProblem(problem, summaries, (id) => byId.get(id)) ?? []),
       ...services.flatMap(({ service }) => newsOf(service, facts.nowMs) ?? []),
+      ...facts.incidents.map(incidentCondition),
       ...certificateConditions(facts),
       ...disks.flatMap((found) => (typeof found === 'object' ? found : [])),
       ...backupConditions(facts),
@@ -119,7 +133,7 @@ export function situationOf(facts: ClusterFacts): Situation {
         case 'certificate':
           return id === 'root' ? { kind: 'certificate', name: 'CA' } : node && { kind, name: nodeName(node) };
         case 'backup':
-          return facts.backup === undefined ? undefined : { kind, name: 'backup' };
+          return facts.backup === undefined && !facts.isRecovering ? undefined : { kind, name: 'backup' };
         default:
           return undefined;
       }
@@ -169,10 +183,20 @@ function ofProblem(
             key: `service:${service.id}`,
             kind: 'service',
             severity,
-            holdMs: SERVICE_HOLD_MS[finding.code] ?? DEGRADED_HOLD_MS,
+            holdMs: holdOf(finding, problem),
           };
     }
   }
+}
+
+function holdOf({ code }: Finding, { culprit }: Extract<Problem, { kind: 'service' }>): number {
+  const holdMs = SERVICE_HOLD_MS[code] ?? DEGRADED_HOLD_MS;
+  return isWaitingForLostVolume(culprit) ? Math.min(holdMs, MINUTE_MS) : holdMs;
+}
+
+/** The kind is `service`, so that existing channels and their stack filters receive it. */
+function incidentCondition({ id, ...incident }: VolumeIncident): Condition {
+  return { ...incident, key: `${NEWS}volume:${id}`, kind: 'service', holdMs: 0 };
 }
 
 /** A rollout that has ended: well, or back where it began. */
@@ -251,7 +275,21 @@ function diskCondition(node: NodeFacts, disk: DiskFacts | undefined): Condition 
   return undefined;
 }
 
-function backupConditions({ backup }: ClusterFacts): readonly Condition[] {
+function backupConditions({ backup, isRecovering }: ClusterFacts): readonly Condition[] {
+  if (isRecovering) {
+    // The newest record predates the restore. The only risk now is a recovery that nobody finishes.
+    const finding = { code: 'cluster.recovery', params: {} };
+    return [
+      {
+        key: 'backup',
+        kind: 'backup',
+        name: 'backup',
+        severity: 'warning',
+        finding,
+        holdMs: RECOVERY_HOLD_MS,
+      },
+    ];
+  }
   if (backup === undefined) {
     return [];
   }

@@ -97,9 +97,10 @@ function sentence(notices: NoticeTexts, key: string, params: Readonly<Record<str
 }
 
 function headingOf({ state, kind = 'service', items }: Notice, notices: NoticeTexts): string {
-  const isBack = items.some(({ finding }) => finding?.code === 'service.rolledBack');
-  const key =
-    state === 'over' ? `overAll.${kind}` : state === 'news' ? (isBack ? 'rolledBack' : 'updated') : kind;
+  // All items of a news notice have one code.
+  const code = items[0]?.finding?.code ?? '';
+  const news = code.startsWith('volume.') ? code : code === 'service.rolledBack' ? 'rolledBack' : 'updated';
+  const key = state === 'over' ? `overAll.${kind}` : state === 'news' ? news : kind;
   return sentence(notices, key, { count: String(items.length) });
 }
 

@@ -18,6 +18,7 @@ import { REACH } from './reach.ts';
 import { openKeys } from './sealed-keys.ts';
 import { sendMail } from './send-mail.ts';
 import { sendWebhook } from './send-webhook.ts';
+import { VolumeEvents } from './volume-events.ts';
 
 const LOOK_MS = 10_000;
 /** Less than a follower waits for the leader. */
@@ -27,6 +28,7 @@ const SEND_MS = 15_000;
 @Injectable()
 export class NotificationDuty implements OnApplicationBootstrap, OnApplicationShutdown {
   readonly #outbox: Outbox;
+  readonly #volumeEvents = new VolumeEvents();
   #watch: Watch = new Map();
   #timer: NodeJS.Timeout | undefined;
   #isLooking = false;
@@ -59,11 +61,13 @@ export class NotificationDuty implements OnApplicationBootstrap, OnApplicationSh
   }
 
   onApplicationBootstrap(): void {
+    this.#volumeEvents.start(this.controlPlane);
     this.#timer = setInterval(() => void this.look(), LOOK_MS).unref();
   }
 
   onApplicationShutdown(): void {
     clearInterval(this.#timer);
+    this.#volumeEvents.stop();
     this.#outbox.clear();
   }
 
@@ -119,7 +123,7 @@ export class NotificationDuty implements OnApplicationBootstrap, OnApplicationSh
   async #tell(channels: readonly NotificationChannel[]): Promise<void> {
     const nowMs = this.clock.nowMs();
     const [facts, notified] = this.controlPlane.view((tx) => [
-      clusterFacts(tx, this.controlPlane.usage(), nowMs),
+      clusterFacts(tx, this.controlPlane.usage(), this.#volumeEvents.recent(nowMs), nowMs),
       tx.cluster()?.notified,
     ]);
     const isWanted = (notice: Notice): boolean =>

@@ -1,6 +1,10 @@
-import type { Service, Task, TaskReason } from '@skep/model';
+import type { Service, Task, TaskReason, Volume } from '@skep/model';
 import type { ReadTx } from '@skep/store';
 
+import { claimsOf, identityOf, type SlotSpec } from '../volumes/claims.ts';
+import { isBinding, locate, type Location } from '../volumes/locate.ts';
+import { VolumeIndex } from '../volumes/volume-index.ts';
+import { WAIT, copyNodeState, nodeNames } from '../volumes/wait-reasons.ts';
 import { demandOf } from './demand.ts';
 import { FILTERS } from './filters.ts';
 import { NodeSet } from './node-set.ts';
@@ -13,22 +17,89 @@ export interface NodeFit {
   readonly freeMemoryBytes: number;
 }
 
+type FitTask = SlotSpec & Pick<Task, 'nodeId'>;
+
 /**
  * Asks every node about a task, and each node about everything: the scheduler itself stops at the first thing that a
  * node lacks. Reads all tasks, so it is for people who ask, not for loops.
  */
-export function fitsOf(tx: ReadTx, service: Service, task: Pick<Task, 'spec'>): NodeFit[] {
+export function fitsOf(tx: ReadTx, service: Service, task: FitTask): NodeFit[] {
   const nodes = NodeSet.fromStore(tx);
   const demand = nodes.withAddressHolders(demandOf(service, task));
   const filters = FILTERS.filter((filter) => filter.appliesTo(demand));
+  const locations = locationsOf(tx, service, task);
   return [...nodes.all()].map((info) => ({
     nodeId: info.id,
-    lacks: filters
-      .filter((filter) => !filter.fits(demand, info))
-      .map((filter) => withServiceName(tx, filter.reason(demand, [info], nodes.size))),
+    lacks: [
+      ...filters
+        .filter((filter) => !filter.fits(demand, info))
+        .map((filter) => withServiceName(tx, filter.reason(demand, [info], nodes.size))),
+      ...locations.flatMap((location) => volumeLack(location, info.id) ?? []),
+    ],
     freeNanoCpus: info.freeNanoCpus,
     freeMemoryBytes: info.freeMemoryBytes,
   }));
+}
+
+interface ClaimLocation extends Location {
+  /** The copies that hold the task's data. */
+  readonly local: readonly Volume[];
+}
+
+function locationsOf(tx: ReadTx, service: Service, task: FitTask): ClaimLocation[] {
+  const index = new VolumeIndex(tx);
+  const node = tx.get('node', task.nodeId ?? '');
+  return claimsOf(service, task, node && identityOf(node)).map((claim) => {
+    const location = locate(index, { service, task, claim });
+    return { ...location, local: (location.required ?? []).filter((copy) => isBinding(claim, copy)) };
+  });
+}
+
+/** Why one volume rules out a node. Volume failover is ignored: a node without the data is never recommended. */
+function volumeLack(
+  { wait, required = [], excluded = [] }: Location,
+  nodeId: string,
+): TaskReason | undefined {
+  if (wait !== undefined) {
+    return wait.reason;
+  }
+  const stale = excluded.find((copy) => copy.nodeId === nodeId);
+  if (stale !== undefined) {
+    return WAIT.stale(stale.name, [stale]).reason;
+  }
+  const [first] = required;
+  return first === undefined || required.some((copy) => copy.nodeId === nodeId)
+    ? undefined
+    : { code: 'sched.volumeElsewhere', params: { volume: first.name, nodes: nodeNames(required) } };
+}
+
+/** Whether a task has data that only some nodes hold, or waits for such data. */
+export function hasLocalData(tx: ReadTx, service: Service, task: FitTask): boolean {
+  return locationsOf(tx, service, task).some(({ local, wait }) => local.length > 0 || wait !== undefined);
+}
+
+/**
+ * Returns a pending task with the reason that users need. With volume failover enabled, the scheduler reports why no
+ * other node fits, such as a constraint. The remedy for that would start the task without its data.
+ */
+export function withVolumeReason(tx: ReadTx, task: Task): Task {
+  const code = task.status.reason?.code ?? '';
+  const isCandidate =
+    task.status.state === 'pending' &&
+    task.spec.container.mounts !== undefined &&
+    /^sched\.(?!volume|after)/.test(code);
+  const service = isCandidate ? tx.get('service', task.serviceId) : undefined;
+  const copies = service === undefined ? [] : locationsOf(tx, service, task).flatMap(({ local }) => local);
+  const copy = copies.find((each) => copyNodeState(tx, each) === 'ready') ?? copies[0];
+  if (copy === undefined) {
+    return task;
+  }
+  const state = copyNodeState(tx, copy);
+  const { reason } =
+    state === 'ready'
+      ? WAIT.nodeUnfit(copy, { text: task.status.err ?? code, reason: { code }, counts: {} })
+      : WAIT.nodeUnavailable(copy, state);
+  return { ...task, status: { ...task.status, reason } };
 }
 
 /** Filters know a service that stands in the way by its id. */

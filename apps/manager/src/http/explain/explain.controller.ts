@@ -1,7 +1,14 @@
 import { Controller, Inject } from '@nestjs/common';
 
 import { roleHolds, type ExplainView, type RequestOf } from '@skep/contract';
-import { fitsOf, resolveService, resolveTask, type ControlPlane, type ReadTx } from '@skep/controlplane';
+import {
+  fitsOf,
+  hasLocalData,
+  resolveService,
+  resolveTask,
+  type ControlPlane,
+  type ReadTx,
+} from '@skep/controlplane';
 import { defined, type Clock } from '@skep/kernel';
 import { placeOf, type Task } from '@skep/model';
 import {
@@ -145,6 +152,11 @@ function placementOf(tx: ReadTx, task: Task, reader: Reader): ExplainView['place
       name: nodeName(fit.node),
       lacks: lacksOf(fit, reader),
     })),
-    change: smallestChange(fits, { service: service.spec.name, nanoCpus, memoryBytes }),
+    change: smallestChange(fits, {
+      service: service.spec.name,
+      nanoCpus,
+      memoryBytes,
+      hasLocalData: hasLocalData(tx, service, task),
+    }),
   });
 }

@@ -1,5 +1,5 @@
 import type { WhyView } from '@skep/contract';
-import type { ReadTx } from '@skep/controlplane';
+import { withVolumeReason, type ReadTx } from '@skep/controlplane';
 import type { Node, Service, Task } from '@skep/model';
 import {
   say,
@@ -38,11 +38,12 @@ export function nodesNow(tx: ReadTx): NodeLookup {
 }
 
 export function troubleOfTask(tx: ReadTx, task: Task, nowMs: number): Finding | undefined {
-  return taskTrouble(taskFacts(task), nodesOf(tx), nowMs);
+  return taskTrouble(taskFacts(withVolumeReason(tx, task)), nodesOf(tx), nowMs);
 }
 
 export function summaryOf(tx: ReadTx, service: Service, nowMs: number): ServiceSummary {
-  return summarise(service, tx.tasksByService(service.id).map(taskFacts), nodesOf(tx), nowMs);
+  const tasks = tx.tasksByService(service.id).map((task) => taskFacts(withVolumeReason(tx, task)));
+  return summarise(service, tasks, nodesOf(tx), nowMs);
 }
 
 export function troubleOfService(tx: ReadTx, service: Service, nowMs: number): Finding | undefined {
