@@ -62,10 +62,10 @@ const TOOLS: Readonly<Record<string, Tool>> = {
   },
 };
 
-/** What the tools write out where nothing was said, and it means the same. */
+/** What the tools write out where nothing was said, and it means the same. They make paths absolute, which drops the label. */
 function withoutDefaults(service: StackSpecs['services'][number]): typeof service {
   const isDefault = (key: string, value: unknown): boolean =>
-    (key === 'delayNs' && value === 0) || key === 'createMountpoint';
+    (key === 'delayNs' && value === 0) || key === 'createMountpoint' || key === 'skep.data-directories';
   return JSON.parse(
     JSON.stringify(service, (key, value: unknown) => (isDefault(key, value) ? undefined : value))
       .replace(/,"bind":\{\}|"bind":\{\},/g, '')
@@ -132,5 +132,6 @@ test.each(NAMES)('%s is made again by what is exported of its stack', (file) => 
   });
   const again = readStack(text);
   expect(again.errors, text).toEqual([]);
+  expect(again.stack?.services.map(({ labels }) => labels)).toEqual(services.map(({ labels }) => labels));
   expect(comparable(withoutSecretData(again.stack!)), text).toEqual(comparable(withoutSecretData(stack!)));
 });

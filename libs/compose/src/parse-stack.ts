@@ -18,10 +18,11 @@ import { checkAlone } from './specs/alone.ts';
 import { BroughtFiles, formerFiles } from './specs/brought-files.ts';
 import { builtImagesOf, builtNamesOf } from './specs/built-images.ts';
 import { buildsOf, type StackBuild } from './specs/builds.ts';
+import { DataDirectories } from './specs/data-directories.ts';
 import { hostPlacesOf, type HostPlaces } from './specs/host-places.ts';
 import { imageOf, isImageName } from './specs/image-name.ts';
 import { sourceOf } from './specs/issue-places.ts';
-import { checkVolumes } from './specs/mounts.ts';
+import { checkVolumes, collectDataDirectories } from './specs/mounts.ts';
 import { toNetworks, type StackNetwork } from './specs/networks.ts';
 import { toPayloads, type PayloadSpec } from './specs/payloads.ts';
 import { relationsOf } from './specs/relations.ts';
@@ -152,6 +153,7 @@ function readStack(input: StackInput): StackResult {
       files,
       builtImages: builtImagesOf(file, name, variable),
       brought,
+      data: new DataDirectories(),
       kept,
       report,
     };
@@ -236,6 +238,7 @@ function toStackSpecs(
   }
   checkVolumes(context);
   checkAlone(context);
+  collectDataDirectories(context);
   const services = [...(file.services ?? [])].map(([key, service]) => {
     checkParts(key, service, context);
     return checked(ServiceSpec, toServiceSpec(key, service, context), ['services', key], report);

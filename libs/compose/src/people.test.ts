@@ -230,7 +230,7 @@ describe('what people write is honoured', () => {
     ]);
     const { said, stack } = read(text, { variables: { STACK_FOLDER: '/home/ann/shop' } });
     expect(said[0]).toMatch(
-      'warning 5:9 /home/ann/shop/site.conf has to be there on every node that runs web: it did not come along',
+      'warning 5:9 /home/ann/shop/site.conf is a host path of each node that runs web, and is created if it is missing: it was not found',
     );
     expect(stack?.services[0]?.task.container.mounts?.map(({ source }) => source)).toEqual([
       '/home/ann/shop/site.conf',
@@ -288,7 +288,7 @@ describe('several files', () => {
     };
     const text = `services:\n  web:\n    extends: {file: common/base.yml, service: app}\n    environment: {B: 2}\n  two: {extends: web, command: [x]}\n`;
     const { stack, said } = read(text, { files, variables: { TAG: '1', STACK_FOLDER: '/srv' } });
-    expect(said[0]).toMatch('/srv/common/x has to be there on every node that runs web');
+    expect(said[0]).toMatch('/srv/common/x is a host path of each node that runs web');
     expect(stack?.services.map(({ task }) => [task.container.image, task.container.env])).toEqual([
       ['app:1', ['FROM=file', 'A=1', 'B=2']],
       ['app:1', ['FROM=file', 'A=1', 'B=2']],

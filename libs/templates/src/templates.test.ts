@@ -40,6 +40,17 @@ describe.each(TEMPLATES)('$name', (template) => {
     }
   });
 
+  test('never runs two tasks on one volume', () => {
+    const services = result.ok ? result.stack.services : [];
+    const withVolumes = services.filter(({ task }) =>
+      task.container.mounts?.some(({ type }) => type === 'volume'),
+    );
+    for (const { update, rollback, mode } of withVolumes) {
+      expect([update?.order, rollback?.order]).not.toContain('start-first');
+      expect(mode).toEqual({ type: 'replicated', replicas: 1 });
+    }
+  });
+
   test('keeps the text of its secrets nowhere', () => {
     const stored = JSON.stringify(result.ok ? [result.stack.stored, result.stack.services] : []);
     for (const { name } of template.questions.filter(isMade)) {

@@ -89,7 +89,7 @@ describe('what is sent of a stack', () => {
       'site.conf': 'site',
     });
     expect(text(files['conf.d/'])).toContain(`"path":"more/b.sh","size":1,"mode":${String(0o755)}`);
-    expect(said.match(/has to be there on every node/g)).toHaveLength(4);
+    expect(said.match(/ is a host path /g)).toHaveLength(4);
   });
 
   test('a variable is taken from the command, then from outside, then from .env', () => {

@@ -84,12 +84,12 @@ describe('a file beside the text', () => {
     ],
     ['a long form', '{type: bind, source: ./a, target: /a, read_only: true}', { text: 'x' }, '', true],
     ['read-only data', './a:/a:ro', { data: new Uint8Array([0, 1]) }, '', true],
-    ['an explicit rw', './a:/a:rw', { text: 'x' }, '/home/ann/a has to be there on every node', false],
+    ['an explicit rw', './a:/a:rw', { text: 'x' }, '/home/ann/a is a host path that keeps web', false],
     [
       'an explicit rw in the long form',
       '{type: bind, source: ./a, target: /a, read_only: false}',
       { text: 'x' },
-      '/home/ann/a has to be there on every node',
+      '/home/ann/a is a host path that keeps web',
       false,
     ],
     ['an empty file', './a:/a', {}, 'it is empty', false],
@@ -159,7 +159,7 @@ describe('a folder beside the text', () => {
   test('may hold data without that, and is not even asked for its files', () => {
     const { files, said } = deploy(web('./conf.d:/etc/conf.d'), folder);
     expect(said).toEqual([
-      '/home/ann/conf.d has to be there on every node that runs web: a folder may hold data; :ro makes its files travel with the stack',
+      '/home/ann/conf.d is a host path that keeps web on the node that has it, and is created if it is missing: a folder may hold data; :ro makes its files travel with the stack',
     ]);
     expect(Object.keys(files)).toEqual(['conf.d/']);
   });

@@ -5,6 +5,7 @@ import { normalPath } from '../files/file-shelf.ts';
 import type { ListedFile } from '../files/listing.ts';
 import { STACK_FOLDER } from '../own-variables.ts';
 import { isPrivate, NOT_ALONG, type BroughtFile } from './brought-files.ts';
+import type { Writer } from './data-directories.ts';
 import type { StackContext } from './stack-scope.ts';
 
 interface RelativeMount extends Mount {
@@ -17,6 +18,12 @@ interface Wish {
   readonly access: 'ro' | 'rw' | undefined;
 }
 
+/** A bind mount with a relative source, as the compose file has it. */
+export interface RelativeBind extends Pick<Wish, 'access'> {
+  readonly service: string;
+  readonly source: string;
+}
+
 interface Besides {
   readonly mounts: readonly Mount[];
   readonly brought: readonly BroughtFile[];
@@ -27,10 +34,45 @@ interface Besides {
  * that everybody may read. Data stays where it is: then the path is one of the host, the same on each node.
  */
 export function fromBeside(mount: RelativeMount, wish: Wish, context: StackContext): Besides {
-  const travelling = wish.access === 'rw' ? '' : travel(mount, wish, context);
+  const isData = wish.access === 'rw' || writerOf(mount.source, context) !== undefined;
+  const travelling = isData ? '' : travel(mount, wish, context);
   return typeof travelling === 'string'
-    ? { mounts: [onEachNode(mount, { wish, why: travelling }, context)], brought: [] }
+    ? { mounts: [toHostMount(mount, { wish, why: travelling }, context)], brought: [] }
     : travelling;
+}
+
+/** Records the paths that services write to. It runs before any service is translated, because it affects all of them. */
+export function findDataDirectories(binds: readonly RelativeBind[], context: StackContext): void {
+  const writers = [
+    ...binds.filter(({ access }) => access === 'rw'),
+    ...binds.filter(
+      ({ access, source }) => access === undefined && whyWritable(source, context) !== undefined,
+    ),
+  ];
+  // A stack without host paths must not depend on the variable.
+  const folder = writers.length === 0 ? undefined : context.variable(STACK_FOLDER);
+  if (folder === undefined) {
+    return;
+  }
+  for (const { service, source } of writers) {
+    context.data.addWriter({ service, path: normalPath(`${folder}/${source}`) });
+  }
+  binds.forEach(({ source }) => context.data.addReader(normalPath(`${folder}/${source}`)));
+}
+
+function writerOf(source: string, { data, variables }: StackContext): Writer | undefined {
+  return data.writerOf(normalPath(`${variables[STACK_FOLDER] ?? ''}/${source}`));
+}
+
+/** Why a mount without `:ro` or `:rw` is a writable host path. Empty if it does not exist yet; undefined if it is copied. */
+function whyWritable(text: string, context: StackContext): string | undefined {
+  const source = normalPath(text);
+  const listed = context.files.list(source);
+  if (listed === undefined) {
+    return '';
+  }
+  const [first] = listed;
+  return whyItStays(first?.path === '' ? first : undefined, source, context);
 }
 
 /** Or why it stays where it is. */
@@ -57,7 +99,7 @@ function travel(mount: RelativeMount, { path, access }: Wish, context: StackCont
     return brought;
   }
   if (access === undefined) {
-    const message = `${mount.source} travels with the stack, and the program cannot write to it; :rw keeps it a path of each node, :ro says that this is right`;
+    const message = `${mount.source} travels with the stack, and the program cannot write to it; :rw makes it a host path, :ro says that this is right`;
     context.report({ severity: 'warning', path, message });
   }
   // What the image has in the folder is hidden, as by the folder itself.
@@ -101,12 +143,13 @@ function isText(bytes: Uint8Array): boolean {
   }
 }
 
-function onEachNode(
+function toHostMount(
   mount: RelativeMount,
-  { wish: { path }, why }: { readonly wish: Wish; readonly why: string },
+  { wish, why }: { readonly wish: Wish; readonly why: string },
   context: StackContext,
 ): Mount {
   const { source } = mount;
+  const { path } = wish;
   const folder = context.variable(STACK_FOLDER);
   if (folder === undefined || source.startsWith('~')) {
     const message = `"${source}" is the path of a file where this text lies; bring it along, write an absolute path, or say with the variable ${STACK_FOLDER} where it begins`;
@@ -114,8 +157,30 @@ function onEachNode(
     return { ...mount, source: '/' };
   }
   const absolute = normalPath(`${folder}/${source}`);
-  const service = String(path[1]);
-  const message = `${absolute} has to be there on every node that runs ${service}${why === '' ? '' : `: ${why}`}`;
+  if (mount.readOnly !== true) {
+    // Adds only a text file that did not fit into the stack; findDataDirectories has found all others.
+    context.data.addWriter({ service: String(path[1]), path: absolute });
+  }
+  const message = describeHostPath(mount, { wish, why, absolute }, context);
   context.report({ severity: 'warning', path, message });
   return { ...mount, source: absolute };
+}
+
+function describeHostPath(
+  mount: RelativeMount,
+  { wish, why, absolute }: { readonly wish: Wish; readonly why: string; readonly absolute: string },
+  context: StackContext,
+): string {
+  const service = String(wish.path[1]);
+  const ifMissing = mount.bind?.createMountpoint === true ? 'is created if it is missing' : 'must exist';
+  const withReason = (text: string, reason = ''): string => (reason === '' ? text : `${text}: ${reason}`);
+  const writer = context.data.writerOf(absolute);
+  if (writer === undefined) {
+    return withReason(`${absolute} is a host path of each node that runs ${service}, and ${ifMissing}`, why);
+  }
+  const text = `${absolute} is a host path that keeps ${service} on the node that has it, and ${ifMissing}`;
+  if (mount.readOnly === true || writer.service !== service || writer.path !== absolute) {
+    return withReason(text, `${writer.service} writes to ${writer.path === absolute ? 'it' : writer.path}`);
+  }
+  return withReason(text, why === '' && wish.access === undefined ? whyWritable(mount.source, context) : why);
 }

@@ -13,7 +13,7 @@ export const FILE_LABEL = 'skep.file';
 const BROUGHT_FILES_MAX = 100;
 const BROUGHT_BYTES_MAX = 1024 * 1024;
 
-export const NOT_ALONG = 'it did not come along with the text; the CLI brings what lies beside the file';
+export const NOT_ALONG = 'it was not found next to the compose file, or not sent with it';
 
 type PayloadKind = 'secrets' | 'configs';
 

@@ -3,7 +3,7 @@ import { bindRecursion, type Mount } from '@skep/model';
 
 import type { DocumentPath } from '../diagnostics.ts';
 import type { ComposeService, ComposeVolume, LongVolume } from '../shape/compose-file.ts';
-import { fromBeside } from './beside.ts';
+import { findDataDirectories, fromBeside, type RelativeBind } from './beside.ts';
 import type { BroughtFile } from './brought-files.ts';
 import { isHostPath, parseShortTmpfs, parseShortVolume } from './short-syntax.ts';
 import { declaredName, plain, STACK_LABEL, type StackContext } from './stack-scope.ts';
@@ -26,8 +26,10 @@ export function toMounts(service: ComposeService, path: DocumentPath, context: S
     if (mount.type !== 'bind' || mount.source === undefined || mount.source.startsWith('/')) {
       return [withDeclaredVolume(mount, at, context)];
     }
+    // The short form implies create_host_path, as in Compose.
+    const created = typeof volume === 'string' ? { bind: { ...mount.bind, createMountpoint: true } } : {};
     const besides = fromBeside(
-      { ...mount, source: mount.source },
+      { ...mount, ...created, source: mount.source },
       { path: at, access: accessOf(volume) },
       context,
     );
@@ -47,6 +49,19 @@ export function toMounts(service: ComposeService, path: DocumentPath, context: S
       : [{ type: 'tmpfs', target: '/dev/shm', tmpfs: { sizeBytes: service.shm_size } }];
   const all = [...mounts, ...temporary, ...shared];
   return { mounts: all.length === 0 ? undefined : all, brought };
+}
+
+/** Fills `context.data` from the mounts of all services. */
+export function collectDataDirectories(context: StackContext): void {
+  const binds = [...(context.file.services ?? [])].flatMap(([service, { volumes = [] }]) =>
+    volumes.flatMap((volume): RelativeBind[] => {
+      const parsed = typeof volume === 'string' ? parseShortVolume(volume) : { ok: true, value: volume };
+      const { type, source } = 'value' in parsed ? parsed.value : { type: undefined, source: undefined };
+      const isRelative = type === 'bind' && source !== undefined && !/^[/~]/.test(source);
+      return isRelative ? [{ service, source, access: accessOf(volume) }] : [];
+    }),
+  );
+  findDataDirectories(binds, context);
 }
 
 /** What a text says itself of writing; a mount does not tell `rw` from no word. */

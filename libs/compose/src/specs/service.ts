@@ -1,5 +1,6 @@
 import { defined } from '@skep/kernel';
 import {
+  DATA_DIRECTORIES_LABEL,
   START_AFTER_LABEL,
   formatStartAfter,
   type ServiceMode,
@@ -23,15 +24,18 @@ export function toServiceSpec(key: string, service: ComposeService, context: Sta
   const ports = toPorts(service, path, context);
   const deploy = service.deploy;
   const endpointMode = deploy?.endpoint_mode;
+  const task = toTaskSpec(key, service, context);
+  const labels = plain(deploy?.labels);
   return defined({
     name: context.service ?? scopedName(context.stackName, key),
     labels: {
-      ...plain(deploy?.labels),
+      ...labels,
+      ...context.data.label(task.container.mounts, labels[DATA_DIRECTORIES_LABEL]),
       ...startOrder(key, service, context),
       [STACK_LABEL]: context.stackName,
       [STACK_IMAGE_LABEL]: runImageOf(key, service, context),
     },
-    task: toTaskSpec(key, service, context),
+    task,
     mode: toMode(service, path, context),
     update: toUpdate(deploy?.update_config),
     rollback: toUpdate(deploy?.rollback_config),

@@ -4,6 +4,7 @@ import type { KeyValues } from '../shape/scalars.ts';
 import type { FileShelf } from '../files/file-shelf.ts';
 import type { BroughtFiles } from './brought-files.ts';
 import type { BuiltImages } from './built-images.ts';
+import type { DataDirectories } from './data-directories.ts';
 import type { Relations } from './relations.ts';
 
 /** Labels that Docker's clients find the objects of a stack by. */
@@ -24,6 +25,7 @@ export interface StackContext {
   readonly builtImages: BuiltImages;
   /** What mounted files became. */
   readonly brought: BroughtFiles;
+  readonly data: DataDirectories;
   /** See StackInput. */
   readonly kept: ReadonlyMap<string, string | undefined> | undefined;
   readonly report: Report;
