@@ -45,6 +45,14 @@ export const HostQuestion = z.discriminatedUnion('ask', [
     image: z.string().min(1).max(1024),
     logins: z.array(RegistryCredentials).max(10),
   }),
+  /** The `VOLUME` paths of an image, from the node or else its registry. Only for agents of `VOLUMES_SESSION_LEVEL`. */
+  z.strictObject({
+    ask: z.literal('imageVolumes'),
+    image: z.string().min(1).max(1024),
+    logins: z.array(RegistryCredentials).max(10),
+    /** Fail instead of contacting the registry. */
+    isLocalOnly: z.boolean().optional(),
+  }),
   z.strictObject({ ask: z.literal('removeImage'), image: z.string().min(1).max(1024), force: z.boolean() }),
   z.strictObject({
     ask: z.literal('removeVolume'),
@@ -186,6 +194,7 @@ export const HOST_ANSWERS = {
     totalBytes: z.number().optional(),
   }),
   resolveImage: z.object({ digest: z.string() }),
+  imageVolumes: z.object({ paths: z.array(z.string()) }),
   removeImage: z.object({ untagged: z.array(z.string()), deleted: z.array(z.string()) }),
   removeVolume: z.null(),
   ...VOLUME_RESPONSES,

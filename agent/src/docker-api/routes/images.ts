@@ -8,6 +8,7 @@ import {
   type Filters,
 } from '@skep/docker-api';
 import { SwarmError, defined } from '@skep/kernel';
+import { shortDigest } from '@skep/oci';
 
 import type { ImageSummary } from '../../engine/api/image-api.ts';
 import type { DockerApiContext } from '../context.ts';
@@ -20,6 +21,7 @@ import {
 import { matchesReference } from '../convert/reference-pattern.ts';
 import type { Exchange } from '../exchange.ts';
 import type { Route } from '../router.ts';
+import { neededImages } from './cluster-needs.ts';
 import { checkPlatform, platformParameter, requirePlatform } from './image-platform.ts';
 import { pruneCutoff } from './prune.ts';
 import { credentialsOf } from './registry-credentials.ts';
@@ -75,6 +77,9 @@ export function imageRoutes(context: DockerApiContext): Route[] {
       handle: async (exchange) => {
         const name = exchange.param('name');
         await requirePlatform(context, name, platformParameter(exchange, 50, 'platforms'));
+        if (!exchange.flag('force')) {
+          await assertNotNeeded(context, name);
+        }
         const removal = await images.remove(name, {
           force: exchange.flag('force'),
           noPrune: exchange.flag('noprune'),
@@ -146,16 +151,40 @@ function withReferences(image: ImageSummary, references: readonly string[]): Ima
   return tags.length + digests.length === 0 ? [] : [{ ...image, tags, digests }];
 }
 
-async function prune({ engine }: DockerApiContext, exchange: Exchange): Promise<void> {
+/** @throws SwarmError with status 409 if the removal would delete an image that the cluster needs. */
+async function assertNotNeeded(context: DockerApiContext, name: string): Promise<void> {
+  const { id, tags, digests, containers } = await context.engine.images.inspect(name);
+  // The engine then only removes a name, or reports a conflict of its own.
+  if (containers > 0 || tags.length > (digests.includes(name) ? 0 : 1)) {
+    return;
+  }
+  const reason = (await neededImages(context, [id])).get(id);
+  if (reason !== undefined) {
+    const message = `conflict: unable to delete ${shortDigest(id)} (must be forced) - ${reason}`;
+    throw new SwarmError('failed_precondition', message, { details: { dockerStatus: 409 } });
+  }
+}
+
+async function prune(context: DockerApiContext, exchange: Exchange): Promise<void> {
+  const { engine } = context;
   const filters = parseFilters(exchange.text('filters'));
   const cutoffMs = pruneCutoff(filters, ['dangling', 'label', 'label!', 'until'], Date.now());
   const isDanglingOnly = booleanFilter(filters, 'dangling') ?? true;
+  const unused = (await engine.images.list())
+    .filter(
+      (image) =>
+        image.containers === 0 &&
+        (!isDanglingOnly || image.tags.length === 0) &&
+        image.createdAtMs < cutoffMs &&
+        matchesLabels(filters, image.labels) &&
+        lacksLabels(filters, image.labels),
+    )
+    .map(({ id }) => id);
+  const needed = await neededImages(context, unused);
+  const prunable = new Set(unused.filter((id) => !needed.has(id)));
   const removal = await engine.images.prune({
     all: !isDanglingOnly,
-    isPrunable: (image) =>
-      image.createdAtMs < cutoffMs &&
-      matchesLabels(filters, image.labels) &&
-      lacksLabels(filters, image.labels),
+    isPrunable: ({ id }) => prunable.has(id),
   });
   const deletions = imageRemovalToDocker(removal);
   exchange.sendJson(200, {

@@ -16,6 +16,7 @@ import type { DockerApiContext } from '../context.ts';
 import { volumeLabels, volumeToDocker } from '../convert/volume-json.ts';
 import type { Exchange } from '../exchange.ts';
 import type { Route } from '../router.ts';
+import { boundVolumes } from './cluster-needs.ts';
 
 export function volumeRoutes(context: DockerApiContext): Route[] {
   const { volumes } = context.engine;
@@ -74,16 +75,18 @@ async function create({ engine }: DockerApiContext, exchange: Exchange): Promise
   exchange.sendJson(201, volumeToDocker(volume));
 }
 
-async function prune({ engine }: DockerApiContext, exchange: Exchange): Promise<void> {
+async function prune(context: DockerApiContext, exchange: Exchange): Promise<void> {
   const filters = parseFilters(exchange.text('filters'));
   checkFilters(filters, ['label', 'label!', 'all']);
   // Since API 1.42 only anonymous volumes go, unless the client asks for all.
   const isAll = booleanFilter(filters, 'all') ?? !isAtLeast(exchange.version, 42);
-  const pruned = await engine.volumes.prune({
+  const isBound = isAll ? await boundVolumes(context) : undefined;
+  const pruned = await context.engine.volumes.prune({
     all: isAll,
     isPrunable: (volume) => {
       const labels = volumeLabels(volume);
-      return matchesLabels(filters, labels) && lacksLabels(filters, labels);
+      const isKept = !volume.isAnonymous && isBound?.(volume.name) === true;
+      return !isKept && matchesLabels(filters, labels) && lacksLabels(filters, labels);
     },
   });
   exchange.sendJson(200, {

@@ -91,6 +91,14 @@ export class FakeImages implements ImageApi {
     return this.tags.has(withTag(ref));
   }
 
+  async registryVolumes(): Promise<readonly string[]> {
+    return [];
+  }
+
+  async lastCopies(): ReturnType<ImageApi['lastCopies']> {
+    return { ids: [], isConfirmed: true };
+  }
+
   async list(): Promise<readonly ImageSummary[]> {
     return [...this.tags].map((tag) => this.#summary(tag));
   }

@@ -149,6 +149,15 @@ export interface ImageApi {
       readonly variant: string;
     }[];
   }>;
+  /** The `VOLUME` paths of an image in its registry. No layer is downloaded. */
+  registryVolumes(reference: string, options?: Pick<PullOptions, 'credentials'>): Promise<readonly string[]>;
+  /**
+   * Those of these images that no registry has and that the cluster keeps on this node; none outside a cluster. If no leader
+   * responds, `isConfirmed` is false and `ids` has all that no registry has.
+   */
+  lastCopies(
+    imageIds: readonly string[],
+  ): Promise<{ readonly ids: readonly string[]; readonly isConfirmed: boolean }>;
   /** True when the reference or id is in the local store. */
   has(ref: string): Promise<boolean>;
   list(options?: { readonly all?: boolean }): Promise<readonly ImageSummary[]>;

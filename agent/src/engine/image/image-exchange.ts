@@ -14,7 +14,7 @@ import {
 } from '@skep/oci';
 import type { NodeImage } from '@skep/wire';
 
-import type { PullOptions, PullResult } from '../api/image-api.ts';
+import type { ImageApi, PullOptions, PullResult } from '../api/image-api.ts';
 import type {
   ClusterImages,
   HeldBlob,
@@ -51,6 +51,19 @@ export class ImageExchange implements SharedImages {
         registry: images.registryNamesOf(image.id),
       }),
     );
+  }
+
+  /** See {@link ImageApi.lastCopies}. */
+  async lastCopies(imageIds: readonly string[]): ReturnType<ImageApi['lastCopies']> {
+    const cluster = this.#cluster;
+    const ids = imageIds.filter((id) => this.#context.images.registryNamesOf(id).length === 0);
+    if (cluster === undefined || ids.length === 0) {
+      return { ids: [], isConfirmed: true };
+    }
+    // The leader never calls an image spare that it has not heard of.
+    await cluster.told();
+    const spare = await cluster.spare(ids);
+    return { ids: ids.filter((id) => spare?.has(id) !== true), isConfirmed: spare !== undefined };
   }
 
   async findBlob(digest: string): Promise<HeldBlob | undefined> {

@@ -10,7 +10,6 @@ import {
   findManifest,
   formatReference,
   loadImages,
-  parseImageConfig,
   parseManifest,
   checkRegistryLogin,
   parsePlatform,
@@ -23,8 +22,6 @@ import {
   saveImages,
   shortDigest,
   type ImageConfig,
-  type ImageIndex,
-  type ImageManifest,
   type Platform,
   type RegistryConfig,
   type StoredImage,
@@ -49,9 +46,11 @@ import type { EngineContext } from '../state/engine-context.ts';
 import type { ImageExchange } from './image-exchange.ts';
 import { EMPTY_CONFIG, addImageLayer } from './image-layer.ts';
 import { toImageDetails, toImageSummary } from './image-views.ts';
+import { platformsOf, registryVolumes } from './remote-config.ts';
 import { isOfOthers } from './shared-image.ts';
 
 const SAVED_IMAGES_MAX = 100;
+const CONFIG_TIMEOUT_MS = 10_000;
 const DOCKER_HUB = 'docker.io';
 
 export interface ImageManagerHooks {
@@ -163,6 +162,20 @@ export class ImageManager implements ImageApi {
     } finally {
       await client.close();
     }
+  }
+
+  async registryVolumes(text: string, options: PullOptions = {}): Promise<readonly string[]> {
+    const reference = unwrap(parseReference(text));
+    const client = new RegistryClient(reference, this.#registries, options.credentials ?? {});
+    try {
+      return await registryVolumes(client, reference, AbortSignal.timeout(CONFIG_TIMEOUT_MS));
+    } finally {
+      await client.close();
+    }
+  }
+
+  lastCopies(imageIds: readonly string[]): ReturnType<ImageApi['lastCopies']> {
+    return this.#hooks.exchange.lastCopies(imageIds);
   }
 
   async has(ref: string): Promise<boolean> {
@@ -432,25 +445,6 @@ export class ImageManager implements ImageApi {
   #publish(action: string, actorId: string, name: string): void {
     this.#context.events.publish({ kind: 'image', action, actorId, attributes: { name } });
   }
-}
-
-/** What an index names; an image of one platform only says it in its configuration. What is no image has none. */
-async function platformsOf(
-  client: RegistryClient,
-  manifest: ImageManifest | ImageIndex,
-  signal: AbortSignal | undefined,
-): Promise<Required<Platform>[]> {
-  const read = async ({ config }: ImageManifest): Promise<ImageConfig[]> => {
-    const parsed = parseImageConfig(await client.getDocument(config.digest, signal));
-    return parsed.ok ? [parsed.value] : [];
-  };
-  const platforms =
-    manifest.kind === 'index' ? manifest.manifests.map((each) => each.platform) : await read(manifest);
-  return platforms.flatMap((platform) =>
-    platform === undefined || platform.os === 'unknown'
-      ? []
-      : [{ architecture: platform.architecture, os: platform.os, variant: platform.variant ?? '' }],
-  );
 }
 
 function layerBytes(images: EngineContext['images']): number {

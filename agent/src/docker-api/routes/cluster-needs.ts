@@ -1,0 +1,94 @@
+import { allPages, type ServiceView } from '@skep/contract';
+import { isSwarmError } from '@skep/kernel';
+import { familiarReference, parseReferenceParts } from '@skep/oci';
+
+import type { ImageDetails } from '../../engine/api/image-api.ts';
+import type { DockerApiContext } from '../context.ts';
+
+/**
+ * The images that the cluster needs on this node, by id, each with the reason. The leader reports which copies are the last
+ * ones. Only a manager can list the services, so a worker keeps every last copy that has a name.
+ */
+export async function neededImages(
+  context: DockerApiContext,
+  imageIds: readonly string[],
+): Promise<ReadonlyMap<string, string>> {
+  const { ids, isConfirmed } = await context.engine.images.lastCopies(imageIds);
+  if (!isConfirmed) {
+    const reason =
+      'no registry has this image, and no leader is available to confirm that no service needs it';
+    return new Map(ids.map((id) => [id, reason]));
+  }
+  const services = ids.length === 0 ? [] : await listServices(context);
+  const needed = new Map<string, string>();
+  for (const id of ids) {
+    const user = userOf(await context.engine.images.inspect(id), services);
+    if (user !== undefined) {
+      needed.set(id, `no registry has this image, and ${user} the copy on this node`);
+    }
+  }
+  return needed;
+}
+
+async function listServices({ node, swarm }: DockerApiContext): Promise<readonly ServiceView[] | undefined> {
+  if (!(await node.info()).isManager) {
+    return undefined;
+  }
+  return allPages((query) => swarm.call('listServices', { query })).catch(() => undefined);
+}
+
+function userOf(image: ImageDetails, services: readonly ServiceView[] | undefined): string | undefined {
+  const isUsedBy = (spec: ServiceView['spec'] | undefined): boolean =>
+    spec !== undefined && isReferenceTo(image, spec.task.container.image);
+  const current = services?.find(({ spec }) => isUsedBy(spec));
+  if (current !== undefined) {
+    return `service ${current.spec.name} needs`;
+  }
+  const previous = services?.find(({ previousSpec }) => isUsedBy(previousSpec));
+  if (previous !== undefined) {
+    return `a rollback of service ${previous.spec.name} needs`;
+  }
+  // The leader keeps an image without a name only if a service or a stack revision refers to its digest.
+  if (image.tags.length === 0) {
+    return 'a service or a rollback needs';
+  }
+  return services === undefined ? 'a service may need' : undefined;
+}
+
+function isReferenceTo({ id, tags, manifestDigest }: ImageDetails, text: string): boolean {
+  const parsed = parseReferenceParts(text);
+  if (!parsed.ok || text === id) {
+    return text === id;
+  }
+  const { digest, tag = 'latest' } = parsed.value;
+  return digest === undefined
+    ? tags.includes(familiarReference({ ...parsed.value, tag }))
+    : digest === manifestDigest;
+}
+
+/**
+ * Returns a test for the named volumes of this node that services are bound to. Without a leader all count as bound. A worker
+ * cannot read the bindings, so none does there.
+ */
+export async function boundVolumes({
+  node,
+  swarm,
+  log,
+}: DockerApiContext): Promise<(name: string) => boolean> {
+  const { isManager, nodeId } = await node.info();
+  if (!isManager) {
+    return () => false;
+  }
+  try {
+    const { items } = await swarm.call('listVolumePlacements', { query: { node: [nodeId] } });
+    const bound = new Set(items.filter(({ state }) => state === 'bound').map(({ name }) => name));
+    return (name) => bound.has(name);
+  } catch (err: unknown) {
+    // A leader of an earlier version has no such endpoint, and no bindings.
+    if (isSwarmError(err, 'not_found')) {
+      return () => false;
+    }
+    log.warn({ err }, 'named volumes are not pruned, because their bindings could not be read');
+    return () => true;
+  }
+}

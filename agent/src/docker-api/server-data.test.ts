@@ -1,0 +1,117 @@
+import { SwarmError } from '@skep/kernel';
+import { volumeClaimsOf, type ServiceSpec } from '@skep/model';
+import { afterEach, beforeEach, expect, test, vi } from 'vitest';
+
+import type { ImageApi } from '../engine/api/image-api.ts';
+import type { VolumeApi } from '../volume/volume-api.ts';
+import { Harness } from './testing/harness.ts';
+
+let harness: Harness;
+
+beforeEach(async () => {
+  harness = await Harness.start();
+  await harness.makeManager();
+});
+
+afterEach(() => harness.stop());
+
+const STACK = { 'com.docker.stack.namespace': 'shop' };
+
+async function createService(ContainerSpec: object): Promise<string> {
+  const body = {
+    Name: 'db',
+    Labels: STACK,
+    TaskTemplate: { ContainerSpec },
+    Mode: { Replicated: { Replicas: 0 } },
+  };
+  return String((await harness.call('POST', '/services/create', { body })).json.ID);
+}
+
+/** Reads a service and writes it back with another image, as `docker service update` does. */
+async function updateImage(image: string): Promise<void> {
+  const { Spec: body, Version } = (await harness.call('GET', '/services/db')).json;
+  body.TaskTemplate.ContainerSpec.Image = image;
+  const path = `/services/db/update?version=${String(Version.Index)}`;
+  expect((await harness.call('POST', path, { body })).status).toBe(200);
+}
+
+const externalOf = ({ name, labels, task }: ServiceSpec): string[] =>
+  volumeClaimsOf({
+    serviceId: '',
+    serviceName: name,
+    serviceLabels: labels,
+    mounts: task.container.mounts,
+    slot: 1,
+  })
+    .filter(({ isExternal }) => isExternal)
+    .map((claim) => claim.name);
+
+test('an external volume of docker stack deploy stays external through a service update', async () => {
+  const id = await createService({
+    Image: 'pg:1',
+    Mounts: [
+      { Type: 'volume', Source: 'old', Target: '/old', VolumeOptions: {} },
+      { Type: 'volume', Source: 'own', Target: '/own', VolumeOptions: { Labels: STACK } },
+      { Type: 'volume', Source: 'added', Target: '/added' },
+    ],
+  });
+  expect(externalOf(harness.swarm.services.get(id)!.spec)).toEqual(['old']);
+  await updateImage('pg:2');
+  expect(externalOf(harness.swarm.services.get(id)!.spec)).toEqual(['old']);
+});
+
+/** Makes `app:1` the only image of the node, and a last copy. Returns whether a prune would remove it. */
+function holdLastCopy(isConfirmed = true): () => Promise<boolean | undefined> {
+  const { tags } = harness.engine.images;
+  const images: ImageApi = harness.engine.images;
+  tags.clear();
+  tags.add('app:1');
+  const inspect = images.inspect.bind(images);
+  vi.spyOn(images, 'inspect').mockImplementation(() => inspect('app:1'));
+  vi.spyOn(images, 'lastCopies').mockImplementation((ids) => Promise.resolve({ ids, isConfirmed }));
+  const prune = vi.spyOn(images, 'prune');
+  return async () => {
+    await harness.call('POST', `/images/prune?filters=${encodeURIComponent('{"dangling":["false"]}')}`);
+    return prune.mock.lastCall?.[0]?.isPrunable?.(await inspect('app:1'));
+  };
+}
+
+const removalError = async (): Promise<unknown> =>
+  (await harness.call('DELETE', '/images/app:1')).json.message;
+
+test('the last copy of an image stays while a service without tasks, or its rollback, needs it', async () => {
+  const isPruned = holdLastCopy();
+  expect(await isPruned()).toBe(true);
+  await createService({ Image: 'app:1' });
+  expect(await isPruned()).toBe(false);
+  expect(await removalError()).toMatch(/must be forced.* service db needs/);
+  await updateImage('app:2');
+  expect(await isPruned()).toBe(false);
+  expect(await removalError()).toContain('a rollback of service db needs');
+  expect((await harness.call('DELETE', '/images/app:1?force=1')).status).toBe(200);
+});
+
+test('an image that no registry has stays when no leader responds', async () => {
+  expect(await holdLastCopy(false)()).toBe(false);
+  expect(await removalError()).toContain('no leader is available');
+});
+
+test('a worker keeps every last copy', async () => {
+  harness.node.current = { ...harness.node.current, isManager: false };
+  expect(await holdLastCopy()()).toBe(false);
+});
+
+test('a volume prune on a manager keeps bound volumes, and all named ones without a leader', async () => {
+  const volumes: VolumeApi = harness.engine.volumes;
+  const all = await Promise.all(['bound', 'unused'].map((name) => volumes.create({ name })));
+  const prune = vi.spyOn(volumes, 'prune');
+  const pruned = async (): Promise<string[]> => {
+    await harness.call('POST', `/volumes/prune?filters=${encodeURIComponent('{"all":["true"]}')}`);
+    return all.filter((volume) => prune.mock.lastCall?.[0]?.isPrunable?.(volume)).map(({ name }) => name);
+  };
+  const items = all.map(({ name }) => ({ name, state: name }));
+  const call = vi.spyOn(harness.swarm, 'call').mockResolvedValue({ items });
+  expect(await pruned()).toEqual(['unused']);
+  call.mockRejectedValue(new SwarmError('unavailable', 'no leader'));
+  expect(await pruned()).toEqual([]);
+});

@@ -1,0 +1,53 @@
+import { SwarmError, unwrap } from '@skep/kernel';
+import {
+  choosePlatform,
+  parseImageConfig,
+  parseManifest,
+  platformFromNodeArch,
+  type ImageConfig,
+  type ImageIndex,
+  type ImageManifest,
+  type ImageReference,
+  type Platform,
+  type RegistryClient,
+} from '@skep/oci';
+
+/** The `VOLUME` paths of an image in a registry, for the platform of this host. No layer is downloaded. */
+export async function registryVolumes(
+  client: Pick<RegistryClient, 'getManifest' | 'getDocument'>,
+  { digest, tag = 'latest' }: Pick<ImageReference, 'digest' | 'tag'>,
+  signal?: AbortSignal,
+): Promise<readonly string[]> {
+  const read = async (name: string): Promise<ImageManifest | ImageIndex> => {
+    const { bytes, mediaType } = await client.getManifest(name, signal);
+    return unwrap(parseManifest(bytes, mediaType));
+  };
+  const top = await read(digest ?? tag);
+  const manifest =
+    top.kind === 'index'
+      ? await read(unwrap(choosePlatform(top, platformFromNodeArch(process.arch))).digest)
+      : top;
+  if (manifest.kind === 'index') {
+    throw new SwarmError('unimplemented', 'nested image indexes are not supported');
+  }
+  return unwrap(parseImageConfig(await client.getDocument(manifest.config.digest, signal))).volumes;
+}
+
+/** What an index names; an image of one platform only says it in its configuration. What is no image has none. */
+export async function platformsOf(
+  client: RegistryClient,
+  manifest: ImageManifest | ImageIndex,
+  signal: AbortSignal | undefined,
+): Promise<Required<Platform>[]> {
+  const read = async ({ config }: ImageManifest): Promise<ImageConfig[]> => {
+    const parsed = parseImageConfig(await client.getDocument(config.digest, signal));
+    return parsed.ok ? [parsed.value] : [];
+  };
+  const platforms =
+    manifest.kind === 'index' ? manifest.manifests.map((each) => each.platform) : await read(manifest);
+  return platforms.flatMap((platform) =>
+    platform === undefined || platform.os === 'unknown'
+      ? []
+      : [{ architecture: platform.architecture, os: platform.os, variant: platform.variant ?? '' }],
+  );
+}
