@@ -61,6 +61,9 @@ beforeAll(async () => {
   const script = `for top in ${HOST_FOLDERS.join(' ')}; do mount -t tmpfs tmpfs $top; done; mkdir -p "$@"`;
   for (const { name } of fixture.report.hosts) {
     await must(fixture.lab.host(name).enter(['sh', '-ec', script, 'make', HOST_FOLDERS[0]!, ...folders]));
+    for (const volume of new Set(deployments.flatMap(({ deployment }) => deployment.externalVolumes))) {
+      await fixture.dockerOk(name, 'volume', 'create', volume);
+    }
   }
   const turns = new Turns(STACKS_MAX);
   for (const { file, deployment } of deployments) {

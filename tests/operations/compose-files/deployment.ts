@@ -75,6 +75,15 @@ export class Deployment {
       .flatMap(({ type, source = '' }) => (type === 'bind' && isMade(source) ? [source] : []));
   }
 
+  /** Names of the volumes that must exist before the deploy. */
+  get externalVolumes(): string[] {
+    return this.#stack.services
+      .flatMap(({ task }) => task.container.mounts ?? [])
+      .flatMap(({ source, volume }) =>
+        volume !== undefined && volume.labels === undefined ? (source ?? []) : [],
+      );
+  }
+
   /** Deploys it, looks at all of it, and removes it, whatever is found. */
   async run(): Promise<void> {
     await this.#makeExternal();

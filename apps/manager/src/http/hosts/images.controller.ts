@@ -11,6 +11,7 @@ import type { Caller } from '../../common/request-context.ts';
 import { toImageViews } from './host-views.ts';
 import { HostsService, type NodePlace } from './hosts.service.ts';
 import { ANY_NODE, exactImage, type ExactImage } from './known-images.ts';
+import { imageNeeds, isDeletedBy } from './prune-needs.ts';
 
 /** Images of the hosts. */
 @Controller()
@@ -68,9 +69,15 @@ export class ImagesController {
   ): Promise<ResponseOf<'removeImage'>> {
     const { image } = params;
     const { force = false } = query;
+    const places = this.#places(query.node);
+    const refusals = force ? undefined : await this.#lastCopies(image, places);
     const nodes = await Promise.all(
-      this.#places(query.node).map(async (place) => {
+      places.map(async (place) => {
         try {
+          const refusal = refusals?.get(place.nodeId);
+          if (refusal !== undefined) {
+            throw refusal;
+          }
           await this.hosts.ask(place.nodeId, { ask: 'removeImage', image, force });
           await this.hosts.note(caller, place, { action: 'image.remove', target: targetOf(image) });
           return place;
@@ -84,6 +91,34 @@ export class ImagesController {
       }),
     );
     return { nodes: nodes.filter((result) => result !== undefined) };
+  }
+
+  /** The error for each node on which a removal could delete the last copy of an image that is needed. */
+  async #lastCopies(ref: string, places: readonly NodePlace[]): Promise<ReadonlyMap<string, SwarmError>> {
+    const targets = places.map(({ nodeId }) => nodeId);
+    const { answers, missing } = await this.hosts.askAll(targets, { ask: 'images' });
+    const needOf = this.hosts.view(imageNeeds);
+    const needed = answers.flatMap(({ at, answer }) =>
+      answer.flatMap((image) => {
+        const need = isDeletedBy(image, ref) ? needOf(image) : undefined;
+        return need === undefined ? [] : [{ nodeId: at.nodeId, id: image.id, need }];
+      }),
+    );
+    const all = needed.length === 0 ? [] : (await this.hosts.askAll(undefined, { ask: 'images' })).answers;
+    const remaining = new Set(
+      all.flatMap(({ at, answer }) =>
+        answer.filter((each) => !targets.includes(at.nodeId) || !isDeletedBy(each, ref)).map(({ id }) => id),
+      ),
+    );
+    const refusals = new Map<string, SwarmError>();
+    for (const { nodeId, reason } of missing.filter(({ code }) => code === 'timeout')) {
+      refusals.set(nodeId, new SwarmError('deadline_exceeded', reason));
+    }
+    for (const { nodeId, need } of needed.filter(({ id }) => !remaining.has(id))) {
+      const message = `${need} needs ${ref}, and no registry or other node would have it (must be forced)`;
+      refusals.set(nodeId, new SwarmError('failed_precondition', message));
+    }
+    return refusals;
   }
 
   /** What others are to ask for to get the image of a node, or of any. @throws SwarmError as `exactImage` does. */

@@ -11,6 +11,8 @@ const ALL: PruneWish = {
   withNamed: true,
   wantedImages: [],
   wantedVolumes: [],
+  imageNeed: () => undefined,
+  boundServices: () => [],
 };
 
 const container = (id: string, more: Partial<HostContainer>): HostContainer =>

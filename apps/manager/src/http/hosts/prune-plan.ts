@@ -3,6 +3,7 @@ import type { HostContainer, HostImage, HostUser, HostVolume } from '@skep/contr
 
 import { askedNames, namesOf } from './image-names.ts';
 import type { NodePlace } from './hosts.service.ts';
+import type { ImageNeed } from './prune-needs.ts';
 
 type Kind = PruneItem['kind'];
 
@@ -21,6 +22,9 @@ export interface PruneWish {
   readonly wantedImages: readonly string[];
   /** Volumes that services mount, as their specs name them: that of a database stays while it is scaled to none. */
   readonly wantedVolumes: readonly string[];
+  readonly imageNeed: ImageNeed;
+  /** The services that are bound to a volume on a node. */
+  readonly boundServices: (nodeId: string, volume: string) => readonly string[];
 }
 
 /**
@@ -34,11 +38,16 @@ export function planPruneOf(at: NodePlace, content: HostContent, wish: PruneWish
     usedBy.every(({ containerId }) => going.has(containerId));
   const wanted = new Set(wish.wantedImages.flatMap(askedNames));
   const images = content.images.filter(
-    (image) => isFree(image.usedBy) && !namesOf(image).some((name) => wanted.has(name)),
+    (image) =>
+      isFree(image.usedBy) &&
+      !namesOf(image).some((name) => wanted.has(name)) &&
+      wish.imageNeed(image) === undefined,
   );
   const volumes = content.volumes.filter(
     ({ name, usedBy, isAnonymous }) =>
-      isFree(usedBy) && (isAnonymous || (wish.withNamed && !isMounted(name, wish.wantedVolumes))),
+      isFree(usedBy) &&
+      wish.boundServices(at.nodeId, name).length === 0 &&
+      (isAnonymous || (wish.withNamed && !isMounted(name, wish.wantedVolumes))),
   );
   return [
     ...stopped.map(({ id, name }) => ({ kind: 'container' as const, ...at, id, name })),

@@ -8,6 +8,7 @@ import { assertAccess, deployerRightsIn } from '../../auth/standing.ts';
 import { From, Handles, Input } from '../../common/endpoint.decorator.ts';
 import type { Caller } from '../../common/request-context.ts';
 import { HOST_WORK_MS, HostsService, type NodePlace } from './hosts.service.ts';
+import { imageNeeds, volumeNeeds } from './prune-needs.ts';
 import { planPruneOf } from './prune-plan.ts';
 
 const KINDS = ['container', 'image', 'volume'] as const;
@@ -44,6 +45,8 @@ export class PruneController {
     const wanted = this.hosts.view((tx) => tx.list('service').map(({ spec }) => spec.task.container));
     const wish = {
       kinds,
+      imageNeed: this.hosts.view(imageNeeds),
+      boundServices: this.hosts.view(volumeNeeds),
       withNamed: query.named === true,
       wantedImages: wanted.map(({ image }) => image),
       wantedVolumes: wanted.flatMap(({ mounts = [] }) =>
@@ -127,11 +130,19 @@ export class PruneController {
         await this.#ask(work, { ask: 'removeContainer', container: id, force: false, withVolumes: false });
         return;
       case 'volume':
-        await this.#ask(work, { ask: 'removeVolume', volume: id });
+        await this.#removeVolume(work, id);
         return;
       case 'image':
         await this.#removeImage(work, id);
     }
+  }
+
+  async #removeVolume(work: Work, volume: string): Promise<void> {
+    const [service] = this.hosts.view(volumeNeeds)(work.nodeId, volume);
+    if (service !== undefined) {
+      throw new SwarmError('failed_precondition', `service ${service} is bound to this volume`);
+    }
+    await this.#ask(work, { ask: 'removeVolume', volume });
   }
 
   /** Name by name: an image that has several goes with the last of them. */
@@ -143,6 +154,10 @@ export class PruneController {
     const [user] = image.usedBy;
     if (user !== undefined) {
       throw new SwarmError('failed_precondition', `the container ${user.name} has it by now`);
+    }
+    const need = this.hosts.view(imageNeeds)(image);
+    if (need !== undefined) {
+      throw new SwarmError('failed_precondition', `no registry has this image, and ${need} needs it`);
     }
     for (const name of image.tags.length === 0 ? [id] : image.tags) {
       await this.#ask(work, { ask: 'removeImage', image: name, force: false });

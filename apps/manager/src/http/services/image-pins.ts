@@ -4,17 +4,30 @@ import type { ControlPlane, ReadTx } from '@skep/controlplane';
 import type { ServiceSpec } from '@skep/model';
 
 import { CONTROL_PLANE } from '../../tokens.ts';
+import { HostsService } from '../hosts/hosts.service.ts';
+import { VolumeChecks } from './volume-checks.ts';
 
 const imageOf = (spec: ServiceSpec): string => spec.task.container.image;
 
 /** Gives images that only nodes have their digest when a service is written, so that all its tasks run the same one. */
 @Injectable()
 export class ImagePins {
-  constructor(@Inject(CONTROL_PLANE) private readonly controlPlane: ControlPlane) {}
+  /** One instance for all plans and writes, because it caches the configs of images. */
+  readonly volumes: VolumeChecks;
+
+  constructor(
+    @Inject(CONTROL_PLANE) private readonly controlPlane: ControlPlane,
+    @Inject(HostsService) hosts: HostsService,
+  ) {
+    this.volumes = new VolumeChecks(hosts);
+  }
 
   /** To be awaited before the change: a leader that has just begun hears from the nodes what they have. */
-  settle(specs: readonly ServiceSpec[]): Promise<void> {
-    return this.controlPlane.images.settle(specs.map(imageOf));
+  async settle(specs: readonly ServiceSpec[], purpose: 'plan' | 'write' = 'write'): Promise<void> {
+    await Promise.all([
+      this.controlPlane.images.settle(specs.map(imageOf)),
+      this.volumes.prepare(specs, purpose),
+    ]);
   }
 
   /**

@@ -28,6 +28,7 @@ import type { Caller } from '../../common/request-context.ts';
 import { specTarget, versionOf } from '../../common/targets.ts';
 import { validateValue } from '../../common/validate.ts';
 import { Writer } from '../../common/writer.ts';
+import { assertNoBlockers } from '../../stacks/volume-problems.ts';
 import { CLOCK, CONTROL_PLANE } from '../../tokens.ts';
 import { nodesNow, nodesOf } from '../explain/why.ts';
 import { stackLabel, toServiceView } from '../views.ts';
@@ -143,7 +144,11 @@ export class ServicesService {
     return this.replace({ ref: change.ref, query: change.query, toSpec }, caller);
   }
 
-  scale(change: Target & { readonly replicas: number }, caller: Caller): Promise<Changed> {
+  async scale(change: Target & { readonly replicas: number }, caller: Caller): Promise<Changed> {
+    const { spec } = this.controlPlane.view((tx) => resolveService(tx, change.ref));
+    if (spec.mode.type === 'replicated' && change.replicas < spec.mode.replicas) {
+      await this.pins.volumes.prepare([spec], 'write');
+    }
     return this.#change({ action: 'service.scale', change: 'updated' }, caller, (tx) => {
       const before = resolveService(tx, change.ref);
       const input = { service: before.id, replicas: change.replicas, ...versionOf(change.query) };
@@ -164,7 +169,9 @@ export class ServicesService {
     });
   }
 
-  restart(target: Target, caller: Caller): Promise<Changed> {
+  async restart(target: Target, caller: Caller): Promise<Changed> {
+    const { spec } = this.controlPlane.view((tx) => resolveService(tx, target.ref));
+    await this.pins.volumes.prepare([spec], 'write');
     return this.#change({ action: 'service.restart', change: 'updated' }, caller, (tx) => {
       const before = resolveService(tx, target.ref);
       return { before, after: restartService(tx, { service: before.id, ...versionOf(target.query) }) };
@@ -210,7 +217,7 @@ export class ServicesService {
 
   async #change(command: Command, caller: Caller, fn: (tx: WriteTx) => Replaced): Promise<Changed> {
     const target = specTarget('service');
-    const { value, rev } = await this.writer.write<Replaced>(
+    const { value, rev } = await this.writer.write<Replaced & { readonly warnings: string[] }>(
       caller,
       {
         action: command.action,
@@ -220,13 +227,16 @@ export class ServicesService {
       },
       (tx) => {
         const replaced = fn(tx);
+        const problems = this.pins.volumes.problems(tx, [replaced]);
+        assertNoBlockers(problems);
         recordRevision(tx, replaced.after, caller);
-        return replaced;
+        return { ...replaced, warnings: problems.warnings.map(({ message }) => message) };
       },
     );
     return {
       rev,
       item: this.controlPlane.view((tx) => toServiceView(tx, resolveService(tx, value.after.id))),
+      ...(value.warnings.length === 0 ? {} : { warnings: value.warnings }),
     };
   }
 }

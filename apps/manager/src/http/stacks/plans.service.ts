@@ -9,7 +9,7 @@ import {
   type ControlPlane,
   type WriteTx,
 } from '@skep/controlplane';
-import type { Service, ServiceSpec } from '@skep/model';
+import type { Service } from '@skep/model';
 
 import { assertAccess } from '../../auth/standing.ts';
 import { Ids } from '../../common/ids.ts';
@@ -19,6 +19,11 @@ import { Planner, toBlockers } from '../../stacks/planner.ts';
 import { CONTROL_PLANE } from '../../tokens.ts';
 import { ImagePins } from '../services/image-pins.ts';
 import { StacksService } from './stacks.service.ts';
+
+interface Change {
+  readonly before: Service | undefined;
+  readonly after: Service;
+}
 
 /** Plans of single changes: what would happen, and what stands in the way. */
 @Injectable()
@@ -36,52 +41,47 @@ export class PlansService {
       assertAccess(caller.principal, 'stack.write');
       return this.stacks.plan(request.name, request, caller);
     }
-    if (request.kind === 'service') {
-      await this.pins.settle([request.spec]);
-    }
     const baseRev = this.controlPlane.appliedRev();
     try {
-      const { value, ...remarks } = await this.planner.rehearse(caller, (tx) =>
-        request.kind === 'scale'
-          ? planChange(tx, request.service, (before) =>
-              scaleService(tx, { service: before.id, replicas: request.replicas }),
-            )
-          : this.#planService(tx, request.service, request.spec),
-      );
-      return toPlan({ baseRev, actions: [value], ...remarks });
+      if (request.kind === 'service') {
+        await this.pins.settle([request.spec], 'plan');
+      } else {
+        const { spec } = this.controlPlane.view((tx) => resolveService(tx, request.service));
+        await this.pins.volumes.prepare([spec], 'plan');
+      }
+      const { value, warnings, blockers } = await this.planner.rehearse(caller, (tx) => {
+        const change = this.#change(tx, request);
+        const action = toAction(tx, change);
+        const isForecastWaiting = action.waiting !== undefined;
+        return { action, ...this.pins.volumes.problems(tx, [{ ...change, isForecastWaiting }]) };
+      });
+      return toPlan({
+        baseRev,
+        actions: [value.action],
+        warnings: [...value.warnings, ...warnings],
+        blockers: [...value.blockers, ...blockers],
+      });
     } catch (error: unknown) {
       return toPlan({ baseRev, actions: [], blockers: toBlockers(error) });
     }
   }
 
-  #planService(tx: WriteTx, ref: string | undefined, spec: ServiceSpec): PlanAction {
-    if (ref !== undefined) {
-      return planChange(tx, ref, (before) =>
-        updateService(tx, { service: before.id, spec: this.pins.pinned(tx, spec, before.spec) }),
-      );
+  #change(tx: WriteTx, request: Exclude<PlanRequest, { kind: 'stack' }>): Change {
+    if (request.kind === 'scale') {
+      const before = resolveService(tx, request.service);
+      return { before, after: scaleService(tx, { service: before.id, replicas: request.replicas }) };
     }
-    const after = createService(tx, this.pins.pinned(tx, spec), this.ids);
-    return toPlanAction(tx, {
-      kind: 'service',
-      op: 'create',
-      id: after.id,
-      name: spec.name,
-      before: undefined,
-      after,
-    });
+    if (request.service === undefined) {
+      return { before: undefined, after: createService(tx, this.pins.pinned(tx, request.spec), this.ids) };
+    }
+    const before = resolveService(tx, request.service);
+    const spec = this.pins.pinned(tx, request.spec, before.spec);
+    return { before, after: updateService(tx, { service: before.id, spec }) };
   }
 }
 
-function planChange(tx: WriteTx, ref: string, change: (before: Service) => Service): PlanAction {
-  const before = resolveService(tx, ref);
-  const after = change(before);
-  const isSame = JSON.stringify(before.spec) === JSON.stringify(after.spec);
-  return toPlanAction(tx, {
-    kind: 'service',
-    op: isSame ? 'none' : 'update',
-    id: before.id,
-    name: before.spec.name,
-    before,
-    after,
-  });
+function toAction(tx: WriteTx, { before, after }: Change): PlanAction {
+  const isSame = JSON.stringify(before?.spec) === JSON.stringify(after.spec);
+  const op = before === undefined ? 'create' : isSame ? 'none' : 'update';
+  return toPlanAction(tx, { kind: 'service', op, id: after.id, name: after.spec.name, before, after });
 }

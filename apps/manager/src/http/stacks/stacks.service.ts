@@ -16,7 +16,7 @@ import {
   type WriteTx,
 } from '@skep/controlplane';
 import { SwarmError, defined, isSwarmError } from '@skep/kernel';
-import type { ConfigSpec, Stack, StackGit } from '@skep/model';
+import type { ConfigSpec, Service, Stack, StackGit } from '@skep/model';
 
 import { assertStanding } from '../../auth/standing.ts';
 import { Ids } from '../../common/ids.ts';
@@ -26,6 +26,7 @@ import { Writer } from '../../common/writer.ts';
 import { composeError } from '../../stacks/compose.port.ts';
 import { toPlan, toPlanAction, type PlannedObject } from '../../stacks/plan-builder.ts';
 import { Planner, toBlockers } from '../../stacks/planner.ts';
+import { assertNoBlockers, type ServiceUpdate, type VolumeProblems } from '../../stacks/volume-problems.ts';
 import { CONTROL_PLANE } from '../../tokens.ts';
 import { servicesOfStack, toStackView } from '../views.ts';
 import { ImagePins } from '../services/image-pins.ts';
@@ -46,6 +47,7 @@ export type FollowGit = (former: Stack | undefined, nowMs: number) => StackGit;
 interface Outcome extends Deployed {
   /** What is known of the cluster and may keep tasks from starting. */
   readonly doubts: readonly FieldProblem[];
+  readonly volumes: VolumeProblems;
 }
 
 @Injectable()
@@ -86,7 +88,7 @@ export class StacksService {
       return toPlan({ ...told, actions: [], blockers: errors });
     }
     try {
-      await this.pins.settle(stack.services);
+      await this.pins.settle(stack.services, 'plan');
       const { value, ...remarks } = await this.planner.rehearse(
         caller,
         (tx) =>
@@ -96,7 +98,7 @@ export class StacksService {
           }),
         stack.hostPlaces,
       );
-      const { actions, doubts } = value;
+      const { actions, doubts, volumes } = value;
       return toPlan({
         ...told,
         actions,
@@ -104,10 +106,11 @@ export class StacksService {
           ...warnings,
           ...secretWarnings(stack, actions),
           ...doubts,
+          ...volumes.warnings,
           ...remarks.warnings,
           ...this.#gitWarnings(name),
         ],
-        blockers: remarks.blockers,
+        blockers: [...volumes.blockers, ...remarks.blockers],
       });
     } catch (error: unknown) {
       return toPlan({ ...told, actions: [], blockers: toBlockers(error) });
@@ -155,6 +158,7 @@ export class StacksService {
             how: defined({ prune: prune !== false, isReset: reset === true, message, git, ...how }),
             caller,
           });
+          assertNoBlockers(deployed.volumes);
           assertPlan(body.planId, deployed.actions);
           recordHistory(tx, deployed, caller);
           return deployed;
@@ -167,11 +171,16 @@ export class StacksService {
       }
       throw error;
     });
+    const messages = [...told, ...value.volumes.warnings].map(sentenceOf);
     return {
       rev,
       item: this.get(name),
-      plan: toPlan({ baseRev, actions: value.actions, warnings: [...told, ...value.doubts] }),
-      ...(told.length === 0 ? {} : { warnings: told.map(sentenceOf) }),
+      plan: toPlan({
+        baseRev,
+        actions: value.actions,
+        warnings: [...told, ...value.doubts, ...value.volumes.warnings],
+      }),
+      ...(messages.length === 0 ? {} : { warnings: messages }),
     };
   }
 
@@ -227,7 +236,16 @@ export class StacksService {
           after: tx.get(change.kind, change.id),
         }),
       );
-    return { stack: result.stack, actions, doubts: addressDoubts(tx, stack.name) };
+    const waiting = new Set(actions.flatMap((action) => (action.waiting === undefined ? [] : [action.name])));
+    const updates = result.changes
+      .filter(({ kind }) => kind === 'service')
+      .map(({ op, id, name }): ServiceUpdate => ({
+        before: before.get(id) as Service | undefined,
+        after: op === 'remove' ? undefined : tx.get('service', id),
+        isForecastWaiting: waiting.has(name),
+      }));
+    const volumes = this.pins.volumes.problems(tx, updates);
+    return { stack: result.stack, actions, doubts: addressDoubts(tx, stack.name), volumes };
   }
 }
 

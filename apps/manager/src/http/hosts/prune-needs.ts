@@ -1,0 +1,58 @@
+import { VolumeIndex, neededImages, type HostImage, type ReadTx } from '@skep/controlplane';
+import { volumeIdOf } from '@skep/model';
+
+import { unpackTexts } from '../../stacks/stack-copy.ts';
+import { askedNames, namesOf } from './image-names.ts';
+
+/** Returns what needs an image that no registry has, such as `service web`; undefined when it may be removed. */
+export type ImageNeed = (image: HostImage) => string | undefined;
+
+/** Counts services without tasks, their previous specs, and the kept revisions of stacks. */
+export function imageNeeds(tx: ReadTx): ImageNeed {
+  const services = tx.list('service').filter(({ pendingDelete }) => pendingDelete !== true);
+  const users = new Map<string, string>();
+  for (const { spec, previousSpec = spec } of services) {
+    for (const name of askedNames(previousSpec.task.container.image)) {
+      users.set(name, `a rollback of service ${spec.name}`);
+    }
+  }
+  for (const { spec } of services) {
+    for (const name of askedNames(spec.task.container.image)) {
+      users.set(name, `service ${spec.name}`);
+    }
+  }
+  const { texts } = neededImages(tx, (packed) => unpackTexts(packed).whole);
+  return (image) => {
+    const { manifest, digests, isInRegistry = digests.length > 0 } = image;
+    if (isInRegistry) {
+      return undefined;
+    }
+    const [user] = namesOf(image).flatMap((name) => users.get(name) ?? []);
+    const isInRevision = manifest !== undefined && texts.some((text) => text.includes(manifest));
+    return user ?? (isInRevision ? 'a rollback of a stack' : undefined);
+  };
+}
+
+/** Returns the names of the existing services that are bound to the copy of a volume on a node. */
+export function volumeNeeds(tx: ReadTx): (nodeId: string, name: string) => readonly string[] {
+  const index = new VolumeIndex(tx);
+  const users = new Map(
+    tx.list('volume').map((copy) => [
+      copy.id,
+      index
+        .boundServices(copy)
+        .filter(({ pendingDelete }) => pendingDelete !== true)
+        .map(({ spec }) => spec.name),
+    ]),
+  );
+  return (nodeId, name) => users.get(volumeIdOf(nodeId, name)) ?? [];
+}
+
+/** Whether removing a name or id deletes this image, and not only one of its names. */
+export function isDeletedBy(image: HostImage, ref: string): boolean {
+  if (/^(?:sha256:)?[0-9a-f]+$/.test(ref) && image.id.startsWith(`sha256:${ref.replace('sha256:', '')}`)) {
+    return true;
+  }
+  const names = namesOf(image);
+  return image.tags.length <= 1 && askedNames(ref).some((name) => names.includes(name));
+}

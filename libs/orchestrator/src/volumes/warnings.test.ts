@@ -1,0 +1,171 @@
+import { volumeIdOf, volumeOptionsDigest, type Mount, type ServiceSpec, type Volume } from '@skep/model';
+import { beforeEach, expect, test } from 'vitest';
+
+import { createService, removeService, updateService } from '../control/service.ts';
+import { LittleCluster } from '../testing/little-cluster.ts';
+import { aSpec } from '../testing/test-store.ts';
+import { volumeWarnings } from './warnings.ts';
+
+let cluster: LittleCluster;
+
+const setFailover = (volumeFailover: boolean): void =>
+  void cluster.run((tx) => tx.patch('cluster', 'cluster', { volumeFailover }));
+
+beforeEach(() => {
+  cluster = new LittleCluster();
+  setFailover(false);
+  ['a', 'b'].forEach((id) => cluster.addNode(id));
+});
+
+const DATA: Mount = { type: 'volume', source: 'data', target: '/data' };
+const withOptions = (options: Record<string, string>): Mount => ({
+  ...DATA,
+  volume: { driver: { name: 'local', options } },
+});
+const NFS = { type: 'nfs', device: ':/one' };
+const replicas = (count: number) => ({ mode: { type: 'replicated', replicas: count } }) as const;
+
+function db(mounts: Mount[], more: Partial<ServiceSpec> & { image?: string; on?: string } = {}): ServiceSpec {
+  const { image = 'plain', on, ...rest } = more;
+  const placement = on === undefined ? {} : { placement: { constraints: [`node.id == ${on}`] } };
+  return aSpec('db', { task: { container: { image, mounts }, ...placement }, ...rest });
+}
+
+const imageVolumes = (image: string): string[] => (image.startsWith('pg') ? ['/pg/data/'] : []);
+
+/** Creates or updates a service, and returns the warnings. */
+function apply(spec: ServiceSpec) {
+  return cluster.run((tx) => {
+    const before = tx.byName('service', spec.name);
+    const after =
+      before === undefined
+        ? createService(tx, spec, cluster)
+        : updateService(tx, { service: before.id, spec });
+    return volumeWarnings(tx, before, after, { imageVolumes });
+  });
+}
+const codes = (spec: ServiceSpec): string[] => apply(spec).map(({ code }) => code.replace('volume_', ''));
+const text = (spec: ServiceSpec): string =>
+  apply(spec)
+    .map(({ message }) => message)
+    .join('\n');
+const remove = (name: string): string[] =>
+  cluster.run((tx) => volumeWarnings(tx, removeService(tx, name), undefined)).map(({ message }) => message);
+
+function addCopy(nodeId: string, observed: Partial<Volume['observed']> = {}, isBound = true): void {
+  cluster.run((tx) =>
+    tx.create('volume', {
+      ...{ id: volumeIdOf(nodeId, 'data'), name: 'data', nodeId, nodeName: `host-${nodeId}` },
+      observed: { storage: 'local', copyId: nodeId, hasData: true, ...observed },
+      users: isBound ? [{ service: 'db', slot: 1 }] : [],
+    }),
+  );
+}
+
+test('a database with a named volume is created and updated without a warning', () => {
+  const mounts = [{ ...DATA, target: '/pg/data' }];
+  expect(codes(db(mounts, { image: 'pg:1' }))).toEqual([]);
+  cluster.settle();
+  expect(codes(db(mounts, { image: 'pg:2' }))).toEqual([]);
+});
+
+test('start-first warns on each rollout, with and without the opt-out', () => {
+  const update = { order: 'start-first' } as const;
+  expect(codes(db([{ ...DATA, readOnly: true }], { update }))).toEqual([]);
+  expect(codes(db([DATA], { update }))).toEqual(['stop_first']);
+  expect(codes(db([DATA], { update, image: 'next' }))).toEqual(['stop_first']);
+  expect(codes(db([DATA], { update, image: 'next' }))).toEqual([]);
+  expect(codes(db([DATA], { update, labels: { 'skep.concurrent-writes': '' } }))).toEqual([
+    'concurrent_writes',
+  ]);
+});
+
+test('driver options are compared with the copy, or else with the previous spec', () => {
+  apply(db([withOptions(NFS)]));
+  expect(text(db([withOptions({ ...NFS, device: ':/two' })]))).toContain('on nodes that already have it');
+  addCopy('a', { storage: 'network', optionsDigest: volumeOptionsDigest(NFS) }, false);
+  expect(codes(db([withOptions(NFS)]))).toEqual([]);
+  expect(text(db([withOptions({ ...NFS, o: 'ro' })]))).toContain('on host-a, so tasks are rejected');
+  expect(text(db([DATA]))).toContain('keeps its previous driver options on host-a');
+});
+
+test.each<[Mount[], string]>([
+  [[], 'is no longer mounted at /data'],
+  [[{ ...DATA, source: 'other' }], 'is replaced by other at /data'],
+  [[{ ...DATA, target: '/new' }], 'moves from /data to /new in the container'],
+  [[{ ...DATA, volume: { subpath: 'v2' } }], 'changes its subpath from / to /v2'],
+])('a changed mount names the node that keeps the data: %j', (mounts, change) => {
+  apply(db([DATA]));
+  addCopy('b');
+  expect(text(db(mounts))).toContain(`db: volume data ${change}. Its data stays on host-b`);
+});
+
+test('an empty volume can be unmounted without a warning', () => {
+  apply(db([DATA]));
+  addCopy('b', { hasData: false });
+  expect(codes(db([]))).toEqual([]);
+});
+
+test('the last service that is removed leaves the volume', () => {
+  apply(db([DATA]));
+  apply(db([DATA], { name: 'dump' }));
+  addCopy('b');
+  expect(remove('dump')).toEqual([]);
+  expect(remove('db')).toEqual(['db: volume data stays on host-b; to delete it, run "swarm volume rm data"']);
+});
+
+test('anonymous volumes warn when they are added and when their tasks end', () => {
+  const mounts: Mount[] = [{ type: 'volume', target: '/cache' }];
+  expect(codes(db(mounts))).toEqual(['anonymous']);
+  expect(codes(db(mounts, replicas(3)))).toEqual([]);
+  cluster.settle();
+  expect(text(db(mounts))).toContain('scaling down deletes the data in the anonymous volume at /cache');
+  expect(text(db(mounts, { image: 'next' }))).toContain('replacing the tasks deletes');
+  expect(codes(db(mounts, { labels: { 'skep.disposable': 'true' } }))).toEqual([]);
+});
+
+test('a mount of its parent does not cover the VOLUME of an image', () => {
+  expect(text(db([{ ...DATA, target: '/pg' }], { image: 'pg' }))).toContain('VOLUME /pg/data is deleted');
+});
+
+test('several tasks are told once how many copies there are', () => {
+  expect(text(db([DATA], replicas(2)))).toContain('replicas on one node share one');
+  expect(codes(db([DATA], replicas(3)))).toEqual([]);
+  expect(codes(db([{ ...DATA, source: 'd{{.Task.Slot}}' }], replicas(3)))).toEqual(['per_slot']);
+  expect(text(db([DATA], { name: 'agent', mode: { type: 'global' } }))).toContain('each node has its own');
+  expect(codes(db([{ ...withOptions(NFS), source: 'nfs' }], { name: 'web', ...replicas(2) }))).toEqual([]);
+});
+
+test('services that share a volume run on one node, or cannot', () => {
+  apply(db([DATA], { on: 'a' }));
+  expect(text(db([DATA], { name: 'dump' }))).toContain('db, dump share volume data, so they run on one node');
+  expect(codes(db([DATA], { name: 'dump', on: 'b' }))).toEqual(['constraints']);
+});
+
+test('a missing external volume blocks the change that adds it, unless failover is enabled', () => {
+  const external = (more = {}): ServiceSpec =>
+    db([{ ...DATA, volume: {} }], { labels: { 'com.docker.stack.namespace': 's' }, on: 'a', ...more });
+  expect(apply(external())).toMatchObject([{ code: 'volume_missing', isBlocker: true }]);
+  expect(apply(external({ image: 'two' })).map(({ isBlocker }) => isBlocker)).toEqual([undefined]);
+  setFailover(true);
+  expect(text(external())).toContain('start with an empty one; run "docker volume create data"');
+  addCopy('a');
+  expect(codes(external({ image: 'two' }))).toEqual([]);
+});
+
+test.each([
+  [false, 'has different copies on host-a, host-b;'],
+  [true, 'has different copies on host-a, host-b, and the task uses the one on host-b;'],
+])('several copies are listed (bound: %s)', (isBound, message) => {
+  addCopy('a', {}, false);
+  addCopy('b', {}, isBound);
+  expect(text(db([DATA]))).toContain(message);
+});
+
+test('with failover enabled, a single copy is at risk unless constraints pin the service to it', () => {
+  setFailover(true);
+  addCopy('a');
+  expect(codes(db([DATA]))).toEqual(['failover']);
+  expect(codes(db([DATA], { on: 'a' }))).toEqual([]);
+  expect(text(db([DATA], { on: 'b' }))).toContain('the constraints exclude host-a');
+});
