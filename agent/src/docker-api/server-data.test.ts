@@ -96,7 +96,7 @@ test('an image that no registry has stays when no leader responds', async () => 
   expect(await removalError()).toContain('no leader is available');
 });
 
-test('a worker keeps every last copy', async () => {
+test('a worker keeps what the leader does not release', async () => {
   harness.node.current = { ...harness.node.current, isManager: false };
   expect(await holdLastCopy()()).toBe(false);
 });

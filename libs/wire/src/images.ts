@@ -53,7 +53,12 @@ export const ImageQuestion = z.discriminatedUnion('t', [
   /** Which image a name means, for whoever wants to write it down by its digest. */
   z.object({ t: z.literal('nameImage'), image: Reference }),
   /** Which of these images (ids) the cluster can do without on this node. */
-  z.object({ t: z.literal('spareImages'), images: z.array(Digest).max(10_000) }),
+  z.object({
+    t: z.literal('spareImages'),
+    images: z.array(Digest).max(10_000),
+    /** A user wants to remove them, so a name alone does not keep an image. */
+    isRequested: z.boolean().optional(),
+  }),
 ]);
 export type ImageQuestion = z.infer<typeof ImageQuestion>;
 

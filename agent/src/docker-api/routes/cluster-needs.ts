@@ -6,8 +6,8 @@ import type { ImageDetails } from '../../engine/api/image-api.ts';
 import type { DockerApiContext } from '../context.ts';
 
 /**
- * The images that the cluster needs on this node, by id, each with the reason. The leader reports which copies are the last
- * ones. Only a manager can list the services, so a worker keeps every last copy that has a name.
+ * The images that the cluster needs on this node, by id, each with the reason. The leader decides; a manager also lists
+ * the services, to name the one that needs an image.
  */
 export async function neededImages(
   context: DockerApiContext,
@@ -49,10 +49,7 @@ function userOf(image: ImageDetails, services: readonly ServiceView[] | undefine
     return `a rollback of service ${previous.spec.name} needs`;
   }
   // The leader keeps an image without a name only if a service or a stack revision refers to its digest.
-  if (image.tags.length === 0) {
-    return 'a service or a rollback needs';
-  }
-  return services === undefined ? 'a service may need' : undefined;
+  return image.tags.length === 0 || services === undefined ? 'a service or a rollback needs' : undefined;
 }
 
 function isReferenceTo({ id, tags, manifestDigest }: ImageDetails, text: string): boolean {

@@ -68,6 +68,6 @@ export interface ClusterImages {
   resolve(reference: string): Promise<ResolvedImage | undefined>;
   /** Resolves when the cluster has heard of all images that are here now, or cannot be told. */
   told(): Promise<void>;
-  /** Those of these images (ids) that the cluster can do without here; undefined when nobody answers. */
-  spare(imageIds: readonly string[]): Promise<ReadonlySet<string> | undefined>;
+  /** Those of these images (ids) that the cluster can do without here; undefined when no leader responds. See `spareImages` for `isRequested`. */
+  spare(imageIds: readonly string[], isRequested?: boolean): Promise<ReadonlySet<string> | undefined>;
 }

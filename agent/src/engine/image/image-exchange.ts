@@ -62,7 +62,7 @@ export class ImageExchange implements SharedImages {
     }
     // The leader never calls an image spare that it has not heard of.
     await cluster.told();
-    const spare = await cluster.spare(ids);
+    const spare = await cluster.spare(ids, true);
     return { ids: ids.filter((id) => spare?.has(id) !== true), isConfirmed: spare !== undefined };
   }
 

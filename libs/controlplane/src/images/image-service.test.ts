@@ -109,6 +109,14 @@ test('what a service would go back to stays, as does what a revision of a stack 
   const images = ['sha256:a', 'sha256:b', 'sha256:c'];
   const answer = service.answer(lineOf('n1'), { t: 'spareImages', images });
   expect(answer).toEqual({ t: 'spare', images: ['sha256:c'] });
+
+  const named = (id: string, tag: string): NodeImage =>
+    anImage(id, { names: [`docker.io/library/app:${tag}`] });
+  has('n1', named('a', '1'), named('b', '2'), named('c', '3'));
+  const spare = (isRequested: boolean) =>
+    service.answer(lineOf('n1'), { t: 'spareImages', images, isRequested });
+  expect(spare(false)).toEqual({ t: 'spare', images: [] });
+  expect(spare(true)).toEqual({ t: 'spare', images: ['sha256:c'] });
 });
 
 test('a node that was removed is told nothing', () => {

@@ -222,7 +222,7 @@ export class ImageService {
     return defined<ImageAnswer>({ t: 'named', manifest });
   }
 
-  #spare(tx: ReadTx, node: Node, { images }: Question<'spareImages'>): ImageAnswer {
+  #spare(tx: ReadTx, node: Node, { images, isRequested }: Question<'spareImages'>): ImageAnswer {
     const { book } = this.#ports;
     const asked = new Set(images);
     const candidates = book
@@ -233,7 +233,7 @@ export class ImageService {
         return { image, holders: holders.filter((nodeId) => isReady(tx, nodeId)) };
       });
     const needs = neededImages(tx, (packed) => this.#ports.readCopy(packed));
-    const spare = spareImages(node.id, candidates, (image) => isNeeded(needs, image));
+    const spare = spareImages(node.id, candidates, (image) => isNeeded(needs, image), isRequested);
     return { t: 'spare', images: [...spare] };
   }
 

@@ -1,11 +1,13 @@
 import type { ReadTx } from '@skep/store';
 import type { NodeImage } from '@skep/wire';
 
-import { readImageName } from './image-name.ts';
+import { fullTag, readImageName } from './image-name.ts';
 
 /** What services run, ran before their last update, or would run if a stack went back to a revision that is kept. */
 export interface Needs {
   readonly digests: ReadonlySet<string>;
+  /** In full, of references without a digest. */
+  readonly names: ReadonlySet<string>;
   /** Files of stacks: what they name by its digest. */
   readonly texts: readonly string[];
 }
@@ -13,14 +15,17 @@ export interface Needs {
 /** `readCopy` gives the text of a stack's kept revision. */
 export function neededImages(tx: ReadTx, readCopy: (packed: string) => string): Needs {
   const specs = tx.list('service').flatMap(({ spec, previousSpec }) => [spec, previousSpec ?? spec]);
-  const digests = specs.flatMap(({ task }) => readImageName(task.container.image).digest ?? []);
+  const references = specs.map(({ task }) => readImageName(task.container.image));
+  const digests = references.flatMap(({ digest }) => digest ?? []);
+  const names = references.filter(({ digest }) => digest === undefined).map(fullTag);
   const texts = tx
     .list('stack')
     .flatMap(({ source = '', copies = [] }) => [source, ...copies.map(({ packed }) => readCopy(packed))])
     .filter((text) => text.includes('@sha256:'));
-  return { digests: new Set(digests), texts };
+  return { digests: new Set(digests), names: new Set(names), texts };
 }
 
-/** For images without a name, which only a digest leads to. */
-export const isNeeded = ({ digests, texts }: Needs, { manifest }: NodeImage): boolean =>
-  digests.has(manifest) || texts.some((text) => text.includes(manifest));
+export const isNeeded = ({ digests, names, texts }: Needs, { manifest, names: own }: NodeImage): boolean =>
+  digests.has(manifest) ||
+  own.some((name) => names.has(name)) ||
+  texts.some((text) => text.includes(manifest));

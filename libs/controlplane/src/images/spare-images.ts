@@ -11,17 +11,21 @@ export interface Candidate {
 /**
  * The images that the cluster can do without on one node. What a registry or another node has can be had again. Of the rest,
  * somebody gave those with a name their name; what has none is left from builds, and goes unless something may run it yet.
+ * With `isRequested`, a user wants them removed, and a name does not count.
  */
 export function spareImages(
   nodeId: string,
   candidates: readonly Candidate[],
   isNeeded: (image: NodeImage) => boolean,
+  isRequested = false,
 ): readonly string[] {
   return candidates
     .filter(({ image, holders }) => {
       const { digests, manifest, names } = image;
       const isKeptElsewhere = holders.length > 1 && keeperOf(manifest, holders) !== nodeId;
-      return digests.length > 0 || isKeptElsewhere || (names.length === 0 && !isNeeded(image));
+      return (
+        digests.length > 0 || isKeptElsewhere || ((isRequested || names.length === 0) && !isNeeded(image))
+      );
     })
     .map(({ image }) => image.id);
 }
