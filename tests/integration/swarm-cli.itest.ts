@@ -230,6 +230,10 @@ describe('verbs', () => {
     expect(await swarmOk('volume', 'inspect', '--format', '{{.Labels.a}}', 'data')).toBe('b');
     await swarmOk('volume', 'rm', 'data');
     expect(await swarm('volume', 'inspect', 'data')).toMatchObject({ exitCode: 3 });
+    await fixture.dockerOk('h2', 'volume', 'create', 'remote');
+    expect(await swarmOk('volume', 'ls')).toMatch(/^remote +h2 +local/m);
+    await swarmOk('volume', 'rm', '--node', 'h2', 'remote');
+    expect(await fixture.dockerOk('h2', 'volume', 'ls', '--quiet')).not.toContain('remote');
     const image = fixture.image.replace('/skep/sample:', '/skep/pulled:');
     for (const verb of [['tag', fixture.image], ['push'], ['image', 'rm']]) {
       await fixture.dockerOk('h1', ...verb, image);

@@ -12,6 +12,11 @@ export function note(text: string): void {
   process.stderr.write(`${harmless(text)}\n`);
 }
 
+/** Prints warnings, such as those of a response, on standard error. */
+export function noteWarnings(warnings: readonly string[] = []): void {
+  warnings.forEach((warning) => note(`warning: ${warning}`));
+}
+
 /** Prints a text that is the answer itself: byte for byte into a file or pipe, harmless on a terminal. */
 export function printExactly(text: string): void {
   process.stdout.write(process.stdout.isTTY ? harmless(text) : text);

@@ -22,6 +22,7 @@ import { registerTemplate } from './commands/stack-template.ts';
 import { registerSystem } from './commands/system.ts';
 import { registerTask } from './commands/task.ts';
 import { registerUpgrade } from './commands/upgrade/upgrade.ts';
+import { registerVolume } from './commands/volume/volume.ts';
 import { registerWhy } from './commands/why.ts';
 import { addExamples } from './examples.ts';
 import { allowSwitchValues } from './usage/switches.ts';
@@ -64,6 +65,7 @@ export function createProgram(): Command {
   registerRegistry(program);
   registerNotification(program);
   registerEngineNouns(program);
+  registerVolume(program);
   registerBuild(program);
   registerLogs(program, 'any');
   registerWhy(program);

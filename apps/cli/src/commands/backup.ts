@@ -12,9 +12,17 @@ import {
   parseDurationMs,
 } from '@skep/kernel';
 
-import { ago, note, print, printJson, printList, type ListOptions } from '../output.ts';
+import { ago, note, noteWarnings, print, printJson, printList, type ListOptions } from '../output.ts';
 import { action, addListOptions } from '../run.ts';
 import { askSecret } from '../secret-input.ts';
+import {
+  addPassphraseOption,
+  passphraseOf,
+  restoreImages,
+  runBackupJob,
+  type PassphraseFlag,
+} from './backup-jobs.ts';
+import { registerVolumeRestore } from './volume/restore.ts';
 
 type Backup = ResponseOf<'listBackups'>['items'][number];
 type Schedule = BodyOf<'putBackupSchedule'>;
@@ -38,12 +46,13 @@ interface ScheduleOptions {
   readonly keepMonthly?: string;
   readonly passphraseFile?: string;
   readonly volumes?: string | true;
+  readonly images?: boolean;
 }
 
 /** What is kept when nobody says. The last few stay whatever day they are of: the newest may be of after a mishap. */
 const KEEP = { last: 3, daily: 7, weekly: 4, monthly: 6 };
 
-/** `swarm backup schedule|unschedule|run|ls|check`: what the cluster does by itself. */
+/** `swarm backup schedule|unschedule|run|ls|check|rm|restore-*`: what the cluster does by itself. */
 export function registerScheduledBackups(backup: Command): void {
   registerSchedule(backup);
   backup
@@ -55,21 +64,7 @@ export function registerScheduledBackups(backup: Command): void {
         print('The cluster backs itself up no more.');
       }),
     );
-  backup
-    .command('run')
-    .description('make a backup now, where the schedule has them')
-    .action(
-      action(async ({ connection }) => {
-        const { item } = await connection.client.call('makeBackup', {});
-        print(`Made and checked ${item.name} in ${item.place} (${formatBytes(item.sizeBytes ?? 0)}).`);
-        for (const { node, name, sizeBytes, error } of item.volumes ?? []) {
-          print(`  ${node}/${name}: ${error ?? formatBytes(sizeBytes ?? 0)}`);
-        }
-        if (item.history !== undefined) {
-          print(`  history: ${describeHistory(item.history)}`);
-        }
-      }),
-    );
+  registerRun(backup);
   addListOptions(
     backup.command('ls').description('list backups of the schedule, and the last failure'),
     'names',
@@ -80,14 +75,16 @@ export function registerScheduledBackups(backup: Command): void {
       printList<Backup>(
         {
           items,
-          header: ['NAME', 'MADE', 'SIZE', 'CHECKED', 'PLACE', 'STATE'],
+          header: ['NAME', 'MADE', 'SIZE', 'VOLUMES', 'UPLOADED', 'CHECKED', 'PLACE', 'STATE'],
           row: (item) => [
             item.name,
             ago(item.endedAtMs, nowMs),
             item.sizeBytes === undefined ? '' : formatBytes(item.sizeBytes),
+            describeVolumes(item),
+            describeUploaded(item),
             ago(item.checkedAtMs, nowMs),
             item.place,
-            item.error ?? goodState(item),
+            backupState(item),
           ],
           id: ({ name }) => name,
         },
@@ -96,7 +93,37 @@ export function registerScheduledBackups(backup: Command): void {
     }),
   );
   registerCheck(backup);
-  registerRestoreVolume(backup);
+  registerRemove(backup);
+  registerVolumeRestore(backup, 'restore-volume');
+  registerRestoreImages(backup);
+}
+
+function registerRun(backup: Command): void {
+  backup
+    .command('run')
+    .description('make a backup now, at the destination of the schedule')
+    .option('-q, --quiet', 'no progress')
+    .action(
+      action<{ quiet?: boolean }>(async ({ connection: { client }, options }) => {
+        const fallback = (): Promise<{ item: Backup }> => client.call('makeBackup', {});
+        const item = required(await runBackupJob(client, { type: 'backup' }, { ...options, fallback }));
+        const made = missingParts(item).length === 0 ? 'Made and checked' : 'Made the incomplete backup';
+        print(`${made} ${item.name} in ${item.place} (${formatBytes(item.sizeBytes ?? 0)}).`);
+        (item.volumes ?? []).forEach((each) => print(`  ${each.node}/${each.name}: ${describeSaved(each)}`));
+        (item.images ?? []).forEach((each) => print(`  image ${each.name}: ${describeSaved(each)}`));
+        if (item.history !== undefined) {
+          print(`  history: ${describeHistory(item.history)}`);
+        }
+        warnIfIncomplete(item);
+      }),
+    );
+}
+
+function required(backup: Backup | undefined): Backup {
+  if (backup === undefined) {
+    throw new SwarmError('internal', 'the job completed without a backup; see "swarm backup ls"');
+  }
+  return backup;
 }
 
 function registerSchedule(backup: Command): void {
@@ -126,8 +153,9 @@ function registerSchedule(backup: Command): void {
     .option('--keep-monthly <count>', 'keep the newest of each of so many months')
     .option(
       '--volumes [names]',
-      'volumes of all nodes as well, or those with these names, such as data,uploads; each backup holds them whole',
+      'volumes of all nodes as well, or those with these names, such as data,uploads',
     )
+    .option('--images', 'include the images that services need and no registry holds')
     .option(
       '--passphrase-file <file>',
       'what backups are sealed with; without, the passphrase of the schedule there is, or it is asked for',
@@ -155,80 +183,120 @@ function registerSchedule(backup: Command): void {
 }
 
 function registerCheck(backup: Command): void {
-  backup
+  const check = backup
     .command('check [name]')
-    .description(
-      'restore drill: fetch a backup (the newest, when none is named), open it, load it aside and tell what is in it',
-    )
-    .option('--passphrase-file <file>', 'when it was made with another passphrase than that of the schedule')
+    .description('verify that a backup can be restored, and list its contents (default: the newest)');
+  addPassphraseOption(check)
     .option('--json', 'the result as JSON')
+    .option('-q, --quiet', 'no progress')
     .action(
-      action<{ passphraseFile?: string; json?: boolean }>(async ({ connection, options, args }) => {
-        const { passphraseFile: file } = options;
-        const passphrase = file === undefined ? undefined : readLine('--passphrase-file', file);
-        const body = defined<BodyOf<'checkBackup'>>({ name: args[0], passphrase });
-        const { item } = await connection.client.call('checkBackup', { body });
-        if (options.json === true) {
-          printJson(item);
-          return;
-        }
-        const contents = Object.entries(item.contents ?? {}).map(
-          ([kind, count]) => `  ${kind}: ${String(count)}`,
-        );
-        const volumes = (item.volumes ?? []).flatMap(({ node, name, sizeBytes }) =>
-          sizeBytes === undefined ? [] : [`  volume ${node}/${name}: ${formatBytes(sizeBytes)}`],
-        );
-        const history = item.history === undefined ? [] : [`  history: ${describeHistory(item.history)}`];
-        const head = `${item.name} can be restored. In it, at index ${String(item.rev)}:`;
-        print([head, ...contents, ...volumes, ...history].join('\n'));
-      }),
-    );
-}
-
-function registerRestoreVolume(backup: Command): void {
-  backup
-    .command('restore-volume <volume>')
-    .description(
-      'bring a volume of a backup back to its node, where it must be missing or empty; NODE/VOLUME when several nodes had one of this name',
-    )
-    .option('--from <name>', 'the backup (default: the newest that has the volume)')
-    .option('--to <name>', 'another node')
-    .option('--as <name>', 'another name for the volume')
-    .option('--passphrase-file <file>', 'when it was made with another passphrase than that of the schedule')
-    .action(
-      action<RestoreOptions>(async ({ connection, options, args }) => {
-        const { from, to, as, passphraseFile: file } = options;
-        const [volume = '', node] = (args[0] ?? '').split('/').reverse();
-        const passphrase = file === undefined ? undefined : readLine('--passphrase-file', file);
-        const body = defined<BodyOf<'restoreVolume'>>({
-          ...{ volume, node, backup: from, toNode: to, toVolume: as, passphrase },
-        });
-        for (;;) {
-          const state = await connection.client.call('restoreVolume', { body });
-          const size = formatBytes(state.sizeBytes);
-          if (state.isDone) {
-            print(`Volume ${state.volume} of ${state.backup} is on ${state.node} (${size}).`);
+      action<PassphraseFlag & { json?: boolean; quiet?: boolean }>(
+        async ({ connection: { client }, options, args }) => {
+          const body = defined<BodyOf<'checkBackup'>>({ name: args[0], passphrase: passphraseOf(options) });
+          const fallback = (): Promise<{ item: Backup }> => client.call('checkBackup', { body });
+          const item = required(
+            await runBackupJob(client, { type: 'check', ...body }, { ...options, fallback }),
+          );
+          if (options.json === true) {
+            printJson(item);
             return;
           }
-          note(`${size} so far`);
+          print(`${item.name} can be restored. In it, at index ${String(item.rev)}:`);
+          Object.entries(item.contents ?? {}).forEach(([kind, count]) =>
+            print(`  ${kind}: ${String(count)}`),
+          );
+          (item.volumes ?? []).forEach((each) =>
+            print(`  volume ${each.node}/${each.name}: ${describeSaved(each)}`),
+          );
+          (item.images ?? []).forEach((each) => print(`  image ${each.name}: ${describeSaved(each)}`));
+          if (item.history !== undefined) {
+            print(`  history: ${describeHistory(item.history)}`);
+          }
+          warnIfIncomplete(item);
+        },
+      ),
+    );
+}
+
+function registerRemove(backup: Command): void {
+  backup
+    .command('rm <name...>')
+    .description('delete backups')
+    .option('-f, --force', 'also delete the newest good backup, or the newest copy of a volume')
+    .action(
+      action<{ force?: boolean }>(async ({ connection, options, args }) => {
+        for (const name of args) {
+          await connection.client.call('removeBackup', {
+            params: { backup: name },
+            query: { force: options.force },
+          });
+          print(name);
         }
       }),
     );
 }
 
-interface RestoreOptions {
-  readonly from?: string;
-  readonly to?: string;
-  readonly as?: string;
-  readonly passphraseFile?: string;
+function registerRestoreImages(backup: Command): void {
+  const command = backup
+    .command('restore-images [name]')
+    .description('load the images of a backup (default: the newest)')
+    .option('--node <name>', 'node that loads them; other nodes get them from there (default: the leader)')
+    .option('-q, --quiet', 'no progress');
+  addPassphraseOption(command).action(
+    action<PassphraseFlag & { node?: string; quiet?: boolean }>(({ connection, options, args }) =>
+      restoreImages(
+        connection.client,
+        { name: args[0], node: options.node, passphrase: passphraseOf(options) },
+        options,
+      ),
+    ),
+  );
 }
 
-function goodState({ volumes = [], history }: Pick<Backup, 'volumes' | 'history'>): string {
-  const lacking = [
-    ...(volumes.some(({ error }) => error !== undefined) ? ['volumes'] : []),
+function describeSaved(saved: Omit<NonNullable<Backup['volumes']>[number], 'node'>): string {
+  const { error, sizeBytes = 0, uploadedBytes, frozenMs } = saved;
+  if (error !== undefined) {
+    return `not saved: ${error}`;
+  }
+  return [
+    formatBytes(sizeBytes),
+    ...(uploadedBytes === undefined ? [] : [`${formatBytes(uploadedBytes)} uploaded`]),
+    ...(frozenMs === undefined || frozenMs === 0 ? [] : [`frozen for ${formatDurationMs(frozenMs)}`]),
+  ].join(', ');
+}
+
+function describeVolumes({ volumes = [] }: Backup): string {
+  const saved = volumes.filter(({ error }) => error === undefined);
+  const bytes = saved.reduce((sum, { sizeBytes = 0 }) => sum + sizeBytes, 0);
+  return saved.length === 0 ? '' : `${String(saved.length)} (${formatBytes(bytes)})`;
+}
+
+function describeUploaded({ volumes = [], images = [] }: Backup): string {
+  const counts = [...volumes, ...images].flatMap(({ uploadedBytes }) => uploadedBytes ?? []);
+  return counts.length === 0 ? '' : formatBytes(counts.reduce((sum, count) => sum + count));
+}
+
+/** What a backup should contain but does not. */
+function missingParts({ volumes = [], images = [], history }: Backup): string[] {
+  return [
+    ...volumes.flatMap(({ node, name, error }) =>
+      error === undefined ? [] : [name === '' ? `the volumes of ${node}` : `volume ${node}/${name}`],
+    ),
+    ...images.flatMap(({ name, error }) => (error === undefined ? [] : [`image ${name}`])),
     ...(history?.error === undefined ? [] : ['the history']),
   ];
-  return lacking.length === 0 ? 'good' : `good, but lacks ${lacking.join(' and ')}: see "swarm doctor"`;
+}
+
+function warnIfIncomplete(backup: Backup): void {
+  const missing = missingParts(backup);
+  noteWarnings(missing.length === 0 ? [] : [`the backup is incomplete: it lacks ${missing.join(', ')}`]);
+}
+
+function backupState(backup: Backup): string {
+  const missing = missingParts(backup);
+  const more = missing.length > 2 ? ` and ${String(missing.length - 2)} more` : '';
+  const state = missing.length === 0 ? 'good' : `incomplete: lacks ${missing.slice(0, 2).join(', ')}${more}`;
+  return backup.error ?? (backup.isKeptForVolumes === true ? 'kept for volumes' : state);
 }
 
 /** What a backup has of the history, or why it has none. */
@@ -240,7 +308,9 @@ export function describeHistory({ records, sinceMs, isCut, error }: NonNullable<
   return `${String(records)} records${since}${isCut === true ? '; older ones were left out' : ''}`;
 }
 
-type PlainSchedule = Pick<Schedule, 'timing' | 'keep' | 'volumes'> & { readonly place: Schedule['place'] };
+type PlainSchedule = Pick<Schedule, 'timing' | 'keep' | 'volumes' | 'images'> & {
+  readonly place: Schedule['place'];
+};
 
 /** What the flags say, without secrets. @throws SwarmError `invalid_argument` that names the flag. */
 export function toSchedule(options: ScheduleOptions): PlainSchedule {
@@ -250,6 +320,7 @@ export function toSchedule(options: ScheduleOptions): PlainSchedule {
     timing: toTiming(options),
     keep: toKeep(options),
     volumes: volumes === true ? 'all' : volumes?.split(',').filter((name) => name !== ''),
+    images: options.images === true ? true : undefined,
   });
 }
 
@@ -329,7 +400,7 @@ async function readSecrets(
 
 /** A schedule in sentences. */
 export function describeSchedule(
-  { place, timing, keep, volumes, nextAtMs }: BackupScheduleView,
+  { place, timing, keep, volumes, images, nextAtMs }: BackupScheduleView,
   nowMs: number,
 ): string {
   const where =
@@ -346,6 +417,7 @@ export function describeSchedule(
     ...(volumes === undefined
       ? []
       : [`With volumes: ${volumes === 'all' ? 'those of all nodes' : volumes.join(', ')}.`]),
+    ...(images === true ? ['With images: those that no registry holds.'] : []),
     `Kept: ${rules.join(', ')}.`,
     `Next: ${new Date(nextAtMs).toISOString()}, in ${formatDurationMs(Math.max(0, nextAtMs - nowMs))}.`,
   ].join('\n');

@@ -14,6 +14,7 @@ interface SettingsOptions {
   readonly deployerRights?: string;
   readonly dispatcherHeartbeat?: string;
   readonly taskHistoryLimit?: string;
+  readonly volumeFailover?: string;
 }
 
 const NS_PER_MS = 1_000_000;
@@ -37,6 +38,10 @@ export function registerSettings(program: Command): void {
       'how often nodes say that they are there; after three that did not come, their tasks are replaced (1s at first)',
     )
     .option('--task-history-limit <number>', 'how many former tasks are kept for each replica')
+    .option(
+      '--volume-failover <true|false>',
+      'when the node of a volume is unavailable, start its tasks elsewhere without the data (true), or wait (false)',
+    )
     .action(
       action<SettingsOptions>(async ({ connection, options }) => {
         await connection.client.call('patchCluster', { body: unwrap(settingsPatch(options)) });
@@ -50,7 +55,8 @@ export function registerSettings(program: Command): void {
 
 /** The merge patch of the cluster's spec that flags ask for. */
 export function settingsPatch(options: SettingsOptions): Result<Record<string, unknown>> {
-  const { autolock, certExpiry, deployerRights, dispatcherHeartbeat, taskHistoryLimit } = options;
+  const { autolock, certExpiry, deployerRights, dispatcherHeartbeat, taskHistoryLimit, volumeFailover } =
+    options;
   const patch: Record<string, unknown> = defined({
     autoLockManagers: autolock === undefined ? undefined : autolock === 'true',
     ca: certExpiry === undefined ? undefined : { nodeCertExpiryNs: nanoseconds(certExpiry) },
@@ -59,6 +65,7 @@ export function settingsPatch(options: SettingsOptions): Result<Record<string, u
       dispatcherHeartbeat === undefined ? undefined : { heartbeatPeriodNs: nanoseconds(dispatcherHeartbeat) },
     orchestration:
       taskHistoryLimit === undefined ? undefined : { taskHistoryRetentionLimit: Number(taskHistoryLimit) },
+    volumeFailover: volumeFailover === undefined ? undefined : volumeFailover === 'true',
   });
   return Object.keys(patch).length > 0
     ? ok(patch)

@@ -7,6 +7,7 @@ import { fingerprintOf } from '../connection/fingerprint.ts';
 import { hostInfo, hostInfoOfCluster, type HostInfo } from '../connection/host-info.ts';
 import { note, print, printExactly, printObject } from '../output.ts';
 import { action } from '../run.ts';
+import { confirmHostData } from './volume/node-data.ts';
 
 interface InitOptions {
   readonly advertiseAddr?: string;
@@ -78,22 +79,28 @@ export function registerCluster(program: Command): void {
         print('This node joined the cluster.');
       }),
     );
+  registerLeave(program);
+  registerTokens(program);
+}
+
+function registerLeave(program: Command): void {
   program
     .command('leave')
     .description('take this host out of its cluster')
     .option('-f, --force', 'also as a manager, whatever becomes of the cluster')
+    .option('-y, --yes', 'do not prompt when services have data on this host')
     .action(
-      action<{ force?: boolean }>(async ({ connection, options }) => {
+      action<{ force?: boolean; yes?: boolean }>(async ({ connection, options }) => {
         if (options.force === true && (await hostInfo(connection)).state === 'inactive') {
           // A host that was removed while it was away leaves by itself when it learns of it: then all is done.
           note('This host is in no cluster: there is nothing to leave.');
           return;
         }
+        await confirmHostData(connection, { question: 'Leave the cluster anyway?', yes: options.yes });
         await connection.local('POST', '/local/v1/leave', { force: options.force === true });
         print('This node left the cluster.');
       }),
     );
-  registerTokens(program);
 }
 
 /** The addresses of this host stay as they are unless others are given. */
@@ -185,6 +192,8 @@ export function renderInfo(info: HostInfo): string {
     ['Address', info.nodeAddr],
     ['Managers', (info.managers ?? []).map(({ addr }) => addr).join(', ')],
     ['Rights', info.deployerRights === undefined ? undefined : rightsText(info.deployerRights)],
+    ['Volumes', info.volumeFailover === undefined ? undefined : failoverText(info.volumeFailover)],
+    ['Recovery', info.recovery && 'waiting for volumes; run "swarm recover"'],
     ['Error', info.error],
   ];
   return facts
@@ -192,6 +201,12 @@ export function renderInfo(info: HostInfo): string {
       value === undefined || value === '' ? [] : `${`${name}:`.padEnd(10)}${value}`,
     )
     .join('\n');
+}
+
+function failoverText(isEnabled: boolean): string {
+  return isEnabled
+    ? 'failover enabled: tasks may start without their data; "swarm update --volume-failover=false" disables it'
+    : 'failover disabled: tasks stay with their data';
 }
 
 function rightsText(rights: readonly string[] | null): string {

@@ -22,7 +22,9 @@ export function renderCompletion(program: Command): string {
     [noun, ...noun.commands].map((command) => {
       const path = command === noun ? noun.name() : `${noun.name()} ${command.name()}`;
       const names = command.options.map((option) => option.long ?? '').filter((name) => name !== '');
-      return `    "${path}") flags="${names.join(' ')}" ;;`;
+      // A command without verbs has an argument or a flag in the place of the verb.
+      const rest = command === noun && noun.commands.length === 0 ? '" "*' : '';
+      return `    "${path}"${rest}) flags="${names.join(' ')}" ;;`;
     }),
   );
   return [

@@ -7,11 +7,8 @@ import { ago, print } from '../output.ts';
 import { terminalReader } from '../terminal-reader.ts';
 import { lastLines } from '../wait/last-lines.ts';
 import { loopsOf, tell } from '../wait/trouble.ts';
-
-interface Finding {
-  readonly isOk: boolean;
-  readonly text: string;
-}
+import { checkVolumes, type Finding } from './volume/doctor.ts';
+import { readPlacements } from './volume/placements.ts';
 
 type Look = (connection: Connection) => Promise<readonly Finding[]>;
 
@@ -34,6 +31,10 @@ const LOOKS: Readonly<Record<string, Look>> = {
     return [{ isOk: bad.length === 0, text: `nodes: ${text}` }];
   },
   services: lookAtServices,
+  volumes: async ({ client }) => {
+    const placements = await readPlacements(client);
+    return placements === undefined ? [] : checkVolumes(placements, Date.now());
+  },
   backups: (connection) =>
     lookAtBackups(connection).catch((error: unknown) => {
       // A manager of version 0.1.0 knows no schedule.
@@ -53,11 +54,11 @@ const LOOKS: Readonly<Record<string, Look>> = {
 export async function examine(connection: Connection): Promise<void> {
   let isAllOk = true;
   for (const [what, look] of Object.entries(LOOKS)) {
-    const findings = await look(connection).catch((error: unknown) => [
+    const findings = await look(connection).catch((error: unknown): Finding[] => [
       { isOk: false, text: `${what}: ${errorMessage(error)}` },
     ]);
-    for (const { isOk, text } of findings) {
-      print(`${isOk ? 'ok  ' : 'BAD '} ${text}`);
+    for (const { isOk, isHint = false, text } of findings) {
+      print(`${isHint ? 'hint' : isOk ? 'ok  ' : 'BAD '} ${text}`);
       isAllOk &&= isOk;
     }
   }
@@ -150,6 +151,9 @@ export function judgeBackups(
       isOk: false,
       text: `backups: the last lacks volume ${node}/${name}: ${error}`,
     })),
+    ...(isScheduled ? (last?.images ?? []) : []).flatMap(({ name, error }) =>
+      error === undefined ? [] : [{ isOk: false, text: `backups: the last lacks image ${name}: ${error}` }],
+    ),
     ...(lost === undefined ? [] : [{ isOk: false, text: `backups: the last lacks the history: ${lost}` }]),
     { isOk: isYoung || (isScheduled && last !== undefined), text: `backups: ${text}` },
   ];

@@ -1,13 +1,12 @@
 import type { Command } from 'commander';
 
-import { SwarmError, defined, formatBytes } from '@skep/kernel';
+import { SwarmError, formatBytes } from '@skep/kernel';
 
 import { ago, note, print, printList, printObjects, type ListOptions } from '../output.ts';
 import { action, addFormatOption, addListOptions, collect } from '../run.ts';
 import { asksNodes, printHostList, type HostNoun, type NodeOptions } from './host-lists.ts';
 import { shortDigest } from './image-names.ts';
 import { registerImagePush } from './image-push.ts';
-import { keyValues } from './service/parse.ts';
 
 /** What a noun of this host's engine shows; paths are those of the Docker Engine API. */
 interface EngineNoun {
@@ -30,8 +29,7 @@ const text = (value: unknown): string =>
 const first = (value: unknown): string => (Array.isArray(value) ? text(value[0]) : '');
 const all = (value: unknown): string => (Array.isArray(value) ? value.map(text).join(', ') : '');
 const hexId = (value: unknown): string => shortDigest(text(value));
-const when = (value: unknown): string =>
-  typeof value === 'number' ? ago(value * 1000, Date.now()) : ago(Date.parse(text(value)), Date.now());
+const when = (value: unknown): string => (typeof value === 'number' ? ago(value * 1000, Date.now()) : '');
 
 const NOUNS: readonly EngineNoun[] = [
   {
@@ -70,20 +68,9 @@ const NOUNS: readonly EngineNoun[] = [
       registerImagePush(image);
     },
   },
-  {
-    noun: 'volume',
-    description: 'volumes of this host',
-    listPath: '/volumes',
-    header: ['NAME', 'DRIVER', 'CREATED'],
-    row: (item) => [text(item['Name']), text(item['Driver']), when(item['CreatedAt'])],
-    id: (item) => text(item['Name']),
-    inspectPath: (name) => `/volumes/${encodeURIComponent(name)}`,
-    removePath: (name, isForced) => `/volumes/${encodeURIComponent(name)}?force=${String(isForced)}`,
-    registerMore: registerVolumeCreate,
-  },
 ];
 
-/** `swarm container|image|volume ...`: what this host's engine holds. For everything else there is the docker CLI. */
+/** `swarm container|image ...`: what this host's engine holds. For everything else there is the docker CLI. */
 export function registerEngineNouns(program: Command): void {
   for (const noun of NOUNS) {
     const command = registerNoun(program, noun);
@@ -108,10 +95,7 @@ function registerNoun(program: Command, noun: EngineNoun): Command {
         await printHostList(connection.client, noun.noun, { options, names: args });
         return;
       }
-      const answer = (await connection.engine('GET', noun.listPath)) as
-        | Record<string, unknown>[]
-        | { Volumes: Record<string, unknown>[] | null };
-      const items = Array.isArray(answer) ? answer : (answer.Volumes ?? []);
+      const items = (await connection.engine('GET', noun.listPath)) as Record<string, unknown>[];
       printList({ items, header: noun.header, row: noun.row, id: noun.id }, options);
     }),
   );
@@ -134,36 +118,6 @@ function registerNoun(program: Command, noun: EngineNoun): Command {
       }),
     );
   return command;
-}
-
-interface VolumeOptions {
-  readonly driver: string;
-  readonly opt?: readonly string[];
-  readonly label?: readonly string[];
-}
-
-function registerVolumeCreate(volume: Command): void {
-  volume
-    .command('create [name]')
-    .description('create a volume on this host (default name: a random one)')
-    .option('-d, --driver <name>', 'driver of the volume', 'local')
-    .option('-o, --opt <key=value>', 'driver option', collect)
-    .option('-l, --label <key=value>', 'label', collect)
-    .action(
-      action<VolumeOptions>(async ({ connection, options, args }) => {
-        const made = (await connection.engine(
-          'POST',
-          '/volumes/create',
-          defined({
-            Name: args[0],
-            Driver: options.driver,
-            DriverOpts: keyValues(options.opt),
-            Labels: keyValues(options.label),
-          }),
-        )) as { Name?: string };
-        print(made.Name ?? args[0] ?? '');
-      }),
-    );
 }
 
 /** One line of a pull's stream, in Docker's shape. */

@@ -1,4 +1,4 @@
-import type { Client, ContainerView, ImageView, MissingNode, VolumeView } from '@skep/contract';
+import type { Client, ContainerView, ImageView, MissingNode } from '@skep/contract';
 import { formatBytes } from '@skep/kernel';
 
 import { ago, note, printList, shortId, type ListOptions } from '../output.ts';
@@ -14,7 +14,7 @@ export function asksNodes({ allNodes, node }: NodeOptions): boolean {
   return allNodes === true || node !== undefined;
 }
 
-export type HostNoun = 'container' | 'image' | 'volume';
+export type HostNoun = 'container' | 'image';
 
 /** Prints what nodes have (of images only those with one of `names`, if there are any), and tells of those that did not answer. */
 export async function printHostList(
@@ -57,12 +57,6 @@ const PRINTERS: Readonly<Record<HostNoun, Printer>> = {
     }
     return missing;
   },
-  volume: async (client, query, options) => {
-    const { items, missing } = await client.call('listVolumes', { query });
-    const header = ['NAME', 'NODE', 'DRIVER', 'SIZE', 'USED BY', 'CREATED'];
-    printList({ items, header, row: volumeRow, id: ({ name }) => name }, options);
-    return missing;
-  },
 };
 
 function containerRow(container: ContainerView): string[] {
@@ -87,16 +81,5 @@ function imageRow(image: ImageView): string[] {
     services.map(({ name }) => name).join(', '),
     isInRegistry === undefined ? '' : isInRegistry ? 'yes' : 'no',
     (ambiguousTags ?? []).join(', '),
-  ];
-}
-
-function volumeRow({ name, node, driver, sizeBytes, usedBy, createdAtMs }: VolumeView): string[] {
-  return [
-    name,
-    node,
-    driver,
-    sizeBytes === undefined ? '' : formatBytes(sizeBytes),
-    usedBy.map((user) => user.name).join(', '),
-    ago(createdAtMs, Date.now()),
   ];
 }

@@ -9,12 +9,14 @@ import { removeHost, type Target } from '../hosts/remove-host.ts';
 import { isSshAddress, parseSshAddress, renderSshAddress } from '../hosts/ssh-address.ts';
 import { note, print } from '../output.ts';
 import { action } from '../run.ts';
+import { confirmNodeData } from './volume/node-data.ts';
 
 interface RemoveOptions {
   readonly force?: boolean;
   readonly uninstall?: boolean;
   readonly purge?: boolean;
   readonly identity?: string;
+  readonly yes?: boolean;
 }
 
 /** `swarm node rm`: nodes that are down, or with `--uninstall` nodes that run, and Skep with them. */
@@ -29,6 +31,7 @@ export function registerNodeRm(node: Command): void {
     )
     .option('--purge', 'with --uninstall: delete all data there too, volumes included')
     .option('-i, --identity <file>', 'with --uninstall: private key for ssh')
+    .option('-y, --yes', 'do not prompt when services have data on the node')
     .action(
       action<RemoveOptions>(async ({ connection, options, args }) => {
         if (options.uninstall === true) {
@@ -45,6 +48,7 @@ export function registerNodeRm(node: Command): void {
           );
         }
         for (const name of args) {
+          await confirmNodeData(connection, [name], { question: `Remove ${name} anyway?`, yes: options.yes });
           await connection.client.call('removeNode', {
             params: { node: name },
             query: { force: options.force === true },
@@ -75,15 +79,17 @@ export function targetsOf(args: readonly string[]): Target[] {
 async function uninstall(
   connection: Connection,
   targets: readonly Target[],
-  { force = false, purge = false, identity }: RemoveOptions,
+  { force = false, purge = false, identity, yes }: RemoveOptions,
 ): Promise<void> {
   const connect = hostConnector(identity);
   const failures: Failure[] = [];
   for (const target of targets) {
     const name = target.node ?? (target.address === undefined ? '' : renderSshAddress(target.address));
     const say = (line: string): void => note(`${name}: ${line}`);
+    const confirm = (nodeId: string): Promise<void> =>
+      confirmNodeData(connection, [nodeId], { question: `Remove ${name} anyway?`, yes, isPurge: purge });
     try {
-      await removeHost(target, { connection, connect, isPurge: purge, isForced: force, say });
+      await removeHost(target, { connection, connect, isPurge: purge, isForced: force, say, confirm });
       print(name);
     } catch (error) {
       failures.push({ name, error });

@@ -1,8 +1,8 @@
-import { defined } from '@skep/kernel';
+import { SwarmError, defined } from '@skep/kernel';
 import type { Command } from 'commander';
 
 import type { Connection } from '../connection/connection.ts';
-import { note, print, printObjects, type ListOptions } from '../output.ts';
+import { note, noteWarnings, print, printObjects, type ListOptions } from '../output.ts';
 import { action, addFormatOption, addListOptions, collect } from '../run.ts';
 import { terminalReader } from '../terminal-reader.ts';
 import { untilEnded } from '../wait/ended.ts';
@@ -14,6 +14,9 @@ import { printNodes, warnOfManagers } from './node-list.ts';
 import { registerNodeRm } from './node-rm.ts';
 import { pairOf } from './service/parse.ts';
 import { addTaskListOptions, printTasks, type TaskListOptions } from './task.ts';
+import { followTransfers } from './volume/follow.ts';
+import { confirmNodeData } from './volume/node-data.ts';
+import { requirePlacements } from './volume/placements.ts';
 
 const FILTERS = ['name', 'id', 'label', 'node.label', 'role'];
 
@@ -22,7 +25,17 @@ interface UpdateOptions {
   readonly role?: 'worker' | 'manager';
   readonly labelAdd?: readonly string[];
   readonly labelRm?: readonly string[];
+  readonly yes?: boolean;
 }
+
+interface DrainOptions extends WaitFlags {
+  readonly moveVolumes?: boolean;
+  readonly to?: string;
+  readonly replace?: boolean;
+  readonly yes?: boolean;
+}
+
+const YES = 'do not prompt when services have data on a node that is drained';
 
 /** `swarm node ...` */
 export function registerNode(program: Command): void {
@@ -90,6 +103,7 @@ function registerUpdate(node: Command): void {
     .option('--role <worker|manager>', 'what the node is to be')
     .option('--label-add <key=value>', 'add or change a label', collect)
     .option('--label-rm <key>', 'remove a label', collect)
+    .option('-y, --yes', YES)
     .action(
       action<UpdateOptions>(async ({ connection, options, args }) => {
         const [name = ''] = args;
@@ -100,6 +114,9 @@ function registerUpdate(node: Command): void {
         }
         for (const key of options.labelRm ?? []) {
           labels[key] = null;
+        }
+        if (options.availability === 'drain') {
+          await confirmNodeData(connection, [name], { question: `Drain ${name} anyway?`, yes: options.yes });
         }
         await connection.client.call('patchNode', {
           params: { node: name },
@@ -117,15 +134,14 @@ function registerUpdate(node: Command): void {
 function registerDrain(node: Command): void {
   const drain = node
     .command('drain <node...>')
-    .description('move the tasks of nodes elsewhere, and give them no new ones');
+    .description('move the tasks of nodes elsewhere, and give them no new ones')
+    .option('--move-volumes', 'move the volumes of their services first')
+    .option('--to <name>', 'with --move-volumes: target node (default: chosen by the scheduler)')
+    .option('--replace', 'with --move-volumes: overwrite unused copies on the target node')
+    .option('-y, --yes', YES);
   addWaitFlags(drain, 'until their tasks have ended').action(
-    action<WaitFlags>(async ({ connection, options, args }) => {
-      for (const name of args) {
-        await connection.client.call('patchNode', {
-          params: { node: name },
-          body: { availability: 'drain' },
-        });
-      }
+    action<DrainOptions>(async ({ connection, options, args }) => {
+      await (options.moveVolumes === true ? drainWithVolumes : drainTasks)(connection, args, options);
       const tasks = async () =>
         (await connection.client.call('listTasks', { query: { node: [...args], limit: 10_000 } })).items;
       await untilEnded(connection, { what: args.join(', '), tasks }, options);
@@ -147,6 +163,45 @@ function registerDrain(node: Command): void {
         }
       }),
     );
+}
+
+async function drainTasks(
+  connection: Connection,
+  names: readonly string[],
+  options: DrainOptions,
+): Promise<void> {
+  if (options.to !== undefined || options.replace === true) {
+    throw new SwarmError('invalid_argument', '--to and --replace require --move-volumes');
+  }
+  await confirmNodeData(connection, names, {
+    question: `Drain ${names.join(', ')} anyway?`,
+    yes: options.yes,
+  });
+  for (const node of names) {
+    await connection.client.call('patchNode', { params: { node }, body: { availability: 'drain' } });
+  }
+}
+
+/** The leader drains each node when its moves have completed, also if this command has ended by then. */
+async function drainWithVolumes(
+  connection: Connection,
+  names: readonly string[],
+  options: DrainOptions,
+): Promise<void> {
+  const { client } = connection;
+  const { to, replace } = options;
+  if (to !== undefined && names.includes(to)) {
+    throw new SwarmError('invalid_argument', `--to ${to}: this node is to be drained`);
+  }
+  await requirePlacements(client);
+  for (const node of names) {
+    const { items, warnings } = await client.call('moveNodeVolumes', {
+      params: { node },
+      body: { to, replace, drain: true },
+    });
+    noteWarnings(warnings);
+    await followTransfers(connection, items, options);
+  }
 }
 
 /** Tasks that had to leave and fit nowhere else. */

@@ -132,6 +132,11 @@ function registerBackup(program: Command): void {
           '    manager they know; on others: swarm leave --force, then join again (swarm join-token worker)',
         );
         print('  - add managers until there are three: swarm join-token manager');
+        print(
+          '  - services with data wait for their volumes, and scheduled backups are suspended until then.',
+        );
+        print('    When the nodes have joined, restore the volumes and images of lost nodes: swarm recover');
+        print('    (--dry-run shows the plan; --finish ends the recovery without the remaining volumes)');
       }),
     );
 }

@@ -23,6 +23,7 @@ import { readInput, type FileOptions, type StackInput } from './stack-input.ts';
 import { renderPlan, type Told } from './stack-plan.ts';
 import { readTemplate, tellMade, type TemplateInput, type TemplateOptions } from './stack-template.ts';
 import { addTaskListOptions, printTasks, type TaskListOptions } from './task.ts';
+import { noteRemainingVolumes } from './volume/placements.ts';
 
 interface PlanOptions extends FileOptions, GitOptions, TemplateOptions {
   readonly prune?: boolean;
@@ -47,7 +48,7 @@ export function registerStack(program: Command): void {
   registerRevisions(stack);
   registerGit(stack);
   registerLogs(stack, 'stack');
-  const rm = stack.command('rm <stack...>').description('remove stacks with all that belongs to them');
+  const rm = stack.command('rm <stack...>').description('remove stacks; their volumes remain');
   addWaitFlags(rm, 'until the tasks have ended').action(
     action<WaitFlags>(async ({ connection, options, args }) => {
       const removed: ServiceView[] = [];
@@ -65,6 +66,7 @@ export function registerStack(program: Command): void {
         if (removed.length > 0) {
           const tasks = tasksOfRemoved(connection, removed);
           await untilEnded(connection, { what: names.join(', '), tasks, isRemoval: true }, options);
+          await noteRemainingVolumes(connection.client, removed);
         }
       }
     }),

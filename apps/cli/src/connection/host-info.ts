@@ -12,6 +12,10 @@ export interface HostInfo {
   readonly managers?: readonly { readonly nodeId: string; readonly addr: string }[];
   /** What the cluster lets deployers do to the hosts, as a manager tells it; null where it was never set. */
   readonly deployerRights?: readonly string[] | null;
+  /** Whether tasks start without their data when its node is unavailable. Only managers know it. */
+  readonly volumeFailover?: boolean;
+  /** Set while a restored cluster waits for its volumes. */
+  readonly recovery?: { readonly sinceMs: number };
 }
 
 /** Asks swarmd of this host what it is. */
@@ -26,10 +30,14 @@ export async function hostInfoOfCluster(connection: Connection): Promise<HostInf
     return info;
   }
   try {
-    const { deployerRights = null } = await connection.client.call('getCluster', {
+    const {
+      deployerRights = null,
+      volumeFailover = true,
+      recovery,
+    } = await connection.client.call('getCluster', {
       signal: AbortSignal.timeout(ANSWER_MS),
     });
-    return { ...info, deployerRights };
+    return { ...info, deployerRights, volumeFailover, ...(recovery === undefined ? {} : { recovery }) };
   } catch {
     // What this host is can be told all the same.
     return info;

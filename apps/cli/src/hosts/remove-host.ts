@@ -29,6 +29,8 @@ export interface RemovePlan {
   /** Does not wait until the tasks have moved. */
   readonly isForced: boolean;
   readonly say: (line: string) => void;
+  /** Runs before the node is changed, and throws to keep it. */
+  readonly confirm?: (nodeId: string) => Promise<void>;
 }
 
 /**
@@ -125,7 +127,7 @@ async function nodeOn(
 }
 
 /** Moves the tasks elsewhere, and takes a manager's vote when the others can do without it. */
-async function takeOut(node: NodeView, { connection, isForced, say }: RemovePlan): Promise<void> {
+async function takeOut(node: NodeView, { connection, isForced, say, confirm }: RemovePlan): Promise<void> {
   const { client } = connection;
   const params = { node: node.id };
   const [self, { members }] = await Promise.all([
@@ -142,6 +144,7 @@ async function takeOut(node: NodeView, { connection, isForced, say }: RemovePlan
       'this command talks to the very manager that is to go: talk to another, by --host or a context',
     );
   }
+  await confirm?.(node.id);
   await client.call('patchNode', { params, body: { availability: 'drain' } });
   if (!isForced && node.status.state !== 'down') {
     say('moving its tasks elsewhere');

@@ -12,6 +12,7 @@ import { lastLines } from './last-lines.ts';
 import { Patience } from './patience.ts';
 import { ProgressLine } from './progress-line.ts';
 import { tell, type Telling } from './trouble.ts';
+import { volumeWaitOf } from './volume-wait.ts';
 
 const POLL_MS = 250;
 /** A service is there when it has held for this long, and longer where its containers ended again and again. */
@@ -19,6 +20,8 @@ const STABLE_MS = 1500;
 const STABLE_SHAKY_MS = 15_000;
 /** Managers change their leader within seconds; a wait outlives that. */
 const OUTAGE_MS = 30_000;
+/** The reason of a pending task can be outdated until the scheduler has seen the latest change. */
+const BLOCKED_MS = 3000;
 
 export interface ConvergeOptions {
   readonly isQuiet: boolean;
@@ -66,6 +69,7 @@ class Wait {
   readonly #line: ProgressLine;
   readonly #patience: Patience;
   #thereSinceMs: number | undefined;
+  #blockedSinceMs: number | undefined;
   #heardMs = performance.now();
   /** Asked for once: sentences name them. */
   #nodes: readonly Node[] | undefined;
@@ -83,13 +87,14 @@ class Wait {
 
   async look(): Promise<'there' | 'waiting' | Failure> {
     const nowMs = performance.now();
-    let verdict: Verdict;
+    let facts: Facts;
     try {
-      verdict = judge(this.#asked, await this.#facts());
+      facts = await this.#facts();
       this.#heardMs = nowMs;
     } catch (error) {
       return this.#onSilence(error, nowMs);
     }
+    const verdict = judge(this.#asked, facts);
     const { name } = this.#asked.spec;
     if (verdict.state === 'failed') {
       await this.#showLastLines(verdict);
@@ -104,15 +109,25 @@ class Wait {
     } else {
       this.#thereSinceMs = undefined;
     }
-    return this.#wait(verdict, nowMs);
+    return this.#wait(verdict, verdict.state === 'waiting' ? volumeWaitOf(facts.tasks) : undefined, nowMs);
   }
 
-  async #wait(verdict: Exclude<Verdict, { state: 'failed' }>, nowMs: number): Promise<'waiting' | Failure> {
+  async #wait(
+    verdict: Exclude<Verdict, { state: 'failed' }>,
+    volume: ReturnType<typeof volumeWaitOf>,
+    nowMs: number,
+  ): Promise<'waiting' | Failure> {
     const { name, mode } = this.#asked.spec;
-    const trouble = verdict.state === 'waiting' ? verdict.trouble : undefined;
-    const reason = trouble === undefined ? '' : `  (${tell(trouble, this.#telling())})`;
+    const own = verdict.state === 'waiting' ? verdict.trouble : undefined;
+    const trouble = volume === undefined ? own : ({ kind: 'waits', task: volume.task } as const);
+    const cause = trouble === undefined ? '' : tell(trouble, this.#telling());
+    const reason = cause === '' ? '' : `  (${cause})`;
     this.#line.show(`${name}: ${verdict.text}${reason}`, name);
-    const isAtWork = mode.type.endsWith('-job') && trouble === undefined;
+    this.#blockedSinceMs = volume?.isBlocked === true ? (this.#blockedSinceMs ?? nowMs) : undefined;
+    if (nowMs - (this.#blockedSinceMs ?? nowMs) >= BLOCKED_MS) {
+      return { code: 'failed_precondition', message: `service ${name}: ${cause} (see "swarm why ${name}")` };
+    }
+    const isAtWork = volume !== undefined || (mode.type.endsWith('-job') && trouble === undefined);
     const over = this.#patience.isOver(verdict.text, { hasReason: trouble !== undefined, isAtWork }, nowMs);
     if (over === undefined) {
       return 'waiting';

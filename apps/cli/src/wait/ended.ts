@@ -8,6 +8,7 @@ import { note } from '../output.ts';
 import { timeoutMs, type WaitFlags } from './flags.ts';
 import { Patience } from './patience.ts';
 import { ProgressLine } from './progress-line.ts';
+import { isWaitingForVolume } from './volume-wait.ts';
 
 const POLL_MS = 250;
 
@@ -36,7 +37,9 @@ export async function untilEnded(
   const line = new ProgressLine(flags.quiet !== true);
   const patience = new Patience(timeoutMs(flags), performance.now());
   for (;;) {
-    const left = (await tasks()).filter(({ status }) => !isTerminalState(status.state));
+    const left = (await tasks()).filter(
+      (task) => !isTerminalState(task.status.state) && !isWaitingForVolume(task),
+    );
     if (left.length === 0) {
       line.end(`${what}: all tasks ended`);
       return;

@@ -3,7 +3,7 @@ import type { Command } from 'commander';
 
 import type { ServiceSpec } from '@skep/model';
 
-import { note, print } from '../../output.ts';
+import { noteWarnings, print } from '../../output.ts';
 import { action, collect } from '../../run.ts';
 import { addWaitFlags, afterChange, type WaitFlags } from '../../wait/flags.ts';
 import { LIST_PARTS, applyLists, changeCapabilities } from './list-parts.ts';
@@ -40,9 +40,7 @@ export function registerServiceCreate(service: Command): void {
       const { item, warnings } = await connection.client.call('createService', {
         body: toSpec(image, words, options),
       });
-      for (const warning of warnings ?? []) {
-        note(`warning: ${warning}`);
-      }
+      noteWarnings(warnings);
       print(item.id);
       await afterChange(connection, [item], options);
     }),

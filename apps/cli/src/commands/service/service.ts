@@ -5,7 +5,15 @@ import { SwarmError } from '@skep/kernel';
 import type { PortConfig, ServiceMode, Task } from '@skep/model';
 
 import type { Connection } from '../../connection/connection.ts';
-import { print, printExactly, printList, printObjects, shortId, type ListOptions } from '../../output.ts';
+import {
+  noteWarnings,
+  print,
+  printExactly,
+  printList,
+  printObjects,
+  shortId,
+  type ListOptions,
+} from '../../output.ts';
 import { action, addFormatOption, addListOptions } from '../../run.ts';
 import { terminalReader } from '../../terminal-reader.ts';
 import { tasksOfRemoved, untilEnded } from '../../wait/ended.ts';
@@ -15,6 +23,7 @@ import { addFilterOption, toQuery } from '../filters.ts';
 import { imageTitle } from '../image-title.ts';
 import { registerLogs } from '../logs.ts';
 import { addTaskListOptions, printServiceTasks, type TaskListOptions } from '../task.ts';
+import { noteRemainingVolumes } from '../volume/placements.ts';
 import { registerServiceCreate } from './create.ts';
 import { countOf } from './parse.ts';
 import { registerRollout } from './rollout.ts';
@@ -167,7 +176,12 @@ function registerScale(service: Command): void {
       const scaled: ServiceView[] = [];
       for (const { name, replicas } of wanted) {
         const params = { service: name };
-        scaled.push((await connection.client.call('scaleService', { params, body: { replicas } })).item);
+        const { item, warnings } = await connection.client.call('scaleService', {
+          params,
+          body: { replicas },
+        });
+        noteWarnings(warnings);
+        scaled.push(item);
         print(`${name} scaled to ${String(replicas)}`);
       }
       await afterChange(connection, scaled, options);
@@ -202,6 +216,7 @@ function registerRestartAndRm(service: Command): void {
       const what = removed.map(({ spec }) => spec.name).join(', ');
       const tasks = tasksOfRemoved(connection, removed);
       await untilEnded(connection, { what, tasks, isRemoval: true }, options);
+      await noteRemainingVolumes(connection.client, removed);
     }),
   );
 }

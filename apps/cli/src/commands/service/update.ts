@@ -1,10 +1,11 @@
 import type { Command } from 'commander';
 
+import type { ResponseOf } from '@skep/contract';
 import { SwarmError } from '@skep/kernel';
 import { nextCount, type ServiceMode, type ServiceSpec } from '@skep/model';
 
 import type { Connection } from '../../connection/connection.ts';
-import { print } from '../../output.ts';
+import { noteWarnings, print } from '../../output.ts';
 import { action, collect } from '../../run.ts';
 import { addWaitFlags, afterChange, type WaitFlags } from '../../wait/flags.ts';
 import { LIST_PARTS, applyLists, changeCapabilities } from './list-parts.ts';
@@ -39,17 +40,22 @@ export function registerServiceUpdate(service: Command): void {
   command.action(
     action<UpdateFlags>(async ({ connection, options, args }) => {
       const [name = ''] = args;
-      const item = await change(connection, name, options);
+      const { item, warnings } = await change(connection, name, options);
+      noteWarnings(warnings);
       print(name);
       await afterChange(connection, [item], options);
     }),
   );
 }
 
-async function change({ client }: Connection, name: string, options: UpdateFlags): Promise<ChangedService> {
+async function change(
+  { client }: Connection,
+  name: string,
+  options: UpdateFlags,
+): Promise<ResponseOf<'putService'>> {
   const params = { service: name };
   if (options.rollback === true) {
-    return (await client.call('rollbackService', { params, body: {} })).item;
+    return client.call('rollbackService', { params, body: {} });
   }
   const before = await client.call('getService', { params });
   const ids = new Map<string, string>();
@@ -58,10 +64,8 @@ async function change({ client }: Connection, name: string, options: UpdateFlags
     ids.set(network.spec.name, network.id);
   }
   const query = { version: before.version };
-  return (await client.call('putService', { params, query, body: changed(before.spec, options, ids) })).item;
+  return client.call('putService', { params, query, body: changed(before.spec, options, ids) });
 }
-
-type ChangedService = Parameters<typeof afterChange>[1][number];
 
 /** The spec with what the flags say laid over it. Networks are stored by id and removed by name. */
 export function changed(

@@ -4,7 +4,7 @@ import type { ServiceRevisionView } from '@skep/contract';
 import { SwarmError } from '@skep/kernel';
 
 import type { Connection } from '../../connection/connection.ts';
-import { ago, print, printList, type ListOptions } from '../../output.ts';
+import { ago, noteWarnings, print, printList, type ListOptions } from '../../output.ts';
 import { action, addListOptions } from '../../run.ts';
 import { addWaitFlags, afterChange, type WaitFlags } from '../../wait/flags.ts';
 import { countOf } from './parse.ts';
@@ -54,10 +54,11 @@ export function registerVersions(service: Command): void {
       const [name = ''] = args;
       const wanted = countOf('--revision', options.revision);
       const revision = wanted === undefined ? undefined : await findRevision(connection, name, wanted);
-      const { item } = await connection.client.call('rollbackService', {
+      const { item, warnings } = await connection.client.call('rollbackService', {
         params: { service: name },
         body: revision === undefined ? {} : { revision },
       });
+      noteWarnings(warnings);
       print(name);
       await afterChange(connection, [item], options);
     }),

@@ -1,0 +1,184 @@
+import {
+  allPages,
+  type Client,
+  type MissingNode,
+  type VolumePlacementView,
+  type VolumeView,
+} from '@skep/contract';
+import { errorMessage, isSwarmError } from '@skep/kernel';
+
+import type { Connection } from '../../connection/connection.ts';
+import { hostInfo } from '../../connection/host-info.ts';
+import { note } from '../../output.ts';
+import { boundServices, isNodeLost, readPlacements } from './placements.ts';
+
+/** How long a manager's own host waits for the cluster before it shows its own volumes only. */
+const CLUSTER_TIMEOUT_MS = 20_000;
+
+/** A volume in the format of the Docker Engine API. */
+export interface EngineVolume {
+  readonly Name: string;
+  readonly Driver?: string;
+  readonly CreatedAt?: string;
+  readonly Mountpoint?: string;
+  readonly Scope?: string;
+  readonly Labels?: Readonly<Record<string, string>> | null;
+  readonly Options?: Readonly<Record<string, string>> | null;
+}
+
+/** One copy of a volume or data directory: the report of its node, merged with the record in the store. */
+export type Copy = Pick<VolumePlacementView, 'name' | 'type' | 'nodeId' | 'node'> &
+  Partial<Omit<VolumePlacementView, 'state'>> &
+  Partial<VolumeView> & {
+    /** `in-use`: a container has it, but no service is bound to it. */
+    readonly state: VolumePlacementView['state'] | 'in-use';
+    readonly services: readonly string[];
+  };
+
+export interface Inventory {
+  readonly copies: readonly Copy[];
+  readonly missing: readonly MissingNode[];
+  /** The node of this host. Absent over a remote context. */
+  readonly localNodeId?: string;
+}
+
+export interface CopyQuery {
+  readonly names?: readonly string[];
+  readonly nodes?: readonly string[] | undefined;
+  readonly measure?: boolean | undefined;
+}
+
+/**
+ * The copies in the cluster. Returns undefined when only the engine of this host can be asked: on a worker, outside a
+ * cluster, or while the managers are unavailable. With `isRequired`, the error of the managers is thrown instead.
+ */
+export async function readInventory(
+  connection: Connection,
+  query: CopyQuery,
+  isRequired = false,
+): Promise<Inventory | undefined> {
+  const { client, target } = connection;
+  if (target.kind !== 'socket') {
+    return readCluster(client, query);
+  }
+  const { state, role, nodeId } = await hostInfo(connection);
+  const local = nodeId === undefined ? {} : { localNodeId: nodeId };
+  if (isRequired || query.nodes !== undefined) {
+    return { ...(await readCluster(client, query)), ...local };
+  }
+  if (state !== 'active' || role !== 'manager') {
+    return undefined;
+  }
+  try {
+    const signal = query.measure === true ? undefined : AbortSignal.timeout(CLUSTER_TIMEOUT_MS);
+    const inventory = await readCluster(client, query, signal);
+    const own = inventory.missing.find((node) => node.nodeId === nodeId);
+    if (own === undefined) {
+      return { ...inventory, ...local };
+    }
+    note(`warning: using the volumes of this host only: ${own.reason}`);
+  } catch (error) {
+    if (!isSwarmError(error, 'not_found')) {
+      note(`warning: using the volumes of this host only: ${errorMessage(error)}`);
+    }
+  }
+  return undefined;
+}
+
+async function readCluster(client: Client, query: CopyQuery, signal?: AbortSignal): Promise<Inventory> {
+  const records = (await readPlacements(client, signal))?.items ?? [];
+  const nodes = query.nodes === undefined ? undefined : await resolveNodes(client, query.nodes, records);
+  const missing = new Map<string, MissingNode>();
+  const asked = nodes?.existing;
+  const name = query.names?.map((each) => `=${each}`);
+  const views =
+    asked?.length === 0
+      ? []
+      : await allPages(async (paging) => {
+          const page = await client.call('listVolumes', {
+            query: { ...paging, node: asked, name, measure: query.measure },
+            ...(signal === undefined ? {} : { signal }),
+          });
+          page.missing.forEach((node) => missing.set(node.nodeId, node));
+          return page;
+        });
+  const wanted = records.filter(
+    (record) => (query.names?.includes(record.name) ?? true) && (nodes?.all.has(record.nodeId) ?? true),
+  );
+  return { copies: mergeCopies(views, wanted, new Set(missing.keys())), missing: [...missing.values()] };
+}
+
+/**
+ * The IDs of the nodes that references name. A name can also be that of a removed node, which only volume records know.
+ * @throws SwarmError `not_found`.
+ */
+export async function resolveNodes(
+  client: Client,
+  refs: readonly string[],
+  records: readonly VolumePlacementView[],
+): Promise<{ readonly all: ReadonlySet<string>; readonly existing: string[] }> {
+  const named = records.filter(({ nodeId, node }) => refs.includes(nodeId) || refs.includes(node));
+  const existing = new Set(
+    named.filter(({ nodeState }) => nodeState !== 'removed').map(({ nodeId }) => nodeId),
+  );
+  for (const ref of refs) {
+    try {
+      existing.add((await client.call('getNode', { params: { node: ref } })).id);
+    } catch (error) {
+      if (!named.some(({ nodeId, node }) => nodeId === ref || node === ref)) {
+        throw error;
+      }
+    }
+  }
+  return { all: new Set([...existing, ...named.map(({ nodeId }) => nodeId)]), existing: [...existing] };
+}
+
+/** A record whose node has responded without the volume is outdated, and is left out. */
+function mergeCopies(
+  views: readonly VolumeView[],
+  records: readonly VolumePlacementView[],
+  silentNodeIds: ReadonlySet<string>,
+): Copy[] {
+  const keyOf = ({ nodeId, name }: Pick<Copy, 'nodeId' | 'name'>): string => `${nodeId}/${name}`;
+  const recordOf = new Map(records.map((record) => [keyOf(record), record]));
+  const reported = new Set(views.map(keyOf));
+  const present = views.map((view): Copy => {
+    const record = recordOf.get(keyOf(view));
+    const isFree = record === undefined || record.state === 'unused';
+    const ofTasks = view.usedBy.flatMap(({ serviceName }) => serviceName ?? []);
+    return {
+      type: 'volume',
+      ...record,
+      ...view,
+      state: isFree ? (view.isUnused ? 'unused' : 'in-use') : record.state,
+      services: record === undefined ? [...new Set(ofTasks)] : boundServices(record),
+    };
+  });
+  const unreported = records
+    .filter((record) => !reported.has(keyOf(record)))
+    .filter((record) => record.type === 'directory' || isNodeLost(record) || silentNodeIds.has(record.nodeId))
+    .map((record): Copy => ({ ...record, services: boundServices(record) }));
+  return [...present, ...unreported].sort(
+    (a, b) => a.name.localeCompare(b.name) || a.node.localeCompare(b.node),
+  );
+}
+
+export async function listEngineVolumes(connection: Connection): Promise<readonly EngineVolume[]> {
+  const { Volumes } = (await connection.engine('GET', '/volumes')) as { Volumes: EngineVolume[] | null };
+  return Volumes ?? [];
+}
+
+/** A copy on another node in the format of the Docker Engine API. Unknown fields are empty, so that templates work. */
+export function toEngineVolume({ name, driver = '', createdAtMs, labels = {} }: Copy): EngineVolume {
+  return {
+    Name: name,
+    Driver: driver,
+    CreatedAt: createdAtMs === undefined ? '' : new Date(createdAtMs).toISOString(),
+    Labels: labels,
+    Options: null,
+    Mountpoint: '',
+    Scope: 'local',
+  };
+}
+
+export const enginePath = (name: string): string => `/volumes/${encodeURIComponent(name)}`;

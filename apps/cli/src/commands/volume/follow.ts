@@ -1,0 +1,169 @@
+import { LINEARIZABLE, type ServiceView, type VolumeTransferView } from '@skep/contract';
+import { SwarmError, formatBytes, formatDurationMs, isSwarmError } from '@skep/kernel';
+import { isTransferActive } from '@skep/model';
+
+import type { Connection } from '../../connection/connection.ts';
+import { patiently } from '../../hosts/patiently.ts';
+import { note, print, shortId } from '../../output.ts';
+import { ByteProgress } from '../../wait/byte-progress.ts';
+import { afterChange, timeoutMs, type WaitFlags } from '../../wait/flags.ts';
+import { pollUntilDone } from '../../wait/poll.ts';
+
+type Transfer = VolumeTransferView;
+
+const PHASES: Readonly<Record<string, string>> = {
+  stopping: 'stopping services',
+  syncing: 'copying the last changes and verifying',
+  switching: 'switching to the new copy',
+};
+
+/** `move of data to h2` */
+export function transferTitle({ type, volumes, to }: Transfer): string {
+  return `${type} of ${volumes.join(', ')} to ${to.node}`;
+}
+
+/**
+ * Waits for transfers and then for their services, and prints the result. With `--detach` it prints their IDs instead.
+ * @throws SwarmError `failed_precondition` when a transfer did not complete, or the error of a service that does not start.
+ */
+export async function followTransfers(
+  connection: Connection,
+  started: readonly Transfer[],
+  flags: WaitFlags,
+): Promise<void> {
+  if (started.length === 0) {
+    return;
+  }
+  if (flags.detach === true) {
+    started.forEach(({ id }) => print(id));
+    return;
+  }
+  const ended = await untilTransfersEnd(connection, started, flags);
+  const completed = ended.filter(({ phase }) => phase === 'completed');
+  const failures = ended.filter(({ phase }) => phase !== 'completed').map(failureText);
+  completed.forEach((transfer) => print(resultText(transfer)));
+  try {
+    await waitForServices(
+      connection,
+      completed.flatMap(({ services }) => services),
+      flags,
+    );
+  } catch (error) {
+    failures.forEach(note);
+    throw error;
+  }
+  for (const transfer of completed) {
+    await printSummary(connection, transfer);
+  }
+  if (failures.length > 0) {
+    throw new SwarmError('failed_precondition', failures.join('\n'));
+  }
+}
+
+/** Shows progress until no transfer is active, and returns their final states. */
+export async function untilTransfersEnd(
+  { client }: Connection,
+  started: readonly Transfer[],
+  flags: WaitFlags,
+): Promise<readonly Transfer[]> {
+  const progress = new ByteProgress(flags.quiet !== true);
+  const ids = started.map(({ id }) => shortId(id)).join(' ');
+  let transfers = started;
+  const refresh = async (transfer: Transfer, signal: AbortSignal): Promise<Transfer> => {
+    if (!isTransferActive(transfer)) {
+      return transfer;
+    }
+    const { item } = await client.call('getVolumeTransfer', { params: { transfer: transfer.id }, signal });
+    // A leader may stop counting when the transfer ends, and the bindings have changed by then.
+    const bytes = isTransferActive(item) ? item.bytes : Math.max(item.bytes, transfer.bytes);
+    return { ...item, bytes, services: [...new Set([...transfer.services, ...item.services])] };
+  };
+  try {
+    return await pollUntilDone({
+      limitMs: timeoutMs(flags),
+      detachHint: `The transfer continues.\n  Progress: swarm volume transfers\n  Cancel:   swarm volume cancel ${ids}`,
+      onOutage: (error) => progress.showOutage(error),
+      check: async (signal) => {
+        transfers = await Promise.all(transfers.map((transfer) => refresh(transfer, signal)));
+        const active = transfers.filter(isTransferActive);
+        // Transfers of one node run one after another.
+        const shown = active.find(({ phase, bytes }) => phase !== 'copying' || bytes > 0) ?? active[0];
+        if (shown === undefined) {
+          return transfers;
+        }
+        const position = `[${String(transfers.length - active.length + 1)}/${String(transfers.length)}] `;
+        const phase = shown.isCancelRequested === true ? 'cancelling' : (PHASES[shown.phase] ?? shown.phase);
+        const title = `${transfers.length > 1 ? position : ''}${transferTitle(shown)}: ${phase}`;
+        progress.show({ title, bytes: shown.bytes, totalBytes: shown.totalBytes, retryReason: shown.error });
+        return undefined;
+      },
+    });
+  } finally {
+    progress.line.clear();
+  }
+}
+
+/** Waits until the named services run. Those that no longer exist are skipped. */
+export async function waitForServices(
+  connection: Connection,
+  names: readonly string[],
+  flags: WaitFlags,
+): Promise<void> {
+  const services: ServiceView[] = [];
+  for (const service of flags.detach === true ? [] : new Set(names)) {
+    try {
+      const request = { params: { service }, headers: LINEARIZABLE };
+      services.push(await patiently(() => connection.client.call('getService', request)));
+    } catch (error) {
+      if (!isSwarmError(error, 'not_found')) {
+        throw error;
+      }
+    }
+  }
+  await afterChange(connection, services, flags);
+}
+
+function failureText(transfer: Transfer): string {
+  const outcome =
+    transfer.phase === 'cancelled' ? 'was cancelled' : `failed: ${transfer.error ?? 'unknown error'}`;
+  return `the ${transferTitle(transfer)} ${outcome}`;
+}
+
+function resultText({ volumes, backup, from, to, bytes, totalBytes = bytes }: Transfer): string {
+  const size = totalBytes > 0 ? ` (${formatBytes(totalBytes)})` : '';
+  return backup === undefined
+    ? `Volume ${volumes.join(', ')} was moved from ${from?.node ?? ''} to ${to.node}${size}.`
+    : `Volume ${volumes.join(', ')} of ${backup} is on ${to.node}${size}.`;
+}
+
+async function printSummary(connection: Connection, transfer: Transfer): Promise<void> {
+  const { type, from, to, volumes, services } = transfer;
+  const downtimeMs = await downtimeOf(connection, transfer);
+  if (downtimeMs !== undefined) {
+    print(`Downtime of ${services.join(', ')}: ${formatDurationMs(downtimeMs)}.`);
+  }
+  if (from !== undefined && from.nodeId !== to.nodeId) {
+    const what = type === 'move' ? 'The source copy stays on' : 'The replaced copy is still recorded on';
+    const node = from.node === to.node ? from.nodeId : from.node;
+    print(`${what} ${from.node}. To remove it: swarm volume rm ${volumes.join(' ')} --node ${node}`);
+  }
+}
+
+/** From the stop of the tasks to the start of the last new one. Undefined when the transfer stopped no service. */
+async function downtimeOf({ client }: Connection, transfer: Transfer): Promise<number | undefined> {
+  const { type, from, to, services, stoppedAtMs, endedAtMs = 0 } = transfer;
+  const wasLost = type === 'restore' && from !== undefined;
+  if (stoppedAtMs === undefined || services.length === 0 || wasLost) {
+    return undefined;
+  }
+  const tasks = await client
+    .call('listTasks', { query: { node: [to.nodeId], state: ['running'], limit: 10_000 } })
+    .then(
+      ({ items }) => items,
+      () => [],
+    );
+  const starts = tasks
+    .filter(({ serviceName }) => services.includes(serviceName))
+    .map(({ status }) => status.atMs);
+  return starts.length === 0 ? undefined : Math.max(endedAtMs, stoppedAtMs, ...starts) - stoppedAtMs;
+}

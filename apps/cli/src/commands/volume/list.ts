@@ -1,0 +1,156 @@
+import type { Command } from 'commander';
+
+import { SwarmError, formatBytes } from '@skep/kernel';
+
+import type { Connection } from '../../connection/connection.ts';
+import { ago, note, print, printJson, printList, printObjects, type ListOptions } from '../../output.ts';
+import { action, addFormatOption, addListOptions, collect } from '../../run.ts';
+import { asksNodes, type NodeOptions } from '../host-lists.ts';
+import {
+  enginePath,
+  listEngineVolumes,
+  readInventory,
+  toEngineVolume,
+  type Copy,
+  type EngineVolume,
+  type Inventory,
+} from './copies.ts';
+import { isNodeLost } from './placements.ts';
+
+const HEADER = ['NAME', 'NODE', 'DRIVER', 'SIZE', 'STATE', 'USED BY', 'LAST BACKUP', 'CREATED'];
+
+/** `swarm volume ls` and `inspect`. */
+export function registerVolumeList(volume: Command): void {
+  const ls = volume
+    .command('ls')
+    .description('list the volumes and data directories of the cluster; on a worker, those of this host')
+    .option('--all-nodes', 'fail if the cluster cannot be listed, instead of listing this host')
+    .option('--node <name>', 'list only this node; self is this host (repeatable)', collect)
+    .option('-s, --size', 'measure the sizes now, which reads every directory');
+  addListOptions(ls, 'names').action(
+    action<NodeOptions & { size?: boolean }>(async ({ connection, options }) => {
+      const query = { nodes: options.node, measure: options.size };
+      const inventory = await readInventory(connection, query, asksNodes(options));
+      if (inventory === undefined) {
+        printHostVolumes(await listEngineVolumes(connection), options);
+        return;
+      }
+      await printCopies(connection, inventory, options);
+      inventory.missing.forEach(({ node, reason }) => note(`${node} is missing: ${reason}`));
+    }),
+  );
+  const inspect = volume
+    .command('inspect <name...>')
+    .description('show volumes in detail, with all of their copies')
+    .option('--node <name>', 'show only the copy on this node');
+  addFormatOption(inspect).action(
+    action<ListOptions & { node?: string }>(async ({ connection, options, args }) => {
+      const nodes = options.node === undefined ? undefined : [options.node];
+      const inventory = await readInventory(connection, { names: args, nodes });
+      const found = args.map((name) =>
+        inventory === undefined
+          ? connection.engine('GET', enginePath(name))
+          : details(connection, inventory, name),
+      );
+      printObjects(await Promise.all(found), options);
+    }),
+  );
+}
+
+function printHostVolumes(items: readonly EngineVolume[], options: ListOptions): void {
+  printList<EngineVolume>(
+    {
+      items,
+      header: ['NAME', 'DRIVER', 'CREATED'],
+      row: ({ Name, Driver = '', CreatedAt = '' }) => [Name, Driver, ago(Date.parse(CreatedAt), Date.now())],
+      id: ({ Name }) => Name,
+    },
+    options,
+  );
+}
+
+/** Version 0.2.0 printed the objects of the Docker API, or with a node flag those of the REST API. Both keep their fields. */
+async function printCopies(
+  connection: Connection,
+  inventory: Inventory,
+  options: NodeOptions,
+): Promise<void> {
+  const { copies, localNodeId } = inventory;
+  const isRestFormat = asksNodes(options);
+  if (options.quiet === true && options.format !== 'json') {
+    const names = copies.filter(({ type }) => type === 'volume').map(({ name }) => name);
+    (isRestFormat ? names : [...new Set(names)]).forEach(print);
+    return;
+  }
+  const needsEngine = !isRestFormat && localNodeId !== undefined && options.format !== 'table';
+  const local = new Map(
+    (needsEngine ? await listEngineVolumes(connection) : []).map((each) => [each.Name, each]),
+  );
+  const engineFields = (copy: Copy): EngineVolume =>
+    (copy.nodeId === localNodeId ? local.get(copy.name) : undefined) ?? toEngineVolume(copy);
+  if (options.format === 'json' && !isRestFormat) {
+    printJson(copies.map((copy) => ({ ...engineFields(copy), Node: copy.node, Copy: copy })));
+    return;
+  }
+  printList<Copy>(
+    {
+      items: copies,
+      header: HEADER,
+      row: copyRow,
+      id: ({ name }) => name,
+      fields: (copy) => ({
+        ...(isRestFormat ? {} : engineFields(copy)),
+        State: copy.state,
+        Services: copy.services.join(', '),
+        UsedBy: (copy.usedBy ?? []).map(({ name }) => name).join(', '),
+      }),
+    },
+    options,
+  );
+}
+
+function copyRow(copy: Copy): string[] {
+  const { name, node, type, driver = '', sizeBytes, usedBy = [], lastBackup, createdAtMs } = copy;
+  const nowMs = Date.now();
+  const users = usedBy.filter(({ isRunning, taskId }) => isRunning || taskId === undefined);
+  return [
+    name,
+    node,
+    type === 'directory' ? 'directory' : driver,
+    sizeBytes === undefined ? '' : formatBytes(sizeBytes),
+    stateText(copy),
+    [...new Set([...copy.services, ...users.map((user) => user.serviceName ?? user.name)])].join(', '),
+    ago(lastBackup?.atMs, nowMs),
+    ago(createdAtMs, nowMs),
+  ];
+}
+
+function stateText({ state, stale, nodeState = 'ready', transferId }: Copy): string {
+  const remarks = [
+    ...(stale === undefined ? [] : [stale.reason]),
+    ...(nodeState === 'ready' ? [] : [`node ${nodeState}`]),
+    ...(transferId === undefined ? [] : ['in transfer']),
+  ];
+  return remarks.length === 0 ? state : `${state} (${remarks.join(', ')})`;
+}
+
+/** One object for each name. Its Docker fields describe the copy on this host, or else the one that services use. */
+async function details(
+  connection: Connection,
+  { copies, localNodeId }: Inventory,
+  name: string,
+): Promise<unknown> {
+  const all = copies.filter((copy) => copy.name === name);
+  const local = all.find(
+    (copy) => copy.nodeId === localNodeId && copy.type === 'volume' && !isNodeLost(copy),
+  );
+  const main = local ?? all.find(({ state }) => state === 'bound') ?? all[0];
+  if (main === undefined) {
+    throw new SwarmError('not_found', `volume ${name} not found`);
+  }
+  const fields =
+    local === undefined
+      ? toEngineVolume(main)
+      : ((await connection.engine('GET', enginePath(name))) as EngineVolume);
+  return { ...fields, Node: main.node, Copies: all };
+}

@@ -1,0 +1,131 @@
+import type { VolumePlacementView } from '@skep/contract';
+import { errorMessage, isSwarmError } from '@skep/kernel';
+import { volumeStorageOf } from '@skep/model';
+
+import { confirmOnTerminal } from '../../confirm.ts';
+import type { Connection } from '../../connection/connection.ts';
+import { hostInfo } from '../../connection/host-info.ts';
+import { note, noteWarnings } from '../../output.ts';
+import { listEngineVolumes, resolveNodes } from './copies.ts';
+import {
+  ADVICE_TIMEOUT_MS,
+  boundServices,
+  copyTitle,
+  isNodeData,
+  isNodeLost,
+  readPlacements,
+} from './placements.ts';
+
+export interface NodeDeparture {
+  /** The prompt, such as `Drain h2 anyway?`. */
+  readonly question: string;
+  readonly yes?: boolean | undefined;
+  /** The volumes of the node will be deleted. */
+  readonly isPurge?: boolean | undefined;
+}
+
+/**
+ * Warns about the services whose data is on nodes that are about to lose their tasks, and prompts on a terminal.
+ * @throws SwarmError `cancelled` when the user declines.
+ */
+export async function confirmNodeData(
+  connection: Connection,
+  refs: readonly string[],
+  departure: NodeDeparture,
+): Promise<void> {
+  const lines = await clusterWarning(connection, refs, departure).catch((error: unknown) => {
+    // The command itself reports a node that does not exist, and a missing permission.
+    if (isSwarmError(error) && error.temporary) {
+      noteWarnings([`cannot check for volumes on ${refs.join(', ')}: ${errorMessage(error)}`]);
+    }
+    return [];
+  });
+  await warnAndConfirm(lines ?? [], departure);
+}
+
+/** The same for this host. A worker cannot read the volume records, so it examines the containers of its tasks. */
+export async function confirmHostData(connection: Connection, departure: NodeDeparture): Promise<void> {
+  const { state, role, nodeId } = await hostInfo(connection);
+  if (state !== 'active' || nodeId === undefined) {
+    return;
+  }
+  const ofCluster =
+    role === 'manager'
+      ? await clusterWarning(connection, [nodeId], departure).catch(() => undefined)
+      : undefined;
+  await warnAndConfirm(ofCluster ?? (await hostWarning(connection).catch(() => [])), departure);
+}
+
+async function warnAndConfirm(lines: readonly string[], { question, yes }: NodeDeparture): Promise<void> {
+  lines.forEach(note);
+  if (lines.length > 0 && yes !== true) {
+    await confirmOnTerminal(question);
+  }
+}
+
+/** Undefined when the manager has no volume records. */
+async function clusterWarning(
+  { client }: Connection,
+  refs: readonly string[],
+  { isPurge = false }: NodeDeparture,
+): Promise<string[] | undefined> {
+  const placements = await readPlacements(client, AbortSignal.timeout(ADVICE_TIMEOUT_MS));
+  if (placements === undefined) {
+    return undefined;
+  }
+  const bound = placements.items.filter(
+    (copy) => isNodeData(copy) && copy.stale === undefined && boundServices(copy, !isPurge).length > 0,
+  );
+  const nodes = bound.length === 0 ? undefined : await resolveNodes(client, refs, bound);
+  const copies = bound.filter(({ nodeId }) => nodes?.all.has(nodeId));
+  if (copies.length === 0) {
+    return [];
+  }
+  const outcome = placements.isFailoverEnabled
+    ? 'Volume failover is enabled, so they will start on other nodes with EMPTY volumes'
+    : 'They will not run until the node is active again or their data is on another node';
+  return [
+    `warning: these services have data on ${[...new Set(copies.map(({ node }) => node))].join(', ')}:`,
+    ...copies.map((copy) => `  ${boundServices(copy, !isPurge).join(', ')}: ${copyTitle(copy)}`),
+    `${outcome}.`,
+    ...(isPurge ? ['--purge deletes the volumes.'] : []),
+    ...new Set(copies.map(remedyOf)),
+  ];
+}
+
+function remedyOf(copy: VolumePlacementView): string {
+  if (copy.type === 'directory') {
+    return `To move ${copy.name}, stop its services, copy it, then run: swarm volume use ${copy.name} --node NODE`;
+  }
+  return isNodeLost(copy)
+    ? `To restore the volumes from a backup: swarm recover ${copy.node}`
+    : `To move the volumes with their services: swarm node drain ${copy.node} --move-volumes`;
+}
+
+interface EngineContainer {
+  readonly Labels?: Readonly<Record<string, string>> | null;
+  readonly Mounts?: readonly { readonly Name?: string }[] | null;
+}
+
+async function hostWarning(connection: Connection): Promise<string[]> {
+  const volumes = (await listEngineVolumes(connection)).filter(
+    ({ Name, Options, Labels }) =>
+      !/^[\da-f]{64}$/.test(Name) && isNodeData({ storage: volumeStorageOf(Options ?? {}, Labels ?? {}) }),
+  );
+  const names = new Set(volumes.map(({ Name }) => Name));
+  const containers = (await connection.engine('GET', '/containers/json')) as readonly EngineContainer[];
+  const uses = containers.flatMap(({ Labels, Mounts }) => {
+    const service = Labels?.['com.docker.swarm.service.name'];
+    return (Mounts ?? []).flatMap(({ Name = '' }) =>
+      service !== undefined && names.has(Name) ? [`  ${service}: volume ${Name}`] : [],
+    );
+  });
+  return uses.length === 0
+    ? []
+    : [
+        'warning: these services have data on this host:',
+        ...new Set(uses),
+        'They will wait for their data, or start with EMPTY volumes if volume failover is enabled.',
+        'To move the volumes first, run on a manager: swarm node drain NODE --move-volumes',
+      ];
+}

@@ -1,0 +1,77 @@
+import type { Client, ResponseOf, ServiceView, VolumePlacementView } from '@skep/contract';
+import { SwarmError, isSwarmError } from '@skep/kernel';
+
+import { note } from '../../output.ts';
+
+export type Placements = ResponseOf<'listVolumePlacements'>;
+
+/** A warning must not delay the command that it belongs to for long. */
+export const ADVICE_TIMEOUT_MS = 5000;
+
+/** Whether an error can mean that the manager is older than the endpoint. */
+export function isMissingEndpoint(error: unknown): boolean {
+  return isSwarmError(error, 'not_found') || isSwarmError(error, 'unimplemented');
+}
+
+/** All volume records of the cluster; undefined when the manager is too old to have them. */
+export async function readPlacements(client: Client, signal?: AbortSignal): Promise<Placements | undefined> {
+  try {
+    return await client.call('listVolumePlacements', signal === undefined ? {} : { signal });
+  } catch (error) {
+    if (isMissingEndpoint(error)) {
+      return undefined;
+    }
+    throw error;
+  }
+}
+
+/** @throws SwarmError `unimplemented` when the manager is too old to have volume records. */
+export async function requirePlacements(client: Client): Promise<Placements> {
+  const placements = await readPlacements(client);
+  if (placements === undefined) {
+    throw new SwarmError('unimplemented', 'this command requires managers of version 0.3.0 or later');
+  }
+  return placements;
+}
+
+/** The existing services that are bound to a copy. `isMovable` leaves out global services, which have a copy on each node. */
+export function boundServices({ users }: Pick<VolumePlacementView, 'users'>, isMovable = false): string[] {
+  const bound = users.filter(({ serviceId, slot }) => serviceId !== undefined && (!isMovable || slot > 0));
+  return [...new Set(bound.map(({ service }) => service))];
+}
+
+/** Whether the files of a copy exist on its node only, and matter. */
+export function isNodeData({ storage }: Pick<VolumePlacementView, 'storage'>): boolean {
+  return storage === 'local' || storage === 'device';
+}
+
+export function isNodeLost({ nodeState }: { readonly nodeState?: string | undefined }): boolean {
+  return nodeState === 'down' || nodeState === 'removed';
+}
+
+/** `volume data on h2`, or `data directory /srv/data on h2`. */
+export function copyTitle({ type, name, node }: Pick<VolumePlacementView, 'type' | 'name' | 'node'>): string {
+  return `${type === 'directory' ? 'data directory' : 'volume'} ${name} on ${node}`;
+}
+
+/** Reports the data that removed services leave behind. The removal has succeeded, so errors are ignored. */
+export async function noteRemainingVolumes(client: Client, removed: readonly ServiceView[]): Promise<void> {
+  if (!removed.some(({ spec }) => spec.task.container.mounts !== undefined)) {
+    return;
+  }
+  const names = new Set(removed.map(({ spec }) => spec.name));
+  const placements = await readPlacements(client, AbortSignal.timeout(ADVICE_TIMEOUT_MS)).catch(
+    () => undefined,
+  );
+  const remaining = (placements?.items ?? []).filter(({ users }) =>
+    users.some(({ service }) => names.has(service)),
+  );
+  if (remaining.length === 0) {
+    return;
+  }
+  note('This data remains. A service with the same name uses it again:');
+  remaining.forEach((copy) => note(`  ${copyTitle(copy)}`));
+  if (remaining.some(({ type }) => type === 'volume')) {
+    note('To delete a volume: swarm volume rm NAME --node NODE');
+  }
+}

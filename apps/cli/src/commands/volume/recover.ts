@@ -1,0 +1,199 @@
+import { Option, type Command } from 'commander';
+
+import {
+  LINEARIZABLE,
+  type BodyOf,
+  type Client,
+  type ResponseOf,
+  type VolumePlacementView,
+} from '@skep/contract';
+import { SwarmError, defined, isSwarmError } from '@skep/kernel';
+
+import { confirmOnTerminal } from '../../confirm.ts';
+import type { Connection } from '../../connection/connection.ts';
+import { patiently } from '../../hosts/patiently.ts';
+import { ago, noteWarnings, print, renderTable } from '../../output.ts';
+import { action } from '../../run.ts';
+import { addWaitFlags, type WaitFlags } from '../../wait/flags.ts';
+import { addPassphraseOption, passphraseOf, restoreImages, type PassphraseFlag } from '../backup-jobs.ts';
+import { resolveNodes } from './copies.ts';
+import { followTransfers } from './follow.ts';
+import { copyTitle, requirePlacements, type Placements } from './placements.ts';
+
+type Plan = ResponseOf<'recoverVolumes'>;
+type Backups = ResponseOf<'listBackups'>['items'];
+
+interface RecoverOptions extends WaitFlags, PassphraseFlag {
+  readonly to?: string;
+  readonly dryRun?: boolean;
+  readonly finish?: boolean;
+  readonly yes?: boolean;
+}
+
+/** `swarm recover`. */
+export function registerRecover(program: Command): void {
+  const command = program
+    .command('recover [node]')
+    .description('restore the volumes of lost nodes from backups, and start their services on other nodes')
+    .option('--to <name>', 'target node (default: a ready node of the same name, or chosen by the scheduler)')
+    .option('--dry-run', 'show the plan, and change nothing')
+    .addOption(
+      new Option(
+        '--finish',
+        'end the recovery of a restored cluster although volumes are still lost',
+      ).conflicts(['to', 'dryRun']),
+    )
+    .option('-y, --yes', 'do not prompt for confirmation');
+  addWaitFlags(addPassphraseOption(command), 'until the volumes are restored and their services run').action(
+    action<RecoverOptions>(async ({ connection, options, args }) => {
+      const [node] = args;
+      if (options.finish === true && node !== undefined) {
+        throw new SwarmError('invalid_argument', '--finish applies to the whole cluster; do not name a node');
+      }
+      const placements = await requirePlacements(connection.client);
+      await (options.finish === true
+        ? finish(connection.client, placements, options)
+        : recover(connection, placements, node, options));
+    }),
+  );
+}
+
+async function finish(
+  client: Client,
+  { items, recoverySinceMs }: Placements,
+  { yes }: RecoverOptions,
+): Promise<void> {
+  const lost = recoverySinceMs === undefined ? [] : items.filter(({ state }) => state === 'lost');
+  noteWarnings(lost.map((copy) => `${copyTitle(copy)} is still lost`));
+  if (lost.length > 0 && yes !== true) {
+    await confirmOnTerminal('End the recovery without this data?');
+  }
+  await client.call('endRecovery', {});
+  print('Recovery has ended. Scheduled backups resume.');
+}
+
+async function recover(
+  connection: Connection,
+  placements: Placements,
+  node: string | undefined,
+  options: RecoverOptions,
+): Promise<void> {
+  const { client } = connection;
+  const passphrase = passphraseOf(options);
+  const body = defined<BodyOf<'recoverVolumes'>>({ node, to: options.to, passphrase });
+  const plan = await client.call('recoverVolumes', { body: { ...body, dryRun: true } });
+  const { items: backups } = await client.call('listBackups', {});
+  const images = placements.recoverySinceMs === undefined ? undefined : await imageBackupOf(client, backups);
+  printPlan(plan, backups, placements);
+  if (images !== undefined) {
+    print(`The images of ${images.name ?? 'the newest backup'} will be restored first.`);
+  }
+  if (options.dryRun === true || (plan.items.length === 0 && images === undefined)) {
+    failIfLost(plan.skipped.map(skippedTitle), placements);
+    return;
+  }
+  if (options.yes !== true) {
+    await confirmOnTerminal('Start the recovery?');
+  }
+  const imageError = images && (await tryImages(client, { ...images, passphrase }, options));
+  const started = await client.call('recoverVolumes', { body });
+  noteWarnings(started.warnings.filter((warning) => !plan.warnings.includes(warning)));
+  await followTransfers(connection, started.items, options);
+  if (options.detach === true) {
+    failIfLost(started.skipped.map(skippedTitle), placements);
+  } else {
+    await checkResult(client, node, placements.items);
+  }
+  if (imageError !== undefined) {
+    throw imageError;
+  }
+}
+
+/** The backup to load images from; without a name, the newest. A restored state has no record of its own backup. */
+async function imageBackupOf(
+  client: Client,
+  backups: Backups,
+): Promise<{ readonly name?: string } | undefined> {
+  const { schedule } = await client.call('getBackupSchedule', {});
+  if (schedule === null) {
+    return undefined;
+  }
+  const newest = backups.find(
+    ({ error, images = [] }) => error === undefined && images.some((image) => image.error === undefined),
+  );
+  return schedule.images === true ? {} : newest && { name: newest.name };
+}
+
+/** Missing images must not keep the data from being restored, so their error is returned for later. */
+async function tryImages(
+  client: Client,
+  choice: Parameters<typeof restoreImages>[1],
+  flags: WaitFlags,
+): Promise<SwarmError | undefined> {
+  try {
+    await restoreImages(client, choice, flags);
+    return undefined;
+  } catch (error) {
+    if (!isSwarmError(error) || error.code === 'cancelled') {
+      throw error;
+    }
+    noteWarnings([`images were not restored: ${error.message}`]);
+    return new SwarmError(error.code, 'images were not restored; retry with "swarm backup restore-images"');
+  }
+}
+
+function printPlan({ items, skipped, warnings }: Plan, backups: Backups, placements: Placements): void {
+  const nowMs = Date.now();
+  const timeOf = (name: string | undefined): number | undefined =>
+    backups.find((backup) => backup.name === name)?.endedAtMs ??
+    placements.items.find(({ lastBackup }) => lastBackup?.name === name)?.lastBackup?.atMs;
+  if (items.length > 0) {
+    const rows = items.map(({ volumes, from, services, backup, to }) => [
+      volumes.join(', '),
+      from?.node ?? '',
+      services.join(', '),
+      backup ?? '',
+      ago(timeOf(backup), nowMs),
+      to.node,
+    ]);
+    print(renderTable(['VOLUMES', 'LOST NODE', 'SERVICES', 'BACKUP', 'BACKUP AGE', 'RESTORE TO'], rows));
+    print('Changes made after these backups are not restored.');
+  }
+  skipped.forEach((each) => print(`Cannot restore ${skippedTitle(each)}: ${each.reason}`));
+  if (items.length === 0 && skipped.length === 0) {
+    print('No volumes are lost.');
+  }
+  noteWarnings(warnings);
+}
+
+const skippedTitle = ({ volume, node }: Plan['skipped'][number]): string => `${volume} on ${node}`;
+
+async function checkResult(
+  client: Client,
+  node: string | undefined,
+  before: readonly VolumePlacementView[],
+): Promise<void> {
+  const nodes = node === undefined ? undefined : await resolveNodes(client, [node], before);
+  const after = await patiently(() => client.call('listVolumePlacements', { headers: LINEARIZABLE }));
+  const lost = after.items.filter(
+    ({ state, nodeId }) => state === 'lost' && (nodes?.all.has(nodeId) ?? true),
+  );
+  // A global service keeps a separate copy on each node, and no task waits for that of a lost node.
+  const awaited = lost.filter(({ users }) => users.some(({ slot }) => slot > 0));
+  failIfLost(
+    awaited.map((copy) => `${copy.name} on ${copy.node}`),
+    after,
+  );
+}
+
+function failIfLost(titles: readonly string[], { recoverySinceMs }: Placements): void {
+  if (titles.length === 0) {
+    return;
+  }
+  const lines = [
+    `still lost: ${titles.join(', ')}`,
+    'Bring the node back, or start without the data: swarm volume use NAME --node NODE --empty',
+    ...(recoverySinceMs === undefined ? [] : ['To resume scheduled backups anyway: swarm recover --finish']),
+  ];
+  throw new SwarmError('failed_precondition', lines.join('\n'));
+}

@@ -1,0 +1,171 @@
+import type { Command } from 'commander';
+
+import { SwarmError } from '@skep/kernel';
+
+import { confirmOnTerminal, isInteractive } from '../../confirm.ts';
+import type { Connection } from '../../connection/connection.ts';
+import { note, noteWarnings, print } from '../../output.ts';
+import { action } from '../../run.ts';
+import { enginePath, readInventory, type Copy, type Inventory } from './copies.ts';
+import { copyTitle, isNodeData, isNodeLost, readPlacements } from './placements.ts';
+
+interface RemoveOptions {
+  readonly node?: string;
+  readonly force?: boolean;
+}
+
+/** `swarm volume rm`. */
+export function registerVolumeRemove(volume: Command): void {
+  volume
+    .command('rm <name...>')
+    .description('remove volumes; forget data directories and the copies on lost nodes')
+    .option('--node <name>', 'remove the copy on this node; required when there are several')
+    .option('-f, --force', 'do not prompt for confirmation, and ignore a volume that does not exist')
+    .action(
+      action<RemoveOptions>(async ({ connection, options, args }) => {
+        const nodes = options.node === undefined ? undefined : [options.node];
+        const inventory = await readInventory(connection, { names: args, nodes });
+        for (const name of args) {
+          await (inventory === undefined
+            ? removeFromEngine(connection, name, options)
+            : removeFromCluster(connection, inventory, name, options));
+          print(name);
+        }
+      }),
+    );
+}
+
+async function removeFromEngine(
+  connection: Connection,
+  name: string,
+  { force }: RemoveOptions,
+): Promise<void> {
+  await connection.engine('DELETE', `${enginePath(name)}?force=${String(force === true)}`);
+}
+
+async function removeFromCluster(
+  connection: Connection,
+  inventory: Inventory,
+  name: string,
+  options: RemoveOptions,
+): Promise<void> {
+  const copy = chooseCopy(inventory, name, options);
+  if (copy === undefined) {
+    checkAbsent(inventory, name, options);
+    return;
+  }
+  if (copy.type === 'directory' || isNodeLost(copy)) {
+    await forget(connection, copy, options);
+    return;
+  }
+  const risks = await risksOf(connection, copy);
+  const isImplicit = options.node === undefined && inventory.localNodeId !== undefined;
+  const isLocal = copy.nodeId === inventory.localNodeId;
+  if (risks.length > 0 && isImplicit && !isLocal && !isInteractive()) {
+    // In 0.2.0 this command acted on this host only. A script of that time must not delete data elsewhere.
+    note(`${copyTitle(copy)} was not removed; to remove it, add --node ${copy.node}`);
+    await removeFromEngine(connection, name, options);
+    return;
+  }
+  noteWarnings(risks);
+  if (risks.length > 0 && options.force !== true) {
+    await confirmOnTerminal(`Delete ${copyTitle(copy)} and all of its files?`);
+  }
+  await remove(connection, copy, isImplicit && isLocal ? options : undefined);
+}
+
+/** A volume that does not exist is an error without `--force`. A node that did not respond always is. */
+function checkAbsent({ missing }: Inventory, name: string, { node, force }: RemoveOptions): void {
+  const [silent] = node === undefined ? [] : missing;
+  if (silent !== undefined) {
+    throw new SwarmError('unavailable', `cannot list the volumes of ${silent.node}: ${silent.reason}`);
+  }
+  if (force !== true) {
+    throw new SwarmError('not_found', `volume ${name} not found${node === undefined ? '' : ` on ${node}`}`);
+  }
+}
+
+/** `engineOptions` selects the engine of this host, which keeps the errors and exit codes of earlier versions. */
+async function remove(
+  connection: Connection,
+  copy: Copy,
+  engineOptions: RemoveOptions | undefined,
+): Promise<void> {
+  // Only the cluster removes the containers of ended tasks together with the volume.
+  const { usedBy = [] } = copy;
+  const hasOnlyEndedTasks =
+    usedBy.length > 0 && usedBy.every((user) => user.taskId !== undefined && !user.isRunning);
+  if (engineOptions !== undefined && !hasOnlyEndedTasks) {
+    await removeFromEngine(connection, copy.name, engineOptions);
+    return;
+  }
+  await connection.client.call('removeVolume', {
+    params: { volume: copy.name },
+    query: { node: copy.nodeId },
+  });
+}
+
+/** @throws SwarmError `invalid_argument` when several copies match. */
+function chooseCopy(
+  { copies, localNodeId }: Inventory,
+  name: string,
+  { node }: RemoveOptions,
+): Copy | undefined {
+  const all = copies.filter((copy) => copy.name === name);
+  if (all.length <= 1) {
+    return all[0];
+  }
+  const hasUniqueNames = new Set(all.map((copy) => copy.node)).size === all.length;
+  const nodes = all
+    .map((copy) => `${hasUniqueNames ? copy.node : `${copy.nodeId} (${copy.node})`}: ${copy.state}`)
+    .join(', ');
+  const local = all.find(({ nodeId, type }) => nodeId === localNodeId && type === 'volume');
+  if (local !== undefined && node === undefined && !isInteractive()) {
+    // Scripts for 0.2.0 mean the volume of this host.
+    noteWarnings([`${name} has several copies (${nodes}); removing the one on this host`]);
+    return local;
+  }
+  throw new SwarmError('invalid_argument', `${name} has several copies (${nodes}); choose one with --node`);
+}
+
+/** The reasons to confirm the deletion of a copy. */
+async function risksOf({ client }: Connection, copy: Copy): Promise<string[]> {
+  const { name, nodeId, storage, services, hasData, lastBackup, state } = copy;
+  const bound =
+    state === 'bound'
+      ? [`${copyTitle(copy)} holds the data of ${services.join(', ')}, which would start without it`]
+      : [];
+  if (storage === undefined || !isNodeData({ storage }) || hasData === false || lastBackup !== undefined) {
+    return bound;
+  }
+  const hasOther = (await readPlacements(client))?.items.some(
+    (other) =>
+      other.name === name &&
+      other.nodeId !== nodeId &&
+      other.stale === undefined &&
+      other.hasData !== false &&
+      !isNodeLost(other),
+  );
+  return hasOther === true ? bound : [...bound, `${copyTitle(copy)} is the only copy, and no backup has it`];
+}
+
+async function forget({ client }: Connection, copy: Copy, { force = false }: RemoveOptions): Promise<void> {
+  const { name, nodeId, node, services, lastBackup, state } = copy;
+  const isLost = isNodeLost(copy) && state !== 'stale';
+  noteWarnings([
+    ...(isLost ? [`${node} is ${copy.nodeState ?? ''}; the cluster will forget that it has ${name}`] : []),
+    ...(services.length === 0 ? [] : [`${services.join(', ')} may start without the data of ${name}`]),
+    ...(isLost && lastBackup !== undefined ? [`to restore it instead: swarm volume restore ${name}`] : []),
+  ]);
+  if (!force && isLost && !isInteractive()) {
+    throw new SwarmError(
+      'failed_precondition',
+      `forgetting ${copyTitle(copy)} requires confirmation; add --force`,
+    );
+  }
+  if (!force && (isLost || services.length > 0)) {
+    await confirmOnTerminal(`Forget ${copyTitle(copy)}?`);
+  }
+  await client.call('forgetVolume', { query: { volume: name, node: nodeId } });
+  note(`Forgot ${copyTitle(copy)}. No files were deleted.`);
+}

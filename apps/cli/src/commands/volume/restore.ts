@@ -1,0 +1,80 @@
+import type { Command } from 'commander';
+
+import type { BodyOf, Client } from '@skep/contract';
+import { defined, formatBytes } from '@skep/kernel';
+
+import { note, noteWarnings, print } from '../../output.ts';
+import { action } from '../../run.ts';
+import { addWaitFlags, type WaitFlags } from '../../wait/flags.ts';
+import { addPassphraseOption, passphraseOf, type PassphraseFlag } from '../backup-jobs.ts';
+import { followTransfers } from './follow.ts';
+import { isMissingEndpoint, requirePlacements } from './placements.ts';
+
+interface RestoreOptions extends WaitFlags, PassphraseFlag {
+  readonly from?: string;
+  readonly to?: string;
+  readonly as?: string;
+  readonly replace?: boolean;
+}
+
+/** `swarm volume restore`, which is also `swarm backup restore-volume`. */
+export function registerVolumeRestore(parent: Command, verb: string): void {
+  const command = parent
+    .command(`${verb} <volume>`)
+    .description(
+      'restore a volume from a backup; write NODE/VOLUME when several nodes had a volume of this name',
+    )
+    .option('--from <name>', 'backup to read (default: the newest that has the volume)')
+    .option('--to <name>', 'target node (default: its own node, or another one if that is lost)')
+    .option('--as <name>', 'restore under another name, without affecting services')
+    .option('--replace', 'overwrite a volume that has data; its services stop for the switch');
+  addWaitFlags(addPassphraseOption(command), 'until the volume is restored and its services run').action(
+    action<RestoreOptions>(async ({ connection, options, args }) => {
+      const { client } = connection;
+      const [name = ''] = args;
+      const [volume = '', node] = name.startsWith('/') ? [name] : name.split('/').reverse();
+      const body = defined<BodyOf<'restoreVolume'>>({
+        ...{ volume, node, backup: options.from, toNode: options.to, toVolume: options.as },
+        passphrase: passphraseOf(options),
+      });
+      const replace = options.replace === true;
+      const started = await client
+        .call('startVolumeRestore', { body: replace ? { ...body, replace } : body })
+        .catch(async (error: unknown) => {
+          if (!isMissingEndpoint(error)) {
+            throw error;
+          }
+          if (replace || options.detach === true) {
+            await requirePlacements(client);
+            throw error;
+          }
+          return undefined;
+        });
+      if (started === undefined) {
+        await restoreOnOlderManager(client, body, options);
+        return;
+      }
+      noteWarnings(started.warnings);
+      await followTransfers(connection, [started.item], options);
+    }),
+  );
+}
+
+/** The endpoint of 0.2.0. On a newer manager it reports a missing volume or backup in the same way. */
+async function restoreOnOlderManager(
+  client: Client,
+  body: BodyOf<'restoreVolume'>,
+  { quiet }: WaitFlags,
+): Promise<void> {
+  for (;;) {
+    const state = await client.call('restoreVolume', { body });
+    const size = formatBytes(state.sizeBytes);
+    if (state.isDone) {
+      print(`Volume ${state.volume} of ${state.backup} is on ${state.node} (${size}).`);
+      return;
+    }
+    if (quiet !== true) {
+      note(`${size} so far`);
+    }
+  }
+}

@@ -1,0 +1,139 @@
+import type { Command } from 'commander';
+
+import type { BodyOf, Client, VolumeTransferView } from '@skep/contract';
+import { SwarmError, defined, formatBytes } from '@skep/kernel';
+import { isTransferActive } from '@skep/model';
+
+import { ago, noteWarnings, print, printList, shortId, type ListOptions } from '../../output.ts';
+import { action, addListOptions } from '../../run.ts';
+import { addWaitFlags, type WaitFlags } from '../../wait/flags.ts';
+import { followTransfers, transferTitle, untilTransfersEnd, waitForServices } from './follow.ts';
+import { boundServices, copyTitle, requirePlacements } from './placements.ts';
+
+interface MoveOptions extends WaitFlags {
+  readonly to?: string;
+  readonly from?: string;
+  readonly replace?: boolean;
+}
+
+interface UseOptions extends WaitFlags {
+  readonly node: string;
+  readonly service?: string;
+  readonly slot?: string;
+  readonly empty?: boolean;
+}
+
+/** `swarm volume move` and `use`. */
+export function registerVolumeMove(volume: Command): void {
+  const move = volume
+    .command('move <volume>')
+    .description('move a volume and its services to another node')
+    .option('--to <name>', 'target node (default: chosen by the scheduler)')
+    .option('--from <name>', 'source node; required when several nodes have a current copy')
+    .option('--replace', 'overwrite an unused copy on the target node');
+  addWaitFlags(move, 'until the volume is moved and its services run').action(
+    action<MoveOptions>(async ({ connection, options, args }) => {
+      const { to, from, replace } = options;
+      await requirePlacements(connection.client);
+      const body = defined<BodyOf<'moveVolume'>>({ volume: args[0] ?? '', to, from, replace });
+      const { item, warnings } = await connection.client.call('moveVolume', { body });
+      noteWarnings(warnings);
+      await followTransfers(connection, [item], options);
+    }),
+  );
+  const use = volume
+    .command('use <volume>')
+    .description('bind services to the copy of a volume or data directory on a node; no data is copied')
+    .requiredOption('--node <name>', 'node that has the copy')
+    .option('--service <name>', 'bind only this service (default: all that mount it)')
+    .option('--slot <number>', 'bind only this replica')
+    .option('--empty', 'start with an empty volume if the node has no copy');
+  addWaitFlags(use, 'until the services run').action(
+    action<UseOptions>(async ({ connection, options, args }) => {
+      const { node, service, slot, empty } = options;
+      await requirePlacements(connection.client);
+      const body = defined<BodyOf<'useVolume'>>({
+        ...{ volume: args[0] ?? '', node, service, allowEmpty: empty },
+        slot: slot === undefined ? undefined : Number(slot),
+      });
+      const { item, warnings } = await connection.client.call('useVolume', { body });
+      noteWarnings(warnings);
+      const services = boundServices(item);
+      print(`Using ${copyTitle(item)}${services.length === 0 ? '' : ` for ${services.join(', ')}`}.`);
+      await waitForServices(connection, services, options);
+    }),
+  );
+}
+
+/** `swarm volume transfers` and `cancel`. */
+export function registerVolumeTransfers(volume: Command): void {
+  addListOptions(
+    volume.command('transfers').description('list active moves and restores, and those of the last day'),
+  ).action(
+    action<ListOptions>(async ({ connection, options }) => {
+      const header = ['ID', 'TYPE', 'VOLUMES', 'FROM', 'TO', 'PHASE', 'COPIED', 'STARTED', 'ERROR'];
+      const items = await listTransfers(connection.client);
+      printList({ items, header, row: transferRow, id: ({ id }) => shortId(id) }, options);
+    }),
+  );
+  const cancel = volume
+    .command('cancel <volume-or-id...>')
+    .description('cancel moves or restores; their services stay where they were');
+  addWaitFlags(cancel, 'until the transfers have ended').action(
+    action<WaitFlags>(async ({ connection, options, args }) => {
+      const { client } = connection;
+      const all = await listTransfers(client);
+      const named = new Set(args.map((ref) => findTransfer(all, ref)));
+      // The hint after Ctrl-C names every transfer of a command, including those that have ended since.
+      const active = [...named].filter(isTransferActive);
+      const requested: VolumeTransferView[] = [];
+      for (const { id } of active.length > 0 ? active : named) {
+        requested.push((await client.call('cancelVolumeTransfer', { params: { transfer: id } })).item);
+      }
+      const ended =
+        options.detach === true ? requested : await untilTransfersEnd(connection, requested, options);
+      const late = ended.filter(({ phase }) => phase === 'completed');
+      ended.filter((each) => !late.includes(each)).forEach(({ id }) => print(shortId(id)));
+      if (late.length > 0) {
+        const lines = late.map((each) => `the ${transferTitle(each)} completed before it could be cancelled`);
+        throw new SwarmError('failed_precondition', lines.join('\n'));
+      }
+    }),
+  );
+}
+
+async function listTransfers(client: Client): Promise<readonly VolumeTransferView[]> {
+  await requirePlacements(client);
+  return (await client.call('listVolumeTransfers', {})).items;
+}
+
+/** The active transfer of a volume, or the transfer with an ID. */
+function findTransfer(all: readonly VolumeTransferView[], ref: string): VolumeTransferView {
+  const ofVolume = all.filter((each) => isTransferActive(each) && each.volumes.includes(ref));
+  const matches = ofVolume.length > 0 ? ofVolume : all.filter(({ id }) => ref !== '' && id.startsWith(ref));
+  const [transfer, other] = matches;
+  if (transfer === undefined) {
+    throw new SwarmError('not_found', `no active transfer matches "${ref}"; see "swarm volume transfers"`);
+  }
+  if (other !== undefined) {
+    const ids = matches.map(({ id }) => shortId(id)).join(', ');
+    throw new SwarmError('invalid_argument', `several transfers match "${ref}"; use an ID: ${ids}`);
+  }
+  return transfer;
+}
+
+function transferRow(transfer: VolumeTransferView): string[] {
+  const { id, type, volumes, backup, from, to, phase, bytes, totalBytes, createdAtMs, error = '' } = transfer;
+  const total = totalBytes === undefined ? '' : ` of ${formatBytes(totalBytes)}`;
+  return [
+    shortId(id),
+    type,
+    volumes.join(', '),
+    backup ?? from?.node ?? '',
+    to.node,
+    isTransferActive(transfer) && transfer.isCancelRequested === true ? 'cancelling' : phase,
+    bytes === 0 ? '' : `${formatBytes(bytes)}${total}`,
+    ago(createdAtMs, Date.now()),
+    error,
+  ];
+}

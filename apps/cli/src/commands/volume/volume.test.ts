@@ -1,0 +1,383 @@
+import { describe, expect, test, vi } from 'vitest';
+
+import type { VolumePlacementView, VolumeTransferView, VolumeView } from '@skep/contract';
+import { SwarmError } from '@skep/kernel';
+
+import * as prompts from '../../confirm.ts';
+import { fakeManager, inTurn, type Routes } from '../../testing/fake-manager.ts';
+import { ByteProgress } from '../../wait/byte-progress.ts';
+import { checkVolumes } from './doctor.ts';
+
+const on = (node: string) => ({ node, nodeId: `id-${node}` });
+const meta = { version: 1, createdAtMs: 0, updatedAtMs: 0 };
+const DB = [{ service: 'db', slot: 1, serviceId: 's1' }];
+const LOST = { state: 'lost', nodeState: 'down' } as const;
+const STALE: Partial<VolumePlacementView> = {
+  state: 'stale',
+  users: [],
+  stale: { reason: 'moved', sinceMs: 0 },
+};
+
+function placed(node: string, change: Partial<VolumePlacementView> = {}): VolumePlacementView {
+  const base = {
+    name: 'data',
+    type: 'volume',
+    nodeState: 'ready',
+    storage: 'local',
+    state: 'bound',
+  } as const;
+  return { ...base, ...on(node), hasData: true, users: DB, ...change };
+}
+
+function reported({ name, node }: VolumePlacementView): VolumeView {
+  const use = { isAnonymous: false, usedBy: [], isUnused: true };
+  return { name, ...on(node), ...use, driver: 'local', createdAtMs: 0, labels: { a: 'b' }, sizeBytes: 2048 };
+}
+
+/** The manager h1 of a cluster with these copies. */
+function cluster(items: readonly VolumePlacementView[], more: object = {}): Routes {
+  const present = items.filter(({ type, nodeState }) => type === 'volume' && nodeState === 'ready');
+  const local = { Name: 'data', Driver: 'local', Mountpoint: '/var/data' };
+  return {
+    'GET /local/v1/info': { state: 'active', role: 'manager', nodeId: 'id-h1' },
+    'GET /volume-placements': { rev: 1, items, isFailoverEnabled: false, ...more },
+    'GET /volumes': { rev: 1, items: present.map(reported), missing: [] },
+    'GET /docker/volumes': { Volumes: [local] },
+    'GET /docker/volumes/data': local,
+    'DELETE /docker/volumes/data': {},
+    'DELETE /volumes/data': { ...on('h2'), volume: 'data' },
+    'DELETE /volume-placements': { rev: 2 },
+    'GET /tasks': { rev: 1, items: [] },
+    'GET /nodes': { rev: 1, items: [] },
+  };
+}
+
+function transfer(change: Partial<VolumeTransferView> = {}): { rev: number; item: VolumeTransferView } {
+  const base = { id: 't1', type: 'move', phase: 'copying', bytes: 0, createdAtMs: 0 } as const;
+  return {
+    rev: 1,
+    item: { ...base, volumes: ['data'], services: [], from: on('h1'), to: on('h2'), ...change },
+  };
+}
+
+function service(running: number): object {
+  const spec = { name: 'db', task: { container: { image: 'x' } }, mode: { type: 'replicated', replicas: 1 } };
+  return { ...meta, id: 's1', specVersion: 1, spec, tasks: { running, desired: 1 } };
+}
+
+function tasks(status: object): object {
+  const task = {
+    ...meta,
+    id: 'k1',
+    serviceId: 's1',
+    serviceName: 'db',
+    slot: 1,
+    specVersion: 1,
+    networks: [],
+  };
+  const spec = { container: { image: 'x' } };
+  return {
+    rev: 1,
+    items: [{ ...task, spec, desiredState: 'running', status: { atMs: 0, message: '', ...status } }],
+  };
+}
+
+describe('volume ls and inspect', () => {
+  const directory = placed('h2', { name: '/srv/files', type: 'directory' });
+
+  test('merge node reports with lost copies and data directories, and keep the Docker fields', async () => {
+    const { swarm } = await fakeManager(
+      cluster([placed('h1', STALE), placed('h2'), placed('h3', LOST), directory]),
+    );
+    expect((await swarm('volume ls')).stdout).toMatch(
+      /\/srv\/files +h2 +directory.*\ndata +h1 .*stale \(moved\).*\ndata +h2 +local +2 KiB +bound +db .*\ndata +h3 +lost \(node down\) +db/,
+    );
+    expect((await swarm('volume ls -q')).stdout).toBe('data\n');
+    expect((await swarm('volume ls --format {{.Mountpoint}}')).stdout).toContain('/var/data');
+    expect(JSON.parse((await swarm('volume inspect data')).stdout)).toMatchObject([
+      { Mountpoint: '/var/data', Copies: [{ node: 'h1' }, { node: 'h2' }, { node: 'h3' }] },
+    ]);
+    expect((await swarm('volume ls --node h9')).exitCode).toBe(3);
+  });
+
+  test('ignore the record of a volume that its node no longer has', async () => {
+    const routes = { ...cluster([placed('h2')]), 'GET /volumes': { rev: 1, items: [], missing: [] } };
+    expect((await (await fakeManager(routes)).swarm('volume inspect data')).exitCode).toBe(3);
+  });
+
+  test.each<[string, Routes]>([
+    ['on a worker', { 'GET /local/v1/info': { state: 'active', role: 'worker' } }],
+    ['without a leader', { 'GET /volumes': new SwarmError('unavailable', 'no leader') }],
+  ])('list this host %s', async (_title, routes) => {
+    const { swarm } = await fakeManager({ ...cluster([placed('h2')]), ...routes });
+    expect((await swarm('volume ls')).stdout).toMatch(/^NAME +DRIVER +CREATED\ndata +local/);
+  });
+});
+
+describe('volume rm', () => {
+  const ENGINE = 'DELETE /docker/volumes/data?force=false';
+  const REST = 'DELETE /volumes/data?node=id-h2';
+
+  test.each<
+    [string, VolumePlacementView[], { flags?: string; exit?: number; writes: string[]; says: RegExp }]
+  >([
+    ['warns about the only copy', [placed('h1')], { writes: [ENGINE], says: /data of db.*only copy/s }],
+    ['keeps meaning this host', [placed('h1'), placed('h2')], { writes: [ENGINE], says: /several copies/ }],
+    ['does not guess', [placed('h2'), placed('h3')], { exit: 2, writes: [], says: /--node/ }],
+    ['spares data on another node', [placed('h2')], { writes: [ENGINE], says: /add --node h2/ }],
+    [
+      'removes a named stale copy',
+      [placed('h2', STALE), placed('h3')],
+      { flags: ' --node h2', writes: [REST], says: /^$/ },
+    ],
+    [
+      'warns if only a stale copy is left',
+      [placed('h2', STALE)],
+      { flags: ' --node h2', writes: [REST], says: /only copy/ },
+    ],
+    ['keeps a lost copy', [placed('h2', LOST)], { exit: 6, writes: [], says: /--force/ }],
+    [
+      'forgets a lost copy by force',
+      [placed('h2', LOST)],
+      { flags: ' -f', writes: ['DELETE /volume-placements?volume=data&node=id-h2'], says: /No files/ },
+    ],
+  ])('without a terminal %s', async (_title, copies, { flags = '', exit = 0, writes, says }) => {
+    const routes = cluster(copies);
+    const asked = copies.filter(
+      ({ node, nodeState }) => nodeState === 'ready' && (!flags.includes('--node') || node === 'h2'),
+    );
+    const manager = await fakeManager({
+      ...routes,
+      'GET /volumes': { rev: 1, items: asked.map(reported), missing: [] },
+    });
+    const { exitCode, stderr } = await manager.swarm(`volume rm data${flags}`);
+    expect({ exitCode, writes: manager.writes }).toEqual({ exitCode: exit, writes });
+    expect(stderr).toMatch(says);
+  });
+});
+
+test.each(['volume rm data', 'node drain h1', 'node update --availability drain h1', 'node rm h1', 'leave'])(
+  '%s changes nothing when the prompt is declined',
+  async (line) => {
+    const prompt = vi
+      .spyOn(prompts, 'confirmOnTerminal')
+      .mockRejectedValue(new SwarmError('cancelled', 'no'));
+    const { swarm, writes } = await fakeManager(cluster([placed('h1')]));
+    const { exitCode, stderr } = await swarm(line);
+    prompt.mockRestore();
+    expect({ exitCode, writes }).toEqual({ exitCode: 130, writes: [] });
+    expect(stderr).toMatch(/warning: .*\bdb\b/s);
+  },
+);
+
+describe('transfers', () => {
+  const moving = (poll: Routes[string]): Routes => ({
+    ...cluster([placed('h1')]),
+    'POST /volume-transfers': transfer(),
+    'GET /volume-transfers/t1': poll,
+  });
+
+  test('a move survives a change of leader, and reports the downtime and the source copy', async () => {
+    const { swarm } = await fakeManager({
+      ...moving(
+        inTurn(
+          transfer({ bytes: 1024, totalBytes: 2048, error: 'connection reset' }),
+          new SwarmError('not_leader', 'no leader'),
+          transfer({ phase: 'completed', services: ['db'], stoppedAtMs: 1000, endedAtMs: 2000 }),
+        ),
+      ),
+      'GET /services/db': service(0),
+      'GET /services/s1': service(1),
+      'GET /tasks': tasks({ state: 'running', atMs: 4000 }),
+    });
+    const { exitCode, stdout, stderr } = await swarm('volume move data --to h2');
+    expect(stderr).toMatch(
+      /1 KiB of 2 KiB \(50%\) \(retrying: connection reset\).*no leader.*db: converged/s,
+    );
+    expect(stdout).toMatch(/moved from h1 to h2.*Downtime of db: 3s.*swarm volume rm data --node h1/s);
+    expect(exitCode).toBe(0);
+  });
+
+  test('a failed move exits with its reason', async () => {
+    const { swarm } = await fakeManager(moving(transfer({ phase: 'failed', error: 'disk full' })));
+    const { exitCode, stdout, stderr } = await swarm('volume move data');
+    expect([exitCode, stdout]).toEqual([6, '']);
+    expect(stderr).toContain('failed: disk full');
+  });
+
+  test('Ctrl-C detaches without cancelling', async () => {
+    const others = process.listeners('SIGINT');
+    const { swarm, writes } = await fakeManager(
+      moving(() => {
+        process.listeners('SIGINT').find((listener) => !others.includes(listener))?.('SIGINT');
+        return transfer();
+      }),
+    );
+    const { exitCode, stderr } = await swarm('volume move data');
+    expect([exitCode, writes.length]).toEqual([130, 1]);
+    expect(stderr).toContain('swarm volume cancel t1');
+  });
+
+  test('a drain with volumes fails when its move fails, and does not drain by itself', async () => {
+    const { swarm, writes } = await fakeManager({
+      ...moving(transfer({ phase: 'cancelled' })),
+      'POST /nodes/h1/move-volumes': { rev: 1, items: [transfer().item], skipped: [], warnings: [] },
+    });
+    expect((await swarm('node drain h1 --move-volumes --to h2')).exitCode).toBe(6);
+    expect(writes).toEqual(['POST /nodes/h1/move-volumes {"to":"h2","drain":true}']);
+  });
+
+  test('cancel reports a move that completed first', async () => {
+    const { swarm } = await fakeManager({
+      ...moving(transfer({ phase: 'completed' })),
+      'GET /volume-transfers': { rev: 1, items: [transfer().item] },
+      'POST /volume-transfers/t1/cancel': transfer({ phase: 'switching' }),
+    });
+    expect((await swarm('volume cancel data')).stderr).toContain('completed before');
+  });
+
+  test('a log gets the rate every ten seconds', () => {
+    const progress = new ByteProgress(true);
+    const show = vi.spyOn(progress.line, 'show').mockReturnValue();
+    for (let second = 0; second <= 12; second += 1) {
+      progress.show({ title: 'copying', bytes: second * 2048 }, second * 1000);
+    }
+    expect(show.mock.calls).toEqual([['copying'], ['copying, 20 KiB, 2 KiB/s']]);
+  });
+});
+
+test('a waiting command outlasts a move, and ends when the task is blocked', async () => {
+  let nowMs = 0;
+  const clock = vi.spyOn(performance, 'now').mockImplementation(() => nowMs);
+  const pending = (code: string) =>
+    tasks({ state: 'pending', reason: { code, params: { volume: 'data', node: 'h2' } } });
+  const moving = pending('sched.volumeMoving');
+  const next = inTurn(moving, moving, moving, pending('sched.volumeNodeDrained'));
+  const { swarm } = await fakeManager({
+    ...cluster([]),
+    'POST /services/db/scale': { rev: 1, item: service(0), warnings: ['each replica has its own copy'] },
+    'GET /services/s1': service(0),
+    'GET /tasks': () => {
+      nowMs += 61_000;
+      return next();
+    },
+  });
+  const { exitCode, stderr } = await swarm('service scale db=1');
+  clock.mockRestore();
+  expect(stderr).toMatch(/^warning: each replica.*error:.* service db: .*h2.*drained/s);
+  expect(exitCode).toBe(6);
+});
+
+describe('backups and recovery', () => {
+  const backup = {
+    ...meta,
+    id: 'b',
+    name: 'b1',
+    place: '/mnt',
+    nodeId: 'n',
+    endedAtMs: Date.now() - 7_200_000,
+  };
+  const job = (change: object) => ({
+    item: { id: 'j1', type: 'backup', state: 'running', bytes: 0, ...change },
+  });
+
+  test('recover restores images first, and fails while a data directory stays lost', async () => {
+    const restore = { type: 'restore', backup: 'b1', from: on('h3') } as const;
+    const skipped = [{ volume: '/srv/files', ...on('h3'), reason: 'copy it by hand' }];
+    const schedule = {
+      place: { type: 'folder', path: '/mnt' },
+      timing: { type: 'interval', everyMs: 300_000 },
+    };
+    const { swarm, writes } = await fakeManager({
+      ...cluster([placed('h3', { ...LOST, name: '/srv/files', type: 'directory' })], { recoverySinceMs: 1 }),
+      'POST /cluster/recovery': { rev: 1, items: [transfer(restore).item], skipped, warnings: [] },
+      'GET /cluster/backups': { rev: 1, items: [backup] },
+      'GET /cluster/backup-schedule': {
+        schedule: { ...schedule, keep: { last: 1 }, images: true, setAtMs: 0, nextAtMs: 0 },
+      },
+      'POST /cluster/backup-jobs': job({}),
+      'GET /cluster/backup-jobs/j1': job({ state: 'completed', backup }),
+      'GET /volume-transfers/t1': transfer({ ...restore, phase: 'completed' }),
+    });
+    const PLAN = 'POST /cluster/recovery {"dryRun":true}';
+    expect((await swarm('recover --dry-run')).stdout).toMatch(/data +h3 +b1 +2h ago +h2.*copy it by hand/s);
+    expect(writes.splice(0)).toEqual([PLAN]);
+    const { exitCode, stderr } = await swarm('recover');
+    expect(writes).toEqual([
+      PLAN,
+      'POST /cluster/backup-jobs {"type":"restore-images"}',
+      'POST /cluster/recovery {}',
+    ]);
+    expect(stderr).toMatch(/still lost: \/srv\/files on h3.*--finish/s);
+    expect(exitCode).toBe(6);
+  });
+
+  test('a backup that lacks a volume is never called good', async () => {
+    const volumes = [
+      { node: 'h1', name: 'a', sizeBytes: 2048, uploadedBytes: 1024 },
+      { node: 'h2', name: 'b', error: 'hook failed' },
+    ];
+    const { swarm } = await fakeManager({
+      'POST /cluster/backup-jobs': job({}),
+      'GET /cluster/backup-jobs/j1': job({ state: 'completed', backup: { ...backup, volumes } }),
+      'GET /cluster/backups': {
+        rev: 1,
+        items: [
+          { ...backup, volumes },
+          { ...backup, isKeptForVolumes: true },
+        ],
+      },
+    });
+    expect((await swarm('backup run')).stdout).toMatch(/incomplete.*1 KiB uploaded.*not saved: hook failed/s);
+    expect((await swarm('backup ls')).stdout).toMatch(
+      /1 \(2 KiB\) +1 KiB .*incomplete: lacks volume h2\/b\n.*kept for volumes/,
+    );
+  });
+
+  test.each([
+    ['fails', job({ state: 'failed', error: { code: 'data_loss', message: 'damaged' } }), 11],
+    ['is lost with its leader', new SwarmError('not_found', 'no job'), 9],
+  ])('a job that %s sets the exit code', async (_title, result, exitCode) => {
+    const { swarm } = await fakeManager({
+      'POST /cluster/backup-jobs': job({}),
+      'GET /cluster/backup-jobs/j1': result,
+    });
+    expect((await swarm('backup check')).exitCode).toBe(exitCode);
+  });
+
+  test('an older manager is served by its own endpoints', async () => {
+    const restored = { isDone: true, backup: 'b1', node: 'h2', volume: 'data', sizeBytes: 1 };
+    const { swarm } = await fakeManager({
+      'POST /cluster/backups': { item: backup },
+      'POST /cluster/backups/restore-volume': restored,
+    });
+    expect((await swarm('backup run')).stdout).toContain('Made and checked b1');
+    expect((await swarm('volume restore h2/data')).stdout).toContain('is on h2');
+    expect((await swarm('volume restore data --replace')).exitCode).toBe(10);
+    expect((await swarm('volume move data')).exitCode).toBe(10);
+    expect((await swarm('doctor')).stdout).not.toContain('volumes');
+  });
+});
+
+describe('doctor', () => {
+  const saved = { lastBackup: { name: 'b1', atMs: 0 } };
+  const replica = (slot: number) => ({ ...saved, users: [{ service: 'db', slot, serviceId: 's1' }] });
+
+  test.each<[string, VolumePlacementView[], object, RegExp | undefined]>([
+    ['a volume without a backup', [placed('h1')], {}, undefined],
+    ['one copy for each replica', [placed('h1', replica(1)), placed('h2', replica(2))], {}, undefined],
+    ['a global service with failover', [placed('h1', replica(0))], { isFailoverEnabled: true }, undefined],
+    ['failover', [placed('h1')], { isFailoverEnabled: true }, /db would start.*--volume-failover=false/],
+    ['an unexplained copy', [placed('h1'), placed('h2', { state: 'unused', users: [] })], {}, /several/],
+    ['a lost volume', [placed('h1', { ...LOST, ...saved })], {}, /swarm recover h1/],
+    ['a stale copy', [placed('h1', STALE), placed('h2')], {}, /volume rm data --node h1/],
+    ['a recovery', [], { recoverySinceMs: 0 }, /swarm recover/],
+  ])('%s', (_title, items, more, expected) => {
+    const findings = checkVolumes({ rev: 1, items, isFailoverEnabled: false, ...more }, 5000);
+    const problems = findings.filter(({ isOk }) => !isOk).map(({ text }) => text);
+    expect(problems).toEqual(expected === undefined ? [] : [expect.stringMatching(expected)]);
+    expect(findings.some(({ isHint }) => isHint)).toBe(
+      items.some((copy) => copy.state === 'bound' && !copy.lastBackup),
+    );
+  });
+});

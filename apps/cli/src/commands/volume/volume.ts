@@ -1,0 +1,54 @@
+import type { Command } from 'commander';
+
+import { defined } from '@skep/kernel';
+
+import { print } from '../../output.ts';
+import { action, collect } from '../../run.ts';
+import { keyValues } from '../service/parse.ts';
+import { registerVolumeList } from './list.ts';
+import { registerRecover } from './recover.ts';
+import { registerVolumeRemove } from './remove.ts';
+import { registerVolumeRestore } from './restore.ts';
+import { registerVolumeMove, registerVolumeTransfers } from './transfers.ts';
+
+/** `swarm volume ...` and `swarm recover`. */
+export function registerVolume(program: Command): void {
+  const volume = program.command('volume').description('volumes: where the data of services is stored');
+  registerVolumeList(volume);
+  registerVolumeRemove(volume);
+  registerVolumeCreate(volume);
+  registerVolumeMove(volume);
+  registerVolumeRestore(volume, 'restore');
+  registerVolumeTransfers(volume);
+  registerRecover(program);
+}
+
+interface VolumeOptions {
+  readonly driver: string;
+  readonly opt?: readonly string[];
+  readonly label?: readonly string[];
+}
+
+function registerVolumeCreate(volume: Command): void {
+  volume
+    .command('create [name]')
+    .description('create a volume on this host (default name: a random one)')
+    .option('-d, --driver <name>', 'driver of the volume', 'local')
+    .option('-o, --opt <key=value>', 'driver option', collect)
+    .option('-l, --label <key=value>', 'label', collect)
+    .action(
+      action<VolumeOptions>(async ({ connection, options, args }) => {
+        const made = (await connection.engine(
+          'POST',
+          '/volumes/create',
+          defined({
+            Name: args[0],
+            Driver: options.driver,
+            DriverOpts: keyValues(options.opt),
+            Labels: keyValues(options.label),
+          }),
+        )) as { Name?: string };
+        print(made.Name ?? args[0] ?? '');
+      }),
+    );
+}

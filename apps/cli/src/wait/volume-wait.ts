@@ -1,0 +1,22 @@
+import { compareTaskStates, type Task } from '@skep/model';
+
+/** The cluster ends these waits by itself. */
+const IN_PROGRESS = new Set(['sched.volumeMoving', 'sched.volumeRestoring', 'sched.volumeSearching']);
+/** The node can become fit, for example when the previous task releases its memory or its port. */
+const UNDECIDED = 'sched.volumeNodeUnfit';
+
+/** Whether the scheduler holds a task back because of a volume. */
+export function isWaitingForVolume({ status }: Task): boolean {
+  return status.state === 'pending' && status.reason?.code.startsWith('sched.volume') === true;
+}
+
+/** A task that waits for a volume. `isBlocked`: it waits until a user acts. Blocked tasks come first. */
+export function volumeWaitOf(
+  tasks: readonly Task[],
+): { readonly task: Task; readonly isBlocked: boolean } | undefined {
+  const waits = tasks
+    .filter((task) => isWaitingForVolume(task) && compareTaskStates(task.desiredState, 'running') <= 0)
+    .filter(({ status }) => status.reason?.code !== UNDECIDED)
+    .map((task) => ({ task, isBlocked: !IN_PROGRESS.has(task.status.reason?.code ?? '') }));
+  return waits.find(({ isBlocked }) => isBlocked) ?? waits[0];
+}
