@@ -119,7 +119,7 @@ test('volumes are in it when asked, and come back to their node or another', asy
     expect(await fixture.dockerOk(host, ...run)).toMatch(/rows: OK\nrows\n700 70 \.\n\d+ 70 rows$/);
   }
   const again = await fixture.swarm('h1', 'backup', 'restore-volume', 'data');
-  expect(again.stderr).toMatch(/h2 already has volume data with data|volume data has files in it already/);
+  expect(again.stderr).toMatch(/volume data has files in it already/);
 });
 
 test('the next leader makes none twice, and goes on', async () => {

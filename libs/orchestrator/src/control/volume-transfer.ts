@@ -162,7 +162,10 @@ export function startEach(
       const transfer = start(copy);
       transfers.set(transfer.id, transfer);
     } catch (error) {
-      if (!isSwarmError(error, 'failed_precondition') && !isSwarmError(error, 'not_found')) {
+      if (
+        !isSwarmError(error) ||
+        !['failed_precondition', 'not_found', 'already_exists'].includes(error.code)
+      ) {
         throw error;
       }
       skipped.push({ copy, reason: error.message });

@@ -133,28 +133,37 @@ export interface TargetRequest {
 }
 
 /** Why a node cannot be the target of a transfer; undefined when it can. */
-function targetProblem(request: TargetRequest, node: Node): string | undefined {
+function targetProblem(request: TargetRequest, node: Node, isRequested: boolean): SwarmError | undefined {
   const { index, names, isMove, replace } = request;
   const title = nodeTitle(index.tx, node.id);
   if (node.status.state !== 'ready') {
-    return `${title} is ${node.status.state}`;
+    return precondition(`${title} is ${node.status.state}`);
   }
   if (isMove && !canTransfer(node)) {
-    return `${title} runs a version of Skep that cannot receive volumes; upgrade it`;
+    return precondition(`${title} runs a version of Skep that cannot receive volumes; upgrade it`);
   }
   for (const copy of names.flatMap((name) => index.tx.get('volume', volumeIdOf(node.id, name)) ?? [])) {
     const [service] = isMove ? index.boundServices(copy) : [];
     if (service !== undefined) {
-      return `${title} has its own copy of volume ${copy.name}, which service ${service.spec.name} uses`;
+      return precondition(
+        `${title} has its own copy of volume ${copy.name}, which service ${service.spec.name} uses`,
+      );
     }
-    if (copy.observed !== undefined && mayHaveData(copy) && !replace) {
+    // A current copy is only overwritten on a node that the user has named.
+    const mayReplace = replace && (isRequested || copy.stale !== undefined);
+    if (copy.observed !== undefined && mayHaveData(copy) && !mayReplace) {
       const what =
-        copy.stale === undefined ? `volume ${copy.name} with data` : `a stale copy of volume ${copy.name}`;
-      return `${title} already has ${what}; remove it first, or overwrite it with --replace`;
+        copy.stale === undefined
+          ? `volume ${copy.name} has files in it already`
+          : `there is a stale copy of volume ${copy.name}`;
+      return new SwarmError(
+        'already_exists',
+        `${what} on ${title}; remove it first, or overwrite it with --replace`,
+      );
     }
   }
   const misfit = reserve(request, node);
-  return misfit === undefined ? undefined : `${misfit.name} cannot run on ${title}: ${misfit.why}`;
+  return misfit && precondition(`${misfit.name} cannot run on ${title}: ${misfit.why}`);
 }
 
 const reservationId = ({ service, slot }: BoundSlot): string => `transfer/${service.id}/${String(slot)}`;
@@ -188,7 +197,7 @@ function reserve(
 
 /**
  * Checks the requested node, or chooses the first suitable one of `favorites`, then the least busy.
- * @throws SwarmError `failed_precondition`.
+ * @throws SwarmError `failed_precondition`, `already_exists`.
  */
 export function chooseTarget(
   request: TargetRequest,
@@ -202,18 +211,17 @@ export function chooseTarget(
     .map(({ node }) => node);
   const problems = new Set<string>();
   for (const node of wanted === undefined ? [...favorites, ...others] : [wanted]) {
-    const problem = targetProblem(request, node);
+    const problem = targetProblem(request, node, wanted !== undefined);
     if (problem === undefined) {
       return node;
     }
-    problems.add(problem);
+    if (wanted !== undefined) {
+      throw problem;
+    }
+    problems.add(problem.message);
   }
-  const why = [...problems].slice(0, 3).join('; ');
-  throw precondition(
-    wanted === undefined
-      ? `no node can take volume ${request.names.join(', ')}: ${why || 'no other node is ready and active'}`
-      : why,
-  );
+  const why = [...problems].slice(0, 3).join('; ') || 'no other node is ready and active';
+  throw precondition(`no node can take volume ${request.names.join(', ')}: ${why}`);
 }
 
 /** The active transfer that involves one of the volumes on one of the nodes. */

@@ -132,11 +132,8 @@ function failureOf(
     if (source === undefined || source.stale !== undefined) {
       return `volume ${name} is no longer current on ${nodeTitle(tx, transfer.fromNodeId ?? '')}`;
     }
-    if (
-      (tx.get('volume', volumeIdOf(transfer.toNodeId, name))?.users ?? []).some((user) =>
-        tx.byName('service', user.service),
-      )
-    ) {
+    const target = tx.get('volume', volumeIdOf(transfer.toNodeId, name));
+    if (target !== undefined && new VolumeIndex(tx).boundServices(target).length > 0) {
       return `a service has started to use volume ${name} on ${nodeTitle(tx, transfer.toNodeId)}`;
     }
   }

@@ -45,7 +45,7 @@ function recoveryFinding(sinceMs: number, nowMs: number): Finding {
 }
 
 function failoverFinding(services: readonly string[]): Finding {
-  return problem(
+  return hint(
     `volume failover is enabled: ${services.join(', ')} would start with empty volumes if their node fails or is drained; run "swarm update --volume-failover=false"`,
   );
 }
@@ -65,7 +65,7 @@ function staleFinding(copy: Copy): Finding {
   const { name, node, stale, type } = copy;
   const command = `"swarm volume rm ${name} --node ${node}"`;
   const remedy = type === 'directory' ? `delete its files, then run ${command}` : `remove it with ${command}`;
-  return problem(
+  return hint(
     `${copyTitle(copy)} is a stale copy (${stale?.reason ?? 'unknown'}) that uses disk space; ${remedy}`,
   );
 }
@@ -83,8 +83,7 @@ function duplicateFindings(copies: readonly Copy[]): Finding[] {
     }
     const nodes = group.map(({ node, state }) => `${node} (${state})`).join(', ');
     const text = `${name} has several current copies, on ${nodes}; choose one with "swarm volume use ${name} --node NODE"`;
-    // Without any binding they can be the unrelated volumes of standalone containers.
-    return [group.some(({ users }) => users.length > 0) ? problem(text) : hint(text)];
+    return [hint(text)];
   });
 }
 

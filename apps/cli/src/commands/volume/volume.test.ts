@@ -374,10 +374,14 @@ describe('doctor', () => {
     ['a recovery', [], { recoverySinceMs: 0 }, /swarm recover/],
   ])('%s', (_title, items, more, expected) => {
     const findings = checkVolumes({ rev: 1, items, isFailoverEnabled: false, ...more }, 5000);
-    const problems = findings.filter(({ isOk }) => !isOk).map(({ text }) => text);
-    expect(problems).toEqual(expected === undefined ? [] : [expect.stringMatching(expected)]);
-    expect(findings.some(({ isHint }) => isHint)).toBe(
+    const texts = findings.filter(({ isOk, isHint }) => !isOk || isHint).map(({ text }) => text);
+    expect(texts.filter((text) => !text.includes('no backup has'))).toEqual(
+      expected === undefined ? [] : [expect.stringMatching(expected)],
+    );
+    expect(texts.some((text) => text.includes('no backup has'))).toBe(
       items.some((copy) => copy.state === 'bound' && !copy.lastBackup),
     );
+    // Scripts rely on the exit code, so only data that is unavailable fails the check.
+    expect(findings.some(({ isOk }) => !isOk)).toBe(expected?.source.includes('swarm recover') === true);
   });
 });
