@@ -14,7 +14,6 @@ import { DockerApiServer } from './docker-api/server.ts';
 import { followSwarmEvents } from './docker-api/swarm-events.ts';
 import { Engine } from './engine/engine.ts';
 import { EnginePaths } from './engine/state/engine-paths.ts';
-import { NodeImages } from './images/node-images.ts';
 import { LocalApiServer, type RunningManager } from './local-api/server.ts';
 import { ClusterAttachments } from './network/cluster-attachments.ts';
 import { NetworkManager } from './network/network-manager.ts';
@@ -31,6 +30,7 @@ import { ensureServiceUser, type ServiceUser } from './supervise/service-user.ts
 import { socketGroupId } from './supervise/socket-group.ts';
 import { offerSocket, unlinkSocket } from './supervise/socket-link.ts';
 import type { WorkerCallbacks } from './supervise/membership-parts.ts';
+import { newNodeData } from './supervise/node-data.ts';
 import { purgeHost } from './supervise/purge-host.ts';
 import { readUserRemapping } from './supervise/user-remapping.ts';
 import { Watchdog } from './supervise/watchdog.ts';
@@ -446,15 +446,13 @@ export class Swarmd {
           networks: parts.networks.hostNetworks(),
         }),
       identity: () => identity.readTls(),
-      images: new NodeImages({
+      ...newNodeData({
         engine: parts.engine,
         port: this.#config.imagePort,
         bytesPerSecond: this.#config.imageBytesPerSecond,
         state: callbacks.state,
         identity: () => identity.readTls(),
-        timers: processTimers,
-        nowMs: () => Date.now(),
-        log: this.#log.child({ component: 'images' }),
+        log: this.#log,
       }),
       upgradeCalled: () => {
         upgrade.call();

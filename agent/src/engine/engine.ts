@@ -33,6 +33,7 @@ import { ContainerManager } from './container/container-manager.ts';
 import { HealthMonitor } from './container/health-monitor.ts';
 import { ensureInitLayer } from './container/init-layer.ts';
 import { LogRotation, logLimits } from './container/log-rotation.ts';
+import { VolumeFreezer } from './container/volume-freezer.ts';
 import { recover } from './engine-recovery.ts';
 import { chooseRuntime, findRuntimes, requireConmon } from './engine-runtimes.ts';
 import { ExecManager } from './exec/exec-manager.ts';
@@ -99,6 +100,7 @@ export class Engine implements EngineApi {
   readonly containers: ContainerApi;
   readonly execs: ExecApi;
   readonly volumes: LocalVolumes;
+  readonly freezer: VolumeFreezer;
   readonly events: EventApi;
   readonly #context: EngineContext;
   readonly #lifecycle: ContainerLifecycle;
@@ -152,6 +154,7 @@ export class Engine implements EngineApi {
     this.containers = containers;
     this.execs = execs;
     this.volumes = context.volumes;
+    this.freezer = new VolumeFreezer(context, this.#lifecycle);
     this.events = context.events;
     this.#logs = new LogRotation((containerId, err) => {
       context.log.warn({ err, containerId }, 'a log could not be rotated');
@@ -249,6 +252,7 @@ export class Engine implements EngineApi {
     const engine = new Engine(context, options, await ensureEngineId(db));
     engine.builds.clean();
     await recover(context, engine.#lifecycle);
+    await engine.freezer.recover();
     context.exits.start();
     engine.#warmUp();
     return engine;
@@ -330,6 +334,7 @@ export class Engine implements EngineApi {
   }
 
   async close(): Promise<void> {
+    await this.freezer.close();
     clearInterval(this.#upkeep);
     this.#logs.close();
     clearInterval(this.#collection);

@@ -6,7 +6,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 
 import { until } from '@skep/kernel/testing';
 import { buildTar, startRegistry, type RegistryProcess } from '@skep/oci';
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 
 import { EngineFixture, recordEvents } from './testing/engine-fixture.ts';
 
@@ -416,5 +416,77 @@ test('names and prefixes are resolved, taken names refused in words of Docker', 
   );
   await containers.rename(id, 'worker-2');
   expect(() => containers.resolve('worker-1')).toThrow('No such container: worker-1');
+  await fixture.remove(id);
+});
+
+/** Starts a container that appends to a file in a volume; returns its id and the size of that file. */
+async function startWriter(volume: string, config = {}): Promise<{ id: string; size: () => number }> {
+  const mounts = [{ type: 'volume', source: volume, target: '/data' }] as const;
+  const cmd = ['sh', '-c', 'while :; do echo >> /data/log; sleep 0.01; done'];
+  const id = await fixture.start({ ...none, cmd, mounts, ...config });
+  const file = join(fixture.engine.volumes.mountpoint(volume), 'log');
+  const size = (): number => statSync(file, { throwIfNoEntry: false })?.size ?? 0;
+  await until(() => size() > 0);
+  return { id, size };
+}
+
+const statusOf = async (id: string): Promise<string> =>
+  (await fixture.engine.containers.inspect(id)).state.status;
+
+test('a freeze stops the writers of a volume, delays starts and commands, and fails no health check', async () => {
+  const { containers, freezer } = fixture.engine;
+  // The probe ends when the file exists, which the test creates during the freeze.
+  const probe = 'touch /data/probing; until [ -e /data/go ]; do sleep 0.02; done';
+  const healthcheck = { test: ['CMD-SHELL', probe], intervalMs: 10, timeoutMs: 1_500, retries: 1 };
+  const directory = (await fixture.engine.volumes.create({ name: 'frozen' })).mountpoint;
+  const mounts = [{ type: 'volume', source: 'frozen', target: '/data' }] as const;
+  const paused = await fixture.start({ ...sleeper, mounts });
+  await containers.pause(paused);
+  const { id: ready } = await containers.create({ ...sleeper, mounts });
+  await containers.makeReady(ready);
+  const { actions } = recordEvents(fixture.engine);
+  const { id, size } = await startWriter('frozen', { healthcheck });
+  await until(() => readdirSync(directory).includes('probing'));
+  const { value, frozenMs } = await freezer.whileFrozen(['frozen'], 20_000, async () => {
+    const before = size();
+    const delayed = Promise.all([containers.start(ready), fixture.inside(id, 'echo ran')]);
+    writeFileSync(join(directory, 'go'), '');
+    await pause(1_600);
+    expect([size(), await statusOf(ready)]).toEqual([before, 'created']);
+    return { before, delayed };
+  });
+  expect(frozenMs).toBeGreaterThan(1_500);
+  expect(await value.delayed).toEqual([true, 'ran\n']);
+  await until(() => size() > value.before && actions().includes('health_status: healthy'));
+  expect(actions()).not.toContain('health_status: unhealthy');
+  expect(await statusOf(paused)).toBe('paused');
+  await fixture.remove(id, paused, ready);
+});
+
+test('a freeze ends at its timeout, and fails when a container is stopped', async () => {
+  const { containers, freezer } = fixture.engine;
+  const { id } = await startWriter('thawed');
+  const slow = (signal: AbortSignal): Promise<void> => pause(60_000, undefined, { signal });
+  await expect(freezer.whileFrozen(['thawed'], 200, slow)).rejects.toThrow('skep.backup.freeze-timeout');
+  expect(await statusOf(id)).toBe('running');
+  const stop = (): Promise<boolean> => containers.stop(id, { timeoutSeconds: 0 });
+  await expect(freezer.whileFrozen(['thawed'], 20_000, stop)).rejects.toThrow('stopped during the snapshot');
+  expect(await statusOf(id)).toBe('exited');
+  await fixture.remove(id);
+});
+
+test('containers that a crashed engine left frozen are thawed at startup', async () => {
+  const { id, size } = await startWriter('crashed');
+  const { freezer } = fixture.engine;
+  await new Promise<void>((frozen) => {
+    void freezer.whileFrozen(['crashed'], 2 ** 30, () => (frozen(), new Promise(() => undefined)));
+  });
+  // A crash skips this cleanup.
+  vi.spyOn(freezer, 'close').mockResolvedValue();
+  await fixture.close();
+  const before = size();
+  await fixture.open();
+  expect(await statusOf(id)).toBe('running');
+  await until(() => size() > before);
   await fixture.remove(id);
 });

@@ -24,7 +24,14 @@ const REQUEST_MAX_MS = 10_000;
 const BLOCK_BYTES = 256 * 1024;
 const NAMES_LENGTH_MAX = 4_000;
 
+/** Serves the requests below a path prefix. `nodeId` is the authenticated client. */
+export interface NodeRoute {
+  readonly prefix: string;
+  serve(nodeId: string, request: IncomingMessage, response: ServerResponse): Promise<void>;
+}
+
 export interface DoorOptions {
+  readonly route?: NodeRoute | undefined;
   readonly images: Pick<SharedImages, 'findBlob'>;
   /** Of all connections together; 0: as much as the network takes. */
   readonly bytesPerSecond: number;
@@ -59,7 +66,7 @@ export class ImageDoor {
     this.#server.setTimeout(IDLE_MAX_MS);
     this.#server.on('request', (request, response) => {
       this.#serve(request, response).catch((error: unknown) => {
-        this.#options.log.debug({ err: errorMessage(error) }, 'an image was not taken to its end');
+        this.#options.log.debug({ err: errorMessage(error) }, 'a request of another node was not completed');
         response.destroy();
       });
     });
@@ -103,6 +110,11 @@ export class ImageDoor {
     const nodeId = this.#nodeOf(request.socket as TLSSocket);
     if (nodeId === undefined) {
       refuse(response, 403);
+      return;
+    }
+    const { route } = this.#options;
+    if (route !== undefined && request.url?.startsWith(route.prefix) === true) {
+      await route.serve(nodeId, request, response);
       return;
     }
     const wanted = readBlobRequest(request.method, request.url);

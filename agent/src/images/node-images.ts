@@ -13,7 +13,7 @@ import type {
   SharedImages,
 } from '../engine/api/shared-images.ts';
 import type { MembershipState, NodeTls } from '../worker/identity-store.ts';
-import { ImageDoor } from './image-door.ts';
+import { ImageDoor, type NodeRoute } from './image-door.ts';
 import { ImageReporter } from './image-reporter.ts';
 import { sourceNode } from './node-identity.ts';
 import { obtainImage } from './obtain-image.ts';
@@ -42,6 +42,8 @@ export interface NodeImagesOptions {
   readonly bytesPerSecond: number;
   readonly state: () => Pick<MembershipState, 'advertiseAddr' | 'managers'>;
   readonly identity: () => Promise<NodeTls>;
+  /** Served on the same port as the images. */
+  readonly route?: NodeRoute;
   readonly timers: Timers;
   readonly nowMs: () => number;
   readonly log: Logger;
@@ -108,6 +110,12 @@ export class NodeImages implements ClusterImages {
     this.#reporter?.disconnected();
   }
 
+  /** The port on which other nodes reach this one; undefined if it is turned off or could not be opened. */
+  async listeningPort(): Promise<number | undefined> {
+    await this.#opening;
+    return this.#door?.port;
+  }
+
   /** As the leader says. */
   readonly obtain: ObtainImage = (image, pull, options = {}) => this.#obtain(image, { pull, options });
 
@@ -146,10 +154,10 @@ export class NodeImages implements ClusterImages {
     }
   }
 
-  async spare(imageIds: readonly string[]): Promise<ReadonlySet<string> | undefined> {
+  async spare(imageIds: readonly string[], isRequested = false): Promise<ReadonlySet<string> | undefined> {
     const line = this.#newLine();
     try {
-      const answer = await line.ask({ t: 'spareImages', images: imageIds.slice(0, 10_000) });
+      const answer = await line.ask({ t: 'spareImages', images: imageIds.slice(0, 10_000), isRequested });
       return answer?.t === 'spare' ? new Set(answer.images) : undefined;
     } finally {
       line.close();
@@ -276,7 +284,7 @@ export class NodeImages implements ClusterImages {
   }
 
   async #openOrRenew(): Promise<void> {
-    const { identity, engine, port, state, bytesPerSecond, timers, nowMs, log } = this.#options;
+    const { identity, engine, port, state, bytesPerSecond, timers, nowMs, log, route } = this.#options;
     const tls = await identity();
     const host = state().advertiseAddr;
     if (this.#door?.host === host) {
@@ -287,7 +295,7 @@ export class NodeImages implements ClusterImages {
     await this.#door?.door.close();
     this.#door = undefined;
     const newDoor = (): ImageDoor =>
-      new ImageDoor(tls, { images: engine.shared, bytesPerSecond, timers, nowMs, log });
+      new ImageDoor(tls, { images: engine.shared, bytesPerSecond, timers, nowMs, log, route });
     const door = newDoor();
     try {
       this.#door = { door, host, port: await door.listen(port, host) };

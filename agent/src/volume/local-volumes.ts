@@ -10,16 +10,10 @@ import type { StateDb } from '../engine/state/state-db.ts';
 import { unmount } from '../engine/runtime/system-calls.ts';
 import { isMountNeeded } from './mount-options.ts';
 import type { VolumeApi, VolumeDetails, VolumeSpec } from './volume-api.ts';
+import { VolumeGate } from './volume-gate.ts';
 import { isMountPoint, mountVolume } from './volume-mount.ts';
+import { VolumeRecords, newCopyId, type CommitRequest, type VolumeRecord } from './volume-records.ts';
 import { checkVolumeSpec, isSameVolume } from './volume-spec.ts';
-
-interface VolumeRecord {
-  readonly name: string;
-  readonly createdAtMs: number;
-  readonly labels: Readonly<Record<string, string>>;
-  readonly options: Readonly<Record<string, string>>;
-  readonly isAnonymous: boolean;
-}
 
 export interface LocalVolumesOptions {
   /** Each volume is `<root>/<name>/_data`. */
@@ -34,22 +28,66 @@ export interface LocalVolumesOptions {
 
 /** The `local` volume driver: directories under the data root, or what `type`, `device` and `o` say is mounted there. */
 export class LocalVolumes implements VolumeApi {
+  readonly gate = new VolumeGate();
   readonly #options: LocalVolumesOptions;
-  readonly #records = new Map<string, VolumeRecord>();
+  readonly #records: VolumeRecords;
   readonly #mutex = new KeyedMutex();
   /** Containers that run with a volume. */
   readonly #heldBy = new Map<string, Set<string>>();
 
   private constructor(options: LocalVolumesOptions) {
     this.#options = options;
-    for (const [name, record] of options.db.load('volume')) {
-      this.#records.set(name, record as VolumeRecord);
-    }
+    this.#records = new VolumeRecords(options.root, options.db);
   }
 
   static async open(options: LocalVolumesOptions): Promise<LocalVolumes> {
     await mkdir(options.root, { recursive: true, mode: 0o711 });
-    return new LocalVolumes(options);
+    const volumes = new LocalVolumes(options);
+    // The engine must start even if a repair fails. `acquire` retries it and reports the error.
+    await Promise.allSettled(volumes.records().map(({ name }) => volumes.#records.repair(name)));
+    return volumes;
+  }
+
+  get root(): string {
+    return this.#options.root;
+  }
+
+  records(): readonly VolumeRecord[] {
+    return this.#records.list();
+  }
+
+  /** Turns the staged copy of a transfer into the volume. Idempotent. `checkUnused` throws if a container runs on it. */
+  async commit(request: CommitRequest, checkUnused: () => Promise<void>): Promise<void> {
+    const { volume: name } = request;
+    await this.#exclusive(name, async () => {
+      await this.#records.repair(name);
+      if (this.#records.isCommitted(request)) {
+        return;
+      }
+      await checkUnused();
+      if (this.#heldBy.has(name)) {
+        throw new SwarmError('unavailable', `volume ${name} is still in use on the target node`);
+      }
+      const isNew = !this.has(name);
+      await this.#records.commit(request);
+      if (isNew) {
+        this.#publish('create', name);
+      }
+    });
+  }
+
+  /** Finishes the interrupted commits of a transfer. Its staging directory must not change before that. */
+  async finishCommits(transferId: string): Promise<void> {
+    for (const record of this.records()) {
+      if (record.transferId === transferId && record.swapId !== undefined) {
+        await this.#mutex.run(record.name, () => this.#records.repair(record.name));
+      }
+    }
+  }
+
+  /** Locks a volume to remove or replace its files, which must not happen during a snapshot or a final pass. */
+  #exclusive(name: string, work: () => Promise<void>): Promise<void> {
+    return this.gate.pass([name], () => this.#mutex.run(name, work));
   }
 
   /** Ends what is still read or written. */
@@ -78,10 +116,10 @@ export class LocalVolumes implements VolumeApi {
         labels: spec.labels ?? {},
         options: spec.options ?? {},
         isAnonymous,
+        copyId: newCopyId(),
       };
       await mkdir(this.mountpoint(name), { recursive: true, mode: 0o755 });
-      await this.#options.db.put('volume', name, record);
-      this.#records.set(name, record);
+      await this.#records.put(record);
       this.#publish('create', name);
       return this.#details(record);
     });
@@ -89,15 +127,15 @@ export class LocalVolumes implements VolumeApi {
 
   /** Directory of a volume on the host. */
   mountpoint(name: string): string {
-    return join(this.#options.root, name, '_data');
+    return this.#records.mountpoint(name);
   }
 
   has(name: string): boolean {
-    return this.#records.has(name);
+    return this.#records.get(name) !== undefined;
   }
 
   list(): Promise<readonly VolumeDetails[]> {
-    return Promise.resolve([...this.#records.values()].map((record) => this.#details(record)));
+    return Promise.resolve(this.records().map((record) => this.#details(record)));
   }
 
   async inspect(name: string): Promise<VolumeDetails> {
@@ -105,8 +143,8 @@ export class LocalVolumes implements VolumeApi {
   }
 
   async remove(name: string, options: { readonly force?: boolean } = {}): Promise<void> {
-    await this.#mutex.run(name, async () => {
-      if (!this.#records.has(name) && options.force === true) {
+    await this.#exclusive(name, async () => {
+      if (!this.has(name) && options.force === true) {
         return;
       }
       this.#get(name);
@@ -121,8 +159,7 @@ export class LocalVolumes implements VolumeApi {
         );
       }
       unmount(this.mountpoint(name));
-      await this.#options.db.remove('volume', name);
-      this.#records.delete(name);
+      await this.#records.delete(name);
       await rm(join(this.#options.root, name), { recursive: true, force: true });
       this.#publish('destroy', name);
     });
@@ -133,7 +170,7 @@ export class LocalVolumes implements VolumeApi {
   ): Promise<{ readonly names: readonly string[]; readonly reclaimedBytes: number }> {
     const names: string[] = [];
     let reclaimedBytes = 0;
-    for (const record of [...this.#records.values()]) {
+    for (const record of this.records()) {
       const details = this.#details(record);
       const isUnused = details.usedBy.length === 0;
       const isKept = !record.isAnonymous && options.all !== true;
@@ -213,7 +250,7 @@ export class LocalVolumes implements VolumeApi {
   }
 
   async unpack(name: string, tar: Readable): Promise<void> {
-    const isNew = !this.#records.has(name);
+    const isNew = !this.has(name);
     if (isNew) {
       await this.create({ name });
     }
@@ -230,6 +267,13 @@ export class LocalVolumes implements VolumeApi {
     }
   }
 
+  /** Extracts the tar archive of a volume into a directory. */
+  async unpackInto(root: string, tar: Readable): Promise<void> {
+    const job = { kind: 'unpack', root, directory: '/', asLayer: false } as const;
+    const noLimit = { bytesMax: Number.MAX_SAFE_INTEGER, entriesMax: Number.MAX_SAFE_INTEGER };
+    await this.#options.pool.unpack({ ...job, ...noLimit }, { input: tar });
+  }
+
   async #fill(name: string, root: string, tar: Readable): Promise<void> {
     if ((await readdir(root)).length > 0) {
       throw new SwarmError(
@@ -237,10 +281,8 @@ export class LocalVolumes implements VolumeApi {
         `volume ${name} has files in it already: take another name, or remove it first`,
       );
     }
-    const job = { kind: 'unpack', root, directory: '/', asLayer: false } as const;
-    const noLimit = { bytesMax: Number.MAX_SAFE_INTEGER, entriesMax: Number.MAX_SAFE_INTEGER };
     try {
-      await this.#options.pool.unpack({ ...job, ...noLimit }, { input: tar });
+      await this.unpackInto(root, tar);
     } catch (error) {
       for (const entry of await readdir(root)) {
         await rm(join(root, entry), { recursive: true, force: true });
@@ -259,6 +301,7 @@ export class LocalVolumes implements VolumeApi {
     prepare?: (directory: string) => Promise<void>,
   ): Promise<string> {
     return this.#mutex.run(name, async () => {
+      await this.#records.repair(name);
       const record = this.#get(name);
       const path = this.mountpoint(name);
       const holders = this.#heldBy.get(name) ?? new Set();
@@ -288,7 +331,7 @@ export class LocalVolumes implements VolumeApi {
 
   /** Unmounts what no container holds; called once when the engine has adopted the containers that run. */
   async unmountUnused(): Promise<void> {
-    for (const { name, options } of [...this.#records.values()]) {
+    for (const { name, options } of this.records()) {
       if (isMountNeeded(options)) {
         await this.#mutex.run(name, () => {
           if (!this.#heldBy.has(name)) {
@@ -302,7 +345,7 @@ export class LocalVolumes implements VolumeApi {
 
   /** Takes over what a running container holds. */
   adopt(name: string, containerId: string): void {
-    if (this.#records.has(name)) {
+    if (this.has(name)) {
       this.#heldBy.set(name, (this.#heldBy.get(name) ?? new Set()).add(containerId));
     }
   }
@@ -324,6 +367,7 @@ export class LocalVolumes implements VolumeApi {
       labels: record.labels,
       options: record.options,
       isAnonymous: record.isAnonymous,
+      dataId: record.dataId ?? record.copyId,
       usedBy: this.#options.usersOf(record.name),
     };
   }

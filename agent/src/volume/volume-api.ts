@@ -13,6 +13,8 @@ export interface VolumeDetails {
   readonly options: Readonly<Record<string, string>>;
   /** Made for one container, without a name given by a user. */
   readonly isAnonymous: boolean;
+  /** Identifies the data. A move keeps it; a restore changes it. */
+  readonly dataId?: string;
   /** Ids of the containers that have it. */
   readonly usedBy: readonly string[];
 }

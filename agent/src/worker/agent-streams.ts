@@ -3,14 +3,22 @@ import { Readable } from 'node:stream';
 import type { Logger } from 'pino';
 
 import { SwarmError, toErrorRecord, type Timers } from '@skep/kernel';
-import { SHELL_SESSION_LEVEL, type AgentMessage, type StreamOpen, type StreamPart } from '@skep/wire';
+import {
+  SHELL_SESSION_LEVEL,
+  type AgentMessage,
+  type StreamOpen,
+  type StreamPart,
+  type VolumeStreamOpen,
+} from '@skep/wire';
 
 import type { EngineApi } from '../engine/api/engine-api.ts';
 import type { ObtainImage } from '../images/node-images.ts';
+import { loadImage, saveImage } from '../volume/image-archives.ts';
 import { isMountNeeded } from '../volume/mount-options.ts';
+import type { NodeVolumes } from '../volume/node-volumes.ts';
 import type { VolumeDetails } from '../volume/volume-api.ts';
 import { NO_SHELL, serveExec } from './exec-stream.ts';
-import { HostAnswers } from './host-answers.ts';
+import { HostAnswers, requireVolumes } from './host-answers.ts';
 import { KeptShells, type ShellMemory } from './kept-shells.ts';
 import { serveLogs } from './log-stream.ts';
 import { OpenStream, inputOf, pump } from './open-stream.ts';
@@ -30,6 +38,8 @@ export interface AgentStreamPorts {
   readonly memory: ShellMemory;
   /** How images come that people ask for; absent: from their registry. */
   readonly obtainImage?: ObtainImage | undefined;
+  readonly volumes?: NodeVolumes | undefined;
+  readonly isTaskEnded?: (taskId: string) => boolean;
 }
 
 /** Serves the streams that managers open on this node: about its tasks, and about all else that is on the host. */
@@ -42,7 +52,7 @@ export class AgentStreams {
 
   constructor(ports: AgentStreamPorts) {
     this.#ports = ports;
-    this.#host = new HostAnswers(ports.engine, ports.obtainImage);
+    this.#host = new HostAnswers(ports.engine, ports.obtainImage, ports);
     this.#shells = new KeptShells({
       execs: ports.engine.execs,
       log: ports.log,
@@ -169,6 +179,29 @@ export class AgentStreams {
         return;
       case 'writeFile':
         await engine.volumes.writeFile(open.volume, open.path, inputOf(stream));
+        return;
+      default:
+        await this.#serveBackup(stream, open);
+    }
+  }
+
+  async #serveBackup(stream: OpenStream, open: VolumeStreamOpen): Promise<void> {
+    const { engine, volumes } = this.#ports;
+    switch (open.kind) {
+      case 'snapshotVolumes':
+        await pumpOut(
+          stream,
+          await requireVolumes(volumes).snapshot(open, inputOf(stream), stream.abort.signal),
+        );
+        return;
+      case 'stageVolume':
+        await requireVolumes(volumes).stage(open, inputOf(stream));
+        return;
+      case 'saveImage':
+        await pumpOut(stream, await saveImage(engine.images, open.image));
+        return;
+      case 'loadImage':
+        await loadImage(engine.images, inputOf(stream));
     }
   }
 }

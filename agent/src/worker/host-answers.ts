@@ -1,6 +1,6 @@
 import { setTimeout as delay } from 'node:timers/promises';
 
-import { SwarmError, defined } from '@skep/kernel';
+import { SwarmError, defined, isSwarmError } from '@skep/kernel';
 import {
   FILES_MAX,
   type HostAnswer,
@@ -17,6 +17,7 @@ import type { EngineApi } from '../engine/api/engine-api.ts';
 import type { ImageApi, ImageSummary } from '../engine/api/image-api.ts';
 import type { ObtainImage } from '../images/node-images.ts';
 import { isMountNeeded, type VolumeOptions } from '../volume/mount-options.ts';
+import type { NodeVolumes } from '../volume/node-volumes.ts';
 import type { VolumeDetails } from '../volume/volume-api.ts';
 import { AskedPulls, type Naming } from './asked-pulls.ts';
 import { bringImage, manifestsOf } from './bring-image.ts';
@@ -33,15 +34,31 @@ interface Measured {
   readonly measuredAtMs: number;
 }
 
+interface WorkerParts {
+  readonly volumes?: NodeVolumes | undefined;
+  /** Whether a task will not start or run again. */
+  readonly isTaskEnded?: (taskId: string) => boolean;
+}
+
+/** @throws SwarmError `unimplemented` for a worker without volume support, such as a simulated one. */
+export function requireVolumes(volumes: NodeVolumes | undefined): NodeVolumes {
+  if (volumes === undefined) {
+    throw new SwarmError('unimplemented', 'this node does not support volume transfers and snapshots');
+  }
+  return volumes;
+}
+
 /** Answers what managers ask about this host, and does what they ask for, as root at its `docker` would. */
 export class HostAnswers {
   readonly #engine: Engine;
+  readonly #worker: WorkerParts;
   readonly #pulls: AskedPulls;
   readonly #sizes = new Map<string, Measured>();
   /** Under way for all who ask: it reads every folder of every volume. */
   #measuring: Promise<void> | undefined;
 
-  constructor(engine: Engine, obtain?: ObtainImage) {
+  constructor(engine: Engine, obtain?: ObtainImage, worker: WorkerParts = {}) {
+    this.#worker = worker;
     this.#engine = engine;
     const pull: ImageApi['pull'] = (image, options) => this.#engine.images.pull(image, options);
     this.#pulls = new AskedPulls(pull, undefined, undefined, obtain);
@@ -61,10 +78,8 @@ export class HostAnswers {
         const { entries, isCut } = await volumes.files(question.volume, question.path, FILES_MAX);
         return { files: entries.map(toVolumeFile), isCut };
       }
-      case 'probes': {
-        const { state } = await containers.inspect(question.container);
-        return (state.health?.log ?? []).map((probe) => ({ ...probe }));
-      }
+      case 'probes':
+        return this.#probes(question.container);
       case 'startContainer':
         await containers.start(await this.#plain(question.container));
         return null;
@@ -87,15 +102,45 @@ export class HostAnswers {
         );
         return { digest };
       }
+      case 'imageVolumes':
+        return this.#imageVolumes(question);
       case 'removeImage': {
         const { untagged, deleted } = await images.remove(question.image, { force: question.force });
         return { untagged: [...untagged], deleted: [...deleted] };
       }
       case 'removeVolume':
-        await volumes.remove(question.volume);
-        this.#sizes.delete(question.volume);
+        await this.#removeVolume(question.volume, question.withEndedTasks === true);
         return null;
+      default:
+        return requireVolumes(this.#worker.volumes).handle(question);
     }
+  }
+
+  async #removeVolume(name: string, withEndedTasks: boolean): Promise<void> {
+    const { containers, volumes } = this.#engine;
+    if (withEndedTasks) {
+      const { usedBy } = await volumes.inspect(name);
+      const users = (await containers.list({ all: true })).filter(({ id }) => usedBy.includes(id));
+      // If another container blocks the removal, the ended ones keep their logs.
+      for (const { id } of users.every((user) => this.#isOfEndedTask(user)) ? users : []) {
+        await containers.remove(id, { removeVolumes: true }).catch((error: unknown) => {
+          if (!isSwarmError(error, 'not_found')) {
+            throw error;
+          }
+        });
+      }
+    }
+    await volumes.remove(name);
+    this.#sizes.delete(name);
+    this.#worker.volumes?.report();
+  }
+
+  #isOfEndedTask(container: ContainerSummary): boolean {
+    const { taskId, isRunning } = toHostUser(container);
+    if (taskId === undefined || isRunning) {
+      return false;
+    }
+    return container.state.status !== 'created' || this.#worker.isTaskEnded?.(taskId) === true;
   }
 
   /** Its id. @throws SwarmError `failed_precondition` for the container of a task: the managers would make another. */
@@ -121,6 +166,24 @@ export class HostAnswers {
     const naming: Naming | undefined =
       tag === undefined ? undefined : { tag, bring: (fetch) => bringImage(images, { image, tag, fetch }) };
     return this.#pulls.follow(image, logins.map(defined), naming);
+  }
+
+  async #probes(container: string): Promise<HostAnswer<'probes'>> {
+    const { state } = await this.#engine.containers.inspect(container);
+    return (state.health?.log ?? []).map((probe) => ({ ...probe }));
+  }
+
+  async #imageVolumes({
+    image,
+    logins,
+    isLocalOnly,
+  }: Extract<HostQuestion, { readonly ask: 'imageVolumes' }>): Promise<HostAnswer<'imageVolumes'>> {
+    const { images } = this.#engine;
+    const paths =
+      isLocalOnly === true || (await images.has(image))
+        ? (await images.inspect(image)).config.volumes
+        : await withLogins(logins.map(defined), (login) => images.registryVolumes(image, login));
+    return { paths: [...paths] };
   }
 
   async #images(): Promise<HostImage[]> {
@@ -256,6 +319,7 @@ function toHostVolume(
     createdAtMs,
     labels: { ...labels },
     isAnonymous,
+    dataId: volume.dataId,
     mountedFrom: isMountNeeded(options) ? placeOf(options) : undefined,
     ...measured,
     usedBy: volume.usedBy.flatMap((id) => users.get(id) ?? []),

@@ -2,4 +2,5 @@
 export { applyAssignments, emptyAssignmentState, type AssignmentState } from './assignment-state.ts';
 export type { DialManager, ManagerSocket } from './manager-socket.ts';
 export { TASK_ID_LABEL } from './task-container.ts';
-export { Worker, type WorkerMemory, type WorkerOptions, type WorkerRuntime } from './worker.ts';
+export type { WorkerMemory, WorkerOptions, WorkerRuntime } from './worker-options.ts';
+export { Worker } from './worker.ts';

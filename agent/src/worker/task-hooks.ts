@@ -155,7 +155,8 @@ interface Problem {
   readonly output?: string;
 }
 
-function lastLines(output: string): string[] {
+/** The last lines of a command's output, shortened for an error message. */
+export function lastLines(output: string): string[] {
   const lines = output.split('\n').flatMap((line) => line.trim() || []);
   return lines.slice(-LAST_LINES).map((line) => line.slice(0, LINE_CHARS_MAX));
 }

@@ -18,6 +18,7 @@ import { processTimers } from './process-timers.ts';
 import { Semaphore } from './semaphore.ts';
 import type { ObservedContainer } from './task-machine.ts';
 import { TaskRunner, hostPortsOf, observe, type RunnerPorts } from './task-runner.ts';
+import { VolumeWriters } from './volume-writers.ts';
 
 const log = pino({ level: 'silent' });
 
@@ -108,6 +109,7 @@ class FakeHost {
       execs: { run: run_ },
       puller: new ImagePuller(images as ImageApi, { log, nowMs: () => 0 }),
       starts: new Semaphore(1),
+      writers: { busyVolume: () => undefined, changed: () => undefined },
       node: () => ({ id: 'n1', hostname: 'h1', os: 'linux', architecture: 'x86_64' }),
       payloads: () => ({ secrets: new Map(), configs: new Map() }),
       networkReady: () => Promise.resolve(),
@@ -385,4 +387,30 @@ test.each([
 ])('a container that was made and never ran, error "%s", counts as %o', (error, expected) => {
   const state = { status: 'created', exitCode: 127, isOomKilled: false, error };
   expect(observe({ id: 'c1', state } as ContainerSummary)).toEqual(expected);
+});
+
+test('a task starts only after the removed task with the same volume has exited', async () => {
+  const mounts = [{ type: 'volume' as const, source: 'db', target: '/data' }];
+  const task = { ...newTask('running'), spec: { container: { image: 'busybox@sha256:1', mounts } } };
+  const [oldHost, newHost] = [new FakeHost(), new FakeHost()];
+  const writers = new VolumeWriters({
+    ...oldHost.ports,
+    stoppingTasks: () => (old.isStopping ? [old.task] : []),
+  });
+  const start = (host: FakeHost, ports = host.ports): TaskRunner => {
+    const container = { kind: 'none' } as const;
+    const runner = new TaskRunner({ ...ports, writers }, { task, status: task.status, container });
+    runner.poke();
+    return runner;
+  };
+  const { ports } = oldHost;
+  const ignoresSignal = { ...ports.containers, stop: () => Promise.resolve(true) };
+  const old = start(oldHost, { ...ports, containers: ignoresSignal });
+  await until(() => oldHost.reports.includes('running'));
+  old.unassign();
+  start(newHost);
+  await until(() => newHost.statuses.at(-1)?.message.includes('previous container that uses db') === true);
+  expect(newHost.calls).not.toContain('start');
+  oldHost.end(0);
+  await until(() => newHost.reports.includes('running'));
 });

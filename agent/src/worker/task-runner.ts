@@ -18,6 +18,7 @@ import {
   type TaskSituation,
   type TaskStep,
 } from './task-machine.ts';
+import type { VolumeWriters } from './volume-writers.ts';
 
 /** How long a task waits for a secret or config that was not sent yet before it looks again. */
 const PAYLOAD_RETRY_MS = 500;
@@ -33,6 +34,7 @@ export interface RunnerPorts {
   readonly puller: ImagePuller;
   /** Bounds how many containers are made or started at one time. */
   readonly starts: Semaphore;
+  readonly writers: Pick<VolumeWriters, 'busyVolume' | 'changed'>;
   readonly node: () => NodeFacts;
   readonly payloads: () => Payloads;
   /** Resolves when the kernel follows the network state that came with the last assignments. */
@@ -107,6 +109,7 @@ export class TaskRunner {
   #container: ObservedContainer;
   #isWanted = true;
   #isStopping = false;
+  #isStarting = false;
   #isMadeReady = false;
   #health: HealthState | undefined;
   readonly #hooks: TaskHooks;
@@ -147,6 +150,13 @@ export class TaskRunner {
 
   get containerId(): string | undefined {
     return this.#container.kind === 'none' ? undefined : this.#container.id;
+  }
+
+  /** Whether the task is being stopped or removed while its container may still run. */
+  get isStopping(): boolean {
+    return (
+      (this.#container.kind === 'running' || this.#isStarting) && (this.#isStopping || this.#isObsolete())
+    );
   }
 
   /** The assignment is new or changed. */
@@ -235,7 +245,7 @@ export class TaskRunner {
         await this.#makeReady();
         return true;
       case 'start':
-        return this.#try('start', () => this.#start());
+        return this.#startUnlessBusy();
       case 'postStart':
         this.#postStart();
         return false;
@@ -309,6 +319,30 @@ export class TaskRunner {
     });
   }
 
+  /** Returns false while a container that is being stopped still writes to one of the task's volumes. */
+  async #startUnlessBusy(): Promise<boolean> {
+    const { writers } = this.#ports;
+    if (this.#task.spec.container.mounts !== undefined) {
+      // The assignments that are being applied may also stop another task.
+      await Promise.resolve();
+    }
+    const busy = writers.busyVolume(this.#task, () => {
+      this.poke();
+    });
+    if (busy !== undefined) {
+      const message = `waiting for the previous container that uses ${busy} to stop`;
+      if (this.#status.message !== message) {
+        this.#report({ ...this.#status, message, atMs: this.#ports.nowMs() });
+      }
+      return false;
+    }
+    this.#isStarting = true;
+    const goesOn = await this.#try('start', () => this.#start());
+    this.#isStarting = false;
+    writers.changed();
+    return goesOn;
+  }
+
   async #start(): Promise<void> {
     const { container } = this.#situation();
     if (container.kind !== 'created') {
@@ -370,6 +404,7 @@ export class TaskRunner {
         this.#container = { kind: 'none' };
       })
       .finally(() => {
+        this.#ports.writers.changed();
         this.poke();
       });
   }

@@ -1,18 +1,10 @@
 import type { Logger } from 'pino';
 
-import { defined, errorMessage, hostOf, type Timers } from '@skep/kernel';
-import { compareTaskStates, type NodeDescription, type NodeRole, type TaskStatus } from '@skep/model';
-import {
-  SESSION_PROTOCOL_VERSION,
-  type Assignments,
-  type ManagerAddress,
-  type ManagerMessage,
-} from '@skep/wire';
+import { defined, errorMessage, hostOf } from '@skep/kernel';
+import { compareTaskStates, isTerminalState, type NodeDescription, type TaskStatus } from '@skep/model';
+import { SESSION_PROTOCOL_VERSION, type Assignments, type ManagerMessage } from '@skep/wire';
 
 import type { ContainerSummary } from '../engine/api/container-api.ts';
-import type { EngineApi } from '../engine/api/engine-api.ts';
-import type { NodeImages } from '../images/node-images.ts';
-import type { NetworkApi } from '../network/network-api.ts';
 import type { ClusterNetworkState } from '../network/state/state.ts';
 import { AgentStreams } from './agent-streams.ts';
 import {
@@ -21,33 +13,24 @@ import {
   followsOn,
   type AssignmentState,
 } from './assignment-state.ts';
-import type { MembershipState, NodeTls } from './identity-store.ts';
 import { ImagePuller, type ImagePullerOptions } from './image-puller.ts';
-import { dialManager, type DialManager } from './manager-socket.ts';
+import { dialManager } from './manager-socket.ts';
 import { NetworkFollower } from './network-follower.ts';
 import { processTimers } from './process-timers.ts';
 import { pullLoginFrom } from './pull-login.ts';
 import { Reporter } from './reporter.ts';
 import { Semaphore } from './semaphore.ts';
-import { SessionClient, type Welcome } from './session-client.ts';
+import { SessionClient } from './session-client.ts';
 import { TASK_ID_LABEL } from './task-container.ts';
 import type { NodeFacts } from './task-files.ts';
 import { TaskRunner, observe, type RunnerPorts } from './task-runner.ts';
 import { UsageReporter } from './usage-reporter.ts';
-import type { WorkerStore } from './worker-store.ts';
+import { VolumeWriters } from './volume-writers.ts';
+import type { WorkerOptions, WorkerRuntime } from './worker-options.ts';
 
 const NOT_THERE = { kind: 'none' } as const;
 /** Containers of tasks that are removed at one time when the node leaves. */
 const REMOVALS_AT_ONCE = 8;
-
-/** What the worker takes from the process it runs in. */
-export interface WorkerRuntime {
-  nowMs(): number;
-  /** A number in [0, 1). */
-  random(): number;
-  readonly timers: Timers;
-  readonly dial: DialManager;
-}
 
 const processRuntime: WorkerRuntime = {
   nowMs: () => Date.now(),
@@ -55,45 +38,6 @@ const processRuntime: WorkerRuntime = {
   timers: processTimers,
   dial: dialManager,
 };
-
-/** What a worker remembers from one start to the next. */
-export type WorkerMemory = Pick<
-  WorkerStore,
-  | 'load'
-  | 'loadStatuses'
-  | 'loadShellEnds'
-  | 'save'
-  | 'saveStatuses'
-  | 'saveShellEnds'
-  | 'markAcked'
-  | 'forgetTask'
-  | 'clear'
->;
-
-/** What the worker needs of this node's images as part of the cluster. */
-export type WorkerImages = Pick<NodeImages, 'start' | 'stop' | 'connected' | 'disconnected' | 'obtain'>;
-
-export interface WorkerOptions {
-  readonly engine: EngineApi;
-  readonly networks: Pick<NetworkApi, 'setClusterState' | 'clearClusterState'>;
-  readonly store: WorkerMemory;
-  /** The process's own when absent. */
-  readonly runtime?: WorkerRuntime;
-  readonly log: Logger;
-  readonly parallelStarts: number;
-  readonly describe: () => Promise<NodeDescription>;
-  /** This node's place in the swarm, as it is now. */
-  readonly state: () => MembershipState;
-  readonly identity: () => Promise<NodeTls>;
-  readonly welcomed: (welcome: Welcome) => void;
-  readonly managersChanged: (managers: readonly ManagerAddress[]) => void;
-  readonly roleWanted: (role: NodeRole) => void;
-  readonly removed: () => void;
-  /** The leader has something to say about an upgrade of the cluster. */
-  readonly upgradeCalled?: () => void;
-  /** Absent, as in a simulation: images come from their registries, and no other node gets them from here. */
-  readonly images?: WorkerImages;
-}
 
 /** This node's part of the swarm: runs the tasks it is assigned and tells the managers about them. */
 export class Worker {
@@ -106,6 +50,7 @@ export class Worker {
   readonly #usage: UsageReporter;
   readonly #network: NetworkFollower;
   readonly #runners = new Map<string, TaskRunner>();
+  readonly #writers: VolumeWriters;
   readonly #runnerPorts: RunnerPorts;
   #assignments: AssignmentState = emptyAssignmentState();
   #holds: string | undefined;
@@ -133,6 +78,14 @@ export class Worker {
       timers,
       memory: options.store,
       obtainImage: options.images?.obtain,
+      volumes: options.volumes,
+      isTaskEnded: (taskId) => isTerminalState(this.#runners.get(taskId)?.status.state ?? 'shutdown'),
+    });
+    this.#writers = new VolumeWriters({
+      containers: options.engine.containers,
+      node: () => this.#nodeFacts(),
+      stoppingTasks: () =>
+        [...this.#runners.values()].filter((each) => each.isStopping).map(({ task }) => task),
     });
     this.#usage = new UsageReporter({
       engine: options.engine,
@@ -176,6 +129,11 @@ export class Worker {
       );
     }
     this.#strays = containers;
+    for (const stray of containers.values()) {
+      if (observe(stray).kind === 'running') {
+        this.#writers.addStray(stray);
+      }
+    }
     this.#reporter.restore(unacknowledged);
     this.#unsubscribe = this.#followHealth();
     this.#log.info({ tasks: this.#runners.size, strays: containers.size }, 'worker started');
@@ -184,6 +142,9 @@ export class Worker {
     }
     this.#runners.forEach((runner) => {
       runner.poke();
+    });
+    this.#options.volumes?.start((message) => {
+      this.#session.send(message);
     });
     this.#options.images?.start((message) => {
       this.#session.send(message);
@@ -201,6 +162,7 @@ export class Worker {
     this.#streams.stop();
     await this.#session.stop(options);
     await this.#options.images?.stop();
+    await this.#options.volumes?.stop();
     this.#usage.stop();
     this.#reporter.stop();
     this.#runners.clear();
@@ -239,6 +201,7 @@ export class Worker {
     this.#assignments = emptyAssignmentState();
     this.#holds = undefined;
     await this.#options.networks.clearClusterState();
+    await this.#options.volumes?.discardAll();
   }
 
   async #removeContainer(id: string): Promise<void> {
@@ -275,6 +238,7 @@ export class Worker {
         ...this.#pullLogins(),
       }),
       starts: new Semaphore(parallelStarts),
+      writers: this.#writers,
       node: () => this.#nodeFacts(),
       payloads: () => this.#assignments,
       networkReady: () => this.#network.ready(),
@@ -330,6 +294,8 @@ export class Worker {
       },
       opened: (welcome) => {
         this.#options.welcomed(welcome);
+        // Before the task statuses: the leader must know where data is before it replaces a task.
+        this.#options.volumes?.connected(welcome.level ?? 0);
         this.#reporter.connected();
         this.#streams.connected(welcome.level ?? 0);
         this.#options.images?.connected(welcome.level ?? 0);
@@ -340,6 +306,7 @@ export class Worker {
       closed: () => {
         this.#usage.stop();
         this.#options.images?.disconnected();
+        this.#options.volumes?.disconnected();
         this.#reporter.disconnected();
         this.#streams.closeAll();
       },
@@ -433,6 +400,9 @@ export class Worker {
       container: stray === undefined ? NOT_THERE : observe(stray),
     });
     this.#runners.set(taskId, made);
+    if (stray !== undefined) {
+      this.#writers.removeStray(stray.id);
+    }
     made.poke();
   }
 

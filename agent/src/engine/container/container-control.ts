@@ -32,6 +32,7 @@ export function signalContainer(entry: ContainerEntry, signal: number): void {
 }
 
 export async function freeze(context: EngineContext, entry: ContainerEntry): Promise<void> {
+  entry.freezeCount = (entry.freezeCount ?? 0) + 1;
   await setFrozen(context.cgroups, cgroupsPathOf(context, entry.record), true);
   await context.containers.updateState(entry, { status: 'paused' });
 }

@@ -5,7 +5,7 @@ import { SwarmError, errorMessage } from '@skep/kernel';
 import { limitConcurrency, type Limiter } from '@skep/oci';
 
 import type { InjectedFile } from '../api/container-config.ts';
-import { isAlive, type ContainerEntry } from '../state/container-record.ts';
+import { isAlive, volumeNamesOf, type ContainerEntry } from '../state/container-record.ts';
 import type { EngineContext } from '../state/engine-context.ts';
 import { KeyedMutex } from '../state/keyed-mutex.ts';
 import { parseSignal } from '../state/signals.ts';
@@ -83,9 +83,14 @@ export class ContainerLifecycle {
     return this.#mutex.run(entry.record.id, work);
   }
 
+  /** Like {@link exclusive}, but first waits until no snapshot or move blocks starts on the container's volumes. */
+  #starting<T>(entry: ContainerEntry, work: () => Promise<T>): Promise<T> {
+    return this.#context.volumes.gate.pass(volumeNamesOf(entry.record), () => this.exclusive(entry, work));
+  }
+
   /** Makes the process of a container that was never started; it goes again when `until` comes before the start. */
   async makeReady(entry: ContainerEntry, until?: AbortSignal): Promise<void> {
-    await this.exclusive(entry, () =>
+    await this.#starting(entry, () =>
       this.#limitStarts(async () => {
         if (until?.aborted !== true) {
           await makeAhead(this.#context, entry);
@@ -103,7 +108,7 @@ export class ContainerLifecycle {
   /** Starts a container that does not run; false when it runs. */
   async start(entry: ContainerEntry, files?: readonly InjectedFile[]): Promise<boolean> {
     this.#cancelRestart(entry);
-    return this.exclusive(entry, async () => {
+    return this.#starting(entry, async () => {
       if (!mustBeStarted(entry)) {
         return false;
       }
@@ -298,7 +303,7 @@ export class ContainerLifecycle {
     this.#backoffs.set(id, backoffMs);
     const timer = setTimeout(() => {
       this.#restartTimers.delete(id);
-      this.exclusive(entry, async () => {
+      this.#starting(entry, async () => {
         if (entry.record.state.status === 'restarting' && !this.#isClosed) {
           await this.#startNow(entry, entry.record.state.restartCount + 1);
         }

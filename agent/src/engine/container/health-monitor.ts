@@ -80,11 +80,14 @@ export class HealthMonitor {
     const { id } = entry.record;
     const isCurrent = (): boolean => this.#timers.get(id) === timer;
     if (entry.record.state.status === 'running') {
+      const { freezeCount } = entry;
       const probe = await this.#run(entry, check);
       if (!isCurrent()) {
         return;
       }
-      this.#apply(entry, check, probe);
+      if (probe.exitCode === 0 || entry.freezeCount === freezeCount) {
+        this.#apply(entry, check, probe);
+      }
     }
     if (isCurrent()) {
       this.#schedule(entry, check);

@@ -12,7 +12,7 @@ import { startFailureExitCode } from '../container/runtime-errors.ts';
 import { runConmonExec, runPipedExec, type RunningExec } from '../runtime/exec-session.ts';
 import type { OciProcess, OciSpec } from '../runtime/oci-types.ts';
 import { readInRoot, statInRoot } from '../runtime/system-calls.ts';
-import type { ContainerEntry } from '../state/container-record.ts';
+import { volumeNamesOf, type ContainerEntry } from '../state/container-record.ts';
 import { runtimeOf, type EngineContext } from '../state/engine-context.ts';
 import { BoundedOutput } from './bounded-output.ts';
 import { buildExecProcess } from './exec-process.ts';
@@ -127,9 +127,13 @@ export class ExecManager implements ExecApi {
     config: ExecConfig,
     options: Parameters<ExecApi['run']>[2] = {},
   ): Promise<{ exitCode: number; output: Buffer; isTimedOut: boolean }> {
-    const id = await this.create(containerRef, { ...config, tty: false });
-    const exec = this.#claim(id);
-    const running = await this.#launch(exec, { attach: true });
+    const { containers, volumes } = this.#context;
+    // Hooks and health probes wait for the end of a snapshot instead of failing on a paused container.
+    const names = volumeNamesOf(containers.resolve(containerRef).record);
+    const { exec, running } = await volumes.gate.pass(names, async () => {
+      const claimed = this.#claim(await this.create(containerRef, { ...config, tty: false }));
+      return { exec: claimed, running: await this.#launch(claimed, { attach: true }) };
+    });
     const output = new BoundedOutput(options.outputBytesMax ?? OUTPUT_BYTES_MAX_DEFAULT, options.keepsLast);
     output.take(running.stdout);
     output.take(running.stderr);
@@ -147,7 +151,7 @@ export class ExecManager implements ExecApi {
     } finally {
       clearTimeout(timer);
       running.detach();
-      this.#execs.delete(id);
+      this.#execs.delete(exec.id);
     }
   }
 

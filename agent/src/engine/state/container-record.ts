@@ -93,6 +93,13 @@ export interface ContainerRecord {
 export interface ContainerEntry {
   record: ContainerRecord;
   health: HealthState | undefined;
+  /** How often it was frozen. A health probe that overlaps a freeze does not count as a failure. */
+  freezeCount?: number;
+}
+
+/** The names of the volumes that a container mounts. */
+export function volumeNamesOf({ mounts }: Pick<ContainerRecord, 'mounts'>): string[] {
+  return mounts.flatMap(({ type, name }) => (type === 'volume' && name !== undefined ? [name] : []));
 }
 
 export const INITIAL_STATE: RunState = {

@@ -1,0 +1,164 @@
+import { SwarmError, formatDurationMs } from '@skep/kernel';
+import { limitConcurrency } from '@skep/oci';
+
+import { unlessAborted } from '../../volume/volume-gate.ts';
+import { isAlive, volumeNamesOf, type ContainerEntry } from '../state/container-record.ts';
+import type { EngineContext } from '../state/engine-context.ts';
+import { freeze, settlesWithin, thaw } from './container-control.ts';
+import { publishContainerEvent } from './container-creator.ts';
+import type { ContainerLifecycle } from './container-lifecycle.ts';
+
+/** The key of the ids of the frozen containers in the state database. */
+const MARKER = 'frozen-containers';
+/** How long aborted work gets to stop. The containers already run again by then. */
+const WORK_STOP_MS = 5_000;
+const TIMER_MS_MAX = 2 ** 31 - 1;
+
+/** Freezes the containers of volumes, so that a snapshot reads the state of one instant. */
+export class VolumeFreezer {
+  readonly #context: EngineContext;
+  readonly #lifecycle: ContainerLifecycle;
+  /** Two snapshots can share a container, so they run one at a time. */
+  readonly #serialize = limitConcurrency(1);
+  readonly #closing = new AbortController();
+
+  constructor(context: EngineContext, lifecycle: ContainerLifecycle) {
+    this.#context = context;
+    this.#lifecycle = lifecycle;
+  }
+
+  /** Thaws the containers that a crashed engine left frozen. */
+  async recover(): Promise<void> {
+    const ids = this.#context.db.load('meta').get(MARKER) as readonly string[] | undefined;
+    if (ids !== undefined) {
+      await this.#thaw(ids.flatMap((id) => this.#context.containers.find(id) ?? []));
+    }
+  }
+
+  /** Aborts the current snapshot and returns when its containers run again. */
+  async close(): Promise<void> {
+    this.#closing.abort(new SwarmError('unavailable', 'the snapshot was aborted because swarmd is stopping'));
+    await this.#serialize(() => Promise.resolve());
+  }
+
+  /**
+   * Runs `work` while no container can write to the volumes.
+   * @throws SwarmError `deadline_exceeded` after `timeoutMs`, `unavailable` if a container is stopped or unpaused meanwhile.
+   */
+  whileFrozen<T>(
+    names: readonly string[],
+    timeoutMs: number,
+    work: (signal: AbortSignal) => Promise<T>,
+  ): Promise<{ readonly value: T; readonly frozenMs: number }> {
+    return this.#serialize(async () => {
+      const abort = new AbortController();
+      const signal = AbortSignal.any([abort.signal, this.#closing.signal]);
+      const expire = (): void => {
+        abort.abort(timeoutError(names, timeoutMs));
+      };
+      const timer = setTimeout(expire, Math.min(timeoutMs, TIMER_MS_MAX));
+      const unsubscribe = this.#abortOnThaw(names, abort);
+      let working: Promise<T> | undefined;
+      try {
+        return await this.#context.volumes.gate.block(names, signal, () =>
+          this.#freezeAndRun(names, signal, () => (working = work(signal))),
+        );
+      } finally {
+        clearTimeout(timer);
+        unsubscribe();
+        await settlesWithin(Promise.allSettled([working]), WORK_STOP_MS);
+      }
+    });
+  }
+
+  async #freezeAndRun<T>(
+    names: readonly string[],
+    signal: AbortSignal,
+    work: () => Promise<T>,
+  ): Promise<{ readonly value: T; readonly frozenMs: number }> {
+    const { containers, db, volumes } = this.#context;
+    for (const name of names) {
+      await volumes.inspect(name);
+    }
+    const running = containers
+      .list()
+      .filter((entry) => entry.record.state.status === 'running' && mountsAny(entry, names));
+    if (running.length === 0) {
+      return { value: await unlessAborted(work(), signal), frozenMs: 0 };
+    }
+    const ids = running.map(({ record }) => record.id);
+    await db.put('meta', MARKER, ids);
+    const frozen: ContainerEntry[] = [];
+    const startedAtMs = performance.now();
+    try {
+      const freezes = running.map((entry) => this.#freeze(entry, frozen));
+      // Every attempt must have ended before the thaw.
+      await Promise.allSettled(freezes);
+      await Promise.all(freezes);
+      signal.throwIfAborted();
+      const value = await unlessAborted(work(), signal);
+      return { value, frozenMs: Math.round(performance.now() - startedAtMs) };
+    } finally {
+      await this.#thaw(frozen);
+    }
+  }
+
+  #freeze(entry: ContainerEntry, frozen: ContainerEntry[]): Promise<void> {
+    return this.#lifecycle.exclusive(entry, async () => {
+      if (entry.record.state.status === 'running') {
+        frozen.push(entry);
+        await freeze(this.#context, entry);
+        publishContainerEvent(this.#context, entry, 'pause');
+      }
+    });
+  }
+
+  /** Never rejects. After a failure the marker stays, so the next start of the engine tries again. */
+  async #thaw(entries: readonly ContainerEntry[]): Promise<void> {
+    const thawOne = async (entry: ContainerEntry): Promise<void> => {
+      const { status } = entry.record.state;
+      if (isAlive(status)) {
+        // The status is `running` if the engine crashed between the freeze and its record.
+        await thaw(this.#context, entry);
+      }
+      if (status === 'paused') {
+        publishContainerEvent(this.#context, entry, 'unpause');
+      }
+    };
+    const thaws = entries.map((entry) => this.#lifecycle.exclusive(entry, () => thawOne(entry)));
+    try {
+      await Promise.allSettled(thaws);
+      await Promise.all(thaws);
+      await this.#context.db.remove('meta', MARKER);
+    } catch (err) {
+      this.#context.log.error({ err }, 'failed to thaw containers after a snapshot');
+    }
+  }
+
+  /** A container that is stopped or unpaused can write again, which invalidates the snapshot. */
+  #abortOnThaw(names: readonly string[], abort: AbortController): () => void {
+    return this.#context.events.subscribe(({ kind, action, actorId }) => {
+      const entry = kind === 'container' ? this.#context.containers.find(actorId) : undefined;
+      if (entry === undefined || !mountsAny(entry, names)) {
+        return;
+      }
+      const { name, state } = entry.record;
+      if (action === 'unpause' || (action === 'kill' && state.isStoppedByUser)) {
+        const what = action === 'kill' ? 'stopped' : 'unpaused';
+        abort.abort(new SwarmError('unavailable', `container ${name} was ${what} during the snapshot`));
+      }
+    });
+  }
+}
+
+function mountsAny({ record }: ContainerEntry, names: readonly string[]): boolean {
+  return volumeNamesOf(record).some((name) => names.includes(name));
+}
+
+function timeoutError(names: readonly string[], timeoutMs: number): SwarmError {
+  return new SwarmError(
+    'deadline_exceeded',
+    `the snapshot of ${names.join(', ')} did not finish within the freeze timeout of ${formatDurationMs(timeoutMs)}; ` +
+      'raise it with the label skep.backup.freeze-timeout',
+  );
+}

@@ -1,0 +1,271 @@
+import { randomBytes } from 'node:crypto';
+import { existsSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { Readable } from 'node:stream';
+import { buffer } from 'node:stream/consumers';
+
+import {
+  HOST_ANSWERS,
+  TreeRecordReader,
+  encodeTreeRecord,
+  type HostAnswer,
+  type VolumeReport,
+} from '@skep/wire';
+import { pino } from 'pino';
+import { afterAll, beforeAll, expect, test } from 'vitest';
+
+import { mount, unmount } from '../engine/runtime/system-calls.ts';
+import { EngineFixture } from '../engine/testing/engine-fixture.ts';
+import { ImageDoor } from '../images/image-door.ts';
+import { ClusterCertificates } from '../images/testing/cluster-certificates.ts';
+import { BreakingLine } from '../images/testing/image-host.ts';
+import { HostAnswers } from '../worker/host-answers.ts';
+import type { NodeTls } from '../worker/identity-store.ts';
+import { processTimers } from '../worker/process-timers.ts';
+import { TASK_ID_LABEL } from '../worker/task-container.ts';
+import { loadImage, saveImage } from './image-archives.ts';
+import { NodeVolumes } from './node-volumes.ts';
+
+const MIB = 1024 ** 2;
+const log = pino({ level: 'silent' });
+
+/** An engine with its volume service, reachable on loopback. */
+class TestNode {
+  readonly reports: VolumeReport[] = [];
+  readonly nodeId: string;
+  readonly fixture: EngineFixture;
+  readonly #tls: NodeTls;
+  volumes: NodeVolumes;
+  #door: ImageDoor | undefined;
+  #port: number | undefined;
+
+  constructor(nodeId: string, fixture: EngineFixture, tls: NodeTls) {
+    this.nodeId = nodeId;
+    this.fixture = fixture;
+    this.#tls = tls;
+    this.volumes = this.#newVolumes();
+  }
+
+  get addr(): string {
+    return `127.0.0.1:${String(this.#port)}`;
+  }
+
+  path(volume: string, file = ''): string {
+    return join(this.fixture.engine.volumes.mountpoint(volume), file);
+  }
+
+  async start(): Promise<void> {
+    const { route } = this.volumes;
+    const options = { route, bytesPerSecond: 0, timers: processTimers, nowMs: () => Date.now(), log };
+    this.#door = new ImageDoor(this.#tls, { ...options, images: this.fixture.engine.shared });
+    this.#port = await this.#door.listen(0, '127.0.0.1');
+    this.volumes.start((report) => this.reports.push(report));
+    this.volumes.connected(9);
+  }
+
+  async stop(): Promise<void> {
+    await this.#door?.close();
+    await this.volumes.stop();
+  }
+
+  async restart(): Promise<void> {
+    await this.stop();
+    this.volumes = this.#newVolumes();
+    await this.start();
+  }
+
+  #newVolumes(): NodeVolumes {
+    return new NodeVolumes({
+      ...{ engine: this.fixture.engine, nodeId: () => this.nodeId, timers: processTimers, log },
+      identity: () => Promise.resolve(this.#tls),
+      port: () => Promise.resolve(this.#port),
+    });
+  }
+}
+
+let certificates: ClusterCertificates;
+let source: TestNode;
+let target: TestNode;
+
+beforeAll(async () => {
+  certificates = new ClusterCertificates();
+  source = new TestNode('source', await EngineFixture.create(), certificates.worker('source'));
+  target = new TestNode('target', await EngineFixture.create(), certificates.worker('target'));
+  await Promise.all([source.start(), target.start(), source.fixture.loadBusybox()]);
+});
+
+afterAll(async () => {
+  certificates.remove();
+  for (const node of [source, target]) {
+    await node.stop();
+    expect(await node.fixture.destroy()).toEqual([]);
+  }
+});
+
+const idOf = (volume: string) => ({ transferId: `move-${volume}`, volume });
+
+async function create(volume: string, sizeBytes: number): Promise<Buffer> {
+  await source.fixture.engine.volumes.create({ name: volume, labels: { owner: 'test' } });
+  const content = randomBytes(sizeBytes);
+  writeFileSync(source.path(volume, 'large'), content);
+  return content;
+}
+
+async function offer(
+  volume: string,
+  isFinal: boolean,
+  toNodeId = 'target',
+): Promise<HostAnswer<'offerVolume'>> {
+  const request = { ask: 'offerVolume', ...idOf(volume), toNodeId, isFinal } as const;
+  return HOST_ANSWERS.offerVolume.parse(await source.volumes.handle(request));
+}
+
+async function pull(volume: string, change = {}): Promise<HostAnswer<'pullVolume'>> {
+  const from = { nodeId: source.nodeId, addr: source.addr, ...change };
+  const request = {
+    ask: 'pullVolume',
+    ...idOf(volume),
+    passId: randomBytes(4).toString('hex'),
+    from,
+  } as const;
+  for (;;) {
+    const response = HOST_ANSWERS.pullVolume.parse(await target.volumes.handle(request));
+    if (response.isDone) {
+      return response;
+    }
+  }
+}
+
+async function commit(volume: string, dataId?: string): Promise<void> {
+  await target.volumes.handle({ ask: 'commitVolume', ...idOf(volume), replace: false, labels: {}, dataId });
+}
+
+function startOn(volume: string, name: string, labels = {}): Promise<string> {
+  const mounts = [{ type: 'volume', source: volume, target: '/data' }] as const;
+  const cmd = ['sleep', '1000'];
+  return source.fixture.start({ image: 'busybox', network: { mode: 'none' }, name, cmd, labels, mounts });
+}
+
+test('a move copies the volume, then only the difference, and keeps its data id', async () => {
+  const content = await create('db', 4 * MIB);
+  writeFileSync(source.path('db', 'obsolete'), 'x');
+  const { dataId, labels } = await offer('db', false);
+  expect(labels).toEqual({ owner: 'test' });
+  expect((await pull('db')).bytes).toBeGreaterThanOrEqual(4 * MIB);
+  expect(target.reports.at(-1)).toMatchObject({ volumes: [], transferIds: ['move-db'] });
+  writeFileSync(source.path('db', 'large'), content.fill(1, 0, 100));
+  rmSync(source.path('db', 'obsolete'));
+  await offer('db', true);
+  const final = await pull('db');
+  expect(final.bytes).toBeLessThan(MIB);
+  expect(final.totalBytes).toBeGreaterThanOrEqual(4 * MIB);
+  await commit('db', dataId);
+  expect(target.reports.at(-1)?.volumes).toMatchObject([{ name: 'db', hasData: true }]);
+  for (const node of [source, target]) {
+    await node.volumes.handle({ ask: 'discardTransfer', transferId: 'move-db' });
+    expect(node.reports.at(-1)?.transferIds).toEqual([]);
+    expect(readdirSync(join(node.fixture.engine.volumes.root, '.transfers'))).toEqual([]);
+  }
+  await commit('db', dataId);
+  expect(readdirSync(target.path('db'))).toEqual(['large']);
+  expect(readFileSync(target.path('db', 'large')).equals(content)).toBe(true);
+  expect((await target.fixture.engine.volumes.inspect('db')).dataId).toBe(dataId);
+  await expect(pull('db')).rejects.toThrow('not offered to this node');
+});
+
+test('a move resumes after a broken connection and a restart of both nodes', async () => {
+  const content = await create('resumed', 24 * MIB);
+  await offer('resumed', true);
+  const line = new BreakingLine(source.addr, 18 * MIB);
+  await line.open();
+  await expect(pull('resumed', { addr: line.addr })).rejects.toMatchObject({ code: 'unavailable' });
+  await line.close();
+  await expect(commit('resumed')).rejects.toThrow('no complete copy');
+  await Promise.all([source.restart(), target.restart()]);
+  await offer('resumed', true);
+  expect((await pull('resumed')).bytes).toBeLessThan(20 * MIB);
+  await commit('resumed');
+  expect(readFileSync(target.path('resumed', 'large')).equals(content)).toBe(true);
+});
+
+test('both ends check which node the other one is', async () => {
+  await create('private', 10);
+  await offer('private', false, 'another');
+  await expect(pull('private')).rejects.toThrow('not offered to this node');
+  await offer('private', false);
+  await expect(pull('private', { nodeId: 'another' })).rejects.toThrow('node source answers there');
+});
+
+test('a full target disk is reported and creates no volume', async () => {
+  await create('huge', 4 * MIB);
+  const transfers = join(target.fixture.engine.volumes.root, '.transfers');
+  mount({ source: 'tmpfs', target: transfers, type: 'tmpfs', data: 'size=1m' });
+  try {
+    await offer('huge', true);
+    await expect(pull('huge')).rejects.toMatchObject({ code: 'resource_exhausted' });
+    await expect(commit('huge')).rejects.toThrow('no complete copy');
+    await target.volumes.discardAll();
+    expect(readdirSync(transfers)).toEqual([]);
+  } finally {
+    unmount(transfers);
+  }
+  expect(existsSync(target.path('huge'))).toBe(false);
+});
+
+test('only tasks may run on a volume that is moved, and none during the final pass', async () => {
+  await create('busy', 10);
+  await offer('busy', true);
+  const plain = await startOn('busy', 'plain');
+  await expect(pull('busy')).rejects.toThrow('running container plain');
+  await expect(offer('busy', false)).rejects.toThrow('running container plain');
+  await source.fixture.remove(plain);
+  const task = await startOn('busy', 'app.1', { [TASK_ID_LABEL]: 't1' });
+  await offer('busy', false);
+  await expect(offer('busy', true)).rejects.toThrow('running container app.1');
+
+  const host = new HostAnswers(source.fixture.engine, undefined, { volumes: source.volumes });
+  const remove = { ask: 'removeVolume', volume: 'busy', withEndedTasks: true } as const;
+  await expect(host.answer(remove)).rejects.toThrow('volume is in use');
+  await source.fixture.engine.containers.kill(task);
+  await host.answer(remove);
+  expect(source.reports.at(-1)?.volumes.map(({ name }) => name)).not.toContain('busy');
+});
+
+test('a snapshot runs its hooks and can be staged, as can a tar archive', async () => {
+  const content = await create('saved', 100_000);
+  const container = await startOn('saved', 'hooked');
+  const snapshot = async (script: string): Promise<Buffer> => {
+    const hooks = [{ container, before: ['sh', '-c', script], timeoutMs: 10_000 }];
+    const request = { kind: 'snapshotVolumes' as const, volumes: ['saved'], hooks, freezeTimeoutMs: 20_000 };
+    return buffer(await source.volumes.snapshot(request, Readable.from([]), new AbortController().signal));
+  };
+  await expect(snapshot('echo no dump; exit 3')).rejects.toThrow(
+    '"sh -c echo no dump; exit 3" in container hooked exited with code 3: no dump',
+  );
+  const records = new TreeRecordReader()
+    .push(await snapshot('echo dump > /data/dump'))
+    .filter(({ type }) => type !== 'volume' && type !== 'summary');
+  const inputs = {
+    tree: Readable.from([Buffer.concat(records.map(encodeTreeRecord))]),
+    tar: await source.fixture.engine.volumes.pack('saved'),
+  };
+  for (const format of ['tar', 'tree'] as const) {
+    await target.volumes.stage({ kind: 'stageVolume', ...idOf(format), format }, inputs[format]);
+    await commit(format);
+    expect(readFileSync(target.path(format, 'large')).equals(content)).toBe(true);
+    expect(readFileSync(target.path(format, 'dump'), 'utf8')).toBe('dump\n');
+  }
+});
+
+test('an image that is saved by digest is loaded with its digest and tag, unless the tag is taken', async () => {
+  const [from, to] = [source.fixture.engine.images, target.fixture.engine.images];
+  const { id, manifestDigest } = await from.inspect('busybox');
+  const pinned = `busybox:latest@${manifestDigest}`;
+  await loadImage(to, await saveImage(from, pinned));
+  expect(await to.inspect(pinned)).toMatchObject({ id, tags: ['busybox:latest'] });
+  const newer = await to.importRootfs(await source.fixture.engine.volumes.pack('private'), {
+    reference: 'busybox:latest',
+  });
+  await loadImage(to, await saveImage(from, pinned));
+  expect([(await to.inspect('busybox')).id, (await to.inspect(pinned)).id]).toEqual([newer, id]);
+});

@@ -1,0 +1,193 @@
+import { existsSync } from 'node:fs';
+import { open, rename, rm } from 'node:fs/promises';
+import type { IncomingMessage, ServerResponse } from 'node:http';
+import { buffer } from 'node:stream/consumers';
+import { pipeline } from 'node:stream/promises';
+
+import { SwarmError, errorMessage } from '@skep/kernel';
+import type { HostAnswer, VolumeRequest } from '@skep/wire';
+import type { Logger } from 'pino';
+
+import { settlesWithin } from '../../engine/container/container-control.ts';
+import type { LocalVolumes } from '../local-volumes.ts';
+import type { TreeSync } from '../sync/tree-sync.ts';
+import type { VolumeDetails } from '../volume-api.ts';
+import type { StagingPaths, TransferredVolume } from '../volume-layout.ts';
+import {
+  CATALOG_PART_BYTES,
+  HEADERS,
+  KEY_BYTES,
+  PATH_PREFIX,
+  STATUS_OTHER_BASE,
+  encodeError,
+} from './transfer-protocol.ts';
+import { keyOf, type TransferStore } from './transfer-store.ts';
+
+/** Well below the idle timeout of the connection. */
+const SIZE_WAIT_MS = 20_000;
+
+type Offer = Extract<VolumeRequest, { readonly ask: 'offerVolume' }>;
+
+interface Grant extends Offer {
+  /** The measured disk usage, once it was requested. Shared by all passes of the transfer. */
+  readonly size: { bytes?: Promise<number> };
+}
+
+export interface SourcePorts {
+  readonly volumes: Pick<LocalVolumes, 'inspect' | 'gate'>;
+  readonly store: TransferStore;
+  readonly sync: Pick<TreeSync, 'diff' | 'measure' | 'catalogDigest'>;
+  readonly port: () => Promise<number | undefined>;
+  /** Throws if a container runs on the volume. */
+  readonly checkUnused: (name: string, options: { readonly allowTasks: boolean }) => Promise<void>;
+  readonly log: Logger;
+}
+
+/** The source of moves: serves a volume to the one node that the leader has named. */
+export class TransferSource {
+  readonly #ports: SourcePorts;
+  readonly #grants = new Map<string, Grant>();
+
+  constructor(ports: SourcePorts) {
+    this.#ports = ports;
+  }
+
+  async offer(offer: Offer): Promise<HostAnswer<'offerVolume'>> {
+    const port = await this.#ports.port();
+    if (port === undefined) {
+      throw new SwarmError(
+        'failed_precondition',
+        'the source node does not accept connections from other nodes; check its image-port setting and its log',
+      );
+    }
+    const { labels, dataId = '' } = await this.#checkMovable(offer);
+    this.#grants.set(keyOf(offer), { ...offer, size: this.#grants.get(keyOf(offer))?.size ?? {} });
+    // The directory makes the node report the transfer, so the leader also discards a forgotten grant.
+    await this.#ports.store.prepare(offer);
+    return { port, labels: { ...labels }, dataId };
+  }
+
+  /** Revokes the grants of one transfer, or all grants. */
+  revoke(transferId?: string): void {
+    for (const [key, grant] of this.#grants) {
+      if (transferId === undefined || grant.transferId === transferId) {
+        this.#grants.delete(key);
+      }
+    }
+  }
+
+  async serve(nodeId: string, request: IncomingMessage, response: ServerResponse): Promise<void> {
+    const [transferId = '', volume = '', resource] = (request.url ?? '').slice(PATH_PREFIX.length).split('/');
+    const grant = this.#grants.get(keyOf({ transferId, volume }));
+    if (grant?.toNodeId !== nodeId) {
+      // Temporary: grants are lost in a restart, and the leader repeats the offer.
+      const error = new SwarmError('unavailable', 'the volume is not offered to this node');
+      response.writeHead(403, { [HEADERS.error]: encodeError(error) }).end();
+      return;
+    }
+    try {
+      switch (`${request.method ?? ''} ${resource ?? ''}`) {
+        case 'GET changes':
+          await this.#sendChanges(grant, request, response);
+          break;
+        case 'PUT catalog':
+          await this.#receiveCatalog(grant, request);
+          break;
+        case 'GET size':
+          await this.#sendSize(grant, response);
+          break;
+        default:
+          response.writeHead(404);
+      }
+    } catch (error) {
+      this.#ports.log.warn({ transferId, volume, err: errorMessage(error) }, 'failed to send a volume');
+      if (response.headersSent) {
+        response.addTrailers({ [HEADERS.error]: encodeError(error) });
+      } else {
+        response.writeHead(500, { [HEADERS.error]: encodeError(error) });
+      }
+    }
+    response.end();
+  }
+
+  async #checkMovable({ volume: name, isFinal }: Offer): Promise<VolumeDetails> {
+    const volume = await this.#ports.volumes.inspect(name);
+    if (Object.keys(volume.options).length > 0) {
+      throw new SwarmError(
+        'failed_precondition',
+        `volume ${name} has driver options, so its files are not in the node's data directory and cannot be moved`,
+      );
+    }
+    await this.#ports.checkUnused(name, { allowTasks: !isFinal });
+    return volume;
+  }
+
+  async #sendChanges(grant: Grant, request: IncomingMessage, response: ServerResponse): Promise<void> {
+    const { store, sync, volumes } = this.#ports;
+    const key = Buffer.from(String(request.headers[HEADERS.key]), 'hex');
+    if (key.length !== KEY_BYTES) {
+      throw new SwarmError('invalid_argument', `header ${HEADERS.key} must have ${String(KEY_BYTES)} bytes`);
+    }
+    await store.replaceJob(grant, async (paths, signal) => {
+      if (!(await this.#hasBase(paths, request.headers[HEADERS.base]))) {
+        response.writeHead(STATUS_OTHER_BASE);
+        return;
+      }
+      const send = async (): Promise<void> => {
+        const { mountpoint: root } = await this.#checkMovable(grant);
+        response.writeHead(200, { trailer: HEADERS.error }).flushHeaders();
+        const changes = sync.diff({ root, catalogPath: paths.baseCatalog, key });
+        const closed = new Promise((resolve) => changes.once('close', resolve));
+        response.once('close', () => changes.destroy());
+        try {
+          await pipeline(changes, response, { end: false, signal });
+        } finally {
+          changes.destroy();
+          await closed;
+        }
+      };
+      await (grant.isFinal ? volumes.gate.block([grant.volume], signal, send) : send());
+    });
+  }
+
+  /** An uploaded catalog becomes the base when it has the digest that the target asks for. */
+  async #hasBase({ baseCatalog }: StagingPaths, digest: unknown): Promise<boolean> {
+    const matches = async (path: string): Promise<boolean> =>
+      existsSync(path) && (await this.#ports.sync.catalogDigest(path)) === digest;
+    if (await matches(uploadPath(baseCatalog))) {
+      await rename(uploadPath(baseCatalog), baseCatalog);
+      return true;
+    }
+    await rm(uploadPath(baseCatalog), { force: true });
+    return matches(baseCatalog);
+  }
+
+  async #receiveCatalog(id: TransferredVolume, request: IncomingMessage): Promise<void> {
+    const offset = Number(request.headers[HEADERS.offset]);
+    const length = Number(request.headers['content-length']);
+    if (!Number.isSafeInteger(offset) || !(length <= CATALOG_PART_BYTES)) {
+      throw new SwarmError('invalid_argument', 'the catalog part has an invalid offset or length');
+    }
+    const part = await buffer(request);
+    await this.#ports.store.replaceJob(id, async ({ baseCatalog }) => {
+      const file = await open(uploadPath(baseCatalog), offset === 0 ? 'w' : 'a', 0o600);
+      try {
+        if ((await file.stat()).size !== offset) {
+          throw new SwarmError('unavailable', 'the parts of the catalog arrived out of order');
+        }
+        await file.appendFile(part);
+      } finally {
+        await file.close();
+      }
+    });
+  }
+
+  async #sendSize({ volume, size }: Grant, response: ServerResponse): Promise<void> {
+    const { mountpoint } = await this.#ports.volumes.inspect(volume);
+    size.bytes ??= this.#ports.sync.measure(mountpoint);
+    const isKnown = await settlesWithin(size.bytes, SIZE_WAIT_MS);
+    response.writeHead(204, isKnown ? { [HEADERS.totalBytes]: await size.bytes } : {});
+  }
+}
+
+const uploadPath = (baseCatalog: string): string => `${baseCatalog}.upload`;

@@ -1,0 +1,88 @@
+import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+
+import { VolumeReport } from '@skep/wire';
+import { pino } from 'pino';
+import { afterEach, beforeEach, expect, test, vi } from 'vitest';
+
+import { EventBus } from '../engine/state/event-bus.ts';
+import { processTimers } from '../worker/process-timers.ts';
+import { DirectoryFinder } from './find-directory.ts';
+import { VolumeInventory } from './volume-inventory.ts';
+import type { VolumeRecord } from './volume-records.ts';
+
+let root: string;
+
+beforeEach(() => {
+  root = mkdtempSync(join(tmpdir(), 'skep-inventory-'));
+});
+
+afterEach(() => {
+  vi.useRealTimers();
+  rmSync(root, { recursive: true });
+});
+
+function connect(level: number) {
+  vi.useFakeTimers();
+  const base = { createdAtMs: 1, labels: {}, options: {}, isAnonymous: false };
+  const records: VolumeRecord[] = [
+    { ...base, name: 'db', copyId: 'c1' },
+    { ...base, name: 'share', copyId: 'c2', options: { type: 'nfs', device: ':/x', o: 'password=secret' } },
+    { ...base, name: 'a'.repeat(64), copyId: 'c3', isAnonymous: true },
+  ];
+  const events = new EventBus(pino({ level: 'silent' }));
+  const reports: VolumeReport[] = [];
+  const volumes = { records: () => records, mountpoint: (name: string) => join(root, name) };
+  mkdirSync(join(root, 'db'));
+  new VolumeInventory({ volumes, events, transferIds: () => ['t1'], timers: processTimers }).connected(
+    level,
+    (report) => reports.push(VolumeReport.parse(report)),
+  );
+  return { events, reports };
+}
+
+test('named volumes are reported without their options, and not to older managers', () => {
+  const { reports } = connect(9);
+  expect(reports).toMatchObject([
+    {
+      volumes: [
+        { name: 'db', storage: 'local', copyId: 'c1', hasData: false },
+        { name: 'share', storage: 'network', hasData: true },
+      ],
+      transferIds: ['t1'],
+    },
+  ]);
+  expect(JSON.stringify(reports)).not.toContain('secret');
+  rmSync(join(root, 'db'), { recursive: true });
+  expect(connect(8).reports).toEqual([]);
+});
+
+test('data is noticed within 2 s or when a container exits, and its removal at the unmount', () => {
+  const { events, reports } = connect(9);
+  const file = join(root, 'db/file');
+  vi.advanceTimersByTime(2_000);
+  writeFileSync(file, '');
+  vi.advanceTimersByTime(2_000);
+  rmSync(file);
+  events.publish({ kind: 'volume', action: 'unmount', actorId: 'db', attributes: {} });
+  vi.advanceTimersByTime(1);
+  writeFileSync(file, '');
+  events.publish({ kind: 'container', action: 'die', actorId: 'c', attributes: {} });
+  expect(reports.map(({ volumes }) => volumes[0]?.hasData)).toEqual([false, true, false, true]);
+});
+
+test('a data directory has the same copy id wherever its files are seen', async () => {
+  mkdirSync(join(root, 'empty'));
+  writeFileSync(join(root, 'file'), 'x');
+  symlinkSync(root, join(root, 'link'));
+  const finder = new DirectoryFinder(() => 'n1');
+  const names = ['', 'link', 'empty', 'file', 'missing', 'file/below'];
+  const [full, link, empty, file, ...missing] = await Promise.all(
+    names.map((name) => finder.find(join(root, name))),
+  );
+  expect(link).toEqual(full);
+  expect(empty?.copyId).not.toBe(full?.copyId);
+  expect([full?.hasData, empty?.hasData, file?.hasData]).toEqual([true, false, true]);
+  expect(missing).toEqual([null, null]);
+});

@@ -1,0 +1,121 @@
+import { defined, every, type Timers } from '@skep/kernel';
+import { volumeOptionsDigest, volumeStorageOf } from '@skep/model';
+import { NodeVolume, VOLUMES_SESSION_LEVEL, VOLUME_REPORT_MAX, type VolumeReport } from '@skep/wire';
+
+import type { EngineEvent, EventApi } from '../engine/api/engine-api.ts';
+import type { LocalVolumes } from './local-volumes.ts';
+import { hasEntries } from './volume-layout.ts';
+import type { VolumeRecord } from './volume-records.ts';
+
+const EMPTY_CHECK_MS = 2_000;
+const TRANSFERS_MAX = 1_000;
+
+export interface InventoryPorts {
+  readonly volumes: Pick<LocalVolumes, 'records' | 'mountpoint'>;
+  readonly events: Pick<EventApi, 'subscribe'>;
+  readonly transferIds: () => readonly string[];
+  readonly timers: Timers;
+}
+
+/** Reports the named volumes of this node to the leader. */
+export class VolumeInventory {
+  readonly #ports: InventoryPorts;
+  /** Whether each volume had data when it was last checked. */
+  readonly #hasData = new Map<string, boolean>();
+  #send: ((report: VolumeReport) => void) | undefined;
+  #lastSent = '';
+  #cleanups: (() => void)[] = [];
+  #cancelReport: (() => void) | undefined;
+
+  constructor(ports: InventoryPorts) {
+    this.#ports = ports;
+  }
+
+  connected(managerLevel: number, send: (report: VolumeReport) => void): void {
+    this.disconnected();
+    // An older manager closes the session on an unknown message.
+    if (managerLevel < VOLUMES_SESSION_LEVEL) {
+      return;
+    }
+    this.#send = send;
+    this.#cleanups = [
+      this.#ports.events.subscribe((event) => {
+        this.#observe(event);
+      }),
+      every(this.#ports.timers, EMPTY_CHECK_MS, () => {
+        this.#checkEmpty();
+      }),
+    ];
+    this.report();
+  }
+
+  disconnected(): void {
+    for (const cleanup of this.#cleanups.splice(0)) {
+      cleanup();
+    }
+    this.#cancelReport?.();
+    this.#cancelReport = undefined;
+    this.#send = undefined;
+    this.#lastSent = '';
+    this.#hasData.clear();
+  }
+
+  /** Sends the report now if it has changed. `changed` names a volume whose files must be checked again. */
+  report(changed = ''): void {
+    this.#cancelReport?.();
+    this.#cancelReport = undefined;
+    this.#hasData.delete(changed);
+    if (this.#send === undefined) {
+      return;
+    }
+    const report: VolumeReport = {
+      t: 'volumes',
+      volumes: this.#ports.volumes
+        .records()
+        .filter(({ name, isAnonymous }) => !isAnonymous && NodeVolume.shape.name.safeParse(name).success)
+        .slice(0, VOLUME_REPORT_MAX)
+        .map((record) => this.#describe(record)),
+      transferIds: this.#ports.transferIds().slice(0, TRANSFERS_MAX),
+    };
+    const text = JSON.stringify(report);
+    if (text !== this.#lastSent) {
+      this.#lastSent = text;
+      this.#send(report);
+    }
+  }
+
+  #observe({ kind, action, actorId }: EngineEvent): void {
+    if (kind === 'volume') {
+      this.#hasData.delete(actorId);
+      this.#cancelReport ??= this.#ports.timers.after(0, () => {
+        this.report();
+      });
+    } else if (kind === 'container' && action === 'die') {
+      // The leader must know about the data before it learns that the task has ended.
+      this.#checkEmpty();
+    }
+  }
+
+  #checkEmpty(): void {
+    let hasChanged = this.#cancelReport !== undefined;
+    for (const [name, hasData] of this.#hasData) {
+      if (!hasData && hasEntries(this.#ports.volumes.mountpoint(name))) {
+        this.#hasData.set(name, true);
+        hasChanged = true;
+      }
+    }
+    if (hasChanged) {
+      this.report();
+    }
+  }
+
+  #describe({ name, options, labels, copyId }: VolumeRecord): NodeVolume {
+    const optionsDigest = volumeOptionsDigest(options);
+    // A volume with options is never read here: its server may be down.
+    const hasData =
+      optionsDigest !== undefined ||
+      (this.#hasData.get(name) ?? hasEntries(this.#ports.volumes.mountpoint(name)));
+    this.#hasData.set(name, hasData);
+    return defined({ name, storage: volumeStorageOf(options, labels), copyId, hasData, optionsDigest });
+  }
+}

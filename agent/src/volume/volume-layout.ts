@@ -1,0 +1,91 @@
+import { existsSync, opendirSync } from 'node:fs';
+import { mkdir, rename } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+
+import { isErrno, syncDirectory } from '@skep/oci';
+
+/** Identifies one volume of one move or restore. */
+export interface TransferredVolume {
+  readonly transferId: string;
+  readonly volume: string;
+}
+
+/** The temporary files of a transferred volume. */
+export interface StagingPaths {
+  readonly directory: string;
+  /** On the target: the staged copy. */
+  readonly data: string;
+  /** On the target: exists while the staged copy is complete and on disk. */
+  readonly complete: string;
+  /** On the target: the catalog of the staged copy, and the key of its checksums. */
+  readonly catalog: string;
+  readonly key: string;
+  /** On the source: the catalog of what the target has. */
+  readonly baseCatalog: string;
+}
+
+/** Transfers are stored beside the volumes, so a commit is a rename. No volume name starts with a dot. */
+export const transfersDirectory = (root: string): string => join(root, '.transfers');
+
+export function stagingPaths(root: string, { transferId, volume }: TransferredVolume): StagingPaths {
+  const directory = join(transfersDirectory(root), transferId, volume);
+  return {
+    directory,
+    data: join(directory, 'data'),
+    complete: join(directory, 'complete'),
+    catalog: join(directory, 'catalog'),
+    key: join(directory, 'key'),
+    baseCatalog: join(directory, 'base-catalog'),
+  };
+}
+
+export const isStaged = ({ data, complete }: StagingPaths): boolean =>
+  existsSync(complete) && existsSync(data);
+
+/** A directory that cannot be read counts as not empty, so that it is never overwritten or ignored. */
+export function hasEntries(path: string): boolean {
+  try {
+    const directory = opendirSync(path, { bufferSize: 1 });
+    try {
+      return directory.readSync() !== null;
+    } finally {
+      directory.closeSync();
+    }
+  } catch (error) {
+    return !isErrno(error, 'ENOENT');
+  }
+}
+
+/** The three directories of a commit: `staged` becomes `live`, and `live` becomes `replaced`. */
+export interface Swap {
+  readonly staged: string;
+  readonly live: string;
+  readonly replaced: string;
+}
+
+/** Performs the remaining steps of a swap. It can be repeated after a crash at any point. */
+export async function completeSwap({ staged, live, replaced }: Swap): Promise<void> {
+  const parent = dirname(live);
+  if (existsSync(staged)) {
+    await mkdir(parent, { recursive: true, mode: 0o755 });
+    if (existsSync(live)) {
+      await rename(live, replaced);
+    }
+    await rename(staged, live);
+    await syncDirectory(dirname(staged));
+  }
+  await syncDirectory(parent);
+  await syncDirectory(dirname(parent));
+}
+
+/** Reverts a swap that failed. Returns false if the staged copy is already live. */
+export async function revertSwap({ staged, live, replaced }: Swap): Promise<boolean> {
+  if (!existsSync(staged)) {
+    return false;
+  }
+  if (existsSync(replaced)) {
+    await rename(replaced, live);
+    await syncDirectory(dirname(live));
+  }
+  return true;
+}
