@@ -14,6 +14,7 @@ export {
   SavedVolume,
   backupPlaceTitle,
 } from './backup.ts';
+export { parseBackupHooks, type BackupHookSettings } from './backup-hooks.ts';
 export { BIND_RECURSIVE, bindRecursion } from './bind-recursive.ts';
 export { Cluster, ClusterSpec } from './cluster.ts';
 export { Config, ConfigSpec, CONFIG_BYTES_MAX } from './config.ts';

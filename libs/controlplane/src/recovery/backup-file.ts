@@ -18,13 +18,15 @@ const MAGIC = Buffer.from('SKEPBACKUP');
 /** Versions of the file's form; a newer one is refused. */
 const STATE_VERSION = 1;
 const VOLUME_VERSION = 2;
+const ARCHIVE_VERSION = 3;
 const KEY_BYTES = 32;
 const SALT_BYTES = 16;
 const NONCE_BYTES = 12;
 const TAG_BYTES = 16;
 const CHECKSUM_BYTES = 32;
 const LENGTH_BYTES = 4;
-const HEADER_BYTES_MAX = 64 * 1024;
+/** The header of a head lists its packs, which takes about 3 MB for each TB of data. */
+const HEADER_BYTES_MAX = 64 * 1024 * 1024;
 /** 32 MiB and some 100 ms for one guess (RFC 7914). */
 const COST = { N: 2 ** 15, r: 8, p: 1, maxmem: 64 * 1024 * 1024 };
 
@@ -40,6 +42,31 @@ const volumePart = z.strictObject({
 });
 export type VolumePart = z.infer<typeof volumePart>;
 
+const FileId = z.string().regex(/^[0-9a-f]{24}$/);
+
+/** The file that commits one copy of a volume or image. See docs/adr/0017-own-backup-archive-format.md. */
+const archiveHead = z.strictObject({
+  type: z.literal('head'),
+  kind: z.enum(['volume', 'image']),
+  backup: z.string(),
+  /** Empty for an image. */
+  node: z.string(),
+  name: z.string(),
+  dataId: z.string(),
+  sizeBytes: z.int().nonnegative(),
+  /** For each pack: its ID, the bytes of the chunks that this copy uses, and the bytes of all its chunks. */
+  packs: z.array(z.tuple([FileId, z.int(), z.int()])),
+  /** The IDs of the manifest parts, in order. */
+  manifest: z.array(FileId),
+});
+export type ArchiveHead = z.infer<typeof archiveHead>;
+
+const archiveRole = z.discriminatedUnion('type', [
+  archiveHead,
+  z.strictObject({ type: z.enum(['pack', 'manifest']), id: FileId }),
+]);
+export type ArchiveRole = z.infer<typeof archiveRole>;
+
 /** What anyone may read of a backup without the passphrase. */
 const backupHeader = z.strictObject({
   version: z.int(),
@@ -48,19 +75,28 @@ const backupHeader = z.strictObject({
   createdAtMs: z.int(),
   kdf: z.strictObject({ name: z.literal('scrypt'), N: z.int(), r: z.int(), p: z.int(), salt: z.base64() }),
   nonce: z.base64(),
-  /** Absent: the file holds the cluster's state. */
+  /** A file with neither `part` (version 2) nor `archive` (version 3) holds the cluster's state. */
   part: volumePart.optional(),
+  archive: archiveRole.optional(),
 });
 export type BackupHeader = z.infer<typeof backupHeader>;
 
 /** A passphrase with the keys that were made of it: each takes some 100 ms, and a volume has many files. */
 export class BackupKey {
-  readonly salt = randomBytes(SALT_BYTES);
+  readonly salt: Buffer;
   readonly #passphrase: string;
-  readonly #keys = new Map<string, Promise<Buffer>>();
+  #keys = new Map<string, Promise<Buffer>>();
 
-  constructor(passphrase: string) {
+  constructor(passphrase: string, salt: Buffer = randomBytes(SALT_BYTES)) {
     this.#passphrase = passphrase;
+    this.salt = salt;
+  }
+
+  /** Returns a key that encrypts with the salt of an existing file, so that one key derivation opens old and new files. */
+  withSaltOf({ kdf }: BackupHeader): BackupKey {
+    const key = new BackupKey(this.#passphrase, Buffer.from(kdf.salt, 'base64'));
+    key.#keys = this.#keys;
+    return key;
   }
 
   /** @throws SwarmError `invalid_argument` for a passphrase that is too short to seal with. */
@@ -103,14 +139,15 @@ export async function sealBackup(
   {
     history,
     ...about
-  }: Pick<BackupHeader, 'clusterId' | 'logIndex' | 'createdAtMs' | 'part'> & Pick<OpenedBackup, 'history'>,
+  }: Pick<BackupHeader, 'clusterId' | 'logIndex' | 'createdAtMs' | 'part' | 'archive'> &
+    Pick<OpenedBackup, 'history'>,
   passphrase: string | BackupKey,
 ): Promise<Buffer> {
   const secret = typeof passphrase === 'string' ? new BackupKey(passphrase) : passphrase;
   secret.assertLong();
   const nonce = randomBytes(NONCE_BYTES);
   const header: BackupHeader = {
-    version: about.part === undefined ? STATE_VERSION : VOLUME_VERSION,
+    version: versionOf(about),
     ...about,
     kdf: { name: 'scrypt', N: COST.N, r: COST.r, p: COST.p, salt: secret.salt.toString('base64') },
     nonce: nonce.toString('base64'),
@@ -139,8 +176,14 @@ export async function sealBackup(
  *   damaged, `unimplemented` when a newer version made it.
  */
 export async function openBackup(file: Uint8Array, passphrase: string): Promise<OpenedBackup> {
-  const opened = await open(file, new BackupKey(passphrase));
-  const { part } = opened.header;
+  const opened = await openBackupFile(file, new BackupKey(passphrase));
+  const { part, archive } = opened.header;
+  if (archive !== undefined) {
+    throw new SwarmError(
+      'invalid_argument',
+      'file: it holds volume or image data; the cluster state is in the file that ends in .backup',
+    );
+  }
   if (part !== undefined) {
     throw new SwarmError(
       'invalid_argument',
@@ -159,7 +202,7 @@ export async function openVolumePart(
     readonly createdAtMs?: number | undefined;
   },
 ): Promise<{ readonly data: Uint8Array; readonly isLast: boolean; readonly createdAtMs: number }> {
-  const { header, data } = await open(file, key);
+  const { header, data } = await openBackupFile(file, key);
   const { part, clusterId, createdAtMs } = header;
   const isWanted =
     part?.node === wanted.node &&
@@ -173,7 +216,20 @@ export async function openVolumePart(
   return { data, isLast: part.isLast, createdAtMs };
 }
 
-async function open(file: Uint8Array, secret: BackupKey): Promise<OpenedBackup> {
+/** Verifies the checksum and returns the header, which is not authenticated yet. @throws SwarmError as {@link openBackup}. */
+export function readBackupHeader(file: Uint8Array): BackupHeader {
+  return takeApart(Buffer.from(file.buffer, file.byteOffset, file.byteLength)).header;
+}
+
+function versionOf({ part, archive }: Pick<BackupHeader, 'part' | 'archive'>): number {
+  if (archive !== undefined) {
+    return ARCHIVE_VERSION;
+  }
+  return part === undefined ? STATE_VERSION : VOLUME_VERSION;
+}
+
+/** Decrypts a file of any version. @throws SwarmError as {@link openBackup}. */
+export async function openBackupFile(file: Uint8Array, secret: BackupKey): Promise<OpenedBackup> {
   const { header, head, sealed } = takeApart(Buffer.from(file.buffer, file.byteOffset, file.byteLength));
   const key = await secret.make(header.kdf);
   const nonce = Buffer.from(header.nonce, 'base64');
@@ -191,7 +247,7 @@ async function open(file: Uint8Array, secret: BackupKey): Promise<OpenedBackup> 
       cause: error,
     });
   }
-  const { state, ...rest } = header.part === undefined ? takeHistory(packed) : { state: packed };
+  const { state, ...rest } = header.version === STATE_VERSION ? takeHistory(packed) : { state: packed };
   return { header, data: new Uint8Array(await decompress(state, IN_LARGE_PIECES)), ...rest };
 }
 
@@ -222,10 +278,14 @@ function takeApart(file: Buffer): {
 
 function readHeader(head: Buffer): BackupHeader {
   const value = JSON.parse(head.toString()) as { readonly version?: unknown };
-  if (value.version !== STATE_VERSION && value.version !== VOLUME_VERSION) {
+  if (
+    value.version !== STATE_VERSION &&
+    value.version !== VOLUME_VERSION &&
+    value.version !== ARCHIVE_VERSION
+  ) {
     throw new SwarmError(
       'unimplemented',
-      `file: the backup has form ${String(value.version)}, this version knows ${String(VOLUME_VERSION)}; use the version that made it`,
+      `file: the backup has form ${String(value.version)}, this version knows ${String(ARCHIVE_VERSION)}; use the version that made it`,
     );
   }
   return backupHeader.parse(value);

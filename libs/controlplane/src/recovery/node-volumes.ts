@@ -4,7 +4,7 @@ import { SwarmError } from '@skep/kernel';
 import { sessionLevelOf, type Node } from '@skep/model';
 import { nodeTitle } from '@skep/orchestrator';
 import type { ReadTx } from '@skep/store';
-import type { StreamOpen } from '@skep/wire';
+import type { HostStreamOpen, StreamOpen } from '@skep/wire';
 
 import type { AgentStream } from '../dispatcher/session-streams.ts';
 import type { ReadsState } from '../state-access.ts';
@@ -21,6 +21,8 @@ export interface NodeVolumes {
   save(nodeId: string, name: string): Readable;
   /** Makes a volume out of a tar. @throws SwarmError, also when there is one with something in it. */
   load(nodeId: string, name: string, tar: AsyncIterable<Uint8Array>): Promise<void>;
+  /** Opens a duplex stream. The caller checks that the agent's session level supports it. @throws SwarmError. */
+  open(nodeId: string, request: HostStreamOpen): BytePipe;
 }
 
 interface Ports extends ReadsState {
@@ -64,6 +66,7 @@ export function nodeVolumes(ports: Ports): NodeVolumes {
     return pipeOf(ports.openOnNode(nodeId, request));
   };
   return {
+    open,
     list: async (nodeId) => {
       const chunks: Uint8Array[] = [];
       for await (const chunk of readPipe(open(nodeId, { kind: 'listVolumes' }))) {

@@ -1,0 +1,139 @@
+import { errorMessage } from '@skep/kernel';
+import type { BackupVolumes, SavedVolume } from '@skep/model';
+import { TreeRecordReader } from '@skep/wire';
+
+import type { NodeVolumes } from '../../recovery/node-volumes.ts';
+import type { ReadsState } from '../../state-access.ts';
+import type { ArchiveFiles, BackupStamp } from './archive-files.ts';
+import type { NodeClient } from './node-client.ts';
+import { SnapshotWriter } from './snapshot-writer.ts';
+import { saveTarCopy } from './volume-copies.ts';
+import {
+  backupNodes,
+  expectedVolumes,
+  isSelected,
+  snapshotRequest,
+  supportsSnapshots,
+  volumeGroups,
+  type BackupNode,
+  type VolumeGroup,
+} from './volume-selection.ts';
+
+/** The start of the agent's error message for a failed hook. */
+const HOOK_FAILURE = 'backup hook ';
+
+export interface ArchivePorts extends ReadsState {
+  readonly files: ArchiveFiles;
+  readonly nodes: NodeVolumes;
+  readonly client: NodeClient;
+}
+
+interface Job extends ArchivePorts {
+  readonly backup: string;
+  readonly wanted: BackupVolumes;
+  readonly stamp: BackupStamp;
+}
+
+/** Saves the volumes of all nodes, one snapshot after the other. A failure is reported in the entry of each affected volume. */
+export async function saveVolumes(job: Job): Promise<{ volumes: SavedVolume[]; hookError?: string }> {
+  const saved: SavedVolume[] = [];
+  for (const node of job.view(backupNodes)) {
+    saved.push(...(await saveNode(job, node)));
+  }
+  job.files.throwIfAborted();
+  const missing =
+    job.wanted === 'all' ? [] : job.wanted.filter((name) => !saved.some((each) => each.name === name));
+  const hookError = saved.find(({ error }) => error?.startsWith(HOOK_FAILURE))?.error;
+  return {
+    volumes: [
+      ...saved,
+      ...missing.map((name) => ({ node: '', name, error: 'no node has a local volume of this name' })),
+    ],
+    ...(hookError === undefined ? {} : { hookError }),
+  };
+}
+
+async function saveNode(job: Job, node: BackupNode): Promise<SavedVolume[]> {
+  const { nodeId } = node;
+  try {
+    return await (job.view((tx) => supportsSnapshots(tx, nodeId))
+      ? saveSnapshots(job, node)
+      : saveTars(job, node));
+  } catch (error) {
+    return failed(job, node, job.view((tx) => expectedVolumes(tx, nodeId, job.wanted)) ?? [''], error);
+  }
+}
+
+async function saveSnapshots(job: Job, node: BackupNode): Promise<SavedVolume[]> {
+  const { nodeId } = node;
+  const saved: SavedVolume[] = [];
+  const host = {
+    volumes: await job.client.request(nodeId, { ask: 'volumes', measure: false }),
+    containers: await job.client.request(nodeId, { ask: 'containers' }),
+  };
+  for (const group of job.view((tx) => volumeGroups(tx, { nodeId, wanted: job.wanted }, host))) {
+    const names = group.volumes.map(({ name }) => name);
+    saved.push(
+      ...(await saveGroup(job, node, group).catch((error: unknown) => failed(job, node, names, error))),
+    );
+  }
+  return saved.sort((a, b) => (a.name < b.name ? -1 : 1));
+}
+
+async function saveGroup(job: Job, origin: BackupNode, group: VolumeGroup): Promise<SavedVolume[]> {
+  const { files, backup, stamp } = job;
+  const { nodeId, node } = origin;
+  const request = job.view((tx) => snapshotRequest(tx, group));
+  const sources = group.volumes.map(({ name, dataId }) => ({
+    kind: 'volume' as const,
+    backup,
+    node,
+    name,
+    dataId,
+  }));
+  return SnapshotWriter.use(files, { sources, stamp }, async (writer) => {
+    const reader = new TreeRecordReader();
+    for await (const data of job.client.exchange(nodeId, request, writer.knownHashes())) {
+      for (const record of reader.push(data)) {
+        await writer.apply(record);
+      }
+    }
+    await writer.finish();
+    const saved: SavedVolume[] = [];
+    for (const name of request.volumes) {
+      try {
+        saved.push({ node, name, ...(await writer.commit(name)) });
+      } catch (error) {
+        saved.push(...failed(job, origin, [name], error));
+      }
+    }
+    return saved;
+  });
+}
+
+/** Agents of 0.2.0 can only send a tar archive of the live volume. */
+async function saveTars(job: Job, origin: BackupNode): Promise<SavedVolume[]> {
+  const { files, nodes, backup, stamp, wanted } = job;
+  const { nodeId, node } = origin;
+  const names = await nodes.list(nodeId);
+  const saved: SavedVolume[] = [];
+  for (const name of job.view((tx) => names.filter((each) => isSelected(tx, nodeId, each, wanted)))) {
+    try {
+      const sizes = await saveTarCopy(files, { backup, node, name }, nodes.save(nodeId, name), stamp);
+      saved.push({ node, name, ...sizes });
+    } catch (error) {
+      saved.push(...failed(job, origin, [name], error));
+    }
+  }
+  return saved;
+}
+
+function failed(
+  { files }: Job,
+  { node }: BackupNode,
+  names: readonly string[],
+  error: unknown,
+): SavedVolume[] {
+  files.throwIfAborted();
+  return names.map((name) => ({ node, name, error: errorMessage(error) }));
+}

@@ -1,0 +1,84 @@
+import { expect, test } from 'vitest';
+
+import { ArchiveFixture } from './testing/archive-fixture.ts';
+import { treeOf } from './testing/fake-node.ts';
+
+function withVolumes(...names: string[]): ArchiveFixture {
+  const fixture = new ArchiveFixture();
+  for (const name of names) {
+    fixture.node.volumes.set(name, treeOf({}));
+  }
+  return fixture;
+}
+
+function addTask(fixture: ArchiveFixture, labels: Record<string, string>): { taskId: string } {
+  fixture.put('service', { id: 's1', spec: { labels } });
+  fixture.put('task', { id: 't1', serviceId: 's1' });
+  return { taskId: 't1' };
+}
+
+test('skips anonymous, network, moved and disposable volumes, but saves a disposable one by name', async () => {
+  const fixture = withVolumes('anonymous', 'cache', 'data', 'moved', 'nfs', 'replaced', 'scratch');
+  const { node } = fixture;
+  node.details.set('anonymous', { isAnonymous: true });
+  node.details.set('nfs', { mountedFrom: 'nfs :/share' });
+  node.details.set('cache', { labels: { 'skep.disposable': 'true' } });
+  node.addContainer('c1', ['scratch'], addTask(fixture, { 'skep.disposable': 'true' }));
+  for (const reason of ['moved', 'replaced']) {
+    fixture.put('volume', { id: `n1/${reason}`, stale: { reason } });
+  }
+  expect((await fixture.save(1)).volumes.map(({ name }) => name)).toEqual(['data', 'replaced']);
+  expect((await fixture.save(2, ['cache', 'nfs'])).volumes).toMatchObject([
+    { node: 'h1', name: 'cache', sizeBytes: 0 },
+    { node: '', name: 'nfs', error: 'no node has a local volume of this name' },
+  ]);
+});
+
+test('volumes that share running containers form one snapshot with their hooks', async () => {
+  const fixture = withVolumes('aa', 'bb', 'cc', 'dd');
+  const { node } = fixture;
+  const task = addTask(fixture, { 'skep.backup.before': 'dump', 'skep.backup.after': 'overridden' });
+  node.addContainer('c1', ['aa', 'cc'], { ...task, labels: { 'skep.backup.after': '["clean"]' } });
+  node.addContainer('c2', ['cc', 'dd'], { labels: { 'skep.backup.freeze-timeout': '5m' } });
+  node.addContainer('c3', ['aa', 'bb'], { state: 'exited', labels: { 'skep.backup.before': 'never' } });
+  await fixture.save(1);
+  const kind = 'snapshotVolumes';
+  const hooks = [
+    { container: 'c1', before: ['/bin/sh', '-c', 'dump'], after: ['clean'], timeoutMs: 3_600_000 },
+  ];
+  expect(node.requests.filter((request) => request.kind === kind)).toEqual([
+    { kind, volumes: ['aa', 'cc', 'dd'], hooks, freezeTimeoutMs: 300_000 },
+    { kind, volumes: ['bb'], hooks: [], freezeTimeoutMs: 60_000 },
+  ]);
+});
+
+test('an invalid label fails its volume only', async () => {
+  const fixture = withVolumes('bad', 'good');
+  fixture.node.addContainer('db', ['bad'], { labels: { 'skep.backup.timeout': 'soon' } });
+  const [bad, good] = (await fixture.save(1)).volumes;
+  expect(bad?.error).toContain('container db: label skep.backup.timeout');
+  expect(good).toMatchObject({ sizeBytes: 0 });
+});
+
+test('a failed hook is reported as hookError', async () => {
+  const fixture = withVolumes('data');
+  const error = 'backup hook "dump" in container db exited with code 1';
+  fixture.node.tamper = () => {
+    throw new Error(error);
+  };
+  expect(await fixture.save(1)).toEqual({ volumes: [{ node: 'h1', name: 'data', error }], hookError: error });
+});
+
+test('a node that is down reports its known volumes, and a ready node keeps a shared name', async () => {
+  const fixture = withVolumes('data');
+  fixture.addNode('n2', 'h1', { state: 'down' });
+  fixture.addNode('n3', 'h3', { state: 'down' });
+  for (const [name, storage] of Object.entries({ db: 'local', nfs: 'network', '/srv/data': 'local' })) {
+    fixture.put('volume', { id: `n2/${name}`, nodeId: 'n2', name, observed: { storage } });
+  }
+  expect((await fixture.save(1)).volumes).toMatchObject([
+    { node: 'h1', name: 'data', sizeBytes: 0 },
+    { node: 'h3', name: '', error: 'h3 is down' },
+    { node: 'n2', name: 'db', error: 'h1 is down' },
+  ]);
+});
