@@ -1,4 +1,3 @@
-import { randomBytes } from 'node:crypto';
 import { mkdtempSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -8,18 +7,17 @@ import { until } from '@skep/kernel/testing';
 import { pino } from 'pino';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 
-import type { Client } from '@skep/contract';
+import type { Client, RequestOf } from '@skep/contract';
 import { openBackup } from '@skep/controlplane';
 import { SESSION_LEVEL_LABEL } from '@skep/model';
 
-import { BackupKeeper } from '../src/backups/backup-keeper.ts';
 import { Database } from '../src/history/database.ts';
-import { FakeCluster, type FakeManager } from './fake-cluster.ts';
+import { FakeCluster } from './fake-cluster.ts';
 import { TestEdge } from './test-edge.ts';
+import { TinyS3 } from './tiny-s3.ts';
 
 const PASSPHRASE = 'a long passphrase for backups';
 const HOUR = 3_600_000;
-const START = Date.parse('2026-12-01T00:00:00Z');
 
 let cluster: FakeCluster;
 let edge: TestEdge;
@@ -122,11 +120,12 @@ test('a backup is made without the history while there is no database, and says 
   await admin.call('checkBackup', { body: {} });
 });
 
-/** Volumes by node and name, that are given and taken as the nodes' own. */
+/** Volumes by node and name, as the agents of 0.2.0 send them. */
 function withVolumes(volumes: Map<string, Buffer>): void {
   const { nodeId } = cluster.first;
   const nameOf = (id: string): string => (id === nodeId ? 'manager-1' : 'manager-2');
   cluster.first.volumes = {
+    ...cluster.first.volumes,
     list: (id) =>
       Promise.resolve(
         [...volumes.keys()]
@@ -134,17 +133,10 @@ function withVolumes(volumes: Map<string, Buffer>): void {
           .map((key) => key.split('/')[1] ?? ''),
       ),
     save: (id, name) => Readable.from([volumes.get(`${nameOf(id)}/${name}`)]),
-    load: async (id, name, tar) => {
-      const chunks: Uint8Array[] = [];
-      for await (const chunk of tar) {
-        chunks.push(chunk);
-      }
-      volumes.set(`${nameOf(id)}/${name}`, Buffer.concat(chunks));
-    },
   };
 }
 
-/** The nodes say that their agents are of today. */
+/** Gives the nodes the session level of 0.2.0. */
 function upgradeAgents(): void {
   cluster.commit((tx) => {
     for (const { id } of tx.list('node')) {
@@ -160,140 +152,124 @@ function upgradeAgents(): void {
   });
 }
 
-test('volumes are saved in pieces, found damaged, and brought back to any node', async () => {
-  const data = randomBytes(20 * 1024 * 1024);
+/** Starts a job and polls it until it has finished. */
+async function runJob(body: RequestOf<'startBackupJob'>['body']) {
+  let { item } = await admin.call('startBackupJob', { body });
+  await until('the job has finished', async () => {
+    ({ item } = await admin.call('getBackupJob', { params: { job: item.id } }));
+    return item.state === 'completed' || item.state === 'failed';
+  });
+  return item;
+}
+
+test('the copy of a lost volume outlives its backup, until a user deletes it', async () => {
   const volumes = new Map([
-    ['manager-1/data', data],
-    ['manager-2/data', Buffer.from('of the other node')],
-    ['manager-2/cache', Buffer.from('not wanted')],
+    ['manager-1/data', Buffer.from('one')],
+    ['manager-2/data', Buffer.from('two')],
   ]);
   withVolumes(volumes);
-  const body = { ...schedule(dir, 1), volumes: ['data', 'gone'] };
-  await expect(admin.call('putBackupSchedule', { body })).rejects.toThrow(
-    /need a newer Skep than that of manager-1, manager-2: upgrade Skep there/,
-  );
+  const body = { ...schedule(dir, 1), volumes: ['data'] };
+  await expect(admin.call('putBackupSchedule', { body })).rejects.toThrow(/need a newer Skep/);
   upgradeAgents();
-  expect((await admin.call('putBackupSchedule', { body })).item.volumes).toEqual(['data', 'gone']);
-  await until('the first backup is there', async () => (await made()).length === 1);
-  const [backup] = await made();
-  expect(backup?.volumes).toEqual([
-    { node: 'manager-1', name: 'data', sizeBytes: data.byteLength },
-    { node: 'manager-2', name: 'data', sizeBytes: 17 },
-    { node: '', name: 'gone', error: 'no node has a volume of this name' },
-  ]);
-  expect(events()).toEqual(['backup.made', 'backup.incomplete']);
-  expect(readdirSync(dir)).toHaveLength(4);
-  await admin.call('checkBackup', { body: {} });
-
-  const restore = (more: object) =>
-    admin.call('restoreVolume', { body: { volume: 'data', toVolume: 'again', ...more } });
-  await expect(restore({})).rejects.toThrow(/say which: manager-1\/data, manager-2\/data/);
-  expect(await restore({ node: 'manager-1', toNode: 'manager-2' })).toEqual({
-    ...{ isDone: true, backup: backup?.name, node: 'manager-2', volume: 'again', sizeBytes: data.byteLength },
-  });
-  expect(volumes.get('manager-2/again')?.equals(data)).toBe(true);
-
-  const [piece = ''] = readdirSync(dir).filter((name) => name.endsWith('~manager-1~data~000001'));
-  rmSync(join(dir, piece));
-  await expect(admin.call('checkBackup', { body: {} })).rejects.toThrow(/volume data of manager-1: .*000001/);
-  expect(events()).toContain('backup.damaged');
-});
-
-test('volumes go with the backup that they belong to', async () => {
-  withVolumes(new Map([['manager-1/data', Buffer.from('data')]]));
-  const { clock, look } = keepers();
-  cluster.commit((tx) => {
-    tx.create('backupPlan', { id: 'plan', ...schedule(dir, 1), volumes: 'all' });
-  });
-  clock.nowMs = cluster.first.view((tx) => tx.list('backupPlan')[0]?.createdAtMs ?? 0);
-  await look(cluster.first);
-  const before = readdirSync(dir);
-  clock.nowMs += HOUR;
-  await look(cluster.first);
-  const after = readdirSync(dir);
-  expect([before.length, after.length]).toEqual([2, 2]);
-  expect(after.filter((name) => before.includes(name))).toEqual([]);
-});
-
-/** A keeper of each manager, on one clock. */
-function keepers(): {
-  readonly clock: { nowMs: number };
-  readonly look: (manager: FakeManager) => Promise<void>;
-} {
-  const clock = { nowMs: START };
-  const all = new Map(
-    cluster.managers.map((controlPlane) => {
-      const time = { nowMs: () => clock.nowMs, monotonicMs: () => clock.nowMs };
-      let ids = 0;
-      const newId = (): string => `${controlPlane.name}-${String((ids += 1))}`;
-      const history = { copy: () => Promise.resolve({}) };
-      const ports = { controlPlane, hostname: controlPlane.name, clock: time, newId, history };
-      return [controlPlane, new BackupKeeper({ ...ports, logger: pino({ enabled: false }) })];
-    }),
-  );
-  return { clock, look: async (manager) => all.get(manager)?.look() };
-}
-
-function plan(last: number): void {
-  cluster.commit((tx) => {
-    tx.create('backupPlan', { id: 'plan', ...schedule(dir, last) });
-  });
-}
-
-test('a change of leader neither skips a backup nor makes it twice, and old ones go', async () => {
-  const { clock, look } = keepers();
-  const [first, second] = cluster.managers as [FakeManager, FakeManager];
-  plan(2);
-  const setAtMs = cluster.first.view((tx) => tx.list('backupPlan')[0]?.createdAtMs ?? 0);
   const foreign = ['photos.zip', 'skep-another-20200101T000000Z.backup'];
   foreign.forEach((name) => {
     writeFileSync(join(dir, name), '');
   });
-  const own = (): string[] => readdirSync(dir).filter((name) => !foreign.includes(name));
-  clock.nowMs = setAtMs;
-  await look(second);
-  expect(own()).toEqual([]);
-  await look(first);
-  await look(first);
-  expect(own()).toHaveLength(1);
-  cluster.elect(second);
-  await look(second);
-  expect(own()).toHaveLength(1);
-  // Three were missed while nobody led.
-  clock.nowMs = setAtMs + 3 * HOUR + 60_000;
-  await look(second);
-  await look(second);
-  expect(own()).toHaveLength(2);
-  cluster.elect(first);
-  clock.nowMs += HOUR;
-  await look(first);
-  expect(own()).toHaveLength(2);
-  expect(readdirSync(dir)).toEqual(expect.arrayContaining(foreign));
-  const records = cluster.first.view((tx) => tx.list('backup').map(({ name }) => name));
-  expect(records.sort()).toEqual(own().sort());
+  await admin.call('putBackupSchedule', { body });
+  await until('the first backup is there', async () => (await made()).length === 1);
+  const first = (await made())[0]?.name ?? '';
+  volumes.delete('manager-2/data');
+  const job = await runJob({ type: 'backup' });
+  expect(job).toMatchObject({ state: 'completed', bytes: 3 });
+  const second = job.backup?.name ?? '';
+  expect(await made()).toMatchObject([
+    { name: second },
+    { name: first, isKeptForVolumes: true, volumes: [{ node: 'manager-2', name: 'data' }] },
+  ]);
+  expect(await cluster.first.backups.listCopies()).toMatchObject([
+    { backup: first, node: 'manager-2' },
+    { backup: second, node: 'manager-1' },
+  ]);
+  expect(await runJob({ type: 'check', name: first })).toMatchObject({ state: 'completed' });
+
+  const params = { backup: first };
+  await expect(admin.call('removeBackup', { params, query: {} })).rejects.toThrow(
+    /newest copy of volume manager-2\/data; use --force/,
+  );
+  await admin.call('removeBackup', { params, query: { force: true } });
+  expect(readdirSync(dir).filter((name) => !name.startsWith(second))).toEqual(foreign);
+  expect(await made()).toMatchObject([{ name: second }]);
+  expect(cluster.first.historyAfter(0).at(-1)?.record).toMatchObject({ action: 'backup.remove' });
 });
 
-test('failures are counted, told once, and forgotten with the next good backup', async () => {
-  const { clock, look } = keepers();
-  plan(1);
-  clock.nowMs = cluster.first.view((tx) => tx.list('backupPlan')[0]?.createdAtMs ?? 0);
-  rmSync(dir, { recursive: true });
-  for (let minutes = 0; minutes < 21; minutes += 1) {
-    await look(cluster.first);
-    clock.nowMs += 60_000;
+test('a check marks the damaged volume only, and restores no longer see that copy', async () => {
+  withVolumes(new Map(['a', 'b'].map((name) => [`manager-1/${name}`, Buffer.from(name)])));
+  upgradeAgents();
+  await admin.call('putBackupSchedule', { body: { ...schedule(), volumes: 'all' } });
+  await until('the first backup is there', async () => (await made()).length === 1);
+  const piece = join(dir, readdirSync(dir).find((name) => name.includes('~manager-1~a~')) ?? '');
+  const intact = readFileSync(piece);
+  writeFileSync(piece, intact.subarray(0, -1));
+  expect(await runJob({ type: 'check' })).toMatchObject({ state: 'failed', error: { code: 'data_loss' } });
+  expect((await made())[0]?.volumes?.map(({ error }) => error !== undefined)).toEqual([true, false]);
+  writeFileSync(piece, intact);
+  expect(await cluster.first.backups.listCopies()).toMatchObject([{ name: 'b' }]);
+  expect((await runJob({ type: 'check' })).backup).not.toHaveProperty('error');
+  expect(await cluster.first.backups.listCopies()).toHaveLength(2);
+});
+
+test('requests that need something absent are rejected', async () => {
+  await admin.call('putBackupSchedule', { body: schedule() });
+  await admin.call('makeBackup', {});
+  const notFound = { code: 'not_found' };
+  await expect(admin.call('getBackupJob', { params: { job: 'none' } })).rejects.toMatchObject(notFound);
+  await expect(admin.call('removeBackup', { params: { backup: 'none' }, query: {} })).rejects.toMatchObject(
+    notFound,
+  );
+  await expect(runJob({ type: 'restore-images' })).rejects.toThrow(/no backup with images/);
+});
+
+test('the images that only nodes have are listed in the backup', async () => {
+  const digest = (char: string): string => `sha256:${char.repeat(64)}`;
+  const image = (name: string, char: string, digests: string[]) => ({
+    ...{ id: digest(char), manifest: digest(char), platform: 'linux/amd64', sizeBytes: 1 },
+    ...{ names: [`docker.io/library/${name}:latest`], digests },
+  });
+  const images = [image('built', 'a', []), image('pulled', 'b', [`docker.io/library/pulled@${digest('c')}`])];
+  cluster.first.imageBook.take(cluster.first.nodeId, {
+    t: 'images',
+    images: [...images, image('unused', 'd', [])],
+  });
+  for (const name of ['built', 'pulled']) {
+    await admin.call('createService', {
+      body: { name, mode: { type: 'replicated', replicas: 1 }, task: { container: { image: name } } },
+    });
   }
-  expect(await admin.call('listBackups', {})).toMatchObject({
-    items: [{ failures: 3, error: expect.stringContaining('there is no folder') as string }],
-  });
-  expect(events()).toEqual(['backup.failed']);
-  dir = mkdtempSync(join(tmpdir(), 'skep-backups-'));
-  cluster.commit((tx) => {
-    tx.remove('backupPlan', 'plan');
-    tx.create('backupPlan', { id: 'plan2', ...schedule(dir) });
-  });
-  clock.nowMs += HOUR;
-  await look(cluster.first);
-  const { items } = await admin.call('listBackups', {});
-  expect(items).toMatchObject([{ contents: { cluster: 1 } }]);
-  expect(events()).toEqual(['backup.failed', 'backup.made']);
+  const { item } = await admin.call('putBackupSchedule', { body: { ...schedule(), images: true } });
+  expect(item.images).toBe(true);
+  const { item: backup } = await admin.call('makeBackup', {});
+  // The fake nodes cannot send images.
+  expect(backup.images).toEqual([
+    {
+      name: expect.stringMatching(/^built/) as string,
+      error: expect.stringContaining('manager-1') as string,
+    },
+  ]);
+});
+
+test('a bucket with versioning is accepted with a warning, and a backup survives transient errors', async () => {
+  const s3 = new TinyS3();
+  try {
+    const body = { ...schedule(), place: await s3.start() };
+    expect(await admin.call('putBackupSchedule', { body })).not.toHaveProperty('warnings');
+    s3.isVersioned = true;
+    const { warnings } = await admin.call('putBackupSchedule', { body });
+    expect(warnings).toEqual([expect.stringContaining('lifecycle rule')]);
+    s3.faults.push({ status: 503 });
+    const { item } = await admin.call('makeBackup', {});
+    expect(s3.objects.has(`skep/${item.name}`)).toBe(true);
+    expect(events()).not.toContain('backup.failed');
+  } finally {
+    s3.stop();
+  }
 });

@@ -1,3 +1,4 @@
+import { createHash } from 'node:crypto';
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import { createServer as createTlsServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
@@ -17,6 +18,11 @@ interface TinyS3Options {
 /** A server with one bucket, that wants every request signed and tells keys in pages. */
 export class TinyS3 {
   readonly objects = new Map<string, Buffer>();
+  /** Failures of the next requests, one each. `reset` closes the connection in the middle of the response. */
+  readonly faults: ({ readonly status: number; readonly retryAfter?: string } | 'reset')[] = [];
+  /** The `x-amz-date` of each request. */
+  readonly dates: string[] = [];
+  isVersioned = false;
   readonly #server: Server;
   readonly #scheme: string;
   readonly #key: typeof KEY;
@@ -41,6 +47,18 @@ export class TinyS3 {
     this.#server.closeAllConnections();
   }
 
+  #fail(response: ServerResponse): boolean {
+    const fault = this.faults.shift();
+    if (fault === 'reset') {
+      response.writeHead(200, { 'content-length': '100' }).write('half', () => response.destroy());
+    } else if (fault !== undefined) {
+      response
+        .writeHead(fault.status, fault.retryAfter === undefined ? {} : { 'retry-after': fault.retryAfter })
+        .end();
+    }
+    return fault !== undefined;
+  }
+
   async #serve(request: IncomingMessage, response: ServerResponse): Promise<void> {
     const chunks: Buffer[] = [];
     for await (const chunk of request as AsyncIterable<Buffer>) {
@@ -48,6 +66,10 @@ export class TinyS3 {
     }
     const body = Buffer.concat(chunks);
     const { method = '', headers } = request;
+    this.dates.push(String(headers['x-amz-date']));
+    if (this.#fail(response)) {
+      return;
+    }
     const url = new URL(request.url ?? '', `http://${headers.host ?? ''}`);
     const time = String(headers['x-amz-date']).replace(
       /^(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)/,
@@ -66,8 +88,13 @@ export class TinyS3 {
     } else if (bucket !== 'backups') {
       refuse(404, 'NoSuchBucket');
     } else if (method === 'PUT') {
-      this.objects.set(key, body);
-      response.end();
+      // A bucket with Object Lock does the same.
+      if (headers['content-md5'] === createHash('md5').update(body).digest('base64')) {
+        this.objects.set(key, body);
+        response.writeHead(200, this.isVersioned ? { 'x-amz-version-id': 'v1' } : {}).end();
+      } else {
+        refuse(400, 'InvalidRequest');
+      }
     } else if (method === 'DELETE') {
       this.objects.delete(key);
       response.writeHead(204).end();

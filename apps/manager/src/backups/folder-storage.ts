@@ -2,9 +2,11 @@ import { open, readFile, readdir, rename, rm } from 'node:fs/promises';
 import { userInfo } from 'node:os';
 import { join } from 'node:path';
 
+import type { BackupStorage } from '@skep/controlplane';
 import { SwarmError, errorMessage } from '@skep/kernel';
 
-import type { BackupStorage } from './backup-storage.ts';
+/** Temporary files that this process is writing. */
+const partsInUse = new Set<string>();
 
 /**
  * A folder on this host. It must be there: one that is made by itself would hide that a mount is missing.
@@ -12,17 +14,17 @@ import type { BackupStorage } from './backup-storage.ts';
 export class FolderStorage implements BackupStorage {
   readonly #path: string;
   readonly #hostname: string;
-  /** Where a file grows. Each manager has one, so that two of them do not write into each other's, and what a crash left is reused. */
-  readonly #part: string;
+  readonly #nodeId: string;
 
   constructor(path: string, writer: { readonly nodeId: string; readonly hostname: string }) {
     this.#path = path;
     this.#hostname = writer.hostname;
-    this.#part = join(path, `.skep-${writer.nodeId}.part`);
+    this.#nodeId = writer.nodeId;
   }
 
   async write(name: string, file: Uint8Array): Promise<void> {
-    const part = this.#part;
+    const part = this.#freePart();
+    partsInUse.add(part);
     try {
       const handle = await open(part, 'w', 0o600);
       try {
@@ -36,6 +38,18 @@ export class FolderStorage implements BackupStorage {
     } catch (error) {
       await rm(part, { force: true }).catch(() => undefined);
       throw this.#problem(error);
+    } finally {
+      partsInUse.delete(part);
+    }
+  }
+
+  /** Each concurrent write of each manager has its own temporary file. Names are reused, so crashes leave few behind. */
+  #freePart(): string {
+    for (let slot = 0; ; slot += 1) {
+      const part = join(this.#path, `.skep-${this.#nodeId}${slot === 0 ? '' : `.${String(slot)}`}.part`);
+      if (!partsInUse.has(part)) {
+        return part;
+      }
     }
   }
 

@@ -1,18 +1,15 @@
+import type { BackupStorage } from '@skep/controlplane';
 import type { BackupPlace } from '@skep/model';
 
-import type { BackupStorage } from './backup-storage.ts';
 import { FolderStorage } from './folder-storage.ts';
-import { BucketStorage } from './s3/bucket-storage.ts';
+import { BucketStorage, type BucketOptions } from './s3/bucket-storage.ts';
 
-/** Who writes. */
-export interface BackupWriter {
+/** The manager that uses the storage. */
+interface BackupWriter extends BucketOptions {
   readonly nodeId: string;
   readonly hostname: string;
-  readonly nowMs: () => number;
 }
 
 export function openStorage(place: BackupPlace, writer: BackupWriter): BackupStorage {
-  return place.type === 'folder'
-    ? new FolderStorage(place.path, writer)
-    : new BucketStorage(place, writer.nowMs);
+  return place.type === 'folder' ? new FolderStorage(place.path, writer) : new BucketStorage(place, writer);
 }

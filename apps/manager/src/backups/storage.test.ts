@@ -15,14 +15,20 @@ import { join } from 'node:path';
 
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 
+import type { BackupStorage } from '@skep/controlplane';
 import { BackupPlace, type BackupBucket } from '@skep/model';
 
 import { TinyS3 } from '../../test/tiny-s3.ts';
-import type { BackupStorage } from './backup-storage.ts';
 import { openStorage } from './open-storage.ts';
+import { bucketUrl } from './s3/bucket-storage.ts';
 import { isMetadataAddress } from '../common/metadata-address.ts';
 
-const WRITER = { nodeId: 'n1', hostname: 'manager-1', nowMs: () => Date.now() };
+const WRITER = {
+  nodeId: 'n1',
+  hostname: 'manager-1',
+  nowMs: () => Date.now(),
+  sleep: () => Promise.resolve(),
+};
 
 const s3 = new TinyS3();
 const dir = mkdtempSync(join(tmpdir(), 'skep-backups-'));
@@ -46,9 +52,9 @@ describe.each([
   test('gives back what was written, lists it and forgets what is removed', async () => {
     const storage = open();
     const names = Array.from({ length: 8 }, (_, index) => `skep-a-${String(index)}`);
-    for (const name of names) {
-      await storage.write(name, Buffer.from(`file ${name}`));
-    }
+    await Promise.all(names.map((name) => storage.write(name, Buffer.from(`file ${name}`))));
+    const files = await Promise.all(names.map((name) => storage.read(name)));
+    expect(files.map((file) => Buffer.from(file).toString())).toEqual(names.map((name) => `file ${name}`));
     await storage.write('another', Buffer.alloc(300_000, 7));
     await storage.write('skep-a-0', Buffer.from('anew'));
     expect(Buffer.from(await storage.read('skep-a-0')).toString()).toBe('anew');
@@ -98,12 +104,61 @@ describe('a bucket says what is wrong', () => {
     const { port } = silent.address() as AddressInfo;
     try {
       await expect(put({ endpoint: `http://127.0.0.1:${String(port)}` })).rejects.toThrow(
-        /does not answer as a server of S3: /,
+        /^request to S3 endpoint .* failed: /,
       );
     } finally {
       silent.close();
     }
   });
+});
+
+describe('S3 retries', () => {
+  function retrying(): { storage: BackupStorage; delays: number[] } {
+    const delays: number[] = [];
+    const nowMs = (): number => Date.now() + delays.length * 60_000;
+    const sleep = (ms: number): Promise<void> => Promise.resolve(void delays.push(ms));
+    s3.dates.length = 0;
+    return { storage: openStorage(bucket, { ...WRITER, nowMs, sleep }), delays };
+  }
+
+  test('transient failures are retried with backoff, a new signature and Retry-After', async () => {
+    const { storage, delays } = retrying();
+    s3.faults.push({ status: 500 }, { status: 502 }, 'reset', { status: 504 });
+    s3.faults.push({ status: 429, retryAfter: '20' }, { status: 503, retryAfter: '9999' });
+    await storage.write('retried', Buffer.from('data'));
+    expect(s3.objects.get('skep/retried')?.toString()).toBe('data');
+    const shares = delays.slice(0, 4).map((ms, index) => ms / (500 * 2 ** index));
+    expect(shares.filter((share) => share < 0.5 || share > 1)).toEqual([]);
+    expect(new Set(shares).size).toBeGreaterThan(1);
+    expect(delays.slice(4)).toEqual([20_000, 60_000]);
+    expect(new Set(s3.dates).size).toBe(7);
+  });
+
+  test('end after 8 attempts, and a rejected request is not retried', async () => {
+    const { storage } = retrying();
+    s3.faults.push(...Array.from({ length: 8 }, () => ({ status: 503 })), { status: 403 });
+    await expect(storage.read('a')).rejects.toMatchObject({ code: 'unavailable' });
+    expect(s3.dates).toHaveLength(8);
+    await expect(storage.read('a')).rejects.toThrow(/status 403/);
+    expect(s3.dates).toHaveLength(9);
+  });
+
+  test('end with the last error when the signal aborts', async () => {
+    s3.faults.push({ status: 503, retryAfter: '60' });
+    const { sleep: _sleep, ...writer } = WRITER;
+    const storage = openStorage(bucket, { ...writer, signal: AbortSignal.timeout(500) });
+    await expect(storage.read('a')).rejects.toThrow(/status 503/);
+  });
+});
+
+test('a bucket name with dots goes into the path', () => {
+  const urlOf = (name: string): string =>
+    bucketUrl(
+      { ...bucket, endpoint: 'https://s3.example.com', isPathStyle: false, bucket: name },
+      { key: 'a' },
+    ).href;
+  expect(urlOf('plain')).toBe('https://plain.s3.example.com/a');
+  expect(urlOf('with.dots')).toBe('https://s3.example.com/with.dots/a');
 });
 
 test('a server with a certificate of its own is trusted when that is given, and else not', async () => {

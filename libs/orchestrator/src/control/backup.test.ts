@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 
 import { TestStore } from '../testing/test-store.ts';
-import { forgetBackups, recordBackup, removeBackupPlan, setBackupPlan } from './backup.ts';
+import { recordBackup, removeBackupPlan, setBackupPlan, updateBackupRecords } from './backup.ts';
 
 const PLACE = '/mnt/backups';
 const plan = {
@@ -60,13 +60,13 @@ test('of failures the last is kept with their number, until a new backup is good
   // The drill of an old one changes nothing of that.
   good('a', 5);
   expect(shown()).toHaveLength(2);
-  const { id } = good('c', 6);
+  good('c', 6);
   expect(shown()).toEqual([
     ['a', undefined],
     ['c', undefined],
   ]);
   store.run((tx) => {
-    forgetBackups(tx, [id]);
+    updateBackupRecords(tx, { place: PLACE, forget: ['c'], put: [] }, store);
   });
   expect(shown()).toEqual([['a', undefined]]);
 });

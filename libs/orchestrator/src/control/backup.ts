@@ -3,13 +3,13 @@ import type { BackupPlan, BackupRecord } from '@skep/model';
 import type { WriteTx } from '@skep/store';
 
 import { invalidField, type ControlEnv } from './env.ts';
-import { assertManagerLevel } from './manager-level.ts';
+import { VOLUMES_LEVEL, assertManagerLevel } from './manager-level.ts';
 
 const BACKUPS_LEVEL = 2;
-/** Those that are known beyond this number are forgotten, the oldest first; their files stay. */
-const RECORDS_MAX = 1000;
+/** Limit on the number of records. The oldest are forgotten first; their files stay. */
+export const BACKUP_RECORDS_MAX = 1000;
 
-export type BackupPlanInput = Pick<BackupPlan, 'place' | 'timing' | 'keep' | 'volumes'> & {
+export type BackupPlanInput = Pick<BackupPlan, 'place' | 'timing' | 'keep' | 'volumes' | 'images'> & {
   /** Absent: the one there is. */
   readonly passphrase?: string | undefined;
 };
@@ -20,13 +20,18 @@ export type BackupPlanInput = Pick<BackupPlan, 'place' | 'timing' | 'keep' | 'vo
  */
 export function setBackupPlan(tx: WriteTx, input: BackupPlanInput, env: ControlEnv): BackupPlan {
   assertManagerLevel(tx, BACKUPS_LEVEL, 'backups on a schedule');
+  if (input.images === true) {
+    assertManagerLevel(tx, VOLUMES_LEVEL, 'images in backups');
+  }
   const [former] = tx.list('backupPlan');
   const passphrase = input.passphrase ?? former?.passphrase;
   if (passphrase === undefined) {
     throw invalidField('passphrase', 'give the passphrase that backups are to be sealed with');
   }
   clearPlans(tx);
-  return tx.create('backupPlan', { ...input, passphrase, id: env.newId() });
+  // Earlier managers do not know `images`, so it is stored only when it is set.
+  const images = input.images === true ? true : undefined;
+  return tx.create('backupPlan', defined({ ...input, images, passphrase, id: env.newId() }));
 }
 
 /** Backups are made no more; those there are stay. @throws SwarmError `not_found`. */
@@ -63,17 +68,51 @@ export function recordBackup(tx: WriteTx, result: BackupResult, env: ControlEnv)
       name === result.name && place === result.place && (!hasFailed || rev === undefined),
   );
   const gone = new Set([...same, ...(hasFailed || isNew ? failed : [])].map(({ id }) => id));
-  const left = records.filter(({ id }) => !gone.has(id)).sort((a, b) => b.endedAtMs - a.endedAtMs);
-  for (const id of [...gone, ...left.slice(RECORDS_MAX - 1).map((record) => record.id)]) {
+  // Retention depends on records of damage, and on those of backups that are kept for their volumes.
+  const weight = ({ error, isKeptForVolumes }: BackupRecord): number =>
+    Number(error !== undefined || isKeptForVolumes === true);
+  const left = records
+    .filter(({ id }) => !gone.has(id))
+    .sort((a, b) => weight(b) - weight(a) || b.endedAtMs - a.endedAtMs);
+  for (const id of [...gone, ...left.slice(BACKUP_RECORDS_MAX - 1).map((record) => record.id)]) {
     tx.remove('backup', id);
   }
   const failures = hasFailed ? Math.max(0, ...failed.map((record) => record.failures ?? 0)) + 1 : undefined;
   return tx.create('backup', defined({ ...result, id: env.newId(), failures }));
 }
 
-/** Forgets backups whose files are gone. */
-export function forgetBackups(tx: WriteTx, ids: readonly string[]): void {
-  for (const id of ids) {
+/** The fields of a record that {@link recordBackup} takes. */
+export function backupResultOf(record: BackupRecord): BackupResult {
+  const { id: _id, version: _v, createdAtMs: _c, updatedAtMs: _u, failures: _f, ...result } = record;
+  return result;
+}
+
+/** Changes that bring the records of one destination in line with its contents. */
+interface BackupRecordChanges {
+  readonly place: string;
+  /** Names of backups that no longer exist. */
+  readonly forget: readonly string[];
+  /** Backups to add, or to replace by name. */
+  readonly put: readonly BackupResult[];
+}
+
+/** Unlike {@link recordBackup}, this leaves the record of the last failure alone: no backup was attempted. */
+export function updateBackupRecords(tx: WriteTx, changes: BackupRecordChanges, env: ControlEnv): void {
+  const { place, forget } = changes;
+  const records = tx.list('backup').filter((record) => record.rev !== undefined && record.place === place);
+  const put = new Map(changes.put.map((result) => [result.name, result]));
+  // The schedule must still see that its last time was served, so a newer backup inherits that time.
+  const [served] = records.toSorted((a, b) => (b.dueAtMs ?? 0) - (a.dueAtMs ?? 0));
+  if (served?.dueAtMs !== undefined && forget.includes(served.name)) {
+    const heir = records.find(({ name }) => name > served.name && !forget.includes(name));
+    if (heir !== undefined) {
+      put.set(heir.name, { ...(put.get(heir.name) ?? backupResultOf(heir)), dueAtMs: served.dueAtMs });
+    }
+  }
+  for (const { id } of records.filter(({ name }) => forget.includes(name) || put.has(name))) {
     tx.remove('backup', id);
+  }
+  for (const result of put.values()) {
+    tx.create('backup', defined({ ...result, id: env.newId() }));
   }
 }

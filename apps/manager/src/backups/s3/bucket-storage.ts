@@ -1,51 +1,72 @@
-import { request as httpRequest, type IncomingMessage } from 'node:http';
+import { request as httpRequest, type IncomingHttpHeaders, type IncomingMessage } from 'node:http';
 import { request as httpsRequest } from 'node:https';
 import { isIP } from 'node:net';
+import { setTimeout as delay } from 'node:timers/promises';
 
+import type { BackupStorage } from '@skep/controlplane';
 import { SwarmError, defined, errorMessage } from '@skep/kernel';
 import type { BackupBucket } from '@skep/model';
 
-import type { BackupStorage } from '../backup-storage.ts';
 import { isMetadataAddress, lookUpStorage } from '../../common/metadata-address.ts';
+import { ATTEMPTS_MAX, errnoOf, isTransientError, isTransientResponse, retryDelayMs } from './retry.ts';
 import { signedHeaders } from './sign.ts';
 
-/** A connection on which nothing moves for so long is given up. */
+/** Idle timeout of a connection. */
 const SILENCE_MS = 60_000;
 
-interface Answer {
+interface S3Response {
   readonly status: number;
+  readonly headers: IncomingHttpHeaders;
   readonly body: Buffer;
 }
 
-interface Question {
+interface S3Request {
   readonly method: 'GET' | 'PUT' | 'DELETE';
   readonly key?: string;
   readonly query?: Readonly<Record<string, string>>;
   readonly body?: Uint8Array;
 }
 
-/** A bucket of a server that speaks S3. It gets requests signed with the key that was set, and nobody else is asked for one. */
+export interface BucketOptions {
+  readonly nowMs: () => number;
+  /** Aborts requests and ends retries. */
+  readonly signal?: AbortSignal | undefined;
+  /** The most attempts of one request. */
+  readonly attempts?: number;
+  /** Waits between attempts. Tests replace it. */
+  readonly sleep?: (ms: number) => Promise<void>;
+}
+
+/** An S3 bucket. Requests are signed with the configured key only, and are retried after transient failures. */
 export class BucketStorage implements BackupStorage {
   readonly #bucket: BackupBucket;
-  readonly #nowMs: () => number;
+  readonly #options: BucketOptions;
+  #isVersioned = false;
 
-  constructor(bucket: BackupBucket, nowMs: () => number) {
+  constructor(bucket: BackupBucket, options: BucketOptions) {
     this.#bucket = bucket;
-    this.#nowMs = nowMs;
+    this.#options = options;
   }
 
   async write(name: string, file: Uint8Array): Promise<void> {
-    const question: Question = { method: 'PUT', key: this.#keyOf(name), body: file };
-    this.#assertOk(await this.#ask(question), 'written to');
+    const response = await this.#request({ method: 'PUT', key: this.#keyOf(name), body: file });
+    this.#assertOk(response, 'written to');
+    // The version is `null` while versioning is suspended.
+    this.#isVersioned ||= (response.headers['x-amz-version-id'] ?? 'null') !== 'null';
+  }
+
+  warnings(): string[] {
+    const warning = `bucket ${this.#bucket.bucket} keeps versions, so deleted backups still use space; add a lifecycle rule that expires noncurrent versions`;
+    return this.#isVersioned ? [warning] : [];
   }
 
   async read(name: string): Promise<Uint8Array> {
-    const answer = await this.#ask({ method: 'GET', key: this.#keyOf(name) });
-    if (answer.status === 404 && codeOf(answer) !== 'NoSuchBucket') {
+    const response = await this.#request({ method: 'GET', key: this.#keyOf(name) });
+    if (response.status === 404 && codeOf(response) !== 'NoSuchBucket') {
       throw new SwarmError('not_found', `${name} is not in ${this.#title()}`);
     }
-    this.#assertOk(answer, 'read');
-    return answer.body;
+    this.#assertOk(response, 'read');
+    return response.body;
   }
 
   async list(prefix: string): Promise<string[]> {
@@ -59,9 +80,9 @@ export class BucketStorage implements BackupStorage {
         prefix: own + prefix,
         ...(last === undefined ? {} : { 'start-after': own + last }),
       };
-      const answer = await this.#ask({ method: 'GET', query });
-      this.#assertOk(answer, 'listed');
-      const text = answer.body.toString();
+      const response = await this.#request({ method: 'GET', query });
+      this.#assertOk(response, 'listed');
+      const text = response.body.toString();
       const found = [...text.matchAll(/<Key>([^<]*)<\/Key>/g)].map(([, key = '']) => key.slice(own.length));
       names.push(...found);
       if (found.length === 0 || !/<IsTruncated>true</.test(text)) {
@@ -71,9 +92,9 @@ export class BucketStorage implements BackupStorage {
   }
 
   async remove(name: string): Promise<void> {
-    const answer = await this.#ask({ method: 'DELETE', key: this.#keyOf(name) });
-    if (answer.status !== 404) {
-      this.#assertOk(answer, 'deleted from');
+    const response = await this.#request({ method: 'DELETE', key: this.#keyOf(name) });
+    if (response.status !== 404) {
+      this.#assertOk(response, 'deleted from');
     }
   }
 
@@ -85,72 +106,113 @@ export class BucketStorage implements BackupStorage {
     return `bucket ${this.#bucket.bucket} at ${this.#bucket.endpoint}`;
   }
 
-  #urlOf({ key = '', query = {} }: Question): URL {
-    const { endpoint, bucket, isPathStyle } = this.#bucket;
-    const url = new URL(endpoint);
-    // An address has no names below it.
-    const isInPath = isPathStyle === true || isIP(url.hostname.replace(/^\[|\]$/g, '')) !== 0;
-    if (!isInPath) {
-      url.hostname = `${bucket}.${url.hostname}`;
-    }
-    url.pathname = isInPath ? `/${bucket}${key === '' ? '' : `/${key}`}` : `/${key}`;
-    url.search = Object.entries(query)
-      .map(([name, value]) => `${name}=${encodeURIComponent(value)}`)
-      .join('&');
-    return url;
-  }
-
-  async #ask(question: Question): Promise<Answer> {
-    const url = this.#urlOf(question);
+  async #request(request: S3Request): Promise<S3Response> {
+    const url = bucketUrl(this.#bucket, request);
     if (isMetadataAddress(url.hostname)) {
       throw new SwarmError('invalid_argument', `endpoint: ${url.host} is an address of a metadata service`);
     }
-    const { method, body = new Uint8Array() } = question;
-    const headers = await signedHeaders({ method, url, body }, this.#bucket, this.#nowMs());
-    try {
-      return await this.#send(url, { method, headers, body });
-    } catch (error) {
-      const text = `${this.#bucket.endpoint} does not answer as a server of S3: ${errorMessage(error)}`;
-      throw new SwarmError('unavailable', text, { cause: error });
+    const { nowMs, signal, sleep = (ms) => delay(ms, undefined, { signal }) } = this.#options;
+    const { method, body = new Uint8Array() } = request;
+    // All four operations are idempotent, so a request whose outcome is unknown can be sent again.
+    for (let attempt = 1; ; attempt += 1) {
+      const isLast = attempt >= (this.#options.attempts ?? ATTEMPTS_MAX);
+      let retryAfter: string | undefined;
+      let failure: SwarmError;
+      try {
+        // A signature expires, so each attempt gets a new one.
+        const headers = await signedHeaders({ method, url, body }, this.#bucket, nowMs());
+        const response = await this.#send(url, { method, headers, body });
+        if (isLast || !isTransientResponse(response.status, codeOf(response))) {
+          return response;
+        }
+        retryAfter = response.headers['retry-after'];
+        failure = this.#errorOf(response, 'used');
+      } catch (error) {
+        failure = this.#connectionError(error);
+        if (isLast || !isTransientError(error)) {
+          throw failure;
+        }
+      }
+      await sleep(retryDelayMs(attempt, retryAfter, nowMs())).catch(() => {
+        throw failure;
+      });
     }
+  }
+
+  #connectionError(error: unknown): SwarmError {
+    const isNameError = ['ENOTFOUND', 'ERR_TLS_CERT_ALTNAME_INVALID'].includes(errnoOf(error));
+    const hint =
+      isNameError && !usesPathStyle(this.#bucket)
+        ? ' (the bucket name is part of the host name; if the server expects it in the path, use --path-style)'
+        : '';
+    const message = `request to S3 endpoint ${this.#bucket.endpoint} failed: ${errorMessage(error)}${hint}`;
+    return new SwarmError('unavailable', message, { cause: error });
   }
 
   #send(
     url: URL,
     { method, headers, body }: { method: string; headers: Record<string, string>; body: Uint8Array },
-  ): Promise<Answer> {
+  ): Promise<S3Response> {
     const { caPem } = this.#bucket;
     const how = { method, lookup: lookUpStorage, agent: false, timeout: SILENCE_MS } as const;
     const length = method === 'PUT' ? { 'content-length': String(body.byteLength) } : {};
     return new Promise((resolve, reject) => {
-      const options = { ...how, headers: { ...headers, ...length } };
+      const options = defined({ ...how, signal: this.#options.signal, headers: { ...headers, ...length } });
       const request =
         url.protocol === 'https:'
           ? httpsRequest(url, defined({ ...options, ca: caPem }))
           : httpRequest(url, options);
-      request.on('timeout', () => request.destroy(new Error('nothing came for a minute')));
+      request.on('timeout', () => {
+        request.destroy(Object.assign(new Error('no data for 60 seconds'), { code: 'ETIMEDOUT' }));
+      });
       request.on('error', reject);
       request.on('response', (response) => {
         readAll(response).then((read) => {
-          resolve({ status: response.statusCode ?? 0, body: read });
+          resolve({ status: response.statusCode ?? 0, headers: response.headers, body: read });
         }, reject);
       });
       request.end(body);
     });
   }
 
-  #assertOk(answer: Answer, verb: string): void {
-    if (answer.status >= 200 && answer.status < 300) {
-      return;
+  #assertOk(response: S3Response, verb: string): void {
+    if (response.status < 200 || response.status >= 300) {
+      throw this.#errorOf(response, verb);
     }
-    const code = codeOf(answer);
-    const said = tagOf(answer, 'Message');
-    const why = [code, said].filter((part) => part !== '').join(': ') || `status ${String(answer.status)}`;
-    throw new SwarmError(
-      'failed_precondition',
+  }
+
+  #errorOf(response: S3Response, verb: string): SwarmError {
+    const code = codeOf(response);
+    const parts = [code, tagOf(response, 'Message')].filter((part) => part !== '');
+    const why = parts.join(': ') || `status ${String(response.status)}`;
+    return new SwarmError(
+      isTransientResponse(response.status, code) ? 'unavailable' : 'failed_precondition',
       `${this.#title()} cannot be ${verb}: ${why}${remedyOf(code)}`,
     );
   }
+}
+
+/** An IP address has no subdomains, and a wildcard certificate does not cover a bucket name with dots. */
+function usesPathStyle({ endpoint, bucket, isPathStyle }: BackupBucket): boolean {
+  const host = new URL(endpoint).hostname.replace(/^\[|\]$/g, '');
+  return isPathStyle === true || isIP(host) !== 0 || bucket.includes('.');
+}
+
+export function bucketUrl(
+  place: BackupBucket,
+  { key = '', query = {} }: Pick<S3Request, 'key' | 'query'>,
+): URL {
+  const url = new URL(place.endpoint);
+  if (usesPathStyle(place)) {
+    url.pathname = `/${place.bucket}${key === '' ? '' : `/${key}`}`;
+  } else {
+    url.hostname = `${place.bucket}.${url.hostname}`;
+    url.pathname = `/${key}`;
+  }
+  url.search = Object.entries(query)
+    .map(([name, value]) => `${name}=${encodeURIComponent(value)}`)
+    .join('&');
+  return url;
 }
 
 const REMEDIES: Readonly<Record<string, string>> = {
@@ -168,9 +230,9 @@ function remedyOf(code: string): string {
   return remedy === undefined ? '' : ` (${remedy})`;
 }
 
-const codeOf = (answer: Answer): string => tagOf(answer, 'Code');
+const codeOf = (response: S3Response): string => tagOf(response, 'Code');
 
-function tagOf({ body }: Answer, tag: string): string {
+function tagOf({ body }: S3Response, tag: string): string {
   const text = new RegExp(`<${tag}>([^<]*)</${tag}>`).exec(body.subarray(0, 10_000).toString())?.[1] ?? '';
   return text.slice(0, 300);
 }

@@ -24,7 +24,11 @@ export async function signedHeaders(
     ...{ service: 's3', region, accessKeyId, secretAccessKey },
     ...{ method, url: url.href, datetime: new Date(nowMs).toISOString().replace(/[-:]|\.\d+/g, '') },
     // Left to the signer, the body would not be signed.
-    headers: { 'x-amz-content-sha256': createHash('sha256').update(body).digest('hex') },
+    headers: {
+      'x-amz-content-sha256': createHash('sha256').update(body).digest('hex'),
+      // Buckets with Object Lock reject a PUT without a checksum.
+      ...(method === 'PUT' ? { 'content-md5': createHash('md5').update(body).digest('base64') } : {}),
+    },
   });
   const { headers } = await signer.sign();
   return Object.fromEntries(headers);

@@ -1,40 +1,41 @@
 import { Controller, Inject } from '@nestjs/common';
 
 import type { BackupScheduleView, RequestOf, ResponseOf } from '@skep/contract';
-import { assertVolumesKnown, removeBackupPlan, setBackupPlan, type ControlPlane } from '@skep/controlplane';
-import { SwarmError, defined, type Clock } from '@skep/kernel';
+import {
+  assertVolumesKnown,
+  nextBackupTime,
+  removeBackupPlan,
+  setBackupPlan,
+  theBackupPlan,
+  type ControlPlane,
+  type UpdateContext,
+} from '@skep/controlplane';
+import { defined, type Clock } from '@skep/kernel';
 import { backupPlaceTitle, type BackupPlace, type BackupPlan, type BackupRecord } from '@skep/model';
 
-import { BackupDuty } from '../../backups/backup-duty.ts';
-import { nextTime } from '../../backups/timing.ts';
-import { VolumeRestores } from '../../backups/volume-restores.ts';
 import { AuditNotes } from '../../common/audit-notes.ts';
 import { From, Handles, Input } from '../../common/endpoint.decorator.ts';
 import { Ids } from '../../common/ids.ts';
 import type { Caller } from '../../common/request-context.ts';
 import { within } from '../../common/within.ts';
-import { Writer } from '../../common/writer.ts';
+import { Writer, toUpdateContext } from '../../common/writer.ts';
 import { CLOCK, CONTROL_PLANE } from '../../tokens.ts';
 
-/** Before a follower, which waits 30 s for the leader, gives up. */
-const ANSWER_MS = 25_000;
-const GOES_ON = 'it takes longer than 25 seconds and goes on; "swarm backup ls" shows when it has ended';
+/** Shorter than the 30 seconds for which a follower waits for the leader. */
+const RESPONSE_MS = 25_000;
+const STILL_RUNNING =
+  'the operation is still running after 25 seconds and continues; "swarm backup ls" shows the result';
 
 /** Backups on a schedule. */
 @Controller()
 export class BackupsController {
-  private readonly restores: VolumeRestores;
-
   constructor(
     @Inject(CONTROL_PLANE) private readonly controlPlane: ControlPlane,
-    @Inject(BackupDuty) private readonly duty: BackupDuty,
     @Inject(Writer) private readonly writer: Writer,
     @Inject(AuditNotes) private readonly notes: AuditNotes,
     @Inject(Ids) private readonly ids: Ids,
     @Inject(CLOCK) private readonly clock: Clock,
-  ) {
-    this.restores = new VolumeRestores(controlPlane);
-  }
+  ) {}
 
   @Handles('getBackupSchedule')
   schedule(): ResponseOf<'getBackupSchedule'> {
@@ -50,10 +51,10 @@ export class BackupsController {
     if (body.volumes !== undefined) {
       this.controlPlane.view(assertVolumesKnown);
     }
-    await within(
-      ANSWER_MS,
-      this.duty.keeper.prove(body.place),
-      `${backupPlaceTitle(body.place)} has not answered for 25 seconds; nothing was changed`,
+    const warnings = await within(
+      RESPONSE_MS,
+      this.controlPlane.backups.probe(body.place),
+      `${backupPlaceTitle(body.place)} did not respond within 25 seconds; nothing was changed`,
     );
     const { value, rev } = await this.writer.write(
       caller,
@@ -64,9 +65,7 @@ export class BackupsController {
       },
       (tx) => setBackupPlan(tx, body, this.ids),
     );
-    // The first is due at once.
-    void this.duty.keeper.look();
-    return { rev, item: this.#toView(value) };
+    return { rev, item: this.#toView(value), ...(warnings.length === 0 ? {} : { warnings }) };
   }
 
   @Handles('removeBackupSchedule')
@@ -84,69 +83,80 @@ export class BackupsController {
 
   @Handles('makeBackup')
   async make(@From() caller: Caller): Promise<ResponseOf<'makeBackup'>> {
-    const plan = this.#plan();
-    await this.notes.disclosed(caller, 'cluster.backup', `to ${backupPlaceTitle(plan.place)}`);
-    return { item: await within(ANSWER_MS, this.duty.keeper.make(plan), GOES_ON) };
+    await this.#auditBackup(caller);
+    const { done } = this.controlPlane.backups.startJob({ type: 'backup' });
+    return { item: await within(RESPONSE_MS, done, STILL_RUNNING) };
   }
 
   @Handles('checkBackup')
   async check(@Input() { body }: RequestOf<'checkBackup'>): Promise<ResponseOf<'checkBackup'>> {
-    const plan = this.#plan();
-    const records = newestFirst(this.controlPlane.view((tx) => tx.list('backup')));
-    const made = records.filter(({ rev }) => rev !== undefined);
-    const record = body.name === undefined ? made[0] : made.find(({ name }) => name === body.name);
-    if (record === undefined) {
-      const what = body.name === undefined ? 'there is no backup yet' : `there is no backup ${body.name}`;
-      throw new SwarmError('not_found', `${what}; "swarm backup ls" lists them`);
-    }
-    const checked = this.duty.keeper.check(plan, record, body.passphrase ?? plan.passphrase);
-    return { item: await within(ANSWER_MS, checked, GOES_ON) };
+    const { done } = this.controlPlane.backups.startJob({ type: 'check', ...body });
+    return { item: await within(RESPONSE_MS, done, STILL_RUNNING) };
   }
 
-  @Handles('restoreVolume')
-  async restoreVolume(
-    @Input() { body }: RequestOf<'restoreVolume'>,
+  @Handles('startBackupJob')
+  async startJob(
+    @Input() { body }: RequestOf<'startBackupJob'>,
     @From() caller: Caller,
-  ): Promise<ResponseOf<'restoreVolume'>> {
-    const { passphrase, ...wanted } = body;
-    const plan = this.#plan();
-    const where = `${body.toVolume ?? body.volume} to ${body.toNode ?? body.node ?? 'its node'}`;
-    const { principal, requestId } = caller;
-    const onStart = (): Promise<void> =>
-      this.notes.note(
+  ): Promise<ResponseOf<'startBackupJob'>> {
+    if (body.type === 'backup') {
+      await this.#auditBackup(caller);
+    }
+    const { job } = this.controlPlane.backups.startJob(body);
+    if (body.type === 'restore-images') {
+      const { principal, requestId } = caller;
+      await this.notes.note(
         principal,
         { requestId, from: principal.from },
         {
-          action: 'volume.restore',
-          target: { kind: 'volume', name: body.volume },
+          action: 'backupImages.restore',
+          target: defined({ kind: 'backup', name: body.name }),
           outcome: 'ok',
-          detail: where,
+          detail: `to ${body.node ?? 'the leader'}`,
         },
       );
-    const storage = this.duty.keeper.storage(plan.place);
-    return this.restores.follow(wanted, {
-      plan,
-      storage,
-      passphrase: passphrase ?? plan.passphrase,
-      onStart,
-    });
+    }
+    return { item: job };
   }
 
-  #plan(): BackupPlan {
-    const [plan] = this.controlPlane.view((tx) => tx.list('backupPlan'));
-    if (plan === undefined) {
-      throw new SwarmError(
-        'failed_precondition',
-        'no backups are scheduled: "swarm backup schedule" says where to, "swarm backup FILE" saves one here',
-      );
-    }
-    return plan;
+  @Handles('getBackupJob')
+  job(@Input() { params }: RequestOf<'getBackupJob'>): ResponseOf<'getBackupJob'> {
+    return { item: this.controlPlane.backups.job(params.job) };
+  }
+
+  @Handles('removeBackup')
+  async removeBackup(
+    @Input() { params, query }: RequestOf<'removeBackup'>,
+    @From() caller: Caller,
+  ): Promise<ResponseOf<'removeBackup'>> {
+    const force = query.force === true;
+    const context: UpdateContext<void> = toUpdateContext(caller, {
+      action: 'backup.remove',
+      target: { kind: 'backup', name: params.backup },
+      detail: () => (force ? 'forced' : undefined),
+    });
+    const removed = this.controlPlane.backups.remove(params.backup, { force, context });
+    return { rev: await within(RESPONSE_MS, removed, STILL_RUNNING) };
+  }
+
+  /** A backup holds every secret, so the request is audited before the backup is made. */
+  async #auditBackup(caller: Caller): Promise<void> {
+    const { place } = this.controlPlane.view(theBackupPlan);
+    await this.notes.disclosed(caller, 'cluster.backup', `to ${backupPlaceTitle(place)}`);
   }
 
   #toView(plan: BackupPlan): BackupScheduleView {
-    const { place, timing, keep, volumes, createdAtMs } = plan;
-    const nextAtMs = nextTime(plan, this.clock.nowMs());
-    return defined({ place: withoutSecret(place), timing, keep, volumes, setAtMs: createdAtMs, nextAtMs });
+    const { place, timing, keep, volumes, images, createdAtMs } = plan;
+    const nextAtMs = nextBackupTime(plan, this.clock.nowMs());
+    return defined({
+      place: withoutSecret(place),
+      timing,
+      keep,
+      volumes,
+      images,
+      setAtMs: createdAtMs,
+      nextAtMs,
+    });
   }
 }
 

@@ -1,7 +1,6 @@
-import type { Kind, ReadTx } from '@skep/controlplane';
+import { isGoodBackup, missingBackupParts, type Kind, type ReadTx } from '@skep/controlplane';
 import { NodeAvailability, NodeRole, NodeState, TaskState, UpdateState, type Node } from '@skep/model';
 
-import { isGood, missingParts } from '../../backups/backup-keeper.ts';
 import { nodeName } from '../../common/lookup.ts';
 import { countTasks } from '../views.ts';
 import type { Sample } from './gauges.ts';
@@ -41,13 +40,15 @@ function backupSamples(tx: ReadTx): Sample[] {
     return [];
   }
   const records = tx.list('backup');
-  const [last] = records.filter(isGood).sort((a, b) => b.endedAtMs - a.endedAtMs);
+  const [last] = records.filter(isGoodBackup).sort((a, b) => b.endedAtMs - a.endedAtMs);
   const failures = Math.max(0, ...records.map((record) => record.failures ?? 0));
   const seconds: Sample[] =
     last === undefined
       ? []
       : [{ name: 'skep_backup_last_success_timestamp_seconds', value: last.endedAtMs / 1000 }];
-  const isLacking = last !== undefined && missingParts(last).length > 0;
+  // The newest backup can exist without being good: a hook failed, or a check found damage.
+  const [newest] = records.filter(({ rev }) => rev !== undefined).sort((a, b) => b.endedAtMs - a.endedAtMs);
+  const isLacking = newest !== undefined && (!isGoodBackup(newest) || missingBackupParts(newest).length > 0);
   return [{ name: 'skep_backup_failures', value: failures + (isLacking ? 1 : 0) }, ...seconds];
 }
 

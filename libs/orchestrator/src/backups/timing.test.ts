@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 
 import type { BackupTiming } from '@skep/model';
 
-import { dueBackup, nextTime } from './timing.ts';
+import { dueBackup, nextBackupTime } from './timing.ts';
 
 const HOUR = 3_600_000;
 const at = (text: string): number => Date.parse(text);
@@ -15,7 +15,7 @@ test('the first backup is due at once, and the next after the interval', () => {
   const first = { dueAtMs: 1000, rev: 5, endedAtMs: 3000 };
   expect(dueBackup(plan, [first], 1000 + HOUR - 1)).toBeUndefined();
   expect(dueBackup(plan, [first], 1000 + HOUR)).toBe(1000 + HOUR);
-  expect(nextTime(plan, 1000)).toBe(1000 + HOUR);
+  expect(nextBackupTime(plan, 1000)).toBe(1000 + HOUR);
 });
 
 test('whoever leads finds the same: nothing is made twice, and what was missed is made up for once', () => {
@@ -45,7 +45,9 @@ test.each([
   ['Pacific/Kiritimati', '2026-06-09T13:30:00Z'],
 ])('half past three in %s', (timeZone, expected) => {
   const plan = { timing: daily('03:30', timeZone), createdAtMs: 0 };
-  expect(new Date(nextTime(plan, at(expected) - 1)).toISOString()).toBe(new Date(expected).toISOString());
+  expect(new Date(nextBackupTime(plan, at(expected) - 1)).toISOString()).toBe(
+    new Date(expected).toISOString(),
+  );
   expect(dueBackup(plan, [], at(expected))).toBe(at(expected));
 });
 
@@ -54,7 +56,7 @@ test.each(['02:30', '00:00', '23:59'])('%s comes once a day, also when clocks ch
   let nowMs = plan.createdAtMs;
   const gaps: number[] = [];
   for (let day = 0; day < 365; day += 1) {
-    const next = nextTime(plan, nowMs);
+    const next = nextBackupTime(plan, nowMs);
     gaps.push((next - nowMs) / HOUR);
     expect(dueBackup(plan, [], next)).toBe(next);
     nowMs = next;

@@ -1,14 +1,16 @@
 import type { BackupPlan, BackupRecord, BackupTiming } from '@skep/model';
 
+import { calendarOf, utcInstant } from './calendar.ts';
+
 const DAY_MS = 86_400_000;
-/** After a failure the next attempt waits for so long. */
+/** Delay before a failed backup is retried. */
 const RETRY_MS = 600_000;
 
 type Plan = Pick<BackupPlan, 'timing' | 'createdAtMs'>;
 
 /**
- * The time that a backup is due for now; undefined when that one is there, or has just failed. Only what is stored counts, so
- * a new leader comes to the same answer. Of several times that were missed the last is made up for.
+ * The scheduled time for which a backup is due now. Undefined if that backup exists or has just failed. The result depends on
+ * stored state only, so a new leader reaches the same one. Of several missed times, only the last is due.
  */
 export function dueBackup(
   plan: Plan,
@@ -21,14 +23,14 @@ export function dueBackup(
   return isSettled ? undefined : dueAtMs;
 }
 
-/** The last time of a plan that has come. The first is that at which it was set: a new plan shows at once that it works. */
+/** The latest scheduled time that has passed. The first is the creation of the plan, so a new plan is tested at once. */
 function lastTime({ timing, createdAtMs }: Plan, nowMs: number): number {
   const times = timesAround(timing, createdAtMs, nowMs).filter((timeMs) => timeMs <= nowMs);
   return Math.max(createdAtMs, ...times);
 }
 
-/** The next time of a plan that is yet to come. */
-export function nextTime({ timing, createdAtMs }: Plan, nowMs: number): number {
+/** The next scheduled time. */
+export function nextBackupTime({ timing, createdAtMs }: Plan, nowMs: number): number {
   const times = timesAround(timing, createdAtMs, nowMs).filter(
     (timeMs) => timeMs > nowMs && timeMs > createdAtMs,
   );
@@ -49,29 +51,15 @@ function timesAround(timing: BackupTiming, anchorMs: number, nowMs: number): num
   );
 }
 
-/** What the clocks of a zone show at an instant, written as if it were UTC. */
+/** The local time of a zone at an instant, encoded as if it were UTC. */
 type ZoneClock = (instantMs: number) => number;
 
 function zoneClock(timeZone: string): ZoneClock {
-  const format = new Intl.DateTimeFormat('en', {
-    timeZone,
-    hourCycle: 'h23',
-    year: 'numeric',
-    month: 'numeric',
-    day: 'numeric',
-    hour: 'numeric',
-    minute: 'numeric',
-    second: 'numeric',
-  });
-  return (instantMs) => {
-    const parts = format.formatToParts(instantMs);
-    const of = (type: Intl.DateTimeFormatPartTypes): number =>
-      Number(parts.find((part) => part.type === type)?.value);
-    return Date.UTC(of('year'), of('month') - 1, of('day'), of('hour'), of('minute'), of('second'));
-  };
+  const calendar = calendarOf(timeZone);
+  return (instantMs) => utcInstant(calendar(instantMs));
 }
 
-/** When clocks show a time. One that they leave out in spring counts as it would be without the change. */
+/** Converts a local time to an instant. A time that daylight saving skips uses the offset from before the change. */
 function toInstant(shownMs: number, zone: ZoneClock): number {
   const first = shownMs - (zone(shownMs) - shownMs);
   const second = shownMs - (zone(first) - first);

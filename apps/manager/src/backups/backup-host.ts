@@ -1,0 +1,34 @@
+import { Inject, Injectable, type OnApplicationBootstrap, type OnApplicationShutdown } from '@nestjs/common';
+import type { ControlPlane } from '@skep/controlplane';
+import type { Clock } from '@skep/kernel';
+
+import type { ManagerConfig } from '../config.ts';
+import { checkHistory } from '../history/history-copy.ts';
+import { HistorySaver } from '../history/history-saver.ts';
+import { CLOCK, CONFIG, CONTROL_PLANE } from '../tokens.ts';
+import { openStorage } from './open-storage.ts';
+
+/** Gives the control plane's backup loop its storage and the history database, which starts after the control plane. */
+@Injectable()
+export class BackupHost implements OnApplicationBootstrap, OnApplicationShutdown {
+  constructor(
+    @Inject(CONTROL_PLANE) private readonly controlPlane: ControlPlane,
+    @Inject(CONFIG) private readonly config: ManagerConfig,
+    @Inject(CLOCK) private readonly clock: Clock,
+    @Inject(HistorySaver) private readonly history: HistorySaver,
+  ) {}
+
+  onApplicationBootstrap(): void {
+    const { nodeId, backups } = this.controlPlane;
+    const writer = { nodeId, hostname: this.config.hostname, nowMs: () => this.clock.nowMs() };
+    backups.setHost({
+      openStorage: (place, options) => openStorage(place, { ...writer, ...options }),
+      copyHistory: () => this.history.copy(),
+      checkHistory,
+    });
+  }
+
+  onApplicationShutdown(): void {
+    this.controlPlane.backups.setHost(undefined);
+  }
+}

@@ -1,0 +1,78 @@
+import type { BackupPlace, BackupVolumes, SavedHistory, SavedImage, SavedVolume } from '@skep/model';
+import type { BackupDamage, StoredImageCopy, StoredVolumeCopy } from '@skep/orchestrator';
+
+/** A state file that was read from the destination, decrypted and loaded. */
+export interface VerifiedState {
+  readonly rev: number;
+  readonly createdAtMs: number;
+  readonly sizeBytes: number;
+  readonly sha256: string;
+  /** Number of objects by kind. */
+  readonly contents: Readonly<Record<string, number>>;
+  readonly history?: SavedHistory;
+}
+
+/** The backups of this cluster in a destination. */
+export interface DestinationContents {
+  /** Names of the state files. */
+  readonly backups: readonly string[];
+  readonly volumes: readonly StoredVolumeCopy[];
+  readonly images: readonly StoredImageCopy[];
+}
+
+/** An image to back up, with the ready nodes that have it. */
+export interface ImageToSave {
+  readonly name: string;
+  readonly nodeIds: readonly string[];
+}
+
+export interface PruneRequest {
+  /** Backups that remain complete, including parts that are too damaged to be listed. */
+  readonly backups: readonly string[];
+  /** All copies that remain. The others are deleted. */
+  readonly volumes: readonly StoredVolumeCopy[];
+  readonly images: readonly StoredImageCopy[];
+  /** Called before files are deleted. It rejects if they must stay. */
+  readonly confirm: () => Promise<void>;
+}
+
+/** All I/O of the backup loop, for one operation. The simulator has a fake of it. Methods throw SwarmError. */
+export interface BackupDestination {
+  /** Writes the cluster state and its history, and verifies the stored file. */
+  saveState(backup: string): Promise<VerifiedState>;
+  /** A volume that cannot be saved has an `error` in the result. */
+  saveVolumes(
+    backup: string,
+    wanted: BackupVolumes,
+    state: VerifiedState,
+  ): Promise<{ readonly volumes: readonly SavedVolume[]; readonly hookError?: string | undefined }>;
+  saveImages(
+    backup: string,
+    images: readonly ImageToSave[],
+    state: VerifiedState,
+  ): Promise<readonly SavedImage[]>;
+  list(): Promise<DestinationContents>;
+  /**
+   * Verifies a state file. `history` is what it should hold, if that is known.
+   * @throws SwarmError `data_loss`, `not_found`, or `invalid_argument` for a wrong passphrase.
+   */
+  checkState(backup: string, history?: Pick<SavedHistory, 'records'>): Promise<VerifiedState>;
+  /** Reads these copies as a restore does, and returns those that are damaged or missing. */
+  checkCopies(
+    backup: string,
+    copies: { readonly volumes: readonly SavedVolume[]; readonly images: readonly SavedImage[] },
+  ): Promise<BackupDamage[]>;
+  /** Loads the images of a backup on a node. */
+  restoreImages(backup: string, nodeId: string): Promise<void>;
+  prune(request: PruneRequest): Promise<void>;
+  removeState(backup: string): Promise<void>;
+}
+
+/** The settings of one operation on a destination. */
+export interface DestinationAccess {
+  readonly place: BackupPlace;
+  readonly passphrase: string;
+  readonly signal: AbortSignal;
+  /** Reports additional bytes, and the volume or image in progress. An operation without progress counts as hung. */
+  readonly onProgress: (bytes: number, current?: string) => void;
+}

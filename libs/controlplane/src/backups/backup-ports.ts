@@ -1,0 +1,59 @@
+import type { Clock, Timers } from '@skep/kernel';
+import type { BackupPlan, BackupRecord } from '@skep/model';
+import type { AppliedEntry, ReadTx } from '@skep/store';
+
+import type { EventDraft, UpdateContext } from '../control-plane-api.ts';
+import type { LoopLog } from '../loops/control-loops.ts';
+import type { ChangesState } from '../state-access.ts';
+import type { BackupDestination, DestinationAccess, ImageToSave } from './backup-destination.ts';
+
+/** Everything that the backup loop touches. */
+export interface BackupLoopPorts extends ChangesState {
+  readonly nodeId: string;
+  readonly clock: Clock;
+  readonly timers: Timers;
+  readonly log: LoopLog;
+  readonly newId: () => string;
+  /** Returns the function that unsubscribes. */
+  onApplied(callback: (applied: AppliedEntry) => void): () => void;
+  /** Rejects unless a quorum confirms that this manager still leads, and its state is current. Called before deletions. */
+  confirmLeadership(): Promise<void>;
+  open(access: DestinationAccess): BackupDestination;
+  /** The images that services or their rollback need and no registry is known to hold. Absent: none. */
+  readonly localImages?: (tx: ReadTx) => readonly ImageToSave[];
+  /** False while a new leader waits for nodes to report their images. That takes a few seconds at most. */
+  readonly areImagesKnown?: () => boolean;
+}
+
+/** One operation of the loop on the destination of a plan. */
+export interface BackupOperation {
+  readonly ports: BackupLoopPorts;
+  readonly plan: BackupPlan;
+  /** The title of the destination, as records have it. */
+  readonly place: string;
+  readonly destination: BackupDestination;
+  /** Aborts when leadership ends or the destination hangs. Nothing may be recorded or deleted after that. */
+  readonly signal: AbortSignal;
+}
+
+export function systemContext<T>(
+  { newId }: Pick<BackupLoopPorts, 'newId'>,
+  events: NonNullable<UpdateContext<T>['events']> = [],
+): UpdateContext<T> {
+  return { actor: { name: 'system', from: 'leader', via: 'system' }, requestId: newId(), events };
+}
+
+/** An event about a backup. With `why`, it reports an error. */
+export function backupEvent(action: string, name: string, message: string, why?: string): EventDraft {
+  const about = { action, target: { kind: 'backup', name }, message };
+  return why === undefined
+    ? { ...about, severity: 'info' }
+    : { ...about, severity: 'error', attributes: { why: why.slice(0, 1_000) } };
+}
+
+/** The records of the backups in a destination, without failed attempts. */
+export function recordsIn(tx: ReadTx, place: string): BackupRecord[] {
+  return tx.list('backup').filter((record) => record.place === place && record.rev !== undefined);
+}
+
+export const isRecovering = (tx: ReadTx): boolean => tx.cluster()?.recovery !== undefined;

@@ -1,0 +1,103 @@
+import { SwarmError, defined, errorMessage, isSwarmError } from '@skep/kernel';
+import type { BackupRecord } from '@skep/model';
+
+const QUEUED_MAX = 32;
+const FINISHED_MAX = 64;
+
+/** The state of a job, in the form that the REST API returns. */
+export interface BackupJob {
+  id: string;
+  type: 'backup' | 'check' | 'restore-images';
+  state: 'queued' | 'running' | 'completed' | 'failed';
+  current?: string;
+  bytes: number;
+  backup?: BackupRecord;
+  error?: { code: string; message: string };
+}
+
+/** A job at the time it was queued, and its result. Callers may ignore `done`. */
+export interface StartedJob {
+  readonly job: BackupJob;
+  readonly done: Promise<BackupRecord>;
+}
+
+/** Runs tasks one at a time, in order, for one term of leadership. Remembers the most recent jobs. */
+export class JobQueue {
+  readonly #signal: AbortSignal;
+  readonly #jobs = new Map<string, StartedJob>();
+  #tail: Promise<unknown> = Promise.resolve();
+  #length = 0;
+
+  constructor(signal: AbortSignal) {
+    this.#signal = signal;
+  }
+
+  get isIdle(): boolean {
+    return this.#length === 0;
+  }
+
+  get isFull(): boolean {
+    return this.#length > QUEUED_MAX;
+  }
+
+  /** Queues a task that has no job ID. @throws SwarmError `unavailable` if the queue is full. */
+  run<T>(task: () => Promise<T>): Promise<T> {
+    if (this.isFull) {
+      const message = `${String(QUEUED_MAX)} backup jobs are already queued; try again later`;
+      throw new SwarmError('unavailable', message);
+    }
+    this.#length += 1;
+    const done = this.#tail
+      .then(() => {
+        this.#signal.throwIfAborted();
+        return task();
+      })
+      .finally(() => {
+        this.#length -= 1;
+      });
+    this.#tail = done.catch(() => undefined);
+    return done;
+  }
+
+  /** Queues a job. The task may update the job's progress. */
+  start(id: string, type: BackupJob['type'], task: (job: BackupJob) => Promise<BackupRecord>): StartedJob {
+    const job: BackupJob = { id, type, state: 'queued', bytes: 0 };
+    const done = this.run(() => {
+      job.state = 'running';
+      return task(job);
+    });
+    done.then(
+      (backup) => {
+        this.#finish(job, { state: 'completed', backup });
+      },
+      (error: unknown) => {
+        const code = isSwarmError(error) ? error.code : 'internal';
+        this.#finish(job, { state: 'failed', error: { code, message: errorMessage(error) } });
+      },
+    );
+    this.#jobs.set(id, { job, done });
+    return { job: { ...job }, done };
+  }
+
+  get(id: string): BackupJob | undefined {
+    const found = this.#jobs.get(id);
+    return found && defined({ ...found.job });
+  }
+
+  /** A job of this type that has not started yet. */
+  queued(type: BackupJob['type']): StartedJob | undefined {
+    const found = [...this.#jobs.values()].find(({ job }) => job.type === type && job.state === 'queued');
+    return found && { job: { ...found.job }, done: found.done };
+  }
+
+  #finish(job: BackupJob, result: Partial<BackupJob>): void {
+    Object.assign(job, result);
+    delete job.current;
+    const finished = [...this.#jobs.values()].filter(
+      ({ job: { state } }) => state === 'completed' || state === 'failed',
+    );
+    for (const each of finished.slice(0, -FINISHED_MAX)) {
+      this.#jobs.delete(each.job.id);
+    }
+  }
+}

@@ -1,0 +1,23 @@
+import type { ReadTx } from '@skep/store';
+
+import { isReady, type ImageBook } from '../images/image-book.ts';
+import { readImageName } from '../images/image-name.ts';
+import type { ImageToSave } from './backup-destination.ts';
+
+/**
+ * The images that services run or roll back to, and that no registry is known to hold. An image whose nodes are all down
+ * remains in the result, without nodes, if an earlier backup has it. The new backup then reports it as missing, and retention
+ * keeps the earlier copy.
+ */
+export function localImages(tx: ReadTx, book: ImageBook): ImageToSave[] {
+  const specs = tx.list('service').flatMap(({ spec, previousSpec }) => [spec, previousSpec ?? spec]);
+  const names = new Set(specs.map(({ task }) => task.container.image));
+  const saved = new Set(tx.list('backup').flatMap(({ images = [] }) => images.map(({ name }) => name)));
+  return [...names].sort().flatMap((name) => {
+    const copies = book.copiesOf(readImageName(name));
+    const isLocal =
+      copies.length === 0 ? saved.has(name) : copies.every(({ image }) => image.digests.length === 0);
+    const nodeIds = new Set(copies.map(({ nodeId }) => nodeId).filter((nodeId) => isReady(tx, nodeId)));
+    return isLocal ? [{ name, nodeIds: [...nodeIds].sort() }] : [];
+  });
+}

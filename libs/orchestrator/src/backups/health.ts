@@ -1,0 +1,74 @@
+import { defined } from '@skep/kernel';
+import type { BackupRecord } from '@skep/model';
+
+import type { BackupResult } from '../control/backup.ts';
+
+// A record has one `error` field for each part. These prefixes tell a later check which errors it may clear.
+const HOOK_FAILED = 'backup hook failed: ';
+const DAMAGED = 'damaged: ';
+
+/** The `error` of a backup in which a hook failed. */
+export const hookFailure = (message: string): string => `${HOOK_FAILED}${message}`;
+
+const isHookFailure = (error: string | undefined): boolean => error?.startsWith(HOOK_FAILED) === true;
+
+/** Whether the backup was written, no hook failed, and no check found damage. */
+export function isGoodBackup({ rev, error }: Pick<BackupRecord, 'rev' | 'error'>): boolean {
+  return rev !== undefined && error === undefined;
+}
+
+/** What a backup lacks, each with the reason. */
+export function missingBackupParts(record: Pick<BackupRecord, 'volumes' | 'images' | 'history'>): string[] {
+  const { volumes = [], images = [], history } = record;
+  return [
+    ...volumes.map(({ node, name, error }) => ({
+      part: `volume ${[node, name].filter((each) => each !== '').join('/')}`,
+      error,
+    })),
+    ...images.map(({ name, error }) => ({ part: `image ${name}`, error })),
+    { part: 'the history', error: history?.error },
+  ].flatMap(({ part, error }) => (error === undefined ? [] : [`${part}: ${error}`]));
+}
+
+/** `suspect`: the backup is damaged, but no check has blamed this copy. It may restore, but replaces no earlier copy. */
+type CopyHealth = 'good' | 'suspect' | 'damaged';
+
+/**
+ * The health of a stored copy of a volume, or of an image if `node` is absent. A copy without a record is good, because a
+ * copy becomes visible only after it was read back.
+ */
+export function copyHealthOf(
+  record: Pick<BackupRecord, 'volumes' | 'images' | 'error'> | undefined,
+  { node, name }: { readonly node?: string; readonly name: string },
+): CopyHealth {
+  const parts = node === undefined ? record?.images : record?.volumes?.filter((each) => each.node === node);
+  if (parts?.some((part) => part.name === name && part.error !== undefined) === true) {
+    return 'damaged';
+  }
+  return record?.error === undefined || isHookFailure(record.error) ? 'good' : 'suspect';
+}
+
+/** Damage that a check found: in a volume, in an image (no `node`), or in the state file (no `name`). */
+export interface BackupDamage {
+  readonly node?: string;
+  readonly name?: string;
+  readonly message: string;
+}
+
+/** Replaces the findings of earlier checks with those of a new one. Errors from the time of the backup remain. */
+export function withCheckResult(result: BackupResult, damage: readonly BackupDamage[]): BackupResult {
+  const mark = <T extends { node?: string; name: string; error?: string | undefined }>(part: T): T => {
+    if (part.error !== undefined && !part.error.startsWith(DAMAGED)) {
+      return part;
+    }
+    const found = damage.find(({ node, name }) => node === part.node && name === part.name);
+    const { error: _earlier, ...clean } = part;
+    return (found === undefined ? clean : { ...clean, error: `${DAMAGED}${found.message}` }) as T;
+  };
+  return defined({
+    ...result,
+    volumes: result.volumes?.map(mark),
+    images: result.images?.map(mark),
+    error: isHookFailure(result.error) ? result.error : damage[0]?.message,
+  });
+}

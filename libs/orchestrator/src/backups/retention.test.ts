@@ -1,0 +1,154 @@
+import { describe, expect, test } from 'vitest';
+
+import { utcInstant, utcTime } from './calendar.ts';
+import { hookFailure, withCheckResult } from './health.ts';
+import { backupName, backupTimeOf, isOwnBackup, newBackupName } from './names.ts';
+import { lastCopiesIn, planRetention, type RetentionInput, type StoredVolumeCopy } from './retention.ts';
+
+const ID = 'abc123';
+const HOUR = 3_600_000;
+const START = Date.parse('2026-01-01T00:00:00Z');
+
+/** One backup every six hours. */
+const nameOf = (index: number): string => backupName(ID, START + index * 6 * HOUR);
+type Facts = Partial<RetentionInput['records'][number]>;
+
+function input(
+  count: number,
+  more: Partial<RetentionInput>,
+  facts: Record<number, Facts> = {},
+): RetentionInput {
+  const backups = Array.from({ length: count }, (_, index) => nameOf(index));
+  const records = backups.map((name, index) => ({ name, rev: 1, checkedAtMs: 1, ...facts[index] }));
+  const none = new Set<string>();
+  return {
+    keep: { last: 1 },
+    backups,
+    records,
+    volumes: [],
+    images: [],
+    inUse: none,
+    neededImages: none,
+    ...more,
+  };
+}
+
+const copy = (index: number, node: string, dataId?: string, name = 'db'): StoredVolumeCopy => ({
+  backup: nameOf(index),
+  node,
+  name,
+  dataId,
+});
+
+test('the calendar agrees with Date', () => {
+  for (let atMs = 0; atMs < Date.parse('2101-01-01'); atMs += 997 * HOUR + 61_000) {
+    expect(utcInstant(utcTime(atMs))).toBe(atMs);
+  }
+});
+
+test('only names that this cluster gives are its backups', () => {
+  const name = backupName(ID, START + 1234);
+  expect([name, backupTimeOf(name)]).toEqual(['skep-abc123-20260101T000001Z.backup', START + 1000]);
+  const others = [
+    backupName('another', START),
+    `${name}.part`,
+    `x${name}`,
+    name.replace('0101T', '1341T'),
+    'a.zip',
+  ];
+  expect([name, ...others].filter((each) => isOwnBackup(ID, each))).toEqual([name]);
+});
+
+test('a new name sorts after all others, within one second and with a clock that is behind', () => {
+  expect(backupTimeOf(newBackupName(ID, START + 500, [nameOf(0)]))).toBe(START + 1000);
+  expect(newBackupName(ID, START, [nameOf(3), nameOf(1)]) > nameOf(3)).toBe(true);
+  expect(newBackupName(ID, START + 6 * HOUR, [nameOf(0)])).toBe(nameOf(1));
+});
+
+describe('the rules', () => {
+  /** 100 days of backups, the newest at the end of 10 April. */
+  function kept(more: Partial<RetentionInput>): string[] {
+    const all = input(400, more);
+    const { remove } = planRetention(all);
+    const left = all.backups.filter((name) => !remove.includes(name));
+    return left.map((name) => new Date(backupTimeOf(name)).toISOString().slice(5, 13));
+  }
+
+  test('keep the newest backup of each period', () => {
+    expect(kept({ keep: { last: 2 } })).toEqual(['04-10T12', '04-10T18']);
+    expect(kept({ keep: { daily: 3 } })).toEqual(['04-08T18', '04-09T18', '04-10T18']);
+    // 5 April and 29 March are Sundays.
+    expect(kept({ keep: { weekly: 3 } })).toEqual(['03-29T18', '04-05T18', '04-10T18']);
+    expect(kept({ keep: { monthly: 12 } })).toEqual(['01-31T18', '02-28T18', '03-31T18', '04-10T18']);
+    expect(kept({ keep: { last: 2, daily: 2 } })).toEqual(['04-09T18', '04-10T12', '04-10T18']);
+  });
+
+  test('keep the newest good backup and those in use, and everything if none is good', () => {
+    expect(kept({ records: [{ name: nameOf(7), rev: 1, checkedAtMs: 1 }] })).toEqual([
+      '01-02T18',
+      '04-10T18',
+    ]);
+    expect(kept({ inUse: new Set([nameOf(0)]) })).toEqual(['01-01T00', '04-10T18']);
+    expect(kept({ records: [{ name: nameOf(7), rev: 0 }] })).toHaveLength(400);
+  });
+});
+
+describe('the newest good copy of a volume', () => {
+  const left = (volumes: StoredVolumeCopy[], facts: Record<number, Facts> = {}): number[] =>
+    planRetention(input(4, { volumes }, facts)).volumes.map((each) => volumes.indexOf(each));
+  const damaged = { error: 'bad', volumes: [{ node: 'a', name: 'db', error: 'damaged: bad' }] };
+
+  test('remains alone in its expired backup', () => {
+    const volumes = [copy(0, 'a', 'x'), copy(1, 'a', 'x'), copy(1, 'b', 'y'), copy(3, 'b', 'y')];
+    expect(planRetention(input(4, { volumes }))).toEqual({
+      remove: [nameOf(0), nameOf(2)],
+      trim: [nameOf(1)],
+      volumes: [volumes[1], volumes[3]],
+      images: [],
+    });
+    expect(lastCopiesIn(nameOf(1), input(4, { volumes }))).toEqual(['the newest copy of volume a/db']);
+    expect(lastCopiesIn(nameOf(0), input(4, { volumes }))).toEqual([]);
+  });
+
+  test('follows a move, and is not replaced by other data of the same name', () => {
+    expect(left([copy(0, 'a', 'x'), copy(3, 'b', 'x')])).toEqual([1]);
+    expect(left([copy(0, 'a', 'x'), copy(3, 'a', 'empty')])).toEqual([0, 1]);
+  });
+
+  test('in the old format is released by a newer good copy from the same node', () => {
+    expect(left([copy(0, 'a'), copy(1, 'a'), copy(3, 'b', 'x')])).toEqual([1, 2]);
+    expect(left([copy(0, 'a'), copy(3, 'a', 'x')])).toEqual([1]);
+    expect(left([copy(0, 'a'), copy(3, 'a', 'x')], { 3: damaged })).toEqual([0, 1]);
+  });
+
+  test('is the one before a damaged copy', () => {
+    const volumes = [copy(0, 'a', 'x'), copy(1, 'a', 'x')];
+    expect(left(volumes, { 1: damaged })).toEqual([0]);
+    expect(left(volumes, { 0: damaged, 1: damaged })).toEqual([1]);
+    // Version 0.2.0 did not record which copy was damaged.
+    expect(left(volumes, { 1: { error: 'bad' } })).toEqual([0, 1]);
+  });
+
+  test('can be in a backup whose hook failed', () => {
+    expect(left([copy(0, 'a', 'x'), copy(1, 'a', 'x')], { 1: { error: hookFailure('exit 1') } })).toEqual([
+      1,
+    ]);
+  });
+});
+
+test('the newest copy of an image remains while a service needs it', () => {
+  const images = [0, 1].flatMap((index) => ['app', 'old'].map((name) => ({ backup: nameOf(index), name })));
+  const plan = planRetention(input(3, { images, neededImages: new Set(['app']) }));
+  expect(plan).toMatchObject({ remove: [nameOf(0)], trim: [nameOf(1)], images: images.slice(2) });
+});
+
+test('a check clears earlier damage, but not the errors of the backup itself', () => {
+  const volumes = [
+    { node: 'a', name: 'db' },
+    { node: 'a', name: 'dump', error: 'exit 1' },
+  ];
+  const made = { name: 'n', place: '/p', nodeId: 'n1', endedAtMs: 1, volumes, error: hookFailure('exit 1') };
+  const marked = withCheckResult(made, [{ node: 'a', name: 'db', message: 'bad' }]);
+  expect(marked.volumes?.map(({ error }) => error)).toEqual(['damaged: bad', 'exit 1']);
+  expect(withCheckResult(marked, [])).toEqual(made);
+});
