@@ -59,7 +59,10 @@ function whileWaiting(code: string, service = db): ReturnType<typeof messages> {
 
 test.each<[string, Service]>([
   ['', db],
-  [', also during an update', { ...db, updateStatus: { state: 'updating', message: '' } }],
+  [
+    ', also during an update',
+    { ...db, updateStatus: { state: 'updating', startedAtMs: START, message: '' } },
+  ],
 ])('a service whose volume is on a lost node is reported after 1 minute%s', (_title, service) => {
   expect(whileWaiting('sched.volumeNodeDown', service)).toMatchObject([
     {
