@@ -77,7 +77,11 @@ const STATIC = Object.entries({
 }).map(([id, argv]) => command('static', id, argv, { needs: ['generate'], after: ['programs'] }));
 
 /** The simulator's own tests run the seeds before `from`. Soak runs start at a random seed. */
-const SEEDS = { raft: { from: 41, test: 110, soak: 5000 }, swarm: { from: 5, test: 16, soak: 500 } };
+const SEEDS = {
+  raft: { from: 41, test: 110, soak: 5000 },
+  swarm: { from: 5, test: 16, soak: 500 },
+  storage: { from: 5, test: 12, soak: 1000 },
+};
 
 function simulationJobs(mode: Mode, randomSeed: number): readonly Job[] {
   return Object.entries(SEEDS).map(([world, { from, test, soak }]) => {
@@ -122,7 +126,7 @@ const SUITES: readonly Suite[] = [
     ...IN_LAB,
     step: 'cluster',
     id: 'cluster-three-managers',
-    paths: itests('tests/integration', 'backups', 'big-lists'),
+    paths: itests('tests/integration', 'backups', 'database', 'big-lists'),
     // At its full size, big-lists needs all CPUs of a small machine.
     inSoak: { load: 'exclusive' },
   },

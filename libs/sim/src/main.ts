@@ -2,15 +2,23 @@ import { appendFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 
-import { isRaftPlant, isSwarmPlant, RAFT_PLANTS, SWARM_PLANTS } from './plants.ts';
-import { EXIT_CODES, runWorld, scenarioOf, type World, type WorldRun } from './run-world.ts';
+import {
+  isRaftPlant,
+  isStoragePlant,
+  isSwarmPlant,
+  RAFT_PLANTS,
+  STORAGE_PLANTS,
+  SWARM_PLANTS,
+} from './plants.ts';
+import { EXIT_CODES, WORLDS, runWorld, scenarioOf, type World, type WorldRun } from './run-world.ts';
 import { Totals } from './totals.ts';
 
 const REGRESSIONS = fileURLToPath(new URL('../regressions.txt', import.meta.url));
 
-const USAGE = `usage: npm run sim -- [--world raft|swarm] [--seed N | --seeds COUNT [--from N]] [--keep] [--verbose]
+const USAGE = `usage: npm run sim -- [--world raft|swarm|storage] [--seed N | --seeds COUNT [--from N]] [--keep] [--verbose]
 
-  --world NAME  raft: groups of members alone; swarm: a whole cluster. Both when absent.
+  --world NAME  raft: groups of members alone; swarm: a whole cluster;
+                storage: a cluster with volumes and backups. All when absent.
   --seed N      one run, its scenario and outcome printed
   --seeds N     that many runs of each world, summed up (default 100)
   --from N      first seed of --seeds (default 1)
@@ -18,7 +26,8 @@ const USAGE = `usage: npm run sim -- [--world raft|swarm] [--seed N | --seeds CO
   --keep        goes on after a failure and adds its seed to libs/sim/regressions.txt
   --plant NAME  with a planted mistake, to see it found: one of
                 ${RAFT_PLANTS.join(', ')},
-                ${SWARM_PLANTS.join(', ')}
+                ${SWARM_PLANTS.join(', ')},
+                ${STORAGE_PLANTS.join(', ')}
   --verbose     a line for each run`;
 
 const OPTIONS = {
@@ -67,14 +76,18 @@ function planOf(
 
 /** The worlds to run; undefined when there is no such world or mistake. */
 function worldsOf(world: string | undefined, plant: string | undefined): readonly World[] | undefined {
-  if (plant !== undefined && !isRaftPlant(plant) && !isSwarmPlant(plant)) {
-    return undefined;
+  const named = WORLDS.filter((each) => each === (world ?? each));
+  if (plant === undefined) {
+    return named.length === 0 ? undefined : named;
   }
-  if (world === undefined) {
-    const isOfRaft = plant !== undefined && isRaftPlant(plant);
-    return plant === undefined ? ['raft', 'swarm'] : [isOfRaft ? 'raft' : 'swarm'];
-  }
-  return world === 'raft' || world === 'swarm' ? [world] : undefined;
+  // Mistakes of Raft can be planted in a whole cluster too.
+  const hasPlant = {
+    raft: isRaftPlant(plant),
+    swarm: isRaftPlant(plant) || isSwarmPlant(plant),
+    storage: isStoragePlant(plant),
+  };
+  const found = named.find((each) => hasPlant[each]);
+  return found === undefined ? undefined : [found];
 }
 
 function tellFailure(run: WorldRun & { readonly failure: object }): void {

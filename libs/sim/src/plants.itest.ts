@@ -1,13 +1,20 @@
 import { describe, expect, test } from 'vitest';
 
-import { RAFT_PLANTS, SWARM_PLANTS, type RaftPlant, type SwarmPlant } from './plants.ts';
+import {
+  RAFT_PLANTS,
+  STORAGE_PLANTS,
+  SWARM_PLANTS,
+  type RaftPlant,
+  type StoragePlant,
+  type SwarmPlant,
+} from './plants.ts';
 import { runWorld, type World } from './run-world.ts';
 
 /** Seeds tried when the one that is known finds it no more: any change of the code gives seeds another meaning. */
-const SEEDS_MAX: Readonly<Record<World, number>> = { raft: 100, swarm: 8 };
+const SEEDS_MAX: Readonly<Record<World, number>> = { raft: 100, swarm: 8, storage: 12 };
 
 /** By planted mistake: a seed that finds it, and as what. `npm run sim -- --plant NAME` finds another one. */
-const FOUND: Readonly<Record<RaftPlant | SwarmPlant, readonly [World, number, string]>> = {
+const FOUND: Readonly<Record<RaftPlant | SwarmPlant | StoragePlant, readonly [World, number, string]>> = {
   forgetVote: ['raft', 60, 'anytime_oneVotePerTerm'],
   sendBeforeWrite: ['raft', 57, 'anytime_committedIsKept'],
   selfAckBeforeWrite: ['raft', 6, 'anytime_committedIsKept'],
@@ -35,10 +42,18 @@ const FOUND: Readonly<Record<RaftPlant | SwarmPlant, readonly [World, number, st
   keepDemoted: ['swarm', 12, 'eventually_rolesAreTaken'],
   networkGoesFirst: ['swarm', 4, 'anytime_networkOutlivesTask'],
   forgetReplaced: ['swarm', 1, 'anytime_slotRunsOne'],
+  forgetVolumes: ['storage', 5, 'anytime_taskHasItsData'],
+  skipFinalPass: ['storage', 5, 'anytime_taskHasItsData'],
+  allowConcurrentWrites: ['storage', 3, 'anytime_oneWriterPerSlot'],
+  discardDeletesSource: ['storage', 4, 'anytime_lastCopyIsKept'],
+  stallPull: ['storage', 5, 'eventually_transfersEnd'],
+  keepStaging: ['storage', 4, 'finally_stagingIsGone'],
+  hideSnapshotError: ['storage', 5, 'anytime_goodBackupRestores'],
+  pruneWholeBackups: ['storage', 5, 'anytime_newestBackupIsKept'],
 };
 
 describe('a planted mistake is found', () => {
-  test.each([...RAFT_PLANTS, ...SWARM_PLANTS])(
+  test.each([...RAFT_PLANTS, ...SWARM_PLANTS, ...STORAGE_PLANTS])(
     '%s',
     async (plant) => {
       const [world, seed, property] = FOUND[plant];

@@ -35,6 +35,18 @@ export const SWARM_PLANTS = [
   'forgetReplaced',
 ] as const;
 
+export const STORAGE_PLANTS = [
+  'forgetVolumes',
+  'skipFinalPass',
+  'allowConcurrentWrites',
+  'discardDeletesSource',
+  'stallPull',
+  'keepStaging',
+  'hideSnapshotError',
+  'pruneWholeBackups',
+] as const;
+
+export type StoragePlant = (typeof STORAGE_PLANTS)[number];
 export type RaftPlant = (typeof RAFT_PLANTS)[number];
 export type SwarmPlant = (typeof SWARM_PLANTS)[number];
 
@@ -44,4 +56,8 @@ export function isRaftPlant(text: string): text is RaftPlant {
 
 export function isSwarmPlant(text: string): text is SwarmPlant {
   return SWARM_PLANTS.some((plant) => plant === text);
+}
+
+export function isStoragePlant(text: string): text is StoragePlant {
+  return STORAGE_PLANTS.some((plant) => plant === text);
 }

@@ -1,14 +1,17 @@
 import { Prng, errorMessage } from '@skep/kernel';
 import { Violation } from '@skep/orchestrator/checkers';
 
-import { isRaftPlant, isSwarmPlant } from './plants.ts';
+import { isRaftPlant, isStoragePlant, isSwarmPlant } from './plants.ts';
 import { RaftWorld } from './raft-world.ts';
 import { drawScenario } from './scenario.ts';
+import { drawStorageScenario } from './storage/storage-scenario.ts';
+import { StorageWorld } from './storage/storage-world.ts';
 import { drawSwarmScenario } from './swarm/swarm-scenario.ts';
 import { SwarmWorld } from './swarm/swarm-world.ts';
 
-/** `raft`: groups of members alone; `swarm`: a whole cluster. */
-export type World = 'raft' | 'swarm';
+/** `raft`: groups of members alone; `swarm`: a whole cluster; `storage`: a whole cluster with volumes and backups. */
+export const WORLDS = ['raft', 'swarm', 'storage'] as const;
+export type World = (typeof WORLDS)[number];
 
 /** A crash of the code under test, a property that did not hold, or things that did not come right in the end. */
 export type FailureKind = 'crash' | 'violation' | 'noConvergence';
@@ -50,6 +53,9 @@ async function play(
   if (world === 'raft') {
     return new RaftWorld(seed, isRaftPlant(plant) ? plant : undefined).run();
   }
+  if (world === 'storage') {
+    return new StorageWorld(seed, isStoragePlant(plant) ? plant : undefined).run();
+  }
   return new SwarmWorld(seed, isRaftPlant(plant) || isSwarmPlant(plant) ? plant : undefined).run();
 }
 
@@ -67,6 +73,9 @@ function failureOf(error: unknown): Failure {
 /** What a seed draws before its run. */
 export function scenarioOf(world: World, seed: number): object {
   const root = new Prng(seed);
+  if (world === 'storage') {
+    return drawStorageScenario(root.fork('storage scenario'));
+  }
   return world === 'raft'
     ? drawScenario(root.fork('scenario'))
     : drawSwarmScenario(root.fork('swarm scenario'));

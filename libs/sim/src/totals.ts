@@ -36,12 +36,16 @@ export class Totals {
     const hours = ((this.#sums.get('simulatedMs') ?? 0) / 3_600_000).toFixed(1);
     const seconds = ((performance.now() - this.#startedMs) / 1000).toFixed(1);
     const ofSwarm =
-      this.#world === 'swarm'
-        ? `${sum('changes')} changes, ${sum('tasks')} tasks run, ${sum('joins')} managers joined, `
+      this.#world === 'raft'
+        ? ''
+        : `${sum('changes')} changes, ${sum('tasks')} tasks run, ${sum('joins')} managers joined, `;
+    const ofStorage =
+      this.#world === 'storage'
+        ? `${sum('writes')} writes, ${sum('moves')} moves, ${sum('restores')} restores, ${sum('backups')} backups, `
         : '';
     return (
       `${this.#world}: ${String(this.#runCount)} seeds, ${String(this.#failureCount)} failed; ` +
-      `${hours} hours simulated in ${seconds} s, ${sum('committed')} entries committed, ${ofSwarm}` +
+      `${hours} hours simulated in ${seconds} s, ${sum('committed')} entries committed, ${ofSwarm}${ofStorage}` +
       `${sum('leaders')} leaders, ${sum('crashes')} crashes, ${sum('repairs')} torn logs repaired, ` +
       `${sum('refusals')} damaged ones refused; slowest convergence ${String(this.#slowestMs)} ms ` +
       `(seed ${String(this.#slowestSeed)})`

@@ -2,13 +2,14 @@ import { readFileSync } from 'node:fs';
 
 import { describe, expect, test } from 'vitest';
 
-import { runWorld, type World } from './run-world.ts';
+import { WORLDS, runWorld, type World } from './run-world.ts';
 
 /** Fewer than a night's, so that a change is checked in a minute or two; `SEEDS` and `FIRST` choose others. */
 const FIRST = Number(process.env['FIRST'] ?? 1);
 const SEEDS: Readonly<Record<World, number>> = {
   raft: Number(process.env['SEEDS'] ?? 40),
   swarm: Math.ceil(Number(process.env['SEEDS'] ?? 40) / 10),
+  storage: Math.ceil(Number(process.env['SEEDS'] ?? 40) / 10),
 };
 const TIMEOUT_MS = 600_000;
 
@@ -20,16 +21,25 @@ async function figuresOf(world: World, seed: number): Promise<Readonly<Record<st
   return figures;
 }
 
-describe.each(['raft', 'swarm'] as const)('the %s world', (world) => {
+/** A simulation in which nothing happens would pass as well. These figures must exceed their value for each seed, on average. */
+const ACTIVITY: Readonly<Record<World, Readonly<Record<string, number>>>> = {
+  raft: { committed: 40 },
+  swarm: { committed: 40 },
+  storage: { committed: 40, writes: 100, moves: 0, backups: 1, expired: 1 },
+};
+
+describe.each(WORLDS)('the %s world', (world) => {
   test(
     `keeps all properties, and comes right in the end, for ${String(SEEDS[world])} seeds`,
     async () => {
-      let committed = 0;
+      const runs: Readonly<Record<string, number>>[] = [];
       for (let seed = FIRST; seed < FIRST + SEEDS[world]; seed += 1) {
-        committed += (await figuresOf(world, seed))['committed'] ?? 0;
+        runs.push(await figuresOf(world, seed));
       }
-      // A simulation in which nothing happens would pass as well.
-      expect(committed).toBeGreaterThan(SEEDS[world] * 40);
+      for (const [name, min] of Object.entries(ACTIVITY[world])) {
+        const total = runs.reduce((sum, figures) => sum + (figures[name] ?? 0), 0);
+        expect(total, name).toBeGreaterThan(SEEDS[world] * min);
+      }
     },
     TIMEOUT_MS,
   );
@@ -53,7 +63,7 @@ function regressions(): (readonly [World, number])[] {
     .split('\n')
     .filter((line) => line !== '' && !line.startsWith('#'))
     .map((line) => {
-      const match = /^(raft|swarm) (\d+) \S/.exec(line);
+      const match = /^(raft|swarm|storage) (\d+) \S/.exec(line);
       if (match === null) {
         throw new Error(`regressions.txt: "${line}" does not begin with world, seed and property`);
       }

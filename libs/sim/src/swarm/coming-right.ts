@@ -45,8 +45,8 @@ export function problemOf(hosts: readonly SimHost[]): Problem | undefined {
 }
 
 /** The failure of a cluster that did not come right in time, with its tasks. */
-export function notComeRight(hosts: readonly SimHost[], afterMs: number): Violation {
-  const problem = problemOf(hosts) ?? notYet('the last change of the users was not acknowledged');
+export function notComeRight(hosts: readonly SimHost[], afterMs: number, known?: Problem): Violation {
+  const problem = known ?? problemOf(hosts) ?? notYet('the last change of the users was not acknowledged');
   const leader = hosts.map(({ manager }) => manager.plane).find((plane) => plane?.isLeading === true);
   const tasks = (leader?.replica.store.view().list('task') ?? []).map(
     ({ id, serviceName, slot, nodeId, desiredState, status }) =>

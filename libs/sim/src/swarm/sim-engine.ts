@@ -22,6 +22,8 @@ export interface SimContainer {
   readonly taskId: string;
   readonly image: string;
   readonly labels: Readonly<Record<string, string>>;
+  /** The names of the volumes that it mounts. */
+  readonly volumes: readonly string[];
   state: 'created' | 'running' | 'exited';
   exitCode: number;
   /** Why it was not started. */
@@ -42,6 +44,7 @@ export interface EngineOutside {
   readonly pullFailureShare: number;
   readonly startFailureShare: number;
   readonly plant: SwarmPlant | undefined;
+  readonly onCreated: (host: number, container: SimContainer) => void;
   readonly onStarted: (host: number, container: SimContainer) => void;
   readonly onEnded: (host: number, container: SimContainer) => void;
 }
@@ -96,7 +99,7 @@ export class SimEngine {
     const call = <T>(effect: () => T, delayMs = this.#callMs()): Promise<T> =>
       this.#call(process, delayMs, effect);
     const containers: Partial<ContainerApi> = {
-      create: ({ image, labels }) => call(() => ({ id: this.#create(image, labels ?? {}).id, warnings: [] })),
+      create: (config) => call(() => ({ id: this.#create(config).id, warnings: [] })),
       makeReady: (ref) =>
         call(() => {
           this.#find(ref);
@@ -201,13 +204,14 @@ export class SimEngine {
     return { digest: '', imageId: reference, isNew, reference };
   }
 
-  #create(image: string, labels: Readonly<Record<string, string>>): SimContainer {
+  #create({ image, labels = {}, mounts = [] }: Parameters<ContainerApi['create']>[0]): SimContainer {
     this.#count += 1;
     const container: SimContainer = {
       id: `c${String(this.#outside.host)}-${String(this.#count)}`,
       taskId: labels[TASK_ID_LABEL] ?? '',
       image,
       labels,
+      volumes: mounts.flatMap((mount) => (mount.type === 'volume' ? (mount.source ?? []) : [])),
       state: 'created',
       exitCode: 0,
       error: '',
@@ -216,6 +220,7 @@ export class SimEngine {
       waiting: [],
     };
     this.containers.set(container.id, container);
+    this.#outside.onCreated(this.#outside.host, container);
     return container;
   }
 

@@ -23,6 +23,7 @@ import { RaftPort } from './raft-port.ts';
 import { silentLog } from './silent-log.ts';
 import { SimGroup } from './sim-group.ts';
 import { plantedTx } from './swarm-plants.ts';
+import type { WorldExtension } from './world-extension.ts';
 
 export interface ManagerOutside {
   readonly nodeId: string;
@@ -31,6 +32,7 @@ export interface ManagerOutside {
   readonly clock: Clock;
   readonly random: Prng;
   readonly plant: SwarmPlant | undefined;
+  readonly extension: Pick<WorldExtension, 'leaderDuties' | 'loopTx'> | undefined;
   readonly newRaftId: () => number;
   readonly pump: () => void;
   readonly onApplied: (store: Replica['store'], applied: AppliedEntry) => void;
@@ -108,14 +110,17 @@ export class SimManager implements MemberApplication {
 
   #leaderDuties(ports: Omit<Parameters<typeof leaderLoops>[0], 'onApplied' | 'onRestored'>): LeaderDuty[] {
     const { store } = this.replica;
-    const { plant, process } = this.#outside;
+    const { plant, process, nodeId, extension } = this.#outside;
+    const loopPorts: Parameters<typeof leaderLoops>[0] = {
+      ...ports,
+      onApplied: (callback) => store.onApplied(callback),
+      onRestored: (callback) => store.onRestored(callback),
+    };
     const loops = leaderLoops(
       {
-        ...ports,
+        ...loopPorts,
         updateInBatches: (context, fn) =>
-          ports.updateInBatches(context, (tx: WriteTx) => fn(plantedTx(plant, tx))),
-        onApplied: (callback) => store.onApplied(callback),
-        onRestored: (callback) => store.onRestored(callback),
+          ports.updateInBatches(context, (tx: WriteTx) => fn(plantedTx(plant, extension?.loopTx(tx) ?? tx))),
       },
       process,
     );
@@ -141,8 +146,8 @@ export class SimManager implements MemberApplication {
     };
     const keeper: LeaderDuty = {
       start: () => {
-        this.members.forEach(({ nodeId }) => {
-          this.#keeper.announced(nodeId, SAME_VERSION);
+        this.members.forEach((member) => {
+          this.#keeper.announced(member.nodeId, SAME_VERSION);
         });
         this.#keeper.start();
       },
@@ -150,7 +155,8 @@ export class SimManager implements MemberApplication {
         this.#keeper.stop();
       },
     };
-    return [dispatcher, loops, keeper];
+    const more = extension?.leaderDuties({ nodeId, process, ports: loopPorts, dispatcher: this.#dispatcher });
+    return [dispatcher, loops, keeper, ...(more ?? [])];
   }
 
   async #changeMembership(request: MembershipRequest): Promise<void> {

@@ -5,10 +5,16 @@ import {
   checkTaskMoves,
   AnytimeUpdatePolicyHolds,
 } from '@skep/orchestrator/checkers';
-import type { AppliedEntry, ReadTx } from '@skep/store';
+import type { AppliedEntry, ReadTx, StoreEvent } from '@skep/store';
 
 import { checkNetworks, type KnownNetworks } from '../checkers/anytime-network-outlives-task.ts';
 import { AnytimeTaskRunsOnce } from '../checkers/anytime-task-runs-once.ts';
+
+/** A transfer stops all tasks of its volumes at once, whatever the update policy allows. */
+const isVolumeEviction = (event: StoreEvent): boolean =>
+  event.kind === 'task' &&
+  event.old?.desiredState !== event.new?.desiredState &&
+  event.new?.status.reason?.code.startsWith('volume.') === true;
 
 /** All checkers of what the cluster does, fed with each log entry once: by the first manager that applies it. */
 export class SwarmCheckers {
@@ -38,7 +44,10 @@ export class SwarmCheckers {
     if (events.length > 0) {
       checkTaskMoves(events);
       this.#slots.onApplied(tx, events);
-      this.#policy.onApplied(tx, events);
+      this.#policy.onApplied(
+        tx,
+        events.filter((event) => !isVolumeEviction(event)),
+      );
       if (events.some(({ kind }) => kind === 'task' || kind === 'service' || kind === 'network')) {
         checkGivenOnce(tx);
       }

@@ -7,9 +7,11 @@ import type { SwarmPlant } from '../plants.ts';
 /** The transaction that the loops see, changed so that what they decide is the planted mistake. */
 export function plantedTx(plant: SwarmPlant | undefined, tx: WriteTx): WriteTx {
   const changes = plant === undefined ? undefined : changesOf(plant, tx);
-  if (changes === undefined) {
-    return tx;
-  }
+  return changes === undefined ? tx : withOverrides(tx, changes);
+}
+
+/** A transaction with some of its methods replaced. */
+export function withOverrides(tx: WriteTx, changes: Partial<WriteTx>): WriteTx {
   return new Proxy(tx, {
     get: (target, name) => {
       const own = changes[name as keyof WriteTx];

@@ -25,31 +25,10 @@ import { HostClock, type SimHost } from './sim-host.ts';
 import { SimManager, addressOf } from './sim-manager.ts';
 import { SwarmCheckers } from './swarm-checkers.ts';
 import { plantedForAgent, plantedForManager } from './swarm-plants.ts';
+import type { SwarmRun } from './swarm-run.ts';
 import { drawSwarmScenario, type SwarmScenario } from './swarm-scenario.ts';
 import { Users, mendAll } from './users.ts';
-
-/** What a run came to. */
-export interface SwarmRun {
-  readonly seed: number;
-  readonly scenario: SwarmScenario;
-  readonly simulatedMs: number;
-  readonly committed: number;
-  readonly leaders: number;
-  readonly messages: number;
-  readonly crashes: number;
-  /** Changes of users that were acknowledged. */
-  readonly changes: number;
-  /** Tasks whose process ran. */
-  readonly tasks: number;
-  readonly sessions: number;
-  /** Managers that were taken into the group. */
-  readonly joins: number;
-  readonly repairs: number;
-  readonly refusals: number;
-  /** Simulated time from the end of all faults until everything was as it should be. */
-  readonly convergedAfterMs: number;
-  readonly traceHash: string;
-}
+import type { WorldExtension } from './world-extension.ts';
 
 const SETUP_MS = 60_000;
 const ANSWER_MS_MAX = 20_000;
@@ -80,6 +59,7 @@ export class SwarmWorld {
   readonly #raftPlant: RaftPlant | undefined;
   readonly #swarmPlant: SwarmPlant | undefined;
   readonly #users: Users;
+  readonly #extension: WorldExtension | undefined;
   isHarmful = true;
   crashCount = 0;
   refusalCount = 0;
@@ -88,12 +68,13 @@ export class SwarmWorld {
   #lastRaftId = JOINED_RAFT_IDS;
   #failure: unknown;
 
-  constructor(seed: number, plant?: RaftPlant | SwarmPlant) {
+  constructor(seed: number, plant?: RaftPlant | SwarmPlant, extension?: WorldExtension) {
     this.seed = seed;
+    this.#extension = extension;
     this.#raftPlant = plant !== undefined && isRaftPlant(plant) ? plant : undefined;
     this.#swarmPlant = plant !== undefined && isSwarmPlant(plant) ? plant : undefined;
     this.#root = new Prng(seed);
-    this.scenario = drawSwarmScenario(this.#root.fork('swarm scenario'));
+    this.scenario = extension?.scenario ?? drawSwarmScenario(this.#root.fork('swarm scenario'));
     this.random = this.#root.fork('swarm world');
     this.network = new SimNetwork({
       queue: this.queue,
@@ -132,6 +113,7 @@ export class SwarmWorld {
       host: number,
       nodeId,
       address,
+      engineLabels: this.#extension?.engineLabels,
       role: () => host.role,
       roleWanted: (role) => {
         followRole(this, host, role);
@@ -176,11 +158,16 @@ export class SwarmWorld {
       pullFailureShare,
       startFailureShare,
       plant: this.#swarmPlant,
-      onStarted: (_host, { taskId }) => {
+      onCreated: (_host, container) => this.#extension?.onContainer(host, container),
+      onStarted: (_host, container) => {
+        const { taskId } = container;
+        this.#check(() => this.#extension?.onContainer(host, container));
         this.trace.note(this.queue.nowMs, 'start', taskId);
         this.#check(() => this.#checkers.onStarted(host, taskId));
       },
-      onEnded: (_host, { taskId, exitCode }) => {
+      onEnded: (_host, container) => {
+        const { taskId, exitCode } = container;
+        this.#extension?.onContainer(host, container);
         this.trace.note(this.queue.nowMs, 'end', taskId, exitCode);
         this.#checkers.onEnded(taskId);
       },
@@ -214,6 +201,7 @@ export class SwarmWorld {
           clock: host.clock,
           random: random.fork(`control plane ${String(process.life)}`),
           plant: this.#swarmPlant,
+          extension: this.#extension,
           newRaftId: () => {
             this.#lastRaftId += 1;
             return this.#lastRaftId;
@@ -223,6 +211,7 @@ export class SwarmWorld {
           },
           onApplied: (store, applied) => {
             this.#check(() => this.#checkers.onApplied(store.view(), applied));
+            this.#check(() => this.#extension?.onApplied(store.view(), applied));
           },
           onFatal: (error) => this.#fail(error),
         }),
@@ -262,7 +251,7 @@ export class SwarmWorld {
         throw new Error(`${addr} is no host`);
       }
       const { nodeId, address, role } = host;
-      return this.connections.dial({
+      const socket = this.connections.dial({
         agent: { host: number, process, life: process.life, nodeId, address, role },
         manager: {
           host: target.number,
@@ -278,6 +267,8 @@ export class SwarmWorld {
         toAgent: (frame) => plantedForAgent(this.#swarmPlant, frame, chance),
         toManager: (frame, answer) => plantedForManager(this.#swarmPlant, frame, { chance, answer }),
       });
+      this.#extension?.onDial(host, target, socket);
+      return socket;
     };
   }
 
@@ -384,7 +375,10 @@ export class SwarmWorld {
     first?.manager.found({ raftId: 1, nodeId: first.nodeId, addr: addressOf(first.number) });
     let isCreated = false;
     this.requests.insist(
-      (tx) => createSimCluster(tx, this.hosts),
+      (tx) => {
+        createSimCluster(tx, this.hosts);
+        this.#extension?.setUp(tx);
+      },
       () => {
         isCreated = true;
       },
@@ -420,7 +414,7 @@ export class SwarmWorld {
   #startUsers(): void {
     const outside = { queue: this.queue, random: this.random, isOn: () => this.isHarmful };
     sometimes(outside, this.scenario.commandsPerMinute, () => {
-      this.guard(this.requests.command(this.#users.next()));
+      this.guard(this.requests.command(this.#extension?.nextCommand() ?? this.#users.next()));
     });
   }
 
@@ -463,11 +457,11 @@ export class SwarmWorld {
     const deadlineMs = startedMs + this.scenario.livenessMs;
     while (this.queue.nowMs < deadlineMs) {
       await this.#passUntil(this.queue.nowMs + LIVENESS_CHECK_MS);
-      if (mending.isDone && problemOf(this.hosts) === undefined) {
+      if (mending.isDone && (this.#extension?.problem() ?? problemOf(this.hosts)) === undefined) {
         return this.queue.nowMs - startedMs;
       }
     }
-    throw notComeRight(this.hosts, this.scenario.livenessMs);
+    throw notComeRight(this.hosts, this.scenario.livenessMs, this.#extension?.problem());
   }
 }
 

@@ -184,7 +184,11 @@ export function mendAll(tx: WriteTx): void {
     // A new version that fails leads back to the one before it.
     const mayGoBack = updateStatus?.state === 'updating' && !isGood(previousSpec ?? spec);
     if (pendingDelete !== true && (isPaused || mayGoBack || !isGood(spec))) {
-      const task = { ...spec.task, container: { image: 'good:9' } };
+      const { mounts } = spec.task.container;
+      const task = {
+        ...spec.task,
+        container: { image: 'good:9', ...(mounts === undefined ? {} : { mounts }) },
+      };
       updateService(tx, { service: id, spec: { ...spec, task } });
     }
   }

@@ -1,0 +1,226 @@
+import { SwarmError, type Prng } from '@skep/kernel';
+import type { HostAnswer, VolumeReport, VolumeRequest } from '@skep/wire';
+
+import type { Copy } from '../checkers/anytime-data-is-kept.ts';
+import type { StoragePlant } from '../plants.ts';
+import type { SimHost } from '../swarm/sim-host.ts';
+
+type RequestOf<K extends VolumeRequest['ask']> = Extract<VolumeRequest, { ask: K }>;
+
+export interface SimVolume extends Copy {
+  readonly copyId: string;
+  /** Identifies the data across moves. */
+  readonly dataId: string;
+  readonly writes: number[];
+  /** The transfer that created it. */
+  readonly transferId?: string;
+}
+
+export interface HostVolumesPorts {
+  readonly host: SimHost;
+  readonly random: Prng;
+  readonly passMsMax: number;
+  readonly plant: StoragePlant | undefined;
+  /** The volumes of another node; undefined while it cannot be reached from this one. */
+  readonly reach: (nodeId: string) => HostVolumes | undefined;
+  readonly onChanged: () => void;
+  readonly onDeleted: (copy: Copy) => void;
+}
+
+/** What a transfer keeps in the memory of an agent, and loses in a crash. */
+interface Volatile {
+  readonly life: number;
+  /** Whether the offer is final, by transfer and volume. */
+  readonly offers: Map<string, boolean>;
+  readonly passes: Map<string, Pass>;
+}
+
+interface Pass {
+  readonly id: string;
+  readonly endsAtMs: number;
+  /** What the source held when the pass began. Later writes are missed. */
+  readonly writes: readonly number[];
+  readonly isFinal: boolean;
+}
+
+const keyOf = ({ transferId, volume }: { readonly transferId: string; readonly volume: string }): string =>
+  `${transferId}/${volume}`;
+
+/** The volumes of one host and its side of the transfer protocol. Volumes and staged copies survive crashes. */
+export class HostVolumes {
+  readonly volumes = new Map<string, SimVolume>();
+  isDiskFull = false;
+  readonly #ports: HostVolumesPorts;
+  /** By transfer, then by volume. */
+  readonly #staged = new Map<string, Map<string, readonly number[]>>();
+  #memory: Volatile = { life: -1, offers: new Map(), passes: new Map() };
+  #created = 0;
+
+  constructor(ports: HostVolumesPorts) {
+    this.#ports = ports;
+  }
+
+  get report(): VolumeReport {
+    return {
+      t: 'volumes',
+      volumes: [...this.volumes.values()].map(({ name, copyId, writes }) => ({
+        name,
+        copyId,
+        storage: 'local',
+        hasData: writes.length > 0,
+      })),
+      transferIds: [...this.#staged.keys()],
+    };
+  }
+
+  /** Returns a volume, and creates an empty one if there is none, as the engine does for a mount. */
+  open(name: string): SimVolume {
+    return this.volumes.get(name) ?? this.#put({ name, writes: [] });
+  }
+
+  append(name: string, write: number): void {
+    if (this.open(name).writes.push(write) === 1) {
+      this.#ports.onChanged();
+    }
+  }
+
+  isInUse(name: string): boolean {
+    return this.#ports.host.agent.engine.running.some(({ volumes }) => volumes.includes(name));
+  }
+
+  remove(name: string): void {
+    const volume = this.volumes.get(name);
+    if (volume !== undefined) {
+      this.volumes.delete(name);
+      this.#ports.onChanged();
+      this.#ports.onDeleted(volume);
+    }
+  }
+
+  /** @throws SwarmError `resource_exhausted`. */
+  stage(
+    { transferId, volume }: { readonly transferId: string; readonly volume: string },
+    writes: readonly number[],
+  ): void {
+    if (this.isDiskFull) {
+      throw new SwarmError('resource_exhausted', 'no space left on device');
+    }
+    const staged = this.#staged.get(transferId) ?? new Map<string, readonly number[]>();
+    this.#staged.set(transferId, staged.set(volume, writes));
+    this.#ports.onChanged();
+  }
+
+  handle(request: VolumeRequest): HostAnswer<VolumeRequest['ask']> {
+    switch (request.ask) {
+      case 'findDirectory':
+        return null;
+      case 'offerVolume':
+        return this.#offer(request);
+      case 'pullVolume':
+        return this.#pull(request);
+      case 'commitVolume':
+        this.#commit(request);
+        return null;
+      case 'discardTransfer':
+        this.#discard(request.transferId);
+        return null;
+    }
+  }
+
+  get #volatile(): Volatile {
+    const { life } = this.#ports.host.agent.process;
+    if (this.#memory.life !== life) {
+      this.#memory = { life, offers: new Map(), passes: new Map() };
+    }
+    return this.#memory;
+  }
+
+  #put(content: Omit<SimVolume, 'nodeId' | 'copyId' | 'dataId'>, dataId?: string): SimVolume {
+    const { nodeId } = this.#ports.host;
+    this.#created += 1;
+    const id = `${nodeId}-${String(this.#created)}`;
+    // As on a real agent, a volume keeps its copy ID when a transfer replaces its files.
+    const copyId = this.volumes.get(content.name)?.copyId ?? id;
+    const volume = { ...content, nodeId, copyId, dataId: dataId ?? id };
+    this.volumes.set(volume.name, volume);
+    this.#ports.onChanged();
+    return volume;
+  }
+
+  #offer(request: RequestOf<'offerVolume'>): HostAnswer<'offerVolume'> {
+    const { volume, isFinal } = request;
+    const dataId = this.volumes.get(volume)?.dataId;
+    if (dataId === undefined) {
+      throw new SwarmError('not_found', `no such volume: ${volume}`);
+    }
+    if (isFinal && this.isInUse(volume)) {
+      throw new SwarmError('failed_precondition', `volume ${volume} is in use`);
+    }
+    this.#volatile.offers.set(keyOf(request), isFinal);
+    return { port: 1, labels: {}, dataId };
+  }
+
+  #pull(request: RequestOf<'pullVolume'>): HostAnswer<'pullVolume'> {
+    const { host, random, passMsMax, plant, reach } = this.#ports;
+    const { passes } = this.#volatile;
+    const key = keyOf(request);
+    const source = reach(request.from.nodeId);
+    const isFinal = source === undefined ? undefined : source.#volatile.offers.get(key);
+    const writes = source?.volumes.get(request.volume)?.writes;
+    if (isFinal === undefined || writes === undefined) {
+      passes.delete(key);
+      throw new SwarmError('unavailable', `${request.from.nodeId} does not serve ${request.volume}`);
+    }
+    const nowMs = host.clock.monotonicMs();
+    let pass = passes.get(key);
+    if (pass?.id !== request.passId) {
+      pass = {
+        id: request.passId,
+        endsAtMs: nowMs + random.nextInt(passMsMax),
+        writes: [...writes],
+        isFinal,
+      };
+      passes.set(key, pass);
+    }
+    const isDone = nowMs >= pass.endsAtMs && plant !== 'stallPull';
+    if (isDone && !(pass.isFinal && plant === 'skipFinalPass')) {
+      this.stage(request, pass.writes);
+    }
+    return { isDone, bytes: isDone ? pass.writes.length : 0, totalBytes: pass.writes.length };
+  }
+
+  #commit({ transferId, volume: name, replace, dataId }: RequestOf<'commitVolume'>): void {
+    const writes = this.#staged.get(transferId)?.get(name);
+    const old = this.volumes.get(name);
+    const isOwn = old?.transferId === transferId;
+    if (writes === undefined) {
+      if (!isOwn) {
+        throw new SwarmError('not_found', `nothing is staged for ${name}`);
+      }
+      return;
+    }
+    if (this.isInUse(name) || (old !== undefined && old.writes.length > 0 && !replace && !isOwn)) {
+      throw new SwarmError('failed_precondition', `volume ${name} is in use or has data`);
+    }
+    this.#staged.get(transferId)?.delete(name);
+    this.#put({ name, writes: [...writes], transferId }, dataId);
+    if (old !== undefined) {
+      this.#ports.onDeleted(old);
+    }
+  }
+
+  #discard(transferId: string): void {
+    const { plant } = this.#ports;
+    const { offers } = this.#volatile;
+    for (const key of [...offers.keys()].filter((each) => each.startsWith(`${transferId}/`))) {
+      offers.delete(key);
+      if (plant === 'discardDeletesSource') {
+        // Mistake: the source cleans up its volume, also when the move has not completed.
+        this.remove(key.slice(transferId.length + 1));
+      }
+    }
+    if (plant !== 'keepStaging' && this.#staged.delete(transferId)) {
+      this.#ports.onChanged();
+    }
+  }
+}

@@ -1,0 +1,37 @@
+import type { Prng } from '@skep/kernel';
+
+import { drawSwarmScenario, type SwarmScenario } from '../swarm/swarm-scenario.ts';
+
+export interface StorageScenario extends SwarmScenario {
+  /** The longest time that one pass over a volume takes. */
+  readonly passMsMax: number;
+  /** The longest delay between a change of a node's volumes and its report. */
+  readonly reportMsMax: number;
+  /** The share of volume requests whose response is lost after they took effect. */
+  readonly lostResponseShare: number;
+  readonly fullDiskPerMinute: number;
+  /** The shares of snapshots, and of operations on the backup destination, that fail. */
+  readonly snapshotFailureShare: number;
+  readonly destinationFailureShare: number;
+}
+
+/** A swarm scenario with more absences. It leaves membership changes to the swarm world, which keeps a seed cheap. */
+export function drawStorageScenario(random: Prng): StorageScenario {
+  const sometimes = (share: number, max: number): number =>
+    random.chance(share) ? random.nextFloat() * max : 0;
+  return {
+    ...drawSwarmScenario(random.fork('swarm')),
+    managers: random.pick([1, 1, 3]),
+    hosts: 3 + random.nextInt(2),
+    safetyMs: 50_000 + random.nextInt(40_000),
+    commandsPerMinute: 40 + random.nextInt(60),
+    roleChangesPerMinute: 0,
+    absencePerMinute: sometimes(0.6, 2),
+    passMsMax: random.pick([100, 1_000, 4_000]),
+    reportMsMax: random.pick([20, 500, 3_000]),
+    lostResponseShare: sometimes(0.5, 0.2),
+    fullDiskPerMinute: sometimes(0.4, 4),
+    snapshotFailureShare: sometimes(0.6, 0.6),
+    destinationFailureShare: sometimes(0.4, 0.1),
+  };
+}

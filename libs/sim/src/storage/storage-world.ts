@@ -1,0 +1,293 @@
+import type { ManagerSocket } from '@skep/agent/worker';
+import {
+  InventoryController,
+  TransferController,
+  type LeaderDuty,
+  type TransferPorts,
+} from '@skep/controlplane/parts';
+import { Prng } from '@skep/kernel';
+import {
+  SESSION_LEVEL_LABEL,
+  isTransferActive,
+  type Task,
+  type Volume,
+  type VolumeTransfer,
+} from '@skep/model';
+import { overlappingTransfer } from '@skep/orchestrator';
+import type { AppliedEntry, ReadTx, WriteTx } from '@skep/store';
+import { VOLUMES_SESSION_LEVEL, type HostAnswer, type VolumeRequest } from '@skep/wire';
+
+import { AnytimeDataIsKept, type Writer } from '../checkers/anytime-data-is-kept.ts';
+import type { StoragePlant } from '../plants.ts';
+import { sometimes } from '../poisson.ts';
+import type { Problem } from '../swarm/coming-right.ts';
+import type { SimContainer } from '../swarm/sim-engine.ts';
+import type { SimHost } from '../swarm/sim-host.ts';
+import { withOverrides } from '../swarm/swarm-plants.ts';
+import type { SwarmRun } from '../swarm/swarm-run.ts';
+import { SwarmWorld } from '../swarm/swarm-world.ts';
+import type { Command } from '../swarm/users.ts';
+import type { ManagerParts, WorldExtension } from '../swarm/world-extension.ts';
+import { HostVolumes } from './host-volumes.ts';
+import { SimBackups } from './sim-backups.ts';
+import { drawStorageScenario, type StorageScenario } from './storage-scenario.ts';
+import { POOL, StorageUsers, pickAt } from './storage-users.ts';
+import { VolumeSessions } from './volume-sessions.ts';
+
+const WRITE_MS = 400;
+const REMEDY_MS = 5_000;
+/** How long a node holds a request that follows a pass. */
+const PULL_WAIT_MS = 200;
+const CLEANUPS_PER_MINUTE = 6;
+const BACKUPS_PER_MINUTE = 8;
+
+export interface StorageRun extends SwarmRun {
+  readonly writes: number;
+  /** Completed transfers. */
+  readonly moves: number;
+  readonly restores: number;
+  readonly backups: number;
+  /** Copies of volumes that retention deleted. */
+  readonly expired: number;
+}
+
+/** The swarm world with volumes: the real scheduler rules and leader duties above simulated disks. */
+export class StorageWorld implements WorldExtension {
+  readonly scenario: StorageScenario;
+  readonly engineLabels = { [SESSION_LEVEL_LABEL]: String(VOLUMES_SESSION_LEVEL) };
+  readonly #world: SwarmWorld;
+  readonly #random: Prng;
+  readonly #plant: StoragePlant | undefined;
+  readonly #users: StorageUsers;
+  readonly #sessions: VolumeSessions;
+  readonly #backups: SimBackups;
+  readonly #disks: ReadonlyMap<string, HostVolumes>;
+  readonly #checker = new AnytimeDataIsKept();
+  /** Every task and transfer that was committed, as it was last. */
+  readonly #tasks = new Map<string, Task>();
+  readonly #transfers = new Map<string, VolumeTransfer>();
+  #copies: readonly Volume[] = [];
+  #appliedIndex = 0;
+
+  constructor(seed: number, plant?: StoragePlant) {
+    const root = new Prng(seed);
+    this.scenario = drawStorageScenario(root.fork('storage scenario'));
+    this.#random = root.fork('storage world');
+    this.#plant = plant;
+    const world = new SwarmWorld(seed, undefined, this);
+    this.#world = world;
+    this.#users = new StorageUsers(
+      root.fork('storage users'),
+      world.hosts.map(({ nodeId }) => nodeId),
+      plant,
+    );
+    this.#sessions = new VolumeSessions({
+      world,
+      random: root.fork('volume sessions'),
+      scenario: this.scenario,
+      reportOf: (nodeId) => this.#disk(nodeId).report,
+    });
+    this.#backups = new SimBackups({
+      world,
+      random: root.fork('backups'),
+      scenario: this.scenario,
+      plant,
+      sessions: this.#sessions,
+      diskOf: (nodeId) => this.#disk(nodeId),
+    });
+    this.#disks = new Map(
+      world.hosts.map((host) => [host.nodeId, this.#newDisk(host, root.fork(`disk ${host.nodeId}`))]),
+    );
+  }
+
+  /** @throws Violation when a property does not hold. */
+  async run(): Promise<StorageRun> {
+    const world = this.#world;
+    const outside = { queue: world.queue, random: this.#random, isOn: () => world.isHarmful };
+    world.every(WRITE_MS, () => {
+      world.hosts.forEach(({ nodeId, agent }) =>
+        agent.engine.running.forEach((each) => this.#write(nodeId, each)),
+      );
+    });
+    world.every(REMEDY_MS, () => {
+      if (!world.isHarmful) {
+        world.guard(world.requests.command(this.#users.remedy));
+      }
+    });
+    sometimes(outside, this.scenario.fullDiskPerMinute, () => {
+      const disk = this.#disk(this.#random.pick(world.hosts).nodeId);
+      disk.isDiskFull = true;
+      world.queue.after(this.#random.nextInt(15_000), () => (disk.isDiskFull = false));
+    });
+    sometimes(outside, CLEANUPS_PER_MINUTE, () => this.#removeStaleCopy());
+    sometimes(outside, BACKUPS_PER_MINUTE, () => this.#backups.runNow());
+    const run = await world.run();
+    const completed = [...this.#transfers.values()].filter(({ phase }) => phase === 'completed');
+    const moves = completed.filter(({ backup }) => backup === undefined).length;
+    return {
+      ...run,
+      ...this.#backups.figures,
+      writes: this.#checker.writeCount,
+      moves,
+      restores: completed.length - moves,
+    };
+  }
+
+  setUp(tx: WriteTx): void {
+    tx.patch('cluster', 'cluster', { volumeFailover: false });
+  }
+
+  leaderDuties(manager: ManagerParts): readonly LeaderDuty[] {
+    const { ports, process, dispatcher } = manager;
+    const volumePorts: TransferPorts = {
+      ...ports,
+      timers: process,
+      reports: dispatcher.volumes,
+      ask: (nodeId, request) => this.#ask(manager, nodeId, request),
+      stage: (request) => this.#backups.stage(manager, request),
+    };
+    return [
+      new InventoryController({ ...volumePorts, connectedNodeIds: () => dispatcher.connectedNodeIds() }),
+      new TransferController(volumePorts),
+      this.#backups.newLoop(manager),
+    ];
+  }
+
+  loopTx(tx: WriteTx): WriteTx {
+    // Mistake: the scheduler does not know where volumes are.
+    const list: WriteTx['list'] = (kind) => (kind === 'volume' ? [] : tx.list(kind));
+    return this.#plant === 'forgetVolumes' ? withOverrides(tx, { list }) : tx;
+  }
+
+  nextCommand(): Command {
+    return this.#users.next(this.#backups.copies);
+  }
+
+  onDial(agent: SimHost, manager: SimHost, socket: ManagerSocket): void {
+    this.#sessions.onDial(agent, manager, socket);
+  }
+
+  onContainer(host: number, container: SimContainer): void {
+    const nodeId = this.#world.hosts[host - 1]?.nodeId ?? '';
+    const writer = this.#writerOf(container);
+    for (const name of container.volumes) {
+      if (container.state === 'exited') {
+        this.#checker.onEnded(writer, name);
+        continue;
+      }
+      const copy = this.#disk(nodeId).open(name);
+      if (container.state === 'running') {
+        this.#checker.onStarted(writer, copy);
+      }
+    }
+    if (container.state !== 'created') {
+      // A program also writes as it starts and as it stops.
+      this.#write(nodeId, container);
+    }
+  }
+
+  onApplied(tx: ReadTx, { logIndex, events }: AppliedEntry): void {
+    if (logIndex <= this.#appliedIndex) {
+      return;
+    }
+    this.#appliedIndex = logIndex;
+    for (const event of events) {
+      this.#backups.onEvent(event);
+      if (event.kind === 'task' && event.new !== undefined) {
+        this.#tasks.set(event.id, event.new);
+      } else if (event.kind === 'volumeTransfer' && event.new !== undefined) {
+        this.#transfers.set(event.id, event.new);
+      }
+    }
+    if (events.some(({ kind }) => kind === 'volume')) {
+      this.#copies = tx.list('volume');
+    }
+  }
+
+  problem(): Problem | undefined {
+    const [active] = this.#activeTransfers();
+    if (active !== undefined) {
+      const text = `transfer ${active.id} is in the phase ${active.phase} (${active.error ?? 'no error'})`;
+      return { property: 'eventually_transfersEnd', text };
+    }
+    const [nodeId] = [...this.#disks].find(([, disk]) => disk.report.transferIds.length > 0) ?? [];
+    return nodeId === undefined
+      ? undefined
+      : { property: 'finally_stagingIsGone', text: `${nodeId} still has the files of a transfer` };
+  }
+
+  #activeTransfers(): VolumeTransfer[] {
+    return [...this.#transfers.values()].filter(isTransferActive);
+  }
+
+  #newDisk(host: SimHost, random: Prng): HostVolumes {
+    const { network, hosts } = this.#world;
+    return new HostVolumes({
+      host,
+      random,
+      passMsMax: this.scenario.passMsMax,
+      plant: this.#plant,
+      reach: (nodeId) => {
+        const other = hosts.find((each) => each.nodeId === nodeId);
+        const isReachable =
+          other?.agent.process.isUp === true &&
+          !other.agent.process.isPaused &&
+          !network.isCut(host.number, other.number) &&
+          !network.isCut(other.number, host.number);
+        return isReachable ? this.#disk(nodeId) : undefined;
+      },
+      onChanged: () => this.#sessions.report(host.nodeId),
+      onDeleted: (copy) => {
+        const remaining = [...this.#disks.values()].flatMap(({ volumes }) => volumes.get(copy.name) ?? []);
+        this.#checker.onDeleted(copy, remaining);
+      },
+    });
+  }
+
+  #disk(nodeId: string): HostVolumes {
+    const disk = this.#disks.get(nodeId);
+    if (disk === undefined) {
+      throw new Error(`${nodeId} is not a host`);
+    }
+    return disk;
+  }
+
+  #ask<R extends VolumeRequest>(
+    manager: ManagerParts,
+    nodeId: string,
+    request: R,
+  ): Promise<HostAnswer<R['ask']>> {
+    return this.#sessions.call(manager, {
+      nodeId,
+      workMs: request.ask === 'pullVolume' ? PULL_WAIT_MS : 0,
+      effect: () => {
+        this.#world.trace.note(this.#world.queue.nowMs, nodeId, request.ask);
+        return this.#disk(nodeId).handle(request) as HostAnswer<R['ask']>;
+      },
+    });
+  }
+
+  #writerOf({ taskId }: SimContainer): Writer {
+    const { serviceName = '', slot = 0 } = this.#tasks.get(taskId) ?? {};
+    return { taskId, slot: `${serviceName}.${String(slot)}`, hasOwnCopy: serviceName === POOL };
+  }
+
+  #write(nodeId: string, container: SimContainer): void {
+    for (const name of container.volumes) {
+      this.#disk(nodeId).append(name, this.#checker.acknowledge(this.#writerOf(container), name));
+    }
+  }
+
+  /** A user trusts `swarm volume ls`, and removes a copy that it shows as stale. */
+  #removeStaleCopy(): void {
+    const stale = this.#copies.filter(({ name, nodeId, stale: why }) => {
+      const involved = { volumes: [{ name, sourceName: name }], fromNodeId: nodeId };
+      return why !== undefined && overlappingTransfer(this.#activeTransfers(), involved) === undefined;
+    });
+    const copy = pickAt(stale, this.#random.nextFloat());
+    const isUp = this.#world.hosts.some(({ nodeId, agent }) => nodeId === copy?.nodeId && agent.isConnected);
+    if (copy !== undefined && isUp && !this.#disk(copy.nodeId).isInUse(copy.name)) {
+      this.#disk(copy.nodeId).remove(copy.name);
+    }
+  }
+}
