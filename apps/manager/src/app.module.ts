@@ -13,7 +13,7 @@ import { SessionService } from './auth/session.service.ts';
 import { SetupService } from './auth/setup.service.ts';
 import { SignInThrottle } from './auth/sign-in-throttle.ts';
 import { StandingInterceptor } from './auth/standing.interceptor.ts';
-import { BackupDuty } from './backups/backup-duty.ts';
+import { BackupHost } from './backups/backup-host.ts';
 import { AuditNotes } from './common/audit-notes.ts';
 import { FailureAudit } from './common/failure-audit.ts';
 import { Ids } from './common/ids.ts';
@@ -41,6 +41,9 @@ import { HostsService } from './http/hosts/hosts.service.ts';
 import { ImagesController } from './http/hosts/images.controller.ts';
 import { PruneController } from './http/hosts/prune.controller.ts';
 import { VolumesController } from './http/hosts/volumes.controller.ts';
+import { PlacementsController } from './http/volumes/placements.controller.ts';
+import { RestoresController } from './http/volumes/restores.controller.ts';
+import { TransfersController } from './http/volumes/transfers.controller.ts';
 import { NetworksController } from './http/networks/networks.controller.ts';
 import { ExplainController } from './http/explain/explain.controller.ts';
 import { NodesController } from './http/nodes/nodes.controller.ts';
@@ -134,6 +137,9 @@ export const CONTROLLERS = [
   ImagesController,
   PruneController,
   VolumesController,
+  PlacementsController,
+  TransfersController,
+  RestoresController,
   NetworksController,
   NodesController,
   NotificationsController,
@@ -156,7 +162,7 @@ export const CONTROLLERS = [
 const SERVICES: Provider[] = [
   AuditNotes,
   Authenticator,
-  BackupDuty,
+  BackupHost,
   ContainerExecGateway,
   ContainerLogsGateway,
   ExecAuditor,

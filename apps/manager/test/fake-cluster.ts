@@ -2,7 +2,14 @@ import { randomBytes } from 'node:crypto';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
-import { ImageBook, ImageNames, PackageShelf, sealBackup } from '@skep/controlplane';
+import {
+  ClusterBackups,
+  ImageBook,
+  ImageNames,
+  PackageShelf,
+  processTimers,
+  sealBackup,
+} from '@skep/controlplane';
 import type {
   Backup,
   ControlPlane,
@@ -50,6 +57,7 @@ export class FakeCluster {
       this.managers.push(new FakeManager(this, index + 1));
     }
     this.leader = this.managers[0];
+    this.leader?.backups.start();
     this.commit((tx) => {
       createCluster(
         tx,
@@ -119,6 +127,7 @@ export class FakeManager implements ControlPlane {
   readonly store = new Store();
   readonly cluster: FakeCluster;
   readonly raftId: number;
+  readonly backups: ClusterBackups;
   /** What it says of its disk. */
   disk: ControlPlaneStatus['disk'] = 'ok';
   handler: ForwardedRequestHandler | undefined;
@@ -144,6 +153,22 @@ export class FakeManager implements ControlPlane {
     this.cluster = cluster;
     this.raftId = raftId;
     this.name = `manager-${String(raftId)}`;
+    const ignore = (): void => undefined;
+    this.backups = new ClusterBackups({
+      newId,
+      nodeId: this.nodeId,
+      clusterId: cluster.clusterId,
+      clock: { nowMs: () => Date.now(), monotonicMs: () => performance.now() },
+      timers: processTimers,
+      log: { debug: ignore, info: ignore, warn: ignore },
+      imageBook: this.imageBook,
+      view: (fn) => this.view(fn),
+      update: (context, fn) => this.update(context, fn),
+      onApplied: (callback) => this.store.onApplied(callback),
+      confirmLeadership: () => this.catchUp(),
+      nodes: () => this.volumes,
+      sealState: (passphrase, history) => this.backup(passphrase, history),
+    });
   }
 
   start(): Promise<void> {
@@ -221,6 +246,10 @@ export class FakeManager implements ControlPlane {
   }
 
   changed(): void {
+    this.backups.stop();
+    if (this.cluster.leader === this) {
+      this.backups.start();
+    }
     this.#onStatus.forEach((callback) => {
       callback(this.status());
     });
@@ -310,6 +339,10 @@ export class FakeManager implements ControlPlane {
     };
   }
 
+  transferProgress(): undefined {
+    return undefined;
+  }
+
   /** Set by tests that have volumes. */
   volumes: NodeVolumes = {
     list: () => Promise.resolve([]),
@@ -317,6 +350,9 @@ export class FakeManager implements ControlPlane {
       throw new SwarmError('not_found', 'no such volume');
     },
     load: () => Promise.resolve(),
+    open: () => {
+      throw new SwarmError('unavailable', 'the fake cluster has no agents');
+    },
   };
 
   serverCertificate(): ServerCertificate {

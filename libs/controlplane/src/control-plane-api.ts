@@ -1,6 +1,7 @@
 import type { Actor, AuditRecord, EventRecord, HistoryEntry } from '@skep/model';
 import type { Subscription, WatchOptions } from '@skep/store';
 
+import type { ClusterBackups } from './backups/cluster-backups.ts';
 import type { DiskState } from './driver/disk-health.ts';
 import type { UsageView } from './dispatcher/usage-book.ts';
 import type { ImageNames } from './images/image-names.ts';
@@ -183,8 +184,13 @@ export interface ControlPlane extends ChangesState {
    * @throws SwarmError `invalid_argument` for a passphrase that is too short.
    */
   backup(passphrase: string, history?: Uint8Array): Promise<Backup>;
+  /** Scheduled backups, their jobs, and the volume copies in their destination; on the leader only. */
+  readonly backups: ClusterBackups;
   /** What nodes have in their volumes, for backups; on the leader only. */
   readonly volumes: NodeVolumes;
+
+  /** How much of a move or restore this manager has copied; undefined unless it leads. */
+  transferProgress(transferId: string): { readonly bytes: number; readonly totalBytes?: number } | undefined;
 
   serverCertificate(): ServerCertificate;
   /** Called after each renewal of this node's certificate. Returns the function that ends it. */

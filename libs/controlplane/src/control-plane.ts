@@ -2,6 +2,7 @@ import { SwarmError, defined, errorMessage, withPort, type Clock } from '@skep/k
 import type { HistoryEntry, NodeRole } from '@skep/model';
 import type { ReadTx, Subscription, WatchOptions, WriteTx } from '@skep/store';
 
+import type { ClusterBackups } from './backups/cluster-backups.ts';
 import { readOrMakeIdentity, type Bootstrap } from './bootstrap.ts';
 import { openRemoteStream } from './broker/stream-relay.ts';
 import type { NodeIdentity } from './ca/identity-files.ts';
@@ -244,11 +245,19 @@ class Manager implements ControlPlane {
     return makeBackup({ raft, replica, clusterId: identity.clusterId, clock }, passphrase, history);
   }
 
+  get backups(): ClusterBackups {
+    return this.#parts.backups;
+  }
+
   get volumes(): NodeVolumes {
     return nodeVolumes({
       view: (fn) => this.view(fn),
       openOnNode: (nodeId, open) => this.#parts.dispatcher.openStream(nodeId, open),
     });
+  }
+
+  transferProgress(transferId: string): ReturnType<ControlPlane['transferProgress']> {
+    return this.#parts.transfers.progressOf(transferId);
   }
 
   serverCertificate(): ServerCertificate {

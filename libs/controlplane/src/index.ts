@@ -1,3 +1,7 @@
+export type { BackupStorage } from './backups/backup-storage.ts';
+export { theBackupPlan } from './backups/backup-jobs.ts';
+export { ClusterBackups } from './backups/cluster-backups.ts';
+export { VolumeArchive, type ArchivedVolume } from './backups/archive/volume-archive.ts';
 export { HostClient } from './broker/host-client.ts';
 export { createControlPlane } from './control-plane.ts';
 export type { ControlPlaneOptions, LoopPorts } from './control-plane-options.ts';
@@ -27,6 +31,7 @@ export type {
   UpdateContext,
   UpdateResult,
 } from './control-plane-api.ts';
+export { neededImages } from './images/needed-images.ts';
 export { PackageShelf, type PackageState } from './upgrades/package-shelf.ts';
 export { USAGE_FIGURES, type UsageFigure, type UsageKind } from './usage-history/shapes.ts';
 export { UsageHistory, type UsageChanges } from './usage-history/usage-history.ts';
@@ -37,6 +42,7 @@ export {
   HOST_SESSION_LEVEL,
   IMAGES_SESSION_LEVEL,
   SHELL_SESSION_LEVEL,
+  VOLUMES_SESSION_LEVEL,
   type HostAnswer,
   type HostContainer,
   type HostImage,
@@ -67,6 +73,25 @@ export {
   NodeSet,
   STACK_LABEL,
   VolumeIndex,
+  assertNotInTransfer,
+  cancelTransfer,
+  canTransfer,
+  copiesOnNode,
+  copyNodeState,
+  endRecovery,
+  forgetVolume,
+  isFailoverEnabled,
+  lastNodeName,
+  moveNodeVolumes,
+  moveVolume,
+  overlappingTransfer,
+  recoverVolumes,
+  repinWarnings,
+  resolveTransfer,
+  restoreVolume,
+  servicesOfTransfer,
+  useVolume,
+  type StartedTransfers,
   assertVersion,
   beginUpgrade,
   cancelUpgrade,
@@ -81,9 +106,12 @@ export {
   endSessions,
   extendSession,
   forecastTasks,
-  forgetBackups,
+  isGoodBackup,
+  missingBackupParts,
+  nextBackupTime,
   formerNameOf,
   fitsOf,
+  hasLocalData,
   giveServiceLogin,
   isEnded,
   isTaskCurrent,
@@ -95,7 +123,6 @@ export {
   planOf,
   type DeployStackInput,
   type StackPayload,
-  recordBackup,
   removeApiToken,
   removeBackupPlan,
   removeConfig,
@@ -140,8 +167,8 @@ export {
   updateSecret,
   updateService,
   updateUser,
+  volumeWarnings,
   type BackupPlanInput,
-  type BackupResult,
   type ControlEnv,
   type NodeFit,
   type RotatedPayload,

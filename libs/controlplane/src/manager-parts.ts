@@ -7,6 +7,7 @@ import { MANAGER_LEVEL } from '@skep/orchestrator';
 import type { AppliedEntry, ReadTx, WriteTx } from '@skep/store';
 
 import { AttachmentService } from './attachments/attachment-service.ts';
+import { ClusterBackups } from './backups/cluster-backups.ts';
 import { FollowerServer } from './broker/follower-server.ts';
 import { LeaderLink, type LeaderAddress } from './broker/leader-link.ts';
 import { LeaderStreams } from './broker/leader-streams.ts';
@@ -14,6 +15,7 @@ import { Forwarder } from './broker/forwarder.ts';
 import { RequestFates } from './broker/request-fates.ts';
 import { CertificateService } from './ca/certificate-service.ts';
 import type { NodeIdentity } from './ca/identity-files.ts';
+import { catchUp } from './catch-up.ts';
 import type {
   ControlPlaneStatus,
   ForwardedRequestHandler,
@@ -41,13 +43,18 @@ import { ImageNames } from './images/image-names.ts';
 import { ImageService } from './images/image-service.ts';
 import { askHelper } from './logins/credential-helper.ts';
 import { LoginService } from './logins/login-service.ts';
+import { processTimers } from './process-timers.ts';
 import { KeyLock } from './recovery/key-lock.ts';
+import { makeBackup } from './recovery/make-backup.ts';
+import { nodeVolumes } from './recovery/node-volumes.ts';
 import { Replica } from './replica.ts';
 import type { Channel } from './transport/channel.ts';
 import { dialChannel, type DialOptions } from './transport/dial-channel.ts';
 import { PackageCopier } from './upgrades/package-copier.ts';
 import { PackageShelf } from './upgrades/package-shelf.ts';
 import { UpgradeKeeper } from './upgrades/upgrade-keeper.ts';
+import type { TransferController } from './volumes/transfer-controller.ts';
+import { volumeDuties } from './volumes/volume-duties.ts';
 
 /** What a manager is made of. */
 export interface ManagerSetting {
@@ -75,6 +82,8 @@ export class ManagerParts {
   readonly followers: FollowerServer;
   readonly forwarder: Forwarder;
   readonly leadership: Leadership;
+  readonly backups: ClusterBackups;
+  readonly transfers: TransferController;
   readonly onStatus = new Listeners<ControlPlaneStatus>();
   readonly #options: ManagerSetting['options'];
   readonly #log: Logger;
@@ -153,7 +162,10 @@ export class ManagerParts {
     });
     this.#keyLock = new KeyLock({ log, raft: this.raft, replica: this.replica }, keyEncryptionKey);
     this.followers = this.#newFollowerServer();
-    this.leadership = new Leadership(this.#leaderDuties(ports));
+    this.backups = this.#newBackups(ports);
+    const volumes = volumeDuties({ ...ports, log: log.child({ component: 'volumes' }) }, this);
+    this.transfers = volumes.transfers;
+    this.leadership = new Leadership([...this.#leaderDuties(ports), volumes.inventory, volumes.transfers]);
     this.#guard = this.#newStateGuard();
   }
 
@@ -196,6 +208,25 @@ export class ManagerParts {
         }
       },
       onFatal: this.#options.onFatal,
+    });
+  }
+
+  #newBackups(ports: PartPorts): ClusterBackups {
+    const { raft, replica, dispatcher, nodeId } = this;
+    const { clusterId } = this.identity;
+    return new ClusterBackups({
+      ...ports,
+      nodeId,
+      clusterId,
+      timers: processTimers,
+      log: this.#log.child({ component: 'backups' }),
+      imageBook: dispatcher.images,
+      onApplied: (callback) => replica.store.onApplied(callback),
+      // A deposed leader learns of its successor here, which stops the loop.
+      confirmLeadership: () => catchUp(raft, replica),
+      nodes: () => nodeVolumes({ ...ports, openOnNode: (id, open) => dispatcher.openStream(id, open) }),
+      sealState: (passphrase, history) =>
+        makeBackup({ raft, replica, clusterId, clock: ports.clock }, passphrase, history),
     });
   }
 
@@ -272,6 +303,7 @@ export class ManagerParts {
       },
       loops,
       this.upgrades,
+      this.backups,
       {
         start: () => {
           this.membership.announced(this.nodeId, { apiUrl: this.#options.apiUrl, level: MANAGER_LEVEL });

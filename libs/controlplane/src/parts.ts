@@ -22,3 +22,8 @@ export { assembleLog, type LoadedLog } from './wal/log-assembly.ts';
 export { segmentName } from './wal/segment.ts';
 export { encodeRecords, type LogPosition, type WalRecord } from './wal/wal-record.ts';
 export { partsOf } from './wal/write-parts.ts';
+export { InventoryController } from './volumes/inventory-controller.ts';
+export { TransferController } from './volumes/transfer-controller.ts';
+export type { TransferPorts } from './volumes/transfer-work.ts';
+export type { BackupDestination } from './backups/backup-destination.ts';
+export { BackupLoop } from './backups/backup-loop.ts';

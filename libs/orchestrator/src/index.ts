@@ -129,7 +129,7 @@ export { waitsFor } from './start-order.ts';
 export { groupTasks, scheduleTasks, type TaskGroup } from './schedule-tasks.ts';
 export { demandOf, type Demand } from './scheduler/demand.ts';
 export type { Explanation } from './scheduler/explain.ts';
-export { fitsOf, hasLocalData, withVolumeReason, type NodeFit } from './scheduler/fit.ts';
+export { fitsOf, hasLocalData, type NodeFit } from './scheduler/fit.ts';
 export { NodeSet } from './scheduler/node-set.ts';
 export { scheduleGroup, type GroupResult } from './scheduler/schedule.ts';
 export { isAlive, isWanted } from './slot.ts';
@@ -150,13 +150,7 @@ export {
 } from './upgrade/control.ts';
 export type { UpgradePlan } from './upgrade/plan.ts';
 export { seeCluster, type LeaderKnowledge } from './upgrade/see-cluster.ts';
-export {
-  beginRecovery,
-  copiesOnNode,
-  endRecovery,
-  forgetVolume,
-  useVolume,
-} from './control/volume.ts';
+export { beginRecovery, copiesOnNode, endRecovery, forgetVolume, useVolume } from './control/volume.ts';
 export {
   cancelTransfer,
   moveNodeVolumes,

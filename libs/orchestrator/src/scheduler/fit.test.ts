@@ -4,7 +4,7 @@ import type { Service, Task } from '@skep/model';
 
 import { createService } from '../control/service.ts';
 import { LittleCluster } from '../testing/little-cluster.ts';
-import { fitsOf, hasLocalData, withVolumeReason } from './fit.ts';
+import { fitsOf, hasLocalData } from './fit.ts';
 
 interface Waiting {
   readonly cluster: LittleCluster;
@@ -40,7 +40,7 @@ test.each([
   { failover: true, isPinned: true },
 ])('the volume explains the wait, and no other node fits: %j', (options) => {
   const { cluster, service, task } = afterNodeLoss(options);
-  expect(withVolumeReason(cluster.view, task).status.reason).toEqual({
+  expect(task.status.reason).toEqual({
     code: 'sched.volumeNodeDown',
     params: { volume: 'data', node: 'host-n1' },
   });
@@ -53,6 +53,6 @@ test.each([
 
 test('a task without data keeps the reason of the scheduler', () => {
   const { cluster, service, task } = afterNodeLoss({ failover: true, isPinned: true, type: 'bind' });
-  expect(withVolumeReason(cluster.view, task).status.reason?.code).toBe('sched.constraint');
+  expect(task.status.reason?.code).toBe('sched.constraint');
   expect(hasLocalData(cluster.view, service, task)).toBe(false);
 });

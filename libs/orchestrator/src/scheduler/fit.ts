@@ -4,7 +4,7 @@ import type { ReadTx } from '@skep/store';
 import { claimsOf, identityOf, type SlotSpec } from '../volumes/claims.ts';
 import { isBinding, locate, type Location } from '../volumes/locate.ts';
 import { VolumeIndex } from '../volumes/volume-index.ts';
-import { WAIT, copyNodeState, nodeNames } from '../volumes/wait-reasons.ts';
+import { WAIT, nodeNames } from '../volumes/wait-reasons.ts';
 import { demandOf } from './demand.ts';
 import { FILTERS } from './filters.ts';
 import { NodeSet } from './node-set.ts';
@@ -76,30 +76,6 @@ function volumeLack(
 /** Whether a task has data that only some nodes hold, or waits for such data. */
 export function hasLocalData(tx: ReadTx, service: Service, task: FitTask): boolean {
   return locationsOf(tx, service, task).some(({ local, wait }) => local.length > 0 || wait !== undefined);
-}
-
-/**
- * Returns a pending task with the reason that users need. With volume failover enabled, the scheduler reports why no
- * other node fits, such as a constraint. The remedy for that would start the task without its data.
- */
-export function withVolumeReason(tx: ReadTx, task: Task): Task {
-  const code = task.status.reason?.code ?? '';
-  const isCandidate =
-    task.status.state === 'pending' &&
-    task.spec.container.mounts !== undefined &&
-    /^sched\.(?!volume|after)/.test(code);
-  const service = isCandidate ? tx.get('service', task.serviceId) : undefined;
-  const copies = service === undefined ? [] : locationsOf(tx, service, task).flatMap(({ local }) => local);
-  const copy = copies.find((each) => copyNodeState(tx, each) === 'ready') ?? copies[0];
-  if (copy === undefined) {
-    return task;
-  }
-  const state = copyNodeState(tx, copy);
-  const { reason } =
-    state === 'ready'
-      ? WAIT.nodeUnfit(copy, { text: task.status.err ?? code, reason: { code }, counts: {} })
-      : WAIT.nodeUnavailable(copy, state);
-  return { ...task, status: { ...task.status, reason } };
 }
 
 /** Filters know a service that stands in the way by its id. */

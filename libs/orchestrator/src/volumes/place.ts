@@ -93,7 +93,10 @@ function placeFree(context: PlaceContext, task: PlacedTask, located: Located): V
   const usable = common.filter((each) => copyNodeState(tx, each) === 'ready');
   if (isFailoverEnabled(tx) && !usable.some(({ nodeId }) => meetsConstraints(tx, service, nodeId))) {
     const result = placeAmong(context, task, located, () => true);
-    return result.placed.length > 0 ? { ...result, abandoned: required.flat() } : result;
+    // Otherwise the reason names the volume: the remedy for a constraint would start the task without its data.
+    if (result.placed.length > 0) {
+      return { ...result, abandoned: required.flat() };
+    }
   }
   const [candidate = copy] = usable;
   const state = copyNodeState(tx, candidate);

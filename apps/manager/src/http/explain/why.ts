@@ -1,5 +1,5 @@
 import type { WhyView } from '@skep/contract';
-import { withVolumeReason, type ReadTx } from '@skep/controlplane';
+import type { ReadTx } from '@skep/controlplane';
 import type { Node, Service, Task } from '@skep/model';
 import {
   say,
@@ -38,11 +38,11 @@ export function nodesNow(tx: ReadTx): NodeLookup {
 }
 
 export function troubleOfTask(tx: ReadTx, task: Task, nowMs: number): Finding | undefined {
-  return taskTrouble(taskFacts(withVolumeReason(tx, task)), nodesOf(tx), nowMs);
+  return taskTrouble(taskFacts(task), nodesOf(tx), nowMs);
 }
 
 export function summaryOf(tx: ReadTx, service: Service, nowMs: number): ServiceSummary {
-  const tasks = tx.tasksByService(service.id).map((task) => taskFacts(withVolumeReason(tx, task)));
+  const tasks = tx.tasksByService(service.id).map(taskFacts);
   return summarise(service, tasks, nodesOf(tx), nowMs);
 }
 

@@ -39,9 +39,16 @@ export class RestoresController {
   ) {}
 
   @Handles('startVolumeRestore')
-  async start(
+  start(
     @Input() { body }: RequestOf<'startVolumeRestore'>,
     @From() caller: Caller,
+  ): Promise<ResponseOf<'startVolumeRestore'>> {
+    return this.#start(body, caller);
+  }
+
+  async #start(
+    body: RequestOf<'startVolumeRestore'>['body'],
+    caller: Caller,
   ): Promise<ResponseOf<'startVolumeRestore'>> {
     const copies = await this.controlPlane.backups.listCopies();
     const { value, rev } = await this.writer.write(
@@ -65,7 +72,7 @@ export class RestoresController {
   ): Promise<ResponseOf<'restoreVolume'>> {
     const { volume, node, backup, toNode, toVolume } = request.body;
     const key = JSON.stringify([volume, node, backup, toNode, toVolume]);
-    const item = this.#followed.get(key) ?? (await this.start(request, caller)).item;
+    const item = this.#followed.get(key) ?? (await this.#start(request.body, caller)).item;
     this.#followed.set(key, item);
     [...this.#followed.keys()].slice(0, -FOLLOWED_MAX).forEach((oldest) => this.#followed.delete(oldest));
     const read = (): VolumeTransfer | undefined =>
