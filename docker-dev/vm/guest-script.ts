@@ -11,7 +11,8 @@ export function shellWord(text: string): string {
 /** On the machine's disk: what it must know after a reboot. */
 const STATE = '/var/lib/skep-guest';
 /** Servers of the disk's packages that a whole system starts and no test wants. */
-const UNWANTED = 'docker.service docker.socket containerd.service docker-registry.service';
+const UNWANTED =
+  'docker.service docker.socket containerd.service docker-registry.service nfs-server.service rpcbind.socket';
 
 export interface GuestWork {
   readonly tests: readonly string[];

@@ -9,6 +9,7 @@ export const DEFAULT_TESTS: readonly string[] = [
   'agent/src/engine/isolation.itest.ts',
   'agent/src/engine/features.itest.ts',
   'agent/src/engine/recovery.itest.ts',
+  'agent/src/volume/nfs.itest.ts',
 ];
 
 export const USAGE = `usage: npm run vm -- [options] [test file...]

@@ -97,6 +97,17 @@ const SINGLE = {
       layers: integer('number of layers', 5),
     },
   },
+  volumes: {
+    entry: 'docker-dev/bench/volumes-bench.ts',
+    summary: 'Compare a volume move with tar; measure its downtime, and the freeze and upload of backups',
+    needsRoot: true,
+    options: {
+      json,
+      only: only('large', 'small'),
+      mb: positive('size of the large files together, in MB', 2000),
+      files: integer('number of small files', 100_000, { max: 10_000_000 }),
+    },
+  },
   network: {
     entry: 'docker-dev/bench/network-bench.ts',
     summary: 'Compare the overlay with a bare VXLAN; measure latency, DNS and changes in large networks',

@@ -1,0 +1,114 @@
+import { existsSync, readdirSync } from 'node:fs';
+
+/*
+ * PostgreSQL and its clients in containers. They run the host's Debian package from read-only mounts, because building an
+ * image of it would take longer than the tests.
+ */
+
+const VERSIONS = '/usr/lib/postgresql';
+
+function binaries(): string {
+  const [newest] = readdirSync(VERSIONS).sort((a, b) => Number(b) - Number(a));
+  return `${VERSIONS}/${newest ?? ''}/bin`;
+}
+
+const HOST_MOUNTS = ['/usr', '/lib', '/lib64']
+  .filter((path) => existsSync(path))
+  .map((path) => `${path}:${path}:ro`);
+
+/** A script that runs `script` as the owner of `/data`. */
+function asPostgres(script: string): string {
+  return [
+    `export PATH=$PATH:${binaries()} LC_ALL=C`,
+    'echo postgres:x:70:70::/data:/bin/sh >>/etc/passwd',
+    'chown 70:70 /data && chmod 700 /data',
+    `exec /usr/bin/setpriv --reuid=70 --regid=70 --clear-groups /bin/sh -ec '${script}'`,
+  ].join('\n');
+}
+
+const SERVER = asPostgres(`
+[ -f /data/PG_VERSION ] || initdb --no-sync --wal-segsize=1 -A trust -D /data
+echo host all all all trust >/data/pg_hba.conf
+exec postgres -D /data -k "" -c listen_addresses=0.0.0.0 -c shared_buffers=1MB -c jit=off`);
+
+/** Inserts numbered rows and logs each one that the server has acknowledged, while pgbench and checkpoints run. */
+const client = (transactionsPerSecond: number): string => `
+export PATH=$PATH:${binaries()} PGHOST=db PGUSER=postgres PGCONNECT_TIMEOUT=2
+until [ -f /log/ready ]; do
+  pgbench -i -q && psql -qc "create table orders (id int primary key)" && touch /log/ready || sleep 0.2
+done
+while :; do timeout 20 pgbench -n -c 2 -T 10 -R ${String(transactionsPerSecond)} >/dev/null 2>&1 || sleep 0.5; done &
+n=$(($(tail -1 /log/acknowledged 2>/dev/null || echo 0) + 1000))
+while :; do
+  n=$((n + 1))
+  timeout 5 psql -qc "insert into orders values ($n)" 2>/dev/null && echo $n >>/log/acknowledged
+  [ $((n % 8)) = 0 ] && timeout 5 psql -qc checkpoint 2>/dev/null
+  sleep 0.25
+done`;
+
+export interface DatabaseStack {
+  readonly image: string;
+  /** A directory of the machine, for the file `acknowledged`. */
+  readonly logDirectory: string;
+  readonly version: number;
+  readonly transactionsPerSecond: number;
+}
+
+/** A compose file without any constraint on the database, and with the update order that harms it. */
+export function databaseStack({
+  image,
+  logDirectory,
+  version,
+  transactionsPerSecond,
+}: DatabaseStack): string {
+  const shell = (script: string): string[] => ['/bin/sh', '-c', script.replaceAll('$', '$$$$')];
+  return JSON.stringify({
+    services: {
+      db: {
+        image,
+        command: shell(SERVER),
+        environment: { VERSION: String(version) },
+        stop_signal: 'SIGINT',
+        volumes: [...HOST_MOUNTS, 'data:/data'],
+        deploy: {
+          update_config: { order: 'start-first', monitor: '1s' },
+          restart_policy: { delay: '500ms' },
+        },
+      },
+      client: {
+        image,
+        command: shell(client(transactionsPerSecond)),
+        stop_signal: 'SIGKILL',
+        volumes: [...HOST_MOUNTS, `${logDirectory}:/log`],
+        deploy: { placement: { constraints: ['node.hostname == h1'] } },
+      },
+    },
+    volumes: { data: {} },
+  });
+}
+
+/** Each pgbench transaction adds one amount to all four, so a consistent database has one distinct sum. */
+export const DISTINCT_SUMS = `select count(distinct coalesce(total, 0)) as sums from (${[
+  'select sum(abalance) as total from pgbench_accounts',
+  'select sum(bbalance) from pgbench_branches',
+  'select sum(tbalance) from pgbench_tellers',
+  'select sum(delta) from pgbench_history',
+].join(' union all ')}) as totals`;
+
+/** The command, inside the client's container, that prints the result of a query. */
+export const psql = (query: string): string[] => [
+  `${binaries()}/psql`,
+  '-h',
+  'db',
+  '-U',
+  'postgres',
+  '-Atc',
+  query,
+];
+
+/** Arguments of `docker run` that recover the database in a volume and print the result of a query. */
+export function queryVolume(image: string, volume: string, query: string): string[] {
+  const script = `rm -f /data/postmaster.pid; echo "${query}" | postgres --single -F -D /data postgres`;
+  const mounts = [...HOST_MOUNTS, `${volume}:/data`].flatMap((mount) => ['--volume', mount]);
+  return ['run', '--rm', '--network', 'none', ...mounts, image, '/bin/sh', '-c', asPostgres(script)];
+}
