@@ -1,4 +1,3 @@
-import type { ErrorRecord } from '@skep/kernel';
 import type { IdMap } from '../core/id-map.ts';
 
 /** Work that must not see anything outside `root`, done by a thread that is confined to it. */
@@ -123,23 +122,3 @@ export interface AdjustJob {
     readonly modifiedAtMs?: number;
   }[];
 }
-
-/** From the pool to the worker. */
-export type ToWorker =
-  | { readonly kind: 'job'; readonly job: ArchiveJob }
-  | { readonly kind: 'chunk'; readonly bytes: Uint8Array }
-  | { readonly kind: 'end' }
-  | { readonly kind: 'credit' }
-  | { readonly kind: 'abort' };
-
-/** From the worker to the pool. */
-export type FromWorker =
-  | { readonly kind: 'ready' }
-  | { readonly kind: 'progress'; readonly archiveBytes: number }
-  | { readonly kind: 'credit' }
-  | { readonly kind: 'chunk'; readonly bytes: Uint8Array }
-  | { readonly kind: 'done'; readonly result: unknown }
-  | { readonly kind: 'failed'; readonly error: ErrorRecord };
-
-/** Chunks in flight in each direction. */
-export const CHUNK_WINDOW = 8;

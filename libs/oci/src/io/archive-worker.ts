@@ -12,30 +12,26 @@ import {
   realpathSync,
   statSync,
 } from 'node:fs';
-import { PassThrough, Transform, type Readable } from 'node:stream';
-import { setImmediate } from 'node:timers/promises';
-import { parentPort } from 'node:worker_threads';
+import { Transform, type Readable } from 'node:stream';
 import { createGunzip, createZstdDecompress } from 'node:zlib';
-import { SwarmError, assert, defined, isSwarmError, toErrorRecord } from '@skep/kernel';
+import { SwarmError, defined, isSwarmError } from '@skep/kernel';
 import { cleanEntryPath } from '../core/layer-entry.ts';
 import { detectCompression } from '../core/media-types.ts';
 import { TarReader } from '../core/tar-reader.ts';
-import {
-  CHUNK_WINDOW,
-  type AdjustJob,
-  type ArchiveJob,
-  type ConfinedStat,
-  type ContentJob,
-  type FromWorker,
-  type PackJob,
-  type ResolveOwnerJob,
-  type StatJob,
-  type ToWorker,
-  type UnpackJob,
-  type UnpackResult,
+import type {
+  AdjustJob,
+  ArchiveJob,
+  ConfinedStat,
+  ContentJob,
+  PackJob,
+  ResolveOwnerJob,
+  StatJob,
+  UnpackJob,
+  UnpackResult,
 } from './archive-job.ts';
+import { ConfinedWorker } from './confined-worker.ts';
 import { ArchiveExtractor } from './extract-archive.ts';
-import { confineTo, detachFilesystemRoot, returnToRoot } from './native.ts';
+import { confineTo } from './native.ts';
 import { packArchive } from './pack-archive.ts';
 import { countPassed } from './passed-buffers.ts';
 import { listFolder, readContent, replaceFile } from './volume-files.ts';
@@ -52,75 +48,8 @@ const ENTRIES_MAX_DEFAULT = 4_000_000;
 const PROGRESS_STEP_BYTES = 1024 * 1024;
 const DECOMPRESS_CHUNK_BYTES = 256 * 1024;
 
-const port = parentPort;
-assert(port !== null, 'archive-worker must run as a worker thread');
-
-detachFilesystemRoot();
-const rootFd = openSync('/', 'r');
-
-let input: PassThrough | undefined;
-let credits = CHUNK_WINDOW;
-let isAborted = false;
-let wakeOnCredit: (() => void) | undefined;
-
-const tell = (message: FromWorker): void => {
-  port.postMessage(message);
-};
-
-port.on('message', (message: ToWorker) => {
-  switch (message.kind) {
-    case 'job':
-      void runJob(message.job);
-      return;
-    case 'chunk':
-      takeChunk(message.bytes);
-      return;
-    case 'end':
-      input?.end();
-      return;
-    case 'credit':
-      credits += 1;
-      wakeOnCredit?.();
-      return;
-    case 'abort':
-      isAborted = true;
-      input?.destroy(new SwarmError('cancelled', 'the transfer was cancelled'));
-      wakeOnCredit?.();
-  }
-});
-
-tell({ kind: 'ready' });
-
-function takeChunk(bytes: Uint8Array): void {
-  const target = input;
-  if (target === undefined || target.destroyed) {
-    return;
-  }
-  if (target.write(bytes)) {
-    tell({ kind: 'credit' });
-  } else {
-    target.once('drain', () => {
-      tell({ kind: 'credit' });
-    });
-  }
-}
-
-async function runJob(job: ArchiveJob): Promise<void> {
-  isAborted = false;
-  credits = CHUNK_WINDOW;
-  const takesInput = job.kind === 'replace' || (job.kind === 'unpack' && job.archivePath === undefined);
-  input = takesInput ? new PassThrough() : undefined;
-  // An error before anybody reads must not be an unhandled one.
-  input?.on('error', () => undefined);
-  const outcome = await perform(job).then(
-    (result): FromWorker => ({ kind: 'done', result }),
-    (error: unknown): FromWorker => ({ kind: 'failed', error: toErrorRecord(error) }),
-  );
-  // First out of the job's root: whoever hears of the end may want to unmount it.
-  returnToRoot(rootFd);
-  input = undefined;
-  tell(outcome);
-}
+const worker = new ConfinedWorker();
+worker.serve((job) => perform(job as ArchiveJob));
 
 async function perform(job: ArchiveJob): Promise<unknown> {
   switch (job.kind) {
@@ -138,7 +67,7 @@ async function perform(job: ArchiveJob): Promise<unknown> {
       return content(job);
     case 'replace':
       confineTo(job.root);
-      await replaceFile(job.path, input ?? new PassThrough());
+      await replaceFile(job.path, worker.input);
       return null;
     case 'read':
       confineTo(job.root);
@@ -152,7 +81,7 @@ async function perform(job: ArchiveJob): Promise<unknown> {
 async function unpack(job: UnpackJob): Promise<UnpackResult> {
   const archive: Readable =
     job.archivePath === undefined
-      ? (input ?? new PassThrough())
+      ? worker.input
       : createReadStream('', { fd: openSync(job.archivePath, 'r'), highWaterMark: DECOMPRESS_CHUNK_BYTES });
   confineTo(job.root);
   const directory = cleanEntryPath(job.directory);
@@ -227,7 +156,7 @@ function countBytes(archive: Readable): Transform {
       countPassed(chunk.length);
       if (bytes - told >= PROGRESS_STEP_BYTES) {
         told = bytes;
-        tell({ kind: 'progress', archiveBytes: bytes });
+        worker.reportProgress(bytes);
       }
       callback(null, chunk);
     },
@@ -299,23 +228,9 @@ function content(job: ContentJob): Promise<null> {
   return sendAll(readContent(job.path));
 }
 
-/** No faster than the pool takes it. */
 async function sendAll(chunks: Iterable<Uint8Array>): Promise<null> {
   for (const bytes of chunks) {
-    while (credits === 0 && !isAborted) {
-      await new Promise<void>((resolve) => {
-        wakeOnCredit = resolve;
-      });
-    }
-    if (isAborted) {
-      throw new SwarmError('cancelled', 'the transfer was cancelled');
-    }
-    credits -= 1;
-    tell({ kind: 'chunk', bytes });
-    // Credits and aborts are messages: they need a turn of the event loop.
-    if (credits === 0) {
-      await setImmediate();
-    }
+    await worker.send(bytes);
   }
   return null;
 }

@@ -1,0 +1,21 @@
+import type { ErrorRecord } from '@skep/kernel';
+
+/** From the pool to the worker. */
+export type ToWorker =
+  | { readonly kind: 'job'; readonly job: unknown }
+  | { readonly kind: 'chunk'; readonly bytes: Uint8Array }
+  | { readonly kind: 'end' }
+  | { readonly kind: 'credit' }
+  | { readonly kind: 'abort' };
+
+/** From the worker to the pool. */
+export type FromWorker =
+  | { readonly kind: 'ready' }
+  | { readonly kind: 'progress'; readonly value: unknown }
+  | { readonly kind: 'credit' }
+  | { readonly kind: 'chunk'; readonly bytes: Uint8Array }
+  | { readonly kind: 'done'; readonly result: unknown }
+  | { readonly kind: 'failed'; readonly error: ErrorRecord };
+
+/** Chunks in flight in each direction. */
+export const CHUNK_WINDOW = 8;
