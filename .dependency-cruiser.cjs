@@ -97,6 +97,8 @@ module.exports = {
           '^libs/controlplane/src/driver/raft-thread\\.ts$',
           '^libs/controlplane/src/parts\\.ts$',
           '^libs/orchestrator/src/checkers/index\\.ts$',
+          '^libs/oci/src/confined\\.ts$',
+          '^libs/wire/src/tree-codec\\.ts$',
           '^libs/kernel/src/testing/index\\.ts$',
           '^libs/kernel/src/(closest|errors|host-port|units)\\.ts$',
           '^libs/compose/src/testing/used-keys\\.ts$',

@@ -35,7 +35,11 @@ const PROGRAMS = {
     folder: 'agent',
     // Its entry may start it anew, and does so before the rest has been read.
     isSplit: true,
-    entries: { swarmd: 'src/main.ts', 'archive-worker': '../libs/oci/src/io/archive-worker.ts' },
+    entries: {
+      swarmd: 'src/main.ts',
+      'archive-worker': '../libs/oci/src/io/archive-worker.ts',
+      'sync-worker': 'src/volume/sync/sync-worker.ts',
+    },
   },
   manager: {
     folder: 'apps/manager',

@@ -84,10 +84,4 @@ export {
   type VolumeStreamOpen,
 } from './volumes.ts';
 export { CHUNK_BYTES, type SnapshotSummary, type TreeEntry, type TreeRecord } from './tree-records.ts';
-export {
-  TreeRecordReader,
-  decodeTreeEntry,
-  encodeTreeDataHeader,
-  encodeTreeEntry,
-  encodeTreeRecord,
-} from './tree-codec.ts';
+export { TreeRecordReader, decodeTreeEntry, encodeTreeEntry, encodeTreeRecord } from './tree-codec.ts';

@@ -1,7 +1,4 @@
-import { z } from 'zod';
-
-import { SwarmError } from '@skep/kernel';
-import { Labels } from '@skep/model';
+import { SwarmError } from '@skep/kernel/errors';
 
 import type { SnapshotSummary, TreeEntry, TreeRecord } from './tree-records.ts';
 
@@ -20,8 +17,6 @@ const FLAG_SPARSE = 1;
 const FLAG_BEFORE_EPOCH = 2;
 /** Matches an empty, `.` or `..` component. */
 const INVALID_COMPONENT = /(?:^|\/)\.{0,2}(?:\/|$)/;
-
-const Summary = z.object({ labels: Labels, dataId: z.string(), frozenMs: z.number() });
 
 function malformed(reason: string): SwarmError {
   return new SwarmError('invalid_argument', `malformed volume data: ${reason}`);
@@ -243,16 +238,31 @@ export function encodeTreeDataHeader(offset: number, length: number): Uint8Array
   return frame({ type: 'data', offset, bytes: new Uint8Array() }, length);
 }
 
+/** Checked without a schema, because worker threads load this module and must start quickly. */
 function readSummary(bytes: Uint8Array): SnapshotSummary {
   try {
-    return Summary.parse(JSON.parse(new TextDecoder().decode(bytes)));
+    const { labels, dataId, frozenMs } = JSON.parse(new TextDecoder().decode(bytes)) as Record<
+      string,
+      unknown
+    >;
+    const hasLabels =
+      typeof labels === 'object' &&
+      labels !== null &&
+      Object.values(labels).every((value) => typeof value === 'string');
+    if (hasLabels && typeof dataId === 'string' && typeof frozenMs === 'number') {
+      return { labels: labels as SnapshotSummary['labels'], dataId, frozenMs };
+    }
   } catch {
-    throw malformed('invalid snapshot summary');
+    // Reported below.
   }
+  throw malformed('invalid snapshot summary');
 }
 
 function readRecord(bytes: Uint8Array): TreeRecord {
   const type = TYPES[(bytes[0] ?? 0) - 1];
+  if (type === undefined) {
+    throw malformed(`unknown record type ${String(bytes[0])}`);
+  }
   const fields = new FieldReader(bytes.subarray(HEADER_BYTES));
   switch (type) {
     case 'entry':
@@ -278,8 +288,6 @@ function readRecord(bytes: Uint8Array): TreeRecord {
       return { type, summary: readSummary(fields.bytes()) };
     case 'end':
       return { type, digest: fields.latin1() };
-    case undefined:
-      throw malformed(`unknown record type ${String(bytes[0])}`);
   }
 }
 

@@ -1,0 +1,79 @@
+import { PassThrough, Transform, type Readable, type Writable } from 'node:stream';
+
+import { countPassed } from '@skep/oci/confined';
+
+import { THREAD_CHUNK_BYTES } from './record-output.ts';
+
+const COALESCE_DELAY_MS = 10;
+
+/**
+ * Returns a stream of what `produce` writes. Destroying the stream aborts the signal. The stream ends, fails or closes
+ * only after `produce` has settled, so its files are released by then.
+ */
+export function producedStream(
+  produce: (output: Writable, signal: AbortSignal) => Promise<unknown>,
+): Readable {
+  const abort = new AbortController();
+  const output = new PassThrough({
+    transform(chunk: Buffer, _encoding, callback): void {
+      countPassed(chunk.length);
+      callback(null, chunk);
+    },
+    destroy(error, callback): void {
+      abort.abort();
+      void settled.then(() => {
+        callback(error);
+      });
+    },
+  });
+  const settled: Promise<unknown> = produce(output, abort.signal).then(
+    () => output.end(),
+    (error: unknown) => output.destroy(error instanceof Error ? error : new Error(String(error))),
+  );
+  return output;
+}
+
+/** Joins small chunks, and delays none by more than a few milliseconds. Each result has a buffer of its own. */
+export function coalesceChunks(): Transform {
+  let buffer = Buffer.allocUnsafeSlow(THREAD_CHUNK_BYTES);
+  let length = 0;
+  let timer: NodeJS.Timeout | undefined;
+  const flush = (): void => {
+    clearTimeout(timer);
+    timer = undefined;
+    const filled = buffer.subarray(0, length);
+    length = 0;
+    if (filled.length > buffer.length / 2) {
+      buffer = Buffer.allocUnsafeSlow(THREAD_CHUNK_BYTES);
+      stream.push(filled);
+    } else if (filled.length > 0) {
+      stream.push(new Uint8Array(filled));
+    }
+  };
+  const stream: Transform = new Transform({
+    readableObjectMode: true,
+    readableHighWaterMark: 1,
+    transform(chunk: Buffer, _encoding, callback): void {
+      for (let done = 0; done < chunk.length;) {
+        const count = chunk.copy(buffer, length, done);
+        done += count;
+        length += count;
+        if (length === buffer.length) {
+          flush();
+        }
+      }
+      countPassed(chunk.length);
+      timer ??= setTimeout(flush, COALESCE_DELAY_MS);
+      callback();
+    },
+    flush(callback): void {
+      flush();
+      callback();
+    },
+    destroy(error, callback): void {
+      clearTimeout(timer);
+      callback(error);
+    },
+  });
+  return stream;
+}

@@ -1,0 +1,283 @@
+import {
+  chmodSync,
+  closeSync,
+  constants,
+  fchmodSync,
+  fchownSync,
+  ftruncateSync,
+  lchownSync,
+  linkSync,
+  mkdirSync,
+  openSync,
+  symlinkSync,
+} from 'node:fs';
+
+import { SwarmError } from '@skep/kernel/errors';
+import type { TreeEntry, TreeRecord } from '@skep/wire';
+
+import { isZero } from './block-diff.ts';
+import { writeAt } from './catalog.ts';
+import { DiskSpaceGuard } from './disk-space.ts';
+import {
+  allocate,
+  errorCode,
+  fsPath,
+  makeNode,
+  punchHole,
+  setMtime,
+  statFile,
+  writeXattrs,
+  type FileRef,
+} from './syscalls.ts';
+import { UsageCounter, isBelow, removeTree } from './tree-walk.ts';
+
+const { S_IFMT, S_IFDIR, S_IFREG, S_IFLNK, O_WRONLY } = constants;
+const NODE_TYPES = new Set([constants.S_IFIFO, constants.S_IFCHR, constants.S_IFBLK]);
+const PAGE_BYTES = 4096;
+const ALLOCATE_BYTES_MIN = 1024 * 1024;
+const ZEROS = Buffer.alloc(64 * 1024);
+
+interface OpenFile {
+  readonly fd: number;
+  readonly entry: TreeEntry;
+  /** Below this offset the file may hold earlier data; the rest is known to be zero. */
+  readonly keptBytes: number;
+  /** The current size on disk. */
+  size: number;
+  /** From this offset on, disk space is allocated already. */
+  allocatedFrom: number;
+}
+
+function invalid(reason: string): SwarmError {
+  return new SwarmError('invalid_argument', `malformed volume data: ${reason}`);
+}
+
+/** The order matters: writes and chown clear setuid bits and capabilities, and an ACL changes the mode. */
+function setMetadata(file: FileRef, entry: TreeEntry): void {
+  const stat = statFile(file);
+  const needsOwner = stat?.uid !== entry.uid || stat.gid !== entry.gid;
+  if (needsOwner && typeof file === 'number') {
+    fchownSync(file, entry.uid, entry.gid);
+  } else if (needsOwner) {
+    lchownSync(fsPath(entry.path), entry.uid, entry.gid);
+  }
+  writeXattrs(file, entry.xattrs);
+  const mayDiffer = entry.xattrs.length > 0 || (needsOwner && (entry.mode & 0o6000) !== 0);
+  if ((mayDiffer || stat?.mode !== entry.mode) && (entry.mode & S_IFMT) !== S_IFLNK) {
+    if (typeof file === 'number') {
+      fchmodSync(file, entry.mode & 0o7777);
+    } else {
+      chmodSync(fsPath(file), entry.mode & 0o7777);
+    }
+  }
+  setMtime(file, entry.mtimeNs);
+}
+
+/** Runs `create`, and removes what is at the path if it is in the way. */
+function createAt<T>(path: string, create: (target: string | Buffer) => T): T {
+  try {
+    return create(fsPath(path));
+  } catch (error: unknown) {
+    if (errorCode(error) !== 'EEXIST') {
+      throw error;
+    }
+    removeTree(path);
+    return create(fsPath(path));
+  }
+}
+
+/** Applies tree records to the working directory, which must have no other writers. */
+export class TreeApplier {
+  /** The path being written, for error messages. */
+  path = '';
+  /** File contents received so far. */
+  bytes = 0;
+  totalBytes: number | undefined;
+  readonly #space = new DiskSpaceGuard('.', 'the volume');
+  /** Nested directories that get their metadata when the records have left them. */
+  readonly #directories: TreeEntry[] = [];
+  #file: OpenFile | undefined;
+
+  apply(record: TreeRecord): void {
+    switch (record.type) {
+      case 'entry':
+        this.#moveTo(record.entry.path);
+        this.#create(record.entry, record.isFresh);
+        return;
+      case 'data':
+        this.#write(this.#fileFor(record.offset, record.bytes.length), record.offset, record.bytes);
+        return;
+      case 'hole':
+        this.#zero(this.#fileFor(record.offset, record.length), record.offset, record.length);
+        return;
+      case 'remove':
+        this.#moveTo(record.path);
+        removeTree(record.path);
+        return;
+      case 'progress':
+        this.#expect(record.totalBytes);
+        return;
+      case 'end':
+        this.#moveTo('');
+        return;
+      case 'chunk':
+      case 'volume':
+      case 'summary':
+        throw invalid(`unexpected ${record.type} record`);
+    }
+  }
+
+  /** Releases the open file after a failure. */
+  close(): void {
+    const file = this.#file;
+    this.#file = undefined;
+    if (file !== undefined) {
+      closeSync(file.fd);
+    }
+  }
+
+  /** Fails early if the whole tree cannot fit. */
+  #expect(totalBytes: number): void {
+    if (totalBytes === 0 || totalBytes === this.totalBytes) {
+      return;
+    }
+    this.totalBytes = totalBytes;
+    if (totalBytes > this.#space.available()) {
+      const present = new UsageCounter();
+      present.advance(Infinity);
+      this.#space.require(totalBytes - present.bytes);
+    }
+  }
+
+  /** Completes the open file and the directories that do not contain `path`. */
+  #moveTo(path: string): void {
+    if (this.#file !== undefined) {
+      const { fd, entry, size } = this.#file;
+      if (size !== entry.size) {
+        ftruncateSync(fd, entry.size);
+      }
+      setMetadata(fd, entry);
+      this.close();
+    }
+    let top = this.#directories.at(-1);
+    while (top !== undefined && !isBelow(path, top.path)) {
+      this.path = top.path;
+      setMetadata(top.path, top);
+      this.#directories.pop();
+      top = this.#directories.at(-1);
+    }
+    this.path = path;
+  }
+
+  #create(entry: TreeEntry, isFresh: boolean): void {
+    const { path } = entry;
+    const type = entry.mode & S_IFMT;
+    if (path === '' && (type !== S_IFDIR || entry.hardLinkTo !== '')) {
+      throw invalid('the root is not a directory');
+    }
+    this.#space.consume(PAGE_BYTES);
+    if (entry.hardLinkTo !== '') {
+      createAt(path, (target) => {
+        linkSync(fsPath(entry.hardLinkTo), target);
+      });
+    } else if (type === S_IFREG) {
+      this.#openFile(entry, isFresh);
+    } else if (type === S_IFDIR) {
+      this.#openDirectory(entry, isFresh);
+    } else if (type === S_IFLNK) {
+      createAt(path, (target) => {
+        symlinkSync(Buffer.from(entry.linkTarget, 'latin1'), target);
+      });
+      setMetadata(path, entry);
+    } else if (NODE_TYPES.has(type)) {
+      createAt(path, () => {
+        makeNode(path, entry.mode, entry.device);
+      });
+      setMetadata(path, entry);
+    } else {
+      throw invalid(`unsupported file mode ${entry.mode.toString(8)}`);
+    }
+  }
+
+  #openDirectory(entry: TreeEntry, isFresh: boolean): void {
+    if (isFresh || statFile(entry.path)?.type !== S_IFDIR) {
+      removeTree(entry.path);
+      if (entry.path !== '') {
+        mkdirSync(fsPath(entry.path), 0o700);
+      }
+    }
+    this.#directories.push(entry);
+  }
+
+  #openFile(entry: TreeEntry, isFresh: boolean): void {
+    const existing = isFresh ? undefined : statFile(entry.path);
+    const isKept = existing?.type === S_IFREG;
+    const fd = isKept
+      ? openSync(fsPath(entry.path), O_WRONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK)
+      : createAt(entry.path, (target) =>
+          openSync(target, O_WRONLY | constants.O_CREAT | constants.O_EXCL, entry.mode & 0o777),
+        );
+    const size = isKept ? existing.size : 0;
+    const file = { fd, entry, size, keptBytes: size, allocatedFrom: Infinity };
+    this.#file = file;
+    if (!entry.isSparse && entry.size >= ALLOCATE_BYTES_MIN && entry.size > size) {
+      this.#space.consume(entry.size - size);
+      if (allocate(fd, size, entry.size - size)) {
+        file.size = entry.size;
+        file.allocatedFrom = size;
+      }
+    }
+  }
+
+  #fileFor(offset: number, length: number): OpenFile {
+    if (this.#file === undefined || offset + length > this.#file.entry.size) {
+      throw invalid('content outside of a regular file');
+    }
+    return this.#file;
+  }
+
+  #write(file: OpenFile, offset: number, bytes: Uint8Array): void {
+    this.bytes += bytes.length;
+    if (!file.entry.isSparse) {
+      this.#writeRange(file, offset, bytes);
+      return;
+    }
+    const isZeroPage = (start: number): boolean => isZero(bytes.subarray(start, start + PAGE_BYTES));
+    for (let start = 0; start < bytes.length;) {
+      const isHole = isZeroPage(start);
+      let end = start + PAGE_BYTES;
+      while (end < bytes.length && isZeroPage(end) === isHole) {
+        end += PAGE_BYTES;
+      }
+      const run = bytes.subarray(start, end);
+      if (isHole) {
+        this.#zero(file, offset + start, run.length);
+      } else {
+        this.#writeRange(file, offset + start, run);
+      }
+      start = end;
+    }
+  }
+
+  #writeRange(file: OpenFile, offset: number, bytes: Uint8Array): void {
+    if (offset < file.allocatedFrom) {
+      this.#space.consume(bytes.length);
+    }
+    writeAt(file.fd, bytes, offset);
+    file.size = Math.max(file.size, offset + bytes.length);
+  }
+
+  #zero(file: OpenFile, offset: number, length: number): void {
+    const end = Math.min(offset + length, file.keptBytes);
+    if (end <= offset) {
+      return;
+    }
+    if (!punchHole(file.fd, offset, end - offset)) {
+      for (let start = offset; start < end; start += ZEROS.length) {
+        this.#writeRange(file, start, ZEROS.subarray(0, Math.min(ZEROS.length, end - start)));
+      }
+    } else if (!file.entry.isSparse) {
+      allocate(file.fd, offset, end - offset);
+    }
+  }
+}

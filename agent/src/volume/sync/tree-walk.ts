@@ -1,0 +1,73 @@
+import { constants, readdirSync, rmdirSync, unlinkSync } from 'node:fs';
+
+import { fsPath, hasVanished, inodeKey, statFile } from './syscalls.ts';
+
+/** Returns the paths in a directory in descending order, so that `pop` yields them sorted. */
+export function listChildren(path: string): string[] {
+  try {
+    const names = readdirSync(fsPath(path), 'latin1').sort().reverse();
+    return path === '' ? names : names.map((name) => `${path}/${name}`);
+  } catch (error: unknown) {
+    if (path !== '' && hasVanished(error)) {
+      return [];
+    }
+    throw error;
+  }
+}
+
+/** Whether `path` is strictly below `directory`. */
+export function isBelow(path: string, directory: string): boolean {
+  return directory === '' ? path !== '' : path[directory.length] === '/' && path.startsWith(directory);
+}
+
+/** Removes a path and everything below it. The root is only emptied. */
+export function removeTree(path: string): void {
+  const type = statFile(path)?.type;
+  if (type === constants.S_IFDIR) {
+    for (const child of listChildren(path)) {
+      removeTree(child);
+    }
+    if (path !== '') {
+      rmdirSync(fsPath(path));
+    }
+  } else if (type !== undefined) {
+    unlinkSync(fsPath(path));
+  }
+}
+
+/** Adds up the disk usage of the working directory in time slices. Hard-linked files count once. */
+export class UsageCounter {
+  bytes = 0;
+  readonly #pending = [''];
+  readonly #linked = new Set<string>();
+
+  /** Counts for about `durationMs`, and returns whether the count is complete. */
+  advance(durationMs: number): boolean {
+    const deadline = performance.now() + durationMs;
+    for (let path = this.#pending.pop(); path !== undefined; path = this.#pending.pop()) {
+      this.#count(path);
+      if (performance.now() > deadline) {
+        break;
+      }
+    }
+    return this.#pending.length === 0;
+  }
+
+  #count(path: string): void {
+    const stat = statFile(path);
+    if (stat === undefined) {
+      return;
+    }
+    if (stat.type === constants.S_IFDIR) {
+      for (const child of listChildren(path)) {
+        this.#pending.push(child);
+      }
+    } else if (stat.linkCount > 1) {
+      if (this.#linked.has(inodeKey(stat))) {
+        return;
+      }
+      this.#linked.add(inodeKey(stat));
+    }
+    this.bytes += stat.diskBytes;
+  }
+}
