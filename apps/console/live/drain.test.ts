@@ -1,3 +1,4 @@
+import type { VolumePlacementView } from '@skep/contract';
 import { expect, test } from 'vitest';
 
 import { drainImpact } from './drain.ts';
@@ -8,10 +9,15 @@ const node = (id: string, availability = 'active', state = 'ready') =>
 const service = (name: string, spec: object) =>
   ({ id: name, spec: { name, task: { container: {} }, ...spec } }) as unknown as ServiceRow;
 const task = (serviceId: string, nodeId: string, state = 'running', desiredState = 'running') =>
-  ({ serviceId, nodeId, desiredState, status: { state } }) as unknown as TaskRow;
+  ({ serviceId, nodeId, slot: 1, desiredState, status: { state } }) as unknown as TaskRow;
 
-test('a drain is told by service: what moves, what stops, what is down meanwhile, what stays behind', () => {
-  const impact = drainImpact(node('n1'), {
+const copy = (name: string, nodeId: string, user: string) =>
+  ({ name, nodeId, users: [{ service: user, slot: 1 }] }) as VolumePlacementView;
+
+const forecast = (isFailoverEnabled: boolean) =>
+  drainImpact(node('n1'), {
+    isFailoverEnabled,
+    placements: [copy('data', 'n1', 'db'), copy('uploads', 'n2', 'web')],
     nodes: [node('n1'), node('n2'), node('n3', 'drain'), node('n4', 'active', 'down')],
     services: [
       service('web', { mode: { type: 'replicated', replicas: 3 } }),
@@ -36,8 +42,11 @@ test('a drain is told by service: what moves, what stops, what is down meanwhile
       task('elsewhere', 'n2'),
     ],
   });
-  expect(impact).toEqual({
-    moving: 2,
+
+test('tasks move, tasks of global services stop, and tasks with data on the node wait', () => {
+  expect(forecast(false)).toEqual({
+    moving: 1,
+    waiting: 1,
     stopping: 1,
     targets: 1,
     services: [
@@ -48,9 +57,14 @@ test('a drain is told by service: what moves, what stops, what is down meanwhile
         isDown: true,
         constraints: ['node.labels.disk==ssd'],
         volumes: ['data'],
+        bound: 1,
       },
-      { name: 'agent', tasks: 1, isGlobal: true, isDown: false, constraints: [], volumes: [] },
-      { name: 'web', tasks: 1, isGlobal: false, isDown: false, constraints: [], volumes: [] },
+      { name: 'agent', tasks: 1, isGlobal: true, isDown: false, constraints: [], volumes: [], bound: 0 },
+      { name: 'web', tasks: 1, isGlobal: false, isDown: false, constraints: [], volumes: [], bound: 0 },
     ],
   });
+});
+
+test('with volume failover, tasks with data on the node move too', () => {
+  expect(forecast(true)).toMatchObject({ moving: 2, waiting: 0 });
 });

@@ -1,3 +1,4 @@
+import type { VolumePlacementView } from '@skep/contract';
 import { isEnded } from '@skep/reasons';
 
 import type { NodeRow, ServiceRow, TaskRow } from './rows.ts';
@@ -11,8 +12,10 @@ export interface DrainedService {
   /** Every wanted replica is on this node: it is down until one runs elsewhere. */
   readonly isDown: boolean;
   readonly constraints: readonly string[];
-  /** Volumes whose data stays behind on this node. */
+  /** The volumes and data directories on this node that the service is bound to. */
   readonly volumes: readonly string[];
+  /** How many of the tasks have their data here. They wait, or start without it if volume failover is enabled. */
+  readonly bound: number;
 }
 
 export interface DrainImpact {
@@ -21,6 +24,8 @@ export interface DrainImpact {
   readonly moving: number;
   /** Tasks of global services, which stop. */
   readonly stopping: number;
+  /** Tasks that wait for this node, because their data is on it. */
+  readonly waiting: number;
   /** Nodes that may take new tasks. */
   readonly targets: number;
 }
@@ -32,37 +37,54 @@ export function drainImpact(
     readonly tasks: readonly TaskRow[];
     readonly services: readonly ServiceRow[];
     readonly nodes: readonly NodeRow[];
+    readonly placements: readonly VolumePlacementView[];
+    readonly isFailoverEnabled: boolean;
   },
 ): DrainImpact {
   const here = cluster.tasks.filter(
     (task) => task.nodeId === node.id && !isEnded(task) && task.desiredState !== 'shutdown',
   );
   const counts = Map.groupBy(here, (task) => task.serviceId);
+  const copies = cluster.placements.filter(({ nodeId }) => nodeId === node.id);
   const services = cluster.services.flatMap((service): DrainedService[] => {
-    const tasks = counts.get(service.id)?.length ?? 0;
-    return tasks === 0 ? [] : [drained(service, tasks)];
+    const tasks = counts.get(service.id);
+    return tasks === undefined ? [] : [drained(service, tasks, copies)];
   });
   const stopping = services.reduce((sum, each) => sum + (each.isGlobal ? each.tasks : 0), 0);
+  const waiting = cluster.isFailoverEnabled ? 0 : services.reduce((sum, each) => sum + each.bound, 0);
   return {
-    services: services.toSorted((a, b) => Number(b.isDown) - Number(a.isDown) || (a.name < b.name ? -1 : 1)),
-    moving: services.reduce((sum, each) => sum + each.tasks, 0) - stopping,
+    services: services.toSorted(
+      (a, b) =>
+        Math.sign(b.bound) - Math.sign(a.bound) ||
+        Number(b.isDown) - Number(a.isDown) ||
+        (a.name < b.name ? -1 : 1),
+    ),
+    moving: services.reduce((sum, each) => sum + each.tasks, 0) - stopping - waiting,
     stopping,
+    waiting,
     targets: cluster.nodes.filter(
       (each) => each.id !== node.id && each.status.state === 'ready' && each.spec.availability === 'active',
     ).length,
   };
 }
 
-function drained(service: ServiceRow, tasks: number): DrainedService {
+function drained(
+  service: ServiceRow,
+  tasks: readonly TaskRow[],
+  copies: readonly VolumePlacementView[],
+): DrainedService {
   const { mode, task, name } = service.spec;
+  const isGlobal = mode.type === 'global' || mode.type === 'global-job';
+  const slotsOf = ({ users }: VolumePlacementView) =>
+    users.filter((user) => user.service === name).map(({ slot }) => slot);
+  const slots = new Set(copies.flatMap(slotsOf));
   return {
     name,
-    tasks,
-    isGlobal: mode.type === 'global' || mode.type === 'global-job',
-    isDown: mode.type === 'replicated' && tasks >= mode.replicas,
+    tasks: tasks.length,
+    isGlobal,
+    isDown: mode.type === 'replicated' && tasks.length >= mode.replicas,
     constraints: task.placement?.constraints ?? [],
-    volumes: (task.container.mounts ?? []).flatMap((mount) =>
-      mount.type === 'volume' && mount.source !== undefined ? [mount.source] : [],
-    ),
+    volumes: copies.filter((copy) => slotsOf(copy).length > 0).map((copy) => copy.name),
+    bound: isGlobal ? 0 : tasks.filter(({ slot }) => slots.has(slot)).length,
   };
 }

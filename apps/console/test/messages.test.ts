@@ -51,7 +51,9 @@ function holesOf(text: string): string[] {
 
 /** A brace after `one`, `other`, `=0` or a select key opens a text, not an argument. */
 function isArgument(text: string, at: number): boolean {
-  return !/(?:=\d+|zero|one|two|few|many|other|startfirst|rollback|continue)\s*$/.test(text.slice(0, at));
+  return !/(?:=\d+|zero|one|two|few|many|other|startfirst|forced|rollback|continue)\s*$/.test(
+    text.slice(0, at),
+  );
 }
 
 const english = flatten(en);
@@ -104,7 +106,10 @@ const COMPUTED = [
   'filters.values.',
   'hosts.kind.',
   'hosts.why.',
+  'backups.jobs.',
   'states.',
+  'storage.nodeStates.',
+  'storage.stale.',
   'problems.',
   'shell.freshness.',
   'shell.entries.',

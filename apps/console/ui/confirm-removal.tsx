@@ -1,6 +1,7 @@
 'use client';
 
 import { useState } from 'react';
+import type { ReactNode } from 'react';
 import { useTranslations } from 'use-intl';
 
 import { useAction } from '../api/use-call.ts';
@@ -20,10 +21,13 @@ interface ConfirmRemovalProps {
   readonly verbs?: { readonly act: string; readonly keep: string };
   readonly act: () => Promise<void>;
   readonly onClose: () => void;
+  /** Warnings and options. */
+  readonly children?: ReactNode;
 }
 
 /** Asks before something is gone for good, with friction in proportion to the loss. */
-export function ConfirmRemoval({ title, text, command, typeName, verbs, act, onClose }: ConfirmRemovalProps) {
+export function ConfirmRemoval(props: ConfirmRemovalProps) {
+  const { title, text, command, typeName, verbs, act, onClose, children } = props;
   const t = useTranslations('common');
   const [typed, setTyped] = useState('');
   const action = useAction(async () => {
@@ -52,6 +56,7 @@ export function ConfirmRemoval({ title, text, command, typeName, verbs, act, onC
       }
     >
       <div className="space-y-4">
+        {children}
         {typeName === undefined ? null : (
           <Field label={t.rich('typeToConfirm', { name: typeName, code: (chunks) => <code>{chunks}</code> })}>
             {(control) => (

@@ -61,8 +61,10 @@ export const routes = {
     url('/container', query),
   images: (query: { readonly q?: string } = {}) => url('/images', query),
   volumes: (query: { readonly q?: string } = {}) => url('/volumes', query),
-  volume: (query: { readonly name: string; readonly node: string; readonly path?: string }) =>
+  /** Without `node`: all copies of that name. */
+  volume: (query: { readonly name: string; readonly node?: string; readonly path?: string }) =>
     url('/volume', query),
+  recovery: (query: { readonly node?: string | undefined } = {}) => url('/volumes/recovery', query),
   networks: () => url('/networks'),
   network: (query: { readonly name: string }) => url('/network', query),
   secrets: () => url('/secrets'),

@@ -1,11 +1,9 @@
 'use client';
 
-import type { VolumeView } from '@skep/contract';
 import { useTranslations } from 'use-intl';
 
 import { call } from '../../api/call.ts';
 import { useAsk } from '../../api/use-call.ts';
-import { CopyField } from '../../ui/copy.tsx';
 import { EntityLink } from '../../ui/page.tsx';
 import { InlineProblem } from '../../ui/problem.tsx';
 import { Bytes, Moment, RelTime } from '../../ui/quantity.tsx';
@@ -14,8 +12,8 @@ import { StateGlyph } from '../../ui/state-glyph.tsx';
 import { useForbidden } from '../session/blocked.ts';
 import { volumeBackup } from './volume-backup.ts';
 
-/** Whether the cluster's backups have a volume, and how it comes back. */
-export function VolumeBackupFacts({ volume }: { readonly volume: VolumeView }) {
+/** Whether the cluster's backups have a volume. */
+export function VolumeBackupFacts({ volume }: { readonly volume: Parameters<typeof volumeBackup>[0] }) {
   const t = useTranslations('volumes');
   const forbidden = useForbidden('cluster.read');
   const asked = useAsk(forbidden === undefined ? 'backups' : undefined, async (signal) => {
@@ -53,10 +51,6 @@ export function VolumeBackupFacts({ volume }: { readonly volume: VolumeView }) {
               )}
             </span>
           </p>
-          <CopyField
-            label={t('restore')}
-            text={`swarm backup restore-volume ${volume.node}/${volume.name}`}
-          />
           {toBackups}
         </div>
       );

@@ -1,77 +1,105 @@
 'use client';
 
-import type { ResponseOf, VolumeView } from '@skep/contract';
-import { Ruler, Trash2 } from 'lucide-react';
-import { lazy, Suspense, useCallback, useMemo, useState } from 'react';
+import type { ResponseOf } from '@skep/contract';
+import { Ellipsis, Ruler } from 'lucide-react';
+import { useCallback, useMemo } from 'react';
 import { useTranslations } from 'use-intl';
 
 import { call } from '../../api/call.ts';
 import { useAction } from '../../api/use-call.ts';
 import { usePolled } from '../../api/use-polled.ts';
+import { usePlacements, useTransfers } from '../../api/use-volumes.ts';
 import type { Facts } from '../../live/filter.ts';
 import { Button, IconButton } from '../../ui/button.tsx';
 import { DataTable } from '../../ui/data-table.tsx';
 import type { Column } from '../../ui/data-table.tsx';
+import { Menu } from '../../ui/menu.tsx';
 import { EntityLink, Page } from '../../ui/page.tsx';
 import { InlineProblem } from '../../ui/problem.tsx';
-import { RelTime } from '../../ui/quantity.tsx';
 import { routes } from '../../ui/routes.ts';
 import { Empty } from '../../ui/screens.tsx';
+import { StateBadge, useStateLabel } from '../../ui/state-badge.tsx';
 import { useFiltered } from '../../ui/use-filtered.ts';
-import { useBlocked } from '../session/blocked.ts';
+import { copyKey, copyState, copyStateName, mergeCopies } from '../volumes/copies.ts';
+import type { VolumeCopy } from '../volumes/copies.ts';
+import { useCopyActions } from '../volumes/copy-actions.tsx';
+import { CopyNode, CopyUsers, LastBackup } from '../volumes/copy-cells.tsx';
+import { RecoveryBanner } from '../volumes/recovery-notice.tsx';
+import { TransferList } from '../volumes/transfer-list.tsx';
 import { HostList, PACE_MS } from './host-list.tsx';
-import { HostUsers } from './host-users.tsx';
 import { PruneButton } from './prune-button.tsx';
 import { volumePlace } from './volume-place.ts';
 import { VolumeSize } from './volume-size.tsx';
 
-const RemoveVolume = lazy(() =>
-  import('./remove-volume.tsx').then((module) => ({ default: module.RemoveVolume })),
-);
-
 const CHOSEN_BY = ['node'];
-const NONE: readonly VolumeView[] = [];
 
-const hrefOf = ({ name, nodeId }: VolumeView) => routes.volume({ name, node: nodeId });
+const hrefOf = ({ name, nodeId }: VolumeCopy) => routes.volume({ name, node: nodeId });
 
-/** Volumes of all nodes. Those of one name stand together, though each is its node's own. */
+function useFactsOf(): (copy: VolumeCopy) => Facts {
+  const label = useStateLabel();
+  return useCallback(
+    (copy) => {
+      const { usedBy = [], labels = {}, driver = [] } = copy.host ?? {};
+      return {
+        name: copy.name,
+        node: copy.node,
+        driver,
+        state: [copyStateName(copy), label(copyState(copy))],
+        service: [
+          ...(copy.placement?.users.map(({ service }) => service) ?? []),
+          ...usedBy.flatMap(({ serviceName }) => serviceName ?? []),
+        ],
+        container: usedBy.map(({ name }) => name),
+        label: Object.entries(labels).map(([key, value]) => `${key}=${value}`),
+      };
+    },
+    [label],
+  );
+}
+
+/** The volumes and data directories of all nodes, including nodes that are down or removed. One row is one copy. */
 export function VolumesScreen() {
   const t = useTranslations('volumes');
-  const asked = usePolled<ResponseOf<'listVolumes'>>(
+  const s = useTranslations('storage');
+  const hosts = usePolled<ResponseOf<'listVolumes'>>(
     'volumes',
     (signal) => call('listVolumes', { signal }),
     () => PACE_MS,
   );
-  const blocked = useBlocked('volume.write');
-  const [removed, setRemoved] = useState<VolumeView>();
+  const placements = usePlacements();
+  const { reload: reloadHosts } = hosts;
+  const { reload: reloadPlacements } = placements;
+  const reload = useCallback(() => {
+    reloadHosts();
+    reloadPlacements();
+  }, [reloadHosts, reloadPlacements]);
+  const transfers = useTransfers(reload);
+  const { actionsOf, dialog } = useCopyActions(placements.data?.items ?? [], () => {
+    reload();
+    transfers.reload();
+  });
   const measuring = useAction(async () => {
     await call('listVolumes', { query: { measure: true } });
-    asked.reload();
+    reloadHosts();
   });
-  const volumes = asked.data?.items ?? NONE;
-  const factsOf = useCallback(
-    (volume: VolumeView): Facts => ({
-      name: volume.name,
-      node: volume.node,
-      driver: volume.driver,
-      state: volume.isUnused ? t('unused') : t('used'),
-      service: volume.usedBy.flatMap(({ serviceName }) => serviceName ?? []),
-      container: volume.usedBy.map(({ name }) => name),
-      label: Object.entries(volume.labels).map(([key, value]) => `${key}=${value}`),
-    }),
-    [t],
+  const copies = useMemo(
+    () => mergeCopies(hosts.data?.items ?? [], placements.data?.items ?? []),
+    [hosts.data, placements.data],
   );
-  const { shown, filter, setFilter, chips, facts } = useFiltered(volumes, factsOf, CHOSEN_BY);
+  const { shown, filter, setFilter, chips, facts } = useFiltered(copies, useFactsOf(), CHOSEN_BY);
   const columns = useColumns();
-  const verbs = (volume: VolumeView) => (
-    <IconButton
-      label={t('removeOf', { name: volume.name, node: volume.node })}
-      blocked={blocked ?? (volume.isUnused ? undefined : t('inUse', { count: volume.usedBy.length }))}
-      onClick={() => setRemoved(volume)}
-    >
-      <Trash2 size={14} />
-    </IconButton>
+  const verbs = (copy: VolumeCopy) => (
+    <Menu
+      trigger={
+        <IconButton label={s('actionsOf', { name: copy.name, node: copy.node })}>
+          <Ellipsis size={16} />
+        </IconButton>
+      }
+      entries={actionsOf(copy)}
+    />
   );
+  // Without the records, a removal could not warn about bound services.
+  const isWaiting = placements.data === undefined && placements.error === undefined;
   return (
     <Page
       title={t('title')}
@@ -80,19 +108,19 @@ export function VolumesScreen() {
           <Button icon={<Ruler size={14} />} busy={measuring.isBusy} onClick={() => void measuring.run()}>
             {t('measure')}
           </Button>
-          <PruneButton kind="volume" onDone={asked.reload} />
+          <PruneButton kind="volume" onDone={reload} />
         </>
       }
     >
-      {measuring.error === undefined ? null : (
-        <div className="px-4 pb-3 sm:px-6">
-          <InlineProblem error={measuring.error} />
-        </div>
-      )}
+      <div className="space-y-3 px-4 pb-3 empty:hidden sm:px-6">
+        <InlineProblem error={measuring.error ?? placements.error} />
+        <RecoveryBanner placements={placements.data} />
+        <TransferList transfers={transfers} />
+      </div>
       <HostList
-        asked={asked}
+        asked={isWaiting ? { ...hosts, data: undefined } : hosts}
         failed={t('failed')}
-        total={volumes.length}
+        total={copies.length}
         shown={shown.length}
         filter={filter}
         onFilter={setFilter}
@@ -110,56 +138,63 @@ export function VolumesScreen() {
           label={t('title')}
           columns={columns}
           rows={shown}
-          rowKey={({ name, nodeId }) => `${nodeId}/${name}`}
+          rowKey={copyKey}
           rowHref={hrefOf}
           initialSort="name"
-          isDim={({ isUnused }) => isUnused}
+          isDim={(copy) => copyStateName(copy) === 'unused'}
           verbs={verbs}
-          card={(volume) => (
+          card={(copy) => (
             <div className="flex items-start gap-2">
               <div className="min-w-0 flex-1 space-y-0.5">
-                <EntityLink href={hrefOf(volume)} className="block truncate py-1 text-base">
-                  {volume.name}
+                <EntityLink href={hrefOf(copy)} className="block truncate py-1 text-base">
+                  {copy.name}
                 </EntityLink>
-                <p className="flex justify-between gap-3 text-xs text-muted">
-                  {volume.node}
-                  <VolumeSize volume={volume} />
+                <p className="flex gap-3 text-xs text-muted">
+                  <StateBadge state={copyState(copy)} />
+                  <span className="flex-1">{copy.node}</span>
+                  {copy.host === undefined ? null : <VolumeSize volume={copy.host} />}
                 </p>
                 <p className="text-xs">
-                  <Users volume={volume} />
+                  <CopyUsers copy={copy} />
                 </p>
               </div>
-              {verbs(volume)}
+              {verbs(copy)}
             </div>
           )}
         />
       </HostList>
-      {removed === undefined ? null : (
-        <Suspense>
-          <RemoveVolume volume={removed} onClose={() => setRemoved(undefined)} onDone={asked.reload} />
-        </Suspense>
-      )}
+      {dialog}
     </Page>
   );
 }
 
-function Users({ volume: { usedBy, nodeId } }: { readonly volume: VolumeView }) {
-  return <HostUsers users={usedBy.map((user) => ({ ...user, nodeId }))} />;
-}
-
-function useColumns(): readonly Column<VolumeView>[] {
+function useColumns(): readonly Column<VolumeCopy>[] {
   const t = useTranslations('volumes');
-  return useMemo(
-    () => [
+  const s = useTranslations('storage');
+  return useMemo(() => {
+    const placeOf = ({ host, placement }: VolumeCopy) =>
+      placement?.type === 'directory'
+        ? s('directory')
+        : host === undefined
+          ? ''
+          : volumePlace(host, t('thisNode'));
+    return [
+      {
+        key: 'state',
+        header: s('state'),
+        width: '130px',
+        cell: (copy) => <StateBadge state={copyState(copy)} />,
+        sort: copyStateName,
+      },
       {
         key: 'name',
         header: t('name'),
-        cell: (volume) => (
+        cell: (copy) => (
           <span className="whitespace-nowrap">
-            <EntityLink href={hrefOf(volume)}>
-              {volume.isAnonymous ? volume.name.slice(0, 12) : volume.name}
+            <EntityLink href={hrefOf(copy)}>
+              {copy.host?.isAnonymous === true ? copy.name.slice(0, 12) : copy.name}
             </EntityLink>
-            {volume.isAnonymous ? <span className="text-muted"> {t('anonymous')}</span> : null}
+            {copy.host?.isAnonymous === true ? <span className="text-muted"> {t('anonymous')}</span> : null}
           </span>
         ),
         sort: ({ name, node }) => `${name} ${node}`,
@@ -167,12 +202,8 @@ function useColumns(): readonly Column<VolumeView>[] {
       {
         key: 'node',
         header: t('node'),
-        width: '150px',
-        cell: ({ node, nodeId }) => (
-          <EntityLink href={routes.node({ name: node, id: nodeId })} className="font-normal!">
-            {node}
-          </EntityLink>
-        ),
+        width: '180px',
+        cell: (copy) => <CopyNode copy={copy} />,
         sort: ({ node }) => node,
       },
       {
@@ -180,38 +211,33 @@ function useColumns(): readonly Column<VolumeView>[] {
         header: t('size'),
         width: '120px',
         align: 'end',
-        cell: (volume) => <VolumeSize volume={volume} />,
-        sort: ({ sizeBytes }) => sizeBytes ?? -1,
+        cell: ({ host }) => (host === undefined ? null : <VolumeSize volume={host} />),
+        sort: ({ host }) => host?.sizeBytes ?? -1,
       },
       {
         key: 'users',
         header: t('usedBy'),
-        width: '260px',
+        width: '200px',
         hideBelow: 'md',
-        cell: (volume) => <Users volume={volume} />,
-        sort: ({ usedBy }) => usedBy.length,
+        cell: (copy) => <CopyUsers copy={copy} />,
+        sort: ({ host, placement }) => Math.max(host?.usedBy.length ?? 0, placement?.users.length ?? 0),
+      },
+      {
+        key: 'backup',
+        header: s('lastBackup'),
+        width: '150px',
+        hideBelow: 'lg',
+        cell: (copy) => <LastBackup copy={copy} />,
+        sort: ({ placement }) => placement?.lastBackup?.atMs ?? 0,
       },
       {
         key: 'from',
         header: t('storedOn'),
-        width: '190px',
-        hideBelow: 'lg',
-        cell: (volume) => <span className="text-muted">{volumePlace(volume, t('thisNode'))}</span>,
-        sort: (volume) => volumePlace(volume, t('thisNode')),
-      },
-      {
-        key: 'created',
-        header: t('created'),
-        width: '110px',
+        width: '160px',
         hideBelow: 'xl',
-        cell: ({ createdAtMs }) => (
-          <span className="text-muted">
-            <RelTime atMs={createdAtMs} />
-          </span>
-        ),
-        sort: ({ createdAtMs }) => createdAtMs,
+        cell: (copy) => <span className="text-muted">{placeOf(copy)}</span>,
+        sort: placeOf,
       },
-    ],
-    [t],
-  );
+    ];
+  }, [t, s]);
 }

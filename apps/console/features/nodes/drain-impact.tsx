@@ -1,5 +1,6 @@
 'use client';
 
+import type { ResponseOf } from '@skep/contract';
 import { useMemo } from 'react';
 import { useTranslations } from 'use-intl';
 
@@ -9,13 +10,21 @@ import { useRows } from '../../live/live.tsx';
 import type { NodeRow } from '../../live/rows.ts';
 import { Banner } from '../../ui/screens.tsx';
 
+interface DrainImpactProps {
+  readonly node: NodeRow;
+  readonly volumes: Pick<ResponseOf<'listVolumePlacements'>, 'items' | 'isFailoverEnabled'>;
+}
+
 /** What a drain would do, service by service, kept live while the dialog is open. */
-export function DrainImpact({ node }: { readonly node: NodeRow }) {
+export function DrainImpact({ node, volumes: { items: placements, isFailoverEnabled } }: DrainImpactProps) {
   const t = useTranslations('nodes.impact');
   const tasks = useRows('tasks');
   const services = useRows('services');
   const nodes = useRows('nodes');
-  const impact = useMemo(() => drainImpact(node, { tasks, services, nodes }), [node, tasks, services, nodes]);
+  const impact = useMemo(
+    () => drainImpact(node, { tasks, services, nodes, placements, isFailoverEnabled }),
+    [node, tasks, services, nodes, placements, isFailoverEnabled],
+  );
   if (impact.services.length === 0) {
     return <p className="text-muted">{t('nothing')}</p>;
   }
@@ -24,17 +33,27 @@ export function DrainImpact({ node }: { readonly node: NodeRow }) {
       <p className="figures">
         {t('sum', { moving: impact.moving, stopping: impact.stopping, targets: impact.targets })}
       </p>
+      {impact.waiting > 0 ? <Banner tone="warn">{t('waiting', { count: impact.waiting })}</Banner> : null}
+      {isFailoverEnabled && impact.services.some(({ bound }) => bound > 0) ? (
+        <Banner tone="bad">{t('failover')}</Banner>
+      ) : null}
       {impact.targets === 0 && impact.moving > 0 ? <Banner tone="bad">{t('noTarget')}</Banner> : null}
       <ul className="max-h-64 divide-y divide-line/60 overflow-y-auto rounded-sm border border-line bg-bg">
         {impact.services.map((service) => (
-          <ServiceLine key={service.name} service={service} />
+          <ServiceLine key={service.name} service={service} isFailoverEnabled={isFailoverEnabled} />
         ))}
       </ul>
     </div>
   );
 }
 
-function ServiceLine({ service }: { readonly service: DrainedService }) {
+function ServiceLine({
+  service,
+  isFailoverEnabled,
+}: {
+  readonly service: DrainedService;
+  readonly isFailoverEnabled: boolean;
+}) {
   const t = useTranslations('nodes.impact');
   const notes = [
     ...(service.volumes.length > 0 ? [t('volumes', { list: service.volumes.join(', ') })] : []),
@@ -46,12 +65,14 @@ function ServiceLine({ service }: { readonly service: DrainedService }) {
     <li className="px-3 py-1.5">
       <p className="flex items-baseline justify-between gap-3">
         <span className="min-w-0 truncate font-medium">{service.name}</span>
-        <span className={service.isDown ? 'text-bad' : 'text-muted'}>
+        <span className={service.isDown || service.bound > 0 ? 'text-bad' : 'text-muted'}>
           {service.isGlobal
             ? t('stops', { count: service.tasks })
-            : service.isDown
-              ? t('down', { count: service.tasks })
-              : t('moves', { count: service.tasks })}
+            : service.bound > 0
+              ? t(isFailoverEnabled ? 'startsEmpty' : 'waits', { count: service.bound })
+              : service.isDown
+                ? t('down', { count: service.tasks })
+                : t('moves', { count: service.tasks })}
         </span>
       </p>
       {notes.map((note) => (

@@ -16,19 +16,21 @@ import { Dialog } from '../../ui/dialog.tsx';
 import { Checkbox } from '../../ui/field.tsx';
 import { InlineProblem } from '../../ui/problem.tsx';
 import { offerUndo } from '../undo/offer.ts';
-import { DrainImpact } from './drain-impact.tsx';
+import { DrainDialog } from './drain-dialog.tsx';
 import type { NodeVerb } from './node-actions.tsx';
+import { RemovedVolumes } from './removed-volumes.tsx';
 
-interface NodeDialogProps {
-  readonly verb: NodeVerb;
+type PlainVerb = Exclude<NodeVerb, 'drain'>;
+
+interface NodeDialogProps<Verb = NodeVerb> {
+  readonly verb: Verb;
   readonly node: NodeRow;
   readonly onClose: () => void;
 }
 
-async function apply(verb: NodeVerb, node: NodeRow, isForced: boolean): Promise<{ readonly rev: number }> {
+async function apply(verb: PlainVerb, node: NodeRow, isForced: boolean): Promise<{ readonly rev: number }> {
   const params = { node: node.id };
   switch (verb) {
-    case 'drain':
     case 'pause':
     case 'active':
       return call('patchNode', { params, query: { version: node.version }, body: { availability: verb } });
@@ -41,8 +43,7 @@ async function apply(verb: NodeVerb, node: NodeRow, isForced: boolean): Promise<
   }
 }
 
-const COMMANDS: Readonly<Record<NodeVerb, (name: string) => string>> = {
-  drain: (name) => `swarm node update --availability drain ${name}`,
+const COMMANDS: Readonly<Record<PlainVerb, (name: string) => string>> = {
   pause: (name) => `swarm node update --availability pause ${name}`,
   active: (name) => `swarm node update --availability active ${name}`,
   promote: (name) => `swarm node promote ${name}`,
@@ -51,7 +52,11 @@ const COMMANDS: Readonly<Record<NodeVerb, (name: string) => string>> = {
 };
 
 /** What a change of the node does, before it is done. */
-export function NodeDialog({ verb, node, onClose }: NodeDialogProps) {
+export function NodeDialog({ verb, ...props }: NodeDialogProps) {
+  return verb === 'drain' ? <DrainDialog {...props} /> : <PlainDialog verb={verb} {...props} />;
+}
+
+function PlainDialog({ verb, node, onClose }: NodeDialogProps<PlainVerb>) {
   const t = useTranslations('nodes');
   const c = useTranslations('common');
   const settled = useSettled();
@@ -70,7 +75,7 @@ export function NodeDialog({ verb, node, onClose }: NodeDialogProps) {
   const submit = async () => {
     if ((await action.run()) === true) {
       onClose();
-      if (verb === 'drain' || verb === 'pause' || verb === 'active') {
+      if (verb === 'pause' || verb === 'active') {
         const { availability: before } = node.spec;
         offerUndo({ name, done: { kind: 'availability', id: node.id, before, after: verb } });
       }
@@ -97,8 +102,12 @@ export function NodeDialog({ verb, node, onClose }: NodeDialogProps) {
       }
     >
       <div className="space-y-4">
-        {verb === 'drain' ? <DrainImpact node={node} /> : null}
-        {verb === 'remove' ? <p className="figures">{t('moving', { count: tasks.length })}</p> : null}
+        {verb === 'remove' ? (
+          <>
+            <p className="figures">{t('moving', { count: tasks.length })}</p>
+            <RemovedVolumes nodeId={node.id} />
+          </>
+        ) : null}
         {verb === 'promote' || verb === 'demote' ? (
           <p className="figures">
             {t('tolerance', {

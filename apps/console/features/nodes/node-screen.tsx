@@ -24,6 +24,9 @@ import { NodeLabels } from './node-labels.tsx';
 
 const NodeTasks = lazy(() => import('./node-tasks.tsx').then((module) => ({ default: module.NodeTasks })));
 const NodeEvents = lazy(() => import('./node-events.tsx').then((module) => ({ default: module.NodeEvents })));
+const NodeVolumes = lazy(() =>
+  import('../volumes/node-volumes.tsx').then((module) => ({ default: module.NodeVolumes })),
+);
 const UsageCharts = lazy(() =>
   import('../usage/usage-charts.tsx').then((module) => ({ default: module.UsageCharts })),
 );
@@ -179,6 +182,9 @@ function Overview({ node }: { readonly node: NodeRow }) {
           <p className="text-muted">{node.status.message ?? ''}</p>
         </Banner>
       ) : null}
+      <Suspense>
+        <NodeVolumes nodeId={node.id} />
+      </Suspense>
       <NodeUse node={node} />
       <div className="grid items-start gap-4 lg:grid-cols-2">
         <Panel title={t('machine')}>

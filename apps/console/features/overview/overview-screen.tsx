@@ -18,6 +18,9 @@ import { NodeTiles } from './node-tiles.tsx';
 import { RecentEvents } from './recent-events.tsx';
 import { Rollouts, rollingOut } from './rollouts.tsx';
 
+const RecoveryNotice = lazy(() =>
+  import('../volumes/recovery-notice.tsx').then((module) => ({ default: module.RecoveryNotice })),
+);
 const UsageCharts = lazy(() =>
   import('../usage/usage-charts.tsx').then((module) => ({ default: module.UsageCharts })),
 );
@@ -31,6 +34,7 @@ export function OverviewScreen() {
   const canDeploy = useCan('service.write');
   const canJoin = useCan('joinToken.read');
   const canSeeUse = useCan('cluster.read');
+  const canSeeVolumes = useCan('node.read');
   const verdict = verdictOf(cluster);
   const problems = problemsOf(cluster);
   const rollouts = rollingOut(cluster.services);
@@ -68,6 +72,11 @@ export function OverviewScreen() {
     >
       {isLoaded ? (
         <div className="space-y-4 px-4 sm:px-6">
+          {canSeeVolumes ? (
+            <Suspense>
+              <RecoveryNotice />
+            </Suspense>
+          ) : null}
           <Figures cluster={cluster} tolerance={tolerance} managers={managers} />
           <div className="grid items-start gap-4 lg:grid-cols-[minmax(0,3fr)_minmax(0,2fr)]">
             <div className="min-w-0 space-y-4">

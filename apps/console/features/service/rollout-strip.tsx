@@ -104,7 +104,7 @@ function Rollout({ service, summary, report, nowMs }: RolloutProps) {
           label={progress}
           size="large"
         />
-        <RolloutWords report={report} />
+        <RolloutWords report={report} spec={service.spec} />
         <WentBack service={service} report={report} culprit={summary.culprit} />
         <RolloutFailing report={report} culprit={summary.culprit} />
         <RolloutLanes report={report} />

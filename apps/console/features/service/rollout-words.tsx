@@ -2,6 +2,7 @@
 
 import { useTranslations } from 'use-intl';
 
+import type { ServiceRow } from '../../live/rows.ts';
 import { useDuration } from '../../ui/quantity.tsx';
 import type { RolloutReport, RolloutWait } from './rollout-report.ts';
 import { UpdatePolicy } from './update-policy.tsx';
@@ -33,7 +34,13 @@ function useWaitText(): (wait: RolloutWait) => string {
 }
 
 /** Which batch it is at, what it waits for, how long it takes at the least, and by which policy. */
-export function RolloutWords({ report }: { readonly report: RolloutReport }) {
+export function RolloutWords({
+  report,
+  spec,
+}: {
+  readonly report: RolloutReport;
+  readonly spec: ServiceRow['spec'];
+}) {
   const t = useTranslations('service');
   const duration = useDuration();
   const tell = useWaitText();
@@ -50,7 +57,7 @@ export function RolloutWords({ report }: { readonly report: RolloutReport }) {
         </p>
       )}
       <p className="text-xs text-muted">
-        <UpdatePolicy policy={policy} />
+        <UpdatePolicy spec={spec} policy={policy} />
       </p>
     </div>
   );

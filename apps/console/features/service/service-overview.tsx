@@ -253,7 +253,7 @@ function RunFacts({ service, summary }: ServiceOverviewProps) {
         </Fact>
       )}
       <Fact name={t('update')}>
-        <UpdatePolicy policy={spec.update} />
+        <UpdatePolicy spec={spec} policy={spec.update} />
       </Fact>
       <Fact name={t('created')}>
         <RelTime atMs={service.createdAtMs} />

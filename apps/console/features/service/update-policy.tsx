@@ -3,15 +3,21 @@
 import { useTranslations } from 'use-intl';
 
 import type { ServiceRow } from '../../live/rows.ts';
+import { updateOrder } from '../../live/update-order.ts';
 import { useDuration } from '../../ui/quantity.tsx';
 
-/** A policy for updates, or for the way back, in words. */
-export function UpdatePolicy({ policy }: { readonly policy: ServiceRow['spec']['update'] }) {
+interface UpdatePolicyProps {
+  readonly spec: ServiceRow['spec'];
+  readonly policy: ServiceRow['spec']['update'];
+}
+
+/** Describes an update or rollback policy, with the order that is in effect. */
+export function UpdatePolicy({ spec, policy }: UpdatePolicyProps) {
   const t = useTranslations('service');
   const duration = useDuration();
   return t('updatePolicy', {
     count: policy?.parallelism ?? 1,
-    order: policy?.order === 'start-first' ? 'startfirst' : 'stopfirst',
+    order: updateOrder(spec, policy),
     delay: duration((policy?.delayNs ?? 0) / 1e6),
     action: policy?.failureAction ?? 'pause',
   });

@@ -9,6 +9,7 @@ import { call } from '../../api/call.ts';
 import { useAction } from '../../api/use-call.ts';
 import { useSettled } from '../../live/live.tsx';
 import type { ServiceRow } from '../../live/rows.ts';
+import { updateOrder } from '../../live/update-order.ts';
 import { AsCommand } from '../../ui/as-command.tsx';
 import { Button } from '../../ui/button.tsx';
 import { Dialog } from '../../ui/dialog.tsx';
@@ -209,7 +210,7 @@ function RestartDialog({ service, onClose }: DialogProps) {
       title={t('restartTitle', { name })}
       description={t('restartText', {
         count: update?.parallelism ?? 1,
-        order: update?.order === 'start-first' ? 'startfirst' : 'stopfirst',
+        order: updateOrder(service.spec, update),
       })}
       confirm={t('restart')}
       command={`swarm service update --force ${name}`}

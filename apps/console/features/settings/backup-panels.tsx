@@ -51,7 +51,7 @@ function ScheduleFacts({ schedule }: { readonly schedule: BackupScheduleView }) 
   const t = useTranslations('backups');
   const format = useFormatter();
   const duration = useDuration();
-  const { place, timing, keep, nextAtMs } = schedule;
+  const { place, timing, keep, volumes = 'none', images, nextAtMs } = schedule;
   const kept = RULES.flatMap((rule) => {
     const count = keep[rule];
     return count === undefined ? [] : [t(`kept.${rule}`, { count })];
@@ -75,6 +75,10 @@ function ScheduleFacts({ schedule }: { readonly schedule: BackupScheduleView }) 
         )}
       </Fact>
       <Fact name={t('keep')}>{format.list(kept)}</Fact>
+      <Fact name={t('volumes')}>
+        {Array.isArray(volumes) ? volumes.join(', ') : t(`volumeChoices.${volumes}`)}
+      </Fact>
+      <Fact name={t('images')}>{images === true ? t('imagesIncluded') : t('volumeChoices.none')}</Fact>
     </Facts>
   );
 }

@@ -8,8 +8,29 @@ export function isGood({ rev, error }: Backup): boolean {
   return rev !== undefined && error === undefined;
 }
 
+/** The volumes and images that a backup lacks, each with its error. */
+export function failedParts({ volumes = [], images = [] }: Backup): readonly string[] {
+  return [...volumes.map((each) => ({ ...each, name: `${each.node}/${each.name}` })), ...images].flatMap(
+    ({ name, error }) => (error === undefined ? [] : [`${name}: ${error}`]),
+  );
+}
+
+/** The size of a backup with its volumes and images, or what it added to the destination after deduplication. */
+export function bytesOf(backup: Backup, kind: 'sizeBytes' | 'uploadedBytes'): number | undefined {
+  const { sizeBytes, volumes = [], images = [] } = backup;
+  // Backups made by 0.2.0 uploaded every volume in full.
+  const parts = [...volumes, ...images].map((part) => part[kind] ?? part.sizeBytes ?? 0);
+  return sizeBytes === undefined ? undefined : parts.reduce((sum, bytes) => sum + bytes, sizeBytes);
+}
+
 /** A file that cannot be opened is damaged; without a file the backup has failed. */
 export function backupState(backup: Backup): ViewState {
+  if (backup.isKeptForVolumes === true && backup.error === undefined) {
+    return { family: 'off', glyph: 'paused', label: 'backup.keptForVolumes' };
+  }
+  if (isGood(backup) && failedParts(backup).length > 0) {
+    return { family: 'warn', glyph: 'attention', label: 'backup.incomplete' };
+  }
   if (isGood(backup)) {
     return { family: 'ok', glyph: 'complete', label: 'backup.good' };
   }
@@ -19,14 +40,18 @@ export function backupState(backup: Backup): ViewState {
 }
 
 /** Kinds of objects that people know, in the order in which they are told. */
-const TOLD = ['service', 'stack', 'secret', 'config', 'network', 'node', 'user'] as const;
+const TOLD = ['service', 'stack', 'secret', 'config', 'network', 'node', 'user', 'volume', 'image'] as const;
 
-export function contentsOf({ contents = {} }: Backup): readonly {
+export function contentsOf({ contents = {}, volumes = [], images = [] }: Backup): readonly {
   readonly kind: (typeof TOLD)[number];
   readonly count: number;
 }[] {
+  const saved = (parts: readonly { readonly error?: string | undefined }[]) =>
+    parts.filter(({ error }) => error === undefined).length;
+  // `contents.volume` counts the records in the store, not the data in the backup.
+  const counts: Record<string, number> = { ...contents, volume: saved(volumes), image: saved(images) };
   return TOLD.flatMap((kind) => {
-    const count = contents[kind] ?? 0;
+    const count = counts[kind] ?? 0;
     return count === 0 ? [] : [{ kind, count }];
   });
 }

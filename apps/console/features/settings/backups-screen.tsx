@@ -1,30 +1,35 @@
 'use client';
 
 import type { BackupScheduleView } from '@skep/contract';
-import { Archive, CalendarClock, ShieldCheck } from 'lucide-react';
+import { Archive, CalendarClock, ShieldCheck, Trash2 } from 'lucide-react';
 import { lazy, Suspense, useMemo, useState } from 'react';
-import { useFormatter, useTranslations } from 'use-intl';
+import { useTranslations } from 'use-intl';
 
+import { useBackupJob } from '../../api/use-backup-job.ts';
+import type { BackupJob } from '../../api/use-backup-job.ts';
 import { call } from '../../api/call.ts';
-import { useAction } from '../../api/use-call.ts';
 import { usePolled } from '../../api/use-polled.ts';
 import { useNodeOf } from '../../live/live.tsx';
 import { nodeName } from '../../live/rows.ts';
 import { Button, IconButton } from '../../ui/button.tsx';
 import { DataTable } from '../../ui/data-table.tsx';
 import type { Column } from '../../ui/data-table.tsx';
-import { InlineProblem, toProblem } from '../../ui/problem.tsx';
+import { toProblem } from '../../ui/problem.tsx';
 import { Bytes, RelTime } from '../../ui/quantity.tsx';
 import { Banner, Empty, ErrorState, Loading } from '../../ui/screens.tsx';
 import { StateBadge } from '../../ui/state-badge.tsx';
 import { useBlocked } from '../session/blocked.ts';
-import { backupState, contentsOf, isGood } from './backup-state.ts';
+import { BackupJobStatus, Incomplete } from './backup-job-status.tsx';
+import { backupState, bytesOf, failedParts, isGood } from './backup-state.ts';
 import type { Backup } from './backup-state.ts';
 import { DrillPanel, SchedulePanel } from './backup-panels.tsx';
 import { SettingsPage } from './settings-page.tsx';
 
 const ConfirmRemoval = lazy(() =>
   import('../../ui/confirm-removal.tsx').then((module) => ({ default: module.ConfirmRemoval })),
+);
+const RemoveBackup = lazy(() =>
+  import('./remove-backup.tsx').then((module) => ({ default: module.RemoveBackup })),
 );
 const ScheduleDialog = lazy(() =>
   import('./schedule-dialog.tsx').then((module) => ({ default: module.ScheduleDialog })),
@@ -62,33 +67,14 @@ export function BackupsScreen() {
   const { data, error, reload } = usePolled('backups', ask, paceOf);
   const [isEditing, setEditing] = useState(false);
   const [isEnding, setEnding] = useState(false);
-  const making = useAction(async () => {
-    const { item } = await call('makeBackup');
-    return item;
-  });
-  const checking = useAction(async (name: string) => {
-    const { item } = await call('checkBackup', { body: { name } });
-    return item;
-  });
-  const [told, setTold] = useState<{ readonly backup: Backup; readonly isNew: boolean }>();
-  const make = async () => {
-    setTold(undefined);
-    checking.clear();
-    const backup = await making.run();
-    setTold(backup && { backup, isNew: true });
-    reload();
-  };
-  const check = async (name: string) => {
-    setTold(undefined);
-    making.clear();
-    const backup = await checking.run(name);
-    setTold(backup && { backup, isNew: false });
-    reload();
-  };
+  const [deleted, setDeleted] = useState<string>();
+  const job = useBackupJob(reload);
+  const check = (name: string) => job.start({ type: 'check', name });
   const schedule = data?.schedule ?? undefined;
   const items = data?.items ?? [];
   const newest = items.find(isGood);
-  const needsPlace = blocked ?? (schedule === undefined ? t('needsSchedule') : undefined);
+  const needsPlace =
+    blocked ?? (schedule === undefined ? t('needsSchedule') : job.isBusy ? t('jobBusy') : undefined);
   return (
     <SettingsPage
       part="backups"
@@ -96,10 +82,10 @@ export function BackupsScreen() {
         data === undefined ? null : (
           <MainVerb
             hasSchedule={schedule !== undefined}
-            blocked={blocked}
-            isBusy={making.isBusy}
+            blocked={schedule === undefined ? blocked : needsPlace}
+            isBusy={job.activeType === 'backup'}
             onSet={() => setEditing(true)}
-            onMake={() => void make()}
+            onMake={() => job.start({ type: 'backup' })}
           />
         )
       }
@@ -116,9 +102,8 @@ export function BackupsScreen() {
       {schedule === undefined && items.length === 0 ? null : (
         <div className="space-y-4 py-4">
           <div className="space-y-4 px-4 empty:hidden sm:px-6">
-            <Trouble newest={items[0]} />
-            <InlineProblem error={making.error ?? checking.error} />
-            {told === undefined ? null : <Told {...told} />}
+            <Trouble newest={items[0]} job={job} />
+            <BackupJobStatus job={job} />
           </div>
           <div className="grid items-start gap-4 px-4 sm:px-6 lg:grid-cols-2">
             <SchedulePanel
@@ -130,16 +115,11 @@ export function BackupsScreen() {
             <DrillPanel
               backup={newest}
               blocked={needsPlace}
-              isBusy={checking.isBusy}
-              onCheck={(name) => void check(name)}
+              isBusy={job.activeType === 'check'}
+              onCheck={check}
             />
           </div>
-          <BackupsTable
-            backups={items}
-            blocked={needsPlace}
-            isBusy={checking.isBusy}
-            onCheck={(name) => void check(name)}
-          />
+          <BackupsTable backups={items} blocked={needsPlace} onCheck={check} onDelete={setDeleted} />
         </div>
       )}
       <Suspense>
@@ -153,6 +133,9 @@ export function BackupsScreen() {
             }}
           />
         ) : null}
+        {deleted === undefined ? null : (
+          <RemoveBackup name={deleted} onClose={() => setDeleted(undefined)} onDone={reload} />
+        )}
         {isEnding ? (
           <ConfirmRemoval
             title={t('endTitle')}
@@ -196,11 +179,15 @@ function MainVerb({ hasSchedule, blocked, isBusy, onSet, onMake }: MainVerbProps
   );
 }
 
-/** Said as long as the newest backup is none. */
-function Trouble({ newest }: { readonly newest: Backup | undefined }) {
+/** Shown while the newest backup is failed, damaged or incomplete. */
+function Trouble({ newest, job }: { readonly newest: Backup | undefined; readonly job: BackupJob }) {
   const t = useTranslations('backups');
-  if (newest === undefined || isGood(newest)) {
+  // The result of the job reports the same.
+  if (newest === undefined || newest.name === job.job?.backup?.name) {
     return null;
+  }
+  if (isGood(newest)) {
+    return failedParts(newest).length === 0 ? null : <Incomplete backup={newest} />;
   }
   return (
     <Banner tone="bad" role="alert">
@@ -212,40 +199,42 @@ function Trouble({ newest }: { readonly newest: Backup | undefined }) {
   );
 }
 
-/** What came of a backup or a check that somebody asked for. */
-function Told({ backup, isNew }: { readonly backup: Backup; readonly isNew: boolean }) {
-  const t = useTranslations('backups');
-  const format = useFormatter();
-  const list = format.list(contentsOf(backup).map(({ kind, count }) => t(`contents.${kind}`, { count })));
-  return (
-    <Banner tone="ok" role="status">
-      <p className="font-semibold">{isNew ? t('made') : t('checked')}</p>
-      <p className="break-words text-muted">{t('holds', { name: backup.name, list })}</p>
-    </Banner>
-  );
-}
-
 interface BackupsTableProps {
   readonly backups: readonly Backup[];
   readonly blocked: string | undefined;
-  readonly isBusy: boolean;
   readonly onCheck: (name: string) => void;
+  readonly onDelete: (name: string) => void;
 }
 
-function BackupsTable({ backups, blocked, isBusy, onCheck }: BackupsTableProps) {
+function BackupsTable({ backups, blocked, onCheck, onDelete }: BackupsTableProps) {
   const t = useTranslations('backups');
   const columns = useColumns();
   const verbs = (backup: Backup) =>
     backup.rev === undefined ? null : (
-      <IconButton
-        label={t('checkOf', { name: backup.name })}
-        blocked={blocked}
-        busy={isBusy}
-        onClick={() => onCheck(backup.name)}
-      >
-        <ShieldCheck size={14} />
-      </IconButton>
+      <>
+        <IconButton
+          label={t('checkOf', { name: backup.name })}
+          blocked={blocked}
+          onClick={() => onCheck(backup.name)}
+        >
+          <ShieldCheck size={14} />
+        </IconButton>
+        <IconButton
+          label={t('deleteOf', { name: backup.name })}
+          blocked={blocked}
+          onClick={() => onDelete(backup.name)}
+        >
+          <Trash2 size={14} />
+        </IconButton>
+      </>
     );
+  const noteOf = (backup: Backup) => {
+    const kept = (backup.volumes ?? []).map(({ node, name }) => `${node}/${name}`).join(', ');
+    return (
+      backup.error ??
+      (backup.isKeptForVolumes === true ? t('keptFor', { list: kept }) : failedParts(backup).join('; '))
+    );
+  };
   return backups.length === 0 ? (
     <p className="px-4 text-muted sm:px-6">{t('firstAwaited')}</p>
   ) : (
@@ -254,8 +243,8 @@ function BackupsTable({ backups, blocked, isBusy, onCheck }: BackupsTableProps) 
       columns={columns}
       rows={backups}
       rowKey={({ id }) => id}
-      note={({ error }) =>
-        error === undefined ? null : <span className="block truncate text-muted">└ {error}</span>
+      note={(backup) =>
+        noteOf(backup) === '' ? null : <span className="block truncate text-muted">└ {noteOf(backup)}</span>
       }
       verbs={verbs}
       card={(backup) => (
@@ -268,7 +257,7 @@ function BackupsTable({ backups, blocked, isBusy, onCheck }: BackupsTableProps) 
               </span>
             </p>
             <p className="mono text-xs break-all text-muted">{backup.name}</p>
-            {backup.error === undefined ? null : <p className="text-xs break-words">{backup.error}</p>}
+            <p className="text-xs break-words empty:hidden">{noteOf(backup)}</p>
           </div>
           {verbs(backup)}
         </div>
@@ -285,7 +274,7 @@ function useColumns(): readonly Column<Backup>[] {
       {
         key: 'state',
         header: t('state'),
-        width: '130px',
+        width: '170px',
         cell: (backup) => <StateBadge state={backupState(backup)} />,
         sort: (backup) => backupState(backup).label,
       },
@@ -302,19 +291,22 @@ function useColumns(): readonly Column<Backup>[] {
         cell: ({ name }) => <code>{name}</code>,
         sort: ({ name }) => name,
       },
-      {
-        key: 'size',
-        header: t('size'),
-        width: '90px',
+      ...(['sizeBytes', 'uploadedBytes'] as const).map((kind): Column<Backup> => ({
+        key: kind === 'sizeBytes' ? 'size' : 'uploaded',
+        header: t(kind === 'sizeBytes' ? 'size' : 'uploaded'),
+        width: '100px',
         align: 'end',
-        cell: ({ sizeBytes }) => (sizeBytes === undefined ? null : <Bytes value={sizeBytes} />),
-        sort: ({ sizeBytes = 0 }) => sizeBytes,
-      },
+        cell: (backup) => {
+          const bytes = bytesOf(backup, kind);
+          return bytes === undefined ? null : <Bytes value={bytes} />;
+        },
+        sort: (backup) => bytesOf(backup, kind) ?? 0,
+      })),
       {
         key: 'place',
         header: t('place'),
         width: '220px',
-        hideBelow: 'lg',
+        hideBelow: 'xl',
         cell: ({ place }) => <code className="text-muted">{place}</code>,
         sort: ({ place }) => place,
       },
@@ -322,7 +314,7 @@ function useColumns(): readonly Column<Backup>[] {
         key: 'manager',
         header: t('madeBy'),
         width: '120px',
-        hideBelow: 'xl',
+        hideBelow: '2xl',
         cell: ({ nodeId }) => {
           const node = nodeOf(nodeId);
           return node === undefined ? nodeId.slice(0, 12) : nodeName(node);

@@ -14,6 +14,7 @@ import { Fact, Facts, Loading, Panel } from '../../ui/screens.tsx';
 import { StateBadge } from '../../ui/state-badge.tsx';
 import { useBlocked } from '../session/blocked.ts';
 import { SettingsPage } from './settings-page.tsx';
+import { VolumeFailover } from './volume-failover.tsx';
 
 const ClusterDialog = lazy(() =>
   import('./cluster-dialog.tsx').then((module) => ({ default: module.ClusterDialog })),
@@ -32,7 +33,10 @@ export function ClusterScreen() {
         <Loading />
       ) : (
         <div className="grid items-start gap-4 px-4 py-4 sm:px-6 xl:grid-cols-2">
-          <Settings spec={cluster.spec} />
+          <div className="min-w-0 space-y-4">
+            <Settings spec={cluster.spec} />
+            <VolumeFailover cluster={cluster} />
+          </div>
           <div className="min-w-0 space-y-4">
             <Lock isOn={cluster.spec.autoLockManagers} />
             <Joining />

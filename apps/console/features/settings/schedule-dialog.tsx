@@ -8,10 +8,11 @@ import { useTranslations } from 'use-intl';
 import { call } from '../../api/call.ts';
 import { useAction } from '../../api/use-call.ts';
 import { Button } from '../../ui/button.tsx';
+import { Choice } from '../../ui/choice.tsx';
 import { Dialog } from '../../ui/dialog.tsx';
 import { Checkbox, Field, Select, TextArea, TextInput } from '../../ui/field.tsx';
 import { InlineProblem } from '../../ui/problem.tsx';
-import { RULES, UNITS, bodyOf, formOf, missingIn } from './schedule-form.ts';
+import { RULES, UNITS, VOLUME_CHOICES, bodyOf, formOf, missingIn } from './schedule-form.ts';
 import type { ScheduleForm } from './schedule-form.ts';
 
 interface ScheduleDialogProps {
@@ -75,6 +76,7 @@ export function ScheduleDialog({ schedule, onClose, onSaved }: ScheduleDialogPro
       >
         <PlaceFields form={form} change={change} hasKey={schedule?.place.type === 's3'} />
         <TimingFields form={form} change={change} />
+        <ContentFields form={form} change={change} />
         <Group title={t('keep')} hint={t('keepHint')}>
           <div className="grid grid-cols-2 gap-4 sm:grid-cols-4">
             {RULES.map((rule) => (
@@ -220,6 +222,44 @@ function PlaceFields({ form, change, hasKey }: PartProps & { readonly hasKey: bo
             </details>
           </>
         )}
+      </div>
+    </Group>
+  );
+}
+
+function ContentFields({ form, change }: PartProps) {
+  const t = useTranslations('backups');
+  return (
+    <Group title={t('include')}>
+      <div className="space-y-4">
+        <div className="grid gap-4 sm:grid-cols-[220px_1fr]">
+          <Choice
+            label={t('volumes')}
+            value={form.volumes}
+            values={VOLUME_CHOICES}
+            name={(choice) => t(`volumeChoices.${choice}`)}
+            onChange={(volumes) => change({ volumes })}
+          />
+          {form.volumes === 'named' ? (
+            <Field label={t('volumeNames')}>
+              {(control) => (
+                <TextInput
+                  {...control}
+                  mono
+                  example="shop_pgdata, uploads"
+                  value={form.volumeNames}
+                  onChange={(event) => change({ volumeNames: event.target.value })}
+                />
+              )}
+            </Field>
+          ) : null}
+        </div>
+        <Checkbox
+          label={t('images')}
+          hint={t('imagesHint')}
+          checked={form.images}
+          onChange={(images) => change({ images })}
+        />
       </div>
     </Group>
   );

@@ -61,3 +61,13 @@ test('the usual schedule lacks a place and a passphrase, and is one that manager
   const body = bodyOf({ ...placed, passphrase: 'correct horse battery' });
   expect(ENDPOINTS.putBackupSchedule.body.parse(body)).toEqual(body);
 });
+
+test.each<[BackupScheduleView['volumes']]>([['all'], [['shop_pgdata', 'uploads']]])(
+  'saving keeps images and the volumes %j',
+  (volumes) => {
+    expect(bodyOf(formOf({ ...folder, volumes, images: true }, 'UTC'))).toMatchObject({
+      volumes,
+      images: true,
+    });
+  },
+);

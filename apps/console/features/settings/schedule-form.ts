@@ -4,6 +4,7 @@ import type { BackupScheduleView, BodyOf } from '@skep/contract';
 const UNITS_MS = { days: 86_400_000, hours: 3_600_000, minutes: 60_000 } as const;
 type Unit = keyof typeof UNITS_MS;
 export const UNITS = ['minutes', 'hours', 'days'] as const satisfies readonly Unit[];
+export const VOLUME_CHOICES = ['none', 'all', 'named'] as const;
 export const RULES = ['last', 'daily', 'weekly', 'monthly'] as const;
 
 /** A schedule as it is typed: all is text, so that nothing a person writes is lost on the way. */
@@ -24,6 +25,10 @@ export interface ScheduleForm {
   readonly every: string;
   readonly unit: Unit;
   readonly keep: Readonly<Record<(typeof RULES)[number], string>>;
+  readonly volumes: (typeof VOLUME_CHOICES)[number];
+  /** Separated by commas or spaces. */
+  readonly volumeNames: string;
+  readonly images: boolean;
   readonly passphrase: string;
 }
 
@@ -77,7 +82,13 @@ function timingFormOf(timing: BackupScheduleView['timing'] | undefined, timeZone
 
 /** The schedule there is, without its secrets, which nobody can read; or the usual one. */
 export function formOf(schedule: BackupScheduleView | undefined, timeZone: string): ScheduleForm {
-  const { place, timing, keep = { daily: 7, weekly: 4, monthly: 6 } } = schedule ?? {};
+  const {
+    place,
+    timing,
+    volumes,
+    images = false,
+    keep = { daily: 7, weekly: 4, monthly: 6 },
+  } = schedule ?? {};
   const text = (count: number | undefined) => (count === undefined ? '' : String(count));
   return {
     ...placeFormOf(place),
@@ -88,15 +99,22 @@ export function formOf(schedule: BackupScheduleView | undefined, timeZone: strin
       weekly: text(keep.weekly),
       monthly: text(keep.monthly),
     },
+    volumes: Array.isArray(volumes) ? 'named' : (volumes ?? 'none'),
+    volumeNames: Array.isArray(volumes) ? volumes.join(', ') : '',
+    images,
     passphrase: '',
   };
+}
+
+function namesOf({ volumeNames }: ScheduleForm): string[] {
+  return volumeNames.split(/[\s,]+/).filter((name) => name !== '');
 }
 
 /** The first field without which the form says nothing; the managers judge the rest. */
 export function missingIn(
   form: ScheduleForm,
   hasPassphrase: boolean,
-): 'path' | 'bucket' | 'key' | 'every' | 'keep' | 'passphrase' | undefined {
+): 'path' | 'bucket' | 'key' | 'every' | 'keep' | 'volumes' | 'passphrase' | undefined {
   const isBlank = (...texts: readonly string[]) => texts.some((text) => text.trim() === '');
   if (form.type === 'folder' && isBlank(form.path)) {
     return 'path';
@@ -112,6 +130,9 @@ export function missingIn(
   }
   if (Object.values(form.keep).every((count) => isBlank(count))) {
     return 'keep';
+  }
+  if (form.volumes === 'named' && namesOf(form).length === 0) {
+    return 'volumes';
   }
   return !hasPassphrase && isBlank(form.passphrase) ? 'passphrase' : undefined;
 }
@@ -142,6 +163,8 @@ export function bodyOf(form: ScheduleForm): BodyOf<'putBackupSchedule'> {
         form.keep[rule].trim() === '' ? [] : [[rule, Number(form.keep[rule])] as const],
       ),
     ),
+    ...(form.volumes === 'none' ? {} : { volumes: form.volumes === 'all' ? 'all' : namesOf(form) }),
+    ...(form.images ? { images: true } : {}),
     ...(form.passphrase === '' ? {} : { passphrase: form.passphrase }),
   };
 }

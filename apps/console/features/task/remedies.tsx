@@ -56,10 +56,43 @@ function hrefOf(remedy: Remedy, { id, serviceName: name }: TaskRow): string {
   }
 }
 
+/** Whether a task waits for a volume, or was stopped because of one. */
+export const isVolumeReason = (code = ''): boolean => /^(?:sched\.volume|volume\.)/.test(code);
+
+/** Links to the volumes. A change of placement is never offered, because it can separate a task from its data. */
+function VolumeRemedies({
+  code,
+  params,
+}: {
+  readonly code: string;
+  readonly params: Readonly<Record<string, string>>;
+}) {
+  const t = useTranslations('storage');
+  const isLost = code === 'sched.volumeNodeDown' || code === 'sched.volumeNodeRemoved';
+  return (
+    <>
+      {[params['volume'], params['other']].map((name) =>
+        name === undefined ? null : (
+          <LinkButton key={name} href={routes.volume({ name })}>
+            {t('openVolume', { name })}
+          </LinkButton>
+        ),
+      )}
+      {isLost ? (
+        <LinkButton href={routes.recovery({ node: params['node'] })}>{t('recover')}</LinkButton>
+      ) : null}
+    </>
+  );
+}
+
 /** One to three ways out, each to the place where it is done. */
 export function Remedies({ task }: { readonly task: TaskRow }) {
   const t = useTranslations('task');
-  const remedies = REMEDIES[task.status.reason?.code ?? ''] ?? OTHERS;
+  const { code = '', params = {} } = task.status.reason ?? {};
+  if (isVolumeReason(code)) {
+    return <VolumeRemedies code={code} params={params} />;
+  }
+  const remedies = REMEDIES[code] ?? OTHERS;
   return (
     <>
       <LoginLink task={task} />

@@ -15,7 +15,7 @@ import { useLoopWhy, useTaskWhy } from '../../ui/why.tsx';
 import { useExitNotes } from './exit-notes.ts';
 import { LastLines } from './last-lines.tsx';
 import { CommandLine, Placement } from './placement.tsx';
-import { Remedies } from './remedies.tsx';
+import { Remedies, isVolumeReason } from './remedies.tsx';
 
 /** What to do about it, with the command that does it. */
 function NextStep({ why }: { readonly why: Why }) {
@@ -58,7 +58,9 @@ export function WhyDetails({ task, why }: { readonly task: TaskRow; readonly why
   return (
     <>
       <NextStep why={why} />
-      <Placement key={task.id} task={task} command={why.command} />
+      {isVolumeReason(task.status.reason?.code) ? null : (
+        <Placement key={task.id} task={task} command={why.command} />
+      )}
       <Evidence task={task} />
     </>
   );

@@ -34,6 +34,7 @@ import stackEditor from './stackEditor.json';
 import stackGit from './stackGit.json';
 import stacks from './stacks.json';
 import states from './states.json';
+import storage from './storage.json';
 import task from './task.json';
 import tasks from './tasks.json';
 import templates from './templates.json';
@@ -84,6 +85,7 @@ export const messages = {
   stackGit,
   stacks,
   states,
+  storage,
   task,
   tasks,
   templates,

@@ -222,7 +222,7 @@ test('axe finds nothing in the open dialogs, menus and entry pages', async ({
     ['access/roles', 'Change'],
     ['containers', 'Clean up'],
     ['images', 'Pull an image'],
-    ['volumes', 'Remove old-uploads from worker-1'],
+    ['volume?name=old-uploads&node=worker-1', 'Remove'],
     ['settings/cluster', 'Change'],
     ['settings/cluster', 'Show the tokens'],
     ['settings/registries', 'Log in to a registry'],

@@ -161,6 +161,55 @@ test('a volume is looked into, given a file, and removed by its name', async ({ 
   expect(faults).toEqual([]);
 });
 
+test('a volume moves with its service, and the source stays as a stale copy', async ({
+  page,
+  manager,
+  faults,
+}) => {
+  manager.volumes.addDatabase('db', 'worker-2');
+  manager.volumes.isCopyPaused = true;
+  await openLive(page, '/volumes');
+  await page.getByRole('button', { name: 'Actions for db_data on worker-2' }).click();
+  await page.getByRole('menuitem', { name: 'Move', exact: true }).click();
+  const dialog = page.getByRole('dialog');
+  await dialog.getByLabel('Target node').selectOption('worker-3');
+  await dialog.getByRole('button', { name: 'Move', exact: true }).click();
+  await expect(page.getByRole('img', { name: '300 MiB of 734 MiB' })).toBeVisible();
+  manager.volumes.isCopyPaused = false;
+  manager.world.pass(2_000);
+  await expect(page.getByRole('row', { name: /^Bound db_data worker-3 .* db / })).toBeVisible();
+  await expect(page.getByRole('row', { name: /^Stale db_data worker-2/ })).toBeVisible();
+  await page.getByRole('listitem').getByRole('link', { name: 'db_data' }).click();
+  await expect(page.getByRole('heading', { name: /^Copy on/ })).toHaveCount(2);
+  await expect(page.getByText('not measured')).toHaveCount(2);
+  expect(faults).toEqual([]);
+});
+
+test('recovery restores the volumes of a lost node, and names those without a backup', async ({
+  page,
+  manager,
+  faults,
+}) => {
+  manager.volumes.addDatabase('db', 'worker-2');
+  manager.volumes.addDatabase('queue', 'worker-2');
+  manager.volumes.backUp('worker-2', 'db_data');
+  await manager.world.loseNode('worker-2');
+  await openLive(page, '/');
+  await page.getByRole('link', { name: 'Recover volumes' }).click();
+  await page.getByLabel('Target node').selectOption('worker-3');
+  const line = (name: string) => page.getByRole('listitem').filter({ hasText: name });
+  await expect(line('db_data')).toContainText('Will be restored on worker-3');
+  await expect(line('queue_data')).toContainText('Cannot be restored');
+  expect(manager.world.view.list('volumeTransfer')).toEqual([]);
+  await page.getByRole('button', { name: 'Restore 1 volume' }).click();
+  await expect(line('restore on worker-3')).toBeVisible();
+  manager.world.pass(2_000);
+  await expect(line('restore on worker-3')).toContainText('Completed');
+  await openLive(page, '/service?name=queue');
+  await expect(page.getByRole('link', { name: 'Volume queue_data' })).toBeVisible();
+  expect(faults).toEqual([]);
+});
+
 test('a volume is not shown under the address of its namesake on another node', async ({ page, faults }) => {
   await openLive(page, '/volume?name=old-uploads&node=worker-1');
   await expect(page.getByText('12 MiB')).toBeVisible();

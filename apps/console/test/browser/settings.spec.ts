@@ -66,7 +66,7 @@ test.describe('backups', () => {
     await expect(page.getByText(/03:30 [A-Z]{3}/)).toBeVisible();
     await expect(page.getByRole('row', { name: /^Good/ })).toHaveCount(1);
     await page.getByRole('button', { name: 'Back up now' }).click();
-    await expect(page.getByText('The backup is made, and can be restored')).toBeVisible();
+    await expect(page.getByText('Backup completed and verified')).toBeVisible();
     await expect(page.getByRole('row', { name: /^Good/ })).toHaveCount(2);
     expect(readdirSync(folder)).toHaveLength(2);
     await page.getByRole('button', { name: 'Check', exact: true }).click();

@@ -1,4 +1,4 @@
-import { recordBackup, setBackupPlan } from '@skep/controlplane';
+import { recordBackup, setBackupPlan } from '@skep/orchestrator';
 
 import { newId, type World } from './world.ts';
 

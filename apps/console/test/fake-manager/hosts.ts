@@ -108,6 +108,9 @@ export class Hosts {
       }
       return;
     }
+    if (open.kind !== 'readFile' && open.kind !== 'host') {
+      throw new SwarmError('unimplemented', `fake hosts do not serve ${open.kind}`);
+    }
     const data =
       open.kind === 'readFile'
         ? this.#host(nodeId).files.read(open.path, open.asTar)
@@ -124,7 +127,7 @@ export class Hosts {
       case 'images':
         return this.#images(nodeId);
       case 'volumes':
-        return [...host.volumes.values()].map((volume) => ({
+        return [...host.volumes.values(), ...this.#recordedVolumes(nodeId)].map((volume) => ({
           ...volume,
           ...(question.measure ? { sizeBytes: 734 * MIB, measuredAtMs: this.#world.nowMs } : {}),
           usedBy: this.#usersOf(nodeId, ({ mounts }) => mounts.some(({ source }) => source === volume.name)),
@@ -153,7 +156,22 @@ export class Hosts {
         return this.#pull(host, question);
       case 'resolveImage':
         return { digest: `sha256:${'5e'.repeat(32)}` };
+      default:
+        throw new SwarmError('unimplemented', `fake hosts do not serve ${question.ask}`);
     }
+  }
+
+  #recordedVolumes(nodeId: string): Omit<HostVolume, 'usedBy'>[] {
+    return this.#world.view
+      .list('volume')
+      .filter((volume) => volume.nodeId === nodeId && volume.observed !== undefined)
+      .map(({ name, createdAtMs }) => ({
+        name,
+        createdAtMs,
+        driver: 'local',
+        labels: {},
+        isAnonymous: false,
+      }));
   }
 
   /** A check that has failed once, while the program was starting. */
@@ -292,6 +310,9 @@ function ofTask({ id, serviceId, serviceName, slot, spec, status, createdAtMs }:
     image: spec.container.image,
     createdAtMs,
     taskId: id,
+    mounts: (spec.container.mounts ?? []).flatMap(({ type, source = '', target, readOnly = false }) =>
+      type === 'volume' ? [{ type, source, target, isReadOnly: readOnly }] : [],
+    ),
     labels: { 'com.docker.swarm.service.id': serviceId, 'com.docker.swarm.service.name': serviceName },
   });
 }

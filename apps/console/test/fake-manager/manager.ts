@@ -15,6 +15,7 @@ import { SCENARIOS } from './scenarios.ts';
 import { Shells } from './shell.ts';
 import { Upgrades } from './upgrades.ts';
 import { measuredUse } from './use.ts';
+import { Volumes } from './volumes.ts';
 import { World, newId } from './world.ts';
 
 export interface FakeManagerOptions {
@@ -73,6 +74,7 @@ export class FakeManager {
   readonly world: World;
   readonly history: History;
   readonly hosts: Hosts;
+  readonly volumes: Volumes;
   readonly shells = new Shells();
   /** There once the scenario has been played. */
   upgrades: Upgrades | undefined;
@@ -89,6 +91,7 @@ export class FakeManager {
     );
     manager.measured = measuredUse(world);
     this.hosts = new Hosts(world);
+    this.volumes = new Volumes(world);
     manager.streams = (request) => {
       if (request.kind === 'host') {
         const { nodeId, open } = request;

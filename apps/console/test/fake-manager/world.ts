@@ -1,4 +1,4 @@
-import { ControlLoops, IMAGES_SESSION_LEVEL } from '@skep/controlplane';
+import { ControlLoops, VOLUMES_SESSION_LEVEL } from '@skep/controlplane';
 import { Dispatcher } from '@skep/controlplane/parts';
 import { Prng, newObjectId, sha256Hex, type Timers } from '@skep/kernel';
 import { SESSION_LEVEL_LABEL, UPGRADE_LABEL, type Node, type Service, type ServiceSpec } from '@skep/model';
@@ -244,7 +244,7 @@ function factsOf(name: string, index: number) {
       resources: { nanoCpus: 8_000_000_000, memoryBytes: 16 * 1024 ** 3 },
       engine: {
         version: '0.1.0',
-        labels: { [UPGRADE_LABEL]: 'tar', [SESSION_LEVEL_LABEL]: String(IMAGES_SESSION_LEVEL) },
+        labels: { [UPGRADE_LABEL]: 'tar', [SESSION_LEVEL_LABEL]: String(VOLUMES_SESSION_LEVEL) },
       },
     },
   };

@@ -1,0 +1,57 @@
+'use client';
+
+import type { ResponseOf, VolumeTransferView } from '@skep/contract';
+import { useEffect, useRef } from 'react';
+
+import { useRows } from '../live/live.tsx';
+import { call } from './call.ts';
+import { usePolled } from './use-polled.ts';
+import type { Polled } from './use-polled.ts';
+
+export type Placements = Polled<ResponseOf<'listVolumePlacements'>>;
+export type Transfers = Polled<ResponseOf<'listVolumeTransfers'>>;
+
+const IDLE_INTERVAL_MS = 10_000;
+const ACTIVE_INTERVAL_MS = 1_000;
+
+export const isActive = ({ phase }: VolumeTransferView): boolean =>
+  phase !== 'completed' && phase !== 'failed' && phase !== 'cancelled';
+
+/** Calls `onChange` when `value` changes from one defined value to another. */
+function useOnChange(value: string | undefined, onChange: () => void): void {
+  const last = useRef(value);
+  useEffect(() => {
+    if (last.current !== undefined && value !== undefined && last.current !== value) {
+      onChange();
+    }
+    last.current = value;
+  }, [value, onChange]);
+}
+
+/** Polls the copies of all volumes, or of one volume or node. Reloads at once when a node goes down or returns. */
+export function usePlacements({ volume, node }: { volume?: string; node?: string } = {}): Placements {
+  const query = {
+    ...(volume === undefined || volume === '' ? {} : { volume }),
+    ...(node === undefined ? {} : { node }),
+  };
+  const placements = usePolled(
+    JSON.stringify(query),
+    (signal) => call('listVolumePlacements', { query, signal }),
+    () => IDLE_INTERVAL_MS,
+  );
+  const nodes = useRows('nodes');
+  const states = nodes.map(({ status }) => status.state).join();
+  useOnChange(nodes.length === 0 ? undefined : states, placements.reload);
+  return placements;
+}
+
+/** Polls moves and restores, faster while one is active. Calls `onPhaseChange` when one starts, advances or ends. */
+export function useTransfers(onPhaseChange: () => void): Transfers {
+  const transfers: Transfers = usePolled(
+    'transfers',
+    (signal) => call('listVolumeTransfers', { signal }),
+    (data) => (data?.items.some(isActive) === true ? ACTIVE_INTERVAL_MS : IDLE_INTERVAL_MS),
+  );
+  useOnChange(transfers.data?.items.map(({ id, phase }) => id + phase).join(), onPhaseChange);
+  return transfers;
+}

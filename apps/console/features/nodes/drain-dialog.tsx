@@ -1,0 +1,115 @@
+'use client';
+
+import { useRouter } from 'next/navigation';
+import { useState } from 'react';
+import { useTranslations } from 'use-intl';
+
+import { call } from '../../api/call.ts';
+import { useAction } from '../../api/use-call.ts';
+import { usePlacements } from '../../api/use-volumes.ts';
+import { useRows, useSettled } from '../../live/live.tsx';
+import { nodeName, nodeRef } from '../../live/rows.ts';
+import type { NodeRow } from '../../live/rows.ts';
+import { AsCommand } from '../../ui/as-command.tsx';
+import { Button } from '../../ui/button.tsx';
+import { Dialog } from '../../ui/dialog.tsx';
+import { InlineProblem } from '../../ui/problem.tsx';
+import { routes } from '../../ui/routes.ts';
+import { Loading } from '../../ui/screens.tsx';
+import { useBlocked } from '../session/blocked.ts';
+import { offerUndo } from '../undo/offer.ts';
+import { TargetNode, withFlags } from '../volumes/transfer-fields.tsx';
+import { DrainImpact } from './drain-impact.tsx';
+
+interface DrainDialogProps {
+  readonly node: NodeRow;
+  readonly onClose: () => void;
+}
+
+/** Shows the forecast of a drain, and offers to move the volumes of the node first. */
+export function DrainDialog({ node, onClose }: DrainDialogProps) {
+  const t = useTranslations('nodes');
+  const c = useTranslations('common');
+  const router = useRouter();
+  const settled = useSettled();
+  const ref = nodeRef(node, useRows('nodes'));
+  const moveBlocked = useBlocked('volume.write');
+  const { data, error } = usePlacements({ node: node.id });
+  const [to, setTo] = useState('');
+  const name = nodeName(node);
+  const params = { node: node.id };
+  // Slot 0 belongs to a global service, whose volumes stay.
+  const canMove =
+    data?.items.some(
+      ({ state, users }) =>
+        state === 'bound' && users.some(({ slot, serviceId }) => slot > 0 && serviceId !== undefined),
+    ) === true;
+  const draining = useAction(async () => {
+    const { rev } = await call('patchNode', {
+      params,
+      query: { version: node.version },
+      body: { availability: 'drain' },
+    });
+    await settled(rev);
+    onClose();
+    offerUndo({
+      name,
+      done: { kind: 'availability', id: node.id, before: node.spec.availability, after: 'drain' },
+    });
+  });
+  const moving = useAction(async () => {
+    await call('moveNodeVolumes', { params, body: { drain: true, ...(to === '' ? {} : { to }) } });
+    onClose();
+    router.push(routes.volumes());
+  });
+  const isLoading = data === undefined && error === undefined;
+  return (
+    <Dialog
+      open
+      onOpenChange={onClose}
+      title={t('dialog.drain', { name })}
+      description={t('explain.drain')}
+      footer={
+        <>
+          <Button onClick={onClose}>{c('cancel')}</Button>
+          <Button
+            tone={canMove ? 'danger' : 'primary'}
+            busy={draining.isBusy || isLoading}
+            onClick={() => void draining.run()}
+          >
+            {canMove ? t('drainOnly') : t('verbs.drain')}
+          </Button>
+          {canMove ? (
+            <Button
+              tone="primary"
+              blocked={moveBlocked}
+              busy={moving.isBusy}
+              onClick={() => void moving.run()}
+            >
+              {t('moveThenDrain')}
+            </Button>
+          ) : null}
+        </>
+      }
+    >
+      <div className="space-y-4">
+        {isLoading ? <Loading rows={3} /> : null}
+        {data === undefined ? null : <DrainImpact node={node} volumes={data} />}
+        {canMove ? (
+          <>
+            <p className="text-muted">{t('moveThenDrainText')}</p>
+            <TargetNode value={to} onChange={setTo} exceptId={node.id} />
+          </>
+        ) : null}
+        <InlineProblem error={moving.error ?? draining.error ?? error} />
+        <AsCommand
+          command={
+            canMove
+              ? withFlags(`swarm node drain ${ref} --move-volumes`, { to })
+              : `swarm node update --availability drain ${ref}`
+          }
+        />
+      </div>
+    </Dialog>
+  );
+}

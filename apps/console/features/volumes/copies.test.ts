@@ -1,0 +1,48 @@
+import type { VolumePlacementView, VolumeView } from '@skep/contract';
+import { expect, test } from 'vitest';
+
+import { copyStateName, isOnlyCopy, mergeCopies, restorePoints } from './copies.ts';
+import type { VolumeCopy } from './copies.ts';
+
+const record = (node: string, part: Partial<VolumePlacementView> = {}): VolumePlacementView => ({
+  name: 'data',
+  type: 'volume',
+  node,
+  nodeId: node,
+  nodeState: 'ready',
+  storage: 'local',
+  state: 'unused',
+  hasData: true,
+  users: [],
+  ...part,
+});
+const copy: VolumeCopy = { name: 'data', node: 'a', nodeId: 'a', host: undefined, placement: record('a') };
+
+test('lists each copy once, including those that only the node or only the store knows', () => {
+  const host = (name: string) => ({ name, node: 'a', nodeId: 'a', isUnused: false }) as VolumeView;
+  const copies = mergeCopies(
+    [host('data'), host('anonymous')],
+    [record('a', { state: 'stale' }), record('b', { state: 'lost' })],
+  );
+  expect(copies.map((each) => [each.name, each.node, copyStateName(each), each.host !== undefined])).toEqual([
+    ['data', 'a', 'stale', true],
+    ['anonymous', 'a', 'used', true],
+    ['data', 'b', 'lost', false],
+  ]);
+});
+
+test('a stale, empty or unreachable copy does not count as a second copy', () => {
+  const others = [{}, { state: 'stale' }, { hasData: false }, { nodeState: 'down' }] as const;
+  expect(others.map((part) => isOnlyCopy(copy, [record('b', part)]))).toEqual([false, true, true, true]);
+});
+
+test('offers backups from before a move, but not failed ones or those of another replica', () => {
+  const backup = (name: string, node: string, error?: string) => ({
+    name,
+    endedAtMs: 1,
+    volumes: [{ name: 'data', node, error }],
+  });
+  const backups = [backup('4', 'a', 'full'), backup('3', 'replica'), backup('2', 'a'), backup('1', 'former')];
+  const others = [record('replica', { state: 'bound' }), record('former', { state: 'stale' })];
+  expect(restorePoints(copy, others, backups as never).map((point) => point.backup)).toEqual(['2', '1']);
+});

@@ -1,0 +1,112 @@
+import type { ResponseOf, VolumePlacementView, VolumeView } from '@skep/contract';
+import type { ViewState } from '@skep/reasons';
+
+/** A volume or data directory on one node. At least one of `host` and `placement` is set. */
+export interface VolumeCopy {
+  readonly name: string;
+  readonly nodeId: string;
+  readonly node: string;
+  /** What the node reports. Absent for a data directory, and while the node is unreachable. */
+  readonly host: VolumeView | undefined;
+  /** The record in the replicated store. Absent for an anonymous volume. */
+  readonly placement: VolumePlacementView | undefined;
+}
+
+export const copyKey = ({ nodeId, name }: Pick<VolumeCopy, 'nodeId' | 'name'>): string => `${nodeId}/${name}`;
+
+/** Joins the reports of the nodes with the records of the cluster. */
+export function mergeCopies(
+  hosts: readonly VolumeView[],
+  placements: readonly VolumePlacementView[],
+): readonly VolumeCopy[] {
+  const copies = new Map<string, VolumeCopy>();
+  for (const host of hosts) {
+    const { name, nodeId, node } = host;
+    copies.set(copyKey(host), { name, nodeId, node, host, placement: undefined });
+  }
+  for (const placement of placements) {
+    const { name, nodeId, node } = placement;
+    const key = copyKey(placement);
+    copies.set(key, { name, nodeId, node, host: copies.get(key)?.host, placement });
+  }
+  return [...copies.values()];
+}
+
+const STATES = {
+  bound: { family: 'ok', glyph: 'running', label: 'volume.bound' },
+  used: { family: 'ok', glyph: 'running', label: 'volume.used' },
+  unused: { family: 'off', glyph: 'stopped', label: 'volume.unused' },
+  stale: { family: 'warn', glyph: 'attention', label: 'volume.stale' },
+  lost: { family: 'bad', glyph: 'failed', label: 'volume.lost' },
+} as const satisfies Record<string, ViewState>;
+
+/** The state of the record. A copy that no service is bound to is `used` while a container mounts it. */
+export function copyStateName({ host, placement }: VolumeCopy): keyof typeof STATES {
+  const state = placement?.state ?? 'unused';
+  return state === 'unused' && host?.isUnused === false ? 'used' : state;
+}
+
+export const copyState = (copy: VolumeCopy): ViewState => STATES[copyStateName(copy)];
+
+export const isNodeLost = (placement: VolumePlacementView | undefined): boolean =>
+  placement?.nodeState === 'down' || placement?.nodeState === 'removed';
+
+/** Whether the data exists on one node only. */
+export const isNodeLocal = (placement: VolumePlacementView | undefined): boolean =>
+  placement?.storage === 'local' || placement?.storage === 'device';
+
+/** Whether the cluster can only drop its record, because it cannot delete the files. */
+export const isForgettable = ({ placement }: VolumeCopy): boolean =>
+  placement?.type === 'directory' || isNodeLost(placement);
+
+/** The names of the existing services that are bound to a copy. */
+export function boundServices(placement: VolumePlacementView | undefined): readonly string[] {
+  const users = placement?.users.filter(({ serviceId }) => serviceId !== undefined) ?? [];
+  return [...new Set(users.map(({ service }) => service))];
+}
+
+/** The other records with the name of a copy. */
+export function otherCopies(
+  copy: VolumeCopy,
+  placements: readonly VolumePlacementView[],
+): readonly VolumePlacementView[] {
+  return placements.filter(({ name, nodeId }) => name === copy.name && nodeId !== copy.nodeId);
+}
+
+/** Whether no reachable node has another current copy with data. */
+export function isOnlyCopy({ placement }: VolumeCopy, others: readonly VolumePlacementView[]): boolean {
+  return (
+    isNodeLocal(placement) &&
+    placement?.hasData !== false &&
+    others.every((other) => other.state === 'stale' || other.hasData !== true || isNodeLost(other))
+  );
+}
+
+export interface RestorePoint {
+  readonly backup: string;
+  /** The node name or id under which the backup has the volume. */
+  readonly node: string;
+  readonly atMs: number;
+}
+
+/**
+ * The backups of a copy, in the order given. They include those from before a move, but not those of another current copy,
+ * which has different data.
+ */
+export function restorePoints(
+  copy: VolumeCopy,
+  others: readonly VolumePlacementView[],
+  backups: ResponseOf<'listBackups'>['items'],
+): readonly RestorePoint[] {
+  const foreign = new Set(
+    others.filter(({ state }) => state !== 'stale').flatMap(({ node, nodeId }) => [node, nodeId]),
+  );
+  foreign.delete(copy.node);
+  return backups
+    .filter(({ error }) => error === undefined)
+    .flatMap(({ name: backup, endedAtMs: atMs, volumes = [] }) =>
+      volumes
+        .filter(({ name, node, error }) => name === copy.name && error === undefined && !foreign.has(node))
+        .map(({ node }) => ({ backup, node, atMs })),
+    );
+}

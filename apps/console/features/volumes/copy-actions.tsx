@@ -1,0 +1,99 @@
+'use client';
+
+import type { VolumePlacementView } from '@skep/contract';
+import { lazy, Suspense, useState } from 'react';
+import type { ReactNode } from 'react';
+import { useTranslations } from 'use-intl';
+
+import { Button } from '../../ui/button.tsx';
+import { useBlocked } from '../session/blocked.ts';
+import { isForgettable, isNodeLocal, isNodeLost, otherCopies } from './copies.ts';
+import type { VolumeCopy } from './copies.ts';
+
+const CopyDialog = lazy(() =>
+  import('./copy-dialogs.tsx').then((module) => ({ default: module.CopyDialog })),
+);
+
+export type CopyVerb = 'move' | 'use' | 'restore' | 'remove' | 'forget';
+
+export interface CopyAction {
+  readonly key: CopyVerb;
+  readonly label: string;
+  readonly tone: 'plain' | 'danger';
+  readonly blocked: string | undefined;
+  readonly onSelect: () => void;
+}
+
+interface CopyActions {
+  readonly actionsOf: (copy: VolumeCopy) => readonly CopyAction[];
+  /** The dialog of the selected action. */
+  readonly dialog: ReactNode;
+}
+
+function verbsOf(copy: VolumeCopy, others: readonly VolumePlacementView[]): readonly CopyVerb[] {
+  const { placement } = copy;
+  const isLocal = isNodeLocal(placement);
+  const isReachable = isLocal && !isNodeLost(placement);
+  const isVolume = placement?.type === 'volume';
+  const isStale = placement?.state === 'stale';
+  const isAlternative = others.some(
+    ({ state }) => placement?.state !== 'bound' || state === 'bound' || state === 'lost',
+  );
+  const offered: Readonly<Record<CopyVerb, boolean>> = {
+    move: isReachable && isVolume && !isStale,
+    use: isReachable && (isStale || isAlternative),
+    restore: isLocal && isVolume,
+    remove: !isForgettable(copy),
+    forget: isForgettable(copy),
+  };
+  return (Object.keys(offered) as CopyVerb[]).filter((verb) => offered[verb]);
+}
+
+/** The actions that apply to a copy. `placements` has at least all records of that name. */
+export function useCopyActions(
+  placements: readonly VolumePlacementView[],
+  onDone: (verb: CopyVerb, copy: VolumeCopy) => void,
+): CopyActions {
+  const t = useTranslations('storage');
+  const v = useTranslations('volumes');
+  const write = useBlocked('volume.write');
+  const backup = useBlocked('cluster.backup');
+  const [open, setOpen] = useState<{ readonly verb: CopyVerb; readonly copy: VolumeCopy }>();
+  const obstacle = (verb: CopyVerb, { host, placement }: VolumeCopy) => {
+    if (placement?.transferId !== undefined) {
+      return t('inTransfer');
+    }
+    return verb === 'remove' && host?.isUnused === false
+      ? v('inUse', { count: host.usedBy.length })
+      : undefined;
+  };
+  return {
+    actionsOf: (copy) =>
+      verbsOf(copy, otherCopies(copy, placements)).map((verb) => ({
+        key: verb,
+        label: t(`verbs.${verb}`),
+        tone: verb === 'remove' || verb === 'forget' ? 'danger' : 'plain',
+        blocked: (verb === 'restore' ? backup : write) ?? obstacle(verb, copy),
+        onSelect: () => setOpen({ verb, copy }),
+      })),
+    dialog:
+      open === undefined ? null : (
+        <Suspense>
+          <CopyDialog
+            {...open}
+            others={otherCopies(open.copy, placements)}
+            onClose={() => setOpen(undefined)}
+            onDone={() => onDone(open.verb, open.copy)}
+          />
+        </Suspense>
+      ),
+  };
+}
+
+export function CopyButtons({ actions }: { readonly actions: readonly CopyAction[] }) {
+  return actions.map(({ key, label, tone, blocked, onSelect }) => (
+    <Button key={key} tone={tone} blocked={blocked} onClick={onSelect}>
+      {label}
+    </Button>
+  ));
+}

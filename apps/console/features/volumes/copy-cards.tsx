@@ -1,0 +1,73 @@
+'use client';
+
+import { useTranslations } from 'use-intl';
+
+import { EntityLink } from '../../ui/page.tsx';
+import { RelTime } from '../../ui/quantity.tsx';
+import { routes } from '../../ui/routes.ts';
+import { Fact, Facts, Panel } from '../../ui/screens.tsx';
+import { StateBadge } from '../../ui/state-badge.tsx';
+import { VolumeSize } from '../hosts/volume-size.tsx';
+import { copyKey, copyState } from './copies.ts';
+import type { VolumeCopy } from './copies.ts';
+import { CopyButtons } from './copy-actions.tsx';
+import type { CopyAction } from './copy-actions.tsx';
+import { CopyNode, CopyUsers, LastBackup } from './copy-cells.tsx';
+
+interface CopyCardsProps {
+  readonly copies: readonly VolumeCopy[];
+  readonly actionsOf: (copy: VolumeCopy) => readonly CopyAction[];
+}
+
+/** The copies of one name, side by side. */
+export function CopyCards({ copies, actionsOf }: CopyCardsProps) {
+  const t = useTranslations('storage');
+  const v = useTranslations('volumes');
+  return (
+    <div className="grid gap-4 lg:grid-cols-2 2xl:grid-cols-3">
+      {copies.map((copy) => {
+        const { name, node, nodeId, host, placement } = copy;
+        return (
+          <Panel
+            key={copyKey(copy)}
+            title={
+              <EntityLink href={routes.volume({ name, node: nodeId })}>{t('copyOn', { node })}</EntityLink>
+            }
+            actions={<StateBadge state={copyState(copy)} className="pr-2" />}
+          >
+            <div className="space-y-3">
+              <Facts>
+                <Fact name={v('node')}>
+                  <CopyNode copy={copy} />
+                </Fact>
+                <Fact name={v('usedBy')}>
+                  <CopyUsers copy={copy} isWhole />
+                </Fact>
+                {host === undefined ? null : (
+                  <>
+                    <Fact name={v('size')}>
+                      <VolumeSize volume={host} isWhole />
+                    </Fact>
+                    <Fact name={v('created')}>
+                      <RelTime atMs={host.createdAtMs} />
+                    </Fact>
+                  </>
+                )}
+                <Fact name={t('lastBackup')}>
+                  <LastBackup copy={copy} />
+                </Fact>
+              </Facts>
+              {placement?.hasData === false ? <p className="text-muted">{t('emptyCopy')}</p> : null}
+              {placement?.stale === undefined ? null : (
+                <p className="text-muted">{t(`stale.${placement.stale.reason}`)}</p>
+              )}
+              <div className="flex flex-wrap gap-2">
+                <CopyButtons actions={actionsOf(copy)} />
+              </div>
+            </div>
+          </Panel>
+        );
+      })}
+    </div>
+  );
+}

@@ -1,0 +1,71 @@
+'use client';
+
+import { useTranslations } from 'use-intl';
+
+import { EntityLink } from '../../ui/page.tsx';
+import { RelTime } from '../../ui/quantity.tsx';
+import { routes } from '../../ui/routes.ts';
+import { HostUsers } from '../hosts/host-users.tsx';
+import { isNodeLost } from './copies.ts';
+import type { VolumeCopy } from './copies.ts';
+
+interface CellProps {
+  readonly copy: VolumeCopy;
+}
+
+/** The node of a copy, with its state unless it is ready. */
+export function CopyNode({ copy: { node, nodeId, placement } }: CellProps) {
+  const t = useTranslations('storage');
+  const state = placement?.nodeState ?? 'ready';
+  return (
+    <span className="whitespace-nowrap">
+      {state === 'removed' ? (
+        node
+      ) : (
+        <EntityLink href={routes.node({ name: node, id: nodeId })} className="font-normal!">
+          {node}
+        </EntityLink>
+      )}
+      {state === 'ready' ? null : (
+        <span className={isNodeLost(placement) ? 'text-bad' : 'text-muted'}> {t(`nodeStates.${state}`)}</span>
+      )}
+    </span>
+  );
+}
+
+/** The services that are bound to a copy, and the other containers that mount it. */
+export function CopyUsers({
+  copy: { host, placement, nodeId },
+  isWhole = false,
+}: CellProps & { readonly isWhole?: boolean }) {
+  const t = useTranslations('storage');
+  const services = new Map(placement?.users.map(({ service, serviceId }) => [service, serviceId]));
+  const containers = (host?.usedBy ?? []).filter(({ serviceName = '' }) => !services.has(serviceName));
+  return (
+    <span className={isWhole ? 'flex flex-wrap gap-x-3' : 'flex gap-2 overflow-hidden whitespace-nowrap'}>
+      {[...services].map(([name, id]) =>
+        id === undefined ? (
+          <span key={name} className="text-muted">
+            {t('removedService', { name })}
+          </span>
+        ) : (
+          <EntityLink key={name} href={routes.service({ name })} className="font-normal!">
+            {name}
+          </EntityLink>
+        ),
+      )}
+      {services.size > 0 && containers.length === 0 ? null : (
+        <HostUsers users={containers.map((user) => ({ ...user, nodeId }))} isWhole={isWhole} unused="–" />
+      )}
+    </span>
+  );
+}
+
+export function LastBackup({ copy: { placement } }: CellProps) {
+  const t = useTranslations('common');
+  return placement?.lastBackup === undefined ? (
+    <span className="text-muted">{placement === undefined ? '–' : t('never')}</span>
+  ) : (
+    <RelTime atMs={placement.lastBackup.atMs} />
+  );
+}

@@ -1,0 +1,305 @@
+'use client';
+
+import type { VolumePlacementView } from '@skep/contract';
+import { useState } from 'react';
+import type { ReactNode } from 'react';
+import { useFormatter, useTranslations } from 'use-intl';
+
+import { call } from '../../api/call.ts';
+import { useAction, useAsk } from '../../api/use-call.ts';
+import { useRows } from '../../live/live.tsx';
+import { AsCommand } from '../../ui/as-command.tsx';
+import { Button } from '../../ui/button.tsx';
+import { Choice } from '../../ui/choice.tsx';
+import { ConfirmRemoval } from '../../ui/confirm-removal.tsx';
+import { Dialog } from '../../ui/dialog.tsx';
+import { Checkbox, Field, TextInput } from '../../ui/field.tsx';
+import { InlineProblem } from '../../ui/problem.tsx';
+import { useBytesText } from '../../ui/quantity.tsx';
+import { Banner, Loading } from '../../ui/screens.tsx';
+import { boundServices, isNodeLocal, isOnlyCopy, restorePoints } from './copies.ts';
+import type { RestorePoint, VolumeCopy } from './copies.ts';
+import type { CopyVerb } from './copy-actions.tsx';
+import { Passphrase, TargetNode, withFlags } from './transfer-fields.tsx';
+
+interface CopyDialogProps {
+  readonly copy: VolumeCopy;
+  readonly others: readonly VolumePlacementView[];
+  readonly onClose: () => void;
+  readonly onDone: () => void;
+}
+
+interface ActionDialogProps extends CopyDialogProps {
+  readonly verb: 'move' | 'use' | 'restore';
+  readonly command: string;
+  readonly blocked?: string | undefined;
+  /** The action overwrites data, so the user has to type the name. */
+  readonly isDestructive?: boolean;
+  readonly act: () => Promise<unknown>;
+  readonly children: ReactNode;
+}
+
+function ActionDialog(props: ActionDialogProps) {
+  const { verb, copy, command, blocked, isDestructive = false, act, children, onClose, onDone } = props;
+  const t = useTranslations('storage');
+  const c = useTranslations('common');
+  const [typed, setTyped] = useState('');
+  const action = useAction(async () => {
+    await act();
+    onDone();
+    onClose();
+  });
+  const { name, node } = copy;
+  return (
+    <Dialog
+      open
+      onOpenChange={onClose}
+      title={t(`titles.${verb}`, { name, node })}
+      description={t(`texts.${verb}`)}
+      footer={
+        <>
+          <Button onClick={onClose}>{c('cancel')}</Button>
+          <Button
+            tone={isDestructive ? 'danger' : 'primary'}
+            busy={action.isBusy}
+            blocked={blocked ?? (isDestructive && typed !== name ? c('typeFirst') : undefined)}
+            onClick={() => void action.run()}
+          >
+            {t(`verbs.${verb}`)}
+          </Button>
+        </>
+      }
+    >
+      <div className="space-y-4">
+        {children}
+        {isDestructive ? (
+          <Field label={c.rich('typeToConfirm', { name, code: (chunks) => <code>{chunks}</code> })}>
+            {(control) => (
+              <TextInput {...control} mono value={typed} onChange={(event) => setTyped(event.target.value)} />
+            )}
+          </Field>
+        ) : null}
+        <InlineProblem error={action.error} />
+        <AsCommand command={command} />
+      </div>
+    </Dialog>
+  );
+}
+
+function MoveDialog(props: CopyDialogProps) {
+  const t = useTranslations('storage');
+  const { name, node, nodeId, placement } = props.copy;
+  const [to, setTo] = useState('');
+  const [replace, setReplace] = useState(false);
+  const services = boundServices(placement);
+  const isPinned = useRows('services').some(
+    ({ spec }) =>
+      services.includes(spec.name) &&
+      spec.task.placement?.constraints?.some((rule) =>
+        [node, nodeId].includes(rule.split('==')[1]?.trim() ?? ''),
+      ) === true,
+  );
+  return (
+    <ActionDialog
+      {...props}
+      verb="move"
+      isDestructive={replace}
+      command={withFlags(`swarm volume move ${name}`, { from: node, to, replace })}
+      act={() =>
+        call('moveVolume', { body: { volume: name, from: nodeId, replace, ...(to === '' ? {} : { to }) } })
+      }
+    >
+      {services.length === 0 ? null : (
+        <p>{t('movesServices', { count: services.length, list: services.join(', ') })}</p>
+      )}
+      {isPinned ? <Banner tone="warn">{t('pinned', { node })}</Banner> : null}
+      <TargetNode value={to} onChange={setTo} exceptId={nodeId} />
+      <Checkbox label={t('replace')} hint={t('replaceOnMove')} checked={replace} onChange={setReplace} />
+    </ActionDialog>
+  );
+}
+
+function UseDialog(props: CopyDialogProps) {
+  const t = useTranslations('storage');
+  const { copy, others } = props;
+  const { name, node, nodeId, placement } = copy;
+  const slots = new Map(
+    others
+      .flatMap(({ users }) => users)
+      .filter(({ serviceId, slot }) => serviceId !== undefined && slot > 0)
+      .map(({ service, slot }) => [`${service}.${String(slot)}`, { service, slot }]),
+  );
+  const [chosen, setChosen] = useState('');
+  const user = slots.get(chosen);
+  return (
+    <ActionDialog
+      {...props}
+      verb="use"
+      command={withFlags(`swarm volume use ${name}`, {
+        node,
+        service: user?.service ?? '',
+        slot: String(user?.slot ?? ''),
+      })}
+      act={() => call('useVolume', { body: { volume: name, node: nodeId, ...user } })}
+    >
+      {placement?.stale === undefined ? null : (
+        <Banner tone="warn">{t(`stale.${placement.stale.reason}`)}</Banner>
+      )}
+      {placement?.hasData === false ? <Banner tone="warn">{t('emptyCopy')}</Banner> : null}
+      {slots.size === 0 ? null : (
+        <Choice
+          label={t('bind')}
+          value={chosen}
+          values={['', ...slots.keys()]}
+          name={(value) => (value === '' ? t('allServices') : value)}
+          onChange={setChosen}
+        />
+      )}
+    </ActionDialog>
+  );
+}
+
+const pointKey = ({ backup, node }: RestorePoint): string => `${backup}/${node}`;
+
+function RestoreDialog(props: CopyDialogProps) {
+  const t = useTranslations('storage');
+  const format = useFormatter();
+  const { copy, others } = props;
+  const backups = useAsk('backups', (signal) => call('listBackups', { signal }));
+  const points = restorePoints(copy, others, backups.data?.items ?? []);
+  const [chosen, setChosen] = useState('');
+  const [to, setTo] = useState('');
+  const [replace, setReplace] = useState(false);
+  const [passphrase, setPassphrase] = useState('');
+  const point = points.find((each) => pointKey(each) === chosen) ?? points[0];
+  const labels = new Map(
+    points.map((each) => [
+      pointKey(each),
+      `${format.dateTime(each.atMs, { dateStyle: 'medium', timeStyle: 'short', hourCycle: 'h23' })} (${each.node})`,
+    ]),
+  );
+  const body = {
+    volume: copy.name,
+    replace,
+    ...(point === undefined ? {} : { backup: point.backup, node: point.node }),
+    ...(to === '' ? {} : { toNode: to }),
+    ...(passphrase === '' ? {} : { passphrase }),
+  };
+  return (
+    <ActionDialog
+      {...props}
+      verb="restore"
+      isDestructive={replace}
+      blocked={point === undefined ? t('noBackup') : undefined}
+      command={withFlags(`swarm volume restore ${copy.name}`, { from: point?.backup ?? '', to, replace })}
+      act={() => call('startVolumeRestore', { body })}
+    >
+      <InlineProblem error={backups.error} />
+      {backups.isLoading ? <Loading rows={3} /> : null}
+      {backups.data !== undefined && point === undefined ? (
+        <Banner tone="warn">{t('noBackup')}</Banner>
+      ) : null}
+      {point === undefined ? null : (
+        <>
+          <Choice
+            label={t('backup')}
+            value={pointKey(point)}
+            values={[...labels.keys()]}
+            name={(key) => labels.get(key) ?? key}
+            onChange={setChosen}
+          />
+          <TargetNode value={to} onChange={setTo} />
+          <Passphrase value={passphrase} onChange={setPassphrase} />
+          <Checkbox
+            label={t('replace')}
+            hint={t('replaceOnRestore')}
+            checked={replace}
+            onChange={setReplace}
+          />
+        </>
+      )}
+    </ActionDialog>
+  );
+}
+
+function RemovalWarnings({ copy, others }: Pick<CopyDialogProps, 'copy' | 'others'>) {
+  const t = useTranslations('storage');
+  const services = boundServices(copy.placement);
+  const backup = copy.placement?.lastBackup;
+  const isCurrent = isNodeLocal(copy.placement) && copy.placement?.state !== 'stale';
+  return (
+    <>
+      {services.length === 0 ? null : (
+        <Banner tone="bad">{t('boundWarning', { count: services.length, list: services.join(', ') })}</Banner>
+      )}
+      {isOnlyCopy(copy, others) ? (
+        <Banner tone={backup === undefined ? 'bad' : 'warn'}>
+          {backup === undefined ? t('onlyCopy') : t('onlyCopyWithBackup', { at: backup.atMs })}
+        </Banner>
+      ) : isCurrent && others.length > 0 ? (
+        <Banner tone="warn">{t('severalCopies')}</Banner>
+      ) : null}
+    </>
+  );
+}
+
+function RemoveDialog({ copy, others, onClose, onDone }: CopyDialogProps) {
+  const t = useTranslations('volumes');
+  const bytes = useBytesText();
+  const { name, node, nodeId, host } = copy;
+  return (
+    <ConfirmRemoval
+      title={t('removeTitle', { name, node })}
+      text={
+        host?.sizeBytes === undefined
+          ? t('removeUnmeasured')
+          : t('removeText', { size: bytes(host.sizeBytes) })
+      }
+      typeName={name}
+      command={`swarm volume rm ${name} --node ${node}`}
+      onClose={onClose}
+      act={async () => {
+        await call('removeVolume', { params: { volume: name }, query: { node: nodeId } });
+        onDone();
+      }}
+    >
+      <RemovalWarnings copy={copy} others={others} />
+    </ConfirmRemoval>
+  );
+}
+
+function ForgetDialog({ copy, others, onClose, onDone }: CopyDialogProps) {
+  const t = useTranslations('storage');
+  const c = useTranslations('common');
+  const { name, node, nodeId } = copy;
+  return (
+    <ConfirmRemoval
+      title={t('titles.forget', { name, node })}
+      text={t('texts.forget')}
+      typeName={name}
+      verbs={{ act: t('verbs.forget'), keep: c('cancel') }}
+      command={`swarm volume rm ${name} --node ${node} --force`}
+      onClose={onClose}
+      act={async () => {
+        await call('forgetVolume', { query: { volume: name, node: nodeId } });
+        onDone();
+      }}
+    >
+      <RemovalWarnings copy={copy} others={others} />
+    </ConfirmRemoval>
+  );
+}
+
+const DIALOGS = {
+  move: MoveDialog,
+  use: UseDialog,
+  restore: RestoreDialog,
+  remove: RemoveDialog,
+  forget: ForgetDialog,
+} as const;
+
+/** The dialog of one action on a copy. */
+export function CopyDialog({ verb, ...props }: CopyDialogProps & { readonly verb: CopyVerb }) {
+  const Verb = DIALOGS[verb];
+  return <Verb {...props} />;
+}

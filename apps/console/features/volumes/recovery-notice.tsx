@@ -1,0 +1,48 @@
+'use client';
+
+import type { ResponseOf } from '@skep/contract';
+import { useTranslations } from 'use-intl';
+
+import { usePlacements } from '../../api/use-volumes.ts';
+import { LinkButton } from '../../ui/button.tsx';
+import { routes } from '../../ui/routes.ts';
+import { Banner } from '../../ui/screens.tsx';
+
+const NAMES_MAX = 5;
+
+interface RecoveryBannerProps {
+  readonly placements: Pick<ResponseOf<'listVolumePlacements'>, 'items' | 'recoverySinceMs'> | undefined;
+  /** Limits the banner to the volumes of this node. */
+  readonly nodeId?: string | undefined;
+}
+
+/** Links to the recovery page while volumes are lost or the cluster is in recovery. */
+export function RecoveryBanner({ placements, nodeId }: RecoveryBannerProps) {
+  const t = useTranslations('storage');
+  const lost = placements?.items.filter(({ state }) => state === 'lost') ?? [];
+  const isRecovering = nodeId === undefined && placements?.recoverySinceMs !== undefined;
+  if (lost.length === 0 && !isRecovering) {
+    return null;
+  }
+  const names = lost.slice(0, NAMES_MAX).map(({ name, node }) => `${name} (${node})`);
+  return (
+    <Banner
+      tone={lost.length === 0 ? 'warn' : 'bad'}
+      role="status"
+      actions={<LinkButton href={routes.recovery({ node: nodeId })}>{t('recover')}</LinkButton>}
+    >
+      <p className="font-semibold">
+        {lost.length === 0 ? t('inRecovery') : t('lostCount', { count: lost.length })}
+      </p>
+      <p className="break-words text-muted">
+        {[...names, ...(lost.length > NAMES_MAX ? ['…'] : [])].join(', ')}
+      </p>
+      {isRecovering ? <p className="text-muted">{t('inRecoveryText')}</p> : null}
+    </Banner>
+  );
+}
+
+/** The banner for a page that does not load the placements itself. */
+export function RecoveryNotice() {
+  return <RecoveryBanner placements={usePlacements().data} />;
+}

@@ -1,0 +1,156 @@
+'use client';
+
+import { useSearchParams } from 'next/navigation';
+import { lazy, Suspense, useState } from 'react';
+import { useTranslations } from 'use-intl';
+
+import { useBackupJob } from '../../api/use-backup-job.ts';
+import { call } from '../../api/call.ts';
+import { useAsk } from '../../api/use-call.ts';
+import { usePlacements, useTransfers } from '../../api/use-volumes.ts';
+import { Button, LinkButton } from '../../ui/button.tsx';
+import { Page } from '../../ui/page.tsx';
+import { InlineProblem, toProblem } from '../../ui/problem.tsx';
+import { RelTime } from '../../ui/quantity.tsx';
+import { routes } from '../../ui/routes.ts';
+import { Banner, ErrorState, Loading, Panel } from '../../ui/screens.tsx';
+import { useBlocked } from '../session/blocked.ts';
+import { useCan } from '../session/session.tsx';
+import { BackupJobStatus } from '../settings/backup-job-status.tsx';
+import { RecoveryPlan } from './recovery-plan.tsx';
+import { TransferList } from './transfer-list.tsx';
+
+const ConfirmRemoval = lazy(() =>
+  import('../../ui/confirm-removal.tsx').then((module) => ({ default: module.ConfirmRemoval })),
+);
+
+/** Guided recovery of a lost node or cluster: restore the volumes, restore the images, resume backups. */
+export function RecoveryScreen() {
+  const t = useTranslations('storage');
+  const v = useTranslations('volumes');
+  const node = useSearchParams().get('node') ?? '';
+  const placements = usePlacements();
+  const transfers = useTransfers(placements.reload);
+  const { data, error, reload } = placements;
+  const allLost = data?.items.filter(({ state }) => state === 'lost') ?? [];
+  const lost = allLost.filter((copy) => node === '' || copy.nodeId === node || copy.node === node);
+  return (
+    <Page
+      title={t('recovery')}
+      width="reading"
+      crumbs={[{ label: v('title'), href: routes.volumes() }]}
+      actions={
+        lost.length === allLost.length ? null : (
+          <LinkButton href={routes.recovery()}>{t('allLost', { count: allLost.length })}</LinkButton>
+        )
+      }
+    >
+      {data !== undefined ? (
+        <div className="space-y-4 px-4 pb-4 sm:px-6">
+          <InlineProblem error={error} />
+          {lost.length === 0 ? (
+            <Banner tone="ok" role="status">
+              {node === '' ? t('noneLost') : t('noneLostOnNode')}
+            </Banner>
+          ) : (
+            <RecoveryPlan
+              lost={lost}
+              node={node}
+              onStarted={() => {
+                reload();
+                transfers.reload();
+              }}
+            />
+          )}
+          <TransferList transfers={transfers} filter={({ type }) => type === 'restore'} />
+          <RestoreImages />
+          {data.recoverySinceMs === undefined ? null : (
+            <ResumeBackups sinceMs={data.recoverySinceMs} lost={allLost.length} onDone={reload} />
+          )}
+        </div>
+      ) : error === undefined ? (
+        <Loading />
+      ) : (
+        <ErrorState title={v('failed')} problem={toProblem(error)} onRetry={reload} />
+      )}
+    </Page>
+  );
+}
+
+function RestoreImages() {
+  const t = useTranslations('storage');
+  const blocked = useBlocked('cluster.backup');
+  const backups = useAsk(useCan('cluster.read') ? 'backups' : undefined, (signal) =>
+    call('listBackups', { signal }),
+  );
+  const job = useBackupJob(backups.reload);
+  const backup = backups.data?.items.find(
+    ({ error, images = [] }) => error === undefined && images.some((image) => image.error === undefined),
+  );
+  if (backups.data === undefined) {
+    return <InlineProblem error={backups.error} />;
+  }
+  const names = backup?.images?.filter(({ error }) => error === undefined).map(({ name }) => name) ?? [];
+  return (
+    <Panel title={t('images')}>
+      {backup === undefined ? (
+        <p className="text-muted">{t('noImages')}</p>
+      ) : (
+        <div className="space-y-3">
+          <p className="text-muted">{t('imagesText')}</p>
+          <p className="break-words">
+            <code>{names.join(', ')}</code> · {t('backedUp')} <RelTime atMs={backup.endedAtMs} />
+          </p>
+          <BackupJobStatus job={job} />
+          <Button
+            blocked={blocked}
+            busy={job.isBusy}
+            onClick={() => job.start({ type: 'restore-images', name: backup.name })}
+          >
+            {t('restoreImages')}
+          </Button>
+        </div>
+      )}
+    </Panel>
+  );
+}
+
+interface ResumeBackupsProps {
+  readonly sinceMs: number;
+  readonly lost: number;
+  readonly onDone: () => void;
+}
+
+function ResumeBackups({ sinceMs, lost, onDone }: ResumeBackupsProps) {
+  const t = useTranslations('storage');
+  const c = useTranslations('common');
+  const blocked = useBlocked('cluster.backup');
+  const [isOpen, setOpen] = useState(false);
+  return (
+    <Panel title={t('inRecovery')}>
+      <div className="space-y-3">
+        <p className="text-muted">
+          {t('inRecoveryText')} {t('restoredAt')} <RelTime atMs={sinceMs} />
+        </p>
+        <Button blocked={blocked} onClick={() => setOpen(true)}>
+          {t('resume')}
+        </Button>
+      </div>
+      {isOpen ? (
+        <Suspense>
+          <ConfirmRemoval
+            title={t('resume')}
+            text={t('resumeText', { count: lost })}
+            verbs={{ act: t('resume'), keep: c('cancel') }}
+            command="swarm recover --finish"
+            onClose={() => setOpen(false)}
+            act={async () => {
+              await call('endRecovery');
+              onDone();
+            }}
+          />
+        </Suspense>
+      ) : null}
+    </Panel>
+  );
+}

@@ -1,0 +1,71 @@
+'use client';
+
+import { useTranslations } from 'use-intl';
+
+import { useRows } from '../../live/live.tsx';
+import { nodeName, nodeRef } from '../../live/rows.ts';
+import { Field, Select, TextInput } from '../../ui/field.tsx';
+
+interface TargetNodeProps {
+  /** A node name, or an id where two nodes share a name. Empty: automatic. */
+  readonly value: string;
+  readonly onChange: (value: string) => void;
+  readonly exceptId?: string;
+}
+
+/** Selects the target of a move or restore among the ready nodes. */
+export function TargetNode({ value, onChange, exceptId }: TargetNodeProps) {
+  const t = useTranslations('storage');
+  const nodes = useRows('nodes');
+  const options = nodes
+    .filter(({ id, status }) => id !== exceptId && status.state === 'ready')
+    .map((node) => ({ ref: nodeRef(node, nodes), name: nodeName(node), state: node.spec.availability }))
+    .toSorted((a, b) => a.name.localeCompare(b.name, undefined, { numeric: true }));
+  return (
+    <Field label={t('target')}>
+      {(control) => (
+        <Select {...control} value={value} onChange={(event) => onChange(event.target.value)}>
+          <option value="">{t('automatic')}</option>
+          {options.map(({ ref, name, state }) => (
+            <option key={ref} value={ref}>
+              {state === 'active'
+                ? name
+                : `${name} ${t(state === 'pause' ? 'nodeStates.paused' : 'nodeStates.drained')}`}
+            </option>
+          ))}
+        </Select>
+      )}
+    </Field>
+  );
+}
+
+interface PassphraseProps {
+  readonly value: string;
+  readonly onChange: (value: string) => void;
+}
+
+export function Passphrase({ value, onChange }: PassphraseProps) {
+  const t = useTranslations('storage');
+  return (
+    <Field label={t('passphrase')} hint={t('passphraseHint')}>
+      {(control) => (
+        <TextInput
+          {...control}
+          type="password"
+          autoComplete="new-password"
+          value={value}
+          onChange={(event) => onChange(event.target.value)}
+        />
+      )}
+    </Field>
+  );
+}
+
+/** A command line with those of its flags that are set. */
+export function withFlags(command: string, flags: Readonly<Record<string, string | boolean>>): string {
+  const set = Object.entries(flags).filter(([, value]) => value !== '' && value !== false);
+  return [
+    command,
+    ...set.map(([name, value]) => (value === true ? `--${name}` : `--${name} ${String(value)}`)),
+  ].join(' ');
+}

@@ -1,0 +1,146 @@
+'use client';
+
+import type { VolumeTransferView } from '@skep/contract';
+import type { ViewState } from '@skep/reasons';
+import { useState } from 'react';
+import { useTranslations } from 'use-intl';
+
+import { call } from '../../api/call.ts';
+import { useAction } from '../../api/use-call.ts';
+import { isActive } from '../../api/use-volumes.ts';
+import type { Transfers } from '../../api/use-volumes.ts';
+import { Button } from '../../ui/button.tsx';
+import { ShareBar } from '../../ui/gauge.tsx';
+import { EntityLink } from '../../ui/page.tsx';
+import { InlineProblem } from '../../ui/problem.tsx';
+import { RelTime, useBytesText } from '../../ui/quantity.tsx';
+import { routes } from '../../ui/routes.ts';
+import { Panel } from '../../ui/screens.tsx';
+import { StateBadge } from '../../ui/state-badge.tsx';
+import { useBlocked } from '../session/blocked.ts';
+
+const RECENT_MAX = 3;
+
+const ENDED: Partial<Record<VolumeTransferView['phase'], Omit<ViewState, 'label'>>> = {
+  completed: { family: 'ok', glyph: 'complete' },
+  failed: { family: 'bad', glyph: 'failed' },
+  cancelled: { family: 'off', glyph: 'stopped' },
+};
+
+interface TransferListProps {
+  readonly transfers: Transfers;
+  readonly filter?: (transfer: VolumeTransferView) => boolean;
+}
+
+/** Active moves and restores, then the recent ones. Renders nothing when there are none. */
+export function TransferList({ transfers, filter = () => true }: TransferListProps) {
+  const t = useTranslations('storage');
+  const [areAllShown, setAllShown] = useState(false);
+  const items = transfers.data?.items.filter(filter) ?? [];
+  const ended = items.filter((item) => !isActive(item));
+  const shown = [...items.filter(isActive), ...(areAllShown ? ended : ended.slice(0, RECENT_MAX))];
+  if (items.length === 0 && transfers.error === undefined) {
+    return null;
+  }
+  return (
+    <Panel
+      title={t('transfers')}
+      isFlush
+      actions={
+        shown.length === items.length ? null : (
+          <Button tone="ghost" onClick={() => setAllShown(true)}>
+            {t('showAll', { count: items.length })}
+          </Button>
+        )
+      }
+    >
+      <div className="px-4 py-2 empty:hidden">
+        <InlineProblem error={transfers.error} />
+      </div>
+      <ul className="divide-y divide-line/60">
+        {shown.map((transfer) => (
+          <TransferLine key={transfer.id} transfer={transfer} onCancelled={transfers.reload} />
+        ))}
+      </ul>
+    </Panel>
+  );
+}
+
+interface TransferLineProps {
+  readonly transfer: VolumeTransferView;
+  readonly onCancelled: () => void;
+}
+
+function TransferLine({ transfer, onCancelled }: TransferLineProps) {
+  const t = useTranslations('storage');
+  const c = useTranslations('common');
+  const blocked = useBlocked('volume.write');
+  const { id, volumes, from, to, phase, services, error, isCancelRequested = false } = transfer;
+  const cancelling = useAction(async () => {
+    await call('cancelVolumeTransfer', { params: { transfer: id } });
+    onCancelled();
+  });
+  const isRunning = isActive(transfer);
+  return (
+    <li className="space-y-1.5 px-4 py-2">
+      <div className="flex min-h-7 flex-wrap items-center gap-x-3 gap-y-1">
+        <StateBadge
+          state={{ family: 'go', glyph: 'updating', ...ENDED[phase], label: `transfer.${phase}` }}
+          className="min-w-24"
+        />
+        {volumes.map((name) => (
+          <EntityLink key={name} href={routes.volume({ name })} className="break-all">
+            {name}
+          </EntityLink>
+        ))}
+        <span className="min-w-40 flex-1 text-muted">
+          {transfer.type === 'move'
+            ? t('moveRoute', { from: from?.node ?? '', to: to.node })
+            : t('restoreRoute', { to: to.node })}
+          {services.length === 0 ? null : ` · ${services.join(', ')}`}
+        </span>
+        <span className="text-xs text-muted">
+          <RelTime atMs={transfer.endedAtMs ?? transfer.createdAtMs} />
+        </span>
+        {isRunning ? (
+          <Button
+            blocked={blocked ?? (phase === 'switching' ? t('tooLate') : undefined)}
+            busy={cancelling.isBusy || isCancelRequested}
+            onClick={() => void cancelling.run()}
+          >
+            {isCancelRequested ? t('cancelling') : c('cancel')}
+          </Button>
+        ) : null}
+      </div>
+      {isRunning ? <Progress transfer={transfer} /> : null}
+      {error === undefined ? null : (
+        <p className={`text-xs break-words ${isRunning ? 'text-warn' : 'text-bad'}`}>
+          {isRunning ? t('retrying', { error }) : error}
+        </p>
+      )}
+      <InlineProblem error={cancelling.error} />
+    </li>
+  );
+}
+
+function Progress({ transfer: { bytes, totalBytes = 0 } }: { readonly transfer: VolumeTransferView }) {
+  const t = useTranslations('storage');
+  const text = useBytesText();
+  const label =
+    totalBytes > 0
+      ? t('copiedOf', { done: text(bytes), total: text(totalBytes) })
+      : t('copied', { done: text(bytes) });
+  return (
+    <div className="flex items-center gap-3">
+      <ShareBar
+        isProgress
+        share={totalBytes > 0 ? bytes / totalBytes : undefined}
+        label={label}
+        className="h-1.5 flex-1"
+      />
+      <span aria-hidden="true" className="text-xs text-muted figures">
+        {label}
+      </span>
+    </div>
+  );
+}

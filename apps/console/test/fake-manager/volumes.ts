@@ -1,0 +1,99 @@
+import { isTransferActive, type VolumeTransfer } from '@skep/model';
+import { applyInventories, enterPhase, nextTransferStep, recordBackup } from '@skep/orchestrator';
+import type { WriteTx } from '@skep/store';
+
+import { newId, type World } from './world.ts';
+
+const STEP_MS = 100;
+const MIB = 1024 ** 2;
+const NEXT_PHASE = { copy: 'stopping', sync: 'switching', commit: 'completed' } as const;
+
+function report(tx: WriteTx, nodeId: string, names: readonly string[]): void {
+  const volumes = names.map((name) => ({ name, storage: 'local' as const, copyId: newId(), hasData: true }));
+  applyInventories(tx, [{ nodeId, volumes, isComplete: false }]);
+}
+
+/** Volumes without files. The orchestrator decides every step of a transfer, and the copying takes no time. */
+export class Volumes {
+  /** Keeps transfers in the `copying` phase, so that a test can see their progress. */
+  isCopyPaused = false;
+  readonly #world: World;
+  #isScheduled = false;
+
+  constructor(world: World) {
+    this.#world = world;
+    const manager = world.cluster.first;
+    // As in a new cluster.
+    world.changeInBatches((tx) => {
+      tx.patch('cluster', world.cluster.clusterId, { volumeFailover: false });
+    });
+    manager.store.onApplied(({ events }) => {
+      if (events.some(({ kind }) => kind === 'volumeTransfer')) {
+        this.#schedule();
+      }
+    });
+    Object.assign(manager, { transferProgress: () => ({ bytes: 300 * MIB, totalBytes: 734 * MIB }) });
+  }
+
+  /** Runs a service that has data in the volume `<name>_data` on a node. */
+  addDatabase(name: string, node: string): void {
+    const world = this.#world;
+    const source = `${name}_data`;
+    world.changeInBatches((tx) => {
+      report(tx, world.node(node).id, [source]);
+    });
+    world.createService({
+      name,
+      task: { container: { image: 'postgres:17', mounts: [{ type: 'volume', source, target: '/data' }] } },
+      mode: { type: 'replicated', replicas: 1 },
+    });
+    world.pass(2_000);
+  }
+
+  /** Records a backup that has one volume. It has no files. */
+  backUp(node: string, name: string): void {
+    const { cluster, nowMs } = this.#world;
+    const backup = 'skep-2hq5xk0v4m1n-20991231T033000Z.backup';
+    const volumes = [{ node, name, sizeBytes: 734 * MIB, uploadedBytes: 9 * MIB, frozenMs: 120 }];
+    const result = { name: backup, place: '/mnt/backups', nodeId: cluster.first.nodeId, endedAtMs: nowMs };
+    cluster.commit((tx) => {
+      recordBackup(tx, { ...result, rev: 5_000, sizeBytes: 48_300, checkedAtMs: nowMs, volumes }, { newId });
+    });
+    Object.assign(cluster.first.backups, { listCopies: () => Promise.resolve([{ backup, node, name }]) });
+  }
+
+  #schedule(): void {
+    if (this.#isScheduled) {
+      return;
+    }
+    this.#isScheduled = true;
+    this.#world.after(STEP_MS, () => {
+      this.#isScheduled = false;
+      for (const transfer of this.#world.view.list('volumeTransfer').filter(isTransferActive)) {
+        this.#advance(transfer);
+        this.#schedule();
+      }
+    });
+  }
+
+  #advance(transfer: VolumeTransfer): void {
+    const step = nextTransferStep(this.#world.view, transfer);
+    if (step.kind === 'wait' || (step.kind === 'copy' && this.isCopyPaused)) {
+      return;
+    }
+    this.#world.changeInBatches((tx) => {
+      if (step.kind === 'enter') {
+        enterPhase(tx, transfer, step.phase, step.error);
+        return;
+      }
+      enterPhase(tx, transfer, NEXT_PHASE[step.kind]);
+      if (step.kind === 'commit') {
+        report(
+          tx,
+          transfer.toNodeId,
+          transfer.volumes.map(({ name }) => name),
+        );
+      }
+    });
+  }
+}
