@@ -66,6 +66,23 @@ describe('the plan of a host in a cluster', () => {
     });
   });
 
+  test('has one entry for an address that a lost node shares with its replacement', () => {
+    const lost = { nodeId: 'n0', hostname: 'n2', addr: '10.88.0.2', isReady: false };
+    const nodeIndexes = new Map([...SAMPLE_INPUT.host.nodeIndexes, ['n0', 9]]);
+    const input = {
+      ...cluster({ peers: [lost, ...SAMPLE_CLUSTER.peers] }),
+      host: { ...SAMPLE_INPUT.host, nodeIndexes },
+    };
+    expect(chain(input, 'entry_zones')).toEqual(chain(SAMPLE_INPUT, 'entry_zones'));
+  });
+
+  test('ignores a lost node whose address this host has now', () => {
+    const lost = { nodeId: 'n0', hostname: 'n1', addr: '10.88.0.1', isReady: false };
+    expect(planNetworks(cluster({ peers: [lost, ...SAMPLE_CLUSTER.peers] }))).toEqual(
+      planNetworks(SAMPLE_INPUT),
+    );
+  });
+
   test('builds ingress without containers, and no other network', () => {
     const devices = [...planNetworks({ ...SAMPLE_INPUT, containers: [] }).kernel.keys()].filter((key) =>
       key.startsWith('link skx'),

@@ -174,9 +174,7 @@ function overlayObjects(input: PlanInput, overlay: ActiveOverlay): KernelObject[
   const table = naming.routeTable;
   const remote = overlay.endpoints.filter((endpoint) => endpoint.nodeId !== cluster.self.nodeId);
   const hosting = new Set(remote.map((endpoint) => endpoint.nodeId));
-  const peers = usablePeers(cluster.peers, cluster.self.nodeId).filter(
-    (peer) => network.isIngress || hosting.has(peer.nodeId),
-  );
+  const peers = usablePeers(cluster).filter((peer) => network.isIngress || hosting.has(peer.nodeId));
   const peerAddresses = new Map(peers.map((peer) => [peer.nodeId, peer.addr]));
   const local = new Set(overlay.attachments.map((attachment) => attachment.address));
   return [
@@ -265,7 +263,7 @@ function policyObjects(
   if (ingress === undefined) {
     return objects;
   }
-  for (const peer of usablePeers(cluster.peers, cluster.self.nodeId)) {
+  for (const peer of usablePeers(cluster)) {
     const index = input.host.nodeIndexes.get(peer.nodeId);
     if (index === undefined) {
       problems.push(

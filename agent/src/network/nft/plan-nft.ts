@@ -171,21 +171,21 @@ function planMesh(input: PlanInput, overlays: readonly ActiveOverlay[], sink: Si
   if (cluster === undefined || ingress === undefined) {
     return;
   }
-  const zones: string[] = [];
-  for (const peer of usablePeers(cluster.peers, cluster.self.nodeId)) {
+  const zones = new Map<string, string>();
+  for (const peer of usablePeers(cluster)) {
     const index = host.nodeIndexes.get(peer.nodeId);
     for (const endpoint of ingress.endpoints.filter((item) => item.nodeId === peer.nodeId)) {
       sink.into('mesh_returns').set(`${peer.addr} . ${endpoint.address}`, '');
     }
     if (index !== undefined) {
       sink.into('entry_marks').set(nodeMac(peer.addr), hex(nodeMark(index)));
-      zones.push(`${nodeMac(peer.addr)} : ${String(index)}`);
+      zones.set(peer.addr, `${nodeMac(peer.addr)} : ${String(index)}`);
     }
   }
-  if (zones.length > 0) {
+  if (zones.size > 0) {
     // Of the original direction alone: replies find their connection, and where two would look the same to the task, the
     // kernel gives the later one another port.
-    const rule = `ct original zone set ether saddr map { ${zones.join(', ')} }`;
+    const rule = `ct original zone set ether saddr map { ${[...zones.values()].join(', ')} }`;
     sink.chains.set(ENTRY_ZONES_CHAIN, { rules: [rule] });
   }
   for (const service of servicesById(input)) {

@@ -3,7 +3,7 @@ import type { WireEndpoint, WireNetwork, WirePeer } from '@skep/wire';
 
 import { overlayGroup, vxlanName } from './naming.ts';
 import type { PlanInput } from './plan-input.ts';
-import type { LocalAttachment } from './state.ts';
+import type { ClusterNetworkState, LocalAttachment } from './state.ts';
 
 /** A cluster network this host takes part in, with its numbers parsed. */
 export interface ActiveOverlay {
@@ -86,9 +86,15 @@ function inside(
   });
 }
 
-/** Other nodes with an IPv4 data path address, by id. */
-export function usablePeers(peers: readonly WirePeer[], selfId: string): WirePeer[] {
+/**
+ * Nodes at other IPv4 data path addresses, by id. An address can occur twice: a host that is installed again joins as a
+ * new node, and the old node stays until it is removed.
+ */
+export function usablePeers({ peers, self }: ClusterNetworkState): WirePeer[] {
   return peers
-    .filter((peer) => peer.nodeId !== selfId && parseIp(peer.addr)?.family === 4)
+    .filter(
+      ({ nodeId, addr }) =>
+        nodeId !== self.nodeId && addr !== self.dataPathAddr && parseIp(addr)?.family === 4,
+    )
     .sort((a, b) => (a.nodeId < b.nodeId ? -1 : 1));
 }
