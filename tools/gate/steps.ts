@@ -120,7 +120,7 @@ const SUITES: readonly Suite[] = [
     step: 'cluster',
     id: 'cluster-two-hosts',
     inputs: [...LAB_INPUTS, 'README.md'],
-    paths: itests('tests/integration', 'registries', 'api', 'planted-secrets', 'swarm-cli'),
+    paths: itests('tests/integration', 'registries', 'api', 'planted-secrets', 'swarm-cli', 'lost-cluster'),
   },
   {
     ...IN_LAB,
@@ -154,7 +154,11 @@ const SUITES: readonly Suite[] = [
   { step: 'host', id: 'host', needs: ['programs'], inputs: ['docker-dev'], paths: [] },
   { step: 'network', paths: ['agent/src/network'] },
   // Like swarmd, the engine needs a private mount namespace.
-  { step: 'engine', paths: ['agent/src/engine'], prefix: ['unshare', '--mount', '--propagation', 'private'] },
+  {
+    step: 'engine',
+    paths: ['agent/src/engine', 'agent/src/volume'],
+    prefix: ['unshare', '--mount', '--propagation', 'private'],
+  },
   {
     step: 'docker',
     needs: ['programs', 'clients'],

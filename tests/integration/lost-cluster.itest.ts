@@ -1,0 +1,92 @@
+import { chmodSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+
+import { mustCall } from '@skep/lab';
+import { afterAll, beforeAll, expect, test, vi } from 'vitest';
+
+import { LabFixture } from './lab-fixture.ts';
+
+/** Every host loses its disk and is installed again, with its name and address. The tests follow each other. */
+const fixture = new LabFixture({ hosts: 2, managers: 1 });
+vi.setConfig({ testTimeout: 200_000 });
+let folder = '';
+
+const passphrase = (): string[] => ['--passphrase-file', join(folder, 'passphrase')];
+
+beforeAll(async () => {
+  folder = mkdtempSync(join(tmpdir(), 'skep-lost-cluster-'));
+  mkdirSync(join(folder, 'backups'));
+  // Managers run as a user of their own.
+  chmodSync(folder, 0o755);
+  chmodSync(join(folder, 'backups'), 0o777);
+  writeFileSync(join(folder, 'passphrase'), 'only for this test, of course\n');
+  mkdirSync(join(folder, 'db'));
+  writeFileSync(join(folder, 'db', 'Dockerfile'), `FROM ${fixture.image}\nRUN echo built >/built\n`);
+  const db = {
+    build: 'db',
+    command: ['sleep', '9999'],
+    stop_signal: 'SIGKILL',
+    volumes: ['data:/data'],
+    deploy: { update_config: { monitor: '1s' }, placement: { constraints: ['node.hostname == h2'] } },
+  };
+  writeFileSync(join(folder, 'compose.yaml'), JSON.stringify({ services: { db }, volumes: { data: {} } }));
+  await fixture.swarmOk('h1', 'stack', 'deploy', '-c', join(folder, 'compose.yaml'), 'shop');
+  await fixture.swarmOk('h1', 'exec', 'shop_db', 'sh', '-c', 'echo orders >/data/orders');
+  const schedule = ['--every', '24h', '--folder', join(folder, 'backups'), '--volumes', '--images'];
+  await fixture.swarmOk('h1', 'backup', 'schedule', ...schedule, ...passphrase());
+  await fixture.swarmOk('h1', 'backup', 'run');
+}, 200_000);
+
+afterAll(() => {
+  rmSync(folder, { recursive: true, force: true });
+});
+
+async function reinstall(name: string): Promise<void> {
+  await fixture.lab.crash(name);
+  const { dataRoot } = fixture.lab.host(name).paths;
+  for (const entry of readdirSync(dataRoot)) {
+    rmSync(join(dataRoot, entry), { recursive: true });
+  }
+  await fixture.lab.start(name);
+}
+
+test('a restored cluster holds its services and its backups until the volumes are back', async () => {
+  const newest = (await fixture.swarmOk('h1', 'backup', 'ls', '--quiet')).split('\n')[0] ?? '';
+  await Promise.all(['h1', 'h2'].map(reinstall));
+  const file = join(folder, 'backups', newest);
+  await fixture.swarmOk('h1', 'restore', file, ...passphrase(), '--advertise-addr', '10.88.0.1');
+  const token = await fixture.swarmOk('h1', 'join-token', '-q', 'worker');
+  await fixture.dockerOk('h2', 'swarm', 'join', '--token', token, '10.88.0.1:2377');
+  await fixture.lab.waitReady(2);
+
+  await fixture.waitReplicas('h1', 'shop_db', '0/1');
+  await expect
+    .poll(async () => (await fixture.swarm('h1', 'why', 'shop_db')).stdout, {
+      timeout: 60_000,
+      interval: 500,
+    })
+    .toContain('swarm recover');
+  expect((await fixture.swarm('h1', 'doctor')).stdout).toContain('scheduled backups are suspended');
+  expect(await fixture.dockerOk('h2', 'volume', 'ls', '--quiet')).toBe('');
+});
+
+test('one command brings back the image and the volume, and the backups go on', async () => {
+  await fixture.swarmOk('h1', 'recover', '--yes');
+  expect(await fixture.swarmOk('h1', 'exec', 'shop_db', 'cat', '/built', '/data/orders')).toBe(
+    'built\norders',
+  );
+  expect(await fixture.swarmOk('h1', 'backup', 'run')).toContain('h2/shop_data');
+  expect((await fixture.swarm('h1', 'doctor')).stdout).not.toContain('suspended');
+});
+
+test('the endpoint of 0.2.0 restores a volume', async () => {
+  const restored = await mustCall(fixture.lab.host('h1').paths.apiSocket, {
+    method: 'POST',
+    path: '/api/v1/cluster/backups/restore-volume',
+    body: { volume: 'shop_data', toNode: 'h1', toVolume: 'copy' },
+  });
+  expect(restored).toMatchObject({ isDone: true, volume: 'copy' });
+  const read = ['run', '--rm', '--volume', 'copy:/data', fixture.image, 'cat', '/data/orders'];
+  expect(await fixture.dockerOk('h1', ...read)).toBe('orders');
+});
