@@ -3,14 +3,7 @@ import { readFileSync } from 'node:fs';
 import type { Command } from 'commander';
 
 import type { BackupJobView, BodyOf, Client, ResponseOf } from '@skep/contract';
-import {
-  ERROR_FACES,
-  SwarmError,
-  errorMessage,
-  formatBytes,
-  isSwarmError,
-  type ErrorCode,
-} from '@skep/kernel';
+import { ERROR_FACES, SwarmError, errorMessage, isSwarmError, type ErrorCode } from '@skep/kernel';
 
 import { print } from '../output.ts';
 import { ByteProgress } from '../wait/byte-progress.ts';
@@ -119,8 +112,6 @@ export async function restoreImages(
   const name = backup?.name ?? 'the backup';
   print(images.length === 0 ? `There are no images in ${name}.` : `Restored the images of ${name}:`);
   for (const image of images) {
-    print(
-      `  ${image.name}: ${image.error === undefined ? formatBytes(image.sizeBytes ?? 0) : `not in the backup: ${image.error}`}`,
-    );
+    print(`  ${image.name}${image.error === undefined ? '' : `: not in the backup: ${image.error}`}`);
   }
 }
