@@ -15,11 +15,12 @@ import { setTimeout as delay } from 'node:timers/promises';
 import type { BackupJobView, VolumeTransferView } from '@skep/contract';
 import { SwarmError, errorMessage } from '@skep/kernel';
 import { benchOptions, figureTable, type BenchFigure } from '@skep/kernel/testing';
+import type { SavedVolume } from '@skep/model';
 
 import { must } from '../lab/command.ts';
 import type { Host } from '../lab/host.ts';
 import type { Lab } from '../lab/lab.ts';
-import { mustCall } from '../lab/local-api.ts';
+import { callSocket, mustCall } from '../lab/local-api.ts';
 import { SAMPLE_IMAGE } from '../lab/paths.ts';
 import { waitUntil } from '../lab/processes.ts';
 import { inShortLab } from './short-lab.ts';
@@ -128,7 +129,9 @@ class VolumeBench {
     const { copySeconds, downSeconds } = await this.#move();
     const { frozenSeconds, share } = await this.#backUp();
     await this.#api('DELETE', `/services/${name}`);
-    rmSync(this.#scratch, { recursive: true });
+    await this.#reached('stopping');
+    this.#continue();
+    rmSync(join(this.#scratch, 'backups'), { recursive: true });
     const memory = Math.max(peakMemoryMb(this.#source), peakMemoryMb(this.#target));
     return [
       {
@@ -247,9 +250,9 @@ class VolumeBench {
     }
   }
 
-  /** The schedule makes the first backup. The data changes during the second one, in its hook. */
   async #backUp(): Promise<{ readonly frozenSeconds: number; readonly share: number }> {
     const path = join(this.#scratch, 'backups');
+    const root = this.#rootOn(this.#target);
     mkdirSync(path);
     chmodSync(path, 0o777);
     await this.#api('PUT', '/cluster/backup-schedule', {
@@ -261,24 +264,47 @@ class VolumeBench {
     });
     await this.#reached('hook');
     this.#continue();
-    const root = this.#rootOn(this.#target);
-    const { item } = await this.#api<{ item: BackupJobView }>('POST', '/cluster/backup-jobs', {
+    const { uploadedBytes = 0, sizeBytes = 0 } = await this.#backUpOnce(() => {
+      this.#data.change(root);
+      this.#continue();
+      return Promise.resolve();
+    });
+    // Live passes would catch up with a single change. This one is repeated until the container is frozen.
+    const { frozenMs = 0 } = await this.#backUpOnce(async () => {
+      const sinceSeconds = Date.now() / 1000;
+      this.#continue();
+      do {
+        this.#data.change(root);
+        await delay(200);
+      } while (!(await this.#wasFrozenSince(sinceSeconds)));
+    });
+    await this.#api('DELETE', '/cluster/backup-schedule');
+    return { frozenSeconds: frozenMs / 1000, share: uploadedBytes / sizeBytes };
+  }
+
+  /** Makes a backup, and calls `inHook` when it waits in its hook. */
+  async #backUpOnce(inHook: () => Promise<void>): Promise<SavedVolume> {
+    let { item: job } = await this.#api<{ item: BackupJobView }>('POST', '/cluster/backup-jobs', {
       type: 'backup',
     });
     await this.#reached('hook');
-    this.#data.change(root);
-    this.#continue();
-    let job = item;
+    await inHook();
     while (job.state === 'queued' || job.state === 'running') {
       await delay(500);
-      job = (await this.#api<{ item: BackupJobView }>('GET', `/cluster/backup-jobs/${item.id}`)).item;
+      job = (await this.#api<{ item: BackupJobView }>('GET', `/cluster/backup-jobs/${job.id}`)).item;
     }
-    await this.#api('DELETE', '/cluster/backup-schedule');
-    const { frozenMs, uploadedBytes = 0, sizeBytes = 0, error } = job.backup?.volumes?.[0] ?? {};
-    if (frozenMs === undefined) {
-      throw new SwarmError('internal', `the backup failed: ${job.error?.message ?? error ?? ''}`);
+    const [saved] = job.backup?.volumes ?? [];
+    if (saved?.frozenMs === undefined) {
+      throw new SwarmError('internal', `the backup failed: ${job.error?.message ?? saved?.error ?? ''}`);
     }
-    return { frozenSeconds: frozenMs / 1000, share: uploadedBytes / sizeBytes };
+    return saved;
+  }
+
+  async #wasFrozenSince(seconds: number): Promise<boolean> {
+    const filters = encodeURIComponent(JSON.stringify({ event: ['pause'] }));
+    const path = `/events?since=${String(seconds)}&until=${String(Date.now() / 1000)}&filters=${filters}`;
+    const { body } = await callSocket(this.#target.paths.dockerSocket, { method: 'GET', path });
+    return JSON.stringify(body ?? '').includes('pause');
   }
 }
 

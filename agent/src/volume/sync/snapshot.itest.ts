@@ -183,8 +183,8 @@ test.each([
 });
 
 /** Needs `mkfs.xfs` and a loop device. */
-test.runIf(testSize({ gate: false, soak: true }))(
-  'reflinks large files while frozen and reads them later',
+test.each(testSize({ gate: [], soak: ['XFS'] }))(
+  'on %s, reflinks large files while frozen and reads them later',
   async () => {
     const image = join(testDirectory(), 'xfs');
     fs.writeFileSync(image, '');

@@ -60,8 +60,6 @@ async function perform(job: SyncJob, defer: Defer): Promise<unknown> {
       return readClones(job, defer);
     case 'apply':
       return apply(job.root, defer);
-    case 'measure':
-      return measure(job.root);
     case 'catalogDigest':
       return closing(defer, new CatalogReader(job.catalogPath)).digest;
   }
@@ -251,13 +249,4 @@ async function apply(root: string, defer: Defer): Promise<string> {
     throw describeError(error, 'write', applier.path);
   }
   throw new SwarmError('unavailable', 'the volume data ended before it was complete');
-}
-
-async function measure(root: string): Promise<number> {
-  confineTo(root);
-  const usage = new UsageCounter();
-  while (!usage.advance(ABORT_CHECK_MS)) {
-    await worker.checkAborted();
-  }
-  return usage.bytes;
 }

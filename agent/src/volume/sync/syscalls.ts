@@ -55,6 +55,7 @@ const AT_SYMLINK_NOFOLLOW = 0x100;
 const AT_EMPTY_PATH = 0x1000;
 const STATX_BASIC_STATS = 0x7ff;
 const SEEK_DATA = 3;
+const SYNC_WRITE = 2;
 const SYNC_WAIT_BEFORE_AND_WRITE = 1 | 2;
 const FALLOC_KEEP_SIZE = 1;
 const FALLOC_PUNCH_HOLE = 2;
@@ -264,6 +265,11 @@ export function seekData(fd: number, offset: number): number {
 /** Starts writeback of all dirty pages, which write-protects them in every mapping. Returns whether it succeeded. */
 export function startWriteback(fd: number): boolean {
   return syncFileRange(fd, 0, 0, SYNC_WAIT_BEFORE_AND_WRITE) === 0;
+}
+
+/** Starts to write a range to disk, and does not wait. */
+export function writeBehind(fd: number, offset: number, length: number): void {
+  syncFileRange(fd, offset, length, SYNC_WRITE);
 }
 
 function tryFallocate(fd: number, mode: number, offset: number, length: number): boolean {

@@ -26,6 +26,7 @@ import {
   punchHole,
   setMtime,
   statFile,
+  writeBehind,
   writeXattrs,
   type FileRef,
 } from './syscalls.ts';
@@ -35,6 +36,8 @@ const { S_IFMT, S_IFDIR, S_IFREG, S_IFLNK, O_WRONLY } = constants;
 const NODE_TYPES = new Set([constants.S_IFIFO, constants.S_IFCHR, constants.S_IFBLK]);
 const PAGE_BYTES = 4096;
 const ALLOCATE_BYTES_MIN = 1024 * 1024;
+/** Large files go to disk in ranges of this size while they arrive, which leaves little for the final sync. */
+const WRITE_BEHIND_BYTES = 8 * 1024 * 1024;
 const ZEROS = Buffer.alloc(64 * 1024);
 
 interface OpenFile {
@@ -264,7 +267,11 @@ export class TreeApplier {
       this.#space.consume(bytes.length);
     }
     writeAt(file.fd, bytes, offset);
-    file.size = Math.max(file.size, offset + bytes.length);
+    const end = offset + bytes.length;
+    file.size = Math.max(file.size, end);
+    if (end % WRITE_BEHIND_BYTES === 0) {
+      writeBehind(file.fd, end - WRITE_BEHIND_BYTES, WRITE_BEHIND_BYTES);
+    }
   }
 
   #zero(file: OpenFile, offset: number, length: number): void {

@@ -128,8 +128,7 @@ test('keeps holes without reading them, and allocates dense files in full', asyn
   const stat = fs.statSync(join(copy.target.root, 'sparse'));
   expect(stat.size).toBe(2 ** 40);
   expect(stat.blocks * 512).toBeLessThan(32_768);
-  expect(await sync.measure(copy.target.root)).toBeGreaterThanOrEqual(2 * MIB);
-  expect(await sync.measure(copy.target.root)).toBeLessThan(3 * MIB);
+  expect(fs.statSync(join(copy.target.root, 'dense')).blocks * 512).toBeGreaterThanOrEqual(2 * MIB);
 
   overwrite(join(copy.target.root, 'sparse'), 2 ** 39, Buffer.from('M'));
   expect(await sync.scan(copy.target)).not.toEqual(applied);

@@ -98,11 +98,6 @@ export class TreeSync {
     }
   }
 
-  /** Returns the disk usage of a tree in bytes. */
-  async measure(root: string): Promise<number> {
-    return (await this.#run({ kind: 'measure', root })) as number;
-  }
-
   /**
    * Returns the digest in a catalog, or that of the empty base if the file is missing or damaged.
    * A catalog from `scan` on another node is a valid base for `diff`.

@@ -13,7 +13,7 @@ const IDLE_TIMEOUT_MS = 60_000;
 
 interface SourceRequest {
   readonly method: 'GET' | 'PUT';
-  readonly resource: 'changes' | 'catalog' | 'size';
+  readonly resource: 'changes' | 'catalog';
   readonly headers?: OutgoingHttpHeaders;
   readonly body?: Buffer;
 }

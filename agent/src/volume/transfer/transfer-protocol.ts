@@ -6,7 +6,6 @@ import { ErrorRecordSchema } from '@skep/wire';
  *
  * - `GET changes`: the tree records from the base tree to the volume. 409: the source has no catalog of that base.
  * - `PUT catalog`: one part of the target's catalog. Parts are small enough for the request timeout of the server.
- * - `GET size`: the disk usage of the volume in a header. 204 without the header: not measured yet.
  */
 export const PATH_PREFIX = '/volumes/v1/';
 export const CATALOG_PART_BYTES = 1024 * 1024;
@@ -17,7 +16,6 @@ export const HEADERS = {
   base: 'skep-base-digest',
   key: 'skep-key',
   offset: 'skep-offset',
-  totalBytes: 'skep-total-bytes',
   /** A header, or a trailer if the response had already started. */
   error: 'skep-error',
 } as const;

@@ -8,7 +8,6 @@ import { SwarmError, errorMessage } from '@skep/kernel';
 import type { HostAnswer, VolumeRequest } from '@skep/wire';
 import type { Logger } from 'pino';
 
-import { settlesWithin } from '../../engine/container/container-control.ts';
 import type { LocalVolumes } from '../local-volumes.ts';
 import type { TreeSync } from '../sync/tree-sync.ts';
 import type { VolumeDetails } from '../volume-api.ts';
@@ -23,20 +22,12 @@ import {
 } from './transfer-protocol.ts';
 import { keyOf, type TransferStore } from './transfer-store.ts';
 
-/** Well below the idle timeout of the connection. */
-const SIZE_WAIT_MS = 20_000;
-
 type Offer = Extract<VolumeRequest, { readonly ask: 'offerVolume' }>;
-
-interface Grant extends Offer {
-  /** The measured disk usage, once it was requested. Shared by all passes of the transfer. */
-  readonly size: { bytes?: Promise<number> };
-}
 
 export interface SourcePorts {
   readonly volumes: Pick<LocalVolumes, 'inspect' | 'gate'>;
   readonly store: TransferStore;
-  readonly sync: Pick<TreeSync, 'diff' | 'measure' | 'catalogDigest'>;
+  readonly sync: Pick<TreeSync, 'diff' | 'catalogDigest'>;
   readonly port: () => Promise<number | undefined>;
   /** Throws if a container runs on the volume. */
   readonly checkUnused: (name: string, options: { readonly allowTasks: boolean }) => Promise<void>;
@@ -46,7 +37,7 @@ export interface SourcePorts {
 /** The source of moves: serves a volume to the one node that the leader has named. */
 export class TransferSource {
   readonly #ports: SourcePorts;
-  readonly #grants = new Map<string, Grant>();
+  readonly #grants = new Map<string, Offer>();
 
   constructor(ports: SourcePorts) {
     this.#ports = ports;
@@ -61,7 +52,7 @@ export class TransferSource {
       );
     }
     const { labels, dataId = '' } = await this.#checkMovable(offer);
-    this.#grants.set(keyOf(offer), { ...offer, size: this.#grants.get(keyOf(offer))?.size ?? {} });
+    this.#grants.set(keyOf(offer), offer);
     // The directory makes the node report the transfer, so the leader also discards a forgotten grant.
     await this.#ports.store.prepare(offer);
     return { port, labels: { ...labels }, dataId };
@@ -93,9 +84,6 @@ export class TransferSource {
         case 'PUT catalog':
           await this.#receiveCatalog(grant, request);
           break;
-        case 'GET size':
-          await this.#sendSize(grant, response);
-          break;
         default:
           response.writeHead(404);
       }
@@ -122,7 +110,7 @@ export class TransferSource {
     return volume;
   }
 
-  async #sendChanges(grant: Grant, request: IncomingMessage, response: ServerResponse): Promise<void> {
+  async #sendChanges(grant: Offer, request: IncomingMessage, response: ServerResponse): Promise<void> {
     const { store, sync, volumes } = this.#ports;
     const key = Buffer.from(String(request.headers[HEADERS.key]), 'hex');
     if (key.length !== KEY_BYTES) {
@@ -180,13 +168,6 @@ export class TransferSource {
         await file.close();
       }
     });
-  }
-
-  async #sendSize({ volume, size }: Grant, response: ServerResponse): Promise<void> {
-    const { mountpoint } = await this.#ports.volumes.inspect(volume);
-    size.bytes ??= this.#ports.sync.measure(mountpoint);
-    const isKnown = await settlesWithin(size.bytes, SIZE_WAIT_MS);
-    response.writeHead(204, isKnown ? { [HEADERS.totalBytes]: await size.bytes } : {});
   }
 }
 

@@ -149,11 +149,16 @@ export async function markIncomplete({ complete, directory }: StagingPaths): Pro
 
 /** Flushes the staged copy to disk and allows its commit. */
 export async function markComplete({ complete, directory }: StagingPaths): Promise<void> {
+  await flush({ directory });
+  await writeFile(complete, '');
+  await syncDirectory(directory);
+}
+
+/** Writes the staged copy to disk. */
+export async function flush({ directory }: Pick<StagingPaths, 'directory'>): Promise<void> {
   const handle = await open(directory, 'r');
   try {
     await syncFilesystem(handle.fd);
-    await writeFile(complete, '');
-    await handle.sync();
   } finally {
     await handle.close();
   }

@@ -12,6 +12,7 @@ import { settlesWithin } from '../../engine/container/container-control.ts';
 import { sourceNode } from '../../images/node-identity.ts';
 import type { NodeTls } from '../../worker/identity-store.ts';
 import type { LocalVolumes } from '../local-volumes.ts';
+import type { ApplyProgress } from '../sync/sync-job.ts';
 import type { TreeSync } from '../sync/tree-sync.ts';
 import { isStaged, type StagingPaths } from '../volume-layout.ts';
 import { TransferClient } from './transfer-client.ts';
@@ -22,7 +23,7 @@ import {
   STATUS_OTHER_BASE,
   decodeError,
 } from './transfer-protocol.ts';
-import { keyOf, markComplete, markIncomplete, type TransferStore } from './transfer-store.ts';
+import { flush, keyOf, markComplete, markIncomplete, type TransferStore } from './transfer-store.ts';
 
 const RESPONSE_MS = 800;
 
@@ -116,8 +117,6 @@ export class TransferTarget {
       const ended = new AbortController();
       const signal = AbortSignal.any([aborted, ended.signal]);
       const client = new TransferClient(node, request, signal);
-      // The size is only for the progress display.
-      followSize(client, progress).catch(() => undefined);
       try {
         await this.#runPass({ client, paths, progress, signal });
       } finally {
@@ -138,7 +137,9 @@ export class TransferTarget {
       (await sync.scan({ root: paths.data, catalogPath: paths.catalog, key, signal })).digest;
     const base = await (isCatalogCurrent ? sync.catalogDigest(paths.catalog) : scan());
     const expected = await this.#apply(pass, await requestChanges(client, { paths, base, key }));
-    if ((await scan()) !== expected) {
+    // The disk writes while the CPU verifies.
+    const [digest] = await Promise.all([scan(), flush(paths)]);
+    if (digest !== expected) {
       throw new SwarmError('unavailable', 'the copy differs from what the source node sent');
     }
     signal.throwIfAborted();
@@ -147,8 +148,8 @@ export class TransferTarget {
 
   /** Returns the digest of the source's tree. */
   async #apply({ client, paths, progress, signal }: PassContext, changes: IncomingMessage): Promise<string> {
-    const onProgress = ({ bytes }: { readonly bytes: number }): void => {
-      progress.bytes = bytes;
+    const onProgress = ({ bytes, totalBytes = progress.totalBytes }: ApplyProgress): void => {
+      Object.assign(progress, { bytes, totalBytes });
     };
     let broken: Error | undefined;
     changes.socket.once('error', (error) => (broken ??= error));
@@ -198,12 +199,4 @@ async function requestChanges(
     throw new SwarmError('unavailable', 'the source node did not accept the catalog of the staged copy');
   }
   return second;
-}
-
-async function followSize(client: TransferClient, progress: Progress): Promise<void> {
-  while (progress.totalBytes === undefined) {
-    const { headers } = (await client.request({ method: 'GET', resource: 'size' })).resume();
-    const bytes = Number(headers[HEADERS.totalBytes]);
-    progress.totalBytes = Number.isFinite(bytes) ? bytes : undefined;
-  }
 }
