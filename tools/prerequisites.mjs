@@ -37,6 +37,8 @@ const TESTS = {
   sshd: 'openssh-server',
   'systemd-socket-activate': 'systemd',
   pgbouncer: 'pgbouncer',
+  // The paths of its programs contain the version.
+  '/var/lib/dpkg/info/postgresql.list': 'postgresql',
   promtool: 'prometheus',
   'docker-compose': 'docker-compose',
   '/usr/lib/python3/dist-packages/docker/__init__.py': 'python3-docker',
@@ -58,7 +60,7 @@ const PROFILES = {
   lab: { ...RUNTIME, ...LAB },
   tests: { ...RUNTIME, ...TESTS },
   vm: VM,
-  soak: { ...RUNTIME, ...TESTS, ...VM },
+  soak: { ...RUNTIME, ...TESTS, ...VM, 'mkfs.xfs': 'xfsprogs' },
 };
 
 /** A condition that stops everything, in one sentence. */

@@ -111,22 +111,31 @@ function claimOf(mount: Mount, claimant: VolumeClaimant): VolumeClaim | undefine
   if (name === undefined || name === '') {
     return undefined;
   }
-  const { labels, driver } = mount.volume ?? {};
-  const isPlugin = driver !== undefined && !['', 'local', 'default'].includes(driver.name);
-  const storage = isPlugin ? 'network' : volumeStorageOf(driver?.options, labels);
   return {
     name,
-    storage: isNodeLocal({ storage }) && isLabelSet(serviceLabels, DISPOSABLE_LABEL) ? 'disposable' : storage,
+    storage: storageOf(mount, serviceLabels),
     isWritable: mount.readOnly !== true,
-    // Both `swarm stack deploy` and `docker stack deploy` put the stack's label on every volume that is not external.
-    isExternal:
-      serviceLabels?.[STACK_LABEL] !== undefined &&
-      mount.volume !== undefined &&
-      Object.keys(labels ?? {}).length === 0 &&
-      driver === undefined,
+    isExternal: isExternal(mount, serviceLabels),
     isPerNode: mount.type === 'volume' && source.isPerNode,
     mount,
   };
+}
+
+function storageOf({ volume = {} }: Mount, serviceLabels: Labels | undefined): VolumeStorage {
+  const { labels, driver } = volume;
+  const isPlugin = driver !== undefined && !['', 'local', 'default'].includes(driver.name);
+  const storage = isPlugin ? 'network' : volumeStorageOf(driver?.options, labels);
+  return isNodeLocal({ storage }) && isLabelSet(serviceLabels, DISPOSABLE_LABEL) ? 'disposable' : storage;
+}
+
+/** Both `swarm stack deploy` and `docker stack deploy` put the stack's label on every volume that is not external. */
+function isExternal({ volume }: Mount, serviceLabels: Labels | undefined): boolean {
+  return (
+    serviceLabels?.[STACK_LABEL] !== undefined &&
+    volume !== undefined &&
+    Object.keys(volume.labels ?? {}).length === 0 &&
+    volume.driver === undefined
+  );
 }
 
 /** Undefined for a name that no later task will have, and for an invalid template, which the node rejects. */

@@ -187,8 +187,6 @@ export function hasSameClaims(kind: Kind, a: ObjectOf[Kind], b: ObjectOf[Kind]):
     case 'backupPlan':
     case 'backup':
     case 'upgrade':
-    case 'volume':
-    case 'volumeTransfer':
       return true;
     default:
       return false;

@@ -1,5 +1,5 @@
 import { errorMessage } from '@skep/kernel';
-import type { ObservedVolume } from '@skep/model';
+import type { Node, ObservedVolume } from '@skep/model';
 import {
   RESERVATION_MS,
   adoptTasks,
@@ -93,18 +93,22 @@ export class InventoryController implements LeaderDuty {
         this.#work.isAdoptionDue ||= event.new?.recovery !== undefined && event.old?.recovery === undefined;
         return true;
       case 'node':
-        this.#work.isRewriteDue ||= (event.new?.manager?.level ?? 0) > (event.old?.manager?.level ?? 0);
-        if (event.new?.status.state !== 'ready') {
-          // Its host may be here under a new node id.
-          this.#ports.reports.nodeIds().forEach((nodeId) => this.#work.nodeIds.add(nodeId));
-          return true;
-        }
-        return this.#work.isRewriteDue || event.new.sessionEpoch !== event.old?.sessionEpoch;
+        return this.#noteNode(event.old, event.new);
       case 'volumeTransfer':
         return true;
       default:
         return false;
     }
+  }
+
+  #noteNode(before: Node | undefined, after: Node | undefined): boolean {
+    this.#work.isRewriteDue ||= (after?.manager?.level ?? 0) > (before?.manager?.level ?? 0);
+    if (after?.status.state !== 'ready') {
+      // Its host may be here under a new node id.
+      this.#ports.reports.nodeIds().forEach((nodeId) => this.#work.nodeIds.add(nodeId));
+      return true;
+    }
+    return this.#work.isRewriteDue || after.sessionEpoch !== before?.sessionEpoch;
   }
 
   #wake(delayMs = 0): void {

@@ -43,7 +43,8 @@ export interface RestoreVolumeInput {
   readonly passphrase?: string | undefined;
 }
 
-const newestFirst = (a: BackedUpVolume, b: BackedUpVolume): number => b.backup.localeCompare(a.backup, 'en');
+const newestFirst = (a: BackedUpVolume, b: BackedUpVolume): number =>
+  Number(a.backup < b.backup) - Number(a.backup > b.backup);
 
 const isFrom = ({ node }: Pick<BackedUpVolume, 'node'>, { nodeId, nodeName }: Volume): boolean =>
   node === nodeId || node === nodeName;

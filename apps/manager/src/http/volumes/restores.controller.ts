@@ -75,17 +75,7 @@ export class RestoresController {
     const item = this.#followed.get(key) ?? (await this.#start(request.body, caller)).item;
     this.#followed.set(key, item);
     [...this.#followed.keys()].slice(0, -FOLLOWED_MAX).forEach((oldest) => this.#followed.delete(oldest));
-    const read = (): VolumeTransfer | undefined =>
-      this.controlPlane.view((tx) => tx.get('volumeTransfer', item.id));
-    let transfer = read();
-    for (
-      let waitedMs = 0;
-      transfer !== undefined && isTransferActive(transfer) && waitedMs < RESPONSE_MS;
-      waitedMs += POLL_MS
-    ) {
-      await delay(POLL_MS);
-      transfer = read();
-    }
+    const transfer = await this.#waitForEnd(item.id);
     const isActive = transfer !== undefined && isTransferActive(transfer);
     if (!isActive) {
       this.#followed.delete(key);
@@ -102,6 +92,17 @@ export class RestoresController {
       volume: toVolume ?? volume,
       sizeBytes,
     };
+  }
+
+  /** Returns the transfer when it has ended, or after {@link RESPONSE_MS}. */
+  async #waitForEnd(id: string): Promise<VolumeTransfer | undefined> {
+    for (let waitedMs = 0; ; waitedMs += POLL_MS) {
+      const transfer = this.controlPlane.view((tx) => tx.get('volumeTransfer', id));
+      if (transfer === undefined || !isTransferActive(transfer) || waitedMs >= RESPONSE_MS) {
+        return transfer;
+      }
+      await delay(POLL_MS);
+    }
   }
 
   @Handles('recoverVolumes')
