@@ -33,6 +33,6 @@ link_libraries() {
 find_node
 if [ "$program" = swarmd ]; then
   link_libraries
-  exec "$node" --max-semi-space-size=2 -- "$root/agent/dist/swarmd.mjs" "$@"
+  exec "$node" --max-semi-space-size=8 --expose-gc -- "$root/agent/dist/swarmd.mjs" "$@"
 fi
 exec "$node" -- "$root/apps/cli/dist/swarm.mjs" "$@"

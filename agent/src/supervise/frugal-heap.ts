@@ -4,7 +4,7 @@
  */
 export const NEW_SPACE = '--max-semi-space-size=8';
 /** For {@link giveBackWhenIdle}. */
-const COLLECTOR = '--expose-gc';
+export const COLLECTOR = '--expose-gc';
 
 /**
  * For programs' `main`, before it loads anything: replaces this process (same pid, same arguments) by itself with a small

@@ -1,0 +1,13 @@
+import { readFileSync } from 'node:fs';
+
+import { expect, test } from 'vitest';
+
+import { COLLECTOR, NEW_SPACE } from './frugal-heap.ts';
+
+test.each(['bin/swarmd', 'npm/start.sh', 'systemd/skep.service'])(
+  'packaging/%s starts swarmd with the flags that it would choose itself',
+  (file) => {
+    const text = readFileSync(new URL(`../../../packaging/${file}`, import.meta.url), 'utf8');
+    expect(text).toContain(` ${NEW_SPACE} ${COLLECTOR} `);
+  },
+);
