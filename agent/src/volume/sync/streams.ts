@@ -1,4 +1,4 @@
-import { PassThrough, Transform, type Readable, type Writable } from 'node:stream';
+import { PassThrough, Transform, Writable, type Readable } from 'node:stream';
 
 import { countPassed } from '@skep/oci/confined';
 
@@ -31,6 +31,23 @@ export function producedStream(
     (error: unknown) => output.destroy(error instanceof Error ? error : new Error(String(error))),
   );
   return output;
+}
+
+/**
+ * Writes the chunks of a worker thread to `socket`, and frees each as soon as it is sent. Left to V8, they cause a full
+ * collection every few megabytes. Does not end `socket`.
+ */
+export function freeingWriter(socket: Writable): Writable {
+  return new Writable({
+    write(chunk: Buffer, _encoding, callback): void {
+      socket.write(chunk, (error) => {
+        if (!error && chunk.buffer instanceof ArrayBuffer && chunk.buffer.byteLength === THREAD_CHUNK_BYTES) {
+          chunk.buffer.transfer(0);
+        }
+        callback(error);
+      });
+    },
+  });
 }
 
 /** Joins small chunks, and delays none by more than a few milliseconds. Each result has a buffer of its own. */

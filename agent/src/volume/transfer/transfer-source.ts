@@ -9,6 +9,7 @@ import type { HostAnswer, VolumeRequest } from '@skep/wire';
 import type { Logger } from 'pino';
 
 import type { LocalVolumes } from '../local-volumes.ts';
+import { freeingWriter } from '../sync/streams.ts';
 import type { TreeSync } from '../sync/tree-sync.ts';
 import type { VolumeDetails } from '../volume-api.ts';
 import type { StagingPaths, TransferredVolume } from '../volume-layout.ts';
@@ -128,7 +129,7 @@ export class TransferSource {
         const closed = new Promise((resolve) => changes.once('close', resolve));
         response.once('close', () => changes.destroy());
         try {
-          await pipeline(changes, response, { end: false, signal });
+          await pipeline(changes, freeingWriter(response), { signal });
         } finally {
           changes.destroy();
           await closed;
