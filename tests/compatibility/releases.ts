@@ -14,6 +14,7 @@ export interface Release {
   /** The level its managers report (docs/store.md); 0 if they report none. */
   readonly storeLevel: number;
   readonly hasHistoryInBackups: boolean;
+  readonly hasVolumeBackups: boolean;
   /** Flags of today's swarmd that its swarmd rejects. */
   readonly unknownAgentFlags: readonly string[];
   /** npm packages that its manager loads from node_modules and today's manager bundles. */
@@ -30,6 +31,7 @@ export const RELEASES: readonly Release[] = [
     commit: 'a1a109fbbc5428247834487df8af2cab51b21eec',
     storeLevel: 0,
     hasHistoryInBackups: false,
+    hasVolumeBackups: false,
     unknownAgentFlags: ['--config', '--no-proxy', '--upgrade-command'],
     unbundledPackages: ['@prisma/client', '@prisma/adapter-pg', 'pg'],
     // The text of a stack can contain the values of variables.
@@ -65,6 +67,7 @@ export const RELEASES: readonly Release[] = [
     commit: '07e233caa4ba2184eada01d972d72368acc2e985',
     storeLevel: 6,
     hasHistoryInBackups: true,
+    hasVolumeBackups: true,
     unknownAgentFlags: [],
     unbundledPackages: [],
     raisedRoles: {},

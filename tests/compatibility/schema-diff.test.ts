@@ -16,12 +16,19 @@ test.each<[string, z.ZodType, z.ZodType, string[]]>([
   ['a key that became optional', a.partial(), a, ['.t: required']],
   ['a new key', grown, a, []],
   ['a new key in a discriminated union', grown, z.discriminatedUnion('t', [a, b]), []],
+  ['a new key in a nullable object', grown.nullable(), a.nullable(), []],
   ['a new key in a plain union', grown, z.union([a, b]), ['.more: unknown key']],
   ['a wider range', z.int().min(0).max(9), z.int().min(1).max(8), [': minimum', ': maximum']],
   ['another pattern', z.string().regex(/a+/), z.string().regex(/a/), [': pattern']],
   ['another record value', z.record(z.string(), z.int()), z.record(z.string(), z.string()), ['{}: type']],
 ])('response with %s', (_name, sender, receiver, expected) => {
   expect(findRejected(sender, receiver, { io: 'output' })).toEqual(expected);
+});
+
+test('zod reports a new key in a nullable object in the way that released clients ignore', () => {
+  expect(a.nullable().safeParse({ t: 'a', more: 1 }).error?.issues).toMatchObject([
+    { code: 'unrecognized_keys' },
+  ]);
 });
 
 test('a request must not have a key that the manager no longer knows', () => {

@@ -26,10 +26,9 @@ function compare(sent: Schema, accepted: Schema, path: string, isStrict: boolean
   }
   const branches = accepted.oneOf ?? accepted.anyOf;
   if (branches !== undefined) {
-    // A plain union reports an unknown key as a mismatch of the union, which clients do not ignore.
-    const results = branches.map((branch) =>
-      compare(sent, branch, path, isStrict || accepted.anyOf !== undefined),
-    );
+    // A plain union reports an unknown key as a mismatch of the union, which clients do not ignore. A nullable does not.
+    const isPlainUnion = (accepted.anyOf ?? []).filter(({ type }) => type !== 'null').length > 1;
+    const results = branches.map((branch) => compare(sent, branch, path, isStrict || isPlainUnion));
     const sameKind = results.filter((found) => !found.some((line) => line.endsWith(': const')));
     return (sameKind.length > 0 ? sameKind : results).reduce((best, found) =>
       found.length < best.length ? found : best,

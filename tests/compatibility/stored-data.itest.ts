@@ -1,4 +1,4 @@
-import { globSync, statSync, writeFileSync } from 'node:fs';
+import { chmodSync, globSync, mkdirSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 import { beforeAll, describe, expect, test, vi } from 'vitest';
@@ -47,6 +47,26 @@ describe.each(RELEASES)('the data that $version stored', (release) => {
     await waitForManager(host(), version);
   }
 
+  async function backUpVolume(): Promise<void> {
+    mkdirSync(file('backups'));
+    chmodSync(file('backups'), 0o777);
+    await releasedCli(
+      'backup',
+      'schedule',
+      '--every',
+      '24h',
+      '--folder',
+      file('backups'),
+      '--volumes',
+      'data',
+    );
+    await vi.waitFor(async () => {
+      expect(await get(host(), '/api/v1/cluster/backups')).toMatchObject({
+        items: [{ volumes: [{ name: 'data' }] }],
+      });
+    }, EVENTUALLY);
+  }
+
   /** A restored manager is a new node. The former one has the same name and address, and never comes back. */
   async function removeFormerNode(): Promise<void> {
     const { items } = (await get(host(), '/api/v1/nodes?role=worker')) as ResponseOf<'listNodes'>;
@@ -92,6 +112,9 @@ describe.each(RELEASES)('the data that $version stored', (release) => {
     expect(find('raft/snapshots/*.snapshot')).toHaveLength(1);
     await removeFormerNode();
     await createWorkloads(fixture);
+    const db = 'service create --detach --name db --stop-signal SIGKILL --mount source=rows,target=/rows';
+    await fixture.dockerOk('h1', db, fixture.image, 'sleep', '9999');
+    await fixture.waitReplicas('h1', 'db', '1/1', EVENTUALLY.timeout);
     original = {
       history: await waitForHistory(host()),
       state: await readState(host()),
@@ -100,6 +123,9 @@ describe.each(RELEASES)('the data that $version stored', (release) => {
     };
     expect(original.databaseCreatedAt).toHaveLength(1);
     await releasedCli('backup', file('complete.backup'));
+    if (release.hasVolumeBackups) {
+      await backUpVolume();
+    }
 
     await fixture.lab.crash('h1');
     await fixture.lab.start('h1');
@@ -123,8 +149,28 @@ describe.each(RELEASES)('the data that $version stored', (release) => {
     }, EVENTUALLY);
   });
 
+  test('has its services bound where they run, and keeps volume failover until it is turned off', async () => {
+    const doctor = async (): Promise<string> => (await fixture.swarm('h1', 'doctor')).stdout;
+    await vi.waitFor(async () => {
+      expect(await fixture.swarmOk('h1', 'volume', 'ls')).toMatch(/^rows +h1 .* bound +db /m);
+    }, EVENTUALLY);
+    expect(await doctor()).toMatch(/\bdb\b.*--volume-failover=false/);
+    await fixture.swarmOk('h1', 'update', '--volume-failover=false');
+    expect(await doctor()).not.toContain('--volume-failover');
+  });
+
+  test.each(release.hasVolumeBackups ? ['data'] : [])(
+    'has a backup of the volume %s that restores',
+    async (name) => {
+      const [oldest = ''] = (await fixture.swarmOk('h1', 'backup', 'ls', '--quiet')).split('\n').sort();
+      await fixture.swarmOk('h1', 'volume', 'restore', name, '--from', oldest, '--as', 'copy');
+      const read = 'run --rm --network none -v copy:/data';
+      expect(await fixture.dockerOk('h1', read, fixture.image, 'cat', '/data/file')).toBe('a volume');
+    },
+  );
+
   test("is restored from its backup by today's manager", async () => {
-    await fixture.dockerOk('h1', 'service rm web');
+    await fixture.dockerOk('h1', 'service rm web db');
     await restore('complete.backup', VERSION);
     expect(await readState(host())).toMatchObject(original.state);
     await removeFormerNode();
