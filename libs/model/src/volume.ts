@@ -104,7 +104,7 @@ export const VolumeTransfer = z.strictObject({
   error: z.string().optional(),
   /** The code of `error`, when a node or the backup destination reported it. */
   errorCode: z.string().optional(),
-  /** When the tasks were told to stop. */
+  /** When the tasks were requested to stop. */
   stoppedAtMs: z.int().optional(),
   endedAtMs: z.int().optional(),
 });

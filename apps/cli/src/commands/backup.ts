@@ -52,7 +52,7 @@ interface ScheduleOptions {
 /** What is kept when nobody says. The last few stay whatever day they are of: the newest may be of after a mishap. */
 const KEEP = { last: 3, daily: 7, weekly: 4, monthly: 6 };
 
-/** `swarm backup schedule|unschedule|run|ls|check|rm|restore-*`: what the cluster does by itself. */
+/** `swarm backup schedule|unschedule|run|ls|check|rm|restore-*`: scheduled backups. */
 export function registerScheduledBackups(backup: Command): void {
   registerSchedule(backup);
   backup

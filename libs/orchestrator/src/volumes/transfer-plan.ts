@@ -123,7 +123,7 @@ export function repinned(
 
 export interface TargetRequest {
   readonly index: VolumeIndex;
-  /** Receives the reservations, so that several transfers of one request do not count on the same room. */
+  /** Receives the reservations, so that several transfers of one request do not count on the same resources. */
   readonly nodes: NodeSet;
   readonly names: readonly string[];
   /** The copies whose services follow. */
@@ -168,7 +168,7 @@ function targetProblem(request: TargetRequest, node: Node, isRequested: boolean)
 
 const reservationId = ({ service, slot }: BoundSlot): string => `transfer/${service.id}/${String(slot)}`;
 
-/** Reserves room on a node for the tasks that follow the volumes. On failure nothing stays reserved. */
+/** Reserves resources on a node for the tasks that follow the volumes. On failure nothing stays reserved. */
 function reserve(
   { index, nodes, sources }: TargetRequest,
   node: Node,
@@ -182,7 +182,7 @@ function reserve(
     const spec = repinned(bound.service.spec, from, node);
     const demand = demandOf({ ...bound.service, spec }, { spec: spec.task });
     const among = (nodeId: string): boolean => nodeId === node.id;
-    // A slot without a task needs no room, but the node must suit it.
+    // A slot without a task needs no resources, but the node must suit it.
     const { explanation } = scheduleGroup(nodes, { ...demand, among }, [reservationId(bound)], 0);
     if (!index.isSlotLive(bound.service, bound.slot)) {
       nodes.unplace(reservationId(bound));

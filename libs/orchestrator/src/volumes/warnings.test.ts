@@ -128,7 +128,7 @@ test('a mount of its parent does not cover the VOLUME of an image', () => {
   expect(text(db([{ ...DATA, target: '/pg' }], { image: 'pg' }))).toContain('VOLUME /pg/data is deleted');
 });
 
-test('several tasks are told once how many copies there are', () => {
+test('a service with several tasks gets one warning with the number of copies', () => {
   expect(text(db([DATA], replicas(2)))).toContain('replicas on one node share one');
   expect(codes(db([DATA], replicas(3)))).toEqual([]);
   expect(codes(db([{ ...DATA, source: 'd{{.Task.Slot}}' }], replicas(3)))).toEqual(['per_slot']);

@@ -47,7 +47,7 @@ export interface Run {
 export type ManifestItem = Uint8Array | Run;
 
 const Numbers = z.array(z.int());
-/** Columns compress better than rows. A length of 0 stands for the next run. */
+/** Columns compress better than rows. A length of 0 means the next run. */
 const Columns = z.object({
   lengths: Numbers,
   positions: Numbers,
