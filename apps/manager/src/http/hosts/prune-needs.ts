@@ -33,19 +33,11 @@ export function imageNeeds(tx: ReadTx): ImageNeed {
   };
 }
 
-/** Returns the names of the existing services that are bound to the copy of a volume on a node. */
-export function volumeNeeds(tx: ReadTx): (nodeId: string, name: string) => readonly string[] {
-  const index = new VolumeIndex(tx);
-  const users = new Map(
-    tx.list('volume').map((copy) => [
-      copy.id,
-      index
-        .boundServices(copy)
-        .filter(({ pendingDelete }) => pendingDelete !== true)
-        .map(({ spec }) => spec.name),
-    ]),
-  );
-  return (nodeId, name) => users.get(volumeIdOf(nodeId, name)) ?? [];
+/** The names of the existing services that are bound to the copy of a volume on a node. */
+export function servicesBoundTo(tx: ReadTx, nodeId: string, name: string): string[] {
+  const copy = tx.get('volume', volumeIdOf(nodeId, name));
+  const services = copy === undefined ? [] : new VolumeIndex(tx).boundServices(copy);
+  return services.filter(({ pendingDelete }) => pendingDelete !== true).map(({ spec }) => spec.name);
 }
 
 /** Whether removing a name or id deletes this image, and not only one of its names. */

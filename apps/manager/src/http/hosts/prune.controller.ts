@@ -8,7 +8,7 @@ import { assertAccess, deployerRightsIn } from '../../auth/standing.ts';
 import { From, Handles, Input } from '../../common/endpoint.decorator.ts';
 import type { Caller } from '../../common/request-context.ts';
 import { HOST_WORK_MS, HostsService, type NodePlace } from './hosts.service.ts';
-import { imageNeeds, volumeNeeds } from './prune-needs.ts';
+import { imageNeeds, servicesBoundTo } from './prune-needs.ts';
 import { planPruneOf } from './prune-plan.ts';
 
 const KINDS = ['container', 'image', 'volume'] as const;
@@ -46,7 +46,8 @@ export class PruneController {
     const wish = {
       kinds,
       imageNeed: this.hosts.view(imageNeeds),
-      boundServices: this.hosts.view(volumeNeeds),
+      boundServices: (nodeId: string, volume: string) =>
+        this.hosts.view((tx) => servicesBoundTo(tx, nodeId, volume)),
       withNamed: query.named === true,
       wantedImages: wanted.map(({ image }) => image),
       wantedVolumes: wanted.flatMap(({ mounts = [] }) =>
@@ -138,7 +139,7 @@ export class PruneController {
   }
 
   async #removeVolume(work: Work, volume: string): Promise<void> {
-    const [service] = this.hosts.view(volumeNeeds)(work.nodeId, volume);
+    const [service] = this.hosts.view((tx) => servicesBoundTo(tx, work.nodeId, volume));
     if (service !== undefined) {
       throw new SwarmError('failed_precondition', `service ${service} is bound to this volume`);
     }
