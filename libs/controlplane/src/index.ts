@@ -1,7 +1,6 @@
 export type { BackupStorage } from './backups/backup-storage.ts';
 export { theBackupPlan } from './backups/backup-jobs.ts';
 export { ClusterBackups } from './backups/cluster-backups.ts';
-export { VolumeArchive, type ArchivedVolume } from './backups/archive/volume-archive.ts';
 export { HostClient } from './broker/host-client.ts';
 export { createControlPlane } from './control-plane.ts';
 export type { ControlPlaneOptions, LoopPorts } from './control-plane-options.ts';
@@ -10,8 +9,7 @@ export { ImageBook } from './images/image-book.ts';
 export { ImageNames } from './images/image-names.ts';
 export type { LeaderDuty } from './leadership.ts';
 export { ControlLoops, type ControlLoopPorts, type LoopLog } from './loops/control-loops.ts';
-export { BackupKey, openBackup, openVolumePart, sealBackup } from './recovery/backup-file.ts';
-export { inspectBackup, type BackupContents } from './recovery/inspect-backup.ts';
+export { openBackup, sealBackup } from './recovery/backup-file.ts';
 export { isLocked, unlockFolder } from './recovery/locked-folder.ts';
 export { managerAdvice } from './recovery/manager-advice.ts';
 export { processTimers } from './process-timers.ts';
@@ -168,7 +166,6 @@ export {
   updateService,
   updateUser,
   volumeWarnings,
-  type BackupPlanInput,
   type ControlEnv,
   type NodeFit,
   type RotatedPayload,

@@ -179,6 +179,7 @@ export {
   CONCURRENT_WRITES_LABEL,
   DATA_DIRECTORIES_LABEL,
   DISPOSABLE_LABEL,
+  STACK_LABEL,
   formatDataDirectories,
   isLabelSet,
   isNodeLocal,

@@ -12,7 +12,8 @@ export const CONCURRENT_WRITES_LABEL = 'skep.concurrent-writes';
 /** On a service: the host paths that hold its data, separated by commas. Compose files set it for `./data` mounts. */
 export const DATA_DIRECTORIES_LABEL = 'skep.data-directories';
 
-const STACK_LABEL = 'com.docker.stack.namespace';
+/** Docker's label for the stack that an object belongs to. */
+export const STACK_LABEL = 'com.docker.stack.namespace';
 const NETWORK_TYPES = /^(?:nfs4?|cifs|smb3|smbfs|ceph|glusterfs|lustre|9p|virtiofs|fuse\..+)$/;
 
 type Options = Readonly<Record<string, string>>;
@@ -94,7 +95,7 @@ export function volumeClaimsOf(claimant: VolumeClaimant): readonly VolumeClaim[]
   return [...claims.values()];
 }
 
-/** Whether the claim is for data that exists on one node only. */
+/** Whether a claim or copy has data that exists on one node only. */
 export const isNodeLocal = ({ storage }: Pick<VolumeClaim, 'storage'>): boolean =>
   storage === 'local' || storage === 'device';
 

@@ -43,7 +43,6 @@ export {
   recordBackup,
   removeBackupPlan,
   setBackupPlan,
-  type BackupPlanInput,
   type BackupResult,
 } from './control/backup.ts';
 export { backupNamePrefix, backupTimeOf, isOwnBackup, newBackupName } from './backups/names.ts';

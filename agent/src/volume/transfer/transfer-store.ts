@@ -5,6 +5,7 @@ import { join } from 'node:path';
 
 import { SwarmError, errorMessage, isSwarmError } from '@skep/kernel';
 import { isErrno, syncDirectory, syncFilesystem } from '@skep/oci';
+import { isDiskFull } from '@skep/oci/confined';
 
 import { KeyedMutex } from '../../engine/state/keyed-mutex.ts';
 import type { LocalVolumes } from '../local-volumes.ts';
@@ -167,7 +168,7 @@ export async function flush({ directory }: Pick<StagingPaths, 'directory'>): Pro
 function describeDiskError(error: unknown, volume: string): unknown {
   const isFull = isSwarmError(error)
     ? error.details['noSpace'] === true || /^(?:ENOSPC|EDQUOT)$/.test(String(error.details['errno']))
-    : isErrno(error, 'ENOSPC') || isErrno(error, 'EDQUOT');
+    : isDiskFull(error);
   if (!isFull) {
     return isSwarmError(error) ? error : new SwarmError('internal', errorMessage(error), { cause: error });
   }

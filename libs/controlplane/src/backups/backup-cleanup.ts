@@ -13,8 +13,9 @@ import {
 import type { ReadTx } from '@skep/store';
 
 import type { UpdateContext } from '../control-plane-api.ts';
+import { leaderContext } from '../leader-context.ts';
 import type { DestinationContents, PruneRequest } from './backup-destination.ts';
-import { isRecovering, recordsIn, systemContext, type BackupOperation } from './backup-ports.ts';
+import { isRecovering, recordsIn, type BackupOperation } from './backup-ports.ts';
 
 /** Makes the records match the destination: forgets backups that are gone and adds those that have no record. */
 export async function reconcileRecords(operation: BackupOperation): Promise<DestinationContents> {
@@ -225,7 +226,7 @@ function retentionInput(
 async function changeRecords(
   { ports, place, signal }: BackupOperation,
   { forget = [], put = [] }: { readonly forget?: readonly string[]; readonly put?: readonly BackupResult[] },
-  context: UpdateContext<void> = systemContext(ports),
+  context: UpdateContext<void> = leaderContext(ports),
 ): Promise<number> {
   signal.throwIfAborted();
   const { rev } = await ports.update(context, (tx) => {

@@ -12,8 +12,9 @@ import {
 import type { ReadTx } from '@skep/store';
 
 import type { EventDraft } from '../control-plane-api.ts';
+import { leaderContext } from '../leader-context.ts';
 import type { ImageToSave } from './backup-destination.ts';
-import { backupEvent, systemContext, type BackupLoopPorts, type BackupOperation } from './backup-ports.ts';
+import { backupEvent, type BackupLoopPorts, type BackupOperation } from './backup-ports.ts';
 
 const IMAGE_POLL_MS = 200;
 
@@ -74,7 +75,7 @@ export async function recordFailure(
   error: string,
 ): Promise<void> {
   const result = { ...attempt, error, endedAtMs: ports.clock.nowMs() };
-  const context = systemContext<BackupRecord>(ports, ({ failures }) =>
+  const context = leaderContext<BackupRecord>(ports, ({ failures }) =>
     failures === 1 ? [failedEvent(attempt.name, error)] : [],
   );
   try {
@@ -126,7 +127,7 @@ async function record(
   events: readonly EventDraft[],
 ): Promise<BackupRecord> {
   signal.throwIfAborted();
-  const { value } = await ports.update(systemContext<BackupRecord>(ports, events), (tx) =>
+  const { value } = await ports.update(leaderContext<BackupRecord>(ports, events), (tx) =>
     recordBackup(tx, result, ports),
   );
   return value;

@@ -2,7 +2,7 @@ import type { Clock, Timers } from '@skep/kernel';
 import type { BackupPlan, BackupRecord } from '@skep/model';
 import type { AppliedEntry, ReadTx } from '@skep/store';
 
-import type { EventDraft, UpdateContext } from '../control-plane-api.ts';
+import type { EventDraft } from '../control-plane-api.ts';
 import type { LoopLog } from '../loops/control-loops.ts';
 import type { ChangesState } from '../state-access.ts';
 import type { BackupDestination, DestinationAccess, ImageToSave } from './backup-destination.ts';
@@ -34,13 +34,6 @@ export interface BackupOperation {
   readonly destination: BackupDestination;
   /** Aborts when leadership ends or the destination hangs. Nothing may be recorded or deleted after that. */
   readonly signal: AbortSignal;
-}
-
-export function systemContext<T>(
-  { newId }: Pick<BackupLoopPorts, 'newId'>,
-  events: NonNullable<UpdateContext<T>['events']> = [],
-): UpdateContext<T> {
-  return { actor: { name: 'system', from: 'leader', via: 'system' }, requestId: newId(), events };
 }
 
 /** An event about a backup. With `why`, it reports an error. */

@@ -16,8 +16,9 @@ import {
 import type { StoreEvent, WriteTx } from '@skep/store';
 import { VOLUME_REPORT_MAX } from '@skep/wire';
 
+import { leaderContext } from '../leader-context.ts';
 import type { LeaderDuty } from '../leadership.ts';
-import { leaderContext, type VolumePorts } from './volume-ports.ts';
+import type { VolumePorts } from './volume-ports.ts';
 
 const RETRY_MS = 1_000;
 

@@ -8,9 +8,9 @@ import {
   type TransferStep,
 } from '@skep/orchestrator';
 
+import { leaderContext } from '../leader-context.ts';
 import type { LeaderDuty } from '../leadership.ts';
 import { TransferWork, type TransferPorts } from './transfer-work.ts';
-import { leaderContext } from './volume-ports.ts';
 
 const SWEEP_MS = 10_000;
 const WRITE_RETRY_MS = 1_000;

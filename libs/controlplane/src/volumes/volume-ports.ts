@@ -1,7 +1,6 @@
 import type { Timers } from '@skep/kernel';
 import type { HostAnswer, VolumeRequest } from '@skep/wire';
 
-import type { UpdateContext } from '../control-plane-api.ts';
 import type { LoopPorts } from '../control-plane-options.ts';
 import type { VolumeReports } from './volume-reports.ts';
 
@@ -11,8 +10,4 @@ export interface VolumePorts extends LoopPorts {
   readonly reports: Pick<VolumeReports, 'get' | 'nodeIds' | 'onReport'>;
   /** @throws SwarmError from the node; `unavailable` or `deadline_exceeded` when it does not respond. */
   ask<R extends VolumeRequest>(nodeId: string, request: R): Promise<HostAnswer<R['ask']>>;
-}
-
-export function leaderContext<T>({ newId }: Pick<VolumePorts, 'newId'>): UpdateContext<T> {
-  return { actor: { name: 'system', from: 'leader', via: 'system' }, requestId: newId() };
 }

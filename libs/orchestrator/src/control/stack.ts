@@ -1,16 +1,17 @@
 import { SwarmError, defined, isDeepEqual } from '@skep/kernel';
-import type {
-  Config,
-  ConfigSpec,
-  Network,
-  NetworkSpec,
-  Secret,
-  SecretSpec,
-  Service,
-  ServiceSpec,
-  Stack,
-  StackCopy,
-  StackGit,
+import {
+  STACK_LABEL,
+  type Config,
+  type ConfigSpec,
+  type Network,
+  type NetworkSpec,
+  type Secret,
+  type SecretSpec,
+  type Service,
+  type ServiceSpec,
+  type Stack,
+  type StackCopy,
+  type StackGit,
 } from '@skep/model';
 import { ENTRY_CHANGES_MAX, servicesThatNeed, type ReadTx, type WriteTx } from '@skep/store';
 
@@ -23,8 +24,7 @@ import { copiesOf } from './stack-copies.ts';
 import { gitOfRevision } from './stack-git.ts';
 import { deployService, noteFile } from './stack-service.ts';
 
-/** Docker's label that says which stack an object belongs to. */
-export const STACK_LABEL = 'com.docker.stack.namespace';
+export { STACK_LABEL };
 
 export interface StackPayload<S> {
   readonly spec: S;

@@ -1,7 +1,8 @@
 import type { VolumePlacementView } from '@skep/contract';
+import { isNodeLocal } from '@skep/model';
 
 import { ago } from '../../output.ts';
-import { boundServices, copyTitle, isNodeData, isNodeLost, type Placements } from './placements.ts';
+import { boundServices, copyTitle, isNodeLost, type Placements } from './placements.ts';
 
 type Copy = VolumePlacementView;
 
@@ -20,7 +21,7 @@ export function checkVolumes(
   { items, isFailoverEnabled, recoverySinceMs }: Placements,
   nowMs: number,
 ): Finding[] {
-  const copies = items.filter(isNodeData);
+  const copies = items.filter(isNodeLocal);
   const bound = copies.filter(({ state }) => state === 'bound');
   const atRisk = isFailoverEnabled ? [...new Set(bound.flatMap((copy) => boundServices(copy, true)))] : [];
   const findings = [

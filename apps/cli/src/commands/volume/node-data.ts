@@ -1,20 +1,13 @@
 import type { VolumePlacementView } from '@skep/contract';
 import { errorMessage, isSwarmError } from '@skep/kernel';
-import { volumeStorageOf } from '@skep/model';
+import { isNodeLocal, volumeStorageOf } from '@skep/model';
 
 import { confirmOnTerminal } from '../../confirm.ts';
 import type { Connection } from '../../connection/connection.ts';
 import { hostInfo } from '../../connection/host-info.ts';
 import { note, noteWarnings } from '../../output.ts';
 import { listEngineVolumes, resolveNodes } from './copies.ts';
-import {
-  ADVICE_TIMEOUT_MS,
-  boundServices,
-  copyTitle,
-  isNodeData,
-  isNodeLost,
-  readPlacements,
-} from './placements.ts';
+import { ADVICE_TIMEOUT_MS, boundServices, copyTitle, isNodeLost, readPlacements } from './placements.ts';
 
 export interface NodeDeparture {
   /** The prompt, such as `Drain h2 anyway?`. */
@@ -74,7 +67,7 @@ async function clusterWarning(
     return undefined;
   }
   const bound = placements.items.filter(
-    (copy) => isNodeData(copy) && copy.stale === undefined && boundServices(copy, !isPurge).length > 0,
+    (copy) => isNodeLocal(copy) && copy.stale === undefined && boundServices(copy, !isPurge).length > 0,
   );
   const nodes = bound.length === 0 ? undefined : await resolveNodes(client, refs, bound);
   const copies = bound.filter(({ nodeId }) => nodes?.all.has(nodeId));
@@ -110,7 +103,7 @@ interface EngineContainer {
 async function hostWarning(connection: Connection): Promise<string[]> {
   const volumes = (await listEngineVolumes(connection)).filter(
     ({ Name, Options, Labels }) =>
-      !/^[\da-f]{64}$/.test(Name) && isNodeData({ storage: volumeStorageOf(Options ?? {}, Labels ?? {}) }),
+      !/^[\da-f]{64}$/.test(Name) && isNodeLocal({ storage: volumeStorageOf(Options ?? {}, Labels ?? {}) }),
   );
   const names = new Set(volumes.map(({ Name }) => Name));
   const containers = (await connection.engine('GET', '/containers/json')) as readonly EngineContainer[];

@@ -40,11 +40,6 @@ export function boundServices({ users }: Pick<VolumePlacementView, 'users'>, isM
   return [...new Set(bound.map(({ service }) => service))];
 }
 
-/** Whether the files of a copy exist on its node only, and matter. */
-export function isNodeData({ storage }: Pick<VolumePlacementView, 'storage'>): boolean {
-  return storage === 'local' || storage === 'device';
-}
-
 export function isNodeLost({ nodeState }: { readonly nodeState?: string | undefined }): boolean {
   return nodeState === 'down' || nodeState === 'removed';
 }

@@ -1,13 +1,14 @@
 import type { Command } from 'commander';
 
 import { SwarmError } from '@skep/kernel';
+import { isNodeLocal } from '@skep/model';
 
 import { confirmOnTerminal, isInteractive } from '../../confirm.ts';
 import type { Connection } from '../../connection/connection.ts';
 import { note, noteWarnings, print } from '../../output.ts';
 import { action } from '../../run.ts';
 import { enginePath, readInventory, type Copy, type Inventory } from './copies.ts';
-import { copyTitle, isNodeData, isNodeLost, readPlacements } from './placements.ts';
+import { copyTitle, isNodeLost, readPlacements } from './placements.ts';
 
 interface RemoveOptions {
   readonly node?: string;
@@ -135,7 +136,7 @@ async function risksOf({ client }: Connection, copy: Copy): Promise<string[]> {
     state === 'bound'
       ? [`${copyTitle(copy)} holds the data of ${services.join(', ')}, which would start without it`]
       : [];
-  if (storage === undefined || !isNodeData({ storage }) || hasData === false || lastBackup !== undefined) {
+  if (storage === undefined || !isNodeLocal({ storage }) || hasData === false || lastBackup !== undefined) {
     return bound;
   }
   const hasOther = (await readPlacements(client))?.items.some(

@@ -1,7 +1,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 
-import { VOLUMES_SESSION_LEVEL, VolumeIndex, isFailoverEnabled, type ReadTx } from '@skep/controlplane';
-import { DISPOSABLE_LABEL, isLabelSet, sessionLevelOf, volumeClaimsOf, type ServiceSpec } from '@skep/model';
+import { VolumeIndex, canTransfer, isFailoverEnabled, type ReadTx } from '@skep/controlplane';
+import { DISPOSABLE_LABEL, isLabelSet, volumeClaimsOf, type ServiceSpec } from '@skep/model';
 
 import { volumeProblems, type ServiceUpdate, type VolumeProblems } from '../../stacks/volume-problems.ts';
 import type { HostsService } from '../hosts/hosts.service.ts';
@@ -133,7 +133,7 @@ function nodesToAsk(tx: ReadTx, serviceId: string): string[] {
   return tx
     .list('node')
     .filter((node) => node.status.state === 'ready')
-    .filter((node) => sessionLevelOf(node.description) >= VOLUMES_SESSION_LEVEL)
+    .filter(canTransfer)
     .map(({ id, spec }) => ({ id, rank: running.has(id) ? 2 : Number(spec.role === 'manager') }))
     .sort((a, b) => b.rank - a.rank)
     .slice(0, NODES_MAX)

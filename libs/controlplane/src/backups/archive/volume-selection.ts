@@ -4,21 +4,15 @@ import {
   isDataDirectory,
   isLabelSet,
   parseBackupHooks,
-  sessionLevelOf,
   volumeIdOf,
   type BackupHookSettings,
   type BackupVolumes,
   type Labels,
   type Volume,
 } from '@skep/model';
-import { nodeTitle } from '@skep/orchestrator';
+import { canTransfer, nodeTitle } from '@skep/orchestrator';
 import type { ReadTx } from '@skep/store';
-import {
-  VOLUMES_SESSION_LEVEL,
-  type HostContainer,
-  type HostVolume,
-  type VolumeStreamOpen,
-} from '@skep/wire';
+import type { HostContainer, HostVolume, VolumeStreamOpen } from '@skep/wire';
 
 const DEFAULT_FREEZE_TIMEOUT_MS = 60_000;
 
@@ -53,7 +47,7 @@ export function backupNodes(tx: ReadTx): BackupNode[] {
 }
 
 export function supportsSnapshots(tx: ReadTx, nodeId: string): boolean {
-  return sessionLevelOf(tx.get('node', nodeId)?.description) >= VOLUMES_SESSION_LEVEL;
+  return canTransfer(tx.get('node', nodeId));
 }
 
 /** Whether a backup includes a volume, going by its name and its record. */
