@@ -71,7 +71,7 @@ async function deploy(version: number): Promise<string> {
 beforeAll(() => {
   folder = mkdtempSync(join(tmpdir(), 'skep-database-'));
   mkdirSync(join(folder, 'backups'));
-  // Managers run as a user of their own.
+  // Managers run as a dedicated user.
   chmodSync(folder, 0o755);
   chmodSync(join(folder, 'backups'), 0o777);
 });

@@ -17,7 +17,7 @@ const passphrase = (): string[] => ['--passphrase-file', join(folder, 'passphras
 beforeAll(async () => {
   folder = mkdtempSync(join(tmpdir(), 'skep-lost-cluster-'));
   mkdirSync(join(folder, 'backups'));
-  // Managers run as a user of their own.
+  // Managers run as a dedicated user.
   chmodSync(folder, 0o755);
   chmodSync(join(folder, 'backups'), 0o777);
   writeFileSync(join(folder, 'passphrase'), 'only for this test, of course\n');
@@ -71,7 +71,7 @@ test('a restored cluster holds its services and its backups until the volumes ar
   expect(await fixture.dockerOk('h2', 'volume', 'ls', '--quiet')).toBe('');
 });
 
-test('one command brings back the image and the volume, and the backups go on', async () => {
+test('one command restores the image and the volume, and backups resume', async () => {
   await fixture.swarmOk('h1', 'recover', '--yes');
   expect(await fixture.swarmOk('h1', 'exec', 'shop_db', 'cat', '/built', '/data/orders')).toBe(
     'built\norders',

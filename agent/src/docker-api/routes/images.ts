@@ -154,7 +154,7 @@ function withReferences(image: ImageSummary, references: readonly string[]): Ima
 /** @throws SwarmError with status 409 if the removal would delete an image that the cluster needs. */
 async function assertNotNeeded(context: DockerApiContext, name: string): Promise<void> {
   const { id, tags, digests, containers } = await context.engine.images.inspect(name);
-  // The engine then only removes a name, or reports a conflict of its own.
+  // The engine then only removes a name, or reports the conflict itself.
   if (containers > 0 || tags.length > (digests.includes(name) ? 0 : 1)) {
     return;
   }

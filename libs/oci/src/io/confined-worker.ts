@@ -60,7 +60,7 @@ export class ConfinedWorker {
     this.#post({ kind: 'ready' });
   }
 
-  /** Sends output as soon as the pool has room for it. The buffers in `transfer` are moved instead of copied. */
+  /** Sends output as soon as the pool grants a credit. The buffers in `transfer` are moved instead of copied. */
   async send(bytes: Uint8Array, transfer: ArrayBuffer[] = []): Promise<void> {
     while (this.#credits === 0 && !this.#isAborted) {
       await new Promise<void>((resolve) => {

@@ -78,7 +78,7 @@ function transferWait(
     const isAffected =
       transfer.volumes.some(({ name }) => name === claim.name) &&
       (nodeIds?.some((id) => id === heldNodeOf(transfer) || id === transfer.fromNodeId) ?? true);
-    // While a move copies, the source stays usable; only the target must not get a volume of its own.
+    // While a move copies, the source stays usable; only the target must not create the volume.
     if (isAffected && (isRestore || isStoppingTasks(transfer))) {
       return (isRestore ? WAIT.restoring : WAIT.moving)(claim.name, nodeTitle(index.tx, transfer.toNodeId));
     }
@@ -146,7 +146,7 @@ function chooseAmongBound(
   if (index.servicesOf(claim.name).some(isPeer)) {
     return { required: ours };
   }
-  // A further replica gets a copy of its own.
+  // A further replica gets a separate copy.
   const preferred = copies.filter((copy) => !ours.includes(copy));
   return claim.isExternal ? { required: copies, preferred } : { preferred };
 }

@@ -131,7 +131,7 @@ function placeAmong(
 ): GroupResult {
   const { index, nodes, service, demand, nowMs } = context;
   const excluded = locations.flatMap((location) => location.excluded ?? []);
-  // The target of a move must not get a volume of that name by itself.
+  // A task on the target of a move would create an empty volume of that name there.
   const targets = index
     .activeTransfers()
     .filter(({ volumes }) => volumes.some(({ name }) => claims.some((claim) => claim.name === name)))

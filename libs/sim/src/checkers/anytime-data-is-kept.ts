@@ -12,7 +12,7 @@ export interface Writer {
   readonly taskId: string;
   /** `service.slot`. It outlives the service object, as the bindings do. */
   readonly slot: string;
-  /** Whether each slot of its service keeps a copy of its own under one name. */
+  /** Whether each slot of its service keeps a separate copy under one name. */
   readonly hasOwnCopy: boolean;
 }
 

@@ -89,7 +89,7 @@ export class ArchiveFiles {
     }
   }
 
-  /** Writes a file and reads it back. Calls must not overlap: a folder has one temporary file for each manager. */
+  /** Writes a file and reads it back. */
   async write(name: string, file: Buffer): Promise<void> {
     this.throwIfAborted();
     await this.#options.storage.write(name, file);

@@ -27,7 +27,7 @@ export function entryOf(path: string, fields: Partial<TreeEntry> = {}): TreeEntr
   };
 }
 
-/** A tree with a root directory. A buffer stands for a regular file. */
+/** A tree with a root directory. A buffer represents a regular file. */
 export function treeOf(files: Record<string, Buffer | Partial<TreeEntry>>): FakeTree {
   return new Map(
     Object.entries<Buffer | Partial<TreeEntry>>({ '': { mode: 0o040750 }, ...files }).map(([path, value]) => [
