@@ -114,6 +114,17 @@ test('a look finds out what the host is', async () => {
   expect(facts.dataBytes).toBeGreaterThan(0);
 });
 
+test("the port check does not run the user's bash startup file", async () => {
+  program('swarm');
+  writeFileSync(join(folder, '.bashrc'), 'exit 1\n');
+  const server = createServer((socket) => socket.destroy()).listen(0, '127.0.0.1');
+  await once(server, 'listening');
+  const manager = `127.0.0.1:${String((server.address() as AddressInfo).port)}`;
+  const { stdout } = await onHost(LOOK, { managers: manager });
+  server.close();
+  expect(readHostFacts(stdout).reached).toEqual([manager]);
+});
+
 const left = (): string[] => readdirSync('/var/tmp').filter((name) => name.startsWith('skep-package.'));
 
 describe('installing', () => {

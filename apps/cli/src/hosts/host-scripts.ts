@@ -30,7 +30,8 @@ reaches() {
   host=\${host#[}
   host=\${host%]}
   if command -v bash >/dev/null && command -v timeout >/dev/null; then
-    timeout 5 bash -c 'exec 3<>"/dev/tcp/$0/$1"' "$host" "$port" 2>/dev/null
+    # Under sshd, bash would run ~/.bashrc first, which can take longer than the timeout.
+    timeout 5 bash --norc -c 'exec 3<>"/dev/tcp/$0/$1"' "$host" "$port" 2>/dev/null
   elif command -v nc >/dev/null; then
     nc -z -w 5 "$host" "$port" 2>/dev/null
   else
