@@ -93,7 +93,7 @@ export class Host {
     ];
     const child = spawn(
       'nsenter',
-      [network, ...unshare, 'bash', '-c', INIT_SCRIPT, 'skeplab-init', this.paths.name],
+      [network, ...unshare, 'bash', '--norc', '-c', INIT_SCRIPT, 'skeplab-init', this.paths.name],
       { stdio: ['ignore', 'pipe', 'pipe'], detached: true },
     );
     const complaint: string[] = [];

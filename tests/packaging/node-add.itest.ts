@@ -99,7 +99,7 @@ const EXPECTED = {
 };
 
 // Temporary files of other tests would count as leftovers of the removal, and indexing makes the scenario much slower.
-test("a test host has neither the machine's temporary files nor its apt and man indexing", async () => {
+test('a test host inherits no temporary files, apt and man indexing or shell setup from the machine', async () => {
   for (const parent of ['/tmp', '/var/tmp']) {
     const other = mkdtempSync(join(parent, 'skep-other-test-'));
     onTestFinished(() => rmSync(other, { recursive: true }));

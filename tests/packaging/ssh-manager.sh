@@ -24,7 +24,7 @@ add() {
   swarm node add --identity "$place/key" --label zone=east "$@" $target </dev/null
 }
 
-wait_for bash -c 'exec 3<>/dev/tcp/10.9.8.2/22'
+wait_for bash --norc -c 'exec 3<>/dev/tcp/10.9.8.2/22'
 echo "stranger: $(add 2>&1 | grep -o 'Host key verification failed.*')"
 echo "10.9.8.2 $(cut -d' ' -f1,2 "$place/host-key.pub")" >/root/.ssh/known_hosts
 echo "refused: $(add 2>&1 | grep 'start-command')"

@@ -17,7 +17,10 @@ let port = 0;
 let sshd: ChildProcess;
 let said = '';
 
-/** A real sshd on loopback that takes the key of the test only. An account that is locked here is not so for it. */
+/**
+ * A real sshd on loopback that accepts only the test's key. It ignores a locked root account, and its logins do not run
+ * the startup files in root's home directory.
+ */
 beforeAll(async () => {
   server.commit({ 'compose.yaml': 'services: {}\n' }, 'Open the shop');
   for (const name of ['host', 'other', 'key']) {
@@ -37,7 +40,7 @@ afterAll(() => {
 function start(): void {
   const script = `mount --bind "$1/shadow" /etc/shadow && mount -t tmpfs none /run && mkdir /run/sshd &&
     exec /usr/sbin/sshd -D -e -f /dev/null -h "$1/host" -o ListenAddress=127.0.0.1:"$2" -o PidFile=none \\
-      -o StrictModes=no -o "AuthorizedKeysFile=$1/key.pub"`;
+      -o StrictModes=no -o "AuthorizedKeysFile=$1/key.pub" -o "SetEnv=HOME=$1" -o PermitUserRC=no`;
   said = '';
   const args = ['--mount', '--propagation', 'private', 'sh', '-c', script, 'sh', server.dir, String(port)];
   sshd = spawn('unshare', args, { stdio: ['ignore', 'ignore', 'pipe'] });
