@@ -1,5 +1,5 @@
-import { mkdirSync, readFileSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
-import { basename, dirname, join } from 'node:path';
+import { existsSync, mkdirSync, readFileSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 import { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import { setTimeout as pause } from 'node:timers/promises';
@@ -320,28 +320,38 @@ test('logs: tail, since, follow until the end, rotation', async () => {
 });
 
 test('a log keeps its limit while its container writes as fast as it can', async () => {
-  const limits = { 'max-size': '100k', 'max-file': '2' };
+  const burst = 'i=$((i+1)); yes "round $i" | head -n 20000; sleep 0.2';
   const id = await fixture.start({
     ...none,
-    cmd: ['sh', '-c', 'i=0; while :; do i=$((i+1)); yes "round $i" | head -n 20000; sleep 0.2; done'],
-    logging: { options: limits },
+    cmd: ['sh', '-c', `i=0; until [ -e /stop ]; do ${burst}; done; echo last; sleep 1000`],
+    logging: { options: { 'max-size': '100000', 'max-file': '2' } },
   });
   const { log } = (await fixture.engine.containers.inspect(id)).paths;
-  let most = 0;
-  for (let looks = 0; looks < 60; looks += 1) {
-    const names = readdirSync(dirname(log)).filter((name) => name.startsWith(basename(log)));
-    const sizes = names.map(
-      (name) => statSync(join(dirname(log), name), { throwIfNoEntry: false })?.size ?? 0,
-    );
-    most = Math.max(
-      most,
-      sizes.reduce((sum, size) => sum + size, 0),
-    );
-    await pause(100);
+  const copy = `${log}.1.new`;
+  const sizeOf = (path: string): number => statSync(path, { throwIfNoEntry: false })?.size ?? 0;
+  const logBytes = (): number =>
+    readdirSync(dirname(log))
+      .map((name) => join(dirname(log), name))
+      .filter((path) => path.startsWith(log) && path !== copy)
+      .reduce((sum, path) => sum + sizeOf(path), 0);
+
+  // Samples follow each other closely: the peak lasts only a few milliseconds.
+  const peak = { log: 0, copy: 0 };
+  const end = Date.now() + 6000;
+  while (Date.now() < end) {
+    peak.log = Math.max(peak.log, logBytes());
+    peak.copy = Math.max(peak.copy, sizeOf(copy));
+    await pause(1);
   }
-  // What a burst leaves beyond the 200,000 bytes goes at the next look.
-  expect(most).toBeGreaterThan(100_000);
-  expect(most).toBeLessThanOrEqual(400_000);
+  // During a burst, conmon stops each of the two files at 200,000 bytes.
+  expect(peak.log).toBeGreaterThan(100_000);
+  expect(peak.log).toBeLessThanOrEqual(400_000);
+  // The temporary copy that replaces the rotated file holds only the lines to keep.
+  expect(peak.copy).toBeLessThanOrEqual(100_000);
+
+  await fixture.inside(id, 'touch /stop');
+  await until(async () => (await logText(id)).endsWith('last\n'));
+  await until(() => logBytes() <= 200_000 && !existsSync(copy));
   await fixture.remove(id);
 });
 

@@ -52,17 +52,25 @@ interface ContainerLog {
 
 /** Rotates the logs of containers: at a look now and then, and closely while one grows fast. */
 export class LogRotation {
-  readonly #timers = new Map<string, NodeJS.Timeout>();
+  /** Containers whose next check is scheduled or, without a timer, in progress. Checks of one log never overlap. */
+  readonly #timers = new Map<string, NodeJS.Timeout | undefined>();
   readonly #onError: (containerId: string, error: unknown) => void;
 
   constructor(onError: (containerId: string, error: unknown) => void) {
     this.#onError = onError;
   }
 
-  /** Rotates a log that has grown too long, and goes on for as long as that is so. */
+  /** Trims and rotates a log that exceeds its limits, and repeats that for as long as it grows fast. */
   async look(containerId: string, log: ContainerLog, limits: LogLimits): Promise<void> {
-    if (!this.#timers.has(containerId)) {
+    if (this.#timers.has(containerId)) {
+      return;
+    }
+    this.#timers.set(containerId, undefined);
+    try {
       await this.#lookAgain(containerId, log, limits);
+    } catch (error: unknown) {
+      this.#timers.delete(containerId);
+      throw error;
     }
   }
 
@@ -74,21 +82,30 @@ export class LogRotation {
   }
 
   async #lookAgain(containerId: string, log: ContainerLog, limits: LogLimits): Promise<void> {
-    if (!(await rotateLog(log, limits))) {
+    if (!(await enforceLimits(log, limits))) {
       this.#timers.delete(containerId);
       return;
     }
     const timer = setTimeout(() => {
-      trimRotated(log, limits)
-        .then(() => this.#lookAgain(containerId, log, limits))
-        .catch((error: unknown) => {
-          this.#timers.delete(containerId);
-          this.#onError(containerId, error);
-        });
+      this.#lookAgain(containerId, log, limits).catch((error: unknown) => {
+        this.#timers.delete(containerId);
+        this.#onError(containerId, error);
+      });
     }, AGAIN_MS);
     timer.unref();
     this.#timers.set(containerId, timer);
   }
+}
+
+/** Returns whether the log was rotated. A failed trim, as on a full disk, does not prevent the rotation. */
+async function enforceLimits(log: ContainerLog, limits: LogLimits): Promise<boolean> {
+  try {
+    await trimRotated(log, limits);
+  } catch (error: unknown) {
+    await rotateLog(log, limits);
+    throw error;
+  }
+  return rotateLog(log, limits);
 }
 
 /**
@@ -123,23 +140,31 @@ async function sizeOf(path: string): Promise<number> {
 }
 
 /**
- * A file may have grown far beyond its size between two looks. What the rotated ones have too much goes: the oldest
- * first, and the beginning of one. While there is no new file, conmon still writes to the newest of them.
+ * Cuts the rotated files down to their limit, oldest lines first: a file can grow far beyond `bytesMax` between two
+ * checks. It waits until the current file exists, because until then conmon still writes to the newest rotated file.
  */
 async function trimRotated(log: ContainerLog, { bytesMax, filesMax }: LogLimits): Promise<void> {
   if (!existsSync(log.path)) {
     return;
   }
+  let oversized: { path: string; bytes: number } | undefined;
   let room = bytesMax * (filesMax - 1);
   for (let number = 1; number < filesMax; number += 1) {
     const path = rotated(log, number);
     const size = await sizeOf(path);
+    if (size === 0) {
+      break;
+    }
     if (room <= 0) {
       await rm(path, { force: true });
     } else if (size > room) {
-      await keepEnd(path, room);
+      oversized = { path, bytes: room };
     }
     room -= size;
+  }
+  // The copy needs disk space, so it comes after the deletions.
+  if (oversized !== undefined) {
+    await keepEnd(oversized.path, oversized.bytes);
   }
 }
 
@@ -147,8 +172,13 @@ async function trimRotated(log: ContainerLog, { bytesMax, filesMax }: LogLimits)
 async function keepEnd(path: string, bytes: number): Promise<void> {
   const start = await startOfEnd(path, bytes);
   const shorter = `${path}.new`;
-  await pipeline(createReadStream(path, { start }), createWriteStream(shorter, { mode: 0o600 }));
-  await rename(shorter, path);
+  try {
+    await pipeline(createReadStream(path, { start }), createWriteStream(shorter, { mode: 0o600 }));
+    await rename(shorter, path);
+  } catch (error: unknown) {
+    await rm(shorter, { force: true });
+    throw error;
+  }
 }
 
 /** Where the first line begins that is whole within the last `bytes`. */
