@@ -225,10 +225,11 @@ test('the catalog matches what was sent while the tree changes during the pass',
   async function* interfere(): AsyncGenerator<Buffer> {
     for await (const chunk of sync.diff(copy.source) as AsyncIterable<Buffer>) {
       if (fs.existsSync(path('b'))) {
-        fs.truncateSync(path('a'), 100);
         fs.rmSync(path('b'));
         fs.rmSync(path('c'));
         fs.mkdirSync(path('c'));
+        // Last, because only the unread data of `a` keeps the worker thread from reaching `b`.
+        fs.truncateSync(path('a'), 100);
       }
       yield chunk;
     }
