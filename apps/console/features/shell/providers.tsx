@@ -11,6 +11,7 @@ import type { Live } from '../../live/live.tsx';
 import { LiveStore } from '../../live/store.ts';
 import { StreamClient } from '../../live/stream-client.ts';
 import type { Socket, SocketHandlers } from '../../live/stream-client.ts';
+import { useClickCapture } from '../../ui/click-capture.ts';
 import { paintPreferences, preferences, resolveLocale } from '../../ui/preferences.ts';
 import { Boot } from './boot.tsx';
 
@@ -121,6 +122,7 @@ function useTabAttention({ client }: Live): void {
 export function Providers({ children }: { readonly children: ReactNode }) {
   const [live] = useState(createLive);
   useTabAttention(live);
+  useClickCapture();
   useEffect(() => {
     paintPreferences();
     return live.client.subscribe(() => {
