@@ -8,7 +8,7 @@ const CONTROLS =
 
 function captureForControl(press: PointerEvent): void {
   const control = press.target instanceof Element ? press.target.closest(CONTROLS) : null;
-  // Browsers capture a touch by themselves, and a synthetic event has no pointer to capture.
+  // Touch input has implicit pointer capture, and a synthetic event has no pointer to capture.
   if (control === null || !press.isTrusted || press.pointerType !== 'mouse' || press.button !== 0) {
     return;
   }
@@ -32,7 +32,7 @@ function captureForControl(press: PointerEvent): void {
 
 /**
  * Delivers a click to the control that was pressed, even if live data moves the control before the mouse button is
- * released. Moving the pointer out of the area where the control was still cancels the click.
+ * released. The click is cancelled if the pointer leaves the control's original bounds.
  */
 export function useClickCapture(): void {
   useEffect(() => {
