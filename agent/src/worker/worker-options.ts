@@ -10,6 +10,7 @@ import type { NetworkApi } from '../network/network-api.ts';
 import type { NodeVolumes } from '../volume/node-volumes.ts';
 import type { MembershipState, NodeTls } from './identity-store.ts';
 import type { DialManager } from './manager-socket.ts';
+import type { NodeConditions } from './node-conditions.ts';
 import type { Welcome } from './session-client.ts';
 import type { WorkerStore } from './worker-store.ts';
 
@@ -59,6 +60,8 @@ export interface WorkerOptions {
   readonly upgradeCalled?: () => void;
   /** Absent, as in a simulation: images come from their registries, and no other node gets them from here. */
   readonly images?: WorkerImages;
+  /** Problems of this host, which the worker reports to the leader. */
+  readonly conditions?: NodeConditions;
   /** Absent in a simulation: volumes are not reported, transferred or backed up. */
   readonly volumes?: NodeVolumes;
 }

@@ -294,6 +294,7 @@ export class Worker {
       },
       opened: (welcome) => {
         this.#options.welcomed(welcome);
+        this.#options.conditions?.connected(welcome.level ?? 0, (report) => this.#session.send(report));
         // Before the task statuses: the leader must know where data is before it replaces a task.
         this.#options.volumes?.connected(welcome.level ?? 0);
         this.#reporter.connected();
@@ -305,6 +306,7 @@ export class Worker {
       },
       closed: () => {
         this.#usage.stop();
+        this.#options.conditions?.disconnected();
         this.#options.images?.disconnected();
         this.#options.volumes?.disconnected();
         this.#reporter.disconnected();

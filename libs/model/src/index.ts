@@ -107,6 +107,7 @@ export {
   NodeStatus,
   sessionLevelOf,
 } from './node.ts';
+export { NodeCondition, ObservedCondition } from './node-condition.ts';
 export {
   GenericResource,
   MEMORY_BYTES_MIN,

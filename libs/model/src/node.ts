@@ -1,6 +1,7 @@
 import { z } from 'zod';
 
 import { Labels, changedFromShape, objectMetaShape } from './meta.ts';
+import { NodeCondition } from './node-condition.ts';
 import { GenericResource } from './resources.ts';
 import { Platform } from './service.ts';
 
@@ -59,6 +60,8 @@ export const NodeStatus = z.strictObject({
   /** Address of the node as its session shows it; the VXLAN end point unless dataPathAddr is set. */
   addr: z.string(),
   sinceMs: z.int().optional(),
+  /** Current problems, at most one of each kind. Absent when there are none. */
+  conditions: z.array(NodeCondition).optional(),
 });
 export type NodeStatus = z.infer<typeof NodeStatus>;
 

@@ -1,4 +1,4 @@
-import { nodeTrouble, quorumFinding } from './find.ts';
+import { conditionFindings, nodeTrouble, quorumFinding } from './find.ts';
 import { faultTolerance } from './managers.ts';
 import type { Finding } from './say.ts';
 import type { NodeFacts, ServiceFacts, TaskFacts } from './facts.ts';
@@ -56,6 +56,10 @@ export function problemsOf(cluster: Cluster): readonly Problem[] {
       problems.push({ kind: 'manager', key: node.id, family, node, trouble });
     } else if (trouble !== undefined && nodeState(node).family === 'bad') {
       problems.push({ kind: 'node', key: node.id, family: 'bad', node, trouble });
+    }
+    for (const finding of conditionFindings(node)) {
+      const key = `${node.id}/${finding.code}`;
+      problems.push({ kind: 'node', key, family: 'warn', node, trouble: finding });
     }
   }
   for (const { service, summary } of cluster.services) {

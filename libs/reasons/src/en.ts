@@ -220,6 +220,7 @@ export const en = {
     'node.active': '{by} lets node {name} take tasks again.',
     'node.pause': '{by} paused node {name}: it keeps its tasks and gets no new ones.',
     'node.drain': '{by} drains node {name}: its tasks move to others.',
+    'node.condition-cleared': 'Node {name} no longer has the condition {condition}.',
     'node.upgraded': 'Node {name} runs version {version} now.',
     'upgrade.paused': 'The upgrade stopped at {name}: {why}',
     'upgrade.done': 'The upgrade is complete.',

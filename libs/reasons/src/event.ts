@@ -1,3 +1,4 @@
+import { conditionFinding } from './find.ts';
 import { say, type Reader } from './say.ts';
 import { fill, type Params } from './texts.ts';
 
@@ -27,6 +28,10 @@ export function tellEvent(event: EventFacts, reader: Reader): string | undefined
   if (ENDS.has(action)) {
     const reason = reasonOf(attributes, reader);
     return place === undefined || reason === undefined ? undefined : `${place}: ${reason}`;
+  }
+  if (action === 'node.condition') {
+    return say(conditionFinding(attributes['condition'] ?? '', target.name ?? '', attributes), reader)
+      .headline;
   }
   const texts: Readonly<Record<string, string>> = reader.texts.events;
   const text = texts[variantOf(action, event)];

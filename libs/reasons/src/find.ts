@@ -139,6 +139,21 @@ const NODE_CODES: Readonly<Record<string, string>> = {
   'node.pause': 'node.paused',
 };
 
+/** One finding per condition of a node. The conditions of a node that is down are outdated, so it has none. */
+export function conditionFindings(node: NodeFacts): Finding[] {
+  const { state, conditions = [] } = node.status;
+  const name = nodeName(node);
+  return (state === 'ready' ? conditions : []).map(({ kind, params, sinceMs }) => ({
+    ...conditionFinding(kind, name, params),
+    sinceMs,
+  }));
+}
+
+/** The reason for a condition of a node. `raw` is shown for a kind that this version does not know. */
+export function conditionFinding(kind: string, node: string, params: Params = {}): Finding {
+  return { code: `node.${kind}`, params: { ...params, self: node, node, raw: kind } };
+}
+
 /** What is wrong with a node, and with the managers without it. `nodes` are all of the cluster. */
 export function nodeTrouble(node: NodeFacts, nodes: readonly NodeFacts[]): Finding | undefined {
   const name = nodeName(node);
@@ -150,6 +165,10 @@ export function nodeTrouble(node: NodeFacts, nodes: readonly NodeFacts[]): Findi
       params: { self: name, node: name, tolerance: tolerance === 0 ? undefined : String(tolerance) },
       sinceMs: node.status.state === 'ready' ? undefined : sinceMs,
     };
+  }
+  const [condition] = conditionFindings(node);
+  if (condition !== undefined) {
+    return condition;
   }
   const { family, label } = nodeState(node);
   return family === 'ok'

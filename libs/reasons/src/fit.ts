@@ -24,7 +24,8 @@ export function lacksOf({ node, lacks }: NodeFit, reader: Reader): string[] {
   const texts: Readonly<Record<string, string>> = reader.texts.lacks;
   const words: Readonly<Record<string, string>> = reader.texts.words;
   return lacks.map(({ code, params = {} }) => {
-    const known = code === 'sched.drained' ? (nodeTrouble(node, [node])?.code ?? code) : code;
+    const bare = { ...node, status: { ...node.status, conditions: [] } };
+    const known = code === 'sched.drained' ? (nodeTrouble(bare, [bare])?.code ?? code) : code;
     const res = params['res'] ?? '';
     const text = texts[known];
     return (

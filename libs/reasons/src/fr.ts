@@ -224,6 +224,7 @@ export const fr: Texts = {
     'node.active': '{by} laisse le nœud {name} reprendre des tâches.',
     'node.pause': '{by} a mis en pause le nœud {name} : il garde ses tâches et n’en reçoit plus.',
     'node.drain': '{by} draine le nœud {name} : ses tâches passent sur d’autres.',
+    'node.condition-cleared': 'Le nœud {name} n’a plus la condition {condition}.',
     'node.upgraded': 'Le nœud {name} exécute maintenant la version {version}.',
     'upgrade.paused': 'La mise à niveau s’est arrêtée à {name} : {why}',
     'upgrade.done': 'La mise à niveau est terminée.',

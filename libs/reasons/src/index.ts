@@ -15,6 +15,8 @@ export {
 } from './facts.ts';
 export {
   causeFinding,
+  conditionFinding,
+  conditionFindings,
   loopFinding,
   nodeTrouble,
   quorumFinding,

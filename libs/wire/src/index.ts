@@ -85,3 +85,4 @@ export {
 } from './volumes.ts';
 export { CHUNK_BYTES, type SnapshotSummary, type TreeEntry, type TreeRecord } from './tree-records.ts';
 export { TreeRecordReader, decodeTreeEntry, encodeTreeEntry, encodeTreeRecord } from './tree-codec.ts';
+export { CONDITIONS_SESSION_LEVEL, type ConditionReport } from './conditions.ts';

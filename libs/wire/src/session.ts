@@ -3,6 +3,7 @@ import { z } from 'zod';
 import { NodeDescription, NodeRole, TaskStatus } from '@skep/model';
 
 import { Assignments } from './assignments.ts';
+import { ConditionReport } from './conditions.ts';
 import { HostQuestion } from './host-question.ts';
 import { ImageReport } from './images.ts';
 import { ShellEnded, ShellPlace, ShellWish } from './kept-shell.ts';
@@ -162,6 +163,7 @@ export const AgentMessage = z.discriminatedUnion('t', [
   UsageReport,
   ImageReport,
   VolumeReport,
+  ConditionReport,
   ShellEnded,
   StreamPart,
 ]);

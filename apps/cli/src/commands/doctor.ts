@@ -7,6 +7,7 @@ import { ago, print } from '../output.ts';
 import { terminalReader } from '../terminal-reader.ts';
 import { lastLines } from '../wait/last-lines.ts';
 import { loopsOf, tell } from '../wait/trouble.ts';
+import { checkConditions } from './node-conditions.ts';
 import { checkVolumes, type Finding } from './volume/doctor.ts';
 import { readPlacements } from './volume/placements.ts';
 
@@ -28,7 +29,10 @@ const LOOKS: Readonly<Record<string, Look>> = {
       .filter(({ status }) => status.state !== 'ready')
       .map(({ description, id }) => description?.hostname ?? id);
     const text = bad.length === 0 ? `all ${String(items.length)} ready` : `not ready: ${bad.join(', ')}`;
-    return [{ isOk: bad.length === 0, text: `nodes: ${text}` }];
+    return [
+      { isOk: bad.length === 0, text: `nodes: ${text}` },
+      ...checkConditions(items, terminalReader(Date.now())),
+    ];
   },
   services: lookAtServices,
   volumes: async ({ client }) => {

@@ -7,6 +7,8 @@ export interface Report {
   readonly name: string;
   /** Absent: all is well. */
   readonly why?: Why;
+  /** Further conditions of a node. */
+  readonly others?: readonly Why[];
   readonly task?: string;
   readonly exitCode?: number;
   readonly error?: string;
@@ -47,6 +49,7 @@ export function textOf(report: Report, reader: Reader, nowMs: number): string {
       labels.lines,
       lines.map((line) => `    ${line}`),
     ),
+    ...(report.others ?? []).map((other) => textOf({ name, why: other }, reader, nowMs)),
   ].join('\n');
 }
 

@@ -3,6 +3,7 @@ import type { Command } from 'commander';
 import { SwarmError, defined, isSwarmError } from '@skep/kernel';
 import type { Node, Service, Task } from '@skep/model';
 import {
+  conditionFindings,
   nodeTrouble,
   say,
   serviceTrouble,
@@ -29,6 +30,8 @@ interface Answer {
   readonly name: string;
   readonly finding: Finding | undefined;
   readonly task?: Task | undefined;
+  /** Further conditions of a node. */
+  readonly others?: readonly Finding[];
 }
 
 /** `swarm why`: the same sentences as the console's, with the last lines. */
@@ -70,7 +73,9 @@ async function answerTo(connection: Connection, name: string, nowMs: number): Pr
       `there is no service, task or node "${name}"; swarm service ls, swarm ps and swarm node ls show what there is`,
     );
   }
-  return { name: node.description?.hostname ?? node.id, finding: nodeTrouble(node, nodes) };
+  const finding = nodeTrouble(node, nodes);
+  const others = conditionFindings(node).filter(({ code }) => code !== finding?.code);
+  return { name: node.description?.hostname ?? node.id, finding, others };
 }
 
 async function aboutService(
@@ -98,7 +103,7 @@ async function orNone<T>(answer: Promise<T>): Promise<T | undefined> {
 
 async function reportOn(
   connection: Connection,
-  { name, finding, task }: Answer,
+  { name, finding, task, others = [] }: Answer,
   reader: Reader,
 ): Promise<Report> {
   if (finding === undefined) {
@@ -106,7 +111,7 @@ async function reportOn(
   }
   const why = say(finding, reader);
   if (task === undefined) {
-    return { name, why };
+    return { name, why, ...(others.length === 0 ? {} : { others: others.map((each) => say(each, reader)) }) };
   }
   const { container, err } = task.status;
   // What has never had a container has written nothing.

@@ -24,6 +24,7 @@ import { VolumeReports } from '../volumes/volume-reports.ts';
 import { readAgentFrame } from './agent-frame.ts';
 import { AgentSession } from './agent-session.ts';
 import { AssignmentFlow } from './assignment-flow.ts';
+import { ConditionReports } from './node-conditions.ts';
 import { NodeLiveness, timeToReturn } from './node-liveness.ts';
 import { recordShellEnd, storeDescription } from './node-records.ts';
 import { applyReports, heartbeatMs, markDown, silenceMs, systemContext } from './node-status.ts';
@@ -59,6 +60,7 @@ export class Dispatcher {
   readonly #liveness = new NodeLiveness();
   readonly #batcher: StatusBatcher;
   readonly #usage: UsageBook;
+  readonly #conditions: ConditionReports;
   readonly #timers: Timers;
   readonly #greetings: ShortTurns;
   /** What images the nodes have told of; nothing on managers that do not lead. */
@@ -78,6 +80,7 @@ export class Dispatcher {
       view: (fn) => ports.view(fn),
     });
     this.#usage = new UsageBook(ports.clock);
+    this.#conditions = new ConditionReports(ports);
     this.#batcher = new StatusBatcher((reports) => this.#commitReports(reports), {
       timers: this.#timers,
       clock: ports.clock,
@@ -377,6 +380,9 @@ export class Dispatcher {
         return;
       case 'volumes':
         this.volumes.take(session.nodeId, message);
+        return;
+      case 'conditions':
+        this.#conditions.take(session, message.conditions);
         return;
       case 'shellEnded':
         recordShellEnd(this.#ports, session.nodeId, message);

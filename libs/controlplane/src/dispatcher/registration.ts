@@ -1,7 +1,7 @@
 import { SwarmError, defined } from '@skep/kernel';
-import type { Node, NodeRole } from '@skep/model';
+import { sessionLevelOf, type Node, type NodeRole } from '@skep/model';
 import type { WriteTx } from '@skep/store';
-import type { AgentMessage } from '@skep/wire';
+import { CONDITIONS_SESSION_LEVEL, type AgentMessage } from '@skep/wire';
 
 export type Hello = Extract<AgentMessage, { t: 'hello' }>;
 
@@ -26,11 +26,14 @@ export function registerNode(
   const registered = defined<Node>({
     ...node,
     description: hello.description,
-    status: {
+    status: defined({
       state: 'ready',
       addr,
       sinceMs: wasReady ? (node.status.sinceMs ?? tx.nowMs) : tx.nowMs,
-    },
+      // A downgraded agent would never clear them.
+      conditions:
+        sessionLevelOf(hello.description) < CONDITIONS_SESSION_LEVEL ? undefined : node.status.conditions,
+    }),
     dataPathAddr: hello.dataPathAddr === addr ? undefined : hello.dataPathAddr,
     sessionEpoch,
   });

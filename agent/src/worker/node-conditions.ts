@@ -1,0 +1,41 @@
+import { isDeepStrictEqual } from 'node:util';
+
+import type { ObservedCondition } from '@skep/model';
+import { CONDITIONS_SESSION_LEVEL, type ConditionReport } from '@skep/wire';
+
+/** The conditions that this host observes. Reports them to the leader while there is a session. */
+export class NodeConditions {
+  readonly #byKind = new Map<string, ObservedCondition>();
+  #send: ((report: ConditionReport) => void) | undefined;
+
+  list(): ObservedCondition[] {
+    return [...this.#byKind.values()];
+  }
+
+  /** Raises or updates a condition, or clears it without `params`. Each change is a Raft entry, so keep `params` stable. */
+  set(kind: string, params: Readonly<Record<string, string>> | undefined): void {
+    if (isDeepStrictEqual(this.#byKind.get(kind)?.params, params)) {
+      return;
+    }
+    if (params === undefined) {
+      this.#byKind.delete(kind);
+    } else {
+      this.#byKind.set(kind, { kind, params });
+    }
+    this.#report();
+  }
+
+  /** A session with a manager of this session level has opened. */
+  connected(level: number, send: (report: ConditionReport) => void): void {
+    this.#send = level >= CONDITIONS_SESSION_LEVEL ? send : undefined;
+    this.#report();
+  }
+
+  disconnected(): void {
+    this.#send = undefined;
+  }
+
+  #report(): void {
+    this.#send?.({ t: 'conditions', conditions: this.list() });
+  }
+}
