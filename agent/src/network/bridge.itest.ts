@@ -139,6 +139,26 @@ describe('published ports', () => {
     expect(await inside('v', ask('10.88.0.1', 8080))).toMatch(/unreachable/);
   });
 
+  test('use the default address of their network, unless they name one', async () => {
+    const options = { 'com.docker.network.bridge.host_binding_ipv4': '127.0.0.1' };
+    await host.call('createLocalNetwork', { name: 'private', options });
+    const { id: containerId, prepared } = await host.run({
+      name: 'private',
+      attachments: [{ network: 'private' }],
+      publications: [
+        { containerPort: 80, protocol: 'tcp', hostPort: 8090 },
+        { containerPort: 80, protocol: 'tcp', hostPort: 8091, hostAddress: '0.0.0.0' },
+      ],
+    });
+    ids.set('private', containerId);
+    await serve('private', 80);
+    expect(prepared.ports.map(({ hostAddress }) => hostAddress)).toEqual(['127.0.0.1', '0.0.0.0']);
+    expect(await host.shell(ask('127.0.0.1', 8090))).toMatch(/^private /);
+    expect(await hosts.client(ask(host.address, 8090))).toContain('refused');
+    expect(await hosts.client(ask(host.address, 8091))).toMatch(/^private /);
+    await host.remove(containerId);
+  });
+
   test('a taken port is refused and nothing stays of the container', async () => {
     const attempt = host.run({
       name: 'second',

@@ -11,6 +11,7 @@ import type {
 import { hostEndsOf } from './attach.ts';
 import type { InterfacePlan } from './attach.ts';
 import {
+  defaultHostAddress,
   findNetwork,
   freeInterfaceName,
   hostAddressesOf,
@@ -387,9 +388,10 @@ export class ContainerNetworks implements NetworkProvider {
     if (gateways.ipv4 === undefined) {
       return [];
     }
+    const defaultAddress = defaultHostAddress(this.#options.host.localNetworks.get(gateways.ipv4));
     return wantedPublications(request).flatMap((port) => {
       const first = port.hostPort ?? 0;
-      const hostAddresses = hostAddressesOf(port, targetOf('::') !== undefined);
+      const hostAddresses = hostAddressesOf(port, targetOf('::') !== undefined, defaultAddress);
       const { protocol, containerPort } = port;
       const hostPort = this.#options.ports.take({
         owner: containerId,

@@ -8,6 +8,8 @@ import {
   requireIp,
   requirePrefix,
 } from '@skep/kernel';
+import { isEncryptedNetwork } from '@skep/model';
+import { BRIDGE_OPTION } from '@skep/model';
 import type { WireNetwork } from '@skep/wire';
 
 import { parseLink } from '../engine/api/link-text.ts';
@@ -111,7 +113,7 @@ export function planAttachment(input: AttachmentInput): LocalAttachment {
         'only containers of a host that is in the swarm can join it',
     );
   }
-  if (network.kind === 'overlay' && network.network.driverOpts?.['encrypted'] !== undefined) {
+  if (network.kind === 'overlay' && isEncryptedNetwork(network.network.driverOpts)) {
     throw new SwarmError(
       'unimplemented',
       `network ${network.name}: encrypted overlay networks are not supported`,
@@ -232,12 +234,23 @@ export function wantedPublications(request: NetworkRequest): PortPublication[] {
   return [...request.publications, ...exposed];
 }
 
+/** The address on which a network publishes ports that name none. Empty for all addresses. */
+export function defaultHostAddress(network: LocalNetwork | undefined): string {
+  const address = network?.options[BRIDGE_OPTION.hostBinding] ?? '';
+  // Earlier versions stored the option without validation.
+  return address === '0.0.0.0' || parseIp(address) === undefined ? '' : address;
+}
+
 /**
- * The addresses of the host that a publication is for. Without a wish they are all of the families the container has.
+ * The addresses of the host that a publication is for: its own, else `defaultAddress`, else all of the container's families.
  * @throws SwarmError `invalid_argument` for an IPv6 address when the container has none.
  */
-export function hostAddressesOf(publication: PortPublication, hasIpv6: boolean): readonly string[] {
-  const { hostAddress = '' } = publication;
+export function hostAddressesOf(
+  publication: PortPublication,
+  hasIpv6: boolean,
+  defaultAddress = '',
+): readonly string[] {
+  const hostAddress = publication.hostAddress || defaultAddress;
   const wanted = parseIp(hostAddress);
   if (hostAddress === '') {
     return hasIpv6 ? ['0.0.0.0', '::'] : ['0.0.0.0'];

@@ -1,4 +1,5 @@
 import { SwarmError, defined } from '@skep/kernel';
+import { BRIDGE_OPTION, bridgeOptionProblem, parseBooleanOption } from '@skep/model';
 import type { WireNetwork } from '@skep/wire';
 
 import { checkPools, familyOf } from './address/ipam-checks.ts';
@@ -32,21 +33,17 @@ export interface NewNetworkInput {
   readonly hostSeed: string;
 }
 
-const OPTION = {
-  bridgeName: 'com.docker.network.bridge.name',
-  masquerade: 'com.docker.network.bridge.enable_ip_masquerade',
-  icc: 'com.docker.network.bridge.enable_icc',
-  mtu: 'com.docker.network.driver.mtu',
-} as const;
-
 /** Docker takes whatever can be written; `container:` begins the mode of a container that joins another's network. */
 const NAME_PATTERN = /^(?!container:)(?=.*\S)[^\p{Cc}]{1,255}$/u;
-const DEVICE_PATTERN = /^[a-zA-Z][a-zA-Z0-9_.-]{0,14}$/;
+/** Some clients repeat `--ipv6` as this option. */
+const IPV6_OPTION = 'com.docker.network.enable_ipv6';
 
 /** Makes a local network from its specification. Pure. @throws SwarmError naming the wrong field and the remedy. */
 export function newLocalNetwork(input: NewNetworkInput): LocalNetwork {
   const { spec, id } = input;
-  checkSpec(spec);
+  if (!input.isDefault) {
+    checkSpec(spec);
+  }
   const pools = spec.ipam ?? [];
   checkPools(pools);
   const ipv6 = ipv6Of(input, pools);
@@ -54,17 +51,17 @@ export function newLocalNetwork(input: NewNetworkInput): LocalNetwork {
   const { taken, hostSeed } = input;
   const wanted = pools.find((one) => familyOf(one) !== 6);
   const pool = choosePool({ networkName: spec.name, family: 4, wanted, taken, hostSeed });
-  const mtu = Number(options[OPTION.mtu] ?? Number.NaN);
+  const mtu = Number(options[BRIDGE_OPTION.mtu] ?? Number.NaN);
   const chosenName = input.isDefault ? defaultBridgeName(input.naming) : bridgeName(input.naming, id);
   return {
     id,
     name: spec.name,
-    bridgeName: options[OPTION.bridgeName] ?? chosenName,
+    bridgeName: options[BRIDGE_OPTION.name] ?? chosenName,
     groupIndex: freeIndex(input.existing.map((network) => network.groupIndex)),
     ...pool,
     ...(ipv6 === undefined ? {} : { ipv6 }),
     isInternal: spec.isInternal ?? false,
-    isMasqueraded: options[OPTION.masquerade] !== 'false',
+    isMasqueraded: parseBooleanOption(options[BRIDGE_OPTION.masquerade]) ?? true,
     isDefault: input.isDefault,
     ...(Number.isInteger(mtu) ? { mtu } : {}),
     createdAtMs: input.nowMs,
@@ -113,20 +110,12 @@ function checkSpec(spec: LocalNetworkSpec): void {
   if (double !== undefined) {
     refuse('invalid_argument', `at most one ${double} subnet can be given`);
   }
-  const options = spec.options ?? {};
-  if (options[OPTION.icc] === 'false') {
-    refuse('unimplemented', `${OPTION.icc}=false is not supported`);
-  }
-  const device = options[OPTION.bridgeName];
-  if (device !== undefined && !DEVICE_PATTERN.test(device)) {
-    refuse(
-      'invalid_argument',
-      `${device} is not a name for a device; use up to 15 letters, digits, _ . and -`,
-    );
-  }
-  const mtu = options[OPTION.mtu];
-  if (mtu !== undefined && !(/^\d+$/.test(mtu) && Number(mtu) >= 68 && Number(mtu) <= 65_535)) {
-    refuse('invalid_argument', `mtu ${mtu} is not a number from 68 to 65535`);
+  for (const [key, value] of Object.entries(spec.options ?? {})) {
+    const isImplied = key === IPV6_OPTION && parseBooleanOption(value) === (spec.isIpv6 ?? false);
+    const problem = isImplied ? undefined : bridgeOptionProblem(key, value);
+    if (problem !== undefined) {
+      refuse(problem.code, problem.message);
+    }
   }
 }
 

@@ -51,7 +51,7 @@ export interface LocalNetworkSpec {
   readonly isInternal?: boolean;
   readonly isAttachable?: boolean;
   readonly labels?: Readonly<Record<string, string>>;
-  /** Docker's `com.docker.network.bridge.*` and `com.docker.network.driver.mtu` are understood. */
+  /** Docker's driver options. `bridgeOptionProblem` refuses those that are not implemented. */
   readonly options?: Readonly<Record<string, string>>;
   /** Whether containers get an IPv6 address too. */
   readonly isIpv6?: boolean;

@@ -70,6 +70,11 @@ describe('what a cluster does in its own way is said at its line', () => {
       'networks:\n  a:\n    driver_opts: {encrypted: ""}\n',
       '6:19 networks cannot be',
     ],
+    [
+      'a bridge option that keeps ports private',
+      'networks:\n  a:\n    driver_opts: {com.docker.network.bridge.host_binding_ipv4: 127.0.0.1}\n',
+      '6:19 .*host_binding_ipv4=127.0.0.1 is not supported on an overlay network',
+    ],
     ['a network of another kind', 'networks:\n  a: {driver: macvlan}\n', '5:15 no network of a stack has'],
   ])('%s could never run, and is refused', (_name, lines, error) => {
     const { said } = read(`services:\n  web:\n    image: nginx\n${lines}`);

@@ -91,6 +91,12 @@ export {
   imagePlaceOf,
   registryName,
 } from './login.ts';
+export {
+  BRIDGE_OPTION,
+  bridgeOptionProblem,
+  overlayOptionProblem,
+  parseBooleanOption,
+} from './bridge-options.ts';
 export { evenPortsOf, meshLabelProblem } from './mesh-spread.ts';
 export { ObjectName, PayloadName } from './name.ts';
 export { IpamConfig, Network, NetworkSpec, isPredefinedNetwork } from './network.ts';

@@ -1,5 +1,12 @@
 import { defined } from '@skep/kernel';
-import { addressProblem, type IpamConfig, type NetworkSpec, type TaskSpec } from '@skep/model';
+import {
+  BRIDGE_OPTION,
+  addressProblem,
+  overlayOptionProblem,
+  type IpamConfig,
+  type NetworkSpec,
+  type TaskSpec,
+} from '@skep/model';
 
 import type { DocumentPath } from '../diagnostics.ts';
 import type { ComposeNetwork, ComposeService } from '../shape/compose-file.ts';
@@ -155,12 +162,28 @@ function toNetwork(key: string, network: ComposeNetwork, context: StackContext):
   });
 }
 
-function hasOverlay(key: string, network: ComposeNetwork, { report }: StackContext): boolean {
+/** Reports the driver options that an overlay network does not implement. */
+function checkDriverOptions(key: string, network: ComposeNetwork, { report }: StackContext): void {
+  for (const [name, value] of network.driver_opts ?? []) {
+    const path = ['networks', key, 'driver_opts', name];
+    const problem = overlayOptionProblem(name, value);
+    if (problem !== undefined) {
+      report({ severity: 'error', path, atKey: true, message: problem });
+    } else if (name === BRIDGE_OPTION.name || (name === BRIDGE_OPTION.mtu && network.driver === 'bridge')) {
+      const message = 'has no effect: the network is an overlay and has no bridge';
+      report({ severity: 'warning', path, atKey: true, message });
+    }
+  }
+}
+
+function hasOverlay(key: string, network: ComposeNetwork, context: StackContext): boolean {
+  const { report } = context;
   const { driver = 'overlay', driver_opts: options, external } = network;
   const path = ['networks', key];
   if (external?.isExternal === true) {
     return true;
   }
+  checkDriverOptions(key, network, context);
   if (options?.has('encrypted') === true && options.get('encrypted') !== 'false') {
     const message =
       'networks cannot be encrypted yet, and no task would start; leave it out where the hosts trust the way between them, or encrypt that';

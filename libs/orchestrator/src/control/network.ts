@@ -1,5 +1,5 @@
 import { SwarmError } from '@skep/kernel';
-import type { Network, NetworkSpec, Service } from '@skep/model';
+import { overlayOptionProblem, type Network, type NetworkSpec, type Service } from '@skep/model';
 import { servicesThatNeed, type WriteTx } from '@skep/store';
 
 import { assertValidIpam, chooseSubnets, isOverlay } from '../allocator/ipam.ts';
@@ -26,6 +26,12 @@ export function createNetwork(tx: WriteTx, spec: NetworkSpec, env: ControlEnv): 
   }
   if (spec.ingress === true && spec.internal === true) {
     throw invalidField('internal', 'ingress network cannot be internal');
+  }
+  for (const [key, value] of Object.entries(spec.driverOpts ?? {})) {
+    const problem = overlayOptionProblem(key, value);
+    if (problem !== undefined) {
+      throw invalidField('driverOpts', problem);
+    }
   }
   assertValidIpam(spec);
   const id = env.newId();
