@@ -352,7 +352,8 @@ export class AssignmentSet {
     const memberId = id.slice(0, slash);
     const task = view.tasks.get(memberId);
     if (task !== undefined) {
-      return view.shared.endpoint(id, task, networkId);
+      const node = view.nodes.get(task.nodeId ?? '');
+      return view.shared.endpoint(id, task, { networkId, node, sessionLevel: this.#sessionLevel });
     }
     const attachment = view.attachments.get(memberId);
     const value =

@@ -2,6 +2,7 @@ import { isDeepEqual } from '@skep/kernel';
 import { endingOf, type Node, type Service, type Task } from '@skep/model';
 import type { ReadTx, StoreEvent } from '@skep/store';
 
+import { defaultHostnameOf } from './task-hostnames.ts';
 import { EVERYWHERE, isAssigned, isLive, reachOf } from './wire-objects.ts';
 
 /** A node that is told of changes, with the networks it takes part in by what it was told last. */
@@ -150,8 +151,12 @@ function isNews(before: Task | undefined, after: Task | undefined): boolean {
     before.networks !== after.networks ||
     isAssigned(before) !== isAssigned(after) ||
     isLive(before) !== isLive(after) ||
-    (after.networks.length > 0 && isServing(before) !== isServing(after))
+    (after.networks.length > 0 && isEndpointChanged(before, after))
   );
+}
+
+function isEndpointChanged(before: Task, after: Task): boolean {
+  return isServing(before) !== isServing(after) || defaultHostnameOf(before) !== defaultHostnameOf(after);
 }
 
 const isServing = (task: Task): boolean => task.status.state === 'running';

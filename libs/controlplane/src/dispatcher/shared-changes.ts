@@ -2,12 +2,19 @@ import { encodeCbor } from '@skep/kernel';
 import type { Node, Task } from '@skep/model';
 import type { AssignmentChange } from '@skep/wire';
 
-import { toWireEndpoint, toWirePeer } from './wire-objects.ts';
+import { hostnamesOf } from './task-hostnames.ts';
+import { ALIASES_LEVEL, toWireEndpoint, toWirePeer } from './wire-objects.ts';
 
 /** A put together with a short text that differs when a node has to be told anew. */
 export interface WantedObject {
   readonly change: Extract<AssignmentChange, { op: 'put' }>;
   readonly fingerprint: string;
+}
+
+interface EndpointContext {
+  readonly networkId: string;
+  readonly node: Node | undefined;
+  readonly sessionLevel: number;
 }
 
 interface Made {
@@ -23,11 +30,14 @@ export class SharedChanges {
   /** By id of what is told; good while its source is the same object. */
   readonly #peers = new Map<string, Made>();
   readonly #endpoints = new Map<string, Made>();
+  /** The same for agents that do not accept `aliases`. */
+  readonly #plainEndpoints = new Map<string, Made>();
   readonly #encoded = new Map<AssignmentChange | string, Uint8Array>();
 
   forget(): void {
     this.#peers.clear();
     this.#endpoints.clear();
+    this.#plainEndpoints.clear();
     this.#encoded.clear();
   }
 
@@ -43,15 +53,26 @@ export class SharedChanges {
     });
   }
 
-  /** `id` is that of the endpoint. */
-  endpoint(id: string, task: Task, networkId: string): WantedObject | undefined {
-    return remembered(this.#endpoints, id, task, () => {
+  /** `id` is that of the endpoint, `node` that of the task, and `sessionLevel` that of the receiving agent. */
+  endpoint(
+    id: string,
+    task: Task,
+    { networkId, node, sessionLevel }: EndpointContext,
+  ): WantedObject | undefined {
+    const hasAliases = sessionLevel >= ALIASES_LEVEL;
+    return remembered(hasAliases ? this.#endpoints : this.#plainEndpoints, id, task, () => {
       const value = toWireEndpoint(task, networkId);
+      const aliases = hasAliases ? hostnamesOf(task, networkId, node) : [];
       return value === undefined
         ? undefined
         : {
-            change: { op: 'put', kind: 'endpoint', id, value },
-            fingerprint: [value.nodeId, value.address, value.isServing, value.taskName].join('|'),
+            change: {
+              op: 'put',
+              kind: 'endpoint',
+              id,
+              value: aliases.length === 0 ? value : { ...value, aliases },
+            },
+            fingerprint: [value.nodeId, value.address, value.isServing, value.taskName, ...aliases].join('|'),
           };
     });
   }

@@ -167,7 +167,7 @@ export function toWireEndpoint(task: Task, networkId: string): WireEndpoint | un
 }
 
 /** From here on agents know the further names of a container. */
-const ALIASES_LEVEL = 8;
+export const ALIASES_LEVEL = 8;
 
 /** As {@link toWireEndpoint}, for a container that is no task. It is found by its names while it runs. */
 export function toAttachedEndpoint(

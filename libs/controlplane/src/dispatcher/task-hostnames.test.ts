@@ -1,0 +1,42 @@
+import { expect, test } from 'vitest';
+
+import type { ContainerSpec, Node, Task } from '@skep/model';
+
+import { SharedChanges } from './shared-changes.ts';
+
+const NODE = { id: 'n1', description: { hostname: 'h1' } } as Node;
+
+function taskWith(container: Partial<ContainerSpec>, more: Partial<Task> = {}): Task {
+  return {
+    ...{ id: 't1', version: 1, createdAtMs: 0, updatedAtMs: 0, specVersion: 1 },
+    ...{ serviceId: 's1', serviceName: 'zk', slot: 2, nodeId: 'n1', desiredState: 'running' },
+    spec: { container: { image: 'zk', ...container }, networks: [{ target: 'front' }] },
+    status: { state: 'starting', atMs: 0, message: '', container: { containerId: 'c'.repeat(64) } },
+    networks: ['front', 'ingress'].map((networkId) => ({ networkId, addresses: ['10.0.1.5/24'] })),
+    ...more,
+  };
+}
+
+function aliasesOf(task: Task, { networkId = 'front', sessionLevel = 8 } = {}, shared = new SharedChanges()) {
+  const change = shared.endpoint(`t1/${networkId}`, task, { networkId, node: NODE, sessionLevel })?.change;
+  return change?.kind === 'endpoint' ? change.value.aliases : 'no endpoint';
+}
+
+test.each([
+  [{ hostname: 'zk{{.Task.Slot}}' }, ['zk2']],
+  [{ hostname: '{{.Service.Name}}-{{.Node.Hostname}}' }, ['zk-h1']],
+  [{ hostname: 'db', domainname: 'example.org' }, ['db', 'db.example.org']],
+  [{}, ['cccccccccccc']],
+  [{ hostname: '{{.Unknown}}' }, undefined],
+])('the endpoint of a starting task with %j has the host names %j', (container, expected) => {
+  expect(aliasesOf(taskWith(container))).toEqual(expected);
+});
+
+test('no host name is sent for the ingress network, for a stopping task or to an older agent', () => {
+  const task = taskWith({ hostname: 'db' });
+  expect(aliasesOf(task, { networkId: 'ingress' })).toBeUndefined();
+  expect(aliasesOf({ ...task, desiredState: 'shutdown' })).toBeUndefined();
+  const shared = new SharedChanges();
+  expect(aliasesOf(task, {}, shared)).toEqual(['db']);
+  expect(aliasesOf(task, { sessionLevel: 7 }, shared)).toBeUndefined();
+});
