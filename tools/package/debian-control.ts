@@ -15,7 +15,7 @@ const DEPENDS: readonly string[] = [
   'conmon',
   'iproute2',
   'mount',
-  'nftables',
+  'nftables (>= 1.0.2)',
   'passwd',
   'procps',
 ];

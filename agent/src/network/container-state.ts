@@ -34,6 +34,7 @@ export function localContainer(
     name: request.containerName,
     hostname: request.hostname,
     taskId,
+    isStarting: taskId !== undefined && request.hasHealthcheck === true ? true : undefined,
     ...parts,
   });
 }

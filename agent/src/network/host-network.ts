@@ -17,6 +17,7 @@ export interface ObservedHost {
   readonly underlayMtu: number;
   readonly allRpFilter: number;
   readonly hasShortcuts: boolean;
+  readonly hasNumberedMaps: boolean;
   /** Absent where the host has no IPv6. */
   readonly ipv6?: Ipv6Facts;
   /** Of its default routes. */
@@ -30,7 +31,7 @@ export class HostNetwork {
   readonly containers = new Map<string, LocalContainer>();
   heldPorts: ReadonlySet<string> = new Set();
   earlierContainers: ReadonlySet<string> = new Set();
-  observed: ObservedHost = { underlayMtu: 1500, allRpFilter: 0, hasShortcuts: false };
+  observed: ObservedHost = { underlayMtu: 1500, allRpFilter: 0, hasShortcuts: false, hasNumberedMaps: false };
   readonly #options: HostNetworkOptions;
   #cluster: ClusterNetworkState | undefined;
   #nodeIndexes: ReadonlyMap<string, number> = new Map();
@@ -55,8 +56,20 @@ export class HostNetwork {
         this.#nodeIndexes,
         cluster.peers.map((peer) => peer.nodeId),
       );
+      this.#markServing(cluster);
     }
     this.#names = undefined;
+  }
+
+  /** A task that has served once does not count as starting when it stops. */
+  #markServing({ self, endpoints }: ClusterNetworkState): void {
+    const local = endpoints.filter(({ nodeId, isServing }) => isServing && nodeId === self.nodeId);
+    const serving = new Set(local.map(({ taskId }) => taskId));
+    for (const container of this.containers.values()) {
+      if (container.isStarting === true && serving.has(container.taskId ?? '')) {
+        this.containers.set(container.containerId, { ...container, isStarting: false });
+      }
+    }
   }
 
   restoreNodeIndexes(indexes: Readonly<Record<string, number>>): void {
@@ -128,6 +141,7 @@ export class HostNetwork {
         underlayMtu: this.observed.underlayMtu,
         allRpFilter: this.observed.allRpFilter,
         hasShortcuts: this.observed.hasShortcuts,
+        hasNumberedMaps: this.observed.hasNumberedMaps,
         ipv6: this.observed.ipv6,
         nodeIndexes: this.#nodeIndexes,
         earlierContainers: this.earlierContainers,

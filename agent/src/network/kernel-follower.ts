@@ -25,8 +25,8 @@ export interface KernelFollowerOptions {
   readonly plan: () => NetworkPlan;
   /** Told what each look at the kernel saw, before the plan is made. */
   readonly onLook: (observation: Observation) => void;
-  /** Called after each successful pass, including retries. */
-  readonly onFollowed: () => void;
+  /** Called after each successful pass, including retries. `isNewTable`: the pass replaced the nft tables. */
+  readonly onFollowed: (plan: NetworkPlan, isNewTable: boolean) => void;
   readonly shortcuts: Shortcuts;
   readonly monotonicMs: () => number;
 }
@@ -134,6 +134,7 @@ export class KernelFollower {
       const found = this.#found;
       const ops = reconcile(plan.kernel, found);
       const failures = await applyKernelOps(ops.additions);
+      const isNewTable = this.#nft.isUnknown;
       await this.#nft.follow(plan);
       await this.#firewalls.follow(plan);
       failures.push(...(await applyKernelOps(ops.removals)));
@@ -157,7 +158,7 @@ export class KernelFollower {
       }
       this.#retries = 0;
       this.#schedule(LOOK_EVERY_MS);
-      this.#options.onFollowed();
+      this.#options.onFollowed(plan, isNewTable);
     } catch (error) {
       this.stats.failures += 1;
       this.stats.problems = [...plan.problems, errorMessage(error)];

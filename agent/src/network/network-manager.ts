@@ -15,6 +15,7 @@ import { HostNetwork } from './host-network.ts';
 import { HostPorts } from './host-ports.ts';
 import { KernelFollower } from './kernel-follower.ts';
 import { NetnsDirectory } from './kernel/netns.ts';
+import { checkNftVersion } from './kernel/nft-version.ts';
 import { ipv6Obstacle, observeIpv6, observeKernel, observeNftJson, readSysctl } from './kernel/observe.ts';
 import type { Observation } from './kernel/observe.ts';
 import {
@@ -50,6 +51,8 @@ export interface NetworkManagerOptions {
   readonly hostResolvConf?: string;
   /** Of the running kernel unless given: some of what it could do is only used from a certain one on. */
   readonly kernelRelease?: string;
+  /** Output of `nft --version`. Tests set it to get the rules for an older nft. */
+  readonly nftVersion?: string;
 }
 
 /** Owner name under which mesh ports are held. */
@@ -101,7 +104,7 @@ export class NetworkManager implements NetworkApi {
       onLook: (observation) => {
         this.#onLook(observation);
       },
-      onFollowed: () => void this.#flows.resume(),
+      onFollowed: (plan, isNewTable) => void this.#flows.applied(plan.udpPorts, isNewTable),
     });
     this.#dns = new DnsServer(
       {
@@ -288,9 +291,11 @@ export class NetworkManager implements NetworkApi {
   }
 
   async #load(): Promise<void> {
+    const hasNumberedMaps = await checkNftVersion(this.#options.nftVersion);
     this.#onLook(await observeKernel(this.#naming, new Map()));
     this.#host.observed = {
       ...this.#host.observed,
+      hasNumberedMaps,
       allRpFilter: Number((await readSysctl('ipv4/conf/all/rp_filter')) ?? '0'),
     };
     this.#loadLocal();

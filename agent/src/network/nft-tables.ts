@@ -34,6 +34,11 @@ export class NftTables {
     });
   }
 
+  /** Whether the content of the tables is unknown, so that the next transaction replaces them. */
+  get isUnknown(): boolean {
+    return this.#known.size === 0;
+  }
+
   /** Takes the tables for unknown: the next time they are made anew. */
   forget(): void {
     this.#known = new Map();

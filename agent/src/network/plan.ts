@@ -1,5 +1,6 @@
 import type { WireNetwork } from '@skep/wire';
 
+import { planUdpPorts, type UdpPorts } from './flow/udp-ports.ts';
 import { toKernelState } from './kernel/kernel-object.ts';
 import type { KernelObject, KernelState } from './kernel/kernel-object.ts';
 import { planNft, planNft6 } from './nft/plan-nft.ts';
@@ -31,6 +32,7 @@ export interface NetworkPlan {
   readonly nft: NftModel;
   /** Of the table for IPv6; absent when no network has IPv6. */
   readonly nft6?: NftModel;
+  readonly udpPorts: UdpPorts;
   /** One sentence each: parts of the input that were left out, and why. */
   readonly problems: readonly string[];
 }
@@ -54,6 +56,7 @@ export function planNetworks(given: PlanInput): NetworkPlan {
     kernel: toKernelState(objects),
     nft,
     ...(hasIpv6 ? { nft6: planNft6(input) } : {}),
+    udpPorts: planUdpPorts(input, overlays),
     problems,
   };
 }

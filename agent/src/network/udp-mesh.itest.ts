@@ -1,11 +1,11 @@
 import { fileURLToPath } from 'node:url';
 
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 
 import { TestHosts } from './testing/hosts.ts';
 import { SAMPLE_CLUSTER, sampleEndpoint, sampleNetwork } from './testing/sample-cluster.ts';
 
-/** UDP flows through the routing mesh. A flow has no end, so a wrong conntrack entry lasts as long as its client sends. */
+/** UDP flows through published ports. A flow has no end, so a wrong conntrack entry lasts as long as its client sends. */
 const PORT = 7000;
 const TASKS = [
   { name: 'web1', host: 1, address: '10.0.0.11' },
@@ -95,4 +95,56 @@ test('a flow leaves its stopping task also when the rules are applied only by a 
   await hosts.host(1).shell('nft flush set ip skep udp_not_serving');
   await expect(setServing('web2')).rejects.toThrow('nft refused the rules');
   await expect.poll(() => request(1, 41_003), { timeout: 20_000, interval: 300 }).toBe('web2');
+});
+
+describe('a client that keeps its source port', () => {
+  const HOST_PORT = 7100;
+  const IPV6 = 'fd00:88::1';
+
+  async function publish(
+    name: string,
+    attachment: { network: string; ipv4Address?: string },
+  ): Promise<string> {
+    const publications = [{ containerPort: PORT, protocol: 'udp', hostPort: HOST_PORT } as const];
+    const { id } = await hosts.host(1).run({ name, attachments: [attachment], publications });
+    hosts.host(1).serve(id, process.execPath, [SERVER, String(PORT), name]);
+    return id;
+  }
+  const send = (address: string, timeoutMs = 8_000): Promise<string> =>
+    hosts.client(sender(42_000, address, HOST_PORT, timeoutMs));
+
+  beforeAll(async () => {
+    await hosts.host(1).shell(`ip address add ${IPV6}/64 dev eth0 nodad`);
+    await hosts.client('ip address add fd00:88::200/64 dev eth0 nodad');
+    const ipam = [{ subnet: '10.71.0.0/24' }];
+    await hosts.host(1).call('createLocalNetwork', { name: 'dual', isIpv6: true, ipam });
+  });
+
+  test.each(['10.88.0.1', IPV6])(
+    'reaches a port of %s that is published later, and follows it',
+    async (address) => {
+      await send(address, 200);
+      const first = await publish('first', { network: 'dual' });
+      expect(await send(address)).toBe('first');
+      await hosts.host(1).remove(first);
+      // Takes the addresses of the first container.
+      const { id: neighbour } = await hosts
+        .host(1)
+        .run({ name: 'other', attachments: [{ network: 'dual' }] });
+      const second = await publish('second', { network: 'dual' });
+      expect(await send(address)).toBe('second');
+      await Promise.all([neighbour, second].map((id) => hosts.host(1).remove(id)));
+    },
+  );
+
+  test('reaches a port in host mode whose rules were missing while the daemon was down', async () => {
+    const host = hosts.host(1);
+    await publish('task', { network: 'ingress', ipv4Address: '10.0.0.21' });
+    expect(await send(host.address)).toBe('task');
+    await host.crash();
+    await host.shell('nft flush map ip skep published');
+    await hosts.client(sender(42_001, host.address, HOST_PORT, 0));
+    await host.start();
+    expect(await hosts.client(sender(42_001, host.address, HOST_PORT, 8_000))).toBe('task');
+  });
 });

@@ -63,6 +63,7 @@ export interface NetworkRequest {
   readonly publishAllPorts: boolean;
   /** Ports the image or the user exposes, such as `80/tcp`. */
   readonly exposedPorts: readonly string[];
+  readonly hasHealthcheck?: boolean;
   readonly dns: DnsSettings;
   readonly labels: Readonly<Record<string, string>>;
   /** sysctls of the network namespace (`net.*`); the provider need not apply them, the runtime does. */

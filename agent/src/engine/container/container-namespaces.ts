@@ -33,6 +33,7 @@ export function networkRequest(record: ContainerRecord): NetworkRequest | undefi
     publications: network.publications ?? [],
     publishAllPorts: network.publishAllPorts ?? false,
     exposedPorts: record.effective.exposedPorts,
+    ...(record.effective.healthcheck === undefined ? {} : { hasHealthcheck: true }),
     dns: network.dns ?? {},
     labels: record.effective.labels,
     sysctls: network.sysctls ?? {},

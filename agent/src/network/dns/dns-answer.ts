@@ -21,7 +21,7 @@ export interface DnsQuestion {
 export interface DnsView {
   readonly index: NameIndex;
   /** Where the container that asks is; an earlier network wins, and its own names for others win over theirs. */
-  readonly places: readonly Pick<LocalAttachment, 'networkId' | 'links'>[];
+  readonly places: readonly (Pick<LocalAttachment, 'networkId' | 'links'> & { readonly address?: string })[];
   /** Turns the list of addresses, so that clients that take the first one spread. */
   readonly rotation: number;
 }
@@ -39,16 +39,19 @@ export function decideDns(question: DnsQuestion, view: DnsView): DnsDecision {
   if (found === undefined) {
     return { type: 'forward' };
   }
-  return { type: 'addresses', addresses: rotate(recordsOf(found, question.type), view.rotation) };
+  return { type: 'addresses', addresses: recordsOf(found, question.type, view.rotation) };
 }
 
-function recordsOf({ network, key }: FoundName, type: string): readonly string[] {
+function recordsOf({ network, key, self }: FoundName, type: string, rotation: number): readonly string[] {
   switch (type) {
     case 'A':
     case 'ANY':
-      return network.addresses.get(key) ?? [];
+      return [
+        ...(self === undefined ? [] : [self]),
+        ...rotate(network.addresses.get(key) ?? network.hostnames.get(key) ?? [], rotation),
+      ];
     case 'AAAA':
-      return network.ipv6Addresses.get(key) ?? [];
+      return rotate(network.ipv6Addresses.get(key) ?? [], rotation);
     default:
       return [];
   }
@@ -84,34 +87,34 @@ function addressOfPointer(name: string): string | undefined {
 interface FoundName {
   readonly network: NetworkNames;
   readonly key: string;
+  /** The client's own address, when it is a starting task and the name lists the tasks of its service. */
+  readonly self: string | undefined;
 }
 
 function lookUp(name: string, view: DnsView): FoundName | undefined {
-  const places = view.places.flatMap(({ networkId, links = [] }) => {
+  const places = view.places.flatMap(({ networkId, links = [], address = '' }) => {
     const network = view.index.networks.get(networkId);
-    return network === undefined ? [] : [{ network, links }];
+    return network === undefined ? [] : [{ network, links, address, name }];
   });
-  for (const { network, links } of places) {
-    const found = findIn(network, links, name);
-    if (found !== undefined) {
-      return found;
+  const qualified = places.flatMap((place) => {
+    const suffix = `.${place.network.name.toLowerCase()}`;
+    return name.endsWith(suffix) ? [{ ...place, name: name.slice(0, -suffix.length) }] : [];
+  });
+  const candidates = [...places, ...qualified];
+  for (const { network, links, address, name: wanted } of candidates) {
+    const key = keyIn(network, links, wanted);
+    if (key !== undefined) {
+      return { network, key, self: network.ownNames.get(address)?.includes(key) ? address : undefined };
     }
   }
-  for (const { network, links } of places) {
-    const suffix = `.${network.name.toLowerCase()}`;
-    const found = name.endsWith(suffix) ? findIn(network, links, name.slice(0, -suffix.length)) : undefined;
-    if (found !== undefined) {
-      return found;
-    }
-  }
-  return undefined;
+  const host = candidates.find((candidate) => candidate.network.hostnames.has(candidate.name));
+  return host === undefined ? undefined : { network: host.network, key: host.name, self: undefined };
 }
 
 /** A link is a name even while nobody is behind it. */
-function findIn(network: NetworkNames, links: readonly Link[], name: string): FoundName | undefined {
+function keyIn(network: NetworkNames, links: readonly Link[], name: string): string | undefined {
   const link = links.find(({ alias }) => alias.toLowerCase() === name);
-  const key = link === undefined ? name : link.target.toLowerCase();
-  return link !== undefined || network.addresses.has(key) ? { network, key } : undefined;
+  return link?.target.toLowerCase() ?? (network.addresses.has(name) ? name : undefined);
 }
 
 function rotate(addresses: readonly string[], rotation: number): readonly string[] {

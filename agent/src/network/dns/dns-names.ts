@@ -1,5 +1,6 @@
 import type { WireEndpoint, WireService } from '@skep/wire';
 
+import { startingEndpoints } from '../state/starting-endpoints.ts';
 import type { ClusterNetworkState, LocalContainer, LocalNetwork } from '../state/state.ts';
 
 /** Names and addresses of every network of this host, made once per change of state and read for each query. */
@@ -13,6 +14,10 @@ export interface NetworkNames {
   readonly addresses: ReadonlyMap<string, readonly string[]>;
   /** The same for IPv6; names of containers that have it, on networks that have it. */
   readonly ipv6Addresses: ReadonlyMap<string, readonly string[]>;
+  /** Host names of tasks. They apply only when no other name on any of the client's networks matches. */
+  readonly hostnames: ReadonlyMap<string, readonly string[]>;
+  /** By the address of a starting task: the names that list the tasks of its service. It finds itself first in them. */
+  readonly ownNames: ReadonlyMap<string, readonly string[]>;
   /** Plain address to the name that PTR queries get. */
   readonly reverse: ReadonlyMap<string, string>;
 }
@@ -27,6 +32,8 @@ interface NamesBuilder {
   readonly name: string;
   readonly addresses: Map<string, string[]>;
   readonly ipv6Addresses: Map<string, string[]>;
+  readonly hostnames: Map<string, string[]>;
+  readonly ownNames: Map<string, string[]>;
   readonly reverse: Map<string, string>;
 }
 
@@ -39,7 +46,14 @@ interface NamesBuilder {
 export function buildNameIndex(sources: NameSources): NameIndex {
   const networks = new Map<string, NamesBuilder>();
   const open = (id: string, name: string): void => {
-    networks.set(id, { name, addresses: new Map(), ipv6Addresses: new Map(), reverse: new Map() });
+    networks.set(id, {
+      name,
+      addresses: new Map(),
+      ipv6Addresses: new Map(),
+      hostnames: new Map(),
+      ownNames: new Map(),
+      reverse: new Map(),
+    });
   };
   for (const network of sources.localNetworks) {
     if (!network.isDefault) {
@@ -52,10 +66,13 @@ export function buildNameIndex(sources: NameSources): NameIndex {
       open(network.id, network.name);
     }
   }
-  addContainers(sources.containers, networks);
+  const clusterIds = new Set(sources.cluster?.networks.map(({ id }) => id));
+  addContainers(sources.containers, networks, clusterIds);
   if (sources.cluster !== undefined) {
     addAttached(sources.cluster, networks);
     addServices(sources.cluster, networks);
+    addHostnames(sources.cluster, sources.containers, networks);
+    addOwnNames(sources.cluster, sources.containers, networks);
   }
   return { networks };
 }
@@ -63,6 +80,7 @@ export function buildNameIndex(sources: NameSources): NameIndex {
 function addContainers(
   containers: readonly LocalContainer[],
   networks: ReadonlyMap<string, NamesBuilder>,
+  clusterIds: ReadonlySet<string>,
 ): void {
   for (const container of containers) {
     for (const attachment of container.isRunning ? container.attachments : []) {
@@ -70,10 +88,11 @@ function addContainers(
       if (network === undefined) {
         continue;
       }
+      const isClusterTask = container.taskId !== undefined && clusterIds.has(attachment.networkId);
       const names = [
         container.name,
         container.containerId.slice(0, 12),
-        container.hostname,
+        ...(isClusterTask ? [] : [container.hostname]),
         ...attachment.aliases,
       ];
       for (const name of new Set(names.map((text) => text.toLowerCase()))) {
@@ -119,6 +138,61 @@ function addAttached(
   }
 }
 
+/**
+ * Host names of tasks resolve before the tasks are healthy, because peers may need each other to get there. Of the tasks that
+ * share a name, only the best rank is listed: serving, then starting, then on a node that is not ready. Last come local
+ * containers whose name the managers do not send: the task is stopping, or the managers are older.
+ */
+function addHostnames(
+  { self, peers, endpoints }: ClusterNetworkState,
+  containers: readonly LocalContainer[],
+  networks: ReadonlyMap<string, NamesBuilder>,
+): void {
+  const ready = new Set([self.nodeId, ...peers.filter(({ isReady }) => isReady).map(({ nodeId }) => nodeId)]);
+  const tasks = endpoints.filter(({ serviceId, aliases }) => serviceId !== '' && aliases !== undefined);
+  const ranks = [
+    tasks.filter(({ nodeId, isServing }) => ready.has(nodeId) && isServing),
+    tasks.filter(({ nodeId, isServing }) => ready.has(nodeId) && !isServing),
+    tasks.filter(({ nodeId }) => !ready.has(nodeId)),
+    containers
+      .filter(({ taskId, isRunning }) => taskId !== undefined && isRunning)
+      .flatMap(({ hostname, attachments }) => attachments.map((one) => ({ ...one, aliases: [hostname] }))),
+  ];
+  const rankOf = new Map<string, number>();
+  for (const [rank, members] of ranks.entries()) {
+    for (const { networkId, address, aliases = [] } of members) {
+      const network = networks.get(networkId);
+      for (const name of aliases.map((text) => text.toLowerCase())) {
+        const key = `${networkId} ${name}`;
+        if (network !== undefined && (rankOf.get(key) ?? rank) === rank) {
+          rankOf.set(key, rank);
+          addAddress(network.hostnames, name, address);
+        }
+      }
+    }
+  }
+}
+
+/** A virtual address needs no entry here: a NAT rule leads it to the starting task. */
+function addOwnNames(
+  { services, endpoints }: ClusterNetworkState,
+  containers: readonly LocalContainer[],
+  networks: ReadonlyMap<string, NamesBuilder>,
+): void {
+  for (const { serviceId, networkId, address } of startingEndpoints(containers, endpoints)) {
+    const service = services.find(({ id }) => id === serviceId);
+    const names = service === undefined ? [] : namesOf(service, networkId);
+    const own = [...(service?.mode === 'dnsrr' ? names : []), ...names.map((name) => `tasks.${name}`)];
+    networks.get(networkId)?.ownNames.set(address, own);
+  }
+}
+
+/** Name and aliases of a service on a network, in lower case. */
+function namesOf({ name, aliases }: WireService, networkId: string): string[] {
+  const others = aliases.filter((alias) => alias.networkId === networkId).flatMap((alias) => alias.names);
+  return [...new Set([name, ...others].map((text) => text.toLowerCase()))];
+}
+
 function addServices(cluster: ClusterNetworkState, networks: ReadonlyMap<string, NamesBuilder>): void {
   const endpoints = new Map<string, WireEndpoint[]>();
   for (const endpoint of cluster.endpoints.filter(({ serviceId }) => serviceId !== '')) {
@@ -152,10 +226,7 @@ function addService(
     ...new Set(members.filter((member) => member.isServing).map((member) => member.address)),
   ].sort();
   const own = service.mode === 'vip' && virtualIp !== undefined ? [virtualIp] : serving;
-  const aliases = service.aliases
-    .filter((alias) => alias.networkId === networkId)
-    .flatMap((alias) => alias.names);
-  for (const name of new Set([service.name, ...aliases].map((text) => text.toLowerCase()))) {
+  for (const name of namesOf(service, networkId)) {
     network.addresses.set(name, own);
     network.addresses.set(`tasks.${name}`, serving);
   }

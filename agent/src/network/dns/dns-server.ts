@@ -63,7 +63,7 @@ export class DnsServer {
   attach(containerId: string, sockets: DnsSockets): void {
     this.detach(containerId);
     const udp = createSocket('udp4');
-    const tcp = createServer();
+    const tcp = createServer({ allowHalfOpen: true });
     const served: Served = { udp, tcp, connections: new Set(), forwards: 0 };
     const onError = (err: Error): void => {
       this.#logger.warn({ err, containerId }, 'dns socket failed');
@@ -118,15 +118,28 @@ export class DnsServer {
     }
     served.connections.add(socket);
     const splitter = new MessageSplitter();
-    socket.setTimeout(TCP_IDLE_MS, () => socket.destroy());
+    let pending = 0;
+    // A client may half-close after its queries, and still gets their answers.
+    const endWhenAnswered = (): void => {
+      if (pending === 0 && socket.readableEnded) {
+        socket.end();
+      }
+    };
+    socket.setTimeout(TCP_IDLE_MS);
+    socket.on('timeout', () => (pending === 0 ? socket.destroy() : socket.setTimeout(TCP_IDLE_MS)));
+    socket.on('end', endWhenAnswered);
+    socket.on('drain', () => socket.resume());
     socket.on('error', () => socket.destroy());
     socket.on('close', () => served.connections.delete(socket));
     socket.on('data', (data) => {
       for (const message of splitter.push(data)) {
+        pending += 1;
         void this.#answer(containerId, served, { message, transport: 'tcp' }).then((answer) => {
-          if (answer !== undefined && socket.writable) {
-            socket.write(withLength(answer));
+          pending -= 1;
+          if (answer !== undefined && socket.writable && !socket.write(withLength(answer))) {
+            socket.pause();
           }
+          endWhenAnswered();
         });
       }
     });

@@ -2,6 +2,8 @@
  * Messages of ctnetlink, the kernel's language for connection tracking (linux/netfilter/nfnetlink_conntrack.h). Only what
  * is needed to find flows by their addresses and to end them.
  */
+import { formatIp } from '@skep/kernel';
+
 import { attributesOf, messagesOf } from '../kernel/netlink-reader.ts';
 import type { NetlinkRequest } from '../kernel/netlink.ts';
 
@@ -11,13 +13,12 @@ const NLMSG_ERROR = 2;
 const NLMSG_DONE = 3;
 const NLM_F_DUMP = 0x300;
 const FAMILY_BYTES = 4;
-const AF_INET = 2;
 const CTA = { original: 1, reply: 2, id: 12, zone: 18 } as const;
 const TUPLE = { ip: 1, protocol: 2 } as const;
-const IP = { source: 1, destination: 2 } as const;
-const PROTOCOL = { number: 1, destinationPort: 3 } as const;
+const IP = { source: 1, destination: 2, source6: 3, destination6: 4 } as const;
+const PROTOCOL = { number: 1, sourcePort: 2, destinationPort: 3 } as const;
 
-/** One tracked flow over IPv4, as far as it matters here. */
+/** One tracked flow, as far as it matters here. */
 export interface Flow {
   /** IP protocol number: 6 is TCP, 17 is UDP. */
   readonly protocol: number;
@@ -28,17 +29,19 @@ export interface Flow {
   readonly destinationPort: number;
   /** Who answers: another address than the destination when that was translated. */
   readonly answerer: string;
-  /** By which the kernel finds it again. */
+  readonly answererPort: number;
+  /** Where replies are sent: an address and port of this host when the source was masqueraded. */
+  readonly replyDestination: string;
+  readonly replyDestinationPort: number;
+  /** Address family and attributes by which the kernel finds it again. */
   readonly identity: Buffer;
 }
 
-const family = Buffer.of(AF_INET, 0, 0, 0);
-
-/** Asks for all flows. */
+/** Requests the flows of all address families. */
 export const LIST_FLOWS: NetlinkRequest = {
   type: MESSAGE.get,
   flags: NLM_F_DUMP,
-  body: family,
+  body: Buffer.alloc(FAMILY_BYTES),
   what: 'list connections',
 };
 
@@ -46,7 +49,7 @@ export function deleteFlow({ identity }: Flow): NetlinkRequest {
   return {
     type: MESSAGE.delete,
     flags: 0,
-    body: Buffer.concat([family, identity]),
+    body: identity,
     what: 'end a connection',
   };
 }
@@ -62,13 +65,13 @@ export function decodeFlows(datagram: Buffer): FlowsPart {
   const messages = messagesOf(datagram);
   const end = messages.findIndex(({ type }) => type === NLMSG_DONE || type === NLMSG_ERROR);
   const flows = (end === -1 ? messages : messages.slice(0, end)).flatMap(({ type, body }) =>
-    type === MESSAGE.new ? (decodeFlow(body.subarray(FAMILY_BYTES)) ?? []) : [],
+    type === MESSAGE.new ? (decodeFlow(body) ?? []) : [],
   );
   return { flows, isLast: end !== -1 };
 }
 
 function decodeFlow(body: Buffer): Flow | undefined {
-  const parts = attributesOf(body);
+  const parts = attributesOf(body.subarray(FAMILY_BYTES));
   const original = tupleOf(parts.get(CTA.original)?.value);
   const reply = tupleOf(parts.get(CTA.reply)?.value);
   if (original === undefined || reply === undefined) {
@@ -81,8 +84,11 @@ function decodeFlow(body: Buffer): Flow | undefined {
     destination: original.destination,
     destinationPort: original.destinationPort,
     answerer: reply.source,
+    answererPort: reply.sourcePort,
+    replyDestination: reply.destination,
+    replyDestinationPort: reply.destinationPort,
     // The datagram's memory is used again for the next one.
-    identity: Buffer.concat(identity),
+    identity: Buffer.concat([Buffer.of(body.readUInt8(0), 0, 0, 0), ...identity]),
   };
 }
 
@@ -91,17 +97,28 @@ const nested = (value: Buffer = Buffer.alloc(0)): ReturnType<typeof attributesOf
 function tupleOf(tuple: Buffer | undefined) {
   const parts = nested(tuple);
   const addresses = nested(parts.get(TUPLE.ip)?.value);
-  const source = addresses.get(IP.source)?.value;
-  const destination = addresses.get(IP.destination)?.value;
+  const source = addressOf((addresses.get(IP.source) ?? addresses.get(IP.source6))?.value);
+  const destination = addressOf((addresses.get(IP.destination) ?? addresses.get(IP.destination6))?.value);
   const transport = nested(parts.get(TUPLE.protocol)?.value);
   const protocol = transport.get(PROTOCOL.number);
-  const port = transport.get(PROTOCOL.destinationPort)?.value;
-  return source?.length !== 4 || destination?.length !== 4 || protocol === undefined
+  const portOf = (type: number): number => {
+    const port = transport.get(type)?.value;
+    return port?.length === 2 ? port.readUInt16BE(0) : 0;
+  };
+  return source === undefined || destination === undefined || protocol === undefined
     ? undefined
     : {
-        source: source.join('.'),
-        destination: destination.join('.'),
-        destinationPort: port?.length === 2 ? port.readUInt16BE(0) : 0,
+        source,
+        destination,
+        sourcePort: portOf(PROTOCOL.sourcePort),
+        destinationPort: portOf(PROTOCOL.destinationPort),
         protocol: protocol.value.readUInt8(0),
       };
+}
+
+function addressOf(bytes: Buffer | undefined): string | undefined {
+  if (bytes?.length === 16) {
+    return formatIp({ family: 6, value: BigInt(`0x${bytes.toString('hex')}`) });
+  }
+  return bytes?.length === 4 ? bytes.join('.') : undefined;
 }

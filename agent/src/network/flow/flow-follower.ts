@@ -3,23 +3,19 @@ import { networkInterfaces } from 'node:os';
 import type { Logger } from 'pino';
 
 import type { ClusterNetworkState } from '../state/state.ts';
+import type { Flow } from './conntrack-message.ts';
 import { cutFlows } from './flow-cutter.ts';
-import {
-  flowTargets,
-  isStale,
-  isUntranslated,
-  servedUdpPorts,
-  staleBetween,
-  type FlowTargets,
-} from './stale-flows.ts';
+import { raiseHalfCloseTimeout } from './half-close.ts';
+import { flowTargets, isStale, staleBetween, type FlowTargets } from './stale-flows.ts';
+import { changedPorts, isMisrouted, type UdpPorts } from './udp-ports.ts';
 
-/** Deletes conntrack entries that lead to a task that has left, or past the first task of a published UDP port. */
+/** Deletes conntrack entries that lead to a task that has left, or that disagree with a published UDP port. */
 export class FlowFollower {
   readonly #logger: Logger;
   /** As of the last state that the kernel follows. */
   #targets: FlowTargets = new Map();
-  /** Empty at startup: after a reboot, flows may be older than the rules. */
-  #udpPorts: ReadonlySet<number> = new Set();
+  /** As of the last check. Undefined makes the next pass check all ports. */
+  #udpPorts: UdpPorts | undefined;
   /** A state whose rules the kernel has rejected so far. */
   #postponed: ClusterNetworkState | undefined;
 
@@ -30,13 +26,12 @@ export class FlowFollower {
   /** Sets the state that the kernel holds at startup, or after the node has left its cluster. */
   begin(state: ClusterNetworkState | undefined): void {
     this.#targets = state === undefined ? new Map() : flowTargets(state);
-    this.#udpPorts = new Set();
     this.#postponed = undefined;
   }
 
   /**
    * Deletes the stale entries once the rules of `state` are applied. Before that, the next packet would recreate them.
-   * Rejects when `applied` does; the deletion then waits for {@link resume}.
+   * Rejects when `applied` does; the deletion then waits for {@link applied}.
    */
   async follow(state: ClusterNetworkState, applied: Promise<void>): Promise<void> {
     this.#postponed = undefined;
@@ -49,12 +44,36 @@ export class FlowFollower {
     await this.#deleteStale(state);
   }
 
-  /** Performs a postponed deletion. Call it when the kernel has accepted the rules. */
-  async resume(): Promise<void> {
+  /**
+   * Call it when the kernel has accepted the rules. Performs a postponed deletion, and deletes the entries of changed UDP
+   * ports. `isNewTable`: the rules were missing or unknown before, so flows on any port may have bypassed them.
+   */
+  async applied(ports: UdpPorts, isNewTable: boolean): Promise<void> {
     const state = this.#postponed;
     this.#postponed = undefined;
-    if (state !== undefined) {
-      await this.#deleteStale(state);
+    if (isNewTable) {
+      raiseHalfCloseTimeout(this.#logger);
+    }
+    await Promise.all([
+      state === undefined ? undefined : this.#deleteStale(state),
+      this.#deleteMisrouted(ports, isNewTable),
+    ]);
+  }
+
+  async #deleteMisrouted(ports: UdpPorts, isNewTable: boolean): Promise<void> {
+    const before = isNewTable ? undefined : this.#udpPorts;
+    this.#udpPorts = ports;
+    const changed = before === undefined ? undefined : new Set(changedPorts(before, ports));
+    if (changed?.size === 0) {
+      return;
+    }
+    const check = {
+      ports,
+      isChanged: (port: number) => changed?.has(port) ?? true,
+      isHostAddress: hostAddressTest(),
+    };
+    if (!(await this.#delete((flow) => isMisrouted(flow, check)))) {
+      this.#udpPorts = undefined;
     }
   }
 
@@ -62,24 +81,31 @@ export class FlowFollower {
     const targets = flowTargets(state);
     const stale = staleBetween(this.#targets, targets);
     this.#targets = targets;
-    const udpPorts = servedUdpPorts(state);
-    const opened = new Set([...udpPorts].filter((port) => !this.#udpPorts.has(port)));
-    this.#udpPorts = udpPorts;
-    if (stale.left.size + stale.gone.size + opened.size === 0) {
-      return;
+    if (stale.left.size + stale.gone.size > 0) {
+      await this.#delete((flow) => isStale(flow, stale));
     }
+  }
+
+  /** Returns whether it succeeded. */
+  async #delete(isWanted: (flow: Flow) => boolean): Promise<boolean> {
     try {
-      const addresses = opened.size === 0 ? new Set<string>() : hostAddresses();
-      const count = await cutFlows((flow) => isStale(flow, stale) || isUntranslated(flow, opened, addresses));
+      const count = await cutFlows(isWanted);
       this.#logger.debug({ count }, 'deleted stale conntrack entries');
+      return true;
     } catch (err) {
       this.#logger.warn({ err }, 'failed to delete stale conntrack entries');
+      return false;
     }
   }
 }
 
-function hostAddresses(): ReadonlySet<string> {
-  return new Set(
-    Object.values(networkInterfaces()).flatMap((list = []) => list.map(({ address }) => address)),
-  );
+/** Reads the addresses of the host on first use. */
+function hostAddressTest(): (address: string) => boolean {
+  let addresses: ReadonlySet<string> | undefined;
+  return (address) => {
+    addresses ??= new Set(
+      Object.values(networkInterfaces()).flatMap((list = []) => list.map((entry) => entry.address)),
+    );
+    return addresses.has(address) || address.startsWith('127.');
+  };
 }

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 
 import { SAMPLE_CLUSTER } from '../testing/sample-cluster.ts';
 import { decodeFlows, type Flow } from './conntrack-message.ts';
-import { flowTargets, isStale, isUntranslated, servedUdpPorts, staleBetween } from './stale-flows.ts';
+import { flowTargets, isStale, staleBetween } from './stale-flows.ts';
 
 const { endpoints } = SAMPLE_CLUSTER;
 const state = (change: Partial<typeof SAMPLE_CLUSTER>) => flowTargets({ ...SAMPLE_CLUSTER, ...change });
@@ -15,6 +15,9 @@ const flow = (protocol: number, destination: string): Flow => ({
   destination,
   destinationPort: 53,
   answerer: '10.0.1.12',
+  answererPort: 53,
+  replyDestination: '10.0.1.13',
+  replyDestinationPort: 40_000,
   identity: Buffer.alloc(0),
 });
 const udp = flow(17, '10.0.1.2');
@@ -47,32 +50,6 @@ test('on a host that is not heard of, tasks that were replaced count as gone, ot
     '10.0.0.12',
     '10.0.1.12',
   ]);
-});
-
-test('a published UDP port is served while its service has a serving task', () => {
-  const port = { protocol: 'udp', targetPort: 5353, publishedPort: 53, publishMode: 'ingress' } as const;
-  const services = SAMPLE_CLUSTER.services.map((one) => ({
-    ...one,
-    ingressPorts: [...one.ingressPorts, port],
-  }));
-  expect([...servedUdpPorts({ ...SAMPLE_CLUSTER, services })]).toEqual([53]);
-  const starting = endpoints.map((endpoint) => ({ ...endpoint, isServing: false }));
-  expect([...servedUdpPorts({ ...SAMPLE_CLUSTER, services, endpoints: starting })]).toEqual([]);
-});
-
-test('only a UDP flow that ends at the published port of this host counts as untranslated', () => {
-  const to = (address: string): Flow => ({ ...flow(17, address), answerer: address });
-  const toHost = to('10.88.0.1');
-  const others = [
-    to('192.0.2.53'),
-    flow(17, '10.88.0.1'),
-    { ...toHost, protocol: 6 },
-    { ...toHost, destinationPort: 54 },
-  ];
-  const found = [toHost, ...others].filter((one) =>
-    isUntranslated(one, new Set([53]), new Set(['10.88.0.1'])),
-  );
-  expect(found).toEqual([toHost]);
 });
 
 test('a list that is cut short or strange is read as far as it makes sense', () => {

@@ -50,31 +50,3 @@ export function isStale({ protocol, source, destination, answerer }: Flow, { lef
     (protocol === UDP && answerer !== destination && left.has(answerer))
   );
 }
-
-/** Published UDP ports of the routing mesh that have a serving task. */
-export function servedUdpPorts({ services, endpoints }: ClusterNetworkState): ReadonlySet<number> {
-  const served = new Set(endpoints.filter(({ isServing }) => isServing).map(({ serviceId }) => serviceId));
-  return new Set(
-    services
-      .filter(({ id }) => served.has(id))
-      .flatMap(({ ingressPorts }) => ingressPorts)
-      .flatMap(({ protocol, publishedPort }) => (protocol === 'udp' ? (publishedPort ?? []) : [])),
-  );
-}
-
-/**
- * Whether a UDP flow ends at this host because it began before its published port had a task. The kernel applies NAT rules
- * only to the first datagram, so the flow would miss the tasks for as long as its client keeps sending.
- */
-export function isUntranslated(
-  { protocol, destination, destinationPort, answerer }: Flow,
-  ports: ReadonlySet<number>,
-  hostAddresses: ReadonlySet<string>,
-): boolean {
-  return (
-    protocol === UDP &&
-    ports.has(destinationPort) &&
-    answerer === destination &&
-    hostAddresses.has(destination)
-  );
-}

@@ -11,7 +11,7 @@ const WORDS = {
 type Sets = Readonly<Record<string, Omit<NftSet, 'elements'>>>;
 
 /** Sets and maps of a family's table; their elements are planned. Cluster networks and the mesh have no IPv6. */
-export function baseSets(family: IpFamily): Sets {
+export function baseSets(family: IpFamily, hasNumberedMaps: boolean): Sets {
   const { type } = WORDS[family];
   return {
     /** Pairs of device groups (in, out) that may talk: both of one network. */
@@ -26,6 +26,7 @@ export function baseSets(family: IpFamily): Sets {
       definition: `type ${type} . inet_proto . inet_service : ${type} . inet_service`,
     },
     ...(family === 4 ? CLUSTER_SETS : {}),
+    ...(family === 4 && hasNumberedMaps ? NUMBERED_MAPS : {}),
   };
 }
 
@@ -42,14 +43,16 @@ const CLUSTER_SETS: Sets = {
   udp_not_serving: { kind: 'set', definition: 'type ipv4_addr . inet_service' },
   vip_addresses: { kind: 'set', definition: 'type ipv4_addr' },
   service_vips: { kind: 'map', definition: 'type devgroup . ipv4_addr : verdict' },
-  /** A service's address and the number of one of its tasks to the address of that. */
-  service_targets: {
-    kind: 'map',
-    definition: 'typeof ip daddr . numgen random mod 2 : ip daddr',
-  },
+  /** A starting task and the virtual address of its service, to the task itself. */
+  own_service: { kind: 'map', definition: 'type ipv4_addr . ipv4_addr : ipv4_addr' },
   mesh_ports: { kind: 'map', definition: 'type inet_proto . inet_service : verdict' },
   /** Hardware address of another host's VXLAN device to the mark of connections that come in by it. */
   entry_marks: { kind: 'map', definition: 'type ether_addr : mark' },
+};
+
+const NUMBERED_MAPS: Sets = {
+  /** A service's address and the number of one of its tasks to the address of that. */
+  service_targets: { kind: 'map', definition: 'typeof ip daddr . numgen random mod 2 : ip daddr' },
 };
 
 /** Where connections to a service go that has no task in service. */
@@ -94,7 +97,11 @@ export function baseChains(family: IpFamily, base: BaseParameters): Chains {
     prerouting_nat: {
       hook: 'type nat hook prerouting priority dstnat; policy accept;',
       rules: [
-        ...cluster(...entryMarkRules(base), 'meta iifgroup . ip daddr vmap @service_vips'),
+        ...cluster(
+          ...entryMarkRules(base),
+          `iifname "${base.prefix}v*" dnat to ip saddr . ip daddr map @own_service`,
+          'meta iifgroup . ip daddr vmap @service_vips',
+        ),
         // A neighbour on the wire must not reach what is published on the loopback alone. Of IPv6 the kernel sees to it.
         `${family === 4 ? 'ip daddr != 127.0.0.0/8 ' : ''}fib daddr type local jump ports`,
       ],
@@ -202,6 +209,17 @@ function clusterChains(base: BaseParameters): Chains {
       rules: ingress(
         `${veth} ct mark and ${base.markMask} != 0 ct direction reply meta mark set ct mark and ${base.markMask}`,
       ),
+    },
+    output_icmp: {
+      hook: 'type filter hook output priority filter; policy accept;',
+      // An ICMP error for a remote task has the gateway as its source. Every host owns that address, so the task's host would
+      // drop it, and path MTU discovery would fail. NAT chains do not see ICMP errors.
+      rules:
+        base.nodeAddress === undefined
+          ? []
+          : [
+              `icmp type { destination-unreachable, time-exceeded } oifname ${vxlan} ip saddr set ${base.nodeAddress}`,
+            ],
     },
     // To this host, which refuses them below: an address that nothing answers for is only refused now and then.
     [NO_TASKS_CHAIN]: { rules: ['dnat to ip daddr map @gateways'] },

@@ -13,6 +13,7 @@ import {
   nodeMark,
 } from '../state/naming.ts';
 import type { PlanInput } from '../state/plan-input.ts';
+import { startingEndpoints } from '../state/starting-endpoints.ts';
 import { ENTRY_ZONES_CHAIN, NO_TASKS_CHAIN, baseChains, baseSets, type BaseParameters } from './nft-base.ts';
 import type { NftChain, NftModel } from './render-nft.ts';
 import { ServingEndpoints } from './serving-endpoints.ts';
@@ -41,7 +42,7 @@ function tableOf(
   });
   const chains = new Map<string, NftChain>(Object.entries(baseChains(family, base)));
   const sets = new Map(
-    Object.entries(baseSets(family)).map(([name, set]) => [
+    Object.entries(baseSets(family, host.hasNumberedMaps)).map(([name, set]) => [
       name,
       { ...set, elements: new Map<string, string>() },
     ]),
@@ -61,6 +62,7 @@ export function planNft(input: PlanInput, overlays: readonly ActiveOverlay[], pr
     planOverlays(input, overlays, into);
     const sink: Sink = { into, chains, problems, serving: new ServingEndpoints(input, overlays) };
     planServices(input, overlays, sink);
+    planOwnService(input, overlays, into);
     planMesh(input, overlays, sink);
     planUdpNotServing(input, ingress, into);
   });
@@ -126,12 +128,9 @@ function planOverlays({ host }: PlanInput, overlays: readonly ActiveOverlay[], i
   }
 }
 
-/**
- * New connections to a service are spread over its endpoints in service: they stand numbered in one map for all services, so
- * that a large network is elements, not chains, and one change in it a few of them.
- */
+/** New connections to a virtual address are spread over the serving endpoints of its service. */
 function planServices(input: PlanInput, overlays: readonly ActiveOverlay[], sink: Sink): void {
-  const { into, chains, serving } = sink;
+  const { into, serving } = sink;
   const active = new Map(overlays.map((overlay) => [overlay.network.id, overlay]));
   for (const service of servicesById(input)) {
     for (const { networkId, address } of service.mode === 'vip' ? service.virtualIps : []) {
@@ -145,14 +144,40 @@ function planServices(input: PlanInput, overlays: readonly ActiveOverlay[], sink
       }
       into('vip_addresses').set(address, '');
       const targets = serving.addressesOf(overlay.network.id, service.id);
-      const chain = targets.length > 0 ? `one_of_${String(targets.length)}` : NO_TASKS_CHAIN;
-      if (targets.length > 0 && !chains.has(chain)) {
-        const number = `numgen random mod ${String(targets.length)}`;
-        chains.set(chain, { rules: [`dnat to ip daddr . ${number} map @service_targets`] });
-      }
-      const numbered = into('service_targets');
-      targets.forEach((target, index) => numbered.set(`${address} . ${String(index)}`, target));
+      const balance = input.host.hasNumberedMaps ? sharedChain : ownChain;
+      const chain = targets.length > 0 ? balance(address, targets, sink) : NO_TASKS_CHAIN;
       into('service_vips').set(`${hex(overlay.group)} . ${address}`, `goto ${chain}`);
+    }
+  }
+}
+
+/** Puts the targets into one map for all services, so that a change is a few elements. Returns the chain that uses them. */
+function sharedChain(address: string, targets: readonly string[], { into, chains }: Sink): string {
+  const count = String(targets.length);
+  const chain = `one_of_${count}`;
+  if (!chains.has(chain)) {
+    chains.set(chain, { rules: [`dnat to ip daddr . numgen random mod ${count} map @service_targets`] });
+  }
+  const numbered = into('service_targets');
+  targets.forEach((target, index) => numbered.set(`${address} . ${String(index)}`, target));
+  return chain;
+}
+
+/** The same for an older nft: one chain per virtual address. */
+function ownChain(address: string, targets: readonly string[], { chains }: Sink): string {
+  const chain = `vip_${address.replaceAll('.', '_')}`;
+  chains.set(chain, { rules: [`dnat to ${spread(targets)}`] });
+  return chain;
+}
+
+/** A starting task reaches itself at its service's virtual address, so a health check by service name tests this task. */
+function planOwnService(input: PlanInput, overlays: readonly ActiveOverlay[], into: Into): void {
+  const endpoints = overlays.flatMap((overlay) => (overlay.network.isIngress ? [] : overlay.endpoints));
+  for (const { serviceId, networkId, address } of startingEndpoints(input.containers, endpoints)) {
+    const service = input.cluster?.services.find(({ id }) => id === serviceId);
+    const vip = service?.virtualIps.find((candidate) => candidate.networkId === networkId)?.address;
+    if (vip !== undefined && into('vip_addresses').has(vip)) {
+      into('own_service').set(`${address} . ${vip}`, address);
     }
   }
 }

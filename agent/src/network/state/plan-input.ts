@@ -19,6 +19,8 @@ export interface HostFacts {
   readonly allRpFilter: number;
   /** Whether the kernel takes programs for packets, by which those of open flows take a shortcut. */
   readonly hasShortcuts: boolean;
+  /** Whether nft accepts `numgen` in the key of a named map. */
+  readonly hasNumberedMaps: boolean;
   /** Absent where the host has no IPv6: networks are planned without it. */
   readonly ipv6?: Ipv6Facts;
   /** Index of each other node in the mesh's marks; stable over restarts, since connections carry them. */

@@ -68,6 +68,8 @@ export interface LocalContainer {
   readonly hostname: string;
   /** Task the container runs, from the label `com.docker.swarm.task.id`. */
   readonly taskId?: string;
+  /** A task with a health check that has not been seen serving yet. */
+  readonly isStarting?: boolean;
   /** Published names and service endpoints count only while the container's process runs. */
   readonly isRunning: boolean;
   readonly attachments: readonly LocalAttachment[];

@@ -80,6 +80,7 @@ export interface ContainerInput {
   readonly name: string;
   readonly attachments: NetworkRequest['attachments'];
   readonly taskId?: string;
+  readonly hasHealthcheck?: boolean;
   readonly dns?: NetworkRequest['dns'];
   readonly publications?: NetworkRequest['publications'];
 }
@@ -108,8 +109,8 @@ export class TestHost {
     mkdirSync(place.root, { recursive: true });
   }
 
-  /** Starts the manager, on an older kernel when one is named; it takes over the containers that live. */
-  async start(kernelRelease?: string): Promise<void> {
+  /** Starts the manager, as on an older kernel or nft when one is named; it takes over the containers that live. */
+  async start(kernelRelease?: string, nftVersion?: string): Promise<void> {
     const script = fileURLToPath(new URL('./host-process.ts', import.meta.url));
     const child = this.#netns.enter(this.name, () =>
       fork(script, { stdio: ['ignore', 'inherit', 'inherit', 'ipc'] }),
@@ -127,7 +128,7 @@ export class TestHost {
       this.#waiting.clear();
     });
     const [stateDir, runDir] = [join(this.#root, 'data'), join(this.#root, 'run')];
-    await this.call('open', defined({ stateDir, runDir, kernelRelease }));
+    await this.call('open', defined({ stateDir, runDir, kernelRelease, nftVersion }));
     await this.call('adopt', [...this.containers.values()]);
   }
 
@@ -178,6 +179,7 @@ export class TestHost {
       publications: input.publications ?? [],
       publishAllPorts: false,
       exposedPorts: [],
+      hasHealthcheck: input.hasHealthcheck ?? false,
       dns: input.dns ?? {},
       labels: input.taskId === undefined ? {} : { 'com.docker.swarm.task.id': input.taskId },
       sysctls: {},

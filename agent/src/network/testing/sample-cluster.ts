@@ -125,6 +125,7 @@ export const SAMPLE_INPUT: PlanInput = {
     underlayMtu: 1500,
     allRpFilter: 0,
     hasShortcuts: true,
+    hasNumberedMaps: true,
     nodeIndexes: new Map([
       ['n2', 1],
       ['n3', 2],

@@ -3,7 +3,7 @@
 import { createSocket } from 'node:dgram';
 
 const [ownPort, address, port, timeoutMs] = process.argv.slice(2);
-const socket = createSocket({ type: 'udp4', reuseAddr: true });
+const socket = createSocket({ type: address.includes(':') ? 'udp6' : 'udp4', reuseAddr: true });
 const send = (done) => socket.send('x', Number(port), address, done);
 socket.on('message', (message) => {
   console.log(message.toString());
