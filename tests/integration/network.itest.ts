@@ -146,6 +146,51 @@ describe('overlay and mesh', () => {
     expect((await run(local)).stdout).toMatch(/^h3 /);
   });
 
+  test('tasks find their peers by host name and themselves by service name before they are healthy', async () => {
+    await docker(
+      `service create --stop-signal KILL --quiet --detach --name zk --network front --replicas 2 --replicas-max-per-node 1
+        --hostname zk{{.Task.Slot}} --health-interval 1s --health-retries 60 --health-cmd`,
+      'for name in zk1 zk2 zk; do timeout 2 wget -qO- http://$name/cgi-bin/who || exit 1; done',
+      fixture.image,
+      'sh',
+      '-c',
+      SHOW_HOST,
+    );
+    await fixture.waitReplicas('h1', 'zk', '2/2');
+    await docker('service rm zk');
+  });
+
+  test('a published port that a host process holds is reported with its node', async () => {
+    const warning = 'h1 does not serve the published port 2377/tcp';
+    const created = await fixture.swarm(
+      'h1',
+      'service',
+      'create',
+      '--name',
+      'clash',
+      '--replicas',
+      '0',
+      '--publish',
+      '2377:80',
+      fixture.image,
+    );
+    expect(created.stderr).toContain(`warning: service clash: ${warning}`);
+    expect(created.exitCode).toBe(0);
+    for (const args of [['why', 'clash'], ['why', 'h1'], ['doctor']]) {
+      expect((await fixture.swarm('h1', ...args)).stdout).toContain(warning);
+    }
+    await docker('service rm clash');
+    await expect
+      .poll(async () => (await fixture.swarm('h1', 'why', 'h1')).stdout, { timeout: 20_000 })
+      .not.toContain(warning);
+  });
+
+  test('an overlay network refuses a bridge option', async () => {
+    const option = 'com.docker.network.bridge.enable_icc=false';
+    const refused = await fixture.docker('h1', `network create -d overlay -o ${option} closed`);
+    expect(refused.stderr).toContain(`${option} is not supported on an overlay network`);
+  });
+
   test('networks are isolated from each other', async () => {
     await docker('network', 'create', '-d', 'overlay', 'island');
     await docker(

@@ -34,6 +34,12 @@ export interface NetworkApi {
 
   stats(): NetworkStats;
 
+  /**
+   * Sets the listener for mesh ports (`tcp/8080`) that this host cannot serve because something else holds them. It is called
+   * after each reconcile pass. Absent in a simulation.
+   */
+  watchPortConflicts?(listener: (ports: ReadonlySet<string>) => void): void;
+
   /** IPv4 networks that this host is on or has routes to, containers' own left out, in CIDR form. */
   hostNetworks(): readonly string[];
 

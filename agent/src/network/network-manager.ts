@@ -78,6 +78,7 @@ export class NetworkManager implements NetworkApi {
   #predefined: PredefinedIds = { hostId: '', noneId: '', createdAtMs: 0 };
   #foreignSubnets: readonly string[] = [];
   #hostNetworks: readonly string[] = [];
+  #onPortConflicts: ((ports: ReadonlySet<string>) => void) | undefined;
   #listing = '';
   #rotation = 0;
   #persistTimer: NodeJS.Timeout | undefined;
@@ -259,6 +260,10 @@ export class NetworkManager implements NetworkApi {
     };
   }
 
+  watchPortConflicts(listener: (ports: ReadonlySet<string>) => void): void {
+    this.#onPortConflicts = listener;
+  }
+
   hostNetworks(): readonly string[] {
     return this.#hostNetworks;
   }
@@ -385,6 +390,7 @@ export class NetworkManager implements NetworkApi {
 
   #plan(): ReturnType<typeof planNetworks> {
     this.#host.heldPorts = this.#ports.holdExactly(MESH_OWNER, this.#host.meshPorts());
+    this.#onPortConflicts?.(this.#host.heldPorts);
     const hasShortcuts = this.#host.cluster !== undefined && this.#shortcuts.arePossible;
     this.#host.observed = { ...this.#host.observed, hasShortcuts };
     return planNetworks(this.#host.planInput());

@@ -42,7 +42,7 @@ type WorkerImages = Pick<NodeImages, 'start' | 'stop' | 'connected' | 'disconnec
 
 export interface WorkerOptions {
   readonly engine: EngineApi;
-  readonly networks: Pick<NetworkApi, 'setClusterState' | 'clearClusterState'>;
+  readonly networks: Pick<NetworkApi, 'watchPortConflicts' | 'setClusterState' | 'clearClusterState'>;
   readonly store: WorkerMemory;
   /** The process's own when absent. */
   readonly runtime?: WorkerRuntime;

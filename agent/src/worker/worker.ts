@@ -16,6 +16,7 @@ import {
 import { ImagePuller, type ImagePullerOptions } from './image-puller.ts';
 import { dialManager } from './manager-socket.ts';
 import { NetworkFollower } from './network-follower.ts';
+import { portConflictParams } from './port-conflicts.ts';
 import { processTimers } from './process-timers.ts';
 import { pullLoginFrom } from './pull-login.ts';
 import { Reporter } from './reporter.ts';
@@ -67,6 +68,9 @@ export class Worker {
     const { timers } = this.#runtime;
     this.#reporter = new Reporter(options.store, (message) => this.#session.send(message), timers);
     this.#network = new NetworkFollower(options.networks, options.log, timers);
+    options.networks.watchPortConflicts?.((held) => {
+      options.conditions?.set('portConflict', portConflictParams(held));
+    });
     this.#streams = new AgentStreams({
       engine: options.engine,
       log: options.log,

@@ -89,6 +89,8 @@ export const en = {
     'service.updated': 'Its update is complete.',
     'node.down': 'Node {node} does not answer.',
     'node.unknown': 'The managers have not heard from {node} since they last chose a leader.',
+    'node.portConflict':
+      '{node} does not serve the published port {ports}: another process on that host uses it.',
     'node.drain': 'Moved, because {node} takes no tasks.',
     'node.drained': '{node} is drained: it gets no tasks, and gave away those it had.',
     'node.paused': '{node} is paused: it keeps its tasks and gets no new ones.',
@@ -183,6 +185,7 @@ export const en = {
     'node.down':
       'See whether the host is on and reaches the managers; its tasks start elsewhere if they may.',
     'node.unknown': 'Wait a minute; after that, see whether the host is on and reaches the managers.',
+    'node.portConflict': 'Stop that process or publish another port. The node tries again every minute.',
     'node.drain': 'There is nothing to do: another task takes its place.',
     'node.drained': 'Activate it when its work is done.',
     'node.paused': 'Activate it when its work is done.',

@@ -89,6 +89,8 @@ export const fr: Texts = {
     'service.updated': 'Sa mise à jour est terminée.',
     'node.down': 'Le nœud {node} ne répond pas.',
     'node.unknown': 'Les gestionnaires sont sans nouvelles de {node} depuis l’élection de leur chef.',
+    'node.portConflict':
+      '{node} ne sert pas le port publié {ports} : un autre processus de cet hôte l’utilise.',
     'node.drain': 'Déplacée, car {node} ne prend plus de tâches.',
     'node.drained': '{node} est drainé : il ne reçoit plus de tâches et a cédé les siennes.',
     'node.paused': '{node} est suspendu : il garde ses tâches et n’en reçoit plus.',
@@ -188,6 +190,7 @@ export const fr: Texts = {
       'Vérifier que l’hôte est allumé et joint les gestionnaires ; ses tâches démarrent ailleurs si elles le peuvent.',
     'node.unknown':
       'Attendre une minute ; ensuite, vérifier que l’hôte est allumé et joint les gestionnaires.',
+    'node.portConflict': 'Arrêter ce processus ou publier un autre port. Le nœud réessaie chaque minute.',
     'node.drain': 'Rien à faire : une autre tâche prend sa place.',
     'node.drained': 'L’activer quand la maintenance est terminée.',
     'node.paused': 'L’activer quand la maintenance est terminée.',

@@ -51,3 +51,4 @@ export {
   type ViewState,
 } from './view-state.ts';
 export { groupByLacks, lacksOf, smallestChange, type Lacking, type NodeFit } from './fit.ts';
+export { portConflictFindings } from './port-conflicts.ts';

@@ -5,6 +5,7 @@ import type { Node, Service, Task } from '@skep/model';
 import {
   conditionFindings,
   nodeTrouble,
+  portConflictFindings,
   say,
   serviceTrouble,
   summarise,
@@ -87,7 +88,11 @@ async function aboutService(
   const nodeOf = (id: string): Node | undefined => nodes.find((node) => node.id === id);
   const summary = summarise(service, items.map(taskFacts), nodeOf, nowMs);
   const task = items.find(({ id }) => id === summary.culprit?.id);
-  return { name: service.spec.name, finding: serviceTrouble(service, summary, nodeOf), task };
+  const trouble = serviceTrouble(service, summary, nodeOf);
+  const [conflict, ...others] = portConflictFindings(service, nodes);
+  return trouble === undefined && conflict !== undefined
+    ? { name: service.spec.name, finding: conflict, others }
+    : { name: service.spec.name, finding: trouble, task };
 }
 
 async function orNone<T>(answer: Promise<T>): Promise<T | undefined> {

@@ -5,6 +5,7 @@ import { parseDurationMs } from '@skep/kernel';
 import type { Connection } from '../connection/connection.ts';
 import { converge } from './converge.ts';
 import type { Asked } from './judge.ts';
+import { warnOfPortConflicts } from './port-conflicts.ts';
 
 /** Flags of every command that waits for what it asked for. */
 export interface WaitFlags {
@@ -38,5 +39,6 @@ export async function afterChange(
 ): Promise<void> {
   if (flags.detach !== true) {
     await converge(connection, services, { isQuiet: flags.quiet === true, limitMs: timeoutMs(flags) });
+    await warnOfPortConflicts(connection, services);
   }
 }
