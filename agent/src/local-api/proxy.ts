@@ -17,7 +17,7 @@ const HOP_BY_HOP = new Set([
   'upgrade',
 ]);
 
-/** Headers by which managers tell each other who asks. Users of this socket are the administrator of this host, nobody else. */
+/** Headers by which managers tell each other who asks. Users of this socket cannot set them. */
 const BETWEEN_MANAGERS = /^x-skep-(?:principal|from|secure|forward-key)$/i;
 
 /** Passes a request to the manager's socket and its answer back, both as streams. */

@@ -17,6 +17,7 @@ import {
   readBody,
   restoreRequest,
 } from './requests.ts';
+import { assertTokenMayUseHost } from './token-check.ts';
 
 export interface RunningManager {
   /** Empty when an older swarmd started it, which did not write that down. */
@@ -135,6 +136,7 @@ export class LocalApiServer {
   }
 
   async #answerLocal(route: string, request: IncomingMessage, response: ServerResponse): Promise<void> {
+    await assertTokenMayUseHost(route, request.headers.authorization, this.#options.managerSocket);
     const { node, log } = this.#options;
     switch (route) {
       case 'GET /info':

@@ -5,6 +5,7 @@ import { useState } from 'react';
 import { useTranslations } from 'use-intl';
 
 import { IconButton } from './button.tsx';
+import { MASK, Masked } from './masked.tsx';
 
 const SECRET_LIKE = /pass|secret|token|key|credential|private/i;
 
@@ -12,6 +13,9 @@ const SECRET_LIKE = /pass|secret|token|key|credential|private/i;
 export function MaskedValue({ name, value }: { readonly name: string; readonly value: string }) {
   const t = useTranslations('common');
   const [isShown, setShown] = useState(false);
+  if (value === MASK) {
+    return <Masked />;
+  }
   if (!SECRET_LIKE.test(name)) {
     return <code className="break-all">{value}</code>;
   }

@@ -83,6 +83,7 @@ import { UsageMarks } from './http/usage/usage-marks.ts';
 import { UsageService } from './http/usage/usage.service.ts';
 import { UsersController } from './http/users/users.controller.ts';
 import { UsersService } from './http/users/users.service.ts';
+import { MaskingInterceptor } from './masking/masking.interceptor.ts';
 import { NotificationDuty } from './notifications/notification-duty.ts';
 import { ComposeReader } from './stacks/compose-reader.ts';
 import { OldStacks } from './stacks/old-stacks.ts';
@@ -237,6 +238,8 @@ export class AppModule {
         { provide: ComposeReader, useValue: parts.composeReader ?? new ComposeReader(parts.logger) },
         { provide: CONSOLE_BUILD, useValue: parts.build },
         { provide: APP_GUARD, useClass: AuthGuard },
+        // Always the first, so that it also sees responses relayed from the leader.
+        { provide: APP_INTERCEPTOR, useClass: MaskingInterceptor },
         { provide: APP_INTERCEPTOR, useClass: LeaderInterceptor },
         { provide: APP_INTERCEPTOR, useClass: LongListInterceptor },
         // Always the last: nothing may wait between it and the handler.

@@ -2,7 +2,7 @@ import { until } from '@skep/kernel/testing';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 
 import { ENDPOINTS, STREAM_TOPICS, type Endpoint } from '@skep/contract';
-import { Role } from '@skep/model';
+import { UserRole } from '@skep/model';
 
 import { FakeCluster } from './fake-cluster.ts';
 import { TestEdge } from './test-edge.ts';
@@ -43,7 +43,7 @@ const deploy = (source: string, more: object = {}) =>
   edge.ask('PUT', '/api/v1/stacks/shop', { headers: admin, body: { source, ...more } });
 
 /** Everything that a manager tells to a role, and what it tells nobody but keeps beside the secrets themselves. */
-async function everythingTold(role: Role): Promise<string> {
+async function everythingTold(role: UserRole): Promise<string> {
   const headers = await edge.bearer(role);
   const names: Record<string, string> = {
     stack: 'shop',
@@ -105,7 +105,7 @@ describe('secrets that came in by every way', () => {
     }
   });
 
-  test.each(Role.options)('are told to no %s', async (role) => {
+  test.each(UserRole.options)('are told to no %s', async (role) => {
     const told = await everythingTold(role);
     expect(told).toContain('shop_typed');
     expect(FORMS.filter((form) => told.includes(form))).toEqual([]);

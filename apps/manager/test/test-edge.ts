@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import { Writable } from 'node:stream';
 
 import { until } from '@skep/kernel/testing';
+import type { Role } from '@skep/model';
 import { pino } from 'pino';
 import WebSocket from 'ws';
 
@@ -147,16 +148,14 @@ export class TestEdge {
   }
 
   /** A token with a role, made through the store. */
-  async token(role: 'viewer' | 'operator' | 'deployer' | 'admin' = 'admin'): Promise<string> {
+  async token(role: Role = 'admin'): Promise<string> {
     const created = await this.local().call('createToken', {
       body: { name: `${role}-${randomBytes(4).toString('hex')}`, role, days: 1 },
     });
     return created.token;
   }
 
-  async bearer(
-    role: 'viewer' | 'operator' | 'deployer' | 'admin' = 'admin',
-  ): Promise<Record<string, string>> {
+  async bearer(role: Role = 'admin'): Promise<Record<string, string>> {
     return { authorization: `Bearer ${await this.token(role)}` };
   }
 

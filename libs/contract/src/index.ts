@@ -70,6 +70,7 @@ export {
 export { toOpenApi } from './openapi.ts';
 export {
   BASE_PERMISSIONS,
+  MASKED_VALUE,
   PERMISSIONS,
   ROLE_PERMISSIONS,
   holdsHostRight,
@@ -133,3 +134,4 @@ export { ExplainView, WhyView } from './why.ts';
 export { SOCKETS } from './sockets.ts';
 export { VolumePlacementView } from './endpoints/volume-placements.ts';
 export { SkippedVolume, VolumeTransferView } from './endpoints/volume-transfers.ts';
+export type { LOGIN_TOKEN_PREFIX } from '@skep/model';

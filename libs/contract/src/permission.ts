@@ -42,6 +42,7 @@ export const PERMISSIONS = [
   'user.read',
   'user.write',
   'setup.write',
+  'metrics.read',
 ] as const;
 
 export type Permission = (typeof PERMISSIONS)[number];
@@ -87,7 +88,10 @@ export const BASE_PERMISSIONS: readonly Permission[] = [
 /** What an endpoint asks for: a permission, only a sign-in, or nothing. */
 export type Access = Permission | 'signed-in' | 'public';
 
+const METRICS: readonly Permission[] = ['metrics.read'];
+
 const VIEWER: readonly Permission[] = [
+  ...METRICS,
   'cluster.read',
   'node.read',
   'service.read',
@@ -115,6 +119,7 @@ const DEPLOYER: readonly Permission[] = [
 
 /** The one table of roles: each holds what the one before it holds. Reading a secret means its name and labels. */
 export const ROLE_PERMISSIONS: Readonly<Record<z.infer<typeof Role>, readonly Permission[]>> = {
+  metrics: METRICS,
   viewer: VIEWER,
   operator: OPERATOR,
   deployer: DEPLOYER,
@@ -171,3 +176,6 @@ export function holdsHostRight(
     ? need.isNew !== true
     : role === 'deployer' && deployerRights.includes(need.right);
 }
+
+/** Replaces a sensitive value in responses to viewers and operators; see `maskSensitiveValues` of the cluster. */
+export const MASKED_VALUE = '<skep:masked>';

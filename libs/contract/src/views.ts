@@ -46,6 +46,7 @@ export const ClusterView = z.strictObject({
   dataPathPort: clusterShape.dataPathPort,
   deployerRights: clusterShape.deployerRights,
   volumeFailover: clusterShape.volumeFailover,
+  maskSensitiveValues: clusterShape.maskSensitiveValues,
   recovery: clusterShape.recovery,
 });
 export type ClusterView = z.infer<typeof ClusterView>;
@@ -159,7 +160,12 @@ export const ConfigView = Config.omit({ data: true });
 export type ConfigView = z.infer<typeof ConfigView>;
 
 /** One config with its data in base64. */
-export const ConfigDataView = z.strictObject({ ...ConfigView.shape, data: z.string() });
+export const ConfigDataView = z.strictObject({
+  ...ConfigView.shape,
+  data: z.string(),
+  /** True when `data` is a placeholder, because the caller may not read the content. */
+  isMasked: z.boolean().optional(),
+});
 export type ConfigDataView = z.infer<typeof ConfigDataView>;
 
 export const StackView = z.strictObject({
@@ -204,6 +210,8 @@ export const UserView = z.strictObject({
   ...User.omit({ passwordHash: true, link: true }).shape,
   /** Browser sessions that are open. */
   sessions: z.int().nonnegative().optional(),
+  /** Tokens of `swarm login` that have not expired. */
+  logins: z.int().nonnegative().optional(),
   /** Until then a one-time link lets them choose a password. */
   linkExpiresAtMs: z.int().optional(),
 });
@@ -223,9 +231,16 @@ export const PasswordLinkView = z.strictObject({
 });
 export type PasswordLinkView = z.infer<typeof PasswordLinkView>;
 
+/**
+ * Clients before 0.3.0 reject the role `metrics`. Unless the request has the header `x-skep-client-version`, such a token
+ * has `role: viewer` and its true role here.
+ */
+const actualRole = z.string().optional();
+
 export const TokenView = z.strictObject({
   ...ApiToken.omit({ tokenSha256: true }).shape,
   ownerName: z.string(),
+  actualRole,
 });
 export type TokenView = z.infer<typeof TokenView>;
 
@@ -236,6 +251,7 @@ export const MeView = z.strictObject({
   name: z.string(),
   userId: z.string().optional(),
   role: Role,
+  actualRole,
   via: z.enum(['session', 'token', 'local']),
   /** Only the names of version 0.1.0, unless the request has the header `x-skep-client-version`. */
   permissions: z.array(z.enum(PERMISSIONS)),

@@ -131,7 +131,6 @@ export {
   removeSecret,
   removeService,
   removeSession,
-  removeSessionsOf,
   removeStack,
   removeUser,
   resolveConfig,

@@ -43,6 +43,11 @@ export const Cluster = z.strictObject({
    * clusters. Absent in clusters created by 0.1.0 and 0.2.0, where it means true.
    */
   volumeFailover: z.boolean().optional(),
+  /**
+   * Whether the API masks environment values, command lines and config contents for viewers and operators. True in new
+   * clusters. Absent in clusters created by 0.1.0 and 0.2.0, where it means false.
+   */
+  maskSensitiveValues: z.boolean().optional(),
   /** Set from a restore of the cluster until its volumes are back. Volume failover and scheduled backups are suspended. */
   recovery: z.strictObject({ sinceMs: z.int() }).optional(),
   /** One-time link that lets a browser create the first administrator: SHA-256 of the token, and its end. */

@@ -167,7 +167,16 @@ export {
   UpgradeStep,
   isSameVersion,
 } from './upgrade.ts';
-export { ApiToken, Role, Session, User, UserName } from './user.ts';
+export {
+  ApiToken,
+  LOGIN_TOKEN_PREFIX,
+  Role,
+  Session,
+  User,
+  UserName,
+  UserRole,
+  isLoginToken,
+} from './user.ts';
 export { CRASH_LOOP_COUNT_MIN, crashLoopOf } from './looping.ts';
 export {
   ObservedVolume,

@@ -3,8 +3,15 @@ import { z } from 'zod';
 import { objectMetaShape } from './meta.ts';
 
 /** viewer reads; operator also restarts, scales and drains; deployer also deploys and writes secrets; admin does all. */
-export const Role = z.enum(['viewer', 'operator', 'deployer', 'admin']);
+export const Role = z.enum(['metrics', 'viewer', 'operator', 'deployer', 'admin']);
 export type Role = z.infer<typeof Role>;
+
+/** The roles of users. `metrics` is for API tokens only. */
+export const UserRole = Role.exclude(
+  ['metrics'],
+  'must be viewer, operator, deployer or admin; only API tokens can have the role metrics',
+);
+export type UserRole = z.infer<typeof UserRole>;
 
 export const UserName = z
   .string()
@@ -18,7 +25,7 @@ export const UserName = z
 export const User = z.strictObject({
   ...objectMetaShape,
   name: UserName,
-  role: Role,
+  role: UserRole,
   /** Argon2id in PHC string form. */
   passwordHash: z.string(),
   disabled: z.boolean().optional(),
@@ -53,3 +60,11 @@ export const Session = z.strictObject({
   from: z.string(),
 });
 export type Session = z.infer<typeof Session>;
+
+/** Every version of `swarm login` starts the name of its token with this prefix. */
+export const LOGIN_TOKEN_PREFIX = 'cli on ';
+
+/** Reports whether a token stands for a CLI session, which ends together with the browser sessions of its owner. */
+export function isLoginToken({ name }: Pick<ApiToken, 'name'>): boolean {
+  return name.startsWith(LOGIN_TOKEN_PREFIX);
+}

@@ -13,7 +13,6 @@ export {
   removeApiToken,
   removeEndedAccess,
   removeSession,
-  removeSessionsOf,
   removeUser,
   setPasswordLink,
   updateUser,

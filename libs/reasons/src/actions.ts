@@ -143,6 +143,7 @@ const WHOLE: Readonly<Record<string, Said>> = {
   'session.remove': said('Sign out', 'Se déconnecter'),
   setup: said('Set up the first account', 'Créer le premier compte'),
   'setup.token': said('Make a set-up link', 'Créer un lien d’installation'),
+  'stackGit.poll': said('Poll the repository of a stack', 'Interroger le dépôt d’une pile'),
   'stackGit.remove': said('Part a stack from its repository', 'Séparer une pile de son dépôt'),
   'stackGit.update': said('Change the repository of a stack', 'Modifier le dépôt d’une pile'),
   'task.exec': said('Open a shell', 'Ouvrir un terminal'),

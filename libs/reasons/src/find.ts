@@ -30,7 +30,7 @@ export function taskFinding(task: TaskFacts, nodeOf: NodeLookup): Finding {
     // Managers name a node by its id where they have no name at hand.
     const named = reason.params?.['node'];
     const node = named === undefined ? own : nodeOf(named);
-    const params = { ...about, ...derived(task), ...reason.params };
+    const params = { ...about, ...derived(task), ...reason.params, ...quotedCommand(reason.params) };
     return {
       code: reason.code,
       params: { ...params, node: node === undefined ? named : nodeName(node) },
@@ -40,6 +40,11 @@ export function taskFinding(task: TaskFacts, nodeOf: NodeLookup): Finding {
   const params: Params = { ...about, ...derived(task), raw: err === undefined || err === '' ? message : err };
   const code = isWaiting ? 'task.pending' : state === 'complete' ? 'run.done' : endOf(params, err);
   return { code, params, sinceMs };
+}
+
+/** A program name with spaces is a whole command line. The quotes show that, and let the API mask it. */
+function quotedCommand({ cmd = '' }: Params = {}): Params {
+  return /\s/.test(cmd) ? { cmd: `\`${cmd}\`` } : {};
 }
 
 function endOf({ code }: Params, err = ''): string {

@@ -2,10 +2,10 @@ import type { Command } from 'commander';
 
 import type { RequestOf, TokenView, UserView } from '@skep/contract';
 import { SwarmError, defined } from '@skep/kernel';
-import type { Role } from '@skep/model';
+import type { Role, UserRole } from '@skep/model';
 
 import type { Connection } from '../connection/connection.ts';
-import { ago, print, printList, printObjects, shortId, type ListOptions } from '../output.ts';
+import { ago, note, print, printList, printObjects, shortId, type ListOptions } from '../output.ts';
 import { action, addFormatOption, addListOptions } from '../run.ts';
 import { askSecret } from '../secret-input.ts';
 
@@ -58,7 +58,7 @@ function registerUserChanges(user: Command): void {
     .option(`--role <${ROLES}>`, ROLE_HELP, 'viewer')
     .option('--link', LINK_HELP)
     .action(
-      action<{ role: Role; link?: boolean }>(async ({ connection, options, args }) => {
+      action<{ role: UserRole; link?: boolean }>(async ({ connection, options, args }) => {
         const [name = ''] = args;
         const { role, link } = options;
         const body =
@@ -73,7 +73,10 @@ function registerUserChanges(user: Command): void {
     .option(`--role <${ROLES}>`, ROLE_HELP)
     .option('--password', 'set a new password: it is asked for, or read from standard input')
     .option('--link', LINK_HELP)
-    .option('--end-sessions', 'sign them out everywhere')
+    .option(
+      '--end-sessions',
+      'end their browser sessions and CLI logins, and list their remaining API tokens',
+    )
     .option('--disable', 'end their sessions and let them in no more')
     .option('--enable', 'let them in again')
     .action(
@@ -100,7 +103,10 @@ function registerUserChanges(user: Command): void {
           await connection.client.call('patchUser', { params: { user: name }, body });
         }
         if (endSessions === true) {
-          await connection.client.call('endUserSessions', { params: { user: name } });
+          const ended = await connection.client.call('endUserSessions', { params: { user: name } });
+          remainingTokenNotes(name, ended.remainingTokens).forEach((line) => {
+            note(line);
+          });
         }
         print(link === true ? await passwordLink(connection, name) : name);
       }),
@@ -118,13 +124,25 @@ function registerUserChanges(user: Command): void {
     );
 }
 
+function remainingTokenNotes(user: string, tokens: readonly TokenView[] | undefined): string[] {
+  if (tokens === undefined) {
+    return [
+      'The leader runs an older version, which does not end CLI logins. Remove them with "swarm token rm".',
+    ];
+  }
+  const lines = tokens.map(({ id, name, role }) => `  ${shortId(id)}  ${name} (${role})`);
+  return lines.length === 0
+    ? []
+    : [`These API tokens of ${user} still work; "swarm token rm ID" removes one:`, ...lines];
+}
+
 async function passwordLink({ client }: Connection, user: string): Promise<string> {
   const { url } = await client.call('createPasswordLink', { params: { user } });
   return url;
 }
 
 interface UserChange {
-  readonly role?: Role;
+  readonly role?: UserRole;
   readonly password?: boolean;
   readonly link?: boolean;
   readonly endSessions?: boolean;
@@ -136,7 +154,7 @@ function registerTokens(token: Command): void {
   token
     .command('create <name>')
     .description('create a token; it is shown this once')
-    .option(`--role <${ROLES}>`, ROLE_HELP, 'viewer')
+    .option(`--role <metrics|${ROLES}>`, `metrics reads only /metrics, ${ROLE_HELP}`, 'viewer')
     .option('--days <days>', 'how long it lasts', '90')
     .action(
       action<{ role: Role; days: string }>(async ({ connection, options, args }) => {

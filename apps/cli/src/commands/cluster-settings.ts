@@ -13,6 +13,7 @@ interface SettingsOptions {
   readonly certExpiry?: string;
   readonly deployerRights?: string;
   readonly dispatcherHeartbeat?: string;
+  readonly maskSensitiveValues?: string;
   readonly taskHistoryLimit?: string;
   readonly volumeFailover?: string;
 }
@@ -36,6 +37,10 @@ export function registerSettings(program: Command): void {
     .option(
       '--dispatcher-heartbeat <duration>',
       'how often nodes say that they are there; after three that did not come, their tasks are replaced (1s at first)',
+    )
+    .option(
+      '--mask-sensitive-values <true|false>',
+      'hide environment values, command lines and config contents from viewers and operators',
     )
     .option('--task-history-limit <number>', 'how many former tasks are kept for each replica')
     .option(
@@ -63,6 +68,8 @@ export function settingsPatch(options: SettingsOptions): Result<Record<string, u
     deployerRights: deployerRights === undefined ? undefined : parseHostRights(deployerRights),
     dispatcher:
       dispatcherHeartbeat === undefined ? undefined : { heartbeatPeriodNs: nanoseconds(dispatcherHeartbeat) },
+    maskSensitiveValues:
+      options.maskSensitiveValues === undefined ? undefined : options.maskSensitiveValues === 'true',
     orchestration:
       taskHistoryLimit === undefined ? undefined : { taskHistoryRetentionLimit: Number(taskHistoryLimit) },
     volumeFailover: volumeFailover === undefined ? undefined : volumeFailover === 'true',

@@ -7,6 +7,7 @@ import type { Command } from 'commander';
 import { Agent, request } from 'undici';
 
 import { SwarmError, defined } from '@skep/kernel';
+import { LOGIN_TOKEN_PREFIX } from '@skep/model';
 
 import { readPlain } from '../connection/connection.ts';
 import { DEFAULT_CONTEXT, readContexts, writeContexts } from '../connection/contexts.ts';
@@ -131,7 +132,7 @@ async function logIn(url: string, options: LoginOptions): Promise<void> {
   const { role } = JSON.parse(text) as { role: string };
   const makeToken = (tokenName: string) =>
     call('POST', '/tokens', { name: tokenName, role, days: Number(options.days) }, { cookie });
-  const tokenName = `cli on ${hostname()}`.slice(0, 100);
+  const tokenName = `${LOGIN_TOKEN_PREFIX}${hostname()}`.slice(0, 100);
   let made = await makeToken(tokenName);
   if (made.statusCode === 409) {
     // An earlier sign-in from this host, which another context may still use.

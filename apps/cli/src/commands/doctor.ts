@@ -8,6 +8,7 @@ import { terminalReader } from '../terminal-reader.ts';
 import { lastLines } from '../wait/last-lines.ts';
 import { loopsOf, tell } from '../wait/trouble.ts';
 import { checkConditions } from './node-conditions.ts';
+import { checkMasking } from './doctor-access.ts';
 import { checkVolumes, type Finding } from './volume/doctor.ts';
 import { readPlacements } from './volume/placements.ts';
 
@@ -47,6 +48,7 @@ const LOOKS: Readonly<Record<string, Look>> = {
       }
       throw error;
     }),
+  access: checkMasking,
   history: async ({ client }) => {
     const { deps } = await client.call('getHealth', {});
     const reason = deps.dbReason === undefined ? '' : ` (${deps.dbReason})`;

@@ -13,6 +13,7 @@ import { note } from '../output.ts';
 import { DEFAULT_CONTEXT, readContexts, type Context } from './contexts.ts';
 import { OldNews } from './old-news.ts';
 import { DEFAULT_SOCKET, parseHost, type Target } from './target.ts';
+import { withTokenCheck } from './token-check.ts';
 
 export interface GlobalOptions {
   readonly host?: string;
@@ -44,11 +45,14 @@ export function resolveTarget(options: GlobalOptions): Target {
   const explicit = options.host ?? process.env['SKEP_HOST'];
   const context = explicit === undefined ? chosenContext(options) : undefined;
   const target = parseHost(explicit ?? context?.host ?? `unix://${DEFAULT_SOCKET}`);
+  const token = options.token ?? process.env['SKEP_TOKEN'] ?? context?.token;
   if (target.kind === 'socket') {
-    return target;
+    // An empty variable counts as unset. An empty flag does not: the manager rejects it.
+    return token === undefined || (token === '' && options.token === undefined)
+      ? target
+      : { ...target, token };
   }
   const caFile = options.caFile ?? process.env['SKEP_CA_FILE'];
-  const token = options.token ?? process.env['SKEP_TOKEN'] ?? context?.token;
   const caPem = caFile === undefined ? context?.caPem : readFileSync(caFile, 'utf8');
   return { ...target, ...(token === undefined ? {} : { token }), ...(caPem === undefined ? {} : { caPem }) };
 }
@@ -73,9 +77,7 @@ function chosenContext(options: GlobalOptions): Context | undefined {
 export function connect(target: Target): Connection {
   const headers: Record<string, string> = {
     'x-requested-with': 'swarm-cli',
-    ...(target.kind === 'tls' && target.token !== undefined
-      ? { authorization: `Bearer ${target.token}` }
-      : {}),
+    ...(target.token === undefined ? {} : { authorization: `Bearer ${target.token}` }),
   };
   const dispatcher = agentFor(target);
   const origin = target.kind === 'socket' ? 'http://localhost' : target.url;
@@ -122,14 +124,14 @@ export function connect(target: Target): Connection {
     });
     return readPlain(answer.statusCode, await answer.body.text());
   };
-  return {
+  return withTokenCheck<Connection>({
     target,
     client: createClient(transport, headers),
     openSocket: (path) => openSocket(target, `${API_PREFIX}${path}`, headers),
     local: target.kind === 'socket' ? plain(dispatcher, target) : onThisHost,
     localFile: target.kind === 'socket' ? sendFile : onThisHost,
     ...engineOf(target, plain),
-  };
+  });
 }
 
 function onThisHost(): never {

@@ -2,7 +2,7 @@ import { SwarmError } from '@skep/kernel';
 
 /** Where a command goes: the socket of this host, or a manager over TLS. */
 export type Target =
-  | { readonly kind: 'socket'; readonly socketPath: string }
+  | { readonly kind: 'socket'; readonly socketPath: string; readonly token?: string }
   | { readonly kind: 'tls'; readonly url: string; readonly token?: string; readonly caPem?: string };
 
 export const DEFAULT_SOCKET = '/run/skep/skep.sock';

@@ -9,7 +9,7 @@ import { Button } from '../../ui/button.tsx';
 import { Dialog } from '../../ui/dialog.tsx';
 import { Field, TextInput } from '../../ui/field.tsx';
 import { InlineProblem } from '../../ui/problem.tsx';
-import type { Role } from './may-do.ts';
+import type { UserRole } from './may-do.ts';
 import { LinkToSend, makeLink, usePasswordWay } from './password-way.tsx';
 import type { MadeLink } from './password-way.tsx';
 import { RoleField } from './role-field.tsx';
@@ -19,7 +19,7 @@ export function CreateUser({ onClose }: { readonly onClose: () => void }) {
   const t = useTranslations('access');
   const c = useTranslations('common');
   const [typedName, setName] = useState('');
-  const [role, setRole] = useState<Role>('viewer');
+  const [role, setRole] = useState<UserRole>('viewer');
   const [link, setLink] = useState<MadeLink>();
   const way = usePasswordWay();
   const name = typedName.trim();

@@ -1,11 +1,13 @@
-import type { ClusterView, Permission, ResponseOf, RoleView } from '@skep/contract';
+import type { ClusterView, Permission, ResponseOf, RoleView, UserView } from '@skep/contract';
 
 export type Role = RoleView['role'];
+export type UserRole = UserView['role'];
 export type HostRight = NonNullable<ClusterView['deployerRights']>[number];
 /** What somebody may want to do: use the API, or let a service reach into the hosts. */
 export type Deed = Permission | HostRight;
 
-export const ROLES: readonly Role[] = ['viewer', 'operator', 'deployer', 'admin'];
+export const USER_ROLES: readonly UserRole[] = ['viewer', 'operator', 'deployer', 'admin'];
+export const ROLES: readonly Role[] = ['metrics', ...USER_ROLES];
 export const HOST_RIGHTS: readonly HostRight[] = ['host.paths', 'host.privileges', 'host.network'];
 
 export interface Rules {

@@ -3,12 +3,12 @@
 import { useTranslations } from 'use-intl';
 
 import { Choice } from '../../ui/choice.tsx';
-import { ROLES } from './may-do.ts';
-import type { Role } from './may-do.ts';
+import { USER_ROLES } from './may-do.ts';
+import type { UserRole } from './may-do.ts';
 
 interface RoleFieldProps {
-  readonly value: Role;
-  readonly onChange: (role: Role) => void;
+  readonly value: UserRole;
+  readonly onChange: (role: UserRole) => void;
 }
 
 /** A role, with what it may do. */
@@ -21,7 +21,7 @@ export function RoleField({ value, onChange }: RoleFieldProps) {
       label={t('role')}
       hint={tokens(`roleText.${value}`)}
       value={value}
-      values={ROLES}
+      values={USER_ROLES}
       name={(role) => shell(`roles.${role}`)}
       onChange={onChange}
     />

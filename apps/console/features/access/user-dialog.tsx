@@ -1,11 +1,11 @@
 'use client';
 
-import type { UserView } from '@skep/contract';
+import type { LOGIN_TOKEN_PREFIX, UserView } from '@skep/contract';
 import { useState } from 'react';
 import { useTranslations } from 'use-intl';
 
 import { call } from '../../api/call.ts';
-import { useAction } from '../../api/use-call.ts';
+import { useAction, useAsk } from '../../api/use-call.ts';
 import { Button } from '../../ui/button.tsx';
 import { ConfirmRemoval } from '../../ui/confirm-removal.tsx';
 import { Dialog } from '../../ui/dialog.tsx';
@@ -167,6 +167,40 @@ function EndDialog({ verb, user, onClose }: Props & { readonly verb: End }) {
       verbs={{ act: t(`verbs.${verb}`), keep: c('cancel') }}
       onClose={onClose}
       act={() => end(verb, user.id)}
-    />
+    >
+      {verb === 'sessions' ? <RemainingTokens user={user} /> : null}
+    </ConfirmRemoval>
+  );
+}
+
+const LOGIN_PREFIX: typeof LOGIN_TOKEN_PREFIX = 'cli on ';
+
+/** The API tokens that still work after the sessions of a user have ended. */
+function RemainingTokens({ user }: Pick<Props, 'user'>) {
+  const t = useTranslations('access');
+  const shell = useTranslations('shell');
+  const { data, error } = useAsk(user.id, async (signal) => {
+    const { items } = await call('listTokens', { query: { limit: 10_000 }, signal });
+    const nowMs = Date.now();
+    return items.filter(
+      ({ ownerId, name, expiresAtMs }) =>
+        ownerId === user.id && expiresAtMs > nowMs && !name.startsWith(LOGIN_PREFIX),
+    );
+  });
+  if (data === undefined || data.length === 0) {
+    return <InlineProblem error={error} />;
+  }
+  return (
+    <div className="space-y-1">
+      <p>{t('remainingTokens')}</p>
+      <ul>
+        {data.map(({ id, name, role }) => (
+          <li key={id}>
+            <code className="break-all">{name}</code>{' '}
+            <span className="text-muted">{shell(`roles.${role}`)}</span>
+          </li>
+        ))}
+      </ul>
+    </div>
   );
 }

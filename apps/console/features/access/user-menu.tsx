@@ -41,7 +41,10 @@ export function UserMenu({ user, isLast, onChoose }: UserMenuProps) {
       entries={[
         entry('role', kept),
         entry('password', blocked ?? (user.disabled === true ? t('enableFirst') : undefined)),
-        entry('sessions', blocked ?? ((user.sessions ?? 0) === 0 ? t('noSessions') : undefined)),
+        entry(
+          'sessions',
+          blocked ?? ((user.sessions ?? 0) + (user.logins ?? 0) === 0 ? t('noSessions') : undefined),
+        ),
         user.disabled === true ? entry('enable', blocked) : entry('disable', kept),
         'line',
         entry('remove', kept),

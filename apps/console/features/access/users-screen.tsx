@@ -142,7 +142,8 @@ function UserCard({ user, menu }: { readonly user: UserView; readonly menu: Reac
           <StateBadge state={personState(user)} />
         </p>
         <p className="text-xs text-muted">
-          {shell(`roles.${user.role}`)} · {t('openSessions', { count: user.sessions ?? 0 })}
+          {shell(`roles.${user.role}`)} ·{' '}
+          {t('openSessions', { count: (user.sessions ?? 0) + (user.logins ?? 0) })}
           {user.signedInAtMs === undefined ? null : (
             <>
               {' · '}
@@ -210,8 +211,8 @@ function useColumns(): readonly Column<UserView>[] {
         header: t('sessions'),
         width: '110px',
         align: 'end',
-        cell: ({ sessions }) => <span className="figures">{sessions ?? 0}</span>,
-        sort: ({ sessions }) => sessions ?? 0,
+        cell: ({ sessions = 0, logins = 0 }) => <span className="figures">{sessions + logins}</span>,
+        sort: ({ sessions = 0, logins = 0 }) => sessions + logins,
       },
       {
         key: 'language',

@@ -26,7 +26,7 @@ export function ConfigCompare({ line }: ConfigCompareProps) {
     const [one, other] = await Promise.all(
       [before, after].map((config) => call('getConfig', { params: { config }, signal })),
     );
-    return { before: one?.data ?? '', after: other?.data ?? '' };
+    return { before: one?.data ?? '', after: other?.data ?? '', isMasked: one?.isMasked === true };
   });
   // Never the difference of the two that were chosen before.
   const pair = answerOf(asked);
@@ -44,8 +44,20 @@ export function ConfigCompare({ line }: ConfigCompareProps) {
 }
 
 /** Of two values in base64. */
-function Difference({ before, after }: { readonly before: string; readonly after: string }) {
+function Difference({
+  before,
+  after,
+  isMasked,
+}: {
+  readonly before: string;
+  readonly after: string;
+  readonly isMasked: boolean;
+}) {
   const t = useTranslations('payloads');
+  const c = useTranslations('common');
+  if (isMasked) {
+    return <p className="text-muted">{c('maskedText')}</p>;
+  }
   if (before === after) {
     return <p className="text-muted">{t('same')}</p>;
   }

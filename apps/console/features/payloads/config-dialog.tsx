@@ -20,6 +20,7 @@ export function ConfigDialog({
   readonly onClose: () => void;
 }) {
   const t = useTranslations('payloads');
+  const c = useTranslations('common');
   const { data, error } = useAsk(config.id, (signal) =>
     call('getConfig', { params: { config: config.id }, signal }),
   );
@@ -28,7 +29,8 @@ export function ConfigDialog({
     <Dialog open onOpenChange={onClose} width="wide" title={config.spec.name}>
       <InlineProblem error={error} />
       {data === undefined && error === undefined ? <Loading rows={4} /> : null}
-      {data === undefined ? null : (
+      {data?.isMasked === true ? <p className="text-muted">{c('maskedText')}</p> : null}
+      {data === undefined || data.isMasked === true ? null : (
         <div className="relative rounded-sm border border-line bg-bg">
           <span className="absolute top-1 right-1">
             {text === undefined ? null : <CopyButton text={text} />}

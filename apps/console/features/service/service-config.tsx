@@ -5,6 +5,7 @@ import { useTranslations } from 'use-intl';
 
 import { useRows } from '../../live/live.tsx';
 import type { ServiceRow } from '../../live/rows.ts';
+import { MASK, Masked } from '../../ui/masked.tsx';
 import { useDuration } from '../../ui/quantity.tsx';
 import { Fact, Facts, Panel } from '../../ui/screens.tsx';
 import { EnvironmentFacts, MountFacts, Nothing } from '../../ui/spec-facts.tsx';
@@ -82,6 +83,9 @@ function Section({ title, children }: { readonly title: string; readonly childre
 }
 
 function Words({ words }: { readonly words: readonly string[] | undefined }) {
+  if (words?.includes(MASK) === true) {
+    return <Masked />;
+  }
   return words === undefined || words.length === 0 ? (
     <FromImage />
   ) : (

@@ -14,6 +14,7 @@ import { Fact, Facts, Loading, Panel } from '../../ui/screens.tsx';
 import { StateBadge } from '../../ui/state-badge.tsx';
 import { useBlocked } from '../session/blocked.ts';
 import { SettingsPage } from './settings-page.tsx';
+import { ValueMasking } from './value-masking.tsx';
 import { VolumeFailover } from './volume-failover.tsx';
 
 const ClusterDialog = lazy(() =>
@@ -36,6 +37,7 @@ export function ClusterScreen() {
           <div className="min-w-0 space-y-4">
             <Settings spec={cluster.spec} />
             <VolumeFailover cluster={cluster} />
+            <ValueMasking cluster={cluster} />
           </div>
           <div className="min-w-0 space-y-4">
             <Lock isOn={cluster.spec.autoLockManagers} />

@@ -48,14 +48,15 @@ export class Authenticator {
 
   #find(request: IncomingMessage, context: RequestContext): Principal | undefined {
     const via = headerText(request, VIA_HEADER);
-    if (context.door === 'local') {
+    const authorization = headerText(request, 'authorization');
+    // A token counts on the local socket too: the caller asks for its permissions instead of those of root.
+    if (context.door === 'local' && (context.isForwarded || authorization === undefined)) {
       const forwarded = context.isForwarded ? headerText(request, PRINCIPAL_HEADER) : undefined;
       if (forwarded === NO_PRINCIPAL) {
         return undefined;
       }
       return forwarded === undefined ? localPrincipal(this.config.hostname, via) : parsePrincipal(forwarded);
     }
-    const authorization = headerText(request, 'authorization');
     if (authorization !== undefined) {
       const bearer = /^Bearer +(\S+)$/i.exec(authorization)?.[1];
       if (bearer === undefined) {

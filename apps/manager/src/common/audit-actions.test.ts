@@ -1,3 +1,6 @@
+import { readFileSync, readdirSync } from 'node:fs';
+import { join } from 'node:path';
+
 import { expect, test } from 'vitest';
 
 import { ENDPOINTS, type Operation } from '@skep/contract';
@@ -30,9 +33,41 @@ const RECORDED = [
 ];
 
 test('whatever is done or refused stands in the audit in words, in both languages', () => {
-  const actions = [...(Object.keys(ENDPOINTS) as Operation[]).map(actionOf), ...RECORDED];
+  const actions = [
+    ...(Object.keys(ENDPOINTS) as Operation[]).map((operation) => actionOf(operation)),
+    ...RECORDED,
+  ];
   const silent = actions.filter(
     (action) => tellAction(action, 'en') === undefined || tellAction(action, 'fr') === undefined,
   );
   expect(silent).toEqual([]);
+});
+
+/** Operations whose success is not audited, or under a name that the code composes from parts. */
+const WITHOUT_LITERAL_NAME = /^(?:container|upgrade)\.|\.(?:plan|rotate|pause|resume)$/;
+const NOT_AUDITED = [
+  'backup.check',
+  'hosts.prune',
+  'leadership.transfer',
+  'plan.create',
+  'session.extend',
+  'stackGit.poll',
+  'upgradePackage.upload',
+];
+
+test('a refusal is audited under a name that successes use too', () => {
+  const root = join(import.meta.dirname, '..');
+  const sources = readdirSync(root, { recursive: true, encoding: 'utf8' })
+    .filter((path) => /^(?:http|auth)\/.*(?<!\.test)\.ts$/.test(path))
+    .map((path) => readFileSync(join(root, path), 'utf8'))
+    .join();
+  const operations = (Object.keys(ENDPOINTS) as Operation[]).filter(
+    (operation) => ENDPOINTS[operation].isWrite,
+  );
+  const unmatched = [...operations, 'getJoinTokens' as const, 'getUnlockKey' as const]
+    .map((operation) => actionOf(operation))
+    .filter((action) => !sources.includes(`'${action}'`) && !WITHOUT_LITERAL_NAME.test(action));
+  expect(unmatched.filter((action) => !NOT_AUDITED.includes(action))).toEqual([]);
+  expect(actionOf('lookAtStackGit')).toBe('stackGit.poll');
+  expect(actionOf('startBackupJob', { type: 'restore-images' })).toBe('backupImages.restore');
 });

@@ -33,7 +33,7 @@ export class FailureAudit {
         principal,
         { requestId, from },
         {
-          action: actionOf(operation),
+          action: actionOf(operation, request.body),
           target: targetOf(operation, request),
           outcome: error.code === 'permission_denied' ? 'denied' : 'failed',
           detail: error.message.slice(0, 500),
@@ -106,10 +106,35 @@ const ACTIONS: Partial<Record<Operation, string>> = {
   downloadVolumeFile: 'volume.read',
   uploadVolumeFile: 'volume.write',
   putNotificationChannel: 'notificationChannel.set',
+  backupCluster: 'cluster.backup',
+  choosePassword: 'user.update',
+  createSetupToken: 'setup.token',
+  deployStackGit: 'stack.deploy',
+  endRecovery: 'cluster.recover',
+  getJoinTokens: 'joinToken.read',
+  getUnlockKey: 'unlockKey.read',
+  lookAtStackGit: 'stackGit.poll',
+  makeBackup: 'cluster.backup',
+  moveNodeVolumes: 'volume.move',
+  pullService: 'service.update',
+  putBackupSchedule: 'backupSchedule.set',
+  recoverVolumes: 'cluster.recover',
+  setUp: 'setup',
+  signIn: 'session.create',
+  signOut: 'session.remove',
+  startBackupJob: 'cluster.backup',
+  startVolumeRestore: 'volume.restore',
+  updateMe: 'user.update',
 };
 
 /** The action that an operation's success is recorded as: `createService` is `service.create`. */
-export function actionOf(operation: Operation): string {
+export function actionOf(operation: Operation, body?: unknown): string {
+  if (
+    operation === 'startBackupJob' &&
+    (body as { type?: unknown } | null | undefined)?.type === 'restore-images'
+  ) {
+    return 'backupImages.restore';
+  }
   const known = ACTIONS[operation];
   if (known !== undefined) {
     return known;

@@ -41,7 +41,28 @@ export async function listAnswer<T>(
   page: Page<T> & { readonly rev: number },
   toText: (item: T) => string,
 ): Promise<StreamableFile> {
-  const pieces = await jsonPieces(page, toText);
-  const length = pieces.reduce((size, piece) => size + piece.byteLength, 0);
-  return new StreamableFile(Readable.from(pieces), { type: 'application/json; charset=utf-8', length });
+  return new JsonList(await jsonPieces(page, toText));
+}
+
+/** A response that consists of the result of {@link jsonPieces}. */
+export class JsonList extends StreamableFile {
+  readonly #pieces: readonly Buffer[];
+
+  constructor(pieces: readonly Buffer[]) {
+    const length = pieces.reduce((size, piece) => size + piece.byteLength, 0);
+    super(Readable.from(pieces), { type: 'application/json; charset=utf-8', length });
+    this.#pieces = pieces;
+  }
+
+  /** Returns the list with each item transformed. Other requests are served between two pieces. */
+  async mapItems(map: (item: unknown) => unknown): Promise<JsonList> {
+    const mapped: Buffer[] = [];
+    for (const [index, piece] of this.#pieces.slice(1, -1).entries()) {
+      const separator = index === 0 ? '' : ',';
+      const items = JSON.parse(`[${piece.toString('utf8', separator.length)}]`) as unknown[];
+      mapped.push(Buffer.from(separator + JSON.stringify(items.map((item) => map(item))).slice(1, -1)));
+      await nextTurn();
+    }
+    return new JsonList([...this.#pieces.slice(0, 1), ...mapped, ...this.#pieces.slice(-1)]);
+  }
 }

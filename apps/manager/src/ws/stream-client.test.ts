@@ -28,7 +28,7 @@ test('a large snapshot goes on as soon as the socket has written, two frames ahe
       waiting.push(written ?? (() => undefined));
     },
   };
-  const whole = new StreamClient(socket, feed, ['tasks']).sendSnapshot();
+  const whole = new StreamClient(socket, feed, ['tasks'], () => false).sendSnapshot();
   for (let done = 0; done < FRAMES; done += 1) {
     // A few turns of the program, and no clock.
     await nextTurn();

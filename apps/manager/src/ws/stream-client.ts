@@ -2,6 +2,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 
 import type { StreamOp, StreamServerFrame, StreamTopic } from '@skep/contract';
 
+import { mask } from '../masking/mask.ts';
 import type { FeedDelta, FeedReader, StateFeed } from './state-feed.ts';
 
 /** Bytes that may wait in the socket before the client counts as slow. */
@@ -37,8 +38,18 @@ export class StreamClient implements FeedReader {
   #sending: object | undefined;
   #timer: NodeJS.Timeout | undefined;
   readonly #unsubscribe: () => void;
+  readonly #isMasked: () => boolean;
+  /** Whether the rows that the client holds are masked. */
+  #hasMaskedRows: boolean;
 
-  constructor(socket: StreamSocket, feed: StateFeed, topics: readonly StreamTopic[]) {
+  constructor(
+    socket: StreamSocket,
+    feed: StateFeed,
+    topics: readonly StreamTopic[],
+    isMasked: () => boolean,
+  ) {
+    this.#isMasked = isMasked;
+    this.#hasMaskedRows = isMasked();
     this.#socket = socket;
     this.#feed = feed;
     this.#topics = new Set(topics);
@@ -79,6 +90,7 @@ export class StreamClient implements FeedReader {
   async sendSnapshot(): Promise<void> {
     this.#dirty.clear();
     this.#isSlow = false;
+    this.#hasMaskedRows = this.#isMasked();
     const { rev } = this.#feed;
     const sending = {};
     this.#sending = sending;
@@ -88,7 +100,9 @@ export class StreamClient implements FeedReader {
     for (const { topic, rows } of topics) {
       let part = 0;
       do {
-        const slice = rows.slice(part * SNAPSHOT_ROWS, (part + 1) * SNAPSHOT_ROWS).map((toRow) => toRow());
+        const slice = this.#visible(
+          rows.slice(part * SNAPSHOT_ROWS, (part + 1) * SNAPSHOT_ROWS).map((toRow) => toRow()),
+        );
         const last = (part + 1) * SNAPSHOT_ROWS >= rows.length;
         const cols = [...new Set(slice.flatMap((row) => Object.keys(row)))];
         const values = slice.map((row) => cols.map((col) => row[col] ?? null));
@@ -109,6 +123,10 @@ export class StreamClient implements FeedReader {
     this.#sending = undefined;
     this.#rev = rev;
     this.#catchUp();
+  }
+
+  #visible<T>(rows: T): T {
+    return this.#isMasked() ? mask(rows) : rows;
   }
 
   #write(frame: StreamServerFrame): Promise<void> {
@@ -140,6 +158,10 @@ export class StreamClient implements FeedReader {
   }
 
   onDelta(delta: FeedDelta): void {
+    if (this.#isMasked() !== this.#hasMaskedRows) {
+      this.onReset();
+      return;
+    }
     if (this.#sending !== undefined || this.#isIdle || this.#isSlow || this.#dirty.size > 0) {
       this.#remember(delta.ops);
       return;
@@ -170,10 +192,11 @@ export class StreamClient implements FeedReader {
   #opsText(delta: FeedDelta): string {
     const texts = opsTexts.get(delta) ?? new Map<string, string>();
     opsTexts.set(delta, texts);
-    let text = texts.get(this.#topicsKey);
+    const key = `${this.#topicsKey} ${String(this.#hasMaskedRows)}`;
+    let text = texts.get(key);
     if (text === undefined) {
-      text = JSON.stringify(delta.ops.filter(([topic]) => this.#topics.has(topic)));
-      texts.set(this.#topicsKey, text);
+      text = JSON.stringify(this.#visible(delta.ops.filter(([topic]) => this.#topics.has(topic))));
+      texts.set(key, text);
     }
     return text;
   }
@@ -212,7 +235,7 @@ export class StreamClient implements FeedReader {
     }
     this.#dirty.clear();
     const { rev } = this.#feed;
-    this.send({ t: 'delta', prev: this.#rev, rev, ts: Date.now(), ops });
+    this.send({ t: 'delta', prev: this.#rev, rev, ts: Date.now(), ops: this.#visible(ops) });
     this.#rev = rev;
   }
 }

@@ -21,6 +21,7 @@ import { type Clock } from '@skep/kernel';
 import type { Principal } from '../auth/principal.ts';
 import { deployerRightsIn } from '../auth/standing.ts';
 import { HealthService } from '../http/system/health.service.ts';
+import { isMaskedFor } from '../masking/mask.ts';
 import { CLOCK, CONSOLE_BUILD, CONTROL_PLANE } from '../tokens.ts';
 import { By, Frame, FrameFilter, type Connection, type SocketOptions } from './connection.ts';
 import { awaitFirstFrame } from './open-sockets.ts';
@@ -149,9 +150,11 @@ export class StreamGateway
     session.client?.close();
     this.feed.flush();
     const topics = visibleTopics(principal, frame.topics);
-    const client = new StreamClient(connection.socket, this.feed, topics);
+    const isMasked = (): boolean => this.controlPlane.view((tx) => isMaskedFor(tx, principal.role));
+    const client = new StreamClient(connection.socket, this.feed, topics, isMasked);
     session.client = client;
-    const { epoch } = this.health;
+    // Masked rows and clear rows must not mix, so a client cannot resume from one into the other.
+    const epoch = isMasked() ? `${this.health.epoch}-masked` : this.health.epoch;
     const isSameEpoch = frame.resume?.epoch === epoch;
     const canResume = frame.resume !== undefined && isSameEpoch && this.feed.reaches(frame.resume.rev);
     client.send(this.#welcome(principal, epoch, canResume));

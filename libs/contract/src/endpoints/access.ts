@@ -1,6 +1,6 @@
 import { z } from 'zod';
 
-import { Role, UserName } from '@skep/model';
+import { Role, UserName, UserRole } from '@skep/model';
 
 import { endpoint } from '../endpoint.ts';
 import { Ref, Removed, changed, listShape, page } from '../query.ts';
@@ -42,7 +42,7 @@ export const accessEndpoints = {
     status: 201,
     body: z.strictObject({
       name: UserName,
-      role: Role,
+      role: UserRole,
       password: Password.optional(),
       locale: z.string().max(35).optional(),
     }),
@@ -66,7 +66,7 @@ export const accessEndpoints = {
     access: 'user.write',
     params: z.strictObject({ user: Ref }),
     body: z.strictObject({
-      role: Role.optional(),
+      role: UserRole.optional(),
       password: Password.optional(),
       disabled: z.boolean().optional(),
       locale: z.string().max(35).optional(),
@@ -88,10 +88,14 @@ export const accessEndpoints = {
     method: 'DELETE',
     path: '/users/:user/sessions',
     tag: 'access',
-    summary: 'End all browser sessions of a user, but for the one that asks',
+    summary: 'End the browser sessions and CLI logins of a user, except that of the caller',
     access: 'user.write',
     params: z.strictObject({ user: Ref }),
-    response: changed(UserView),
+    response: z.object({
+      ...changed(UserView).shape,
+      /** The tokens of the user that still work. Absent from managers before 0.3.0, which end no CLI logins. */
+      remainingTokens: z.array(TokenView).optional(),
+    }),
   }),
   removeUser: endpoint({
     method: 'DELETE',

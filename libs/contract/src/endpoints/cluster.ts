@@ -23,7 +23,8 @@ export const clusterEndpoints = {
     method: 'PATCH',
     path: '/cluster',
     tag: 'cluster',
-    summary: 'Change cluster settings (merge patch of spec, deployerRights and volumeFailover)',
+    summary:
+      'Change cluster settings (merge patch of spec, deployerRights, volumeFailover and maskSensitiveValues)',
     access: 'cluster.write',
     query: z.strictObject({ version: Version.optional() }),
     body: MergePatch,

@@ -1,13 +1,14 @@
 import { SwarmError } from '@skep/kernel';
-import type { ApiToken, Role, Session, User } from '@skep/model';
+import { isLoginToken, type ApiToken, type Session, type User, type UserRole } from '@skep/model';
 import type { ReadTx, WriteTx } from '@skep/store';
 
 import { assertVersion, type ControlEnv } from './env.ts';
+import { MASKING_LEVEL, assertManagerLevel } from './manager-level.ts';
 import { notFound, resolveUser } from './resolve.ts';
 
 export interface CreateUserInput {
   readonly name: string;
-  readonly role: Role;
+  readonly role: UserRole;
   /** Argon2id in PHC form. */
   readonly passwordHash: string;
   readonly locale?: string;
@@ -21,22 +22,24 @@ export function createUser(tx: WriteTx, input: CreateUserInput, env: ControlEnv)
 export interface UpdateUserInput {
   /** Id or name. */
   readonly user: string;
-  readonly role?: Role;
+  readonly role?: UserRole;
   readonly passwordHash?: string;
   readonly disabled?: boolean;
   readonly locale?: string;
   readonly version?: number;
+  /** The token of the caller, which a new password does not end. */
+  readonly keptTokenId?: string;
 }
 
 /**
  * Changes a user. A new password, another role or disabling ends the user's sessions; the first and the last also the
- * link by which they could choose a password.
+ * link by which they could choose a password. A new password also ends their CLI logins.
  * @throws SwarmError `failed_precondition` when no administrator would be left.
  */
 export function updateUser(tx: WriteTx, input: UpdateUserInput): User {
   const user = resolveUser(tx, input.user);
   assertVersion(user, input.version);
-  const { user: _ref, version: _version, ...changes } = input;
+  const { user: _ref, version: _version, keptTokenId, ...changes } = input;
   const { link: _link, ...linkless } = user;
   const isShut = input.passwordHash !== undefined || input.disabled === true;
   const next: User = { ...(isShut ? linkless : user), ...changes };
@@ -44,6 +47,9 @@ export function updateUser(tx: WriteTx, input: UpdateUserInput): User {
   const updated = tx.update('user', next);
   if (isShut || next.role !== user.role || next.disabled === true) {
     removeSessionsOf(tx, user.id);
+  }
+  if (input.passwordHash !== undefined) {
+    removeLoginsOf(tx, user.id, keptTokenId);
   }
   return updated;
 }
@@ -60,11 +66,20 @@ export function setPasswordLink(tx: WriteTx, ref: string, link: NonNullable<User
   return tx.patch('user', user.id, { link });
 }
 
-/** Ends the sessions of a user but for one that is kept, and answers the user. */
+/** Ends the browser sessions and CLI logins of a user, except the session or token `keptId`. Returns the user. */
 export function endSessions(tx: WriteTx, ref: string, keptId?: string): User {
   const user = resolveUser(tx, ref);
   removeSessionsOf(tx, user.id, keptId);
+  removeLoginsOf(tx, user.id, keptId);
   return user;
+}
+
+function removeLoginsOf(tx: WriteTx, userId: string, keptId: string | undefined): void {
+  for (const token of tx.list('apiToken')) {
+    if (token.ownerId === userId && token.id !== keptId && isLoginToken(token)) {
+      tx.remove('apiToken', token.id);
+    }
+  }
 }
 
 /** Removes a user with its sessions and API tokens. @throws SwarmError `failed_precondition` for the last administrator. */
@@ -97,7 +112,7 @@ function assertAdminLeft(tx: ReadTx, before: User, after: User | undefined): voi
 }
 
 /** Ends all browser sessions of a user, or all others than `keptId`; answers how many. */
-export function removeSessionsOf(tx: WriteTx, userId: string, keptId?: string): number {
+function removeSessionsOf(tx: WriteTx, userId: string, keptId?: string): number {
   const sessions = tx.list('session').filter(({ id, userId: owner }) => owner === userId && id !== keptId);
   sessions.forEach((session) => tx.remove('session', session.id));
   return sessions.length;
@@ -115,6 +130,9 @@ const LOCAL_OWNER = 'local';
 export function createApiToken(tx: WriteTx, input: CreateApiTokenInput, env: ControlEnv): ApiToken {
   if (input.expiresAtMs <= tx.nowMs) {
     throw new SwarmError('invalid_argument', 'the token would be expired already; choose a later end');
+  }
+  if (input.role === 'metrics') {
+    assertManagerLevel(tx, MASKING_LEVEL, 'tokens with the role metrics');
   }
   const id = env.newId();
   if (input.ownerId === undefined && tx.list('apiToken').some((token) => isLocalNamed(token, input.name))) {

@@ -6,7 +6,7 @@ import { rangesOf } from '../allocator/host-ranges.ts';
 import { chooseSubnets } from '../allocator/ipam.ts';
 import { chooseVni } from '../allocator/vni.ts';
 import { assertVersion, invalidField, type ControlEnv } from './env.ts';
-import { VOLUMES_LEVEL, assertManagerLevel } from './manager-level.ts';
+import { MASKING_LEVEL, VOLUMES_LEVEL, assertManagerLevel } from './manager-level.ts';
 
 /** Managers below it let every deployer do what they could do before. */
 const RIGHTS_LEVEL = 4;
@@ -59,6 +59,8 @@ export interface UpdateClusterInput {
   readonly deployerRights?: readonly HostRight[] | undefined;
   /** Absent: it stays as it is. */
   readonly volumeFailover?: boolean | undefined;
+  /** Absent: it stays as it is. */
+  readonly maskSensitiveValues?: boolean | undefined;
   readonly version?: number;
 }
 
@@ -76,11 +78,16 @@ export function updateCluster(tx: WriteTx, input: UpdateClusterInput): Cluster {
   if (volumeFailover === false && cluster.volumeFailover !== false) {
     assertManagerLevel(tx, VOLUMES_LEVEL, 'volumes without failover');
   }
+  const { maskSensitiveValues } = input;
+  if (maskSensitiveValues === true && cluster.maskSensitiveValues !== true) {
+    assertManagerLevel(tx, MASKING_LEVEL, 'masked values');
+  }
   const changed = {
     ...cluster,
     changedFrom: cluster.version,
     spec: input.spec,
     ...(volumeFailover === undefined ? {} : { volumeFailover }),
+    ...(maskSensitiveValues === undefined ? {} : { maskSensitiveValues }),
   };
   if (input.deployerRights === undefined) {
     return tx.update('cluster', changed);

@@ -22,6 +22,9 @@ export const ATTACHMENTS_LEVEL = 6;
 /** From this level on managers keep tasks with their volumes. */
 export const VOLUMES_LEVEL = 7;
 
+/** From this level on managers know the role `metrics` and mask sensitive values. */
+export const MASKING_LEVEL = 7;
+
 /** Names of the managers below a level; none when the whole cluster has it. */
 function managersBelow(tx: ReadTx, level: number): string[] {
   return tx

@@ -19,14 +19,15 @@ import { toClusterView } from '../views.ts';
 import { RaftReporter } from './raft-reporter.ts';
 
 /** The settings that are not part of the spec. */
-const ExtraSettings = Cluster.pick({ deployerRights: true, volumeFailover: true });
+const ExtraSettings = Cluster.pick({ deployerRights: true, volumeFailover: true, maskSensitiveValues: true });
 
 function settingsOf({
   spec,
   deployerRights,
   volumeFailover,
-}: Pick<Cluster, 'spec' | 'deployerRights' | 'volumeFailover'>): unknown {
-  return { ...spec, deployerRights, volumeFailover };
+  maskSensitiveValues,
+}: Pick<Cluster, 'spec' | 'deployerRights' | 'volumeFailover' | 'maskSensitiveValues'>): unknown {
+  return { ...spec, deployerRights, volumeFailover, maskSensitiveValues };
 }
 
 @Controller()
@@ -49,8 +50,8 @@ export class ClusterController {
     @Input() { query, body }: RequestOf<'patchCluster'>,
     @From() caller: Caller,
   ): Promise<ResponseOf<'patchCluster'>> {
-    const { deployerRights, volumeFailover, ...patch } = body;
-    const extra = validateValue(ExtraSettings, { deployerRights, volumeFailover });
+    const { deployerRights, volumeFailover, maskSensitiveValues, ...patch } = body;
+    const extra = validateValue(ExtraSettings, { deployerRights, volumeFailover, maskSensitiveValues });
     const before = settingsOf(this.get());
     const { rev } = await this.writer.write<Cluster>(
       caller,

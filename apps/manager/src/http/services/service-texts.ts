@@ -9,6 +9,7 @@ import { ServiceSpec } from '@skep/model';
 
 import type { Caller } from '../../common/request-context.ts';
 import { validateValue } from '../../common/validate.ts';
+import { isMaskedFor, mask } from '../../masking/mask.ts';
 import type { ComposeReading } from '../../stacks/compose.port.ts';
 import { ComposeReader } from '../../stacks/compose-reader.ts';
 import { toPlan } from '../../stacks/plan-builder.ts';
@@ -35,9 +36,11 @@ export class ServiceTexts {
   ) {}
 
   /** @throws SwarmError `not_found`. */
-  async export(ref: string): Promise<ResponseOf<'exportService'>> {
+  async export(ref: string, { principal }: Caller): Promise<ResponseOf<'exportService'>> {
     const { spec } = this.#find(ref);
-    return { name: spec.name, source: await this.reader.export(stackOfOne(spec)) };
+    // Masking goes by field, so it must happen before the spec becomes text.
+    const visible = this.controlPlane.view((tx) => isMaskedFor(tx, principal.role)) ? mask(spec) : spec;
+    return { name: spec.name, source: await this.reader.export(stackOfOne(visible)) };
   }
 
   async plan(

@@ -42,8 +42,11 @@ export class ServicesController {
   }
 
   @Handles('exportService')
-  export(@Input() { params }: RequestOf<'exportService'>): Promise<ResponseOf<'exportService'>> {
-    return this.texts.export(params.service);
+  export(
+    @Input() { params }: RequestOf<'exportService'>,
+    @From() caller: Caller,
+  ): Promise<ResponseOf<'exportService'>> {
+    return this.texts.export(params.service, caller);
   }
 
   @Handles('planService')

@@ -1,13 +1,7 @@
 import { Controller, Inject, Req, Res } from '@nestjs/common';
 import type { Request, Response } from 'express';
 
-import {
-  CLIENT_VERSION_HEADER,
-  type BootstrapView,
-  type MeView,
-  type RequestOf,
-  type SetupTokenView,
-} from '@skep/contract';
+import type { BootstrapView, MeView, RequestOf, SetupTokenView } from '@skep/contract';
 import type { ControlPlane } from '@skep/controlplane';
 import { isSwarmError } from '@skep/kernel';
 
@@ -19,6 +13,7 @@ import { SetupService } from '../../auth/setup.service.ts';
 import { deployerRightsIn } from '../../auth/standing.ts';
 import { From, Handles, Input } from '../../common/endpoint.decorator.ts';
 import { FailureAudit } from '../../common/failure-audit.ts';
+import { acceptsNewNames, withAcceptedRole } from '../../common/released-clients.ts';
 import { contextOf, type Caller } from '../../common/request-context.ts';
 import { BUILD, type ManagerConfig } from '../../config.ts';
 import { CONFIG, CONTROL_PLANE } from '../../tokens.ts';
@@ -142,10 +137,8 @@ export class SessionController {
     return this.#toView(request, principal);
   }
 
-  #toView({ headers }: Request, principal: Principal): MeView {
-    // No version of the console validates responses, and since 0.2.0 it needs the newer names.
-    const acceptsNewPermissions =
-      headers[CLIENT_VERSION_HEADER] !== undefined || headers['x-requested-with'] === 'console';
-    return toMeView(principal, this.controlPlane.view(deployerRightsIn), { acceptsNewPermissions });
+  #toView(request: Request, principal: Principal): MeView {
+    const client = { acceptsNewPermissions: acceptsNewNames(request) };
+    return withAcceptedRole(toMeView(principal, this.controlPlane.view(deployerRightsIn), client), request);
   }
 }

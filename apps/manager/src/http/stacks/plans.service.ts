@@ -1,6 +1,6 @@
 import { Inject, Injectable } from '@nestjs/common';
 
-import type { Plan, PlanAction, PlanRequest } from '@skep/contract';
+import type { FieldProblem, Plan, PlanAction, PlanRequest } from '@skep/contract';
 import {
   createService,
   resolveService,
@@ -14,6 +14,7 @@ import type { Service } from '@skep/model';
 import { assertAccess } from '../../auth/standing.ts';
 import { Ids } from '../../common/ids.ts';
 import type { Caller } from '../../common/request-context.ts';
+import { isMaskedFor, withCurrentValues } from '../../masking/mask.ts';
 import { toPlan, toPlanAction } from '../../stacks/plan-builder.ts';
 import { Planner, toBlockers } from '../../stacks/planner.ts';
 import { CONTROL_PLANE } from '../../tokens.ts';
@@ -24,6 +25,12 @@ interface Change {
   readonly before: Service | undefined;
   readonly after: Service;
 }
+
+const NOT_COMPARED: FieldProblem = {
+  path: '',
+  code: 'masked',
+  message: 'masked values are not compared; if they differ, the change also restarts the tasks',
+};
 
 /** Plans of single changes: what would happen, and what stands in the way. */
 @Injectable()
@@ -42,6 +49,8 @@ export class PlansService {
       return this.stacks.plan(request.name, request, caller);
     }
     const baseRev = this.controlPlane.appliedRev();
+    const isBlind =
+      request.kind === 'service' && this.controlPlane.view((tx) => isMaskedFor(tx, caller.principal.role));
     try {
       if (request.kind === 'service') {
         await this.pins.settle([request.spec], 'plan');
@@ -50,7 +59,7 @@ export class PlansService {
         await this.pins.volumes.prepare([spec], 'plan');
       }
       const { value, warnings, blockers } = await this.planner.rehearse(caller, (tx) => {
-        const change = this.#change(tx, request);
+        const change = this.#change(tx, isBlind ? blind(tx, request) : request);
         const action = toAction(tx, change);
         const isForecastWaiting = action.waiting !== undefined;
         return { action, ...this.pins.volumes.problems(tx, [{ ...change, isForecastWaiting }]) };
@@ -58,7 +67,7 @@ export class PlansService {
       return toPlan({
         baseRev,
         actions: [value.action],
-        warnings: [...value.warnings, ...warnings],
+        warnings: [...value.warnings, ...warnings, ...(isBlind ? [NOT_COMPARED] : [])],
         blockers: [...value.blockers, ...blockers],
       });
     } catch (error: unknown) {
@@ -78,6 +87,12 @@ export class PlansService {
     const spec = this.pins.pinned(tx, request.spec, before.spec);
     return { before, after: updateService(tx, { service: before.id, spec }) };
   }
+}
+
+/** Discards the sensitive values of a request by a caller who may not read them. */
+function blind(tx: WriteTx, request: Extract<PlanRequest, { kind: 'service' }>): typeof request {
+  const current = request.service === undefined ? undefined : resolveService(tx, request.service).spec;
+  return { ...request, spec: withCurrentValues(request.spec, current) };
 }
 
 function toAction(tx: WriteTx, { before, after }: Change): PlanAction {

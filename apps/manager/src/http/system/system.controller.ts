@@ -52,10 +52,10 @@ export class SystemController {
       .send(`${reason ?? 'ok'}\n`);
   }
 
-  /** Prometheus; asks for the right to read the cluster, with an API token, except on the local socket. */
+  /** Prometheus metrics. Requires an API token with any role, except on the local socket. */
   @Get('metrics')
   async metricsText(@Req() request: Request, @Res() response: Response): Promise<void> {
-    assertAccess(this.authenticator.authenticate(request), 'cluster.read');
+    assertAccess(this.authenticator.authenticate(request), 'metrics.read');
     response.type('text/plain; version=0.0.4').send(await this.metrics.text());
   }
 

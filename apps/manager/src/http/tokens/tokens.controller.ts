@@ -1,8 +1,10 @@
-import { Controller, Inject } from '@nestjs/common';
+import { Controller, Inject, Req } from '@nestjs/common';
+import type { Request } from 'express';
 
 import type { RequestOf, ResponseOf } from '@skep/contract';
 
 import { From, Handles, Input } from '../../common/endpoint.decorator.ts';
+import { withAcceptedRole } from '../../common/released-clients.ts';
 import type { Caller } from '../../common/request-context.ts';
 import { TokensService } from './tokens.service.ts';
 
@@ -11,8 +13,13 @@ export class TokensController {
   constructor(@Inject(TokensService) private readonly tokens: TokensService) {}
 
   @Handles('listTokens')
-  list(@Input() { query }: RequestOf<'listTokens'>, @From() caller: Caller): ResponseOf<'listTokens'> {
-    return this.tokens.list(query, caller.principal);
+  list(
+    @Input() { query }: RequestOf<'listTokens'>,
+    @From() caller: Caller,
+    @Req() request: Request,
+  ): ResponseOf<'listTokens'> {
+    const page = this.tokens.list(query, caller.principal);
+    return { ...page, items: page.items.map((token) => withAcceptedRole(token, request)) };
   }
 
   @Handles('createToken')

@@ -1,9 +1,11 @@
-import { Controller, Inject } from '@nestjs/common';
+import { Controller, Inject, Req } from '@nestjs/common';
+import type { Request } from 'express';
 
 import { ROLE_PERMISSIONS, type RequestOf, type ResponseOf, type UserView } from '@skep/contract';
-import { Role } from '@skep/model';
+import { Role, UserRole } from '@skep/model';
 
 import { From, Handles, Input } from '../../common/endpoint.decorator.ts';
+import { acceptsNewNames } from '../../common/released-clients.ts';
 import type { Caller } from '../../common/request-context.ts';
 import { PasswordLinks } from '../../auth/password-links.ts';
 import { UsersService } from './users.service.ts';
@@ -16,7 +18,14 @@ export class UsersController {
   ) {}
 
   @Handles('listRoles')
-  listRoles(): ResponseOf<'listRoles'> {
+  listRoles(@Req() request: Request): ResponseOf<'listRoles'> {
+    if (!acceptsNewNames(request)) {
+      const items = UserRole.options.map((role) => ({
+        role,
+        permissions: ROLE_PERMISSIONS[role].filter((name) => name !== 'metrics.read'),
+      }));
+      return { items };
+    }
     return { items: Role.options.map((role) => ({ role, permissions: [...ROLE_PERMISSIONS[role]] })) };
   }
 

@@ -5,7 +5,6 @@ import {
   createUser,
   endSessions,
   isEnded,
-  removeSessionsOf,
   removeUser,
   resolveUser,
   updateUser,
@@ -13,7 +12,7 @@ import {
   type ReadTx,
 } from '@skep/controlplane';
 import { SwarmError, defined, type Clock, type RandomBytes } from '@skep/kernel';
-import type { User } from '@skep/model';
+import { isLoginToken, type ApiToken, type User } from '@skep/model';
 
 import { PasswordHasher } from '../../auth/password.ts';
 import { SessionService } from '../../auth/session.service.ts';
@@ -22,7 +21,7 @@ import { toPage } from '../../common/list.ts';
 import type { Caller } from '../../common/request-context.ts';
 import { Writer } from '../../common/writer.ts';
 import { CLOCK, CONTROL_PLANE, RANDOM_BYTES } from '../../tokens.ts';
-import { toUserView } from '../views.ts';
+import { toTokenView, toUserView } from '../views.ts';
 
 @Injectable()
 export class UsersService {
@@ -53,7 +52,16 @@ export class UsersService {
       tx.list('session').filter((session) => !isEnded(session, nowMs)),
       ({ userId }) => userId,
     );
-    return (user) => toUserView(user, open.get(user.id)?.length ?? 0, nowMs);
+    const logins = Map.groupBy(this.#validTokens(tx).filter(isLoginToken), ({ ownerId }) => ownerId);
+    return (user) => ({
+      ...toUserView(user, open.get(user.id)?.length ?? 0, nowMs),
+      logins: logins.get(user.id)?.length ?? 0,
+    });
+  }
+
+  #validTokens(tx: ReadTx): ApiToken[] {
+    const nowMs = this.clock.nowMs();
+    return tx.list('apiToken').filter(({ expiresAtMs }) => expiresAtMs > nowMs);
   }
 
   async create(
@@ -81,19 +89,26 @@ export class UsersService {
     const { value, rev } = await this.writer.write(
       caller,
       { action: 'user.update', target: targetOf, detail: `changed ${changed.join(', ')}` },
-      (tx) => updateUser(tx, defined({ user: ref, ...rest, passwordHash })),
+      (tx) =>
+        updateUser(tx, defined({ user: ref, ...rest, passwordHash, keptTokenId: caller.principal.tokenId })),
     );
     return { rev, item: this.get(value.id) };
   }
 
-  /** But for the session that asks: whoever tidies up their own stays signed in. */
+  /** The session or CLI login of the caller stays valid. */
   async endSessions(ref: string, caller: Caller): Promise<ResponseOf<'endUserSessions'>> {
     const { value, rev } = await this.writer.write(
       caller,
-      { action: 'session.remove', target: targetOf, detail: 'all sessions' },
-      (tx) => endSessions(tx, ref, caller.principal.sessionId),
+      { action: 'session.remove', target: targetOf, detail: 'all sessions and CLI logins' },
+      (tx) => endSessions(tx, ref, caller.principal.sessionId ?? caller.principal.tokenId),
     );
-    return { rev, item: this.get(value.id) };
+    const remainingTokens = this.controlPlane.view((tx) =>
+      this.#validTokens(tx)
+        .filter(({ ownerId }) => ownerId === value.id)
+        .map((token) => toTokenView(tx, token))
+        .toSorted((a, b) => a.name.localeCompare(b.name)),
+    );
+    return { rev, item: this.get(value.id), remainingTokens };
   }
 
   async remove(ref: string, caller: Caller): Promise<ResponseOf<'removeUser'>> {
@@ -124,7 +139,7 @@ export class UsersService {
         if (passwordHash === undefined) {
           return tx.patch('user', user.id, changes);
         }
-        removeSessionsOf(tx, user.id, sessionId);
+        endSessions(tx, user.id, sessionId);
         return tx.patch('user', user.id, { ...changes, link: undefined });
       },
     );

@@ -1,0 +1,10 @@
+import type { Connection } from '../connection/connection.ts';
+import type { Finding } from './volume/doctor.ts';
+
+/** Advises masking where it is off, as in clusters created by 0.1.0 and 0.2.0. */
+export async function checkMasking({ client }: Pick<Connection, 'client'>): Promise<Finding[]> {
+  const { maskSensitiveValues } = await client.call('getCluster', {});
+  const text =
+    'access: viewers and operators can read environment values, command lines and config contents; run "swarm update --mask-sensitive-values=true"';
+  return maskSensitiveValues === true ? [] : [{ isOk: true, isHint: true, text }];
+}

@@ -1,0 +1,19 @@
+'use client';
+
+import type { MASKED_VALUE } from '@skep/contract';
+import { Lock } from 'lucide-react';
+import { useTranslations } from 'use-intl';
+
+/** Repeated here so that the console imports only types from the contract. */
+export const MASK: typeof MASKED_VALUE = '<skep:masked>';
+
+/** Stands in for a value that the manager withholds from the role of the user. */
+export function Masked() {
+  const t = useTranslations('common');
+  return (
+    <span title={t('maskedText')} className="inline-flex items-center gap-1 text-muted">
+      <Lock size={12} aria-hidden />
+      {t('masked')}
+    </span>
+  );
+}

@@ -1,0 +1,151 @@
+import { until } from '@skep/kernel/testing';
+import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { WebSocket } from 'ws';
+
+import { ENDPOINTS, SOCKET_CLOSE, type Endpoint } from '@skep/contract';
+
+import { FakeCluster } from './fake-cluster.ts';
+import { TestEdge } from './test-edge.ts';
+
+const PASSWORD = 'correct horse battery';
+
+let cluster: FakeCluster;
+let leader: TestEdge;
+let follower: TestEdge;
+
+beforeEach(async () => {
+  cluster = new FakeCluster(2);
+  leader = await TestEdge.start(cluster.managers[0]!);
+  follower = await TestEdge.start(cluster.managers[1]!);
+});
+
+afterEach(async () => {
+  await Promise.all([leader.stop(), follower.stop()]);
+});
+
+describe('the role metrics', () => {
+  test('reads /metrics and nothing that requires another permission', async () => {
+    const headers = await leader.bearer('metrics');
+    expect((await leader.ask('GET', '/metrics', { headers })).status).toBe(200);
+    const reads = Object.values<Endpoint>(ENDPOINTS).filter(
+      ({ method, access }) => method === 'GET' && access.includes('.'),
+    );
+    const responses = await Promise.all(
+      reads.map(({ path }) => leader.ask('GET', `/api/v1${path}`, { headers })),
+    );
+    expect(new Set(responses.map(({ status }) => status))).toEqual(new Set([403]));
+  });
+
+  test('is not for users', async () => {
+    const body = { name: 'ada', role: 'metrics' };
+    const { status, text } = await leader.ask('POST', '/api/v1/users', {
+      headers: await leader.bearer(),
+      body,
+    });
+    expect([status, text]).toEqual([400, expect.stringContaining('only API tokens')]);
+  });
+
+  test('is named only to clients that accept new names', async () => {
+    const [metrics, headers] = [await leader.bearer('metrics'), await leader.bearer()];
+    const legacy = { role: 'viewer', actualRole: 'metrics' };
+    expect((await leader.ask('GET', '/api/v1/tokens?name=metrics', { headers })).json).toMatchObject({
+      items: [legacy],
+    });
+    expect((await leader.ask('GET', '/api/v1/me', { headers: metrics })).json).toMatchObject({
+      ...legacy,
+      permissions: [],
+    });
+    expect((await leader.ask('GET', '/api/v1/roles', { headers })).text).not.toContain('metrics');
+    expect((await leader.local().call('listTokens', {})).items.map(({ role }) => role)).toContain('metrics');
+  });
+
+  test('and masking require that every manager is upgraded', async () => {
+    const manager = { raftId: 2, addr: '127.0.0.1:2378', reachability: 'reachable', level: 6 };
+    cluster.commit((tx) => tx.patch('node', cluster.managers[1]!.nodeId, { manager: manager as never }));
+    await expect(leader.token('metrics')).rejects.toThrow('newer managers than manager-2');
+    await expect(
+      leader.local().call('patchCluster', { body: { maskSensitiveValues: true } }),
+    ).rejects.toThrow('newer managers');
+  });
+});
+
+describe('a CLI login', () => {
+  const params = { user: 'ada' };
+  let session: Record<string, string>;
+  let login: Record<string, string>;
+  let apiToken: Record<string, string>;
+
+  const status = async (headers: Record<string, string>): Promise<number> =>
+    (await follower.ask('GET', '/api/v1/me', { headers })).status;
+  const create = async (name: string): Promise<Record<string, string>> => {
+    const { token } = await leader
+      .client(session)
+      .call('createToken', { body: { name, role: 'admin', days: 1 } });
+    return { authorization: `Bearer ${token}` };
+  };
+
+  beforeEach(async () => {
+    await leader.local().call('createUser', { body: { name: 'ada', role: 'admin', password: PASSWORD } });
+    const { headers } = await leader.ask('POST', '/api/v1/session', {
+      body: { username: 'ada', password: PASSWORD },
+    });
+    session = { cookie: headers.get('set-cookie')!.split(';')[0]!, 'x-requested-with': 'swarm-cli' };
+    login = await create('cli on laptop');
+    apiToken = await create('ci');
+  });
+
+  test('ends with the sessions and closes its sockets, and the remaining tokens are listed', async () => {
+    const socket = await follower.socket('/tasks/t1/exec', login).open();
+    expect(await leader.local().call('getUser', { params })).toMatchObject({ sessions: 1, logins: 1 });
+    expect(await follower.local().call('endUserSessions', { params })).toMatchObject({
+      item: { sessions: 0, logins: 0 },
+      remainingTokens: [{ name: 'ci' }],
+    });
+    expect([await status(login), await status(apiToken)]).toEqual([401, 200]);
+    await until('the socket is closed', () => socket.closeCode === SOCKET_CLOSE.signedOut);
+  });
+
+  const password = 'another long password';
+  test.each<[string, () => Promise<unknown>]>([
+    ['an administrator', () => leader.local().call('patchUser', { params, body: { password } })],
+    [
+      'the user',
+      () =>
+        leader.client(session).call('updateMe', { body: { password: { current: PASSWORD, new: password } } }),
+    ],
+    [
+      'a reset link',
+      async () => {
+        const { token } = await leader.local().call('createPasswordLink', { params });
+        return leader.client({}).call('choosePassword', { body: { token, password } });
+      },
+    ],
+  ])('ends when %s sets a new password', async (_, change) => {
+    await change();
+    expect([await status(login), await status(apiToken)]).toEqual([401, 200]);
+  });
+
+  test('stays valid when it makes the request itself', async () => {
+    const other = await create('cli on desktop 20260101');
+    await leader.client(login).call('patchUser', { params, body: { password } });
+    await leader.client(login).call('endUserSessions', { params });
+    expect([await status(login), await status(other)]).toEqual([200, 401]);
+  });
+});
+
+test('a token on the local socket replaces the permissions of root', async () => {
+  const viewer = await leader.bearer('viewer');
+  const body = { name: 'c', data: 'eA==' };
+  await expect(follower.local(viewer).call('createConfig', { body })).rejects.toMatchObject({
+    code: 'permission_denied',
+  });
+  await expect(follower.local({ authorization: 'Bearer wrong' }).call('getMe', {})).rejects.toMatchObject({
+    code: 'unauthenticated',
+  });
+  await follower.local(await leader.bearer('deployer')).call('createConfig', { body });
+  const socket = new WebSocket(`ws+unix://${leader.config.socketPath}:/api/v1/tasks/t1/exec`, {
+    headers: viewer,
+  });
+  const error = await new Promise<Error>((resolve) => socket.on('error', resolve));
+  expect(error.message).toContain('403');
+});
