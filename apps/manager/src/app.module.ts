@@ -62,6 +62,7 @@ import { ServiceTexts } from './http/services/service-texts.ts';
 import { ServicesService } from './http/services/services.service.ts';
 import { SessionController } from './http/session/session.controller.ts';
 import { PlansService } from './http/stacks/plans.service.ts';
+import { StackBatches } from './http/stacks/stack-batches.ts';
 import { StackGitController } from './http/stacks/stack-git.controller.ts';
 import { StackGitService } from './http/stacks/stack-git.service.ts';
 import { StacksController } from './http/stacks/stacks.controller.ts';
@@ -204,6 +205,7 @@ const SERVICES: Provider[] = [
   SetupService,
   SignInThrottle,
   SocketAdapter,
+  StackBatches,
   StackGitService,
   StacksService,
   StateFeed,

@@ -101,6 +101,7 @@ export {
   createSession,
   createUser,
   deployStack,
+  deployStackBatch,
   endSessions,
   extendSession,
   forecastTasks,
@@ -132,6 +133,7 @@ export {
   removeService,
   removeSession,
   removeStack,
+  removeStackBatch,
   removeUser,
   resolveConfig,
   resolveNetwork,
@@ -171,3 +173,4 @@ export {
   type StackChange,
   type UpgradePlan,
 } from '@skep/orchestrator';
+export { ENTRY_BYTES_MAX } from '@skep/store';

@@ -37,5 +37,10 @@ export const Stack = z.strictObject({
   git: StackGit.optional(),
   /** Of the last revision, where the stack was written since without one; else `updatedAtMs`. */
   deployedAtMs: z.int().optional(),
+  /**
+   * Present while a deploy in several Raft entries runs, or after it was interrupted. `replaced` lists the secrets and
+   * configs (`config/name`) whose new version some services may not have yet.
+   */
+  incompleteDeploy: z.strictObject({ replaced: z.array(z.string()) }).optional(),
 });
 export type Stack = z.infer<typeof Stack>;

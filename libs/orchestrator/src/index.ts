@@ -107,9 +107,11 @@ export {
 export {
   STACK_LABEL,
   deployStack,
+  deployStackBatch,
   objectsOfStack,
   putStack,
   removeStack,
+  removeStackBatch,
   type DeployStackInput,
   type DeployStackResult,
   type PutStackInput,

@@ -164,6 +164,7 @@ export function toEntry(planned: Planned<unknown>, identity: EntryIdentity): Ent
     throw new SwarmError(
       'too_large',
       `the change touches ${String(planned.actions.length)} objects; one change may touch ${String(ENTRY_CHANGES_MAX)}`,
+      { details: { limit: 'changes' } },
     );
   }
   return toOneEntry(planned, identity);

@@ -8,6 +8,7 @@ import { createService, restartService, rollbackService, scaleService, updateSer
 import {
   STACK_LABEL,
   deployStack,
+  deployStackBatch,
   removeStack,
   type DeployStackInput,
   type DeployStackResult,
@@ -269,12 +270,13 @@ describe('stacks', () => {
     expect([plans[1], plans[2]]).toEqual([plans[0], plans[0]]);
   });
 
-  test('more than one entry takes is refused, in a plan too', () => {
+  test('a batch makes at most its limit of changes, and the deploy after the batches has none left', () => {
     const store = new TestStore();
-    const names = Array.from({ length: 400 }, (_, index) => `demo_s${String(index)}`);
-    expect(store.refusal((tx) => deployStack(tx, stack('a', names), store))).toMatch(/^too_large: .* 199 /);
-    store.run((tx) => deployStack(tx, stack('a', names.slice(0, 190)), store));
-    const { changes } = store.run((tx) => deployStack(tx, stack('a', names.slice(0, 380)), store));
-    expect(changes.filter(({ op }) => op === 'create')).toHaveLength(190);
+    const input = stack('a', ['demo_a', 'demo_b', 'demo_c', 'demo_d', 'demo_e']);
+    const batch = () => store.run((tx) => deployStackBatch(tx, { ...input, limit: 4 }, store));
+    expect(batch()).toHaveLength(4);
+    expect(batch().at(-1)).toMatchObject({ op: 'create', name: 'demo_e' });
+    const { changes } = store.run((tx) => deployStack(tx, input, store));
+    expect(changes.filter(({ op }) => op !== 'none')).toEqual([]);
   });
 });

@@ -43,6 +43,8 @@ export interface DeployStackInput {
   readonly services: readonly ServiceSpec[];
   /** By service: its image with the digest that it is to run by, where it needs one. */
   readonly images?: ReadonlyMap<string, string>;
+  /** Ids by name of the services that earlier batches of this deploy changed. They stay as they are. */
+  readonly deployed?: ReadonlyMap<string, string>;
   /** Removes services, and secrets, configs and networks no longer used, that are not in the input. */
   readonly prune?: boolean;
   /** Brings back what was changed since the last deploy in services of which the file says the same as then. */
@@ -77,38 +79,80 @@ export interface DeployStackResult {
 }
 
 /**
- * Creates or changes everything of a stack in one entry: all of it happens, or nothing does.
+ * Creates or changes everything of a stack, and records a new revision. A deploy that does not fit into one Raft entry
+ * calls {@link deployStackBatch} first, until nothing is left.
  * @throws SwarmError what the commands of the single objects throw.
  */
 export function deployStack(tx: WriteTx, input: DeployStackInput, env: ControlEnv): DeployStackResult {
-  const changes: StackChange[] = [];
-  for (const spec of input.networks) {
-    changes.push(deployNetwork(tx, spec, env));
-  }
-  for (const payload of input.secrets) {
-    const { isBlind } = input;
-    changes.push(
-      deployPayload(tx, 'secret', { payload: isBlind === true ? blind(tx, payload) : payload, input, env }),
-    );
-  }
-  for (const payload of input.configs) {
-    changes.push(deployPayload(tx, 'config', { payload, input, env }));
-  }
-  const replaced = new Set(
-    changes.filter(({ op }) => op === 'replace').map(({ kind, name }) => `${kind}/${name}`),
-  );
-  for (const spec of input.services) {
-    const image = input.images?.get(spec.name) ?? spec.task.container.image;
-    changes.push(deployService(tx, spec, { image, isReset: input.isReset === true, replaced, env }));
-    assertOneEntry(changes);
-  }
-  if (input.prune === true) {
-    changes.push(...prune(tx, input.name, new Set(changes.map(({ id }) => id))));
-  }
+  const changes = [...deployObjects(tx, input, env)];
   // A new version of a secret or config writes two objects.
   const written = 2 * changes.filter(({ op }) => op !== 'none').length;
-  noteFile(tx, input.services, CHANGES_MAX - written);
+  noteFile(tx, servicesToDeploy(input), CHANGES_MAX - written);
   return { stack: putStack(tx, { ...input, payloads: payloadIds(changes) }, env), changes };
+}
+
+/**
+ * Makes the next `limit` changes of a deploy and returns them. Objects come before the services that use them, so the state
+ * after each batch is valid. Deploying the same input again completes an interrupted deploy.
+ */
+export function deployStackBatch(
+  tx: WriteTx,
+  input: DeployStackInput & { readonly limit: number },
+  env: ControlEnv,
+): StackChange[] {
+  const changes = deployObjects(tx, input, env)
+    .filter(({ op }) => op !== 'none')
+    .take(input.limit)
+    .toArray();
+  const stack = tx.byName('stack', input.name);
+  if (stack !== undefined && changes.length > 0) {
+    tx.update('stack', {
+      ...stack,
+      deployedAtMs: stack.deployedAtMs ?? stack.updatedAtMs,
+      incompleteDeploy: { replaced: [...replacedPayloads(stack, changes)] },
+    });
+  }
+  return changes;
+}
+
+/** Deploys one object per step of the iteration. */
+function* deployObjects(tx: WriteTx, input: DeployStackInput, env: ControlEnv): Generator<StackChange> {
+  const changes: StackChange[] = [];
+  const noted = (change: StackChange): StackChange => {
+    changes.push(change);
+    return change;
+  };
+  for (const spec of input.networks) {
+    yield noted(deployNetwork(tx, spec, env));
+  }
+  for (const given of input.secrets) {
+    const payload = input.isBlind === true ? blind(tx, given) : given;
+    yield noted(deployPayload(tx, 'secret', { payload, input, env }));
+  }
+  for (const payload of input.configs) {
+    yield noted(deployPayload(tx, 'config', { payload, input, env }));
+  }
+  const replaced = replacedPayloads(tx.byName('stack', input.name), changes);
+  for (const spec of servicesToDeploy(input)) {
+    const image = input.images?.get(spec.name) ?? spec.task.container.image;
+    yield noted(deployService(tx, spec, { image, isReset: input.isReset === true, replaced, env }));
+  }
+  if (input.prune === true) {
+    yield* prune(
+      tx,
+      input.name,
+      new Set([...changes.map(({ id }) => id), ...(input.deployed?.values() ?? [])]),
+    );
+  }
+}
+
+function servicesToDeploy({ services, deployed }: DeployStackInput): ServiceSpec[] {
+  return services.filter(({ name }) => deployed?.has(name) !== true);
+}
+
+function replacedPayloads(stack: Stack | undefined, changes: readonly StackChange[]): Set<string> {
+  const replaced = changes.filter(({ op }) => op === 'replace').map(({ kind, name }) => `${kind}/${name}`);
+  return new Set([...(stack?.incompleteDeploy?.replaced ?? []), ...replaced]);
 }
 
 function payloadIds(changes: readonly StackChange[]): Readonly<Record<string, string>> {
@@ -120,16 +164,6 @@ function payloadIds(changes: readonly StackChange[]): Readonly<Record<string, st
 
 /** The stack itself is one more. */
 const CHANGES_MAX = ENTRY_CHANGES_MAX - 1;
-
-/** Told as soon as it is known: the rest of a plan that nobody can apply would be made in vain. */
-function assertOneEntry(changes: readonly StackChange[]): void {
-  if (changes.length > CHANGES_MAX && changes.filter(({ op }) => op !== 'none').length > CHANGES_MAX) {
-    throw new SwarmError(
-      'too_large',
-      `a deploy may create and change ${String(CHANGES_MAX)} services, networks, secrets and configs at a time; add them to the stack in steps`,
-    );
-  }
-}
 
 function deployNetwork(tx: WriteTx, spec: NetworkSpec, env: ControlEnv): StackChange {
   const existing = tx.byName('network', spec.name);
@@ -221,21 +255,25 @@ export function objectsOfStack(
 }
 
 /** `isWhole`: the stack goes with all that it has. Else secrets and configs stay that a rollback would need. */
-function prune(tx: WriteTx, name: string, kept: ReadonlySet<string>, isWhole = false): StackChange[] {
+function* prune(
+  tx: WriteTx,
+  name: string,
+  kept: ReadonlySet<string>,
+  isWhole = false,
+): Generator<StackChange> {
   const own = objectsOfStack(tx, name);
-  const changes: StackChange[] = [];
-  const remove = (
+  function* remove(
     kind: StackChange['kind'],
     objects: readonly (Service | Network | Secret | Config)[],
-  ): void => {
+  ): Generator<StackChange> {
     for (const object of objects) {
       if (!kept.has(object.id)) {
         REMOVERS[kind](tx, object.id);
-        changes.push({ kind, op: 'remove', id: object.id, name: object.spec.name });
+        yield { kind, op: 'remove', id: object.id, name: object.spec.name };
       }
     }
-  };
-  remove('service', own.services);
+  }
+  yield* remove('service', own.services);
   const isFree =
     (kind: 'secret' | 'config') =>
     (payload: Secret | Config): boolean => {
@@ -247,10 +285,9 @@ function prune(tx: WriteTx, name: string, kept: ReadonlySet<string>, isWhole = f
       // One that the file had and a service still needs is refused below, by the service's name.
       return isInUse ? formerNameOf(payload) === undefined : !isNeededAgain(tx, kind, payload.id);
     };
-  remove('secret', own.secrets.filter(isFree('secret')));
-  remove('config', own.configs.filter(isFree('config')));
-  remove('network', own.networks);
-  return changes;
+  yield* remove('secret', own.secrets.filter(isFree('secret')));
+  yield* remove('config', own.configs.filter(isFree('config')));
+  yield* remove('network', own.networks);
 }
 
 const REMOVERS: Readonly<Record<StackChange['kind'], (tx: WriteTx, id: string) => unknown>> = {
@@ -295,7 +332,7 @@ export function putStack(tx: WriteTx, input: PutStackInput, env: ControlEnv): St
  */
 export function removeStack(tx: WriteTx, name: string): readonly StackChange[] {
   const stack = tx.byName('stack', name);
-  const changes = prune(tx, name, new Set(), true);
+  const changes = [...prune(tx, name, new Set(), true)];
   if (stack === undefined && changes.length === 0) {
     throw new SwarmError('not_found', `Nothing found in stack: ${name}`);
   }
@@ -303,4 +340,9 @@ export function removeStack(tx: WriteTx, name: string): readonly StackChange[] {
     tx.remove('stack', stack.id, { version: stack.version });
   }
   return changes;
+}
+
+/** Removes the next `limit` objects of a stack, services first, and returns them. The stack itself stays. */
+export function removeStackBatch(tx: WriteTx, name: string, limit: number): StackChange[] {
+  return prune(tx, name, new Set(), true).take(limit).toArray();
 }

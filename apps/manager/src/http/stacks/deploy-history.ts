@@ -8,7 +8,7 @@ import { changeEvent, type ServiceChange } from '../services/service-change.ts';
 import { recordRevision } from '../services/services.service.ts';
 
 /** Services that a deploy keeps have nothing to tell. */
-const CHANGES: Partial<Record<PlanAction['op'], ServiceChange>> = {
+const CHANGES: Partial<Record<string, ServiceChange>> = {
   create: 'created',
   update: 'updated',
   remove: 'removed',
@@ -19,10 +19,22 @@ export interface Deployed {
   readonly actions: readonly PlanAction[];
 }
 
-/** Notes the revision of the stack, and of each service what the deploy did to it. */
-export function recordHistory(tx: WriteTx, { stack, actions }: Deployed, caller: Caller): void {
+interface ObjectChange {
+  readonly kind: string;
+  readonly op: string;
+  readonly name: string;
+  readonly id?: string | undefined;
+}
+
+/** Records an event and a revision for each service that changes on the way to a revision of its stack. */
+export function recordServiceChanges(
+  tx: WriteTx,
+  stack: Pick<Stack, 'name' | 'revision' | 'message'>,
+  changes: readonly ObjectChange[],
+  caller: Caller,
+): void {
   const { services } = objectsOfStack(tx, stack.name);
-  for (const { kind, op, name, id } of actions) {
+  for (const { kind, op, name, id } of changes) {
     const change = kind === 'service' ? CHANGES[op] : undefined;
     if (change === undefined) {
       continue;
@@ -42,6 +54,11 @@ export function recordHistory(tx: WriteTx, { stack, actions }: Deployed, caller:
       );
     }
   }
+}
+
+/** Records the revision of the stack, and what the deploy did to each service. */
+export function recordHistory(tx: WriteTx, { stack, actions }: Deployed, caller: Caller): void {
+  recordServiceChanges(tx, stack, actions, caller);
   tx.record(
     defined({
       type: 'stackRevision',
@@ -87,9 +104,13 @@ const OPS: readonly [PlanAction['op'], string][] = [
 ];
 
 export function summaryOf({ stack, actions }: Deployed): string {
+  return `revision ${String(stack.revision)}: ${changesText(actions)}`;
+}
+
+export function changesText(actions: readonly ObjectChange[]): string {
   const parts = OPS.flatMap(([op, word]) => {
     const named = actions.filter((action) => action.op === op).map(({ kind, name }) => `${kind} ${name}`);
     return named.length === 0 ? [] : [`${word} ${named.join(', ')}`];
   });
-  return `revision ${String(stack.revision)}: ${parts.length === 0 ? 'nothing changed' : parts.join('; ')}`;
+  return parts.length === 0 ? 'nothing changed' : parts.join('; ');
 }

@@ -5,14 +5,18 @@ import type { FieldProblem, Plan, PlanAction, RequestOf, ResponseOf, StackView }
 import {
   STACK_LABEL,
   deployStack,
+  deployStackBatch,
   formerNameOf,
   objectsOfStack,
   removeStack,
+  removeStackBatch,
   resolveStack,
   strangeHostAddresses,
   type ControlPlane,
   type DeployStackInput,
+  type StackChange,
   type StackPayload,
+  type UpdateResult,
   type WriteTx,
 } from '@skep/controlplane';
 import { SwarmError, defined, isSwarmError } from '@skep/kernel';
@@ -30,13 +34,23 @@ import { assertNoBlockers, type ServiceUpdate, type VolumeProblems } from '../..
 import { CONTROL_PLANE } from '../../tokens.ts';
 import { servicesOfStack, toStackView } from '../views.ts';
 import { ImagePins } from '../services/image-pins.ts';
-import { recordHistory, removalEvents, summaryOf, type Deployed } from './deploy-history.ts';
+import {
+  recordHistory,
+  recordServiceChanges,
+  removalEvents,
+  summaryOf,
+  type Deployed,
+} from './deploy-history.ts';
+import { StackBatches, fitsInBatches } from './stack-batches.ts';
 import { WantedStacks, isOwn, type WantedStack } from './wanted-stacks.ts';
 
 type DeployBody = RequestOf<'deployStack'>['body'];
 type PlanBody = RequestOf<'planStack'>['body'];
 
-type HowToDeploy = Pick<DeployStackInput, 'prune' | 'isReset' | 'isBlind' | 'message' | 'packed' | 'git'>;
+type HowToDeploy = Pick<
+  DeployStackInput,
+  'prune' | 'isReset' | 'isBlind' | 'message' | 'packed' | 'git' | 'deployed'
+>;
 
 /** Code of the warning that the next commit takes the place of a text. */
 export const FOLLOWS_GIT = 'follows_git';
@@ -50,6 +64,15 @@ interface Outcome extends Deployed {
   readonly volumes: VolumeProblems;
 }
 
+interface DeployRequest {
+  readonly stack: WantedStack;
+  readonly how: HowToDeploy;
+  readonly packed: string | undefined;
+  readonly planId: string | undefined;
+  readonly follow: FollowGit | undefined;
+  readonly caller: Caller;
+}
+
 @Injectable()
 export class StacksService {
   constructor(
@@ -59,6 +82,7 @@ export class StacksService {
     @Inject(Ids) private readonly ids: Ids,
     @Inject(WantedStacks) private readonly wanted: WantedStacks,
     @Inject(ImagePins) private readonly pins: ImagePins,
+    @Inject(StackBatches) private readonly batches: StackBatches,
   ) {}
 
   list(query: RequestOf<'listStacks'>['query']): ResponseOf<'listStacks'> {
@@ -135,6 +159,32 @@ export class StacksService {
     const packed = await this.wanted.pack(stack);
     await this.pins.settle(stack.services);
     const told = follow === undefined ? [...warnings, ...this.#gitWarnings(name)] : warnings;
+    const how = defined<HowToDeploy>({ prune: prune !== false, isReset: reset === true, message });
+    const request = { stack, how, packed, planId: body.planId, follow, caller };
+    this.batches.assertUnlocked(name);
+    const { value, rev } = await this.#write(request).catch((error: unknown) => {
+      if (!isSwarmError(error, 'too_large')) {
+        throw error;
+      }
+      return this.#writeInBatches(request, error);
+    });
+    const messages = [...told, ...value.volumes.warnings].map(sentenceOf);
+    return {
+      rev,
+      item: this.get(name),
+      plan: toPlan({
+        baseRev,
+        actions: value.actions,
+        warnings: [...told, ...value.doubts, ...value.volumes.warnings],
+      }),
+      ...(messages.length === 0 ? {} : { warnings: messages }),
+    };
+  }
+
+  /** Deploys in one Raft entry. `validated` is the outcome of the complete deploy, if batches have done most of it. */
+  #write(request: DeployRequest, validated?: Outcome): Promise<UpdateResult<Outcome>> {
+    const { stack, packed, follow, caller } = request;
+    const { name } = stack;
     const write = (how: HowToDeploy) =>
       this.writer.write<Outcome>(
         caller,
@@ -154,46 +204,81 @@ export class StacksService {
         },
         (tx) => {
           const git = follow?.(tx.byName('stack', name), tx.nowMs);
-          const deployed = this.#deploy(tx, stack, {
-            how: defined({ prune: prune !== false, isReset: reset === true, message, git, ...how }),
-            caller,
-          });
+          const deployed = this.#deploy(tx, stack, { how: defined({ ...request.how, git, ...how }), caller });
           assertNoBlockers(deployed.volumes);
-          assertPlan(body.planId, deployed.actions);
+          assertPlan(request.planId, deployed.actions);
           recordHistory(tx, deployed, caller);
-          return deployed;
+          return { ...(validated ?? deployed), stack: deployed.stack };
         },
       );
-    const { value, rev } = await write(defined({ packed })).catch((error: unknown) => {
-      // A deploy that is just small enough goes without what a way back to it would need.
-      if (packed !== undefined && isSwarmError(error, 'too_large')) {
+    return write(defined({ packed })).catch((error: unknown) => {
+      // A deploy that is just small enough omits the copy that a rollback to it would need.
+      if (packed !== undefined && isSwarmError(error, 'too_large') && error.details['limit'] !== 'changes') {
         return write({});
       }
       throw error;
     });
-    const messages = [...told, ...value.volumes.warnings].map(sentenceOf);
-    return {
-      rev,
-      item: this.get(name),
-      plan: toPlan({
-        baseRev,
-        actions: value.actions,
-        warnings: [...told, ...value.doubts, ...value.volumes.warnings],
-      }),
-      ...(messages.length === 0 ? {} : { warnings: messages }),
+  }
+
+  #writeInBatches(request: DeployRequest, tooLarge: unknown): Promise<UpdateResult<Outcome>> {
+    const { stack, how, caller } = request;
+    const { name } = stack;
+    const after = (done: readonly StackChange[]): HowToDeploy => {
+      const services = done.filter(({ kind, op }) => kind === 'service' && op !== 'remove');
+      return { ...how, deployed: new Map(services.map((service) => [service.name, service.id])) };
     };
+    return this.batches.apply(caller, {
+      name,
+      action: 'stack.deploy',
+      validate: (tx) => {
+        if (!fitsInBatches(tx, this.#input(tx, stack, { how, caller }))) {
+          throw tooLarge;
+        }
+        const outcome = this.#deploy(tx, stack, { how, caller });
+        assertNoBlockers(outcome.volumes);
+        assertPlan(request.planId, outcome.actions);
+        return outcome;
+      },
+      batch: (tx, limit, done) => {
+        const input = this.#input(tx, stack, { how: after(done), caller });
+        const changes = deployStackBatch(tx, { ...input, limit }, this.ids);
+        const revision = (tx.byName('stack', name)?.revision ?? 0) + 1;
+        recordServiceChanges(tx, { name, revision, message: how.message }, changes, caller);
+        return changes;
+      },
+      finish: (outcome, done) => this.#write({ ...request, how: after(done), planId: undefined }, outcome),
+    });
   }
 
   async remove(name: string, caller: Caller): Promise<ResponseOf<'removeStack'>> {
-    const { rev } = await this.writer.write<ReturnType<typeof removeStack>>(
-      caller,
-      {
+    const write = (remove: (tx: WriteTx) => readonly StackChange[]) =>
+      this.writer.write<readonly StackChange[]>(
+        caller,
+        {
+          action: 'stack.remove',
+          target: { kind: 'stack', name },
+          events: (changes) => removalEvents(name, changes, caller),
+        },
+        remove,
+      );
+    this.batches.assertUnlocked(name);
+    const { rev } = await write((tx) => removeStack(tx, name)).catch((error: unknown) => {
+      if (!isSwarmError(error, 'too_large')) {
+        throw error;
+      }
+      return this.batches.apply(caller, {
+        name,
         action: 'stack.remove',
-        target: { kind: 'stack', name },
-        events: (changes) => removalEvents(name, changes, caller),
-      },
-      (tx) => removeStack(tx, name),
-    );
+        validate: (tx) => removeStack(tx, name),
+        batch: (tx, limit) => {
+          const changes = removeStackBatch(tx, name, limit);
+          recordServiceChanges(tx, { name, revision: 0 }, changes, caller);
+          return changes;
+        },
+        // Objects of the docker CLI have only the label, so there may be no stack left to remove.
+        finish: () => write((tx) => (tx.byName('stack', name) === undefined ? [] : removeStack(tx, name))),
+      });
+    });
     return { rev };
   }
 
@@ -204,6 +289,24 @@ export class StacksService {
     return git === undefined ? [] : [{ path: '', code: FOLLOWS_GIT, message }];
   }
 
+  #input(
+    tx: WriteTx,
+    stack: WantedStack,
+    { how, caller }: Pick<DeployRequest, 'how' | 'caller'>,
+  ): DeployStackInput {
+    return {
+      name: stack.name,
+      networks: stack.networks.filter(({ isExternal }) => !isExternal).map(({ spec }) => spec),
+      secrets: ownPayloads('secret', stack),
+      configs: ownPayloads('config', stack),
+      services: stack.services,
+      images: this.pins.ofStack(tx, stack.services),
+      ...how,
+      ...stack.stored,
+      deployedBy: caller.principal.name,
+    };
+  }
+
   #deploy(
     tx: WriteTx,
     stack: WantedStack,
@@ -212,21 +315,7 @@ export class StacksService {
     // Reading the text took its time, in which rights may have ended.
     assertStanding(tx, caller.principal, { access: 'stack.write', nowMs: tx.nowMs });
     const before = snapshotOf(tx, stack.name);
-    const result = deployStack(
-      tx,
-      {
-        name: stack.name,
-        networks: stack.networks.filter(({ isExternal }) => !isExternal).map(({ spec }) => spec),
-        secrets: ownPayloads('secret', stack),
-        configs: ownPayloads('config', stack),
-        services: stack.services,
-        images: this.pins.ofStack(tx, stack.services),
-        ...how,
-        ...stack.stored,
-        deployedBy: caller.principal.name,
-      },
-      this.ids,
-    );
+    const result = deployStack(tx, this.#input(tx, stack, { how, caller }), this.ids);
     const actions = result.changes
       .filter(({ op, id }) => op !== 'remove' || !isFormerVersion(before.get(id)))
       .map((change) =>

@@ -1,0 +1,118 @@
+import { Inject, Injectable } from '@nestjs/common';
+
+import { ENTRY_BYTES_MAX, type DeployStackInput, type StackChange, type WriteTx } from '@skep/controlplane';
+import { SwarmError, isSwarmError } from '@skep/kernel';
+
+import { withinHostRights } from '../../auth/host-rights.ts';
+import type { Caller } from '../../common/request-context.ts';
+import { Writer } from '../../common/writer.ts';
+import { Planner } from '../../stacks/planner.ts';
+import { changesText } from './deploy-history.ts';
+
+/** Objects per batch at first. Each may take two writes, and a Raft entry holds 200. */
+const BATCH_SIZE = 64;
+
+interface BatchedChange<T, R> {
+  readonly name: string;
+  readonly action: 'stack.deploy' | 'stack.remove';
+  /** Makes the complete change in a transaction that is discarded. Throws if the change is invalid. */
+  readonly validate: (tx: WriteTx) => T;
+  /** Makes the next `limit` changes after those that are `done`. */
+  readonly batch: (tx: WriteTx, limit: number, done: readonly StackChange[]) => StackChange[];
+  /** Writes the last entry. Gets the result of `validate`. */
+  readonly finish: (validated: T, done: readonly StackChange[]) => Promise<R>;
+}
+
+/**
+ * Applies changes of a stack that are too large for one Raft entry. The complete change is validated before the first
+ * write. Each batch is authorized and audited by itself, and repeating the request completes an interrupted change.
+ */
+@Injectable()
+export class StackBatches {
+  /** Names of the stacks with a change in progress. Only the leader writes, so a local lock is enough. */
+  readonly #locked = new Set<string>();
+
+  constructor(
+    @Inject(Writer) private readonly writer: Writer,
+    @Inject(Planner) private readonly planner: Planner,
+  ) {}
+
+  /** @throws SwarmError `failed_precondition` while batches of another request change the stack. */
+  assertUnlocked(name: string): void {
+    if (this.#locked.has(name.toLowerCase())) {
+      throw new SwarmError(
+        'failed_precondition',
+        `another request is changing stack ${name}; retry when it has finished`,
+      );
+    }
+  }
+
+  async apply<T, R>(caller: Caller, change: BatchedChange<T, R>): Promise<R> {
+    const { name } = change;
+    this.assertUnlocked(name);
+    this.#locked.add(name.toLowerCase());
+    const done: StackChange[] = [];
+    try {
+      const { value } = await this.planner.rehearse(caller, (tx) =>
+        withinHostRights(tx, caller.principal.role, change.validate),
+      );
+      await this.#writeBatches(caller, change, done);
+      return await change.finish(value, done);
+    } catch (error: unknown) {
+      if (done.length === 0 || !isSwarmError(error)) {
+        throw error;
+      }
+      // `not_leader` promises that nothing was written.
+      throw new SwarmError(
+        error.code === 'not_leader' ? 'unavailable' : error.code,
+        `stopped after ${String(done.length)} objects of stack ${name}: ${error.message}; run the command again to continue`,
+        { cause: error, fields: error.fields, details: error.details },
+      );
+    } finally {
+      this.#locked.delete(name.toLowerCase());
+    }
+  }
+
+  async #writeBatches<T, R>(
+    caller: Caller,
+    { name, action, batch }: BatchedChange<T, R>,
+    done: StackChange[],
+  ): Promise<void> {
+    const detail = (changes: readonly StackChange[]): string => `batch: ${changesText(changes)}`;
+    const audit = { action, target: { kind: 'stack', name }, detail };
+    let limit = BATCH_SIZE;
+    for (;;) {
+      const size = limit;
+      try {
+        const { value } = await this.writer.write<StackChange[]>(caller, audit, (tx) =>
+          batch(tx, size, done),
+        );
+        done.push(...value);
+        if (value.length < size) {
+          return;
+        }
+      } catch (error: unknown) {
+        if (size === 1 || !isSwarmError(error, 'too_large')) {
+          throw error;
+        }
+        limit = size / 2;
+      }
+    }
+  }
+}
+
+/** Room in an entry for everything but the object itself. */
+const OVERHEAD_BYTES = 32 * 1024;
+
+/**
+ * Reports whether every part of a deploy that cannot be split fits into a Raft entry: the text and each spec, together with
+ * their copies for the history and for rollback.
+ */
+export function fitsInBatches(tx: WriteTx, input: DeployStackInput): boolean {
+  const bytesOf = (value: unknown): number => Buffer.byteLength(JSON.stringify(value ?? null));
+  const text = Buffer.byteLength(input.source ?? '') + bytesOf(input.variables);
+  const specs = input.services.map(
+    (spec) => 2 * bytesOf(spec) + bytesOf(tx.byName('service', spec.name)?.spec),
+  );
+  return Math.max(2 * text, ...specs) + OVERHEAD_BYTES <= ENTRY_BYTES_MAX;
+}

@@ -1,0 +1,98 @@
+import { testSize } from '@skep/kernel/testing';
+import { afterEach, beforeEach, expect, test, vi } from 'vitest';
+
+import { SwarmError } from '@skep/kernel';
+
+import { FakeCluster } from './fake-cluster.ts';
+import { TestEdge } from './test-edge.ts';
+
+/** With its network and its config, the soak size is the largest stack allowed. */
+const SERVICES = testSize({ gate: 210, soak: 998 });
+const params = { stack: 'big' };
+
+let cluster: FakeCluster;
+let edge: TestEdge;
+
+beforeEach(async () => {
+  cluster = new FakeCluster();
+  edge = await TestEdge.start(cluster.first);
+});
+
+afterEach(() => edge.stop());
+
+function sourceOf({ count = SERVICES, value = '1', config = 'one', extra = '' } = {}): string {
+  const service = `{image: web, configs: [c], environment: {V: "${value}"}, deploy: {replicas: 0}}`;
+  const services = Array.from({ length: count }, (_, index) => `  s${String(index)}: ${service}\n`);
+  return `configs: {c: {content: ${config}}}\nservices:\n${services.join('')}${extra}`;
+}
+
+const deploy = (source: string, planId?: string) =>
+  edge.local().call('deployStack', { params, body: { source, planId } });
+const containers = () =>
+  cluster.first.view((tx) =>
+    tx
+      .list('service')
+      .flatMap(({ spec, pendingDelete }) => (pendingDelete === true ? [] : [spec.task.container])),
+  );
+
+/** Makes the write after the next batch fail once. */
+function failAfterOneBatch(): void {
+  const apply = cluster.apply.bind(cluster);
+  vi.spyOn(cluster, 'apply')
+    .mockImplementationOnce(apply)
+    .mockImplementationOnce(() => {
+      throw new SwarmError('unavailable', 'no quorum');
+    });
+}
+
+test('a stack of more than 200 objects is planned, deployed, changed and removed', async () => {
+  const { planId, blockers } = await edge.local().call('planStack', { params, body: { source: sourceOf() } });
+  expect(blockers).toEqual([]);
+  const { plan } = await deploy(sourceOf(), planId);
+  expect(plan.planId).toBe(planId);
+  const { item } = await deploy(sourceOf({ value: '2' }));
+  expect(item).toMatchObject({ revision: 2, services: SERVICES });
+  expect(containers().map(({ env }) => env)).toEqual(Array(SERVICES).fill(['V=2']));
+  const revisions = cluster.first
+    .historyAfter(0, 100_000)
+    .filter(({ record }) => record.type === 'serviceRevision');
+  expect(revisions).toHaveLength(2 * SERVICES);
+
+  failAfterOneBatch();
+  await expect(edge.local().call('removeStack', { params })).rejects.toThrow('run the command again');
+  await edge.local().call('removeStack', { params });
+  expect(containers()).toEqual([]);
+  expect(cluster.first.view((tx) => tx.count('stack') + tx.count('config'))).toBe(0);
+}, 120_000);
+
+test('repeating an interrupted deploy gives every service the new config', async () => {
+  await deploy(sourceOf());
+  failAfterOneBatch();
+  await expect(deploy(sourceOf({ config: 'two' }))).rejects.toThrow('stopped after 64 objects of stack big');
+  expect(await edge.local().call('getStack', { params })).toMatchObject({
+    revision: 1,
+    incompleteDeploy: { replaced: ['config/big_c'] },
+  });
+  const { item } = await deploy(sourceOf({ config: 'two' }));
+  expect([item.revision, item.incompleteDeploy]).toEqual([2, undefined]);
+  const id = cluster.first.view((tx) => tx.byName('config', 'big_c')?.id);
+  expect(containers().map(({ configs }) => configs?.[0]?.configId)).toEqual(Array(SERVICES).fill(id));
+}, 120_000);
+
+test('a large deploy whose last service is not permitted writes nothing', async () => {
+  const source = sourceOf({ count: 210, extra: '  z: {image: web, volumes: ["/etc:/host"]}\n' });
+  const deployer = edge.client(await edge.bearer('deployer'));
+  await expect(deployer.call('deployStack', { params, body: { source } })).rejects.toThrow('host.paths');
+  expect(containers()).toEqual([]);
+}, 120_000);
+
+test('few objects that exceed the bytes of an entry are deployed in smaller batches', async () => {
+  const names = ['a', 'b', 'c', 'd', 'e'];
+  const configs = names.map((name) => `${name}: {file: ./${name}}`).join(', ');
+  const source = `configs: {${configs}}\nservices: {s: {image: web, configs: [${names.join(', ')}]}}`;
+  const files = Object.fromEntries(
+    names.map((name) => [`./${name}`, Buffer.alloc(400_000, name).toString('base64')]),
+  );
+  await edge.local().call('deployStack', { params, body: { source, files } });
+  expect(containers()[0]?.configs).toHaveLength(5);
+}, 120_000);
