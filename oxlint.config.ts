@@ -18,6 +18,30 @@ const injectRule: Syntax = {
   message: 'Each constructor parameter of a Nest class needs @Inject(Token).',
 };
 
+/** Selectors for a node at `path` that holds the text of an error or a status. */
+const messageAt = (path: string): string =>
+  `:matches([${path}.property.name=/^(message|err|detail)$/], [${path}.name=/^(message|err|detail)$/], [${path}.callee.name="errorMessage"])`;
+const constantAt = (path: string): string =>
+  `:matches([${path}.value=/[a-z] [a-z]|[a-z][ :]$/], [${path}.regex], [${path}.name=/^[A-Z][A-Z_]+$/])`;
+
+const textMatching: readonly Syntax[] = [
+  `CallExpression[callee.property.name=/^(includes|startsWith|endsWith|indexOf|match|search)$/]${messageAt('callee.object')}${constantAt('arguments.0')}`,
+  `CallExpression[callee.property.name=/^(test|exec)$/]${messageAt('arguments.0')}`,
+  `BinaryExpression[operator=/^[!=]==$/]${messageAt('left')}${constantAt('right')}`,
+].map((selector) => ({
+  selector,
+  message:
+    'Match an error code, not message text. Text from released versions belongs in a legacy-*.ts module.',
+}));
+
+/** Parsers for the output of programs and libraries that offer no codes. */
+const textParsers = [
+  'agent/src/engine/build/builder-output.ts',
+  'agent/src/engine/container/runtime-errors.ts',
+  'apps/console/features/shell/crash.tsx',
+  'apps/manager/src/common/body.ts',
+];
+
 // Decisions are pure: no clock, randomness, timers, environment or I/O.
 const pureGlobals = [
   'Date',
@@ -212,6 +236,11 @@ const config: OxlintConfig = {
     'typescript/switch-exhaustiveness-check': ['error', { considerDefaultExhaustiveForUnions: true }],
   },
   overrides: [
+    {
+      files: ['{agent,apps,libs}/**/*.{ts,tsx}'],
+      excludeFiles: [...tests, '**/legacy-*.ts', ...textParsers],
+      rules: { 'skep/no-text-matching': ['error', ...textMatching] },
+    },
     {
       files: purePackages,
       excludeFiles: tests,

@@ -20,4 +20,4 @@ const noSyntax = {
   },
 };
 
-export default { meta: { name: 'skep' }, rules: { 'no-syntax': noSyntax } };
+export default { meta: { name: 'skep' }, rules: { 'no-syntax': noSyntax, 'no-text-matching': noSyntax } };

@@ -23,7 +23,9 @@ export async function runBackupHook(
   const failure = (problem: string, output: string): SwarmError => {
     const subject = `backup hook "${command.join(' ').slice(0, COMMAND_CHARS_MAX)}" in container ${name}`;
     const last = lastLines(output).join('; ');
-    return new SwarmError('failed_precondition', `${subject} ${problem}${last === '' ? '' : `: ${last}`}`);
+    return new SwarmError('failed_precondition', `${subject} ${problem}${last === '' ? '' : `: ${last}`}`, {
+      details: { reason: 'hook_failed' },
+    });
   };
   const timedOut = `timed out after ${formatDurationMs(timeoutMs)} (skep.backup.timeout)`;
   const deadline = AbortSignal.timeout(timeoutMs + KILL_MS);

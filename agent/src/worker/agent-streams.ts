@@ -90,7 +90,8 @@ export class AgentStreams {
       .catch((error: unknown) => {
         const { code, message, details } = toErrorRecord(error);
         this.#ports.log.debug({ kind: open.kind, err: message }, 'stream ended with an error');
-        stream.post({ error: { code: details?.['reason'] === NO_SHELL ? NO_SHELL : code, message } });
+        const reason = [NO_SHELL, 'hook_failed'].find((known) => known === details?.['reason']);
+        stream.post({ error: { code: reason ?? code, message } });
       })
       .finally(() => {
         this.#open.delete(streamId);

@@ -4,6 +4,7 @@ import { defined, errorMessage, type Timers } from '@skep/kernel';
 import { effectiveStopGraceNs, type ContainerHook, type Task, type TaskStatus } from '@skep/model';
 
 import type { ExecApi, ExecConfig } from '../engine/api/exec-api.ts';
+import { isPostStartDone } from './legacy-status.ts';
 import { hookReason, type TaskFailure } from './task-reason.ts';
 
 /** A command that has not ended by then never will; what takes longer belongs into a service of its own. */
@@ -15,9 +16,6 @@ const KILL_MS = 250;
 const TITLE_CHARS_MAX = 80;
 const LAST_LINES = 5;
 const LINE_CHARS_MAX = 200;
-
-/** Tells a swarmd that starts anew that this part is over. */
-export const POST_START_DONE = 'post_start has ended, waits for its health check';
 
 /** How far the commands after the start have come; a failure ends the task. */
 export type PostStart = 'due' | 'running' | 'done' | TaskFailure;
@@ -45,7 +43,7 @@ export class TaskHooks {
 
   constructor(ports: HookPorts, status: TaskStatus) {
     this.#ports = ports;
-    this.#postStart = status.message === POST_START_DONE ? 'done' : undefined;
+    this.#postStart = isPostStartDone(status) ? 'done' : undefined;
   }
 
   /** What failed before the container was told to stop. */

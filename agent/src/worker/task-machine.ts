@@ -11,7 +11,8 @@ import {
 } from '@skep/model';
 
 import type { HealthState } from '../engine/api/container-api.ts';
-import { POST_START_DONE, type PostStart } from './task-hooks.ts';
+import { POST_START_DONE, isPostStartDone } from './legacy-status.ts';
+import type { PostStart } from './task-hooks.ts';
 import {
   neverRanReason,
   outOfMemoryReason,
@@ -181,7 +182,7 @@ function stepPostStart(
     case 'running':
       return health === 'unhealthy' ? undefined : WAIT;
     case 'done':
-      return health === 'starting' && status.message !== POST_START_DONE && hasPostStart(situation.task)
+      return health === 'starting' && !isPostStartDone(status) && hasPostStart(situation.task)
         ? report(situation, { state: 'starting', message: POST_START_DONE })
         : undefined;
     default:

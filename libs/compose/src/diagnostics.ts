@@ -9,6 +9,8 @@ export interface Diagnostic {
   readonly endColumn: number;
   /** Where in the document: `services.web.ports[0]`. */
   readonly path: string;
+  /** Set for the diagnostics that programs handle. `not_built`: managers do not build the service's image. */
+  readonly code?: 'not_built';
   readonly message: string;
 }
 
@@ -28,6 +30,7 @@ export interface Place {
 export interface Finding {
   readonly severity: 'error' | 'warning';
   readonly path: DocumentPath;
+  readonly code?: NonNullable<Diagnostic['code']>;
   /** Point at the key and not at its value. */
   readonly atKey?: boolean;
   /** Given where the path does not lead there: what it speaks of is not in the document that is deployed. */
@@ -50,7 +53,7 @@ export function formatPath(path: DocumentPath): string {
 }
 
 export function toDiagnostic(
-  { severity, path, message }: Finding,
+  { severity, path, code, message }: Finding,
   { text, range: [start, end] }: Place,
 ): Diagnostic {
   const from = text.position(start);
@@ -60,6 +63,7 @@ export function toDiagnostic(
     ...(text.file === undefined ? {} : { file: text.file }),
     ...{ line: from.line, column: from.column, endLine: to.line, endColumn: to.column },
     path: formatPath(path),
+    ...(code === undefined ? {} : { code }),
     message,
   };
 }

@@ -273,7 +273,7 @@ function checkImage(key: string, service: ComposeService, context: StackContext)
       return;
     }
     const message = `build: managers build nothing, and nodes take ${name} from a registry or from each other; "swarm stack deploy" on a host of the cluster builds it from its files`;
-    report({ severity: 'warning', path: [...path, 'build'], atKey: true, message });
+    report({ severity: 'warning', path: [...path, 'build'], code: 'not_built', atKey: true, message });
   } else if (image === undefined && base === undefined) {
     report({ severity: 'error', path, message: 'image is required: the name of what to run' });
   }

@@ -74,6 +74,9 @@ export const BackupVolumes = z.union([
 ]);
 export type BackupVolumes = z.infer<typeof BackupVolumes>;
 
+/** `hook_failed`: a backup hook failed. `damaged`: a check found damage, and a later check may clear it. */
+const BackupErrorCode = z.enum(['hook_failed', 'damaged']);
+
 /** What became of a node's volume in a backup. */
 export const SavedVolume = z.strictObject({
   /** Hostname; empty name: the node's volumes could not be listed. */
@@ -87,6 +90,7 @@ export const SavedVolume = z.strictObject({
   frozenMs: z.int().optional(),
   /** Why it is not in the backup. */
   error: z.string().optional(),
+  errorCode: BackupErrorCode.optional(),
 });
 export type SavedVolume = z.infer<typeof SavedVolume>;
 
@@ -98,6 +102,7 @@ export const SavedImage = z.strictObject({
   uploadedBytes: z.int().optional(),
   /** Why it is not in the backup. */
   error: z.string().optional(),
+  errorCode: BackupErrorCode.optional(),
 });
 export type SavedImage = z.infer<typeof SavedImage>;
 
@@ -153,6 +158,7 @@ export const BackupRecord = z.strictObject({
   history: SavedHistory.optional(),
   /** Why there is none, or why it is of no use. */
   error: z.string().optional(),
+  errorCode: BackupErrorCode.optional(),
   /** How many in a row have failed, this one included. */
   failures: z.int().optional(),
 });

@@ -12,6 +12,13 @@ export const Actor = z.strictObject({
 });
 export type Actor = z.infer<typeof Actor>;
 
+/** One part of an audit detail. The code is a plain string, so that clients accept codes of newer versions. */
+export const AuditDetailPart = z.strictObject({
+  code: z.string(),
+  params: z.record(z.string(), z.string()).optional(),
+});
+export type AuditDetailPart = z.infer<typeof AuditDetailPart>;
+
 export const AuditRecord = z.strictObject({
   type: z.literal('audit'),
   atMs: z.int(),
@@ -22,6 +29,8 @@ export const AuditRecord = z.strictObject({
   outcome: z.enum(['ok', 'denied', 'failed']),
   /** Field-level summary of the change, or the reason of the refusal. Never secret values. */
   detail: z.string().optional(),
+  /** `detail` as codes with parameters. Absent for free text, and in entries of 0.1.0 and 0.2.0. */
+  detailParts: z.array(AuditDetailPart).optional(),
   requestId: z.string(),
 });
 export type AuditRecord = z.infer<typeof AuditRecord>;

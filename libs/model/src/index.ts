@@ -55,6 +55,7 @@ export {
 } from './defaults.ts';
 export {
   Actor,
+  AuditDetailPart,
   AuditRecord,
   EventRecord,
   HistoryEntry,

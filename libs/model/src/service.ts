@@ -144,6 +144,8 @@ export const UpdateStatus = z.strictObject({
   startedAtMs: z.int(),
   completedAtMs: z.int().optional(),
   message: z.string(),
+  /** The actor who paused it. Absent when failures paused it, and when 0.2.0 wrote the status. */
+  pausedBy: z.string().optional(),
 });
 export type UpdateStatus = z.infer<typeof UpdateStatus>;
 

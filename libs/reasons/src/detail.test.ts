@@ -2,6 +2,7 @@ import { expect, test } from 'vitest';
 
 import { tellDetail } from './detail.ts';
 import { LANGUAGES } from './languages.ts';
+import { legacyDetailParts } from './legacy-detail.ts';
 
 test.each([
   ['no change', 'aucun changement'],
@@ -21,7 +22,7 @@ test.each([
   ['role viewer, 30 days', 'rôle viewer, 30 jours'],
   ['', ''],
 ])('"%s" is told in French, as far as it has a known form', (detail, french) => {
-  expect(tellDetail(detail, LANGUAGES.fr)).toBe(french);
+  expect(tellDetail({ detail }, LANGUAGES.fr)).toBe(french);
 });
 
 test.each([
@@ -34,5 +35,52 @@ test.each([
   'all sessions',
   'on n1: nobody used it',
 ])('"%s" stays as it is in English', (detail) => {
-  expect(tellDetail(detail, LANGUAGES.en)).toBe(detail);
+  expect(tellDetail({ detail }, LANGUAGES.en)).toBe(detail);
+});
+
+test('a detail with codes is translated whatever its English text is', () => {
+  const detailParts = [
+    { code: 'revision', params: { what: '4' } },
+    { code: 'created', params: { kind: 'network', name: 'net' } },
+  ];
+  expect(tellDetail({ detail: 'reworded', detailParts }, LANGUAGES.fr)).toBe(
+    'révision 4\u202f: créé\u202f: réseau net',
+  );
+});
+
+test('a code of a newer version falls back to the English text', () => {
+  const detailParts = [{ code: 'onNode', params: { what: 'n1' } }, { code: 'future' }];
+  expect(tellDetail({ detail: 'on n1: new', detailParts }, LANGUAGES.fr)).toBe('on n1: new');
+});
+
+test.each(
+  Object.entries({
+    none: 'no change',
+    nothing: 'nothing changed',
+    image: 'image web:1',
+    role: 'role admin',
+    day: 'role admin, 1 day',
+    days: 'role admin, 2 days',
+    ownChanged: 'changed own password',
+    changed: 'changed role',
+    toRevision: 'to revision 3',
+    revision: 'revision 3',
+    allSessions: 'all sessions',
+    labels: 'labels',
+    onNode: 'on n1',
+    unused: 'nobody used it',
+    linkMade: 'made a link by which they choose a password',
+    linkUsed: 'chose a password by a link',
+    newVersion: 'a new version',
+    forServices: 'for web, api',
+    pulled: 'pulled again',
+    login: 'with a registry login',
+    joined: 'joined as worker',
+    shell: 'a shell',
+    same: 'the same value',
+    other: 'another value',
+    program: 'the program sh',
+  }),
+)('the code %s is recognised in the text of released versions', (code, text) => {
+  expect(legacyDetailParts(text)).toMatchObject([{ code }]);
 });

@@ -263,7 +263,7 @@ export const en = {
     'volume.restore-cancelled': 'The restore of volume {name} on {node} was cancelled.',
     'cluster.recovered': 'The recovery of the cluster is finished. Scheduled backups resume.',
   },
-  /** What an entry of the audit log adds; see detail.ts for how managers write it. */
+  /** What an entry of the audit log adds, by the code of each part; see detail.ts. */
   details: {
     none: 'no change',
     withMore: '{what}: {more}',
@@ -274,6 +274,8 @@ export const en = {
     toRevision: 'to revision {what}',
     revision: 'revision {what}',
     allSessions: 'all sessions',
+    batch: 'batch',
+    allLogins: 'all sessions and CLI logins',
     labels: 'labels',
     onNode: 'on {what}',
     unused: 'nobody used it',

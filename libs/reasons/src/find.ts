@@ -1,4 +1,5 @@
 import { nodeName, type NodeFacts, type NodeLookup, type ServiceFacts, type TaskFacts } from './facts.ts';
+import { isLegacyPlainExit } from './legacy-status.ts';
 import { faultTolerance } from './managers.ts';
 import type { Finding } from './say.ts';
 import {
@@ -12,9 +13,6 @@ import { isWanted, loopAround, nodeState, taskState } from './view-state.ts';
 
 /** `node.labels.disk==ssd`, as the label that a node lacks. Others, and names that a shell would read, are left out. */
 const LABEL_WANTED = /^node\.labels\.([\w./-]+)\s*==\s*([\w./:-]+)$/;
-
-/** What nodes say of a program that ended by itself, when they say no more than its exit code. */
-const PLAIN_EXIT = /^(?:task: non-zero exit \(\d+\))?$/;
 
 /** Why a task is as it is: the reason that was reported, with what is known of the task itself. */
 export function taskFinding(task: TaskFacts, nodeOf: NodeLookup): Finding {
@@ -48,7 +46,7 @@ function quotedCommand({ cmd = '' }: Params = {}): Params {
 }
 
 function endOf({ code }: Params, err = ''): string {
-  return code !== undefined && PLAIN_EXIT.test(err) ? 'run.exit' : 'engine.unknown';
+  return code !== undefined && isLegacyPlainExit(err) ? 'run.exit' : 'engine.unknown';
 }
 
 /** What the status says beside its reason, and what a command needs of the reason. */

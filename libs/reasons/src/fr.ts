@@ -278,6 +278,8 @@ export const fr: Texts = {
     toRevision: 'vers la révision {what}',
     revision: 'révision {what}',
     allSessions: 'toutes les sessions',
+    batch: 'lot',
+    allLogins: 'toutes les sessions et connexions CLI',
     labels: 'étiquettes',
     onNode: 'sur {what}',
     unused: 'personne ne l’utilisait',

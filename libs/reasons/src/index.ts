@@ -1,7 +1,7 @@
 export { crashLoopOf } from '@skep/model/looping';
 
 export { problemsOf, verdictOf, type Cluster, type Problem, type SummarisedService } from './attention.ts';
-export { tellDetail } from './detail.ts';
+export { detailPartsOf, tellDetail, type DetailCode } from './detail.ts';
 export { tellEvent, type EventFacts } from './event.ts';
 export {
   STACK_LABEL,

@@ -1,6 +1,7 @@
 import { crashLoopOf } from '@skep/model/looping';
 
 import { stackOf, type NodeFacts, type NodeLookup, type ServiceFacts, type TaskFacts } from './facts.ts';
+import { legacyPausedBy } from './legacy-status.ts';
 import { slotsOf, type Slot } from './slots.ts';
 import {
   isEnded,
@@ -186,13 +187,10 @@ interface Facts {
   readonly isInGrace: boolean;
 }
 
-/** As managers write it, see rollout.ts of the orchestrator. */
-const PAUSED_BY = /^(?:update|rollback) paused by (?:user:)?(.+)$/;
-
 /** Who has paused the update of a service; undefined when it goes on, or was paused by failures. */
 export function pausedBy({ updateStatus }: Pick<ServiceFacts, 'updateStatus'>): string | undefined {
-  const { state, message = '' } = updateStatus ?? {};
-  return state === 'paused' || state === 'rollback_paused' ? PAUSED_BY.exec(message)?.[1] : undefined;
+  const { state, message = '', pausedBy: actor = legacyPausedBy(message) } = updateStatus ?? {};
+  return state === 'paused' || state === 'rollback_paused' ? actor?.replace(/^user:/, '') : undefined;
 }
 
 function updateState(service: ServiceFacts, facts: Facts, updated: number): ViewState | undefined {

@@ -1,6 +1,10 @@
 import type { z } from 'zod';
 
-import { SwarmError, decodeCbor, encodeCbor } from '@skep/kernel';
+import { SwarmError, decodeCbor, encodeCbor, isSwarmError } from '@skep/kernel';
+
+import { isLegacyFrameRejection } from './legacy-errors.ts';
+
+const FRAME_REJECTED = 'frame_rejected';
 
 /** Largest frame that either side accepts; larger payloads are cut into stream parts. */
 export const FRAME_BYTES_MAX = 32 * 1024 * 1024;
@@ -24,8 +28,16 @@ export function decodeFrame<S extends z.ZodType>(schema: S, bytes: Uint8Array): 
     throw new SwarmError(
       'invalid_argument',
       `frame refused: ${issue?.path.join('.') ?? ''}: ${issue?.message ?? 'unknown form'}`,
-      { cause: result.error },
+      { cause: result.error, details: { reason: FRAME_REJECTED } },
     );
   }
   return result.data;
+}
+
+/** Whether the peer rejected a frame because it does not fit the peer's schema, as an older version does with a new request. */
+export function isFrameRejected(error: unknown): boolean {
+  return (
+    isSwarmError(error, 'invalid_argument') &&
+    (error.details['reason'] === FRAME_REJECTED || isLegacyFrameRejection(error.message))
+  );
 }

@@ -16,7 +16,7 @@ export {
 export { encodeAssignments } from './assignments-frame.ts';
 export { ErrorRecordSchema, toWireError } from './error-record.ts';
 export { isMerelyExpired } from './expired-certificate.ts';
-export { FRAME_BYTES_MAX, decodeFrame, encodeFrame } from './frame.ts';
+export { FRAME_BYTES_MAX, decodeFrame, isFrameRejected, encodeFrame } from './frame.ts';
 export { BootstrapIdentity, BootstrapSettings, NODE_FILE, RAFT_FILE, RemovalMark } from './host-files.ts';
 export { caDigest, digestOfToken, newJoinToken, toPem } from './join-token.ts';
 export {

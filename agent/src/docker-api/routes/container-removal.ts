@@ -43,12 +43,14 @@ export function removalRoutes({ engine: { containers } }: DockerApiContext): Rou
   ];
 }
 
-const REFUSAL = /^cannot remove container ".*": container is (running|paused)\b/;
-
 /** Clients of the time before API 1.45 look for the sentence that engines had then. */
 function asOfOld(error: unknown, exchange: Exchange, idOf: () => string): unknown {
-  const state = isSwarmError(error) ? REFUSAL.exec(error.message)?.[1] : undefined;
-  if (!isSwarmError(error) || state === undefined || isAtLeast(exchange.version, 45)) {
+  const state = isSwarmError(error) ? error.details['blockingStatus'] : undefined;
+  if (
+    !isSwarmError(error) ||
+    (state !== 'running' && state !== 'paused') ||
+    isAtLeast(exchange.version, 45)
+  ) {
     return error;
   }
   const remedy = state === 'paused' ? 'Unpause and then stop' : 'Stop';

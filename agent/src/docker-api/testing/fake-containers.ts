@@ -206,7 +206,7 @@ export class FakeContainers implements ContainerApi {
         throw new SwarmError(
           'failed_precondition',
           `cannot remove container "/${entry.name}": container is running: stop the container before removing or force remove`,
-          { details: { dockerStatus: 409 } },
+          { details: { dockerStatus: 409, blockingStatus: 'running' } },
         );
       }
       this.#exit(entry, 137);

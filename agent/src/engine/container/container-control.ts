@@ -57,12 +57,13 @@ export function removalFault({
   state,
 }: Pick<ContainerRecord, 'name' | 'state'>): SwarmError | undefined {
   const subject = `cannot remove container "/${name}": container is ${state.status}`;
+  const details = { blockingStatus: state.status };
   switch (state.status) {
     case 'paused':
-      return conflict(`${subject} and must be unpaused first`);
+      return conflict(`${subject} and must be unpaused first`, details);
     case 'running':
     case 'restarting':
-      return conflict(`${subject}: stop the container before removing or force remove`);
+      return conflict(`${subject}: stop the container before removing or force remove`, details);
     default:
       return undefined;
   }
@@ -97,8 +98,8 @@ export function requireRunning(
   }
 }
 
-export function conflict(message: string): SwarmError {
-  return new SwarmError('failed_precondition', message, { details: { dockerStatus: 409 } });
+export function conflict(message: string, details: object = {}): SwarmError {
+  return new SwarmError('failed_precondition', message, { details: { dockerStatus: 409, ...details } });
 }
 
 /** Whether a promise is fulfilled in time. */

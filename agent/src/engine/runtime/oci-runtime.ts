@@ -31,6 +31,7 @@ export function runRuntime(runtime: OciRuntime, args: readonly string[]): Promis
   return new Promise((resolve, reject) => {
     const child = spawn(path, ['--root', runtime.stateRoot, ...args], {
       stdio: ['ignore', 'ignore', 'pipe'],
+      env: { ...process.env, LC_ALL: 'C' },
       timeout: COMMAND_TIMEOUT_MS,
       killSignal: 'SIGKILL',
     });

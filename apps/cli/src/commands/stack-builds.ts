@@ -14,7 +14,8 @@ import { note } from '../output.ts';
 import { BuildSteps } from './build-steps.ts';
 import { digestToRun, type FindImage } from './built-digest.ts';
 import { sendBuild } from './stack-build-files.ts';
-import { isOfBuild, type StackInput, type StackText } from './stack-input.ts';
+import { isLegacyBuildWarning } from './legacy-warnings.ts';
+import type { StackInput, StackText } from './stack-input.ts';
 
 /** A step that takes longer is shown though nobody knows yet whether the cache has it. */
 const SILENCE_MS = 1000;
@@ -123,7 +124,7 @@ async function rehearse({ connection, stack, input }: Deploy, how: object): Prom
   if (blockers.length > 0) {
     throw new SwarmError('failed_precondition', blockers.map(({ message }) => message).join('\n'));
   }
-  if (warnings.some(isOfBuild)) {
+  if (warnings.some(isLegacyBuildWarning)) {
     throw new SwarmError(
       'failed_precondition',
       'the managers are too old to run what is built here: upgrade Skep there; or push the images, then deploy with --no-build',

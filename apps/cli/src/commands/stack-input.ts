@@ -96,9 +96,8 @@ function findFile(): string {
   return found;
 }
 
-/** Whether a remark is that managers build nothing. */
-export const isOfBuild = ({ path, message }: Told): boolean =>
-  path.endsWith('.build') && /(?:^|: )build: /.test(message);
+/** Whether a diagnostic says that managers build nothing. */
+const isOfBuild = ({ code }: Diagnostic): boolean => code === 'not_built';
 
 /**
  * Prints the warnings. Answers them as managers word them: a place in an included file is in the message. That managers build

@@ -23,7 +23,7 @@ export function useTeller(): Teller {
   const language = useLocale() === 'fr' ? 'fr' : 'en';
   return useMemo(() => {
     const action = (entry: AuditEntry) => tellAction(entry.action, language) ?? entry.action;
-    const detail = (entry: AuditEntry) => tellDetail(entry.detail ?? '', texts);
+    const detail = (entry: AuditEntry) => tellDetail(entry, texts);
     return {
       action,
       detail,

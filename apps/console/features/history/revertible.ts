@@ -1,4 +1,5 @@
 import type { ResponseOf } from '@skep/contract';
+import { detailPartsOf } from '@skep/reasons';
 
 import type { Availability } from '../undo/inverse.ts';
 
@@ -18,24 +19,22 @@ export type Revertible =
 /** Changes of a spec, whose versions are in the history. A restart changes nothing that could go back. */
 const OF_SPEC: ReadonlySet<string> = new Set(['service.update', 'service.scale', 'service.rollback']);
 
-/** As managers write it into the detail. */
-const AVAILABILITY = /(?:^|, )availability (active|pause|drain) -> (active|pause|drain)(?:,|$)/;
-
 /** Undefined for what was refused, and for what cannot be taken back from here. */
 export function revertibleOf(
-  entry: Pick<AuditEntry, 'action' | 'outcome' | 'target' | 'detail' | 'logIndex'>,
+  entry: Pick<AuditEntry, 'action' | 'outcome' | 'target' | 'detail' | 'detailParts' | 'logIndex'>,
 ): Revertible | undefined {
-  const { action, outcome, target, detail = '', logIndex } = entry;
+  const { action, outcome, target, logIndex } = entry;
+  const last = detailPartsOf(entry).at(-1);
   if (outcome !== 'ok') {
     return undefined;
   }
-  if (OF_SPEC.has(action) && target.id !== undefined && !detail.endsWith('no change')) {
+  if (OF_SPEC.has(action) && target.id !== undefined && last?.code !== 'none') {
     return { kind: 'service', id: target.id, logIndex };
   }
   if (action === 'stack.deploy' && target.name !== undefined) {
     return { kind: 'stack', name: target.name };
   }
-  const [, before, after] = AVAILABILITY.exec(detail) ?? [];
+  const { availabilityBefore: before, availabilityAfter: after } = last?.params ?? {};
   return action !== 'node.update' || target.id === undefined || before === undefined || after === undefined
     ? undefined
     : { kind: 'node', id: target.id, before: before as Availability, after: after as Availability };

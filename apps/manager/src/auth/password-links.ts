@@ -5,6 +5,7 @@ import { setPasswordLink, updateUser, type ControlPlane, type ReadTx } from '@sk
 import { SwarmError, defined, type Clock, type RandomBytes } from '@skep/kernel';
 import type { User } from '@skep/model';
 
+import { coded, detailFields } from '../common/audit-detail.ts';
 import { LEADER_WAIT_MS } from '../common/leader-door.ts';
 import type { Caller, RequestContext } from '../common/request-context.ts';
 import { Writer } from '../common/writer.ts';
@@ -49,7 +50,7 @@ export class PasswordLinks {
       {
         action: 'user.update',
         target: ({ user }: MadeLink) => ({ kind: 'user', id: user.id, name: user.name }),
-        detail: 'made a link by which they choose a password',
+        detail: coded('linkMade'),
       },
       (tx) => {
         const expiresAtMs = tx.nowMs + LINK_LIFE_MS;
@@ -79,7 +80,7 @@ export class PasswordLinks {
         audit: (user: User) => ({
           action: 'user.update',
           target: { kind: 'user', id: user.id, name: user.name },
-          detail: 'chose a password by a link',
+          ...detailFields(coded('linkUsed')),
         }),
       },
       (tx) => updateUser(tx, defined({ user: userOfLink(tx, digest, tx.nowMs).id, passwordHash, locale })),

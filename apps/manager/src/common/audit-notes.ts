@@ -23,7 +23,13 @@ const WAIT_MS = 2000;
 const TOLD_MAX = 1000;
 
 /** An audit entry for something that changes nothing. */
-export const AuditNote = AuditRecord.pick({ action: true, target: true, outcome: true, detail: true });
+export const AuditNote = AuditRecord.pick({
+  action: true,
+  target: true,
+  outcome: true,
+  detail: true,
+  detailParts: true,
+});
 export type AuditNote = z.infer<typeof AuditNote>;
 
 interface Request {
@@ -59,7 +65,7 @@ export class AuditNotes {
         WAIT_MS,
         this.controlPlane.forward({
           method: 'POST',
-          path: `${AUDIT_PATH}?note=${encodeURIComponent(JSON.stringify(note))}`,
+          path: notePath(note),
           headers: { 'x-request-id': request.requestId, [FROM_HEADER]: request.from },
           principal,
         }),
@@ -110,7 +116,16 @@ export class AuditNotes {
   }
 }
 
-/** A note that another manager sent. @throws when it has not the form this build writes. */
-export function parseNote(text: unknown): AuditNote {
-  return AuditNote.parse(JSON.parse(String(text)));
+/** The codes travel in a parameter of their own, because an older leader rejects a note with unknown fields. */
+function notePath({ detailParts, ...note }: AuditNote): string {
+  const encode = (value: object): string => encodeURIComponent(JSON.stringify(value));
+  return `${AUDIT_PATH}?note=${encode(note)}${detailParts === undefined ? '' : `&parts=${encode(detailParts)}`}`;
+}
+
+/** Returns the note in the query of another manager's request. @throws when it has not the form this build writes. */
+export function parseNote({ note, parts }: Readonly<Record<string, unknown>>): AuditNote {
+  const fields = JSON.parse(String(note)) as object;
+  return AuditNote.parse(
+    typeof parts === 'string' ? { ...fields, detailParts: JSON.parse(parts) as unknown } : fields,
+  );
 }

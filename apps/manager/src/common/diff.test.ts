@@ -17,6 +17,6 @@ test.each([
 test('the summary tells harmless values and keeps others to itself', () => {
   const before = { task: { container: { image: 'a:1', env: ['KEY=old-secret'] } }, mode: { replicas: 1 } };
   const after = { task: { container: { image: 'a:2', env: ['KEY=new-secret'] } }, mode: { replicas: 3 } };
-  const text = summarize(fieldChanges(before, after));
+  const text = summarize(fieldChanges(before, after))[0]?.params?.['what'];
   expect(text).toBe('mode.replicas 1 -> 3, task.container.env, task.container.image a:1 -> a:2');
 });

@@ -1,3 +1,7 @@
+import type { AuditDetailPart } from '@skep/model';
+
+import { coded } from './audit-detail.ts';
+
 import type { FieldChange } from '@skep/contract';
 import { defined } from '@skep/kernel';
 
@@ -44,8 +48,8 @@ function collect(before: unknown, after: unknown, path: string, changes: FieldCh
 }
 
 /** The changes in one line for an audit entry. */
-export function summarize(changes: readonly FieldChange[]): string {
-  return changes.length === 0 ? 'no change' : changes.map(summarizeOne).join(', ').slice(0, 2000);
+export function summarize(changes: readonly FieldChange[]): AuditDetailPart[] {
+  return changes.length === 0 ? coded('none') : coded('text', changes.map(summarizeOne).join(', '));
 }
 
 function summarizeOne({ path, before, after }: FieldChange): string {

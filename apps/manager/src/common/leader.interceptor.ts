@@ -25,15 +25,13 @@ import { LeaderDoor } from './leader-door.ts';
 import { nodeName } from './lookup.ts';
 import { RelayedRefusal } from './relayed-refusal.ts';
 import { FROM_HEADER, SECURE_HEADER, contextOf } from './request-context.ts';
+import { isUnknownRoute } from './unknown-route.ts';
 
 /** Header of answers to changes: the log index that every manager shows them at. */
 export const REV_HEADER = 'x-skep-rev';
 
 /** Header of reads that no leader stands behind: the time since when this manager is told nothing new. */
 export const KNOWN_UNTIL_HEADER = 'x-skep-known-until';
-
-/** What managers of every version answer at an address that they do not have. */
-const UNKNOWN_ADDRESS = 'no such address';
 
 /** Sends what needs the leader to it when this manager is another, and puts the log index of a change in the answer's headers. */
 @Injectable()
@@ -93,8 +91,7 @@ export class LeaderInterceptor implements NestInterceptor {
   /** While a cluster is upgraded, the leader may not know yet what this manager offers. */
   #understood(endpoint: Endpoint, answer: ForwardedAnswer): ForwardedAnswer {
     const { leader } = this.controlPlane.status();
-    const isUnknown =
-      answer.status === 404 && (endpoint.isAtLeader || Buffer.from(answer.body).includes(UNKNOWN_ADDRESS));
+    const isUnknown = answer.status === 404 && (endpoint.isAtLeader || isUnknownRoute(answer.body));
     if (isUnknown && leader !== undefined) {
       const node = this.controlPlane.view((tx) => tx.get('node', leader.nodeId));
       throw new SwarmError(

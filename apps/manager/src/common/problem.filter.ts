@@ -8,6 +8,7 @@ import { InvariantError, SwarmError, errorMessage, isSwarmError } from '@skep/ke
 import { LOGGER } from '../tokens.ts';
 import { RelayedRefusal } from './relayed-refusal.ts';
 import { contextOf } from './request-context.ts';
+import { unknownRoute } from './unknown-route.ts';
 
 /** Turns everything that is thrown into `application/problem+json`. What is not understood is logged whole and told as `internal`. */
 @Catch()
@@ -82,7 +83,7 @@ export function toSwarmError(thrown: unknown): SwarmError {
 function fromHttpException(exception: HttpException): SwarmError {
   const status = exception.getStatus();
   if (status === 404) {
-    return new SwarmError('not_found', 'no such address; GET /api/v1/openapi.json lists them');
+    return unknownRoute();
   }
   return new SwarmError(status >= 500 ? 'internal' : 'invalid_argument', errorMessage(exception));
 }

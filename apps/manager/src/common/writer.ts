@@ -10,6 +10,7 @@ import type {
 } from '@skep/controlplane';
 import { defined } from '@skep/kernel';
 
+import { detailFields, type AuditDetail } from './audit-detail.ts';
 import { withinHostRights } from '../auth/host-rights.ts';
 import { assertStanding } from '../auth/standing.ts';
 import { CONTROL_PLANE } from '../tokens.ts';
@@ -22,7 +23,7 @@ export interface Change<T> {
   readonly action: string;
   readonly target: AuditDraft['target'] | ((value: T) => AuditDraft['target']);
   /** Summary of the change for people. Never secret values. */
-  readonly detail?: string | ((value: T) => string | undefined);
+  readonly detail?: AuditDetail | ((value: T) => AuditDetail | undefined);
   readonly events?: (value: T) => readonly EventDraft[];
 }
 
@@ -56,7 +57,7 @@ export function toUpdateContext<T>(caller: Caller, change: Change<T>): UpdateCon
       return defined({
         action: change.action,
         target: typeof change.target === 'function' ? change.target(value) : change.target,
-        detail: detail?.slice(0, 2000),
+        ...detailFields(detail),
       });
     },
     events,

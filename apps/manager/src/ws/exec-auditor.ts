@@ -3,6 +3,7 @@ import type { ControlPlane } from '@skep/controlplane';
 import { defined, errorMessage } from '@skep/kernel';
 import type { Logger } from 'pino';
 
+import { coded, detailFields, type AuditDetail } from '../common/audit-detail.ts';
 import { actorOf, type Principal } from '../auth/principal.ts';
 import { LeaderDoor } from '../common/leader-door.ts';
 import { FROM_HEADER, type RequestContext } from '../common/request-context.ts';
@@ -59,7 +60,7 @@ export class ExecAuditor {
         audit: {
           action: 'task.exec',
           target: defined({ kind: 'task', id: taskId, name }),
-          detail: whatRan(program),
+          ...detailFields(whatRan(program)),
         },
       },
       () => undefined,
@@ -68,8 +69,8 @@ export class ExecAuditor {
 }
 
 /** Of a command only its program is told: arguments may be secret. */
-export function whatRan(program: string | undefined): string {
-  return program === undefined || program === '' ? 'a shell' : `the program ${told(program)}`;
+export function whatRan(program: string | undefined): AuditDetail {
+  return program === undefined || program === '' ? coded('shell') : coded('program', told(program));
 }
 
 /** A name may be as long as a path can be, and need not be proper Unicode: none may keep a shell out of the audit. */

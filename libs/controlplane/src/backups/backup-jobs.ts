@@ -40,7 +40,7 @@ export async function writeBackup(operation: BackupOperation, attempt: BackupAtt
     endedAtMs: nowMs,
     volumes: saved && [...saved.volumes],
     images: images && [...images],
-    error: saved?.hookError === undefined ? undefined : hookFailure(saved.hookError),
+    ...(saved?.hookError === undefined ? {} : hookFailure(saved.hookError)),
   });
   return record(operation, result, eventsOf(result));
 }

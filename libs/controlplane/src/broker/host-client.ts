@@ -1,7 +1,13 @@
 import type { Readable } from 'node:stream';
 
-import { SwarmError, isSwarmError } from '@skep/kernel';
-import { HOST_ANSWERS, type HostAnswer, type HostQuestion, type HostStreamOpen } from '@skep/wire';
+import { SwarmError } from '@skep/kernel';
+import {
+  HOST_ANSWERS,
+  isFrameRejected,
+  type HostAnswer,
+  type HostQuestion,
+  type HostStreamOpen,
+} from '@skep/wire';
 
 import type { StreamChannel, StreamRequest } from '../stream-api.ts';
 import { asToldBy, readPipe, writePipe, type BytePipe } from '../transport/byte-pipe.ts';
@@ -87,7 +93,7 @@ export class HostClient {
       return await this.#streams.openStream({ kind: 'host', nodeId, open });
     } catch (error) {
       // A leader of an earlier version does not know the request.
-      if (isSwarmError(error, 'invalid_argument') && error.message.startsWith('frame refused')) {
+      if (isFrameRejected(error)) {
         throw new SwarmError(
           'unimplemented',
           'the leader runs an older version that cannot tell what is on hosts: upgrade it',

@@ -112,6 +112,7 @@ export class CertificateService {
             name: request.hostname,
           }),
           detail: `joined as ${role}`,
+          detailParts: [{ code: 'joined', params: { what: role } }],
         },
       },
       (tx) =>

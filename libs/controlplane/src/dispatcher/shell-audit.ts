@@ -24,6 +24,10 @@ export function shellEndAudit(ended: ShellEnded, { nodeId, node, task }: Teller)
       action: 'container.execEnd',
       target: { kind: 'container', name: ended.container },
       detail: `on ${node}: ${detail}`,
+      detailParts: [
+        { code: 'onNode', params: { what: node } },
+        { code: 'text', params: { what: detail } },
+      ],
     };
   }
   return task?.nodeId === nodeId

@@ -6,8 +6,12 @@ interface SocketError {
   readonly cause?: unknown;
 }
 
-/** Said by OpenSSL when the other side does not speak TLS. */
-const NO_TLS = /wrong version number|packet length too long|http request|record overflow/i;
+/** OpenSSL's codes for a peer that does not speak TLS. */
+const NO_TLS = new Set([
+  'ERR_SSL_WRONG_VERSION_NUMBER',
+  'ERR_SSL_PACKET_LENGTH_TOO_LONG',
+  'ERR_SSL_HTTP_REQUEST',
+]);
 const UNKNOWN_AUTHORITY = new Set([
   'DEPTH_ZERO_SELF_SIGNED_CERT',
   'SELF_SIGNED_CERT_IN_CHAIN',
@@ -27,7 +31,7 @@ export function describeConnectionFailure(
 ): string {
   const { message, code } = innermost(error);
   const name = typeof code === 'string' ? code : '';
-  if (NO_TLS.test(message)) {
+  if (NO_TLS.has(name)) {
     return `it speaks plain HTTP; where that is meant to be, allow it on each node: insecure-registry: [${host}] in /etc/skep/swarmd.yaml`;
   }
   if (UNKNOWN_AUTHORITY.has(name)) {

@@ -1,16 +1,12 @@
 import { defined } from '@skep/kernel';
-import type { BackupRecord } from '@skep/model';
+import type { BackupRecord, SavedImage } from '@skep/model';
 
 import type { BackupResult } from '../control/backup.ts';
 
-// A record has one `error` field for each part. These prefixes tell a later check which errors it may clear.
-const HOOK_FAILED = 'backup hook failed: ';
-const DAMAGED = 'damaged: ';
-
-/** The `error` of a backup in which a hook failed. */
-export const hookFailure = (message: string): string => `${HOOK_FAILED}${message}`;
-
-const isHookFailure = (error: string | undefined): boolean => error?.startsWith(HOOK_FAILED) === true;
+/** The error of a backup in which a hook failed. */
+export function hookFailure(message: string): { error: string; errorCode: 'hook_failed' } {
+  return { error: `backup hook failed: ${message}`, errorCode: 'hook_failed' };
+}
 
 /** Whether the backup was written, no hook failed, and no check found damage. */
 export function isGoodBackup({ rev, error }: Pick<BackupRecord, 'rev' | 'error'>): boolean {
@@ -38,14 +34,14 @@ type CopyHealth = 'good' | 'suspect' | 'damaged';
  * copy becomes visible only after it was read back.
  */
 export function copyHealthOf(
-  record: Pick<BackupRecord, 'volumes' | 'images' | 'error'> | undefined,
+  record: Pick<BackupRecord, 'volumes' | 'images' | 'error' | 'errorCode'> | undefined,
   { node, name }: { readonly node?: string; readonly name: string },
 ): CopyHealth {
   const parts = node === undefined ? record?.images : record?.volumes?.filter((each) => each.node === node);
   if (parts?.some((part) => part.name === name && part.error !== undefined) === true) {
     return 'damaged';
   }
-  return record?.error === undefined || isHookFailure(record.error) ? 'good' : 'suspect';
+  return record?.error === undefined || record.errorCode === 'hook_failed' ? 'good' : 'suspect';
 }
 
 /** Damage that a check found: in a volume, in an image (no `node`), or in the state file (no `name`). */
@@ -57,18 +53,20 @@ export interface BackupDamage {
 
 /** Replaces the findings of earlier checks with those of a new one. Errors from the time of the backup remain. */
 export function withCheckResult(result: BackupResult, damage: readonly BackupDamage[]): BackupResult {
-  const mark = <T extends { node?: string; name: string; error?: string | undefined }>(part: T): T => {
-    if (part.error !== undefined && !part.error.startsWith(DAMAGED)) {
+  const mark = <T extends SavedImage & { node?: string }>(part: T): T => {
+    if (part.error !== undefined && part.errorCode !== 'damaged') {
       return part;
     }
     const found = damage.find(({ node, name }) => node === part.node && name === part.name);
-    const { error: _earlier, ...clean } = part;
-    return (found === undefined ? clean : { ...clean, error: `${DAMAGED}${found.message}` }) as T;
+    const { error: _earlier, errorCode: _code, ...clean } = part;
+    return (
+      found === undefined ? clean : { ...clean, error: `damaged: ${found.message}`, errorCode: 'damaged' }
+    ) as T;
   };
   return defined({
     ...result,
     volumes: result.volumes?.map(mark),
     images: result.images?.map(mark),
-    error: isHookFailure(result.error) ? result.error : damage[0]?.message,
+    error: result.errorCode === 'hook_failed' ? result.error : damage[0]?.message,
   });
 }

@@ -130,9 +130,7 @@ describe('the newest good copy of a volume', () => {
   });
 
   test('can be in a backup whose hook failed', () => {
-    expect(left([copy(0, 'a', 'x'), copy(1, 'a', 'x')], { 1: { error: hookFailure('exit 1') } })).toEqual([
-      1,
-    ]);
+    expect(left([copy(0, 'a', 'x'), copy(1, 'a', 'x')], { 1: hookFailure('exit 1') })).toEqual([1]);
   });
 });
 
@@ -147,7 +145,7 @@ test('a check clears earlier damage, but not the errors of the backup itself', (
     { node: 'a', name: 'db' },
     { node: 'a', name: 'dump', error: 'exit 1' },
   ];
-  const made = { name: 'n', place: '/p', nodeId: 'n1', endedAtMs: 1, volumes, error: hookFailure('exit 1') };
+  const made = { name: 'n', place: '/p', nodeId: 'n1', endedAtMs: 1, volumes, ...hookFailure('exit 1') };
   const marked = withCheckResult(made, [{ node: 'a', name: 'db', message: 'bad' }]);
   expect(marked.volumes?.map(({ error }) => error)).toEqual(['damaged: bad', 'exit 1']);
   expect(withCheckResult(marked, [])).toEqual(made);

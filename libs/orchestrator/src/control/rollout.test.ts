@@ -45,7 +45,12 @@ test.each<[UpdateState, UpdateState, string]>([
   setState(running);
   const { specVersion } = found();
   store.run((tx) => pauseRollout(tx, ada));
-  expect(found().updateStatus).toEqual({ state: paused, startedAtMs: 7, message: `${what} paused by ada` });
+  expect(found().updateStatus).toEqual({
+    state: paused,
+    startedAtMs: 7,
+    message: `${what} paused by ada`,
+    pausedBy: 'ada',
+  });
   store.run((tx) => resumeRollout(tx, ada));
   expect(found().updateStatus).toEqual({ state: running, startedAtMs: 7, message: `${what} resumed by ada` });
   expect(found().specVersion).toBe(specVersion);

@@ -76,9 +76,11 @@ function move(tx: WriteTx, service: Service, { states, what, by, refusal }: Move
     throw new SwarmError('failed_precondition', `service ${service.spec.name} ${refusal}`);
   }
   const subject = state.startsWith('rollback') ? 'rollback' : 'update';
+  const { pausedBy: _earlier, ...rest } = status;
+  const actor = RESUMED[state] === undefined ? {} : { pausedBy: by };
   return tx.update('service', {
     ...service,
     changedFrom: changedFromOf(service),
-    updateStatus: { ...status, state, message: `${subject} ${what} by ${by}` },
+    updateStatus: { ...rest, state, message: `${subject} ${what} by ${by}`, ...actor },
   });
 }

@@ -8,6 +8,8 @@ import type { NodeInfo } from './node-info.ts';
 export interface Explanation {
   /** Swarm's sentence: `no suitable node (insufficient resources on 2 nodes; ...)`. */
   readonly text: string;
+  /** What the nodes lack, without their number: `insufficient resources`. */
+  readonly causes?: readonly string[];
   readonly reason: TaskReason;
   /** Number of nodes that failed each filter. */
   readonly counts: Readonly<Record<string, number>>;
@@ -33,5 +35,6 @@ export function explainRejections(
     text: texts.length === 0 ? 'no suitable node' : `no suitable node (${texts.join('; ')})`,
     reason: main === undefined ? { code: 'sched.drained' } : main[0].reason(demand, main[1], nodeCount),
     counts,
+    causes: ranked.map(([filter]) => filter.explain()),
   };
 }

@@ -23,12 +23,13 @@ export interface Filter {
   readonly isDynamic: boolean;
   readonly appliesTo: (demand: Demand) => boolean;
   readonly fits: (demand: Demand, info: NodeInfo) => boolean;
-  readonly explain: (nodeCount: number) => string;
+  /** Returns the cause for a number of nodes; without the number, for one node that the reader knows. */
+  readonly explain: (nodeCount?: number) => string;
   readonly reason: (demand: Demand, rejected: readonly NodeInfo[], nodeCount: number) => TaskReason;
 }
 
-const onNodes = (text: string) => (count: number) =>
-  `${text} on ${String(count)} node${count === 1 ? '' : 's'}`;
+const onNodes = (text: string) => (count?: number) =>
+  count === undefined ? text : `${text} on ${String(count)} node${count === 1 ? '' : 's'}`;
 
 const nameOf = (info: NodeInfo): string => info.node.description?.hostname ?? info.id;
 
@@ -37,7 +38,7 @@ const ready: Filter = {
   isDynamic: false,
   appliesTo: () => true,
   fits: (_demand, info) => info.isReady,
-  explain: (count) => `${String(count)} node${count === 1 ? '' : 's'} not available for new tasks`,
+  explain: (count = 1) => `${String(count)} node${count === 1 ? '' : 's'} not available for new tasks`,
   reason: () => ({ code: 'sched.drained' }),
 };
 

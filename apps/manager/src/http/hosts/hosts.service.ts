@@ -13,6 +13,7 @@ import {
 import { errorMessage, isSwarmError } from '@skep/kernel';
 import { sessionLevelOf, type Node, type RegistryCredentials } from '@skep/model';
 
+import { coded, detailFields, partsOf, type AuditDetail } from '../../common/audit-detail.ts';
 import { AuditNotes, type AuditNote } from '../../common/audit-notes.ts';
 import { findNode, nodeName } from '../../common/lookup.ts';
 import type { Caller } from '../../common/request-context.ts';
@@ -108,13 +109,13 @@ export class HostsService {
   note(
     { principal, requestId }: Pick<Caller, 'principal' | 'requestId'>,
     { node }: NodePlace,
-    note: Omit<AuditNote, 'outcome'>,
+    note: Pick<AuditNote, 'action' | 'target'> & { readonly detail?: AuditDetail },
   ): Promise<void> {
-    const detail = note.detail === undefined ? `on ${node}` : `on ${node}: ${note.detail}`;
+    const detail = [...coded('onNode', node), ...partsOf(note.detail)];
     return this.notes.note(
       principal,
       { requestId, from: principal.from },
-      { ...note, outcome: 'ok', detail: detail.slice(0, 2000) },
+      { action: note.action, target: note.target, outcome: 'ok', ...detailFields(detail) },
     );
   }
 

@@ -4,6 +4,7 @@ import type { Permission, PruneItem, RequestOf, ResponseOf } from '@skep/contrac
 import type { HostAnswer, HostQuestion } from '@skep/controlplane';
 import { SwarmError, toErrorRecord } from '@skep/kernel';
 
+import { coded } from '../../common/audit-detail.ts';
 import { assertAccess, deployerRightsIn } from '../../auth/standing.ts';
 import { From, Handles, Input } from '../../common/endpoint.decorator.ts';
 import type { Caller } from '../../common/request-context.ts';
@@ -115,7 +116,7 @@ export class PruneController {
       await this.hosts.note(caller, place, {
         action: `${kind}.remove`,
         target: { kind, name: id.slice(0, 256) },
-        detail: 'nobody used it',
+        detail: coded('unused'),
       });
       return result;
     } catch (error) {

@@ -12,6 +12,7 @@ import { SwarmError } from '@skep/kernel';
 import { NodeSpec, type Node, type NodeRole } from '@skep/model';
 import { nodeTrouble, type Reader } from '@skep/reasons';
 
+import { coded, type AuditDetail } from '../../common/audit-detail.ts';
 import { hasLabel, isAny, toPage } from '../../common/list.ts';
 import { LeaderDoor } from '../../common/leader-door.ts';
 import { findNode, nodeName } from '../../common/lookup.ts';
@@ -126,13 +127,13 @@ export class NodesService {
     }
     const now = this.get(node.id);
     if (!isSameSpec(change.toSpec(now), now.spec) || rev === undefined) {
-      const detail = describe(now.spec, change.toSpec(now));
+      const detail = detailOf(now.spec, change.toSpec(now));
       const result = await this.writer.write<Node>(
         caller,
         {
           action: 'node.update',
           target: targetOf(node),
-          ...(detail === '' ? {} : { detail }),
+          ...(detail === undefined ? {} : { detail }),
           events: (after) => availabilityEvents(now, after, caller),
         },
         (tx) => {
@@ -169,6 +170,19 @@ function targetOf(node: Node): { kind: string; id: string; name: string } {
 
 function isSameSpec(a: NodeSpec, b: NodeSpec): boolean {
   return describe(a, b) === '';
+}
+
+/** The console offers to undo a change of availability, so the detail has both values as parameters. */
+function detailOf(before: NodeSpec, after: NodeSpec): AuditDetail | undefined {
+  if (isSameSpec(before, after)) {
+    return undefined;
+  }
+  const what = describe(before, after);
+  if (before.availability !== after.availability) {
+    const params = { what, availabilityBefore: before.availability, availabilityAfter: after.availability };
+    return [{ code: 'text', params }];
+  }
+  return before.name === after.name && before.role === after.role ? coded('labels') : coded('text', what);
 }
 
 function describe(before: NodeSpec, after: NodeSpec): string {

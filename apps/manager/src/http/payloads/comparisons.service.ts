@@ -6,6 +6,7 @@ import type { RequestOf, ResponseOf } from '@skep/contract';
 import { resolveSecret, type ControlPlane } from '@skep/controlplane';
 import { SwarmError, type Clock } from '@skep/kernel';
 
+import { coded, detailFields } from '../../common/audit-detail.ts';
 import { AuditNotes } from '../../common/audit-notes.ts';
 import type { Caller } from '../../common/request-context.ts';
 import { specTarget } from '../../common/targets.ts';
@@ -58,7 +59,7 @@ export class ComparisonsService {
         action: 'secret.compare',
         target: specTarget('secret')(secret),
         outcome: 'ok',
-        detail: isEqual ? 'the same value' : 'another value',
+        ...detailFields(coded(isEqual ? 'same' : 'other')),
       },
     );
     return { isEqual };

@@ -15,6 +15,7 @@ import {
 import { defined } from '@skep/kernel';
 import type { Config, Secret } from '@skep/model';
 
+import { coded } from '../../common/audit-detail.ts';
 import { Ids } from '../../common/ids.ts';
 import { hasLabel, toPage, type ListFacts } from '../../common/list.ts';
 import type { Caller } from '../../common/request-context.ts';
@@ -60,7 +61,7 @@ export class PayloadsService {
   ): Promise<ResponseOf<'patchSecret'>> {
     const { value, rev } = await this.writer.write(
       caller,
-      { action: 'secret.update', target: specTarget('secret'), detail: 'labels' },
+      { action: 'secret.update', target: specTarget('secret'), detail: coded('labels') },
       (tx) => {
         const { id, spec } = resolveSecret(tx, params.secret);
         return updateSecret(
@@ -115,7 +116,7 @@ export class PayloadsService {
   ): Promise<ResponseOf<'patchConfig'>> {
     const { value, rev } = await this.writer.write(
       caller,
-      { action: 'config.update', target: specTarget('config'), detail: 'labels' },
+      { action: 'config.update', target: specTarget('config'), detail: coded('labels') },
       (tx) => {
         const { id, spec } = resolveConfig(tx, params.config);
         return updateConfig(

@@ -11,6 +11,7 @@ import {
 } from '@skep/controlplane';
 import { defined } from '@skep/kernel';
 
+import { coded } from '../../common/audit-detail.ts';
 import { assertAccess } from '../../auth/standing.ts';
 import { Ids } from '../../common/ids.ts';
 import type { Caller } from '../../common/request-context.ts';
@@ -61,8 +62,8 @@ export class RotationsService {
         target: ({ payload }) => specTarget(kind)(payload),
         detail: ({ services: updated }) =>
           updated.length === 0
-            ? 'a new version'
-            : `for ${updated.map(({ after }) => after.spec.name).join(', ')}`,
+            ? coded('newVersion')
+            : coded('forServices', updated.map(({ after }) => after.spec.name).join(', ')),
         events: ({ services: updated }) =>
           updated.map(({ after: { id, spec } }) => changeEvent('updated', { id, name: spec.name }, caller)),
       },

@@ -5,6 +5,7 @@ import { resolveService, type ReadTx } from '@skep/controlplane';
 import { SwarmError } from '@skep/kernel';
 import type { Service, Task } from '@skep/model';
 
+import { coded } from '../../common/audit-detail.ts';
 import type { Caller } from '../../common/request-context.ts';
 import { HostsService, reasonNotToAsk } from '../hosts/hosts.service.ts';
 import { ImagePins } from './image-pins.ts';
@@ -52,7 +53,7 @@ export class NewerImages {
       {
         ref: service.id,
         query: target.query,
-        detail: 'pulled again',
+        detail: coded('pulled'),
         toSpec: (spec) => {
           if (tagOf(spec.task.container.image) !== tag) {
             throw new SwarmError('version_conflict', `service ${spec.name} got another image meanwhile`);

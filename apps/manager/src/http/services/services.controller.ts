@@ -3,6 +3,7 @@ import { Controller, Inject, type StreamableFile } from '@nestjs/common';
 import type { RequestOf, ResponseOf, ServiceView } from '@skep/contract';
 import type { Reader } from '@skep/reasons';
 
+import { coded } from '../../common/audit-detail.ts';
 import { From, Handles, Input } from '../../common/endpoint.decorator.ts';
 import { Reads } from '../../common/reads.ts';
 import type { Caller } from '../../common/request-context.ts';
@@ -110,7 +111,7 @@ export class ServicesController {
       specVersion: body.revision,
     });
     return this.services.replace(
-      { ...target, toSpec: () => spec, detail: `to revision ${String(body.revision)}` },
+      { ...target, toSpec: () => spec, detail: coded('toRevision', String(body.revision)) },
       caller,
     );
   }

@@ -19,6 +19,7 @@ import { defined, type Clock } from '@skep/kernel';
 import { ServiceSpec, type RegistryCredentials, type Service } from '@skep/model';
 import type { Reader } from '@skep/reasons';
 
+import { coded, partsOf, type AuditDetail } from '../../common/audit-detail.ts';
 import { fieldChanges, summarize } from '../../common/diff.ts';
 import { Ids } from '../../common/ids.ts';
 import { hasLabel, isAny, toPage } from '../../common/list.ts';
@@ -51,7 +52,7 @@ interface Replaced {
 interface Command {
   readonly action: string;
   readonly change: ServiceChange;
-  readonly detail?: string;
+  readonly detail?: AuditDetail;
 }
 
 type Changed = ResponseOf<'putService'>;
@@ -112,16 +113,17 @@ export class ServicesService {
   async replace(
     change: Target & {
       readonly toSpec: (spec: ServiceSpec) => ServiceSpec;
-      readonly detail?: string;
+      readonly detail?: AuditDetail;
       /** Absent: the service keeps the one it has. */
       readonly registryLogin?: RegistryCredentials;
     },
     caller: Caller,
   ): Promise<Changed> {
-    const detail = change.registryLogin === undefined ? change.detail : 'with a registry login';
-    await this.pins.settle([
-      this.controlPlane.view((tx) => change.toSpec(resolveService(tx, change.ref).spec)),
-    ]);
+    const detail = change.registryLogin === undefined ? change.detail : coded('login');
+    await this.pins.settle(
+      [this.controlPlane.view((tx) => change.toSpec(resolveService(tx, change.ref).spec))],
+      caller,
+    );
     const command = defined<Command>({ action: 'service.update', change: 'updated', detail });
     return this.#change(command, caller, (tx) => {
       const before = resolveService(tx, change.ref);
@@ -265,9 +267,8 @@ export function recordRevision(
   );
 }
 
-function detailOf(command: Command, before: Service | undefined, after: Service): string {
-  const prefix = command.detail === undefined ? '' : `${command.detail}: `;
+function detailOf(command: Command, before: Service | undefined, after: Service): AuditDetail {
   return before === undefined
-    ? `image ${after.spec.task.container.image}`
-    : prefix + summarize(fieldChanges(before.spec, after.spec));
+    ? coded('image', after.spec.task.container.image)
+    : [...partsOf(command.detail), ...summarize(fieldChanges(before.spec, after.spec))];
 }

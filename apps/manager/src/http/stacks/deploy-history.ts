@@ -1,8 +1,9 @@
 import type { PlanAction } from '@skep/contract';
 import { objectsOfStack, type EventDraft, type WriteTx } from '@skep/controlplane';
 import { defined } from '@skep/kernel';
-import type { Stack } from '@skep/model';
+import type { AuditDetailPart, Stack } from '@skep/model';
 
+import { coded, type AuditDetail } from '../../common/audit-detail.ts';
 import type { Caller } from '../../common/request-context.ts';
 import { changeEvent, type ServiceChange } from '../services/service-change.ts';
 import { recordRevision } from '../services/services.service.ts';
@@ -103,14 +104,13 @@ const OPS: readonly [PlanAction['op'], string][] = [
   ['remove', 'removed'],
 ];
 
-export function summaryOf({ stack, actions }: Deployed): string {
-  return `revision ${String(stack.revision)}: ${changesText(actions)}`;
+export function summaryOf({ stack, actions }: Deployed): AuditDetail {
+  return [...coded('revision', String(stack.revision)), ...changeParts(actions)];
 }
 
-export function changesText(actions: readonly ObjectChange[]): string {
-  const parts = OPS.flatMap(([op, word]) => {
-    const named = actions.filter((action) => action.op === op).map(({ kind, name }) => `${kind} ${name}`);
-    return named.length === 0 ? [] : [`${word} ${named.join(', ')}`];
-  });
-  return parts.length === 0 ? 'nothing changed' : parts.join('; ');
+export function changeParts(actions: readonly ObjectChange[]): AuditDetailPart[] {
+  const parts = OPS.flatMap(([op, code]) =>
+    actions.filter((action) => action.op === op).map(({ kind, name }) => ({ code, params: { kind, name } })),
+  );
+  return parts.length === 0 ? coded('nothing') : parts;
 }

@@ -4,10 +4,11 @@ import { ENTRY_BYTES_MAX, type DeployStackInput, type StackChange, type WriteTx 
 import { SwarmError, isSwarmError } from '@skep/kernel';
 
 import { withinHostRights } from '../../auth/host-rights.ts';
+import { coded, type AuditDetail } from '../../common/audit-detail.ts';
 import type { Caller } from '../../common/request-context.ts';
 import { Writer } from '../../common/writer.ts';
 import { Planner } from '../../stacks/planner.ts';
-import { changesText } from './deploy-history.ts';
+import { changeParts } from './deploy-history.ts';
 
 /** Objects per batch at first. Each may take two writes, and a Raft entry holds 200. */
 const BATCH_SIZE = 64;
@@ -78,7 +79,10 @@ export class StackBatches {
     { name, action, batch }: BatchedChange<T, R>,
     done: StackChange[],
   ): Promise<void> {
-    const detail = (changes: readonly StackChange[]): string => `batch: ${changesText(changes)}`;
+    const detail = (changes: readonly StackChange[]): AuditDetail => [
+      ...coded('batch'),
+      ...changeParts(changes),
+    ];
     const audit = { action, target: { kind: 'stack', name }, detail };
     let limit = BATCH_SIZE;
     for (;;) {

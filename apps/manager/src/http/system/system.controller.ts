@@ -2,7 +2,6 @@ import { Controller, Get, Inject, Param, Post, Query, Req, Res } from '@nestjs/c
 import type { Request, Response } from 'express';
 
 import { API_PREFIX, toOpenApi, type HealthView } from '@skep/contract';
-import { SwarmError } from '@skep/kernel';
 
 import { Authenticator } from '../../auth/authenticator.ts';
 import { actorOf } from '../../auth/principal.ts';
@@ -10,6 +9,7 @@ import { assertAccess } from '../../auth/standing.ts';
 import { AUDIT_PATH, AuditNotes, parseNote } from '../../common/audit-notes.ts';
 import { Handles } from '../../common/endpoint.decorator.ts';
 import { contextOf } from '../../common/request-context.ts';
+import { unknownRoute } from '../../common/unknown-route.ts';
 import { EXEC_AUDIT_PATH, ExecAuditor } from '../../ws/exec-auditor.ts';
 import type { UsageMetrics } from '../usage/usage-metrics.ts';
 import { USAGE_METRICS_PATH, UsageService } from '../usage/usage.service.ts';
@@ -70,24 +70,20 @@ export class SystemController {
   @Get(USAGE_METRICS_PATH.slice(1))
   usageMetrics(@Req() request: Request): readonly UsageMetrics[] {
     if (!contextOf(request).isForwarded) {
-      throw new SwarmError('not_found', 'no such address');
+      throw unknownRoute();
     }
     return this.usage.own();
   }
 
   /** What another manager noted, put on record by the leader. */
   @Post(AUDIT_PATH.slice(1))
-  async audit(
-    @Req() request: Request,
-    @Query('note') note: string,
-    @Res() response: Response,
-  ): Promise<void> {
+  async audit(@Req() request: Request, @Res() response: Response): Promise<void> {
     const context = contextOf(request);
     const principal = this.authenticator.authenticate(request);
     if (!context.isForwarded || principal === undefined) {
-      throw new SwarmError('not_found', 'no such address');
+      throw unknownRoute();
     }
-    await this.notes.write(actorOf(principal), context.requestId, parseNote(note));
+    await this.notes.write(actorOf(principal), context.requestId, parseNote(request.query));
     response.status(204).end();
   }
 
@@ -102,7 +98,7 @@ export class SystemController {
     const context = contextOf(request);
     const principal = this.authenticator.authenticate(request);
     if (!context.isForwarded || principal === undefined) {
-      throw new SwarmError('not_found', 'no such address');
+      throw unknownRoute();
     }
     await this.auditor.write({ principal, context }, taskId, program);
     response.status(204).end();

@@ -11,6 +11,7 @@ import {
 import { SwarmError, defined, type RandomBytes } from '@skep/kernel';
 import type { ApiToken } from '@skep/model';
 
+import { coded } from '../../common/audit-detail.ts';
 import { newCredential } from '../../auth/credential.ts';
 import type { Principal } from '../../auth/principal.ts';
 import { Ids } from '../../common/ids.ts';
@@ -63,7 +64,7 @@ export class TokensService {
       {
         action: 'token.create',
         target: targetOf,
-        detail: `role ${body.role}, ${String(body.days)} ${body.days === 1 ? 'day' : 'days'}`,
+        detail: coded(body.days === 1 ? 'day' : 'days', body.role, String(body.days)),
       },
       (tx) => {
         const ownerId = principal.userId;

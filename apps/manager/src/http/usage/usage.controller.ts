@@ -19,6 +19,7 @@ import {
 } from '../../common/list.ts';
 import { nodeName, taskName } from '../../common/lookup.ts';
 import { contextOf } from '../../common/request-context.ts';
+import { unknownRoute } from '../../common/unknown-route.ts';
 import { CLOCK, CONTROL_PLANE } from '../../tokens.ts';
 import { isRunning, usageOfNode, usageOfService, usageOfTask } from './current-use.ts';
 import { UsageHistoryService } from './usage-history.service.ts';
@@ -115,7 +116,7 @@ export class UsageController {
   /** What another manager would call the newest is not, and who asked it would never ask for the rest. */
   #assertForLeader(request: Request): void {
     if (!contextOf(request).isForwarded) {
-      throw new SwarmError('not_found', 'no such address');
+      throw unknownRoute();
     }
     if (!this.controlPlane.status().isLeader) {
       throw new SwarmError('not_leader', 'this manager is not the leader any more');

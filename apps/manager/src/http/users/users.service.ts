@@ -14,6 +14,7 @@ import {
 import { SwarmError, defined, type Clock, type RandomBytes } from '@skep/kernel';
 import { isLoginToken, type ApiToken, type User } from '@skep/model';
 
+import { coded } from '../../common/audit-detail.ts';
 import { PasswordHasher } from '../../auth/password.ts';
 import { SessionService } from '../../auth/session.service.ts';
 import { Ids } from '../../common/ids.ts';
@@ -73,7 +74,7 @@ export class UsersService {
     const passwordHash = await this.hasher.hash(password ?? unknown);
     const { value, rev } = await this.writer.write(
       caller,
-      { action: 'user.create', target: targetOf, detail: `role ${rest.role}` },
+      { action: 'user.create', target: targetOf, detail: coded('role', rest.role) },
       (tx) => createUser(tx, defined({ ...rest, passwordHash }), this.ids),
     );
     return { rev, item: this.get(value.id) };
@@ -88,7 +89,7 @@ export class UsersService {
     const changed = [...Object.keys(rest), ...(password === undefined ? [] : ['password'])];
     const { value, rev } = await this.writer.write(
       caller,
-      { action: 'user.update', target: targetOf, detail: `changed ${changed.join(', ')}` },
+      { action: 'user.update', target: targetOf, detail: coded('changed', changed.join(', ')) },
       (tx) =>
         updateUser(tx, defined({ user: ref, ...rest, passwordHash, keptTokenId: caller.principal.tokenId })),
     );
@@ -99,7 +100,7 @@ export class UsersService {
   async endSessions(ref: string, caller: Caller): Promise<ResponseOf<'endUserSessions'>> {
     const { value, rev } = await this.writer.write(
       caller,
-      { action: 'session.remove', target: targetOf, detail: 'all sessions and CLI logins' },
+      { action: 'session.remove', target: targetOf, detail: coded('allLogins') },
       (tx) => endSessions(tx, ref, caller.principal.sessionId ?? caller.principal.tokenId),
     );
     const remainingTokens = this.controlPlane.view((tx) =>
@@ -133,7 +134,7 @@ export class UsersService {
       password === undefined ? undefined : await this.#newPassword(user, password, caller.principal.from);
     const { value } = await this.writer.write(
       caller,
-      { action: 'user.update', target: targetOf, detail: `changed own ${Object.keys(body).join(', ')}` },
+      { action: 'user.update', target: targetOf, detail: coded('ownChanged', Object.keys(body).join(', ')) },
       (tx) => {
         const changes = defined({ passwordHash, locale: body.locale });
         if (passwordHash === undefined) {

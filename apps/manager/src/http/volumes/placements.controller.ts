@@ -13,6 +13,7 @@ import {
 import { defined } from '@skep/kernel';
 import type { Volume } from '@skep/model';
 
+import { coded } from '../../common/audit-detail.ts';
 import { From, Handles, Input } from '../../common/endpoint.decorator.ts';
 import type { Caller } from '../../common/request-context.ts';
 import { Writer } from '../../common/writer.ts';
@@ -55,7 +56,7 @@ export class PlacementsController {
         action: 'volume.use',
         target: { kind: 'volume', name: body.volume },
         detail: ({ nodeName, observed }) =>
-          `on ${nodeName}${observed === undefined ? ', without a known copy' : ''}`,
+          observed === undefined ? `on ${nodeName}, without a known copy` : coded('onNode', nodeName),
       },
       (tx) => useVolume(tx, body),
     );
@@ -75,7 +76,7 @@ export class PlacementsController {
       {
         action: 'volume.forget',
         target: { kind: 'volume', name: query.volume },
-        detail: ({ nodeName }) => `on ${nodeName}`,
+        detail: ({ nodeName }) => coded('onNode', nodeName),
       },
       (tx) => forgetVolume(tx, query),
     );

@@ -1,4 +1,4 @@
-import { errorMessage } from '@skep/kernel';
+import { errorMessage, isSwarmError } from '@skep/kernel';
 import type { BackupVolumes, SavedVolume } from '@skep/model';
 import { TreeRecordReader } from '@skep/wire';
 
@@ -18,9 +18,6 @@ import {
   type BackupNode,
   type VolumeGroup,
 } from './volume-selection.ts';
-
-/** The start of the agent's error message for a failed hook. */
-const HOOK_FAILURE = 'backup hook ';
 
 export interface ArchivePorts extends ReadsState {
   readonly files: ArchiveFiles;
@@ -43,7 +40,7 @@ export async function saveVolumes(job: Job): Promise<{ volumes: SavedVolume[]; h
   job.files.throwIfAborted();
   const missing =
     job.wanted === 'all' ? [] : job.wanted.filter((name) => !saved.some((each) => each.name === name));
-  const hookError = saved.find(({ error }) => error?.startsWith(HOOK_FAILURE))?.error;
+  const hookError = saved.find(({ errorCode }) => errorCode === 'hook_failed')?.error;
   return {
     volumes: [
       ...saved,
@@ -135,5 +132,7 @@ function failed(
   error: unknown,
 ): SavedVolume[] {
   files.throwIfAborted();
-  return names.map((name) => ({ node, name, error: errorMessage(error) }));
+  const isHook = isSwarmError(error) && error.details['code'] === 'hook_failed';
+  const code = isHook ? { errorCode: 'hook_failed' as const } : {};
+  return names.map((name) => ({ node, name, error: errorMessage(error), ...code }));
 }

@@ -1,5 +1,7 @@
 import { expect, test } from 'vitest';
 
+import { SwarmError } from '@skep/kernel';
+
 import { ArchiveFixture } from './testing/archive-fixture.ts';
 import { treeOf } from './testing/fake-node.ts';
 
@@ -64,9 +66,12 @@ test('a failed hook is reported as hookError', async () => {
   const fixture = withVolumes('data');
   const error = 'backup hook "dump" in container db exited with code 1';
   fixture.node.tamper = () => {
-    throw new Error(error);
+    throw new SwarmError('unavailable', error, { details: { code: 'hook_failed' } });
   };
-  expect(await fixture.save(1)).toEqual({ volumes: [{ node: 'h1', name: 'data', error }], hookError: error });
+  expect(await fixture.save(1)).toEqual({
+    volumes: [{ node: 'h1', name: 'data', error, errorCode: 'hook_failed' }],
+    hookError: error,
+  });
 });
 
 test('a node that is down reports its known volumes, and a ready node keeps a shared name', async () => {

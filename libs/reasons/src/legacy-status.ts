@@ -1,0 +1,9 @@
+/** Returns the actor in the update status that 0.2.0 writes, which has no `pausedBy`. */
+export function legacyPausedBy(message: string): string | undefined {
+  return /^(?:update|rollback) paused by (.+)$/.exec(message)?.[1];
+}
+
+/** Whether the `err` of a task status without a `reason`, as released agents send it, reports only an exit code. */
+export function isLegacyPlainExit(err: string): boolean {
+  return /^(?:task: non-zero exit \(\d+\))?$/.test(err);
+}
