@@ -13,10 +13,12 @@ import {
 import { INVARIANT_EXIT_CODE, defined, errorMessage, type Clock } from '@skep/kernel';
 import type { Logger } from 'pino';
 
+import { trustHostCertificates } from './common/host-certificates.ts';
 import { createLogger } from './common/logger.ts';
 import { apiUrl, listenAddress, readConfig, type ManagerConfig } from './config.ts';
 import { Edge } from './edge.ts';
 import { Database } from './history/database.ts';
+import { historyEncryptionOf } from './history/encryption-policy.ts';
 import { Projector } from './history/projector.ts';
 import { RestoredHistory } from './history/restored-history.ts';
 import { spareMemory } from './spare-memory.ts';
@@ -33,6 +35,9 @@ const NOBODY = { uid: 65_534, gid: 65_534 };
 /** One manager from its command line until it is told to stop. */
 async function main(): Promise<void> {
   const config = readConfig(process.argv.slice(2));
+  // Child processes must not inherit the database password.
+  delete process.env['DATABASE_URL'];
+  trustHostCertificates();
   const logger = createLogger(config.logLevel);
   process.on('uncaughtException', (error) => {
     logger.fatal({ err: error }, 'manager failed');
@@ -56,6 +61,7 @@ async function main(): Promise<void> {
     source: controlPlane,
     database,
     clusterId: () => controlPlane.status().clusterId,
+    encryption: () => historyEncryptionOf(controlPlane),
     logger: logger.child({ component: 'history' }),
     restoredIn: join(config.dataRoot, 'raft'),
   });

@@ -17,7 +17,7 @@ import { toStatements, type PlacedRecord } from '../src/history/record-rows.ts';
 import { RestoredHistory } from '../src/history/restored-history.ts';
 import { storedRecords } from '../src/history/stored-records.ts';
 import { FakeCluster } from './fake-cluster.ts';
-import { DatabasePlace, silent } from './test-database.ts';
+import { DatabasePlace, ENCRYPTED, cipher, silent } from './test-database.ts';
 import { TestEdge } from './test-edge.ts';
 
 const CLUSTER = 'cluster-1';
@@ -80,6 +80,7 @@ class Log {
       },
       database,
       clusterId: () => CLUSTER,
+      encryption: () => ENCRYPTED,
       logger: silent,
       restoredIn: folder,
     });
@@ -113,7 +114,7 @@ const stack = (revision: number, deployedBy: string, source = ''): HistoryRecord
 
 function copy(database: Database): ReturnType<typeof copyHistory> {
   const limits = { bytesMax: Infinity, isLate: () => false };
-  return database.transaction((tx) => copyHistory(storedRecords(tx, CLUSTER), limits));
+  return database.transaction((tx) => copyHistory(storedRecords(tx, CLUSTER, cipher), limits));
 }
 
 async function recordsIn(database: Database): Promise<unknown[]> {
@@ -140,7 +141,7 @@ test('all kinds of records come back as they were, once, however often it is tri
     records.push({ logIndex: 1, seq, record });
   });
   records.push({ logIndex: 2, seq: 0, record: stack(1, 'ada', 'services: {web: {image: a}}\n') });
-  await before.write(toStatements(CLUSTER, records));
+  await before.write(toStatements(CLUSTER, records, cipher));
   const saved = await copy(before);
   expect(saved).toMatchObject({ records: 1204, isWhole: true });
   const wanted = await recordsIn(before);

@@ -20,7 +20,7 @@ import { Projector } from '../src/history/projector.ts';
 import { sql } from '../src/history/sql.ts';
 import { UsageHours } from '../src/history/usage-hours.ts';
 import { FakeCluster } from './fake-cluster.ts';
-import { DatabasePlace, silent } from './test-database.ts';
+import { DatabasePlace, ENCRYPTED, cipher, silent } from './test-database.ts';
 import { TestEdge } from './test-edge.ts';
 
 const place = new DatabasePlace();
@@ -82,6 +82,7 @@ class History {
       },
       database: into,
       clusterId: () => this.clusterId,
+      encryption: () => ENCRYPTED,
       logger: silent,
     });
   }
@@ -250,7 +251,9 @@ describe('the projector', () => {
     const stored = await database.query((client) =>
       client.serviceRevision.findMany({ where: { clusterId: history.clusterId } }),
     );
-    expect(stored).toMatchObject([{ revision: 7n, logIndex: 2n, spec: { mode: { replicas: 3 } } }]);
+    expect(stored.map((row) => cipher.decrypt(row))).toMatchObject([
+      { revision: 7n, logIndex: 2n, spec: { mode: { replicas: 3 } } },
+    ]);
   });
 });
 
@@ -290,12 +293,14 @@ describe('texts of stacks that an earlier version wrote', () => {
     const projector = history.projector();
     projector.start();
     await until('the log is projected', () => projector.projectedIndex === 1);
+    const purge = sql`SELECT 1 FROM projection_cursor WHERE cluster_id = ${`${history.clusterId}/purge`}`;
+    await until('the files are purged', async () => (await database.rows(purge)).length === 0, 60_000);
     await projector.stop();
     const rows = await database.query((client) =>
       client.stackRevision.findMany({ where: { clusterId: history.clusterId } }),
     );
     const clean = (revision('', '<unchanged>') as { source: string }).source;
-    expect(rows.map((row) => [row.source, row.variables])).toEqual([
+    expect(rows.map((row) => cipher.decrypt(row)).map((row) => [row.source, row.variables])).toEqual([
       [clean, { TAG: '1', PW: '<unchanged>' }],
       [clean, { TAG: '1', PW: '<unchanged>' }],
     ]);

@@ -10,7 +10,7 @@ import { Database } from '../src/history/database.ts';
 import { connect } from '../src/history/postgres-address.ts';
 import { Projector } from '../src/history/projector.ts';
 import { FakeCluster } from './fake-cluster.ts';
-import { DatabasePlace, silent } from './test-database.ts';
+import { DatabasePlace, ENCRYPTED, silent } from './test-database.ts';
 
 /** PgBouncer refuses to run as root. */
 const NOBODY = { uid: 65_534, gid: 65_534 };
@@ -72,6 +72,7 @@ test('managers that start together keep one history behind PgBouncer', async () 
         source: cluster.first,
         database,
         clusterId: () => cluster.clusterId,
+        encryption: () => ENCRYPTED,
         logger: silent,
       }),
   );

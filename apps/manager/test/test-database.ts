@@ -6,9 +6,13 @@ import { join } from 'node:path';
 import { pino } from 'pino';
 
 import { Database } from '../src/history/database.ts';
+import { HistoryCipher } from '../src/history/history-cipher.ts';
 import { postgresInstallation } from '../src/history/postgres-process.ts';
 
 export const silent = pino({ level: 'silent' });
+
+export const cipher = new HistoryCipher('cluster', 'the private key of its CA');
+export const ENCRYPTED = { cipher, isEncrypted: true, hasOlderWriter: false };
 
 const NOBODY = { uid: 65_534, gid: 65_534 };
 

@@ -18,6 +18,7 @@ import { SwarmError, defined } from '@skep/kernel';
 import { readConfig, type ManagerConfig } from '../src/config.ts';
 import { Edge } from '../src/edge.ts';
 import { Database } from '../src/history/database.ts';
+import { historyEncryptionOf } from '../src/history/encryption-policy.ts';
 import { Projector } from '../src/history/projector.ts';
 import { ComposeReader } from '../src/stacks/compose-reader.ts';
 import type { FakeManager } from './fake-cluster.ts';
@@ -93,6 +94,7 @@ export class TestEdge {
       source: manager,
       database,
       clusterId: () => manager.cluster.clusterId,
+      encryption: () => historyEncryptionOf(manager),
       logger,
     });
     this.edge = new Edge({

@@ -9,7 +9,9 @@ import type { DependencyState } from '@skep/contract';
 
 import type { PrismaClient, prismaFor } from './prisma-client.ts';
 import { findMigrationsDir, migrate, readMigrations } from './migrate.ts';
-import { connectWithConfig, type PostgresAddress } from './postgres-address.ts';
+import { isOutage } from './outage.ts';
+import { connectWithConfig, open, type PostgresAddress } from './postgres-address.ts';
+import { poolConfig } from './postgres-client.ts';
 import { PostgresProcess } from './postgres-process.ts';
 import { sql, type Statement } from './sql.ts';
 
@@ -159,6 +161,32 @@ export class Database implements Statements {
     });
   }
 
+  /**
+   * Runs statements that may take long, on a connection of their own without a time limit. `signal` closes it.
+   * @throws SwarmError `unavailable` with the reason.
+   */
+  maintain<T>(signal: AbortSignal, work: (session: Statements) => Promise<T>): Promise<T> {
+    return this.#use(async ({ config }) => {
+      const { query_timeout: _client, statement_timeout: _server, ...unlimited } = config;
+      const client = await open(unlimited);
+      const end = (): void => void client.end();
+      signal.addEventListener('abort', end);
+      try {
+        signal.throwIfAborted();
+        return await work({
+          rows: async <Row extends object>({ text, values }: Statement) =>
+            (await client.query<Row>(text, [...values])).rows,
+        });
+      } catch (error: unknown) {
+        signal.throwIfAborted();
+        throw error;
+      } finally {
+        signal.removeEventListener('abort', end);
+        end();
+      }
+    });
+  }
+
   /** A connection that broke counts as an outage: the database is opened anew. */
   async #use<T>(work: (opened: Opened) => Promise<T>): Promise<T> {
     const opened = this.#opened;
@@ -253,7 +281,7 @@ export class Database implements Statements {
 }
 
 function poolOf(config: ClientConfig): Pool {
-  const pool = new Pool({ ...config, max: CONNECTIONS_MAX });
+  const pool = new Pool(poolConfig(config, CONNECTIONS_MAX));
   // A server that goes away between queries is noticed by the next query. The pool hears only the connections that lie in
   // it; of one that is lent for a transaction the error would end the process.
   pool.on('error', () => undefined);
@@ -286,25 +314,6 @@ async function migrateAt(address: PostgresAddress, logger: Logger): Promise<Clie
   } finally {
     await client.end();
   }
-}
-
-/** Prisma and pg say "no connection" in many ways: codes of class 08 and 57P0x, Node's socket errors, P1001 and the like. */
-function isOutage(error: unknown): boolean {
-  for (let one: unknown = error, depth = 0; one instanceof Error && depth < 5; one = one.cause, depth += 1) {
-    const code = 'code' in one && typeof one.code === 'string' ? one.code : '';
-    const text = `${code} ${one.name} ${one.message}`;
-    if (/\b(08\w{3}|57P0[123]|53300|ECONN\w+|ENOENT|EPIPE|ETIMEDOUT|P10(01|02|08|17)|P2024)\b/.test(text)) {
-      return true;
-    }
-    if (
-      /connection (terminated|refused|timeout|error)|DatabaseNotReachable|ConnectionClosed|socket|read timeout|statement timeout/i.test(
-        text,
-      )
-    ) {
-      return true;
-    }
-  }
-  return false;
 }
 
 function withoutPassword(text: string): string {

@@ -3,11 +3,12 @@ import { Inject, Injectable } from '@nestjs/common';
 import type { AuditView, EventView, RequestOf, ResponseOf, ServiceRevisionView } from '@skep/contract';
 import type { ControlPlane } from '@skep/controlplane';
 import { SwarmError, defined } from '@skep/kernel';
-import { Actor, EventRecord, ServiceSpec, type AuditRecord } from '@skep/model';
+import { Actor, EventRecord, ServiceSpec, type AuditDetailPart, type AuditRecord } from '@skep/model';
 
 import { CONTROL_PLANE, DATABASE } from '../tokens.ts';
 import { historyId } from '../http/views.ts';
 import type { Database } from './database.ts';
+import { historyCipherOf } from './encryption-policy.ts';
 import type { Prisma } from './generated/client.ts';
 import { badCursor, nextOf, parseCursor } from './history-place.ts';
 import { eventsOfStore, type EventQuery } from './store-events.ts';
@@ -50,7 +51,7 @@ export class HistoryReader {
         take: limit + 1,
       }),
     );
-    const items = rows.slice(0, limit).map((row): EventView => ({
+    const items = this.#decrypt(rows.slice(0, limit)).map((row): EventView => ({
       id: historyId(Number(row.logIndex), row.seq),
       logIndex: Number(row.logIndex),
       seq: row.seq,
@@ -78,7 +79,7 @@ export class HistoryReader {
         take: limit + 1,
       }),
     );
-    const items = rows.slice(0, limit).map((row): AuditView => ({
+    const items = this.#decrypt(rows.slice(0, limit)).map((row): AuditView => ({
       id: historyId(Number(row.logIndex), row.seq),
       logIndex: Number(row.logIndex),
       seq: row.seq,
@@ -88,6 +89,7 @@ export class HistoryReader {
       target: toTarget(row),
       outcome: row.outcome as AuditRecord['outcome'],
       ...(row.detail === null ? {} : { detail: row.detail }),
+      ...('detailParts' in row ? { detailParts: row.detailParts as AuditDetailPart[] } : {}),
       requestId: row.requestId,
     }));
     return { items, ...nextOf(items, rows.length > limit), source: 'database' };
@@ -130,7 +132,7 @@ export class HistoryReader {
         take: limit + 1,
       }),
     }));
-    const items = rows.slice(0, limit).map((row, at): ServiceRevisionView => ({
+    const items = this.#decrypt(rows.slice(0, limit)).map((row, at): ServiceRevisionView => ({
       revision: Number(row.revision),
       // A version may have come between the two questions.
       number: Math.max(count - at, 1),
@@ -161,19 +163,20 @@ export class HistoryReader {
     if (row === null) {
       throw new SwarmError('not_found', `revision ${String(revision)} of the service is not in the history`);
     }
-    return ServiceSpec.parse(row.spec);
+    return ServiceSpec.parse(historyCipherOf(this.controlPlane).decrypt(row).spec);
   }
 
   /** A revision of a stack's text. @throws SwarmError `not_found`, `unavailable`. */
   async stackSource(stackId: string, revision: number): Promise<ResponseOf<'getStackSource'>> {
-    const row = await this.database.query((client) =>
+    const stored = await this.database.query((client) =>
       client.stackRevision.findUnique({
         where: { clusterId_stackId_revision: { clusterId: this.#clusterId(), stackId, revision } },
       }),
     );
-    if (row === null) {
+    if (stored === null) {
       throw new SwarmError('not_found', `revision ${String(revision)} of the stack is not in the history`);
     }
+    const row = historyCipherOf(this.controlPlane).decrypt(stored);
     return {
       name: row.stackName,
       revision: row.revision,
@@ -206,7 +209,7 @@ export class HistoryReader {
         take: limit + 1,
       }),
     );
-    const items = rows.slice(0, limit).map((row) => ({
+    const items = this.#decrypt(rows.slice(0, limit)).map((row) => ({
       name: row.stackName,
       revision: row.revision,
       deployedBy: row.deployedBy,
@@ -216,6 +219,11 @@ export class HistoryReader {
     const last = items.at(-1);
     const next = rows.length > limit && last !== undefined ? { next: String(last.revision) } : {};
     return { items, ...next, rev: this.controlPlane.appliedRev() };
+  }
+
+  #decrypt<Row extends object>(rows: readonly Row[]): Row[] {
+    const cipher = historyCipherOf(this.controlPlane);
+    return rows.map((row) => cipher.decrypt(row));
   }
 
   #clusterId(): string {

@@ -6,6 +6,7 @@ import type { SavedHistory } from '@skep/model';
 
 import { CLOCK, CONTROL_PLANE, DATABASE } from '../tokens.ts';
 import type { Database } from './database.ts';
+import { historyCipherOf } from './encryption-policy.ts';
 import { copyHistory } from './history-copy.ts';
 import { storedRecords } from './stored-records.ts';
 
@@ -43,7 +44,7 @@ export class HistorySaver {
     const limits = { bytesMax: BYTES_MAX, isLate: () => this.clock.monotonicMs() > endMs };
     try {
       const { file, records, sinceMs, isWhole } = await this.database.transaction((tx) =>
-        copyHistory(storedRecords(tx, clusterId), limits),
+        copyHistory(storedRecords(tx, clusterId, historyCipherOf(this.controlPlane)), limits),
       );
       const about = {
         ...(sinceMs === undefined ? {} : { sinceMs }),

@@ -1,39 +1,55 @@
-import { Client, type ClientConfig } from 'pg';
+import { DatabaseError, type Client, type ClientConfig } from 'pg';
 
-import { errorMessage } from '@skep/kernel';
+import { SwarmError } from '@skep/kernel';
+
+import { PostgresClient } from './postgres-client.ts';
+import { connectionAttempts, type ConnectionConfig } from './postgres-url.ts';
 
 /** A statement that takes longer is given up: the database counts as not answering then. */
 const QUERY_MS_MAX = 5000;
+const LIMITS = {
+  connectionTimeoutMillis: 3000,
+  query_timeout: QUERY_MS_MAX,
+  statement_timeout: QUERY_MS_MAX,
+};
+
+/** SQLSTATEs with which connection poolers reject a startup parameter: protocol violation, feature not supported. */
+const PARAMETER_REJECTED = ['08P01', '0A000'];
 
 /** Where a PostgreSQL server answers: a URL, or the folder of its unix socket. */
 export type PostgresAddress =
   | { readonly url: string }
   | { readonly host: string; readonly user: string; readonly database: string };
 
-function toClientConfig(address: PostgresAddress): ClientConfig {
-  const limits = {
-    connectionTimeoutMillis: 3000,
-    query_timeout: QUERY_MS_MAX,
-    statement_timeout: QUERY_MS_MAX,
-  };
-  return 'url' in address
-    ? { connectionString: address.url, ...limits }
-    : { ...address, port: 5432, ...limits };
+interface Connected {
+  readonly client: Client;
+  readonly config: ClientConfig;
 }
 
-/** A connected client, and the configuration that more can be made with. The caller ends it. */
-export async function connectWithConfig(
-  address: PostgresAddress,
-): Promise<{ readonly client: Client; readonly config: ClientConfig }> {
-  const config = toClientConfig(address);
+/** Returns a connected client, and the configuration that more can be made with. The caller ends the client. */
+export async function connectWithConfig(address: PostgresAddress): Promise<Connected> {
+  const attempts = 'url' in address ? connectionAttempts(address.url) : [{ ...address, port: 5432 }];
+  const errors: unknown[] = [];
+  for (const attempt of attempts) {
+    try {
+      return await connectOnce({ ...LIMITS, ...attempt });
+    } catch (error: unknown) {
+      errors.push(error);
+    }
+  }
+  // A rejection by the server explains more than a failed attempt with or without TLS.
+  throw errors.find((error) => error instanceof DatabaseError) ?? errors.at(-1);
+}
+
+async function connectOnce(config: ConnectionConfig): Promise<Connected> {
   try {
     return { client: await open(config), config };
   } catch (error: unknown) {
-    if (!isSettingRefused(error)) {
+    if (!(error instanceof DatabaseError && PARAMETER_REJECTED.includes(error.code ?? ''))) {
       throw error;
     }
-    // Time is limited on this side alone then.
-    const { statement_timeout: _refused, ...accepted } = config;
+    // PgBouncer shares connections between clients and rejects their own settings. Only the client limits the time then.
+    const { statement_timeout: _rejected, ...accepted } = config;
     return { client: await open(accepted), config: accepted };
   }
 }
@@ -44,17 +60,30 @@ export async function connect(address: PostgresAddress): Promise<Client> {
   return client;
 }
 
-async function open(config: ClientConfig): Promise<Client> {
-  const client = new Client(config);
+/** Returns a connected client for a configuration. The caller ends it. */
+export async function open(config: ConnectionConfig): Promise<Client> {
+  const client = new PostgresClient(config);
   // A server that goes away between queries is noticed by the next query.
   client.on('error', () => undefined);
-  await client.connect();
-  return client;
+  try {
+    await client.connect();
+    await assertSessionKind(client, config.sessionKind);
+    return client;
+  } catch (error: unknown) {
+    client.connection.stream.destroy();
+    throw error;
+  }
 }
 
-/** PgBouncer and its like share connections between clients, and refuse one that brings settings of its own. */
-function isSettingRefused(error: unknown): boolean {
-  return /startup parameter|statement_timeout/i.test(errorMessage(error));
+/** The history is written, so every `target_session_attrs` but `any` selects a server that accepts writes. */
+async function assertSessionKind(client: Client, kind: ConnectionConfig['sessionKind']): Promise<void> {
+  if (kind === undefined || kind === 'any') {
+    return;
+  }
+  const { rows } = await client.query<{ transaction_read_only: string }>('SHOW transaction_read_only');
+  if (rows[0]?.transaction_read_only === 'on') {
+    throw new SwarmError('unavailable', `the server ${client.host} is read-only`);
+  }
 }
 
 /** Whether the server accepts connections. */

@@ -2,6 +2,7 @@ import { PrismaPg } from '@prisma/adapter-pg';
 import type { ClientConfig } from 'pg';
 
 import { PrismaClient } from './generated/client.ts';
+import { poolConfig } from './postgres-client.ts';
 
 export type { PrismaClient };
 
@@ -11,6 +12,6 @@ const PLANS_MAX = 50;
 
 /** A program of its own in what is built, so that managers whose history nobody reads do without it. */
 export function prismaFor(config: ClientConfig): PrismaClient {
-  const adapter = new PrismaPg({ ...config, max: CONNECTIONS_MAX });
+  const adapter = new PrismaPg(poolConfig(config, CONNECTIONS_MAX));
   return new PrismaClient({ adapter, queryPlanCacheMaxSize: PLANS_MAX });
 }

@@ -6,15 +6,22 @@ import type { HistoryEntry } from '@skep/model';
 
 import { ComposeReader } from '../stacks/compose-reader.ts';
 import type { Database } from './database.ts';
+import type { HistoryEncryption } from './encryption-policy.ts';
 import { cleanRevisions, type Clean } from './old-revisions.ts';
+import { purgePlaintext } from './plaintext-purge.ts';
 import { putAside } from './put-aside.ts';
-import { toStatements } from './record-rows.ts';
+import { toStatements, type PlacedRecord } from './record-rows.ts';
 import { RestoredHistory } from './restored-history.ts';
+import { RowConverter } from './row-converter.ts';
 import { sql, type Statement } from './sql.ts';
 
 /** Records written in one transaction. */
 const BATCH_MAX = 500;
 const RETRY_MS = 2000;
+/** The encryption policy can change without a history record. */
+const POLICY_CHECK_MS = 5000;
+/** A purge rewrites whole tables, so a failed one is not retried sooner. */
+const PURGE_RETRY_MS = 10 * 60_000;
 
 /** What the projector needs of the control plane. */
 export interface HistorySource {
@@ -26,6 +33,7 @@ export interface ProjectorOptions {
   readonly source: HistorySource;
   readonly database: Database;
   readonly clusterId: () => string;
+  readonly encryption: () => HistoryEncryption;
   readonly logger: Logger;
   /** Where the history of a backup waits after a restore. */
   readonly restoredIn?: string;
@@ -41,6 +49,13 @@ export class Projector {
   readonly #options: ProjectorOptions;
   readonly #reader: ComposeReader;
   readonly #restored: RestoredHistory | undefined;
+  readonly #stopping = new AbortController();
+  /** The pass over the existing rows for the policy `key`; `converter` is absent when it is complete. */
+  #conversion: { readonly key: string; converter: RowConverter | undefined } | undefined;
+  #policyTimer: NodeJS.Timeout | undefined;
+  #purgeAtMs: number | undefined;
+  #purging: Promise<void> | undefined;
+  #encrypting: Promise<void> | undefined;
   #isCleaned = false;
   #isClosed = false;
   #isRunning = false;
@@ -53,16 +68,19 @@ export class Projector {
   constructor(options: ProjectorOptions) {
     this.#options = options;
     this.#reader = new ComposeReader(options.logger);
-    const { restoredIn, database, clusterId, logger } = options;
+    const { restoredIn, database, clusterId, encryption, logger } = options;
     this.#restored =
       restoredIn === undefined
         ? undefined
         : new RestoredHistory(restoredIn, {
             makeRoom: (logIndex) => putAside(database, clusterId(), logIndex),
             write: async (records) => {
-              this.#isCleaned = false;
-              await database.write(toStatements(clusterId(), records));
+              // A backup that an older version made of an encrypted database holds ciphertext.
+              const { cipher } = encryption();
+              const plain = records.map((one) => ({ ...one, record: cipher.decrypt(one.record) }));
+              await database.write(this.#toStatements(await this.#withoutSecrets(plain)));
             },
+            cipher: () => encryption().cipher,
             logger,
           });
   }
@@ -73,6 +91,13 @@ export class Projector {
   }
 
   start(): void {
+    this.#policyTimer = setInterval(() => {
+      this.#checkPolicy();
+    }, POLICY_CHECK_MS).unref();
+    // Also without a database: the file would stay in plaintext until there is one.
+    this.#encrypting = this.#restored?.encrypt().catch((error: unknown) => {
+      this.#options.logger.warn({ reason: errorMessage(error) }, 'history of the backup not encrypted yet');
+    });
     this.#subscription = this.#options.source.watch({
       onReady: () => {
         this.#look();
@@ -90,12 +115,15 @@ export class Projector {
   async stop(): Promise<void> {
     this.#isClosed = true;
     clearTimeout(this.#timer);
+    clearInterval(this.#policyTimer);
+    this.#stopping.abort();
     this.#subscription?.close();
     this.#stopListening?.();
     await this.#reader.onApplicationShutdown();
     while (this.#isRunning) {
       await new Promise((resolve) => setTimeout(resolve, 5));
     }
+    await Promise.all([this.#encrypting, this.#purging]);
   }
 
   /** Projects what is new, soon. */
@@ -130,9 +158,9 @@ export class Projector {
     while (this.#isWanted && !this.#isClosed) {
       this.#isWanted = false;
       try {
+        await this.#encrypting;
         await this.#cleanOnce();
         await this.#projectAll();
-        await this.#cleanOnce();
       } catch (error: unknown) {
         logger.warn({ reason: errorMessage(error) }, 'history not projected');
         clearTimeout(this.#timer);
@@ -150,14 +178,68 @@ export class Projector {
     do {
       // What is new does not wait until all that is old is back.
       const restored = await this.#restored?.step();
-      count = (await this.projectBatch()) + (restored ?? 0);
+      const isConverting = await this.#convertSome();
+      count = (await this.projectBatch()) + (restored ?? 0) + Number(isConverting);
     } while (count > 0 && !this.#isClosed);
+  }
+
+  /** Converts one page of the rows that are not stored as the policy says. Returns whether more may be left. */
+  async #convertSome(): Promise<boolean> {
+    const { database, clusterId } = this.#options;
+    const encryption = this.#options.encryption();
+    const key = policyKey(encryption);
+    if (this.#conversion?.key !== key) {
+      this.#conversion = { key, converter: new RowConverter(database, clusterId(), encryption) };
+    }
+    const conversion = this.#conversion;
+    if (conversion.converter === undefined) {
+      return false;
+    }
+    if (await conversion.converter.step()) {
+      return true;
+    }
+    conversion.converter = undefined;
+    this.#purgeAtMs = 0;
+    this.#purgeIfDue();
+    return false;
+  }
+
+  #checkPolicy(): void {
+    if (this.#conversion !== undefined && this.#conversion.key !== policyKey(this.#options.encryption())) {
+      this.wake();
+    }
+    this.#purgeIfDue();
+  }
+
+  /** Runs beside the projection, because it waits for open transactions. */
+  #purgeIfDue(): void {
+    if (this.#purging !== undefined || this.#purgeAtMs === undefined || performance.now() < this.#purgeAtMs) {
+      return;
+    }
+    const { database, clusterId, logger } = this.#options;
+    this.#purgeAtMs = undefined;
+    this.#purging = purgePlaintext(database, clusterId(), { logger, signal: this.#stopping.signal })
+      .catch((error: unknown) => {
+        this.#purgeAtMs =
+          performance.now() + (isSwarmError(error, 'unavailable') ? RETRY_MS : PURGE_RETRY_MS);
+        if (!this.#isClosed) {
+          logger.warn({ reason: errorMessage(error) }, 'plaintext not yet removed from the history database');
+        }
+      })
+      .finally(() => {
+        this.#purging = undefined;
+      });
+  }
+
+  #toStatements(records: readonly PlacedRecord[]): Statement[] {
+    const { cipher, isEncrypted } = this.#options.encryption();
+    return toStatements(this.#options.clusterId(), records, isEncrypted ? cipher : undefined);
   }
 
   async #cleanOnce(): Promise<void> {
     if (!this.#isCleaned) {
-      const { database, logger } = this.#options;
-      await cleanRevisions(database, { clean: this.#clean, logger });
+      const { database, clusterId, logger } = this.#options;
+      await cleanRevisions(database, { clusterId: clusterId(), clean: this.#clean, logger });
       this.#isCleaned = true;
     }
   }
@@ -174,15 +256,16 @@ export class Projector {
   };
 
   /** The log may still hold texts as earlier versions recorded them. */
-  async #withoutSecrets(entries: readonly HistoryEntry[]): Promise<HistoryEntry[]> {
-    const clean: HistoryEntry[] = [];
+  async #withoutSecrets(entries: readonly PlacedRecord[]): Promise<PlacedRecord[]> {
+    const clean: PlacedRecord[] = [];
     for (const entry of entries) {
       const { record } = entry;
-      clean.push(
-        record.type === 'stackRevision' && record.source !== ''
-          ? { ...entry, record: { ...record, ...(await this.#clean(record.source, record.variables ?? {})) } }
-          : entry,
-      );
+      if (record.type === 'stackRevision' && record.source !== '') {
+        const { source, variables } = await this.#clean(record.source, record.variables ?? {});
+        clean.push({ ...entry, record: { ...record, source, ...(record.variables && { variables }) } });
+      } else {
+        clean.push(entry);
+      }
     }
     return clean;
   }
@@ -201,10 +284,14 @@ export class Projector {
       this.#projectedIndex = doneIndex;
       return 0;
     }
-    await database.write([...toStatements(clusterId, entries), moveCursor(clusterId, last)]);
+    await database.write([...this.#toStatements(entries), moveCursor(clusterId, last)]);
     this.#projectedIndex = last.logIndex;
     return entries.length;
   }
+}
+
+function policyKey({ isEncrypted, hasOlderWriter }: HistoryEncryption): string {
+  return `${String(isEncrypted)}/${String(hasOlderWriter)}`;
 }
 
 /** Cuts a full batch at the end of a log entry, so that the cursor can be a log index. */
@@ -218,7 +305,7 @@ function wholeEntries(entries: readonly HistoryEntry[]): readonly HistoryEntry[]
 }
 
 /** The cursor never goes back, even when a slower manager shares the database. */
-function moveCursor(clusterId: string, last: HistoryEntry): Statement {
+function moveCursor(clusterId: string, last: PlacedRecord): Statement {
   return sql`
     INSERT INTO projection_cursor (cluster_id, log_index, seq, updated_at)
     VALUES (${clusterId}, ${last.logIndex}, ${last.seq}, now())

@@ -1,6 +1,7 @@
 import { assertNever } from '@skep/kernel';
 import type { HistoryEntry, HistoryRecord } from '@skep/model';
 
+import type { HistoryCipher } from './history-cipher.ts';
 import { json, sql, type Statement } from './sql.ts';
 
 /** A record with its place in the log. */
@@ -10,25 +11,30 @@ type RecordOf<T extends HistoryRecord['type']> = Extract<HistoryRecord, { type: 
 
 /**
  * Writes records. One that is there already stays as it is, so that writing twice changes nothing. However many records there
- * are, it is one statement for each kind of which there can be thousands.
+ * are, it is one statement for each kind of which there can be thousands. Without a cipher they are stored in plaintext.
  */
-export function toStatements(clusterId: string, entries: readonly PlacedRecord[]): Statement[] {
+export function toStatements(
+  clusterId: string,
+  entries: readonly PlacedRecord[],
+  cipher: HistoryCipher | undefined,
+): Statement[] {
+  const stored = <T extends object>(record: T): T => cipher?.encrypt(record) ?? record;
   const audits: object[] = [];
   const events: object[] = [];
   const others: Statement[] = [];
   for (const { logIndex, seq, record } of entries) {
     switch (record.type) {
       case 'audit':
-        audits.push({ logIndex, seq, ...toAuditRow(record) });
+        audits.push({ logIndex, seq, ...toAuditRow(stored(record)) });
         break;
       case 'event':
-        events.push({ logIndex, seq, ...toEventRow(record) });
+        events.push({ logIndex, seq, ...toEventRow(stored(record)) });
         break;
       case 'serviceRevision':
-        others.push(putServiceRevision(clusterId, logIndex, record));
+        others.push(putServiceRevision(clusterId, logIndex, record.spec.name, stored(record)));
         break;
       case 'stackRevision':
-        others.push(putStackRevision(clusterId, logIndex, record));
+        others.push(putStackRevision(clusterId, logIndex, stored(record)));
         break;
       default:
         assertNever(record, 'history record');
@@ -77,6 +83,7 @@ function putEvents(clusterId: string, rows: readonly object[]): Statement {
 function putServiceRevision(
   clusterId: string,
   logIndex: number,
+  serviceName: string,
   record: RecordOf<'serviceRevision'>,
 ): Statement {
   const { actor, spec } = record;
@@ -84,7 +91,7 @@ function putServiceRevision(
     INSERT INTO service_revision
       (cluster_id, service_id, revision, service_name, log_index, at, actor_name, actor_from, actor_via, spec, message)
     VALUES
-      (${clusterId}, ${record.serviceId}, ${record.revision}, ${spec.name}, ${logIndex},
+      (${clusterId}, ${record.serviceId}, ${record.revision}, ${serviceName}, ${logIndex},
        ${new Date(record.atMs)}, ${actor.name}, ${actor.from}, ${actor.via},
        ${json(spec)}::jsonb, ${record.message ?? null})
     ON CONFLICT (cluster_id, service_id, revision) DO UPDATE SET

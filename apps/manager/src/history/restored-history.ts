@@ -1,21 +1,25 @@
-import { createReadStream, existsSync, readFileSync, renameSync, rmSync } from 'node:fs';
+import { existsSync, readFileSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
+import { Readable } from 'node:stream';
 
 import { streamFileDurably } from '@skep/controlplane';
 import { isSwarmError } from '@skep/kernel';
 import type { Logger } from 'pino';
 
+import type { HistoryCipher } from './history-cipher.ts';
 import { readHistory } from './history-copy.ts';
 import type { PlacedRecord } from './record-rows.ts';
 
 /** Records written in one transaction. */
 const BATCH_MAX = 500;
+const LABEL = 'restored backup';
 
 interface RestoredHistoryPorts {
   /** Makes room in the database for what comes after a log index, see `putAside`. */
   readonly makeRoom: (logIndex: number) => Promise<void>;
   /** One that is there already must stay. */
   readonly write: (records: readonly PlacedRecord[]) => Promise<void>;
+  readonly cipher: () => HistoryCipher;
   readonly logger: Logger;
 }
 
@@ -50,6 +54,15 @@ export class RestoredHistory {
     await streamFileDurably(files.begun, [Buffer.from(String(logIndex))]);
   }
 
+  /** Replaces the plaintext file by an encrypted one. The key is known only after the cluster's state is restored. */
+  async encrypt(): Promise<void> {
+    const { history, encrypted } = this.#files;
+    if (existsSync(history)) {
+      await streamFileDurably(encrypted, [this.#ports.cipher().encryptBytes(readFileSync(history), LABEL)]);
+      rmSync(history);
+    }
+  }
+
   /**
    * Writes some of it; answers how many records it has read, 0 when nothing is left. The first call makes room, so it must come
    * before anything new is written.
@@ -58,18 +71,24 @@ export class RestoredHistory {
     if (this.#isDone) {
       return 0;
     }
-    const { begun, settled, history } = this.#files;
+    await this.encrypt();
+    const { begun, settled, encrypted } = this.#files;
     const logIndex = Number(readIfThere(begun) ?? readIfThere(settled) ?? Number.NaN);
     if (existsSync(begun)) {
       await this.#ports.makeRoom(logIndex);
       renameSync(begun, settled);
     }
-    if (Number.isNaN(logIndex) || !existsSync(history)) {
+    if (Number.isNaN(logIndex) || !existsSync(encrypted)) {
       this.#end();
       return 0;
     }
-    this.#reading ??= { records: readHistory(createReadStream(history)), count: 0 };
     try {
+      this.#reading ??= {
+        records: readHistory(
+          Readable.from([this.#ports.cipher().decryptBytes(readFileSync(encrypted), LABEL)]),
+        ),
+        count: 0,
+      };
       return await this.#writeSome(this.#reading, logIndex);
     } catch (error) {
       this.#reading = undefined;
@@ -112,6 +131,7 @@ export class RestoredHistory {
 
 interface Files {
   readonly history: string;
+  readonly encrypted: string;
   /** Has the log index until there is room in the database, */
   readonly begun: string;
   /** and this one from then on. */
@@ -119,15 +139,18 @@ interface Files {
 }
 
 function filesIn(folder: string): Files {
-  const [history = '', begun = '', settled = ''] = ['zst', 'begun', 'settled'].map((end) =>
-    join(folder, `restored-history.${end}`),
-  );
-  return { history, begun, settled };
+  const [history = '', encrypted = '', begun = '', settled = ''] = [
+    'zst',
+    'encrypted',
+    'begun',
+    'settled',
+  ].map((end) => join(folder, `restored-history.${end}`));
+  return { history, encrypted, begun, settled };
 }
 
 /** The history last: without its index it is nothing. */
-function forget({ history, begun, settled }: Files): void {
-  for (const path of [begun, settled, history]) {
+function forget({ history, encrypted, begun, settled }: Files): void {
+  for (const path of [begun, settled, history, encrypted]) {
     rmSync(path, { force: true });
   }
 }

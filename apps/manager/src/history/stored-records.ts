@@ -1,7 +1,12 @@
+import { isDeepStrictEqual } from 'node:util';
+
+import { isSwarmError } from '@skep/kernel';
 import type { Actor, AuditRecord, EventRecord, ServiceSpec } from '@skep/model';
+import { detailPartsOf } from '@skep/reasons';
 
 import type { Statements } from './database.ts';
 import type { AuditEntry, ClusterEvent, ServiceRevision, StackRevision } from './generated/client.ts';
+import type { HistoryCipher } from './history-cipher.ts';
 import { newestFirst } from './history-copy.ts';
 import type { PlacedRecord } from './record-rows.ts';
 import type { Statement } from './sql.ts';
@@ -14,7 +19,11 @@ const ACTOR = 'actor_name AS "actorName", actor_from AS "actorFrom", actor_via A
 const TARGET = 'target_kind AS "targetKind", target_id AS "targetId", target_name AS "targetName"';
 
 /** Everything that the database has of a cluster as records of the log, the newest first. Reads within one transaction. */
-export function storedRecords(tx: Statements, clusterId: string): AsyncGenerator<PlacedRecord, void, void> {
+export function storedRecords(
+  tx: Statements,
+  clusterId: string,
+  cipher: HistoryCipher,
+): AsyncGenerator<PlacedRecord, void, void> {
   const ofCluster = (text: string): Statement => ({ text, values: [clusterId] });
   const audit = ofCluster(`
     SELECT ${PLACE}, seq, ${ACTOR}, ${TARGET}, action, outcome, detail, request_id AS "requestId"
@@ -43,10 +52,10 @@ export function storedRecords(tx: Statements, clusterId: string): AsyncGenerator
       WHERE whole.cluster_id = $1 AND whole.stack_id = id AND whole.revision = number OFFSET 0
     ) AS whole`);
   return newestFirst([
-    rowsOf(tx, { name: 'audits', query: audit, page: PAGE.short, toRecord: toAudit }),
-    rowsOf(tx, { name: 'events', query: events, page: PAGE.short, toRecord: toEvent }),
-    rowsOf(tx, { name: 'services', query: services, page: PAGE.spec, toRecord: toServiceRevision }),
-    rowsOf(tx, { name: 'stacks', query: stacks, page: PAGE.text, toRecord: toStackRevision }),
+    rowsOf(tx, cipher, { name: 'audits', query: audit, page: PAGE.short, toRecord: toAudit }),
+    rowsOf(tx, cipher, { name: 'events', query: events, page: PAGE.short, toRecord: toEvent }),
+    rowsOf(tx, cipher, { name: 'services', query: services, page: PAGE.spec, toRecord: toServiceRevision }),
+    rowsOf(tx, cipher, { name: 'stacks', query: stacks, page: PAGE.text, toRecord: toStackRevision }),
   ]);
 }
 
@@ -66,13 +75,17 @@ interface Place {
 
 async function* rowsOf<Row extends object>(
   tx: Statements,
+  cipher: HistoryCipher,
   { name, query, page, toRecord }: Table<Row>,
 ): AsyncGenerator<PlacedRecord, void, void> {
   await tx.rows({ ...query, text: `DECLARE ${name} NO SCROLL CURSOR FOR ${query.text}` });
   for (;;) {
     const rows = await tx.rows<Row & Place>({ text: `FETCH ${String(page)} FROM ${name}`, values: [] });
     for (const row of rows) {
-      yield { logIndex: Number(row.logIndex), seq: row.seq ?? 0, record: toRecord(row) };
+      const plain = decryptIfIntact(cipher, row);
+      if (plain !== undefined) {
+        yield { logIndex: Number(row.logIndex), seq: row.seq ?? 0, record: toRecord(plain) };
+      }
     }
     if (rows.length < page) {
       return;
@@ -80,8 +93,23 @@ async function* rowsOf<Row extends object>(
   }
 }
 
-function toAudit(row: AuditEntry): PlacedRecord['record'] {
-  const { action, requestId } = row;
+/** One damaged revision must not keep the rest of the history out of the backup. */
+function decryptIfIntact<Row extends object>(cipher: HistoryCipher, row: Row): Row | undefined {
+  try {
+    return cipher.decrypt(row);
+  } catch (error) {
+    if (isSwarmError(error, 'data_loss')) {
+      return undefined;
+    }
+    throw error;
+  }
+}
+
+function toAudit(row: AuditEntry & Pick<AuditRecord, 'detailParts'>): PlacedRecord['record'] {
+  const { action, requestId, detailParts } = row;
+  // 0.2.0 skips records with unknown fields when it restores a backup, so codes that follow from the text are left out.
+  const needsParts =
+    detailParts !== undefined && !isDeepStrictEqual(detailParts, detailPartsOf({ detail: row.detail ?? '' }));
   return {
     type: 'audit',
     atMs: row.at.getTime(),
@@ -90,6 +118,7 @@ function toAudit(row: AuditEntry): PlacedRecord['record'] {
     target: toTarget(row),
     outcome: row.outcome as AuditRecord['outcome'],
     ...(row.detail === null ? {} : { detail: row.detail }),
+    ...(needsParts ? { detailParts } : {}),
     requestId,
   };
 }

@@ -1,0 +1,173 @@
+import { mkdtempSync, readFileSync, readdirSync } from 'node:fs';
+import { join } from 'node:path';
+
+import { afterAll, beforeAll, expect, test } from 'vitest';
+
+import { until } from '@skep/kernel/testing';
+import { ServiceSpec, type HistoryRecord } from '@skep/model';
+import { Store } from '@skep/store';
+
+import type { Database } from '../src/history/database.ts';
+import { HistoryCipher } from '../src/history/history-cipher.ts';
+import { Projector } from '../src/history/projector.ts';
+import { toStatements, type PlacedRecord } from '../src/history/record-rows.ts';
+import { RestoredHistory } from '../src/history/restored-history.ts';
+import { RowConverter } from '../src/history/row-converter.ts';
+import { sql } from '../src/history/sql.ts';
+import { storedRecords } from '../src/history/stored-records.ts';
+import { FakeCluster } from './fake-cluster.ts';
+import { DatabasePlace, ENCRYPTED, cipher, silent } from './test-database.ts';
+import { TestEdge } from './test-edge.ts';
+
+const place = new DatabasePlace();
+const actor = { name: 'user:ada', from: '10.0.0.9', via: 'cli' } as const;
+let database: Database;
+
+beforeAll(async () => {
+  database = place.embedded();
+  await database.start();
+}, 60_000);
+
+afterAll(() => place.remove());
+
+/** Returns the files below a directory that contain the marker. */
+function filesWith(marker: string, directory = place.dataDir): string[] {
+  return readdirSync(directory, { recursive: true, withFileTypes: true })
+    .filter((entry) => entry.isFile())
+    .map((entry) => join(entry.parentPath, entry.name))
+    .filter((path) => readFileSync(path).includes(marker));
+}
+
+/** Returns `count` records of each type with the marker in every sensitive field, newest first. */
+function recordsWith(marker: string, count: number): PlacedRecord[] {
+  const [atMs, message, target] = [1000, marker, { kind: 'service', name: 'web' }];
+  const container = { image: 'web', env: [`PASSWORD=${marker}`] };
+  const spec = { name: 'web', task: { container }, mode: { type: 'global' as const } };
+  const stack = { stackId: 't', stackName: 'shop', deployedBy: 'ada', source: `# ${marker}\n` };
+  const of = (revision: number): HistoryRecord[] => [
+    { type: 'audit', atMs, actor, action: 'a.b', target, outcome: 'ok', detail: marker, requestId: 'r' },
+    {
+      type: 'event',
+      atMs,
+      action: 'a.b',
+      severity: 'info',
+      target,
+      message,
+      attributes: { marker, node: 'n' },
+    },
+    { type: 'serviceRevision', atMs, actor, serviceId: 's', revision, spec, message },
+    { type: 'stackRevision', atMs, ...stack, revision, message },
+  ];
+  return Array.from({ length: count }, (_, at) => of(at + 1))
+    .flat()
+    .map((record, at) => ({ logIndex: at + 1, seq: 0, record }))
+    .reverse();
+}
+
+const read = (clusterId: string, key = cipher): Promise<PlacedRecord[]> =>
+  database.transaction((tx) => Array.fromAsync(storedRecords(tx, clusterId, key)));
+
+function projectorOf(clusterId: string, into: Database, restoredIn?: string): Projector {
+  const store = new Store();
+  return new Projector({
+    source: { historyAfter: () => [], watch: (options) => store.watch(options) },
+    database: into,
+    clusterId: () => clusterId,
+    encryption: () => ENCRYPTED,
+    logger: silent,
+    ...(restoredIn === undefined ? {} : { restoredIn }),
+  });
+}
+
+async function convert(clusterId: string, isEncrypted: boolean): Promise<void> {
+  const converter = new RowConverter(database, clusterId, { ...ENCRYPTED, isEncrypted });
+  while (await converter.step()) {
+    // Until the pass is complete.
+  }
+}
+
+async function isPurged(clusterId: string): Promise<boolean> {
+  const key = `${clusterId}/purge`;
+  return (await database.rows(sql`SELECT 1 FROM projection_cursor WHERE cluster_id = ${key}`)).length === 0;
+}
+
+test('a deployed variable is in no file of the server, and the API still returns it', async () => {
+  const cluster = new FakeCluster();
+  const edge = await TestEdge.start(cluster.first, { database });
+  try {
+    const client = edge.local();
+    const source = 'services: {s: {image: web, command: [run, "${PW}"], environment: {PASSWORD: "${PW}"}}}';
+    const params = { stack: 'shop' };
+    for (const PW of ['MARKER-first', 'MARKER-second']) {
+      await client.call('deployStack', { params, body: { source, variables: { PW } } });
+    }
+    await until('it is projected', () => edge.projector.projectedIndex === cluster.logIndex);
+    await database.rows(sql`CHECKPOINT`);
+    expect(filesWith('shop_s')).not.toEqual([]);
+    expect(filesWith('MARKER-')).toEqual([]);
+    const first = await client.call('getStackSource', { params, query: { revision: 1 } });
+    expect(first).toMatchObject({ source, variables: { PW: 'MARKER-first' } });
+    const { items } = await client.call('listServiceRevisions', { params: { service: 'shop_s' } });
+    expect(items.at(-1)?.spec.task.container.env).toEqual(['PASSWORD=MARKER-first']);
+    const audit = await client.call('listAudit', { query: { action: 'stack.deploy' } });
+    expect(audit.items[0]).toMatchObject({
+      detail: 'revision 2: updated service shop_s',
+      detailParts: [{ code: 'revision' }, { code: 'updated', params: { kind: 'service', name: 'shop_s' } }],
+    });
+  } finally {
+    await edge.stop();
+  }
+}, 60_000);
+
+test('two managers encrypt the rows of a released version and leave no plaintext in tables, statistics or WAL', async () => {
+  const records = recordsWith('MARKER-released', 45);
+  await database.write(toStatements('old', records, undefined));
+  await database.rows(sql`ANALYZE`);
+  await database.rows(sql`CHECKPOINT`);
+  expect(filesWith('MARKER-released').length).toBeGreaterThan(4);
+  expect(await read('old')).toEqual(records);
+  // The first manager crashes after one page.
+  await new RowConverter(database, 'old', ENCRYPTED).step();
+  const other = place.external();
+  await other.start();
+  const projectors = [projectorOf('old', database), projectorOf('old', other)];
+  projectors.forEach((projector) => {
+    projector.start();
+  });
+  await until('the files are purged', () => isPurged('old'), 60_000);
+  await Promise.all(projectors.map((projector) => projector.stop()));
+  expect(filesWith('MARKER-released')).toEqual([]);
+  expect(await read('old')).toEqual(records);
+  const onNode = sql`SELECT 1 FROM cluster_event WHERE cluster_id = 'old' AND attributes->>'node' = 'n'`;
+  expect(await database.rows(onNode)).toHaveLength(45);
+}, 90_000);
+
+test('only the key of the cluster reads the rows, until they are decrypted for a rollback', async () => {
+  const records = recordsWith('rollback', 25);
+  const otherKey = new HistoryCipher('cluster', 'another CA');
+  await database.write(toStatements('back', records, cipher));
+  expect(JSON.stringify(await read('back', otherKey))).not.toContain('rollback');
+  await convert('back', false);
+  expect(await read('back', otherKey)).toEqual(records);
+});
+
+test('an encrypted spec of any size is a valid spec that cannot replace its service', () => {
+  const container = {
+    image: 'web',
+    env: Array.from({ length: 900 }, (_, at) => `V${String(at)}=${'x'.repeat(900)}`),
+  };
+  const record = { spec: { name: 'web', task: { container }, mode: { type: 'global' } } };
+  const stored = cipher.encrypt(record);
+  expect(ServiceSpec.parse(stored.spec).name).toBe('skep-encrypted-revision');
+  expect(cipher.decrypt(stored)).toEqual(record);
+});
+
+test('the history of a restored backup is encrypted while it waits for a database', async () => {
+  const directory = mkdtempSync(join(place.dir, 'restored-'));
+  await RestoredHistory.keep(directory, 7, Buffer.from('MARKER-backup'));
+  const projector = projectorOf('restored', place.external(), directory);
+  projector.start();
+  await projector.stop();
+  expect(readdirSync(directory)).toContain('restored-history.encrypted');
+  expect(filesWith('MARKER-backup', directory)).toEqual([]);
+});
