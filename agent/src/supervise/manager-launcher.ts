@@ -17,7 +17,7 @@ import { promisify } from 'node:util';
 
 import type { Logger } from 'pino';
 
-import { SwarmError } from '@skep/kernel';
+import { SwarmError, defined } from '@skep/kernel';
 
 import { NEW_SPACE } from './frugal-heap.ts';
 import { lastWords } from './last-words.ts';
@@ -30,6 +30,8 @@ export interface ManagerCommand {
   /** Its flags; `within` gives the path at which the manager sees a file that is installed with it. */
   readonly flags: (within: (path: string) => string) => readonly string[];
   readonly user: ServiceUser;
+  /** Settings that hold secrets. Every user of the host can read a process's arguments, but not its environment. */
+  readonly environment: Readonly<Record<string, string>>;
 }
 
 /** How a manager is started on this host, and where its words go. It outlives this process either way. */
@@ -53,7 +55,7 @@ export class DetachedLauncher implements ManagerLauncher {
     this.#log = log;
   }
 
-  launch({ program, flags, user }: ManagerCommand): Promise<ProcessRecord> {
+  launch({ program, flags, user, environment }: ManagerCommand): Promise<ProcessRecord> {
     const view = this.#view;
     mkdirSync(view, { recursive: true });
     mkdirSync(dirname(this.#logFile), { recursive: true });
@@ -76,7 +78,12 @@ export class DetachedLauncher implements ManagerLauncher {
         ...['--mount', '--propagation', 'private', 'sh', '-c', script, 'skep-manager', root, view],
         ...[within(process.execPath), within(program), ...flags(within)],
       ],
-      { stdio: ['ignore', log, log], detached: true, cwd: '/', env: managerEnvironment() },
+      {
+        stdio: ['ignore', log, log],
+        detached: true,
+        cwd: '/',
+        env: { ...managerEnvironment(), ...environment },
+      },
     );
     closeSync(log);
     child.on('error', (error) => this.#log.error({ err: error }, 'manager could not be started'));
@@ -96,13 +103,12 @@ function programRoot(program: string): string {
 
 /** Nothing of swarmd's environment but what a service needs. */
 function managerEnvironment(): Record<string, string> {
-  const { PATH, TZ, LANG } = process.env;
+  const { PATH, TZ, LANG, SSL_CERT_FILE, SSL_CERT_DIR, NODE_EXTRA_CA_CERTS } = process.env;
   return {
     PATH: PATH ?? '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin',
     NODE_ENV: 'production',
     NODE_OPTIONS: NEW_SPACE,
-    ...(TZ === undefined ? {} : { TZ }),
-    ...(LANG === undefined ? {} : { LANG }),
+    ...defined<Record<string, string>>({ TZ, LANG, SSL_CERT_FILE, SSL_CERT_DIR, NODE_EXTRA_CA_CERTS }),
   };
 }
 
@@ -120,7 +126,7 @@ export class UnitLauncher implements ManagerLauncher {
     this.#unit = unit;
   }
 
-  async launch({ program, flags, user }: ManagerCommand): Promise<ProcessRecord> {
+  async launch({ program, flags, user, environment }: ManagerCommand): Promise<ProcessRecord> {
     this.#failure = undefined;
     try {
       const runsAs = await this.#ask('User');
@@ -131,7 +137,9 @@ export class UnitLauncher implements ManagerLauncher {
         );
       }
       const argv = [process.execPath, program, ...flags((path) => path)];
-      writeFileSync(START_SCRIPT, startScript(argv, managerEnvironment()), { mode: 0o640 });
+      writeFileSync(START_SCRIPT, startScript(argv, { ...managerEnvironment(), ...environment }), {
+        mode: 0o640,
+      });
       chownSync(START_SCRIPT, 0, user.gid);
       // One that runs without being known here has other flags.
       await run('systemctl', ['restart', this.#unit]);

@@ -286,11 +286,12 @@ export class ManagerProcess {
   }
 
   async #launchNow({ place, origin }: Wanted): Promise<ProcessRecord> {
-    const { launcher, program, user, version } = this.#options;
+    const { launcher, program, user, version, databaseUrl } = this.#options;
     this.#makeFolders();
     const record = await launcher.launch({
       program,
       user,
+      environment: databaseUrl === undefined ? {} : { DATABASE_URL: databaseUrl },
       flags: (within) => this.#flags(place, origin, within),
     });
     writeFileSync(`${this.#pidFile}.new`, formatRecord(record));
@@ -302,8 +303,7 @@ export class ManagerProcess {
   }
 
   #flags(place: ManagerPlace, origin: ManagerOrigin, within: (path: string) => string): string[] {
-    const { dataRoot, runRoot, hostname, apiAddr, consoleDir, databaseUrl, hasDatabase, logLevel } =
-      this.#options;
+    const { dataRoot, runRoot, hostname, apiAddr, consoleDir, hasDatabase, logLevel } = this.#options;
     return [
       `--data-root=${dataRoot}`,
       `--run-root=${runRoot}`,
@@ -313,7 +313,6 @@ export class ManagerProcess {
       `--api-addr=${listenFor(place.advertiseAddr, apiAddr)}`,
       `--log-level=${logLevel}`,
       ...(consoleDir === undefined ? [] : [`--console-dir=${within(consoleDir)}`]),
-      ...(databaseUrl === undefined ? [] : [`--database-url=${databaseUrl}`]),
       ...(hasDatabase ? [] : ['--no-database']),
       ...ORIGIN_FLAGS[origin.kind],
       ...(origin.kind === 'join' ? origin.managers.map((manager) => `--join=${manager}`) : []),
