@@ -137,6 +137,7 @@ export class Swarmd {
       version: PRODUCT_VERSION,
       manager: () => this.#runningManager(),
       hostname: this.#config.hostname,
+      networkProblems: () => networks.stats().problems,
       purge: () => purgeHost({ engine, networks }),
       log: this.#log.child({ component: 'local-api' }),
     });
@@ -378,6 +379,10 @@ export class Swarmd {
       listenAddr: config.listenAddr,
       defaultAdvertiseAddr: config.advertiseAddr,
       defaultDataPathAddr: config.dataPathAddr,
+      announcements: {
+        port: config.imagePort,
+        listNodes: async () => (await this.#swarm?.call('listNodes', {}))?.items ?? [],
+      },
       hostname: config.hostname,
       hostNetworks: () => parts.networks.hostNetworks(),
       log: this.#log.child({ component: 'membership' }),
@@ -451,6 +456,7 @@ export class Swarmd {
         port: this.#config.imagePort,
         bytesPerSecond: this.#config.imageBytesPerSecond,
         state: callbacks.state,
+        managerMoved: callbacks.managerMoved,
         identity: () => identity.readTls(),
         log: this.#log,
       }),

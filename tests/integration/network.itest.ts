@@ -1,10 +1,11 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { X509Certificate } from 'node:crypto';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
 import { describe, expect, test } from 'vitest';
 
-import { run } from '@skep/lab';
+import { must, run } from '@skep/lab';
 import { findDebianClient } from '@skep/lab/clients';
 
 import { LabFixture } from './lab-fixture.ts';
@@ -391,4 +392,77 @@ describe('containers that are no tasks', () => {
     await docker('network disconnect open peer');
     await expect.poll(removal, { timeout: 30_000 }).toBe('');
   });
+});
+
+/** These come last, because they change the addresses of the hosts. */
+describe('underlay failures', () => {
+  const soon = { timeout: 90_000, interval: 500 };
+  const shell = (host: string, script: string) => must(fixture.lab.host(host).enter(['sh', '-c', script]));
+  const doctor = async (host = 'h1') => (await fixture.swarm(host, 'doctor')).stdout;
+  const HEALTHY = 'ok   data path: small and full-size probes pass between 3 nodes';
+
+  test('doctor names a one-way block and a small MTU, with both nodes', async () => {
+    await expect.poll(doctor, soon).toContain(HEALTHY);
+    await shell(
+      'h3',
+      `nft 'add table ip underlay; add chain ip underlay in { type filter hook input priority 0; };
+        add rule ip underlay in ip saddr 10.88.0.1 udp dport 4789 drop;
+        add rule ip underlay in ip saddr 10.88.0.2 udp dport 4789 ip length > 1400 drop'`,
+    );
+    try {
+      await expect
+        .poll(doctor, soon)
+        .toContain('packets of 1500 bytes are lost, packets of 1400 bytes arrive');
+      const text = await doctor();
+      expect(text).toContain(
+        'h3 (10.88.0.3) receives no overlay traffic from h1 (10.88.0.1) on UDP port 4789',
+      );
+      expect(text).toContain('h3 (10.88.0.3) receives only small overlay packets from h2 (10.88.0.2)');
+      expect(text).toContain('BAD  data path: probes to h3 are lost');
+      expect(await fixture.swarmOk('h1', 'why', 'h1')).toContain('receives no overlay traffic from h1');
+    } finally {
+      await shell('h3', 'nft delete table ip underlay');
+    }
+    await expect.poll(doctor, soon).toContain(HEALTHY);
+  }, 180_000);
+
+  test('a worker and the only manager rejoin after their addresses change', async () => {
+    await docker('node update --label-add rack=7 h3');
+    await docker('network create -d overlay moving');
+    await docker(
+      `service create --quiet --detach --stop-signal KILL --name moving --mode global --network moving
+        --hostname {{.Node.Hostname}}`,
+      ...[fixture.image, 'sh', '-c', SHOW_HOST],
+    );
+    const move = (host: string, from: string, to: string) =>
+      shell(host, `ip address del ${from}/24 dev eth0 && ip address add ${to}/24 dev eth0`);
+    const reachedFromH2 = async () => {
+      const script = 'for i in $(seq 12); do timeout 1 wget -qO- http://moving/cgi-bin/who || exit; done';
+      const { stdout } = await fixture.docker(
+        'h2',
+        'exec',
+        await containerOf('h2', 'moving'),
+        'sh',
+        '-c',
+        script,
+      );
+      return [...new Set(stdout.match(/^h\d/gm))].sort();
+    };
+    const format = '{{.Status.State}}/{{.Status.Addr}}/{{.Spec.Labels.rack}}';
+    const inspect = async () =>
+      (await fixture.docker('h1', 'node', 'inspect', '-f', format, 'h3')).stdout.trim();
+    await fixture.waitReplicas('h1', 'moving', '3/3');
+
+    await move('h3', '10.88.0.3', '10.88.0.33');
+    await expect.poll(inspect, soon).toBe('ready/10.88.0.33/7');
+    await move('h1', '10.88.0.1', '10.88.0.11');
+    await expect.poll(() => fixture.swarmOk('h1', 'join-token', 'worker'), soon).toContain('10.88.0.11:2377');
+    await expect.poll(reachedFromH2, soon).toEqual(['h1', 'h2', 'h3']);
+    await expect.poll(doctor, soon).toContain(HEALTHY);
+    expect(await shell('h3', 'ss -Hltn')).toContain('10.88.0.33:7946');
+    const certificate = join(fixture.lab.host('h1').paths.dataRoot, 'node', 'node.crt');
+    await expect
+      .poll(() => new X509Certificate(readFileSync(certificate)).subjectAltName, soon)
+      .toContain('10.88.0.11');
+  }, 180_000);
 });

@@ -31,7 +31,7 @@ export interface NodeRoute {
 }
 
 export interface DoorOptions {
-  readonly route?: NodeRoute | undefined;
+  readonly routes?: readonly NodeRoute[] | undefined;
   readonly images: Pick<SharedImages, 'findBlob'>;
   /** Of all connections together; 0: as much as the network takes. */
   readonly bytesPerSecond: number;
@@ -112,8 +112,8 @@ export class ImageDoor {
       refuse(response, 403);
       return;
     }
-    const { route } = this.#options;
-    if (route !== undefined && request.url?.startsWith(route.prefix) === true) {
+    const route = this.#options.routes?.find(({ prefix }) => request.url?.startsWith(prefix) === true);
+    if (route !== undefined) {
       await route.serve(nodeId, request, response);
       return;
     }

@@ -43,7 +43,7 @@ export interface NodeImagesOptions {
   readonly state: () => Pick<MembershipState, 'advertiseAddr' | 'managers'>;
   readonly identity: () => Promise<NodeTls>;
   /** Served on the same port as the images. */
-  readonly route?: NodeRoute;
+  readonly routes?: readonly NodeRoute[];
   readonly timers: Timers;
   readonly nowMs: () => number;
   readonly log: Logger;
@@ -103,6 +103,8 @@ export class NodeImages implements ClusterImages {
   }
 
   connected(managerLevel: number): void {
+    // The advertised address may have changed.
+    this.#keepDoor();
     this.#reporter?.connected(managerLevel);
   }
 
@@ -284,7 +286,7 @@ export class NodeImages implements ClusterImages {
   }
 
   async #openOrRenew(): Promise<void> {
-    const { identity, engine, port, state, bytesPerSecond, timers, nowMs, log, route } = this.#options;
+    const { identity, engine, port, state, bytesPerSecond, timers, nowMs, log, routes } = this.#options;
     const tls = await identity();
     const host = state().advertiseAddr;
     if (this.#door?.host === host) {
@@ -295,7 +297,7 @@ export class NodeImages implements ClusterImages {
     await this.#door?.door.close();
     this.#door = undefined;
     const newDoor = (): ImageDoor =>
-      new ImageDoor(tls, { images: engine.shared, bytesPerSecond, timers, nowMs, log, route });
+      new ImageDoor(tls, { images: engine.shared, bytesPerSecond, timers, nowMs, log, routes });
     const door = newDoor();
     try {
       this.#door = { door, host, port: await door.listen(port, host) };

@@ -37,6 +37,7 @@ export interface LocalApiOptions {
   /** What the manager of this host runs; undefined while there is none. */
   readonly manager: () => RunningManager | undefined;
   readonly hostname: string;
+  readonly networkProblems?: () => readonly string[];
   /** Removes every container, network and volume of this host; refused while it is part of a swarm. */
   readonly purge: () => Promise<void>;
   readonly log: Logger;
@@ -194,7 +195,8 @@ export class LocalApiServer {
   }
 
   async #info(): Promise<unknown> {
-    const { state, nodeId, nodeAddr, isManager, error, managers } = await this.#options.node.info();
+    const { state, nodeId, nodeAddr, isManager, error, managers, isConnected } =
+      await this.#options.node.info();
     return {
       version: this.#options.version,
       manager: this.#options.manager(),
@@ -205,6 +207,8 @@ export class LocalApiServer {
       nodeAddr,
       error,
       managers,
+      isConnected,
+      networkProblems: this.#options.networkProblems?.(),
     };
   }
 }

@@ -13,22 +13,26 @@ import {
 
 const MANAGER_PORT = 2377;
 
-interface HostAddress {
+export interface HostAddress {
   readonly iface: string;
   readonly address: string;
   readonly family: 'IPv4' | 'IPv6';
   readonly internal: boolean;
+  /** The address with its prefix length. */
+  readonly cidr?: string;
 }
 
 /** Bridges and tunnels that engines make are no way to reach a host. */
-const OWN_INTERFACE = /^(docker|br-|veth|skep|vx|sk)/;
+export const OWN_INTERFACE = /^(docker|br-|veth|skep|vx|sk)/;
 
 /** All addresses but those that mean something on one link only. */
-function hostAddresses(): HostAddress[] {
+export function hostAddresses(): HostAddress[] {
   return Object.entries(networkInterfaces()).flatMap(([iface, addresses]) =>
     (addresses ?? [])
       .filter((one) => one.family === 'IPv4' || one.scopeid === 0)
-      .map(({ address, family, internal }) => ({ iface, address, family, internal })),
+      .map(({ address, family, internal, cidr }) =>
+        defined({ iface, address, family, internal, cidr: cidr ?? undefined }),
+      ),
   );
 }
 

@@ -6,6 +6,7 @@ import type { ManagerAddress } from '@skep/wire';
 import type { IdentityStore, MembershipState } from '../worker/identity-store.ts';
 import type { Welcome } from '../worker/session-client.ts';
 import type { Worker } from '../worker/worker.ts';
+import type { AnnouncementTargets } from './address-announcer.ts';
 import type { ManagerProcess } from './manager-process.ts';
 
 /** What the membership steers. */
@@ -20,6 +21,7 @@ export interface MembershipParts {
   readonly listenAddr: string;
   readonly defaultAdvertiseAddr: string | undefined;
   readonly defaultDataPathAddr: string | undefined;
+  readonly announcements: AnnouncementTargets;
   readonly hostname: string;
   /** Networks that this host is on, in CIDR form. */
   readonly hostNetworks: () => readonly string[];
@@ -30,6 +32,8 @@ export interface WorkerCallbacks {
   readonly state: () => MembershipState;
   readonly welcomed: (welcome: Welcome) => void;
   readonly managersChanged: (managers: readonly ManagerAddress[]) => void;
+  /** A manager has announced a new address. Returns whether it is used. */
+  readonly managerMoved: (manager: ManagerAddress) => boolean;
   readonly roleWanted: (role: NodeRole) => void;
   readonly removed: () => void;
 }

@@ -14,6 +14,8 @@ export interface NodeControlInfo {
   readonly isManager: boolean;
   /** Why the state is `error`, else empty. */
   readonly error: string;
+  /** Whether the node has a session with the leader. */
+  readonly isConnected?: boolean;
   readonly managers: readonly { readonly nodeId: string; readonly addr: string }[];
 }
 

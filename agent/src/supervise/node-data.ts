@@ -1,21 +1,29 @@
 import type { Logger } from 'pino';
 
+import type { ManagerAddress } from '@skep/wire';
+
 import type { Engine } from '../engine/engine.ts';
 import { NodeImages, type NodeImagesOptions } from '../images/node-images.ts';
+import { DataPathProbe } from '../network/probe/data-path-probe.ts';
+import { ProbeSocket } from '../network/probe/probe-socket.ts';
 import { NodeVolumes } from '../volume/node-volumes.ts';
 import type { MembershipState } from '../worker/identity-store.ts';
 import { processTimers } from '../worker/process-timers.ts';
+import { announcementRoute } from './address-announcer.ts';
 
 interface NodeDataOptions extends Pick<NodeImagesOptions, 'port' | 'bytesPerSecond' | 'identity'> {
   readonly engine: Engine;
   readonly state: () => Pick<MembershipState, 'nodeId' | 'advertiseAddr' | 'managers'>;
+  /** A manager has announced a new address. Returns whether it is used. */
+  readonly managerMoved: (manager: ManagerAddress) => boolean;
   readonly log: Logger;
 }
 
-/** Creates the image and volume services of a cluster member. Other nodes reach both on one port. */
+/** Creates the services of a cluster member that talk to other nodes. Images and volumes share one port. */
 export function newNodeData(options: NodeDataOptions): {
   readonly images: NodeImages;
   readonly volumes: NodeVolumes;
+  readonly dataPath: DataPathProbe;
 } {
   const { engine, state, identity, log } = options;
   const volumes: NodeVolumes = new NodeVolumes({
@@ -28,10 +36,16 @@ export function newNodeData(options: NodeDataOptions): {
   });
   const images = new NodeImages({
     ...options,
-    route: volumes.route,
+    routes: [volumes.route, announcementRoute(options.managerMoved)],
     timers: processTimers,
     nowMs: () => Date.now(),
     log: log.child({ component: 'images' }),
   });
-  return { images, volumes };
+  const dataPath = new DataPathProbe({
+    link: new ProbeSocket(),
+    timers: processTimers,
+    random: () => Math.random(),
+    log: log.child({ component: 'data-path' }),
+  });
+  return { images, volumes, dataPath };
 }

@@ -1,6 +1,5 @@
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { setTimeout as delay } from 'node:timers/promises';
 
 import { SwarmError, errorMessage } from '@skep/kernel';
 import type { NodeRole } from '@skep/model';
@@ -10,10 +9,11 @@ import { joinWithToken } from '../worker/certificate-client.ts';
 import { newKeyAndRequest } from '../worker/certificate-request.ts';
 import type { IdentityStore, MembershipState } from '../worker/identity-store.ts';
 import type { Worker } from '../worker/worker.ts';
+import { AddressChange, withAnnounced, withOwnManager } from './address-change.ts';
 import { chooseAddresses, managerAddress, type NodeAddresses, type WantedAddresses } from './address.ts';
 import { bootstrapSettings } from './bootstrap-settings.ts';
 import { CertificateKeeper } from './certificate-keeper.ts';
-import { readIssuedIdentity } from './issued-identity.ts';
+import { readIssuedIdentity, waitForIssuedIdentity } from './issued-identity.ts';
 import { leaveWarning } from './leave-warning.ts';
 import { giveToManager } from './manager-door.ts';
 import type { ManagerProcess } from './manager-process.ts';
@@ -29,11 +29,9 @@ import type {
 } from './node-control.ts';
 import { putAwayLog } from './put-away-log.ts';
 import { RoleFollower } from './role-follower.ts';
+import { waitForSession } from './wait-for-session.ts';
 
-const INIT_TIMEOUT_MS = 60_000;
 const MANAGER_READY_TIMEOUT_MS = 60_000;
-/** Swarm's own patience with a join; it goes on in the background after that. */
-const JOIN_TIMEOUT_MS = 20_000;
 const LEAVE_TIMEOUT_MS = 3_000;
 
 /**
@@ -45,6 +43,7 @@ export class SwarmMembership implements NodeControl {
   readonly #log: Logger;
   #state: MembershipState | undefined;
   #worker: Worker | undefined;
+  #addressChange: AddressChange | undefined;
   /** One change of membership at a time. */
   #isChanging = false;
   #error = '';
@@ -100,6 +99,7 @@ export class SwarmMembership implements NodeControl {
   /** Lets go: containers and manager run on. With `isBack` the managers are told that this agent is only restarted. */
   async stop(options: { readonly isBack?: boolean } = {}): Promise<void> {
     this.#certificate.stop();
+    this.#addressChange?.stop();
     await this.#parts.manager?.detach();
     await this.#worker?.stop(options);
   }
@@ -121,6 +121,7 @@ export class SwarmMembership implements NodeControl {
       nodeAddr: state?.advertiseAddr ?? '',
       isManager: isMember && state.role === 'manager',
       error: this.#error,
+      isConnected: this.#worker?.isConnected === true,
       managers: (state?.managers ?? []).map(({ nodeId, addr }) => ({ nodeId, addr })),
     });
   }
@@ -193,7 +194,7 @@ export class SwarmMembership implements NodeControl {
     this.#assertUnlocked();
     await this.#managerSettled(identity);
     this.#worker?.reconnect();
-    await this.#waitConnected(JOIN_TIMEOUT_MS);
+    await this.#waitConnected();
     this.#log.warn({ nodeId: next.nodeId }, 'this node goes on as the only manager');
     return next.nodeId;
   }
@@ -321,19 +322,7 @@ export class SwarmMembership implements NodeControl {
     const { identity, raftDir } = this.#parts;
     const manager = this.#requireManager();
     this.#startManager(state);
-    const deadlineMs = performance.now() + INIT_TIMEOUT_MS;
-    let issued = readIssuedIdentity(raftDir);
-    while (issued === undefined) {
-      await manager.assertStarts();
-      if (performance.now() > deadlineMs) {
-        throw new SwarmError(
-          'deadline_exceeded',
-          `the manager did not make the cluster in time: ${await manager.lastLogLine()}`,
-        );
-      }
-      await delay(20);
-      issued = readIssuedIdentity(raftDir);
-    }
+    const issued = await waitForIssuedIdentity(raftDir, manager);
     const keyPem = (await identity.readKey()) ?? '';
     await identity.writeTls({ certificatePem: issued.certificatePem, caPem: issued.caPem, keyPem });
     const { managerOrigin: _done, ...rest } = state;
@@ -347,7 +336,7 @@ export class SwarmMembership implements NodeControl {
     manager.settled();
     await this.#startWorker();
     await manager.waitReady(MANAGER_READY_TIMEOUT_MS);
-    await this.#waitConnected(JOIN_TIMEOUT_MS);
+    await this.#waitConnected();
     return issued.nodeId;
   }
 
@@ -361,7 +350,7 @@ export class SwarmMembership implements NodeControl {
       await this.#requireManager().waitReady(MANAGER_READY_TIMEOUT_MS);
       await this.#managerSettled(identity);
     }
-    await this.#waitConnected(JOIN_TIMEOUT_MS);
+    await this.#waitConnected();
   }
 
   /** From now on the manager goes on with what is on its disk. */
@@ -374,28 +363,23 @@ export class SwarmMembership implements NodeControl {
     }
   }
 
-  async #waitConnected(timeoutMs: number): Promise<void> {
-    const deadlineMs = performance.now() + timeoutMs;
-    while (this.#worker?.isConnected !== true) {
-      if (performance.now() > deadlineMs) {
-        throw new SwarmError(
-          'deadline_exceeded',
-          'Timeout was reached before node joined. The attempt to join the swarm will continue in the background. ' +
-            'Use the "docker info" command to see the current swarm status of your node.',
-        );
-      }
-      await delay(10);
-    }
+  async #waitConnected(): Promise<void> {
+    await waitForSession(() => this.#worker?.isConnected === true);
   }
 
   async #startWorker(): Promise<void> {
-    this.#worker = this.#parts.newWorker({
+    const worker = this.#parts.newWorker({
       state: () => this.#current(),
       welcomed: ({ dataPathPort }) => {
         this.#patchState({ dataPathPort });
       },
       managersChanged: (managers) => {
-        this.#patchState({ managers: [...managers] });
+        this.#patchState({ managers: this.#state ? withOwnManager(this.#state, managers) : [] });
+      },
+      managerMoved: (manager) => {
+        const isUsed = this.#worker?.isConnected === false;
+        this.#patchState(isUsed ? withAnnounced(this.#current(), manager) : {});
+        return isUsed;
       },
       roleWanted: (role) => {
         this.#roles.follow(role);
@@ -404,8 +388,16 @@ export class SwarmMembership implements NodeControl {
         this.#removed();
       },
     });
-    await this.#worker.start();
+    this.#worker = worker;
+    await worker.start();
     this.#certificate.start();
+    this.#addressChange = new AddressChange(this.#parts, {
+      state: () => this.#current(),
+      patch: this.#patchState.bind(this),
+      worker,
+      renewCertificate: () => this.#certificate.renew(),
+    });
+    await this.#addressChange.start();
   }
 
   #current(): MembershipState {
@@ -480,6 +472,7 @@ export class SwarmMembership implements NodeControl {
   /** Outside a swarm again: no manager, no identity, no state. */
   async #undo(): Promise<void> {
     this.#certificate.stop();
+    this.#addressChange?.stop();
     const worker = this.#worker;
     this.#worker = undefined;
     this.#state = undefined;

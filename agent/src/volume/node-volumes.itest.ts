@@ -55,8 +55,8 @@ class TestNode {
   }
 
   async start(): Promise<void> {
-    const { route } = this.volumes;
-    const options = { route, bytesPerSecond: 0, timers: processTimers, nowMs: () => Date.now(), log };
+    const routes = [this.volumes.route];
+    const options = { routes, bytesPerSecond: 0, timers: processTimers, nowMs: () => Date.now(), log };
     this.#door = new ImageDoor(this.#tls, { ...options, images: this.fixture.engine.shared });
     this.#port = await this.#door.listen(0, '127.0.0.1');
     this.volumes.start((report) => this.reports.push(report));

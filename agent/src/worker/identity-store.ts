@@ -74,7 +74,7 @@ export class IdentityStore {
 
   /** Undefined outside a swarm. @throws SwarmError `data_loss` when the file is damaged. */
   async readState(): Promise<MembershipState | undefined> {
-    const path = join(this.#dir, 'state.json');
+    const path = join(this.#dir, NODE_FILE.state);
     const text = await readOptional(path);
     if (text === undefined) {
       return undefined;
@@ -87,7 +87,21 @@ export class IdentityStore {
   }
 
   async writeState(state: MembershipState): Promise<void> {
-    await this.#write('state.json', `${JSON.stringify(state, undefined, 2)}\n`);
+    await this.#write(NODE_FILE.state, `${JSON.stringify(state, undefined, 2)}\n`);
+  }
+
+  /** The content of `addresses.json`. Undefined if it is missing or damaged: it can be recreated from the host. */
+  async readAddresses(): Promise<unknown> {
+    const text = await readOptional(join(this.#dir, 'addresses.json'));
+    try {
+      return JSON.parse(text ?? '');
+    } catch {
+      return undefined;
+    }
+  }
+
+  async writeAddresses(record: object): Promise<void> {
+    await this.#write('addresses.json', `${JSON.stringify(record, undefined, 2)}\n`);
   }
 
   /** @throws SwarmError `failed_precondition` when a part is missing. */

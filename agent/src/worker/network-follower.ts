@@ -3,6 +3,7 @@ import type { Logger } from 'pino';
 import { errorMessage, type Timers } from '@skep/kernel';
 
 import type { NetworkApi } from '../network/network-api.ts';
+import type { DataPathProbe } from '../network/probe/data-path-probe.ts';
 import type { ClusterNetworkState } from '../network/state/state.ts';
 import { processTimers } from './process-timers.ts';
 
@@ -12,12 +13,19 @@ import { processTimers } from './process-timers.ts';
  */
 export class NetworkFollower {
   readonly #networks: Pick<NetworkApi, 'setClusterState'>;
+  readonly #probe: Pick<DataPathProbe, 'follow'> | undefined;
   readonly #log: Logger;
   readonly #timers: Timers;
   #wanted: (() => ClusterNetworkState) | undefined;
   #running: Promise<void> | undefined;
 
-  constructor(networks: Pick<NetworkApi, 'setClusterState'>, log: Logger, timers: Timers = processTimers) {
+  constructor(
+    networks: Pick<NetworkApi, 'setClusterState'>,
+    log: Logger,
+    timers: Timers = processTimers,
+    probe?: Pick<DataPathProbe, 'follow'>,
+  ) {
+    this.#probe = probe;
     this.#networks = networks;
     this.#log = log;
     this.#timers = timers;
@@ -45,6 +53,7 @@ export class NetworkFollower {
       const state = this.#wanted();
       this.#wanted = undefined;
       try {
+        this.#probe?.follow(state);
         await this.#networks.setClusterState(state);
       } catch (error) {
         this.#log.warn({ err: errorMessage(error) }, 'network state was applied in part only');

@@ -114,6 +114,11 @@ export class SessionClient {
     this.#socket?.close();
   }
 
+  /** Like {@link reconnect}, for a connection that can no longer deliver a close frame. */
+  drop(): void {
+    this.#socket?.terminate();
+  }
+
   /** False when there is no session or the connection is far behind. */
   send(message: AgentMessage): boolean {
     const socket = this.#socket;

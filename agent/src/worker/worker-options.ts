@@ -7,6 +7,7 @@ import type { ManagerAddress } from '@skep/wire';
 import type { EngineApi } from '../engine/api/engine-api.ts';
 import type { NodeImages } from '../images/node-images.ts';
 import type { NetworkApi } from '../network/network-api.ts';
+import type { DataPathProbe } from '../network/probe/data-path-probe.ts';
 import type { NodeVolumes } from '../volume/node-volumes.ts';
 import type { MembershipState, NodeTls } from './identity-store.ts';
 import type { DialManager } from './manager-socket.ts';
@@ -64,4 +65,6 @@ export interface WorkerOptions {
   readonly conditions?: NodeConditions;
   /** Absent in a simulation: volumes are not reported, transferred or backed up. */
   readonly volumes?: NodeVolumes;
+  /** Absent in a simulation. */
+  readonly dataPath?: DataPathProbe;
 }

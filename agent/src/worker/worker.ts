@@ -67,7 +67,7 @@ export class Worker {
     this.#runtime = options.runtime ?? processRuntime;
     const { timers } = this.#runtime;
     this.#reporter = new Reporter(options.store, (message) => this.#session.send(message), timers);
-    this.#network = new NetworkFollower(options.networks, options.log, timers);
+    this.#network = new NetworkFollower(options.networks, options.log, timers, options.dataPath);
     options.networks.watchPortConflicts?.((held) => {
       options.conditions?.set('portConflict', portConflictParams(held));
     });
@@ -167,6 +167,7 @@ export class Worker {
     await this.#session.stop(options);
     await this.#options.images?.stop();
     await this.#options.volumes?.stop();
+    this.#options.dataPath?.stop();
     this.#usage.stop();
     this.#reporter.stop();
     this.#runners.clear();
@@ -175,6 +176,18 @@ export class Worker {
   /** Opens a new session, with the certificate as it is now. */
   reconnect(): void {
     this.#session.reconnect();
+  }
+
+  /** Rebuilds the overlay networks for the node's new address, and reports it in a new session. */
+  addressChanged(): void {
+    if (this.#assignments.networks.size > 0) {
+      this.#network.follow(() => this.#networkState());
+    }
+    this.#session.drop();
+  }
+
+  setCondition(kind: string, params: Readonly<Record<string, string>> | undefined): void {
+    this.#options.conditions?.set(kind, params);
   }
 
   /**
@@ -301,6 +314,7 @@ export class Worker {
         this.#options.conditions?.connected(welcome.level ?? 0, (report) => this.#session.send(report));
         // Before the task statuses: the leader must know where data is before it replaces a task.
         this.#options.volumes?.connected(welcome.level ?? 0);
+        this.#options.dataPath?.connected(welcome.level ?? 0, (report) => this.#session.send(report));
         this.#reporter.connected();
         this.#streams.connected(welcome.level ?? 0);
         this.#options.images?.connected(welcome.level ?? 0);
@@ -313,6 +327,7 @@ export class Worker {
         this.#options.conditions?.disconnected();
         this.#options.images?.disconnected();
         this.#options.volumes?.disconnected();
+        this.#options.dataPath?.disconnected();
         this.#reporter.disconnected();
         this.#streams.closeAll();
       },

@@ -20,8 +20,8 @@ export interface ManagerConfig {
   readonly dataRoot: string;
   readonly runRoot: string;
   readonly hostname: string;
-  /** IP address other hosts reach this one by. */
-  readonly advertiseIp: string;
+  /** IP address other hosts reach this one by. Updated when the address of the host changes. */
+  advertiseIp: string;
   /** The same with the manager port: `ip:2377`. */
   readonly advertiseAddr: string;
   /** host:port of the manager port, 2377. */

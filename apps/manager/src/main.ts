@@ -140,6 +140,10 @@ async function openControlPlane(
       listen: listenAddress('listen-addr', config.listenAddr),
       advertiseAddr: config.advertiseAddr,
       apiUrl: apiUrl(config),
+      onAddressChanged: (ip: string) => {
+        config.advertiseIp = ip;
+        return apiUrl(config);
+      },
       origin,
       keyEncryptionKey,
       log: logger,

@@ -27,6 +27,8 @@ export interface ControlPlaneOptions {
   readonly advertiseAddr: string;
   /** `https://host:port` of the REST API, told to the others. */
   readonly apiUrl?: string;
+  /** Called when the node advertises another IP address. Returns the new `apiUrl`. */
+  readonly onAddressChanged?: (ip: string) => string;
   /** What to do when there is no state on disk. */
   readonly origin: RaftOrigin;
   /** Opens the data key of a manager that was locked. */

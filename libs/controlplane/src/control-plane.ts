@@ -1,7 +1,16 @@
-import { SwarmError, defined, errorMessage, withPort, type Clock } from '@skep/kernel';
+import {
+  SwarmError,
+  defined,
+  errorMessage,
+  formatHostPort,
+  hostOf,
+  withPort,
+  type Clock,
+} from '@skep/kernel';
 import type { HistoryEntry, NodeRole } from '@skep/model';
 import type { ReadTx, Subscription, WatchOptions, WriteTx } from '@skep/store';
 
+import { watchAddress } from './address-watch.ts';
 import type { ClusterBackups } from './backups/cluster-backups.ts';
 import { readOrMakeIdentity, type Bootstrap } from './bootstrap.ts';
 import { openRemoteStream } from './broker/stream-relay.ts';
@@ -61,6 +70,7 @@ class Manager implements ControlPlane {
   readonly #nodeAdmin: NodeAdmin;
   readonly #onCertificate = new Listeners<ServerCertificate>();
   #stopWatchingCertificate: () => void = () => undefined;
+  #stopWatchingAddress: () => void = () => undefined;
   #isStarted = false;
   #isStopped = false;
 
@@ -112,6 +122,15 @@ class Manager implements ControlPlane {
       log,
       onRenewed: (renewed) => this.#useCertificate(renewed),
     });
+    this.#stopWatchingAddress = watchAddress({
+      nodeDir,
+      initial: hostOf(options.advertiseAddr),
+      log,
+      onChanged: async (ip) => {
+        await raft.setAddress(formatHostPort(ip, listen.port));
+        this.#parts.setApiUrl(options.onAddressChanged?.(ip));
+      },
+    });
   }
 
   #observe(status: RaftStatus): void {
@@ -126,6 +145,7 @@ class Manager implements ControlPlane {
     }
     this.#isStopped = true;
     this.#stopWatchingCertificate();
+    this.#stopWatchingAddress();
     if (this.#isStarted && this.#parts.leadership.isLeading && this.#parts.raft.status().members.length > 1) {
       await this.#parts.raft.transferLeadership().catch((error: unknown) => {
         this.#setting.options.log.info({ err: errorMessage(error) }, 'leadership was not handed over');

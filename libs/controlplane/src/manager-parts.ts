@@ -86,6 +86,7 @@ export class ManagerParts {
   readonly transfers: TransferController;
   readonly onStatus = new Listeners<ControlPlaneStatus>();
   readonly #options: ManagerSetting['options'];
+  #apiUrl: string | undefined;
   readonly #log: Logger;
   readonly #newId: () => string;
   readonly #fates = new RequestFates();
@@ -98,6 +99,7 @@ export class ManagerParts {
   constructor({ options, identity, newId }: ManagerSetting) {
     const { log, keyEncryptionKey } = options;
     this.#options = options;
+    this.#apiUrl = options.apiUrl;
     this.#log = log;
     this.#newId = newId;
     this.identity = identity;
@@ -306,7 +308,7 @@ export class ManagerParts {
       this.backups,
       {
         start: () => {
-          this.membership.announced(this.nodeId, { apiUrl: this.#options.apiUrl, level: MANAGER_LEVEL });
+          this.membership.announced(this.nodeId, { apiUrl: this.#apiUrl, level: MANAGER_LEVEL });
           this.membership.start();
           this.#tellStatus();
         },
@@ -316,6 +318,12 @@ export class ManagerParts {
         },
       },
     ];
+  }
+
+  setApiUrl(apiUrl: string | undefined): void {
+    this.#apiUrl = apiUrl;
+    this.leaderLink.setApiUrl(apiUrl);
+    this.membership.announced(this.nodeId, { apiUrl, level: MANAGER_LEVEL });
   }
 
   #followApplied(applied: AppliedEntry): void {
@@ -363,7 +371,7 @@ export class ManagerParts {
 
   #managers(): ManagerInfo[] {
     return this.view((tx) =>
-      managersOf(tx, this.raft.status(), { nodeId: this.nodeId, apiUrl: this.#options.apiUrl }),
+      managersOf(tx, this.raft.status(), { nodeId: this.nodeId, apiUrl: this.#apiUrl }),
     );
   }
 

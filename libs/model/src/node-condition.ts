@@ -12,3 +12,6 @@ export type ObservedCondition = z.infer<typeof ObservedCondition>;
 /** A current problem of a node, such as a full disk. A healthy node has no conditions. */
 export const NodeCondition = z.strictObject({ ...ObservedCondition.shape, sinceMs: z.int() });
 export type NodeCondition = z.infer<typeof NodeCondition>;
+
+/** The kinds that result from the data path probe. The node does not receive packets from the nodes in `peerIds`. */
+export const DATA_PATH_CONDITIONS: readonly string[] = ['dataPathBlocked', 'dataPathMtu'];

@@ -62,6 +62,8 @@ export const NodeStatus = z.strictObject({
   sinceMs: z.int().optional(),
   /** Current problems, at most one of each kind. Absent when there are none. */
   conditions: z.array(NodeCondition).optional(),
+  /** The node probes the data path, and its conditions include the result. */
+  isDataPathProbed: z.boolean().optional(),
 });
 export type NodeStatus = z.infer<typeof NodeStatus>;
 

@@ -94,6 +94,11 @@ export const en = {
     'node.drain': 'Moved, because {node} takes no tasks.',
     'node.drained': '{node} is drained: it gets no tasks, and gave away those it had.',
     'node.paused': '{node} is paused: it keeps its tasks and gets no new ones.',
+    'node.addressLost':
+      '{node} no longer has its {setting} {address} on {iface}, and found no single address to replace it.',
+    'node.dataPathBlocked': '{node} ({address}) receives no overlay traffic from {peers} on UDP port {port}.',
+    'node.dataPathMtu':
+      '{node} ({address}) receives only small overlay packets from {peers}: packets of {lost} bytes are lost, packets of {passed} bytes arrive.',
     'manager.lost': '{node} does not answer as a manager; {tolerance} more may fail.',
     'manager.lostLast': '{node} does not answer as a manager; no other may fail.',
     'cluster.quorum':
@@ -189,6 +194,12 @@ export const en = {
     'node.drain': 'There is nothing to do: another task takes its place.',
     'node.drained': 'Activate it when its work is done.',
     'node.paused': 'Activate it when its work is done.',
+    'node.addressLost':
+      'Give the host its address back, or set {setting} in the configuration of swarmd and restart it.',
+    'node.dataPathBlocked':
+      'Allow UDP port {port} between these nodes in host firewalls and security groups, and check that the addresses are current. On VMware, see docs/firewalls.md.',
+    'node.dataPathMtu':
+      'Raise the MTU of the network between these nodes to {lost}, or set the MTU of their interfaces to {passed} and restart their containers.',
     'manager.lost': 'Bring the host back, or replace it by another manager.',
     'cluster.quorum': 'Bring back the managers’ hosts that do not answer; more than half are needed.',
     'cluster.backup': 'Correct what it names, then make one.',
@@ -309,6 +320,11 @@ export const en = {
   },
   /** Around the sentences, where they are printed. */
   labels: {
+    noFailure: 'No failure found.',
+    notRunning: 'No failure found, but it is not running normally (state: {state}).',
+    uncheckedDataPath:
+      'Not checked: the overlay data path of {nodes} (older version, no probe result yet, or no peer that probes).',
+    uncheckedQuorum: 'Not checked: the managers have no quorum, so this information may be outdated.',
     well: 'All is well.',
     since: 'Since',
     next: 'Next',

@@ -94,6 +94,12 @@ export const fr: Texts = {
     'node.drain': 'Déplacée, car {node} ne prend plus de tâches.',
     'node.drained': '{node} est drainé : il ne reçoit plus de tâches et a cédé les siennes.',
     'node.paused': '{node} est suspendu : il garde ses tâches et n’en reçoit plus.',
+    'node.addressLost':
+      '{node} n’a plus son {setting} {address} sur {iface}, et n’a pas trouvé d’adresse unique pour la remplacer.',
+    'node.dataPathBlocked':
+      '{node} ({address}) ne reçoit aucun trafic overlay de {peers} sur le port UDP {port}.',
+    'node.dataPathMtu':
+      '{node} ({address}) ne reçoit que les petits paquets overlay de {peers} : ceux de {lost} octets sont perdus, ceux de {passed} octets arrivent.',
     'manager.lost': '{node} ne répond plus comme gestionnaire ; pannes encore tolérées : {tolerance}.',
     'manager.lostLast': '{node} ne répond plus comme gestionnaire ; aucun autre ne peut tomber en panne.',
     'cluster.quorum':
@@ -194,6 +200,12 @@ export const fr: Texts = {
     'node.drain': 'Rien à faire : une autre tâche prend sa place.',
     'node.drained': 'L’activer quand la maintenance est terminée.',
     'node.paused': 'L’activer quand la maintenance est terminée.',
+    'node.addressLost':
+      'Rendez son adresse à l’hôte, ou définissez {setting} dans la configuration de swarmd et redémarrez-le.',
+    'node.dataPathBlocked':
+      'Autorisez le port UDP {port} entre ces nœuds dans les pare-feu et les groupes de sécurité, et vérifiez que les adresses sont à jour. Sous VMware, voir docs/firewalls.md.',
+    'node.dataPathMtu':
+      'Portez le MTU du réseau entre ces nœuds à {lost}, ou réglez le MTU de leurs interfaces à {passed} et redémarrez leurs conteneurs.',
     'manager.lost': 'Rétablir l’hôte, ou le remplacer par un autre gestionnaire.',
     'cluster.quorum':
       'Rétablir les hôtes des gestionnaires qui ne répondent pas ; il en faut plus de la moitié.',
@@ -311,6 +323,12 @@ export const fr: Texts = {
     143: 'arrêtée par SIGTERM',
   },
   labels: {
+    noFailure: 'Aucune panne détectée.',
+    notRunning: 'Aucune panne détectée, mais le fonctionnement normal n’est pas atteint (état : {state}).',
+    uncheckedDataPath:
+      'Non vérifié : le chemin de données overlay de {nodes} (version antérieure, sonde sans résultat ou sans pair).',
+    uncheckedQuorum:
+      'Non vérifié : les managers n’ont pas de quorum, ces informations peuvent être périmées.',
     well: 'Tout va bien.',
     since: 'Depuis',
     next: 'Étape suivante',

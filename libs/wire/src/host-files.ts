@@ -8,6 +8,8 @@ export const NODE_FILE = {
   certificate: 'node.crt',
   ca: 'ca.crt',
   bootstrap: 'bootstrap.json',
+  /** The manager reads only `advertiseAddr`. */
+  state: 'state.json',
 } as const;
 
 /** Below `<data root>/raft`: written by the manager, read by both. */

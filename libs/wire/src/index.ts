@@ -86,3 +86,4 @@ export {
 export { CHUNK_BYTES, type SnapshotSummary, type TreeEntry, type TreeRecord } from './tree-records.ts';
 export { TreeRecordReader, decodeTreeEntry, encodeTreeEntry, encodeTreeRecord } from './tree-codec.ts';
 export { CONDITIONS_SESSION_LEVEL, type ConditionReport } from './conditions.ts';
+export { DATA_PATH_SESSION_LEVEL, type DataPathReport, type DataPathResult } from './data-path.ts';

@@ -4,6 +4,7 @@ import { NodeDescription, NodeRole, TaskStatus } from '@skep/model';
 
 import { Assignments } from './assignments.ts';
 import { ConditionReport } from './conditions.ts';
+import { DataPathReport } from './data-path.ts';
 import { HostQuestion } from './host-question.ts';
 import { ImageReport } from './images.ts';
 import { ShellEnded, ShellPlace, ShellWish } from './kept-shell.ts';
@@ -164,6 +165,7 @@ export const AgentMessage = z.discriminatedUnion('t', [
   ImageReport,
   VolumeReport,
   ConditionReport,
+  DataPathReport,
   ShellEnded,
   StreamPart,
 ]);

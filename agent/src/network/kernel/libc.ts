@@ -9,6 +9,7 @@ const AF_INET6 = 10;
 const IPPROTO_IPV6 = 41;
 const IPV6_V6ONLY = 26;
 const AF_NETLINK = 16;
+const AF_PACKET = 17;
 const NETLINK_ROUTE = 0;
 const NETLINK_NETFILTER = 12;
 const SOCK_RAW_CLOEXEC = 0x80003;
@@ -22,6 +23,7 @@ const SO_RCVBUFFORCE = 33;
 /** Memory is only taken by what waits. */
 const NOTICE_BYTES_MAX = 8 * 1024 * 1024;
 const SIOCSIFFLAGS = 0x8914;
+const SIOCGIFMTU = 0x8921;
 const SIOCGIFINDEX = 0x8933;
 const IFF_UP = 1;
 const IFF_RUNNING = 0x40;
@@ -40,6 +42,7 @@ const call = {
   setsockopt: libc.func('int setsockopt(int fd, int level, int name, const void *value, uint length)'),
   ioctl: libc.func('int ioctl(int fd, ulong request, const void *argument)'),
   close: libc.func('int close(int fd)'),
+  send: libc.func('long send(int fd, const void *buffer, size_t length, int flags)'),
   recv: libc.func('long recv(int fd, void *buffer, size_t length, int flags)'),
 } as Readonly<Record<string, (...args: readonly unknown[]) => number>>;
 
@@ -150,6 +153,40 @@ export function openNoticeSocket(about: 'routes' | 'filters', groups: number): n
     closeFd(fd);
     throw error;
   }
+}
+
+/** A socket for the Ethernet frames of one type on one device. */
+export function openPacketSocket(deviceIndex: number, etherType: number): number {
+  // Protocol 0 receives nothing until the socket is bound.
+  const fd = invoke('socket', AF_PACKET, SOCK_RAW_CLOEXEC, 0);
+  try {
+    // struct sockaddr_ll
+    const name = Buffer.alloc(20);
+    name.writeUInt16LE(AF_PACKET, 0);
+    name.writeUInt16BE(etherType, 2);
+    name.writeInt32LE(deviceIndex, 4);
+    const size = Buffer.alloc(4);
+    size.writeInt32LE(NOTICE_BYTES_MAX);
+    invoke('setsockopt', fd, SOL_SOCKET, SO_RCVBUFFORCE, size, 4);
+    invoke('bind', fd, name, name.length);
+    return fd;
+  } catch (error) {
+    closeFd(fd);
+    throw error;
+  }
+}
+
+/** MTU of a device in the namespace of the socket `fd`. */
+export function deviceMtuOf(fd: number, device: string): number {
+  const request = Buffer.alloc(40);
+  request.write(device.slice(0, 15), 'latin1');
+  invoke('ioctl', fd, SIOCGIFMTU, request);
+  return request.readInt32LE(16);
+}
+
+/** Sends without blocking, and drops the message if the kernel rejects it. */
+export function sendNow(fd: number, message: Buffer): void {
+  call['send']?.(fd, message, message.length, MSG_DONTWAIT);
 }
 
 /** Sends a message from another thread, however long the kernel takes to work on it. */

@@ -1,4 +1,4 @@
-import type { Command } from 'commander';
+import { InvalidArgumentError, type Command } from 'commander';
 
 import { SwarmError, formatHostPort } from '@skep/kernel';
 
@@ -13,6 +13,7 @@ interface InitOptions {
   readonly advertiseAddr?: string;
   readonly listenAddr?: string;
   readonly dataPathAddr?: string;
+  readonly dataPathPort?: number;
   readonly availability?: string;
   readonly forceNewCluster?: boolean;
   readonly autolock?: boolean;
@@ -29,6 +30,7 @@ export function registerCluster(program: Command): void {
       '--data-path-addr <ip-or-interface>',
       'address for traffic between containers, when it is another',
     )
+    .option('--data-path-port <port>', 'UDP port for overlay traffic (default 4789)', parseDataPathPort)
     .option('--availability <active|pause|drain>', 'whether it gets tasks', 'active')
     .option('--autolock', 'managers need an unlock key after each start')
     .option(
@@ -83,6 +85,15 @@ export function registerCluster(program: Command): void {
   registerTokens(program);
 }
 
+/** Accepts the same range as Docker. */
+function parseDataPathPort(text: string): number {
+  const port = /^\d+$/.test(text) ? Number(text) : 0;
+  if (port < 1024 || port > 49_151) {
+    throw new InvalidArgumentError('Use a port from 1024 to 49151.');
+  }
+  return port;
+}
+
 function registerLeave(program: Command): void {
   program
     .command('leave')
@@ -108,6 +119,9 @@ async function forceNewCluster(
   connection: Connection,
   options: Omit<InitOptions, 'autolock'>,
 ): Promise<void> {
+  if (options.dataPathPort !== undefined) {
+    throw new SwarmError('invalid_argument', '--data-path-port cannot be changed in an existing cluster');
+  }
   const { nodeAddr } = await hostInfo(connection);
   const advertiseAddr = options.advertiseAddr ?? nodeAddr;
   if (advertiseAddr === undefined || advertiseAddr === '') {

@@ -1,5 +1,6 @@
 import type { ResponseOf } from '@skep/contract';
 import { errorMessage, isSwarmError } from '@skep/kernel';
+import { sessionLevelOf } from '@skep/model';
 
 import type { Connection } from '../connection/connection.ts';
 import { hostInfo } from '../connection/host-info.ts';
@@ -7,10 +8,16 @@ import { ago, print } from '../output.ts';
 import { terminalReader } from '../terminal-reader.ts';
 import { lastLines } from '../wait/last-lines.ts';
 import { loopsOf, tell } from '../wait/trouble.ts';
+import { checkDataPath, checkHostNetwork, namesOf } from './doctor-network.ts';
 import { checkConditions } from './node-conditions.ts';
 import { checkMasking } from './doctor-access.ts';
 import { checkVolumes, type Finding } from './volume/doctor.ts';
 import { readPlacements } from './volume/placements.ts';
+
+/** Session level from which agents report their volumes. */
+const VOLUMES_LEVEL = 9;
+/** These checks read the manager's copy of the state, which is outdated without a quorum. */
+const NEED_QUORUM: ReadonlySet<string> = new Set(['nodes', 'volumes', 'backups']);
 
 type Look = (connection: Connection) => Promise<readonly Finding[]>;
 
@@ -33,12 +40,24 @@ const LOOKS: Readonly<Record<string, Look>> = {
     return [
       { isOk: bad.length === 0, text: `nodes: ${text}` },
       ...checkConditions(items, terminalReader(Date.now())),
+      ...checkDataPath(items),
     ];
   },
   services: lookAtServices,
   volumes: async ({ client }) => {
     const placements = await readPlacements(client);
-    return placements === undefined ? [] : checkVolumes(placements, Date.now());
+    if (placements === undefined) {
+      return [];
+    }
+    const { items } = await client.call('listNodes', {});
+    const older = items.filter(
+      ({ description }) => description && sessionLevelOf(description) < VOLUMES_LEVEL,
+    );
+    const text = `volumes: not checked on ${namesOf(older)} (older version)`;
+    return [
+      ...checkVolumes(placements, Date.now()),
+      ...(older.length > 0 ? [{ isOk: true, isHint: true, text }] : []),
+    ];
   },
   backups: (connection) =>
     lookAtBackups(connection).catch((error: unknown) => {
@@ -59,11 +78,13 @@ const LOOKS: Readonly<Record<string, Look>> = {
 /** `swarm doctor`: says what is well and what is not; exit code 1 when something is not. */
 export async function examine(connection: Connection): Promise<void> {
   let isAllOk = true;
+  const raft = await connection.client.call('getRaft', {}).catch(() => undefined);
   for (const [what, look] of Object.entries(LOOKS)) {
     const findings = await look(connection).catch((error: unknown): Finding[] => [
       { isOk: false, text: `${what}: ${errorMessage(error)}` },
     ]);
-    for (const { isOk, isHint = false, text } of findings) {
+    const isStale = raft?.hasQuorum !== true && NEED_QUORUM.has(what);
+    for (const { isOk, isHint = false, text } of isStale ? findings.map(asUnchecked) : findings) {
       print(`${isHint ? 'hint' : isOk ? 'ok  ' : 'BAD '} ${text}`);
       isAllOk &&= isOk;
     }
@@ -71,20 +92,32 @@ export async function examine(connection: Connection): Promise<void> {
   process.exitCode = isAllOk ? 0 : 1;
 }
 
+function asUnchecked(finding: Finding): Finding {
+  return finding.isOk && finding.isHint !== true
+    ? { isOk: true, isHint: true, text: `${finding.text} (not checked: last known state, no quorum)` }
+    : finding;
+}
+
 /** Over a remote context there is no host of one's own to look at: only its managers can be asked. */
 async function lookAtHost(connection: Connection): Promise<readonly Finding[]> {
   if (connection.target.kind !== 'socket') {
     return [
-      { isOk: true, text: `cluster at ${connection.target.url}; run doctor on a host to check that host` },
+      {
+        isOk: true,
+        isHint: true,
+        text: `cluster at ${connection.target.url}; run doctor on a host to check that host`,
+      },
     ];
   }
   const info = await hostInfo(connection);
   const error = info.error === undefined || info.error === '' ? '' : `: ${info.error}`;
+  const problems = checkHostNetwork(info);
   return [
     {
-      isOk: info.state === 'active',
+      isOk: info.state === 'active' && problems.length === 0,
       text: `this host: ${info.state ?? 'unknown'}, ${info.role ?? 'no role'}${error}`,
     },
+    ...problems,
   ];
 }
 
@@ -145,6 +178,7 @@ export function judgeBackups(
   const last = items.find(({ rev, error }) => rev !== undefined && error === undefined);
   const lacking = isScheduled ? (last?.volumes ?? []).filter(({ error }) => error !== undefined) : [];
   const lost = isScheduled ? last?.history?.error : undefined;
+  const hasBackup = isScheduled && last !== undefined;
   const isYoung = nowMs - bornMs < NO_BACKUP_MS;
   const text = isScheduled
     ? last === undefined
@@ -161,7 +195,11 @@ export function judgeBackups(
       error === undefined ? [] : [{ isOk: false, text: `backups: the last lacks image ${name}: ${error}` }],
     ),
     ...(lost === undefined ? [] : [{ isOk: false, text: `backups: the last lacks the history: ${lost}` }]),
-    { isOk: isYoung || (isScheduled && last !== undefined), text: `backups: ${text}` },
+    {
+      isOk: isYoung || hasBackup,
+      ...(isYoung && !hasBackup ? { isHint: true } : {}),
+      text: `backups: ${text}`,
+    },
   ];
 }
 

@@ -9,6 +9,10 @@ export interface Report {
   readonly why?: Why;
   /** Further conditions of a node. */
   readonly others?: readonly Why[];
+  /** Without `why`: the state of something that has no failure and does not run normally, such as `starting`. */
+  readonly state?: string;
+  /** Without `why`: what could not be verified. */
+  readonly unchecked?: readonly string[];
   readonly task?: string;
   readonly exitCode?: number;
   readonly error?: string;
@@ -28,7 +32,7 @@ export function textOf(report: Report, reader: Reader, nowMs: number): string {
   const { name, why, exitCode, error, lines = [], placement } = report;
   const { labels } = reader.texts;
   if (why === undefined) {
-    return `${name}: ${labels.well}`;
+    return withoutFailure(report, reader);
   }
   const { headline, sinceMs, next, command } = why;
   const meaning = exitCode === undefined ? undefined : exitMeaning(exitCode, reader.texts);
@@ -51,6 +55,12 @@ export function textOf(report: Report, reader: Reader, nowMs: number): string {
     ),
     ...(report.others ?? []).map((other) => textOf({ name, why: other }, reader, nowMs)),
   ].join('\n');
+}
+
+function withoutFailure({ name, state, unchecked = [] }: Report, { texts: { labels } }: Reader): string {
+  const running = unchecked.length === 0 ? labels.well : labels.noFailure;
+  const headline = state === undefined ? running : labels.notRunning.replace('{state}', state);
+  return [`${name}: ${headline}`, ...unchecked.map((line) => `  ${line}`)].join('\n');
 }
 
 function section(title: string, lines: readonly string[]): readonly string[] {

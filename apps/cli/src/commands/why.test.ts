@@ -76,6 +76,20 @@ const explained = {
   },
 };
 
+const peer = (id: string, status: Partial<Node['status']> = {}): Node => ({
+  ...node,
+  id,
+  status: { state: 'ready', addr: '10.0.0.2', isDataPathProbed: true, ...status },
+});
+const running: Task = {
+  ...failed,
+  status: { state: 'running', atMs: 1, message: 'started' },
+  networks: [{ networkId: 'front', addresses: ['10.0.1.2/24'] }],
+};
+
+let nodes = [node];
+let webTask = failed;
+let hasQuorum = true;
 let printed = '';
 /** Whether the manager can explain; older ones answer 404. */
 let isNew = true;
@@ -84,6 +98,7 @@ let askedIn: string | undefined;
 beforeEach(() => {
   printed = '';
   isNew = true;
+  [nodes, webTask, hasQuorum] = [[node], failed, true];
   vi.stubEnv('LC_ALL', 'C');
   vi.spyOn(process.stdout, 'write').mockImplementation((text) => {
     printed += String(text);
@@ -101,13 +116,15 @@ function answer(path: string): unknown {
   const page = (items: readonly unknown[]) => ({ items, rev: 1 });
   switch (path.slice(API_PREFIX.length).replace(/\?.*/, '')) {
     case '/nodes':
-      return page([node]);
+      return page(nodes);
+    case '/cluster/raft':
+      return { hasQuorum };
     case '/nodes/node-1':
-      return node;
+      return nodes[0];
     case '/services/web':
       return { ...service, tasks: { running: 0, desired: 1 } };
     case '/tasks':
-      return page(path.includes('service=') ? [failed] : [failed, waiting]);
+      return page(path.includes('service=') ? [webTask] : [webTask, waiting]);
     case '/tasks/task-db-1/explain':
       return isNew ? explained : undefined;
     case '/logs':
@@ -155,6 +172,24 @@ describe('swarm why', () => {
   });
   test('knows nodes, and says when all is well', async () => {
     expect(await swarm('why', 'node-1')).toBe('node-1: All is well.\n');
+  });
+  test.each(['node-1', 'web', 'web.1'])('reports a data path failure that affects %s', async (name) => {
+    const params = { peers: 'h1 (10.0.0.1)', peerIds: 'node-1', address: '10.0.0.2', port: '4789' };
+    const conditions = [{ kind: 'dataPathBlocked', params, sinceMs: 1 }];
+    [nodes, webTask] = [[peer('node-1'), peer('node-2', { conditions })], running];
+    expect(await swarm('why', name)).toContain('node-2 (10.0.0.2) receives no overlay traffic from h1');
+  });
+  test.each(['node-1', 'web'])('reports an unprobed data path of %s as not checked', async (name) => {
+    [nodes, webTask] = [[node, peer('node-2'), peer('node-3')], running];
+    expect(await swarm('why', name)).toMatch(/No failure found\.\n {2}Not checked: .* of node-1 /);
+  });
+  test('does not report healthy without a quorum', async () => {
+    hasQuorum = false;
+    expect(await swarm('why', 'node-1')).toContain('Not checked: the managers have no quorum');
+  });
+  test('does not report a starting service as healthy', async () => {
+    webTask = { ...running, status: { state: 'starting', atMs: Date.now(), message: '' } };
+    expect(await swarm('why', 'web')).toContain('(state: starting)');
   });
   test('gives scripts the same as data', async () => {
     expect(JSON.parse(await swarm('why', '--format', 'json', 'web.1'))).toMatchObject({

@@ -4,6 +4,9 @@ import { SwarmError, defined, isSwarmError } from '@skep/kernel';
 import type { Node, Service, Task } from '@skep/model';
 import {
   conditionFindings,
+  dataPathFindings,
+  overlayNodeIds,
+  taskState,
   nodeTrouble,
   portConflictFindings,
   say,
@@ -22,15 +25,25 @@ import { terminalLanguage, terminalReader } from '../terminal-reader.ts';
 import { lastLines } from '../wait/last-lines.ts';
 import { nameOf } from '../wait/trouble.ts';
 import { findTask } from './find-task.ts';
+import { uncheckedOf } from './why-unchecked.ts';
 import { textOf, type Report } from './why-text.ts';
 
 const LINES = 20;
+const DATA_PATH_FINDINGS_MAX = 8;
+const STATE_NAMES: Readonly<Record<string, string>> = {
+  'service.zero': '0 replicas',
+  'service.jobRunning': 'job running',
+};
 
 /** What was asked about, what is wrong with it, and the task that shows why. */
 interface Answer {
   readonly name: string;
   readonly finding: Finding | undefined;
   readonly task?: Task | undefined;
+  /** Set if it does not run normally. */
+  readonly state?: string | undefined;
+  /** The nodes whose data path it depends on. */
+  readonly overlayIds: ReadonlySet<string>;
   /** Further conditions of a node. */
   readonly others?: readonly Finding[];
 }
@@ -45,7 +58,9 @@ export function registerWhy(program: Command): void {
       action<{ readonly format: string }>(async ({ connection, options, args }) => {
         const nowMs = Date.now();
         const reader = terminalReader(nowMs);
-        const report = await reportOn(connection, await answerTo(connection, args[0] ?? '', nowMs), reader);
+        const nodes = (await connection.client.call('listNodes', {})).items;
+        const answer = withDataPath(await answerTo(connection, args[0] ?? '', { nodes, nowMs }), nodes);
+        const report = await reportOn(connection, { ...answer, nodes }, reader);
         if (options.format === 'text') {
           print(textOf(report, reader, nowMs));
         } else {
@@ -56,8 +71,11 @@ export function registerWhy(program: Command): void {
 }
 
 /** The service of that name, or else the task, or else the node. */
-async function answerTo(connection: Connection, name: string, nowMs: number): Promise<Answer> {
-  const nodes = (await connection.client.call('listNodes', {})).items;
+async function answerTo(
+  connection: Connection,
+  name: string,
+  { nodes, nowMs }: { readonly nodes: readonly Node[]; readonly nowMs: number },
+): Promise<Answer> {
   const service = await orNone(connection.client.call('getService', { params: { service: name } }));
   if (service !== undefined) {
     return aboutService(connection, service, { nodes, nowMs });
@@ -65,7 +83,13 @@ async function answerTo(connection: Connection, name: string, nowMs: number): Pr
   const task = await orNone(findTask(connection, name, { isRunning: false }));
   if (task !== undefined) {
     const finding = taskTrouble(taskFacts(task), (id) => nodes.find((node) => node.id === id), nowMs);
-    return { name: nameOf(task), finding, task };
+    const state = stateOf(
+      taskState(
+        taskFacts(task),
+        nodes.find(({ id }) => id === task.nodeId),
+      ),
+    );
+    return { name: nameOf(task), finding, task, state, overlayIds: overlayNodeIds([task]) };
   }
   const node = await orNone(connection.client.call('getNode', { params: { node: name } }));
   if (node === undefined) {
@@ -76,7 +100,7 @@ async function answerTo(connection: Connection, name: string, nowMs: number): Pr
   }
   const finding = nodeTrouble(node, nodes);
   const others = conditionFindings(node).filter(({ code }) => code !== finding?.code);
-  return { name: node.description?.hostname ?? node.id, finding, others };
+  return { name: node.description?.hostname ?? node.id, finding, others, overlayIds: new Set([node.id]) };
 }
 
 async function aboutService(
@@ -90,9 +114,24 @@ async function aboutService(
   const task = items.find(({ id }) => id === summary.culprit?.id);
   const trouble = serviceTrouble(service, summary, nodeOf);
   const [conflict, ...others] = portConflictFindings(service, nodes);
+  const about = { name: service.spec.name, state: stateOf(summary.state), overlayIds: overlayNodeIds(items) };
   return trouble === undefined && conflict !== undefined
-    ? { name: service.spec.name, finding: conflict, others }
-    : { name: service.spec.name, finding: trouble, task };
+    ? { ...about, finding: conflict, others }
+    : { ...about, finding: trouble, task };
+}
+
+function stateOf({ family, label }: { readonly family: string; readonly label: string }): string | undefined {
+  return family === 'ok' ? undefined : (STATE_NAMES[label] ?? label.slice(label.indexOf('.') + 1));
+}
+
+/** Adds the probe failures that affect it. Tasks can all be running and yet be unreachable. */
+function withDataPath(answer: Answer, nodes: readonly Node[]): Answer {
+  const known = [...(answer.finding === undefined ? [] : [answer.finding]), ...(answer.others ?? [])];
+  const failures = dataPathFindings(answer.overlayIds, nodes).filter(
+    ({ code, params }) => !known.some((each) => each.code === code && each.params['node'] === params['node']),
+  );
+  const [finding, ...others] = [...known, ...failures.slice(0, DATA_PATH_FINDINGS_MAX)];
+  return { ...answer, finding, others, task: answer.finding === undefined ? undefined : answer.task };
 }
 
 async function orNone<T>(answer: Promise<T>): Promise<T | undefined> {
@@ -108,11 +147,20 @@ async function orNone<T>(answer: Promise<T>): Promise<T | undefined> {
 
 async function reportOn(
   connection: Connection,
-  { name, finding, task, others = [] }: Answer,
+  {
+    name,
+    finding,
+    task,
+    others = [],
+    state,
+    overlayIds,
+    nodes,
+  }: Answer & { readonly nodes: readonly Node[] },
   reader: Reader,
 ): Promise<Report> {
   if (finding === undefined) {
-    return { name };
+    const unchecked = await uncheckedOf(connection.client, { ids: overlayIds, nodes }, reader);
+    return defined({ name, state, unchecked: unchecked.length === 0 ? undefined : unchecked });
   }
   const why = say(finding, reader);
   if (task === undefined) {
@@ -124,6 +172,7 @@ async function reportOn(
   return defined({
     name,
     why,
+    others: others.length === 0 ? undefined : others.map((each) => say(each, reader)),
     task: task.id,
     exitCode: container?.exitCode,
     error: err,

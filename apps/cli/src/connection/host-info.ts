@@ -9,6 +9,9 @@ export interface HostInfo {
   readonly nodeId?: string;
   readonly nodeAddr?: string;
   readonly error?: string;
+  /** Whether the node has a session with the leader. Older versions do not report this and `networkProblems`. */
+  readonly isConnected?: boolean;
+  readonly networkProblems?: readonly string[];
   readonly managers?: readonly { readonly nodeId: string; readonly addr: string }[];
   /** What the cluster lets deployers do to the hosts, as a manager tells it; null where it was never set. */
   readonly deployerRights?: readonly string[] | null;

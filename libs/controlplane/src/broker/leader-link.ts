@@ -36,6 +36,7 @@ interface PendingRequest {
 export class LeaderLink {
   readonly #ports: LeaderLinkPorts;
   readonly #pending = new Map<number, PendingRequest>();
+  #apiUrl: string | undefined;
   #leader: LeaderAddress | undefined;
   #channel: Channel | undefined;
   #dialling: Promise<Channel> | undefined;
@@ -45,6 +46,16 @@ export class LeaderLink {
 
   constructor(ports: LeaderLinkPorts) {
     this.#ports = ports;
+    this.#apiUrl = ports.apiUrl;
+  }
+
+  /** After an address change. Reconnects, because the connection from the old address is dead. */
+  setApiUrl(apiUrl: string | undefined): void {
+    this.#apiUrl = apiUrl;
+    this.#drop('the address of this manager changed');
+    if (this.#leader !== undefined) {
+      this.#connectInBackground();
+    }
   }
 
   /** Follows the leader; undefined while there is none or this manager is it. */
@@ -182,8 +193,7 @@ export class LeaderLink {
         }, RETRY_MS);
       }
     });
-    const { apiUrl } = this.#ports;
-    const announcement: FollowerMessage = defined({ t: 'announce', apiUrl });
+    const announcement: FollowerMessage = defined({ t: 'announce', apiUrl: this.#apiUrl });
     channel.send(encodeFrame(announcement));
     return channel;
   }

@@ -24,6 +24,7 @@ import { VolumeReports } from '../volumes/volume-reports.ts';
 import { readAgentFrame } from './agent-frame.ts';
 import { AgentSession } from './agent-session.ts';
 import { AssignmentFlow } from './assignment-flow.ts';
+import { storeDataPath } from './data-path.ts';
 import { ConditionReports } from './node-conditions.ts';
 import { NodeLiveness, timeToReturn } from './node-liveness.ts';
 import { recordShellEnd, storeDescription } from './node-records.ts';
@@ -380,6 +381,9 @@ export class Dispatcher {
         return;
       case 'volumes':
         this.volumes.take(session.nodeId, message);
+        return;
+      case 'dataPath':
+        storeDataPath(this.#ports, session, message.result);
         return;
       case 'conditions':
         this.#conditions.take(session, message.conditions);

@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 
 import { defined, errorMessage } from '@skep/kernel';
-import type { Node, NodeCondition, ObservedCondition } from '@skep/model';
+import { DATA_PATH_CONDITIONS, type Node, type NodeCondition, type ObservedCondition } from '@skep/model';
 import { nodeTitle } from '@skep/orchestrator';
 import type { WriteTx } from '@skep/store';
 import type { Logger } from 'pino';
@@ -11,7 +11,7 @@ import type { AgentSession } from './agent-session.ts';
 import { systemContext } from './node-status.ts';
 
 /** Kinds that the leader observes. An agent can neither raise nor clear them. */
-const LEADER_KINDS: ReadonlySet<string> = new Set(['cloned']);
+const LEADER_KINDS: ReadonlySet<string> = new Set([...DATA_PATH_CONDITIONS, 'cloned']);
 
 interface Ports extends ChangesState {
   readonly log: Logger;
@@ -37,7 +37,10 @@ export function replaceConditions(
   // With the version check of `update`, because the status has other writers.
   tx.update('node', {
     ...node,
-    status: defined({ ...node.status, conditions: conditions.length === 0 ? undefined : conditions }),
+    status: defined<Node['status']>({
+      ...node.status,
+      conditions: conditions.length === 0 ? undefined : conditions,
+    }),
   });
   for (const condition of conditions.filter(({ kind }) => !before.has(kind))) {
     recordTransition(tx, node.id, condition, true);

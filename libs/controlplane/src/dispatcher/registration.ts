@@ -1,7 +1,7 @@
 import { SwarmError, defined } from '@skep/kernel';
 import { sessionLevelOf, type Node, type NodeRole } from '@skep/model';
 import type { WriteTx } from '@skep/store';
-import { CONDITIONS_SESSION_LEVEL, type AgentMessage } from '@skep/wire';
+import { CONDITIONS_SESSION_LEVEL, DATA_PATH_SESSION_LEVEL, type AgentMessage } from '@skep/wire';
 
 export type Hello = Extract<AgentMessage, { t: 'hello' }>;
 
@@ -30,6 +30,7 @@ export function registerNode(
       state: 'ready',
       addr,
       sinceMs: wasReady ? (node.status.sinceMs ?? tx.nowMs) : tx.nowMs,
+      isDataPathProbed: isProbeResultValid(node, hello, addr) ? node.status.isDataPathProbed : undefined,
       // A downgraded agent would never clear them.
       conditions:
         sessionLevelOf(hello.description) < CONDITIONS_SESSION_LEVEL ? undefined : node.status.conditions,
@@ -49,6 +50,15 @@ export function registerNode(
     });
   }
   return sessionEpoch;
+}
+
+/** A probe result outlives a session, so that a new leader causes no writes. It does not outlive an outage or an address. */
+function isProbeResultValid({ status, dataPathAddr }: Node, hello: Hello, addr: string): boolean {
+  return (
+    status.state === 'ready' &&
+    (dataPathAddr ?? status.addr) === (hello.dataPathAddr ?? addr) &&
+    sessionLevelOf(hello.description) >= DATA_PATH_SESSION_LEVEL
+  );
 }
 
 /**

@@ -12,7 +12,9 @@ import {
 import { defined, type Clock } from '@skep/kernel';
 import { placeOf, type Task } from '@skep/model';
 import {
+  dataPathFindings,
   exitMeaning,
+  overlayNodeIds,
   lacksOf,
   nodeTrouble,
   smallestChange,
@@ -52,7 +54,7 @@ export class ExplainController {
     const nowMs = this.clock.nowMs();
     const [view, task] = this.controlPlane.view((tx) => {
       const found = resolveTask(tx, params.task);
-      const finding = troubleOfTask(tx, found, nowMs);
+      const finding = troubleOfTask(tx, found, nowMs) ?? dataPathFailure(tx, overlayNodeIds([found]));
       return [explained(tx, { name: taskName(found), finding, task: found }, { reader, nowMs }), found];
     });
     return this.#withLines(view, task, caller);
@@ -67,7 +69,9 @@ export class ExplainController {
     const nowMs = this.clock.nowMs();
     const [view, task] = this.controlPlane.view((tx) => {
       const found = resolveService(tx, params.service);
-      const finding = troubleOfService(tx, found, nowMs);
+      const finding =
+        troubleOfService(tx, found, nowMs) ??
+        dataPathFailure(tx, overlayNodeIds(tx.tasksByService(found.id)));
       const culprit = tx.get('task', summaryOf(tx, found, nowMs).culprit?.id ?? '');
       const about = { name: found.spec.name, finding, task: finding === undefined ? undefined : culprit };
       return [explained(tx, about, { reader, nowMs }), about.task];
@@ -79,7 +83,7 @@ export class ExplainController {
   node(@Input() { params }: RequestOf<'explainNode'>, @Reads() reader: Reader): ExplainView {
     const node = this.nodes.get(params.node);
     return this.controlPlane.view((tx) => {
-      const finding = nodeTrouble(node, tx.list('node'));
+      const finding = nodeTrouble(node, tx.list('node')) ?? dataPathFailure(tx, new Set([node.id]));
       return explained(tx, { name: nodeName(node), finding }, { reader, nowMs: this.clock.nowMs() });
     });
   }
@@ -93,6 +97,10 @@ export class ExplainController {
     const { lines } = await this.logs.collect({ task: [task.id], previous: true, tail: LINES });
     return { ...view, lines: lines.map(({ text }) => text) };
   }
+}
+
+function dataPathFailure(tx: ReadTx, nodeIds: ReadonlySet<string>): Finding | undefined {
+  return dataPathFindings(nodeIds, tx.list('node'))[0];
 }
 
 interface About {

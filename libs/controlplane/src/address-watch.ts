@@ -1,0 +1,37 @@
+import { readFile } from 'node:fs/promises';
+import { isIP } from 'node:net';
+import { join } from 'node:path';
+
+import { errorMessage } from '@skep/kernel';
+import { NODE_FILE } from '@skep/wire';
+import type { Logger } from 'pino';
+import { z } from 'zod';
+
+const POLL_MS = 1_000;
+const State = z.object({ advertiseAddr: z.string().refine((text) => isIP(text) !== 0) });
+
+/** Calls `onChanged` when swarmd has stored another advertised IP address for this node. Returns the function that stops it. */
+export function watchAddress(options: {
+  readonly nodeDir: string;
+  readonly initial: string;
+  readonly log: Logger;
+  readonly onChanged: (ip: string) => Promise<void>;
+}): () => void {
+  let current = options.initial;
+  const check = async (): Promise<void> => {
+    const text = await readFile(join(options.nodeDir, NODE_FILE.state), 'utf8').catch(() => undefined);
+    const ip = text === undefined ? current : State.parse(JSON.parse(text)).advertiseAddr;
+    if (ip !== current) {
+      await options.onChanged(ip);
+      current = ip;
+    }
+  };
+  const timer = setInterval(() => {
+    check().catch((error: unknown) => {
+      options.log.warn({ err: errorMessage(error) }, 'failed to follow the advertised address');
+    });
+  }, POLL_MS);
+  return () => {
+    clearInterval(timer);
+  };
+}
