@@ -100,7 +100,7 @@ export {
 } from './bridge-options.ts';
 export { evenPortsOf, meshLabelProblem } from './mesh-spread.ts';
 export { ObjectName, PayloadName } from './name.ts';
-export { IpamConfig, Network, NetworkSpec, isPredefinedNetwork } from './network.ts';
+export { IpamConfig, Network, NetworkSpec, isEncryptedNetwork, isPredefinedNetwork } from './network.ts';
 export {
   HOST_NETWORKS_LABEL,
   SESSION_LEVEL_LABEL,

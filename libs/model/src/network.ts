@@ -48,3 +48,8 @@ export type Network = z.infer<typeof Network>;
 export function isPredefinedNetwork(target: string): boolean {
   return target === 'host' || target === 'bridge' || target === 'none';
 }
+
+/** Whether driver options ask for encryption, which is not supported. Only `encrypted=false` does not. */
+export function isEncryptedNetwork(driverOpts: NetworkSpec['driverOpts']): boolean {
+  return (driverOpts?.['encrypted'] ?? 'false') !== 'false';
+}
