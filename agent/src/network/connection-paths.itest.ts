@@ -28,10 +28,14 @@ const SERVICES = [1, 2].map((number): WireService => ({
   aliases: [],
 }));
 
+/** The virtual addresses. */
+const WEB1 = '10.0.1.2/80';
+const WEB2 = '10.0.1.3/80';
+
 /** By client: the name and the target of each path. */
 const PATHS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
-  web1: { 'VIP, remote': 'web2/80', 'VIP, hairpin': 'web1/80', 'task address': '10.0.1.12/80' },
-  web2: { 'VIP, nft 1.0.2': 'web1/80', 'mesh from a task': '10.88.0.1/8001' },
+  web1: { 'VIP, remote': WEB2, 'VIP, hairpin': WEB1, 'task address': '10.0.1.12/80' },
+  web2: { 'VIP, nft 1.0.2': WEB1, 'mesh from a task': '10.88.0.1/8001' },
   client: {
     'mesh, local task': '10.88.0.1/8001',
     'mesh, remote task': '10.88.0.1/8002',
@@ -172,13 +176,13 @@ test.each([
   },
 );
 
-test('a task reaches itself by its service name until it is healthy, and not while it stops', async () => {
-  expect(await nameAt('next', 'web2/80')).toBe('next');
-  expect(await nameAt('web1', 'web2/80')).toBe('web2');
-  expect(await nameAt('next', 'web1/80')).toBe('web1');
+test('a task reaches itself at its virtual address until it is healthy, and not while it stops', async () => {
+  expect(await nameAt('next', WEB2)).toBe('next');
+  expect(await nameAt('web1', WEB2)).toBe('web2');
+  expect(await nameAt('next', WEB1)).toBe('web1');
   await setServing('web1');
-  expect(await nameAt('next', 'web2/80')).toBe('next');
+  expect(await nameAt('next', WEB2)).toBe('next');
   await setServing('web1', 'next');
   await setServing('web1', 'web2');
-  expect(await nameAt('next', 'web2/80')).toBe('web2');
+  expect(await nameAt('next', WEB2)).toBe('web2');
 });
