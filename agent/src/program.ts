@@ -1,10 +1,19 @@
-import { existsSync, fstatSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import {
+  existsSync,
+  fstatSync,
+  mkdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  writeFileSync,
+  writeSync,
+} from 'node:fs';
 import { dirname } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
 import { pino, type Logger } from 'pino';
 
-import { INVARIANT_EXIT_CODE, SwarmError, errorMessage, isJournal, journalLine } from '@skep/kernel';
+import { INVARIANT_EXIT_CODE, SwarmError, errorMessage, isJournal, journalLine, logFile } from '@skep/kernel';
 import { believeHostAuthorities } from '@skep/oci';
 
 import { enterPrivateMountNamespace } from './engine/runtime/cgroup-host.ts';
@@ -35,7 +44,9 @@ const USAGE_EXIT_CODE = 2;
 
 /** JSON lines; in the journal, lines for people with their priority. */
 function createLogger(config: AgentConfig): Logger {
-  const output = pino.destination({ fd: 2, sync: true });
+  const output = fstatSync(2).isFile()
+    ? logFile((bytes) => writeSync(2, bytes))
+    : pino.destination({ fd: 2, sync: true });
   const journal = { write: (line: string) => output.write(journalLine(line)) };
   return pino(
     {
@@ -91,6 +102,8 @@ async function run(config: AgentConfig): Promise<void> {
   const paths = agentPaths(config);
   const log = createLogger(config);
   claimPidFile(paths.pidFile);
+  // A warning of Node.js must not be fatal when the log is on a full disk.
+  process.stderr.on('error', () => undefined);
   process.on('uncaughtException', (error) => {
     log.fatal({ err: error }, 'swarmd failed');
     process.exit(INVARIANT_EXIT_CODE);

@@ -17,6 +17,7 @@ import { EnginePaths } from './engine/state/engine-paths.ts';
 import { LocalApiServer, type RunningManager } from './local-api/server.ts';
 import { ClusterAttachments } from './network/cluster-attachments.ts';
 import { NetworkManager } from './network/network-manager.ts';
+import { DiskMonitor } from './supervise/disk-monitor.ts';
 import { HeldSocket, listening } from './supervise/held-socket.ts';
 import { shownVersion } from './supervise/manager-build.ts';
 import { DetachedLauncher, UnitLauncher } from './supervise/manager-launcher.ts';
@@ -41,6 +42,7 @@ import { HostUpgrade } from './upgrade/host-upgrade.ts';
 import { attachmentsLine } from './worker/attachments-line.ts';
 import { IdentityStore } from './worker/identity-store.ts';
 import { describeNode } from './worker/node-description.ts';
+import { NodeConditions } from './worker/node-conditions.ts';
 import { processTimers } from './worker/process-timers.ts';
 import { Worker } from './worker/worker.ts';
 import { WorkerStore } from './worker/worker-store.ts';
@@ -54,6 +56,8 @@ export class Swarmd {
   readonly #config: AgentConfig;
   readonly #log: Logger;
   readonly #host: HostService;
+  readonly #disk: DiskMonitor;
+  readonly #conditions = new NodeConditions();
   #networks: NetworkManager | undefined;
   #attachments: ClusterAttachments | undefined;
   #engine: Engine | undefined;
@@ -75,6 +79,7 @@ export class Swarmd {
     this.#config = config;
     this.#log = log;
     this.#host = host;
+    this.#disk = new DiskMonitor({ ...config, conditions: this.#conditions, log });
   }
 
   async start(): Promise<void> {
@@ -82,6 +87,7 @@ export class Swarmd {
     const { dataRoot, runRoot } = this.#config;
     const paths = agentPaths(this.#config);
     makeHostFolders(this.#config);
+    await this.#disk.start();
     const { usernsRemap } = this.#config;
     const idMap = usernsRemap === undefined ? undefined : readUserRemapping(usernsRemap);
     const { service } = this.#host;
@@ -115,7 +121,7 @@ export class Swarmd {
     this.#engine = engine;
     attachments.serve(engine);
     this.#leaveService(engine);
-    this.#store = new WorkerStore(paths.workerDatabase);
+    this.#store = new WorkerStore(paths.workerDatabase, this.#log);
     const membership = this.#newMembership({ engine, networks, store: this.#store });
     this.#membership = membership;
     const swarm = connectSwarm(paths.managerSocket);
@@ -138,6 +144,7 @@ export class Swarmd {
       manager: () => this.#runningManager(),
       hostname: this.#config.hostname,
       networkProblems: () => networks.stats().problems,
+      conditions: () => this.#conditions.list(),
       purge: () => purgeHost({ engine, networks }),
       log: this.#log.child({ component: 'local-api' }),
     });
@@ -288,6 +295,7 @@ export class Swarmd {
    */
   async stop({ withContainers = false }: { readonly withContainers?: boolean } = {}): Promise<void> {
     let ending: readonly EndingContainer[] = [];
+    this.#disk.stop();
     this.#watchdog?.stop();
     this.#upgrade?.stop();
     this.#hostUpgrade?.stop();
@@ -443,6 +451,7 @@ export class Swarmd {
       },
       log: this.#log.child({ component: 'worker' }),
       parallelStarts,
+      conditions: this.#conditions,
       describe: () =>
         describeNode(parts.engine, {
           hostname,

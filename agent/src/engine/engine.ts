@@ -10,6 +10,7 @@ import {
   ArchivePool,
   DEFAULT_DOMAIN,
   ImageStore,
+  WriteRetry,
   platformFromNodeArch,
   type IdMap,
   type RegistryConfig,
@@ -198,10 +199,10 @@ export class Engine implements EngineApi {
     for (const directory of ofThisBoot) {
       mkdirSync(directory, { recursive: true, mode: 0o700 });
     }
-    ensureInitLayer(paths.initLayer);
+    await new WriteRetry().writeOrDefer(() => ensureInitLayer(paths.initLayer));
     mountSecretsRoot(paths.secrets);
     await emptyScratch(paths.scratch);
-    const db = StateDb.open(paths.database);
+    const db = StateDb.open(paths.database, undefined, log);
     const events = new EventBus(log);
     const pool = new ArchivePool();
     const containers = new ContainerStore(db);
@@ -246,7 +247,7 @@ export class Engine implements EngineApi {
       availableCapabilities: ownCapabilities(),
       architecture: platformFromNodeArch(process.arch).architecture,
       seccompIsAvailable: kernelFilters(log),
-      seccomp: new SeccompCompiler(paths.scratch),
+      seccomp: new SeccompCompiler(paths.runRoot),
       appArmor: openAppArmor(log),
     };
     const engine = new Engine(context, options, await ensureEngineId(db));

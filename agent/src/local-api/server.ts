@@ -4,6 +4,7 @@ import { dirname } from 'node:path';
 import type { Duplex } from 'node:stream';
 
 import { SwarmError } from '@skep/kernel';
+import type { ObservedCondition } from '@skep/model';
 import type { Logger } from 'pino';
 
 import type { NodeControl } from '../supervise/node-control.ts';
@@ -38,6 +39,8 @@ export interface LocalApiOptions {
   readonly manager: () => RunningManager | undefined;
   readonly hostname: string;
   readonly networkProblems?: () => readonly string[];
+  /** Current problems of this host. A worker has no other way to show them. */
+  readonly conditions?: () => readonly ObservedCondition[];
   /** Removes every container, network and volume of this host; refused while it is part of a swarm. */
   readonly purge: () => Promise<void>;
   readonly log: Logger;
@@ -197,6 +200,7 @@ export class LocalApiServer {
   async #info(): Promise<unknown> {
     const { state, nodeId, nodeAddr, isManager, error, managers, isConnected } =
       await this.#options.node.info();
+    const conditions = this.#options.conditions?.() ?? [];
     return {
       version: this.#options.version,
       manager: this.#options.manager(),
@@ -207,6 +211,7 @@ export class LocalApiServer {
       nodeAddr,
       error,
       managers,
+      ...(conditions.length === 0 ? {} : { conditions }),
       isConnected,
       networkProblems: this.#options.networkProblems?.(),
     };

@@ -183,7 +183,7 @@ export class NetworkManager implements NetworkApi {
     this.#host.putLocalNetwork(network);
     this.#observeIpv6();
     try {
-      this.#persistLocal();
+      this.#persistLocal(true);
       await this.#followIfAdopted();
     } catch (error) {
       this.#host.removeLocalNetwork(network.id);
@@ -438,7 +438,7 @@ export class NetworkManager implements NetworkApi {
     }
   }
 
-  #persistLocal(): void {
+  #persistLocal(mustSucceed = false): void {
     this.#localFile.write(
       {
         v: 1,
@@ -451,14 +451,18 @@ export class NetworkManager implements NetworkApi {
         noneId: this.#predefined.noneId,
         createdAtMs: this.#predefined.createdAtMs,
       },
-      { isDurable: true },
+      { isDurable: true, mustSucceed },
     );
   }
 
   /** A burst of states is written once, and a large one less often; the managers tell a lost one again. */
   #persistClusterSoon(state: ClusterNetworkState): void {
     this.#persistTimer ??= setTimeout(() => {
-      this.#persistCluster();
+      try {
+        this.#persistCluster();
+      } catch (err) {
+        this.#logger.error({ err }, 'failed to write the cluster network state');
+      }
     }, writeDelayMs(state)).unref();
   }
 

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 
 import { expect, test } from 'vitest';
 
-import { openState } from './state-file.ts';
+import { StateDatabase } from './state-file.ts';
 
 /** Holds the database for a moment longer, as a process does that is being killed. */
 const FORMER = `
@@ -23,9 +23,8 @@ test('a database that the former process still holds is waited for', async () =>
   const former = spawn(process.execPath, ['--disable-warning=ExperimentalWarning', '-e', FORMER, path]);
   try {
     await once(former.stdout, 'data');
-    const db = openState(path);
-    db.exec('CREATE TABLE next (id TEXT)');
-    expect(db.prepare('SELECT count(*) AS count FROM next').get()).toEqual({ count: 0 });
+    const db = new StateDatabase(path, { schema: 'CREATE TABLE IF NOT EXISTS next (id TEXT)' });
+    expect(db.read('SELECT count(*) AS count FROM next')).toEqual([{ count: 0 }]);
     db.close();
   } finally {
     former.kill('SIGKILL');

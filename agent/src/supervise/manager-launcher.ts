@@ -18,6 +18,7 @@ import { promisify } from 'node:util';
 import type { Logger } from 'pino';
 
 import { SwarmError, defined } from '@skep/kernel';
+import { isDiskFull } from '@skep/oci';
 
 import { NEW_SPACE } from './frugal-heap.ts';
 import { lastWords } from './last-words.ts';
@@ -71,7 +72,7 @@ export class DetachedLauncher implements ManagerLauncher {
     ].join(' && ');
     const within = (path: string): string =>
       path.startsWith(`${root}/`) ? join(view, path.slice(root.length)) : path;
-    const log = openSync(this.#logFile, 'a', 0o640);
+    const log = openLog(this.#logFile);
     const child = spawn(
       'unshare',
       [
@@ -93,6 +94,18 @@ export class DetachedLauncher implements ManagerLauncher {
 
   lastWords(): Promise<string> {
     return Promise.resolve(lastWords(existsSync(this.#logFile) ? readFileSync(this.#logFile, 'utf8') : ''));
+  }
+}
+
+/** On a disk without a free inode, the manager starts without a log. */
+function openLog(path: string): number {
+  try {
+    return openSync(path, 'a', 0o640);
+  } catch (error) {
+    if (!isDiskFull(error)) {
+      throw error;
+    }
+    return openSync('/dev/null', 'a');
   }
 }
 

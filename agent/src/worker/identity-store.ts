@@ -1,8 +1,10 @@
 import { X509Certificate } from 'node:crypto';
+import { existsSync } from 'node:fs';
 import { chmod, chown, mkdir, open, readFile, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 
 import { SwarmError, errorMessage } from '@skep/kernel';
+import { WriteRetry, isDiskFull } from '@skep/oci';
 import { ManagerAddress, NODE_FILE, type BootstrapSettings } from '@skep/wire';
 import { z } from 'zod';
 
@@ -59,13 +61,17 @@ export function certificateTimes(certificatePem: string): { readonly fromMs: num
 
 /**
  * `<data root>/node`: key, certificate, cluster root and state of this node. Files are root's, and readable for the
- * group the manager process runs with. Each is written to a temporary file, synced and renamed.
+ * group the manager process runs with. Each is written to a temporary file, synced and renamed. On a full
+ * disk, a new state or a renewed certificate is used from memory and written later.
  */
 export class IdentityStore {
   readonly #dir: string;
   readonly #gid: number;
   /** The last change asked for. They go one after the other: the newest must be the one that stays. */
   #changing: Promise<void> = Promise.resolve();
+  #deferredState: string | undefined;
+  #deferredTls: NodeTls | undefined;
+  readonly #retry = new WriteRetry();
 
   constructor(dir: string, gid: number) {
     this.#dir = dir;
@@ -75,7 +81,7 @@ export class IdentityStore {
   /** Undefined outside a swarm. @throws SwarmError `data_loss` when the file is damaged. */
   async readState(): Promise<MembershipState | undefined> {
     const path = join(this.#dir, NODE_FILE.state);
-    const text = await readOptional(path);
+    const text = this.#deferredState ?? (await readOptional(path));
     if (text === undefined) {
       return undefined;
     }
@@ -87,7 +93,11 @@ export class IdentityStore {
   }
 
   async writeState(state: MembershipState): Promise<void> {
-    await this.#write(NODE_FILE.state, `${JSON.stringify(state, undefined, 2)}\n`);
+    const text = `${JSON.stringify(state, undefined, 2)}\n`;
+    await this.#inTurn(async () => {
+      const isWritten = await this.#tryUpdate(NODE_FILE.state, () => this.#replace(NODE_FILE.state, text));
+      this.#deferredState = isWritten ? undefined : text;
+    });
   }
 
   /** The content of `addresses.json`. Undefined if it is missing or damaged: it can be recreated from the host. */
@@ -106,6 +116,9 @@ export class IdentityStore {
 
   /** @throws SwarmError `failed_precondition` when a part is missing. */
   async readTls(): Promise<NodeTls> {
+    if (this.#deferredTls !== undefined) {
+      return this.#deferredTls;
+    }
     const [certificatePem, keyPem, caPem] = await Promise.all(
       [NODE_FILE.certificate, NODE_FILE.key, NODE_FILE.ca].map((name) => readOptional(join(this.#dir, name))),
     );
@@ -129,12 +142,51 @@ export class IdentityStore {
    */
   async writeTls(tls: NodeTls): Promise<void> {
     await this.#inTurn(async () => {
-      await this.#replace(NEXT_TLS, JSON.stringify(tls));
-      await this.#replace(NODE_FILE.key, tls.keyPem);
-      await this.#replace(NODE_FILE.ca, tls.caPem);
-      await this.#replace(NODE_FILE.certificate, tls.certificatePem);
-      await rm(join(this.#dir, NEXT_TLS), { force: true });
+      const isWritten = await this.#tryUpdate(NODE_FILE.certificate, () => this.#replaceTls(tls));
+      this.#deferredTls = isWritten ? undefined : tls;
     });
+  }
+
+  /** Stages all files before it renames one, so that a full disk leaves the old key with the old certificate. */
+  async #replaceTls(tls: NodeTls): Promise<void> {
+    const files = [
+      [NODE_FILE.key, tls.keyPem],
+      [NODE_FILE.ca, tls.caPem],
+      [NODE_FILE.certificate, tls.certificatePem],
+    ] as const;
+    await this.#replace(NEXT_TLS, JSON.stringify(tls));
+    for (const [name, content] of files) {
+      await this.#stage(name, content);
+    }
+    for (const [name] of files) {
+      await rename(join(this.#dir, `${name}.new`), join(this.#dir, name));
+    }
+    await rm(join(this.#dir, NEXT_TLS), { force: true });
+  }
+
+  /** Returns false, and schedules a retry, if the disk is full. The first version of a file must reach the disk. */
+  async #tryUpdate(name: string, write: () => Promise<void>): Promise<boolean> {
+    try {
+      await write();
+      return true;
+    } catch (error) {
+      if (!isDiskFull(error) || !existsSync(join(this.#dir, name))) {
+        throw error;
+      }
+      this.#retry.schedule(() => this.#inTurn(() => this.#writeDeferred()));
+      return false;
+    }
+  }
+
+  async #writeDeferred(): Promise<void> {
+    if (this.#deferredTls !== undefined) {
+      await this.#replaceTls(this.#deferredTls);
+      this.#deferredTls = undefined;
+    }
+    if (this.#deferredState !== undefined) {
+      await this.#replace(NODE_FILE.state, this.#deferredState);
+      this.#deferredState = undefined;
+    }
   }
 
   /** Ends what an earlier process began to write. */
@@ -151,7 +203,11 @@ export class IdentityStore {
 
   /** Forgets that this node was part of a swarm. */
   async clear(): Promise<void> {
-    await this.#inTurn(() => rm(this.#dir, { recursive: true, force: true }));
+    await this.#inTurn(() => {
+      this.#deferredState = undefined;
+      this.#deferredTls = undefined;
+      return rm(this.#dir, { recursive: true, force: true });
+    });
   }
 
   async #inTurn(change: () => Promise<void>): Promise<void> {
@@ -165,12 +221,15 @@ export class IdentityStore {
   }
 
   async #replace(name: string, content: string): Promise<void> {
+    await this.#stage(name, content);
+    await rename(join(this.#dir, `${name}.new`), join(this.#dir, name));
+  }
+
+  async #stage(name: string, content: string): Promise<void> {
     await mkdir(this.#dir, { recursive: true, mode: 0o750 });
     await chown(this.#dir, 0, this.#gid);
     await chmod(this.#dir, 0o750);
-    const path = join(this.#dir, name);
-    const temporary = `${path}.new`;
-    const file = await open(temporary, 'w', 0o640);
+    const file = await open(join(this.#dir, `${name}.new`), 'w', 0o640);
     try {
       await file.writeFile(content);
       await file.chmod(0o640);
@@ -179,6 +238,5 @@ export class IdentityStore {
     } finally {
       await file.close();
     }
-    await rename(temporary, path);
   }
 }

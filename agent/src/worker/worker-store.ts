@@ -1,12 +1,11 @@
 import { mkdirSync } from 'node:fs';
 import { dirname } from 'node:path';
-import type { DatabaseSync, StatementSync } from 'node:sqlite';
 
 import { decodeCbor, encodeCbor } from '@skep/kernel';
 import { TaskStatus, isTerminalState } from '@skep/model';
 import { AssignmentChange, ShellEnded } from '@skep/wire';
 
-import { openState } from '../process/state-file.ts';
+import { StateDatabase, type StateDatabaseOptions, type StateWrite } from '../process/state-file.ts';
 import { emptyAssignmentState, type AssignmentState } from './assignment-state.ts';
 
 const SCHEMA = `
@@ -20,32 +19,14 @@ const KEPT_KINDS: ReadonlySet<string> = new Set(['task', 'network', 'peer', 'ser
 
 /**
  * What this node was told and what it has reported, on disk, so that a new swarmd goes on at once where the old one
- * stopped, also without a manager. Secrets and configs are not written.
+ * stopped, also without a manager. Secrets and configs are not written. On a full disk, writes are deferred.
  */
 export class WorkerStore {
-  readonly #database: DatabaseSync;
-  readonly #put: StatementSync;
-  readonly #remove: StatementSync;
-  readonly #putStatus: StatementSync;
-  readonly #ackStatus: StatementSync;
-  readonly #removeStatus: StatementSync;
-  readonly #putShellEnd: StatementSync;
+  readonly #database: StateDatabase;
 
-  constructor(path: string) {
+  constructor(path: string, log?: StateDatabaseOptions['log']) {
     mkdirSync(dirname(path), { recursive: true, mode: 0o700 });
-    this.#database = openState(path);
-    this.#database.exec('PRAGMA journal_mode=WAL; PRAGMA synchronous=NORMAL;');
-    this.#database.exec(SCHEMA);
-    this.#put = this.#database.prepare(
-      'INSERT INTO assignment (kind, id, value) VALUES (?, ?, ?) ON CONFLICT (kind, id) DO UPDATE SET value = excluded.value',
-    );
-    this.#remove = this.#database.prepare('DELETE FROM assignment WHERE kind = ? AND id = ?');
-    this.#putStatus = this.#database.prepare(
-      'INSERT INTO status (taskId, value, isAcked) VALUES (?, ?, 0) ON CONFLICT (taskId) DO UPDATE SET value = excluded.value, isAcked = 0',
-    );
-    this.#ackStatus = this.#database.prepare('UPDATE status SET isAcked = 1 WHERE taskId = ?');
-    this.#removeStatus = this.#database.prepare('DELETE FROM status WHERE taskId = ?');
-    this.#putShellEnd = this.#database.prepare('INSERT INTO shellEnd (value) VALUES (?)');
+    this.#database = new StateDatabase(path, { schema: SCHEMA, log });
   }
 
   /** The assignments as they were last written; what no longer fits the model is left out. */
@@ -58,7 +39,7 @@ export class WorkerStore {
       service: state.services,
       endpoint: state.endpoints,
     };
-    for (const row of this.#database.prepare('SELECT kind, id, value FROM assignment').all()) {
+    for (const row of this.#database.read('SELECT kind, id, value FROM assignment')) {
       const { kind, id, value } = row as { kind: string; id: string; value: Uint8Array };
       const change = AssignmentChange.safeParse({ op: 'put', kind, id, value: decodeCbor(value) });
       if (change.success && change.data.op === 'put') {
@@ -71,7 +52,7 @@ export class WorkerStore {
   /** Last status of each task. */
   loadStatuses(): Map<string, { readonly status: TaskStatus; readonly isAcked: boolean }> {
     const statuses = new Map<string, { status: TaskStatus; isAcked: boolean }>();
-    for (const row of this.#database.prepare('SELECT taskId, value, isAcked FROM status').all()) {
+    for (const row of this.#database.read('SELECT taskId, value, isAcked FROM status')) {
       const { taskId, value, isAcked } = row as { taskId: string; value: Uint8Array; isAcked: number };
       const status = TaskStatus.safeParse(decodeCbor(value));
       if (status.success) {
@@ -83,21 +64,8 @@ export class WorkerStore {
 
   /** Writes a step of assignments in one transaction. */
   save(changes: readonly AssignmentChange[], options: { readonly isComplete: boolean }): void {
-    this.#transaction(() => {
-      if (options.isComplete) {
-        this.#database.exec('DELETE FROM assignment');
-      }
-      for (const change of changes) {
-        if (!KEPT_KINDS.has(change.kind)) {
-          continue;
-        }
-        if (change.op === 'put') {
-          this.#put.run(change.kind, change.id, encodeCbor(change.value));
-        } else {
-          this.#remove.run(change.kind, change.id);
-        }
-      }
-    });
+    const writes = changes.filter(({ kind }) => KEPT_KINDS.has(kind)).map(assignmentWrite);
+    this.#database.write(options.isComplete ? [deleteAll('assignment'), ...writes] : writes);
   }
 
   /**
@@ -105,68 +73,63 @@ export class WorkerStore {
    * again otherwise, beside the one that has taken its place.
    */
   saveStatuses(updates: readonly { readonly taskId: string; readonly status: TaskStatus }[]): void {
-    const write = (): void => {
-      for (const { taskId, status } of updates) {
-        this.#putStatus.run(taskId, encodeCbor(status));
-      }
-    };
-    if (!updates.some(({ status }) => isTerminalState(status.state))) {
-      this.#transaction(write);
-      return;
-    }
-    this.#database.exec('PRAGMA synchronous=FULL');
-    try {
-      this.#transaction(write);
-    } finally {
-      this.#database.exec('PRAGMA synchronous=NORMAL');
-    }
+    const writes = updates.map(({ taskId, status }) => ({
+      key: `status/${taskId}`,
+      sql: 'INSERT OR REPLACE INTO status (taskId, value, isAcked) VALUES (?, ?, 0)',
+      values: [taskId, encodeCbor(status)],
+    }));
+    this.#database.write(writes, { isDurable: updates.some(({ status }) => isTerminalState(status.state)) });
   }
 
   markAcked(taskIds: readonly string[]): void {
-    this.#transaction(() => {
-      taskIds.forEach((taskId) => this.#ackStatus.run(taskId));
-    });
+    const sql = 'UPDATE status SET isAcked = 1 WHERE taskId = ?';
+    this.#database.write(taskIds.map((taskId) => ({ key: `ack/${taskId}`, sql, values: [taskId] })));
   }
 
   forgetTask(taskId: string): void {
-    this.#removeStatus.run(taskId);
+    const sql = 'DELETE FROM status WHERE taskId = ?';
+    this.#database.write([{ key: `status/${taskId}`, sql, values: [taskId] }]);
   }
 
   /** What managers have yet to hear of terminals, as {@link saveShellEnds} wrote it last. */
   loadShellEnds(): ShellEnded[] {
-    return this.#database
-      .prepare('SELECT value FROM shellEnd')
-      .all()
-      .flatMap((row) => {
-        const ended = ShellEnded.safeParse(decodeCbor((row as { value: Uint8Array }).value));
-        return ended.success ? [ended.data] : [];
-      });
+    return this.#database.read('SELECT value FROM shellEnd').flatMap((row) => {
+      const ended = ShellEnded.safeParse(decodeCbor((row as { value: Uint8Array }).value));
+      return ended.success ? [ended.data] : [];
+    });
   }
 
   saveShellEnds(ends: readonly ShellEnded[]): void {
-    this.#transaction(() => {
-      this.#database.exec('DELETE FROM shellEnd');
-      ends.forEach((ended) => this.#putShellEnd.run(encodeCbor(ended)));
-    });
+    const writes = ends.map((ended, index) => ({
+      key: `shellEnd/${String(index)}`,
+      sql: 'INSERT INTO shellEnd (value) VALUES (?)',
+      values: [encodeCbor(ended)],
+    }));
+    this.#database.write([deleteAll('shellEnd'), ...writes]);
   }
 
   /** Forgets everything: the node left the swarm. */
   clear(): void {
-    this.#database.exec('DELETE FROM assignment; DELETE FROM status; DELETE FROM shellEnd;');
+    this.#database.write(['assignment', 'status', 'shellEnd'].map(deleteAll));
   }
 
   close(): void {
     this.#database.close();
   }
+}
 
-  #transaction(body: () => void): void {
-    this.#database.exec('BEGIN IMMEDIATE');
-    try {
-      body();
-      this.#database.exec('COMMIT');
-    } catch (error) {
-      this.#database.exec('ROLLBACK');
-      throw error;
-    }
-  }
+function deleteAll(table: string): StateWrite {
+  return { key: table, sql: `DELETE FROM ${table}` };
+}
+
+function assignmentWrite(change: AssignmentChange): StateWrite {
+  const { kind, id } = change;
+  const key = `assignment/${kind}/${id}`;
+  return change.op === 'put'
+    ? {
+        key,
+        sql: 'INSERT OR REPLACE INTO assignment (kind, id, value) VALUES (?, ?, ?)',
+        values: [kind, id, encodeCbor(change.value)],
+      }
+    : { key, sql: 'DELETE FROM assignment WHERE kind = ? AND id = ?', values: [kind, id] };
 }

@@ -55,3 +55,4 @@ export { compileTemplate, type Template, type TemplateFunctions } from './templa
 export { every, type Timers } from './timers.ts';
 export { formatBytes, formatDurationMs, parseBytes, parseDurationMs } from './units.ts';
 export { VERSION } from './version.ts';
+export { logFile } from './log-file.ts';

@@ -114,7 +114,7 @@ export {
   NodeStatus,
   sessionLevelOf,
 } from './node.ts';
-export { DATA_PATH_CONDITIONS, NodeCondition, ObservedCondition } from './node-condition.ts';
+export { DATA_PATH_CONDITIONS, NodeCondition, ObservedCondition, conditionOf } from './node-condition.ts';
 export {
   GenericResource,
   MEMORY_BYTES_MIN,

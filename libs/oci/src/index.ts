@@ -76,3 +76,5 @@ export {
 } from './io/image-builder.ts';
 export { startRegistry, type RegistryProcess, type RegistryProcessOptions } from './io/registry-process.ts';
 export { buildBusyboxImage, type BusyboxRecipe } from './io/busybox-image.ts';
+export { isDiskFull } from './io/no-space.ts';
+export { WriteRetry } from './io/write-retry.ts';

@@ -1,8 +1,10 @@
 import { mkdirSync } from 'node:fs';
-import { rename } from 'node:fs/promises';
+import { rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 
 import type { Logger } from 'pino';
+
+import { isDiskFull } from '@skep/oci';
 
 import { reapLater, startProgram } from '../../process/posix-spawn.ts';
 
@@ -26,7 +28,7 @@ export class ContainerTrash {
     this.#log = log;
   }
 
-  /** Takes a directory away at once; its files go later. One that cannot be moved is removed at the next open. */
+  /** Takes a directory away at once; its files go later. One that cannot be moved is removed at the next open, or in place if the disk is full. */
   async put(directory: string, name: string): Promise<void> {
     const target = join(this.#folder, name);
     try {
@@ -34,7 +36,12 @@ export class ContainerTrash {
         mkdirSync(this.#folder, { recursive: true });
         return rename(directory, target);
       });
-    } catch {
+    } catch (error: unknown) {
+      if (isDiskFull(error)) {
+        await rm(directory, { recursive: true, force: true }).catch((err: unknown) => {
+          this.#log.warn({ err }, 'the files of removed containers stay until the next start');
+        });
+      }
       return;
     }
     this.#waiting.push(target);

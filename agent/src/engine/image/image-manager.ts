@@ -1,4 +1,4 @@
-import { mkdir, rm } from 'node:fs/promises';
+import { mkdir, readdir, rm } from 'node:fs/promises';
 import type { Readable } from 'node:stream';
 
 import { SwarmError, defined, unwrap } from '@skep/kernel';
@@ -466,6 +466,9 @@ function conflict(message: string): SwarmError {
 
 /** Removes what broken loads and removals left, and makes the directory. */
 export async function emptyScratch(scratch: string): Promise<void> {
-  await rm(scratch, { recursive: true, force: true });
+  // The directory stays, because it could not be created again on a full disk.
   await mkdir(scratch, { recursive: true, mode: 0o700 });
+  for (const name of await readdir(scratch)) {
+    await rm(`${scratch}/${name}`, { recursive: true, force: true });
+  }
 }

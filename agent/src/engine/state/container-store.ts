@@ -106,7 +106,7 @@ export class ContainerStore {
   async update(entry: ContainerEntry, change: Partial<ContainerRecord>): Promise<void> {
     entry.record = { ...entry.record, ...change };
     if (this.#entries.has(entry.record.id)) {
-      await this.#db.put('container', entry.record.id, toDisk(entry.record));
+      await this.#db.update('container', entry.record.id, toDisk(entry.record));
     }
   }
 

@@ -2,8 +2,14 @@ import { closeSync, fdatasync, fdatasyncSync, openSync } from 'node:fs';
 import type { DatabaseSync } from 'node:sqlite';
 
 import { SwarmError } from '@skep/kernel';
+import { isDiskFull } from '@skep/oci';
 
-import { openState } from '../../process/state-file.ts';
+import {
+  StateDatabase,
+  isDatabaseFull,
+  type StateDatabaseOptions,
+  type StateWrite,
+} from '../../process/state-file.ts';
 import { DiskReserve } from './disk-reserve.ts';
 
 const SCHEMA_VERSION = 1;
@@ -11,7 +17,6 @@ const SCHEMA_VERSION = 1;
 const CHECKPOINT_PAGES = 256;
 /** Room in the log that is taken from the disk at open, while there is some. */
 const LOG_RESERVE_BYTES = 2 * 1024 * 1024;
-const SQLITE_FULL = 13;
 
 const SCHEMA = `
   CREATE TABLE IF NOT EXISTS objects (
@@ -27,11 +32,9 @@ export type ObjectKind = 'container' | 'volume' | 'meta';
 /** Brings an open file to the disk on another thread. */
 export type SyncFile = (fd: number, done: (error: Error | null) => void) => void;
 
-interface PendingWrite {
-  readonly kind: ObjectKind;
-  readonly id: string;
-  /** Null removes. */
-  readonly record: string | undefined;
+interface PendingWrite extends StateWrite {
+  /** Whether it may wait in memory while the disk is full. */
+  readonly canDefer: boolean;
   readonly settle: { resolve: () => void; reject: (error: unknown) => void };
 }
 
@@ -41,9 +44,11 @@ interface PendingWrite {
  * synced beside, and all transactions that are written meanwhile share the next time.
  */
 export class StateDb {
-  readonly #db: DatabaseSync;
+  readonly #path: string;
+  readonly #db: StateDatabase;
   readonly #reserve: DiskReserve;
-  readonly #log: number;
+  /** SQLite's log, once something was written to it. */
+  #log: number | undefined;
   readonly #syncFile: SyncFile;
   #pending: PendingWrite[] = [];
   #isScheduled = false;
@@ -52,88 +57,61 @@ export class StateDb {
   #syncing: PendingWrite[] = [];
   #isClosed = false;
 
-  private constructor(db: DatabaseSync, path: string, parts: { reserve: DiskReserve; syncFile: SyncFile }) {
-    this.#db = db;
-    this.#log = openSync(`${path}-wal`, 'r');
-    this.#reserve = parts.reserve;
-    this.#syncFile = parts.syncFile;
+  private constructor(path: string, syncFile: SyncFile, log: StateDatabaseOptions['log']) {
+    this.#path = path;
+    this.#syncFile = syncFile;
+    this.#reserve = new DiskReserve(`${path}.reserve`);
+    const configure = (db: DatabaseSync): void => {
+      prepare(db, path, this.#reserve);
+    };
+    this.#db = new StateDatabase(path, { schema: SCHEMA, configure, log });
   }
 
-  /** Opens or makes the database file. Refuses files of a newer version. */
-  static open(path: string, syncFile: SyncFile = fdatasync): StateDb {
-    const reserve = new DiskReserve(`${path}.reserve`);
-    let db: StateDb;
-    try {
-      db = StateDb.#openFile(path, { reserve, syncFile });
-    } catch (error: unknown) {
-      if (!isDiskFull(error)) {
-        throw error;
-      }
-      // A full disk must not keep the engine from coming up: only it can remove what fills the disk.
-      reserve.release();
-      db = StateDb.#openFile(path, { reserve, syncFile });
-    }
-    reserve.take();
-    return db;
-  }
-
-  static #openFile(path: string, parts: { reserve: DiskReserve; syncFile: SyncFile }): StateDb {
-    const db = openState(path);
-    try {
-      StateDb.#prepare(db, path);
-      return new StateDb(db, path, parts);
-    } catch (error: unknown) {
-      db.close();
-      throw error;
-    }
-  }
-
-  static #prepare(db: DatabaseSync, path: string): void {
-    db.exec('PRAGMA journal_mode = WAL');
-    // Both files are synced when the log is begun anew, and nothing else.
-    db.exec('PRAGMA synchronous = NORMAL');
-    db.exec(`PRAGMA wal_autocheckpoint = ${String(CHECKPOINT_PAGES)}`);
-    const row = db.prepare('PRAGMA user_version').get() as { user_version: number };
-    if (row.user_version > SCHEMA_VERSION) {
-      throw new SwarmError('failed_precondition', `${path} was written by a newer version of the engine`);
-    }
-    db.exec(SCHEMA);
-    db.exec(`PRAGMA user_version = ${String(SCHEMA_VERSION)}`);
-    reserveLog(db);
+  /** Opens or makes the database file, also on a full disk. Refuses files of a newer version. */
+  static open(path: string, syncFile: SyncFile = fdatasync, log?: StateDatabaseOptions['log']): StateDb {
+    return new StateDb(path, syncFile, log);
   }
 
   /** All records of a kind, by id. */
   load(kind: ObjectKind): ReadonlyMap<string, unknown> {
-    const rows = this.#db.prepare('SELECT id, record FROM objects WHERE kind = ? ORDER BY id').all(kind);
+    const rows = this.#db.read('SELECT id, record FROM objects WHERE kind = ? ORDER BY id', kind);
     return new Map(rows.map((row) => [String(row['id']), JSON.parse(String(row['record'])) as unknown]));
   }
 
-  /** Writes a record; the answer settles when it lasts. */
+  /** Writes a record, and resolves when it is durable. Rejects on a full disk. */
   put(kind: ObjectKind, id: string, record: unknown): Promise<void> {
-    return this.#enqueue(kind, id, JSON.stringify(record));
+    return this.#enqueue(putOf(kind, id, record), false);
   }
 
-  /** Removes a record; the answer settles when that lasts. */
+  /** Like {@link put}, for a change that has already happened. On a full disk it resolves, and is written later. */
+  update(kind: ObjectKind, id: string, record: unknown): Promise<void> {
+    return this.#enqueue(putOf(kind, id, record), true);
+  }
+
+  /** Removes a record. On a full disk it resolves, and is written later. */
   remove(kind: ObjectKind, id: string): Promise<void> {
-    return this.#enqueue(kind, id, undefined);
+    const sql = 'DELETE FROM objects WHERE kind = ? AND id = ?';
+    return this.#enqueue({ key: `${kind}/${id}`, sql, values: [kind, id] }, true);
   }
 
   close(): void {
     this.#flush();
     this.#isClosed = true;
-    fdatasyncSync(this.#log);
-    settle([...this.#syncing, ...this.#written]);
-    if (this.#syncing.length === 0) {
-      closeSync(this.#log);
+    if (this.#log !== undefined) {
+      fdatasyncSync(this.#log);
+      if (this.#syncing.length === 0) {
+        closeSync(this.#log);
+      }
     }
+    settle([...this.#syncing, ...this.#written]);
     this.#db.close();
     // SQLite has just given back the space of its log.
     this.#reserve.take();
   }
 
-  #enqueue(kind: ObjectKind, id: string, record: string | undefined): Promise<void> {
+  #enqueue(write: StateWrite, canDefer: boolean): Promise<void> {
     return new Promise((resolve, reject) => {
-      this.#pending.push({ kind, id, record, settle: { resolve, reject } });
+      this.#pending.push({ ...write, canDefer, settle: { resolve, reject } });
       if (!this.#isScheduled) {
         this.#isScheduled = true;
         setImmediate(() => {
@@ -151,24 +129,26 @@ export class StateDb {
       return;
     }
     try {
-      this.#db.exec('BEGIN IMMEDIATE');
-      const put = this.#db.prepare('INSERT OR REPLACE INTO objects (kind, id, record) VALUES (?, ?, ?)');
-      const remove = this.#db.prepare('DELETE FROM objects WHERE kind = ? AND id = ?');
-      for (const { kind, id, record } of writes) {
-        if (record === undefined) {
-          remove.run(kind, id);
-        } else {
-          put.run(kind, id, record);
-        }
-      }
-      this.#db.exec('COMMIT');
+      this.#db.commit(writes);
     } catch (cause) {
-      this.#rollback();
-      settle(writes, cause);
+      this.#fail(writes, cause);
       return;
     }
     this.#written.push(...writes);
     this.#sync();
+  }
+
+  #fail(writes: readonly PendingWrite[], cause: unknown): void {
+    const isFull = isDatabaseFull(cause);
+    const deferred = writes.filter(({ canDefer }) => canDefer && isFull);
+    if (deferred.length > 0) {
+      this.#db.defer(deferred, cause);
+    }
+    settle(deferred);
+    settle(
+      writes.filter(({ canDefer }) => !(canDefer && isFull)),
+      cause,
+    );
   }
 
   #sync(): void {
@@ -177,22 +157,19 @@ export class StateDb {
     }
     this.#syncing = this.#written;
     this.#written = [];
-    this.#syncFile(this.#log, (error) => {
+    const log = (this.#log ??= openSync(`${this.#path}-wal`, 'r'));
+    this.#syncFile(log, (error) => {
       const writes = this.#syncing;
       this.#syncing = [];
       if (this.#isClosed) {
-        closeSync(this.#log);
+        closeSync(log);
         return;
       }
+      // Writes that are in the log stay there and are synced with the next ones, so they are not deferred.
+      settle(writes.filter(({ canDefer }) => canDefer && isDiskFull(error)));
       settle(writes, error ?? undefined);
       this.#sync();
     });
-  }
-
-  #rollback(): void {
-    if (this.#db.isTransaction) {
-      this.#db.exec('ROLLBACK');
-    }
   }
 }
 
@@ -210,24 +187,46 @@ function settle(writes: readonly PendingWrite[], cause?: unknown): void {
   }
 }
 
-function isDiskFull(error: unknown): boolean {
-  return error instanceof Error && 'errcode' in error && error.errcode === SQLITE_FULL;
+function putOf(kind: ObjectKind, id: string, record: unknown): StateWrite {
+  return {
+    key: `${kind}/${id}`,
+    sql: 'INSERT OR REPLACE INTO objects (kind, id, record) VALUES (?, ?, ?)',
+    values: [kind, id, JSON.stringify(record)],
+  };
+}
+
+function prepare(db: DatabaseSync, path: string, reserve: DiskReserve): void {
+  db.exec(`PRAGMA wal_autocheckpoint = ${String(CHECKPOINT_PAGES)}`);
+  const row = db.prepare('PRAGMA user_version').get() as { user_version: number };
+  if (row.user_version > SCHEMA_VERSION) {
+    throw new SwarmError('failed_precondition', `${path} was written by a newer version of the engine`);
+  }
+  if (!reserveLog(db)) {
+    reserve.release();
+    reserveLog(db);
+  }
+  reserve.take();
 }
 
 /**
  * Makes SQLite's log and file larger than they need be: later writes overwrite that room, so that the end or removal of
  * a container can be written down although the disk has filled up meanwhile. SQLite keeps both at their size.
+ * Returns false if the disk is too full for that.
  */
-function reserveLog(db: DatabaseSync): void {
+function reserveLog(db: DatabaseSync): boolean {
   try {
+    db.exec(SCHEMA);
+    db.exec(`PRAGMA user_version = ${String(SCHEMA_VERSION)}`);
     db.prepare("INSERT OR REPLACE INTO objects (kind, id, record) VALUES ('reserve', '', ?)").run(
       ' '.repeat(LOG_RESERVE_BYTES),
     );
     db.exec("DELETE FROM objects WHERE kind = 'reserve'");
     db.exec('PRAGMA wal_checkpoint(RESTART)');
+    return true;
   } catch (error: unknown) {
-    if (!isDiskFull(error)) {
+    if (!isDatabaseFull(error)) {
       throw error;
     }
+    return false;
   }
 }

@@ -1,7 +1,8 @@
-import { closeSync, fsyncSync, mkdirSync, openSync, readFileSync, renameSync, writeSync } from 'node:fs';
+import { closeSync, fsyncSync, mkdirSync, openSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 
 import { SwarmError, errorMessage } from '@skep/kernel';
+import { WriteRetry, isDiskFull } from '@skep/oci';
 import { WireEndpoint, WireNetwork, WirePeer, WireService } from '@skep/wire';
 import { z } from 'zod';
 
@@ -65,6 +66,7 @@ export type ClusterFile = z.infer<typeof ClusterFile>;
 export class StateFile<T> {
   readonly #path: string;
   readonly #schema: z.ZodType<T>;
+  readonly #retry = new WriteRetry();
 
   constructor(directory: string, name: string, schema: z.ZodType<T>) {
     mkdirSync(directory, { recursive: true, mode: 0o700 });
@@ -94,12 +96,28 @@ export class StateFile<T> {
     }
   }
 
-  write(value: T, options: { readonly isDurable: boolean }): void {
+  /** On a full disk the value is written later, unless `mustSucceed` is set. */
+  write(value: T, options: { readonly isDurable: boolean; readonly mustSucceed?: boolean }): void {
+    try {
+      this.#replace(value, options);
+      this.#retry.cancel();
+    } catch (error) {
+      if (options.mustSucceed === true || !isDiskFull(error)) {
+        throw error;
+      }
+      this.#retry.schedule(() => {
+        this.#replace(value, options);
+      });
+    }
+  }
+
+  #replace(value: T, options: { readonly isDurable: boolean }): void {
     mkdirSync(dirname(this.#path), { recursive: true, mode: 0o700 });
     const temporary = `${this.#path}.new`;
     const fd = openSync(temporary, 'w', 0o600);
     try {
-      writeSync(fd, JSON.stringify(value));
+      // Unlike `writeSync`, this reports a partial write.
+      writeFileSync(fd, JSON.stringify(value));
       if (options.isDurable) {
         fsyncSync(fd);
       }

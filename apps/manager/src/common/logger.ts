@@ -1,7 +1,7 @@
-import { fstatSync } from 'node:fs';
+import { fstatSync, writeSync } from 'node:fs';
 
 import type { LoggerService } from '@nestjs/common';
-import { isJournal, journalLine } from '@skep/kernel';
+import { isJournal, journalLine, logFile } from '@skep/kernel';
 import { destination, pino, type Logger } from 'pino';
 
 /** Fields that never reach the log, wherever they stand. */
@@ -19,7 +19,7 @@ const REDACTED = [
 
 /** JSON lines on stderr; in the journal, lines for people with their priority. */
 export function createLogger(level: string): Logger {
-  const output = destination(2);
+  const output = fstatSync(2).isFile() ? logFile((bytes) => writeSync(2, bytes)) : destination(2);
   const journal = { write: (line: string) => output.write(journalLine(line)) };
   return pino(
     {

@@ -1,11 +1,11 @@
 import { randomBytes } from 'node:crypto';
-import { fstatSync } from 'node:fs';
+import { fstatSync, writeSync } from 'node:fs';
 import { networkInterfaces } from 'node:os';
 import { parentPort, workerData } from 'node:worker_threads';
 
 import { pino, type Logger } from 'pino';
 
-import { Prng, isJournal, journalLine, present, toErrorRecord } from '@skep/kernel';
+import { Prng, isJournal, journalLine, logFile, present, toErrorRecord } from '@skep/kernel';
 import { RAFT_CONFIG_DEFAULTS, RaftNode, type Member } from '@skep/raft';
 
 import { ChannelBridge } from '../transport/channel-bridge.ts';
@@ -127,7 +127,7 @@ class RaftThread {
   /** Opens everything, joins where that is asked for, and starts to tick. */
   static async start(data: ThreadData): Promise<RaftThread> {
     const { options } = data;
-    const output = pino.destination(2);
+    const output = fstatSync(2).isFile() ? logFile((bytes) => writeSync(2, bytes)) : pino.destination(2);
     const journal = { write: (line: string) => output.write(journalLine(line)) };
     const logger = pino(
       { level: data.logLevel, base: { component: 'raft', nodeId: options.nodeId } },

@@ -1,5 +1,5 @@
 import { createHash, type Hash } from 'node:crypto';
-import { createReadStream, renameSync, rmSync } from 'node:fs';
+import { createReadStream, existsSync, rmSync } from 'node:fs';
 import {
   mkdir,
   open,
@@ -17,7 +17,7 @@ import { SwarmError, isSwarmError } from '@skep/kernel';
 import { isDigest, parseDigest, type Digest } from '../core/digest.ts';
 import { syncDirectory } from './atomic-file.ts';
 import { BlockWriter } from './block-writer.ts';
-import { describeDiskError, isDiskFull } from './no-space.ts';
+import { describeDiskError, isDiskFull, moveAside } from './no-space.ts';
 
 /** Manifests and configurations larger than this are refused (the registries' own limit). */
 export const DOCUMENT_BYTES_MAX = 4 * 1024 * 1024;
@@ -49,7 +49,10 @@ export class ContentStore {
     await mkdir(join(root, 'blobs/sha256'), { recursive: true, mode: 0o700 });
     await mkdir(join(root, 'blobs/sha512'), { recursive: true, mode: 0o700 });
     await mkdir(join(root, 'ingest'), { recursive: true, mode: 0o700 });
-    await writeFile(join(root, 'oci-layout'), '{"imageLayoutVersion":"1.0.0"}');
+    // An existing store must open on a full disk.
+    if (!existsSync(join(root, 'oci-layout'))) {
+      await writeFile(join(root, 'oci-layout'), '{"imageLayoutVersion":"1.0.0"}');
+    }
     return new ContentStore(root);
   }
 
@@ -203,7 +206,7 @@ export class ContentStore {
   async remove(digest: Digest): Promise<void> {
     const aside = join(this.root, 'ingest', `removed-${String(process.pid)}-${String(nextUnnamed())}`);
     try {
-      renameSync(this.blobPath(digest), aside);
+      moveAside(this.blobPath(digest), aside);
     } catch (error: unknown) {
       if (!isErrno(error, 'ENOENT')) {
         throw error;

@@ -11,6 +11,7 @@ import { writeFileAtomically } from './atomic-file.ts';
 import { ContentStore, isErrno } from './content-store.ts';
 import { LayerStore, chainIds, type UnpackedLayer } from './layer-store.ts';
 import { describeDiskError } from './no-space.ts';
+import { WriteRetry } from './write-retry.ts';
 
 const ID_PREFIX_PATTERN = /^(?:sha256:)?([0-9a-f]{1,64})$/;
 
@@ -57,6 +58,7 @@ export class ImageStore {
   /** Images and layers in work that must not be collected, with a count of who needs them. */
   readonly #pins = new Map<Digest, number>();
   #saving: Promise<void> = Promise.resolve();
+  readonly #retry = new WriteRetry();
 
   private constructor(parts: { content: ContentStore; layers: LayerStore; pool: ArchivePool; file: string }) {
     this.content = parts.content;
@@ -77,6 +79,10 @@ export class ImageStore {
 
   /** Ends the worker threads. */
   async close(): Promise<void> {
+    if (this.#retry.isScheduled) {
+      await this.#write().catch(() => undefined);
+    }
+    this.#retry.cancel();
     await this.#saving;
     await this.pool.close();
     await this.layers.close();
@@ -166,7 +172,7 @@ export class ImageStore {
     for (const name of names) {
       this.#references.delete(name);
     }
-    await this.#save();
+    await this.#retry.writeOrDefer(() => this.#write());
   }
 
   /** Forgets an image with all its references and collects what nobody else needs. Answers removed layers' chain ids. */
@@ -175,7 +181,8 @@ export class ImageStore {
       this.#references.delete(name);
     }
     this.#images.delete(imageId);
-    await this.#save();
+    // After a crash, a listed image whose manifest is gone is dropped when the list is loaded.
+    await this.#retry.writeOrDefer(() => this.#write());
     return this.collect();
   }
 
@@ -329,8 +336,14 @@ export class ImageStore {
     }
   }
 
+  async #save(): Promise<void> {
+    await this.#write().catch((error: unknown) => {
+      throw describeDiskError(error, 'the list of images');
+    });
+  }
+
   /** One write at a time; a write that waits includes all changes made meanwhile. */
-  #save(): Promise<void> {
+  #write(): Promise<void> {
     const next = this.#saving.then(() => {
       const images = [...this.#images.values()].map(
         ({ id, manifestDigest, taggedAtMs }) => [id, { manifestDigest, taggedAtMs }] as const,
@@ -343,8 +356,6 @@ export class ImageStore {
       return writeFileAtomically(this.#file, JSON.stringify(file, null, 1));
     });
     this.#saving = next.catch(() => undefined);
-    return next.catch((error: unknown) => {
-      throw describeDiskError(error, 'the list of images');
-    });
+    return next;
   }
 }

@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { renameSync, rmSync } from 'node:fs';
+import { rmSync } from 'node:fs';
 import { mkdir, open, readFile, readdir, rename, rm, type FileHandle } from 'node:fs/promises';
 import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
@@ -11,7 +11,7 @@ import { syncDirectory, writeFileAtomically } from './atomic-file.ts';
 import { DiskSync } from './disk-sync.ts';
 import { limitConcurrency } from './limit-concurrency.ts';
 import { syncFilesystem } from './native.ts';
-import { describeDiskError } from './no-space.ts';
+import { describeDiskError, moveAside } from './no-space.ts';
 
 const LAYER_ID_DIGITS = 12;
 
@@ -189,7 +189,7 @@ export class LayerStore {
       `removed-${String(process.pid)}-${String(this.#temporaryCount)}`,
     );
     rmSync(this.#recordPath(chainId), { force: true });
-    renameSync(this.directory(layer), aside);
+    moveAside(this.directory(layer), aside);
     await rm(aside, { recursive: true, force: true });
   }
 

@@ -1,3 +1,5 @@
+import { renameSync, rmSync } from 'node:fs';
+
 import { SwarmError, isSwarmError } from '@skep/kernel';
 
 /** The error of a disk without room for `what`. It names its own reason: a registry that limits pulls has the same code. */
@@ -23,4 +25,16 @@ export function isDiskFull(error: unknown): boolean {
 /** The error of a write, or in words of ours that the disk is full. */
 export function describeDiskError(error: unknown, what: string): unknown {
   return isDiskFull(error) ? noSpace(what, error) : error;
+}
+
+/** Renames a path that is about to be deleted. On a full disk the rename can fail, and the path is deleted in place. */
+export function moveAside(path: string, aside: string): void {
+  try {
+    renameSync(path, aside);
+  } catch (error) {
+    if (!isDiskFull(error)) {
+      throw error;
+    }
+    rmSync(path, { recursive: true, force: true });
+  }
 }
