@@ -2,6 +2,7 @@ import { isDeepEqual } from '@skep/kernel';
 import type { Service, Task, TaskReason, Volume } from '@skep/model';
 import type { ReadTx, WriteTx } from '@skep/store';
 
+import { restartNodeOf } from './disk-pressure.ts';
 import { demandOf, type Demand } from './scheduler/demand.ts';
 import type { Explanation } from './scheduler/explain.ts';
 import { withServiceName } from './scheduler/fit.ts';
@@ -89,7 +90,7 @@ export function scheduleTasks(
     }
   }
   let left = 0;
-  for (const result of results) {
+  for (const result of results.flatMap((each) => withRestarts(tx, nodes, { demand, result: each }))) {
     write(tx, result);
     left += result.unplaced.length;
   }
@@ -100,12 +101,11 @@ export function scheduleTasks(
 function scheduleWithVolumes(tx: WriteTx, context: PlaceContext, task: Task): boolean {
   const { index, demand } = context;
   const isBeside = demand.maxReplicasPerNode > 0 && replacedBy(tx, task) !== undefined;
-  const { abandoned = [], ...result } = placeWithVolumes(
-    isBeside
-      ? { ...context, demand: { ...demand, maxReplicasPerNode: demand.maxReplicasPerNode + 1 } }
-      : context,
-    task,
-  );
+  const own = isBeside ? { ...demand, maxReplicasPerNode: demand.maxReplicasPerNode + 1 } : demand;
+  const first = placeWithVolumes({ ...context, demand: own }, task);
+  const restartsOn = first.explanation?.reason.code === 'sched.disk' ? restartNodeOf(tx, task) : undefined;
+  const { abandoned = [], ...result } =
+    restartsOn === undefined ? first : placeWithVolumes({ ...context, demand: { ...own, restartsOn } }, task);
   index.write(tx);
   write(tx, result);
   for (const { nodeId } of result.placed) {
@@ -153,6 +153,31 @@ function besideReplaced(
   });
   const placed = new Set(besides.flatMap((beside) => beside.placed.map(({ taskId }) => taskId)));
   return [{ ...result, unplaced: result.unplaced.filter((id) => !placed.has(id)) }, ...besides];
+}
+
+/** Places the tasks that only fit on the node under disk pressure where their slot ran before. */
+function withRestarts(
+  tx: WriteTx,
+  nodes: NodeSet,
+  { demand, result }: { readonly demand: Demand; readonly result: GroupResult },
+): readonly GroupResult[] {
+  if (result.explanation?.reason.code !== 'sched.disk') {
+    return [result];
+  }
+  const placed = result.unplaced.flatMap((id) => {
+    const task = tx.get('task', id);
+    const nodeId = task && restartNodeOf(tx, task);
+    const maxReplicasPerNode = task?.nodeId === undefined ? demand.maxReplicasPerNode : 0;
+    return nodeId === undefined
+      ? []
+      : schedulePreassigned(nodes, { ...demand, maxReplicasPerNode, restartsOn: nodeId }, { id, nodeId })
+          .placed;
+  });
+  const ids = new Set(placed.map(({ taskId }) => taskId));
+  return [
+    { ...result, unplaced: result.unplaced.filter((id) => !ids.has(id)) },
+    { placed, unplaced: [] },
+  ];
 }
 
 /** The task that serves in the same place until this one does. */

@@ -8,6 +8,7 @@ import {
   type TaskReason,
 } from '@skep/model';
 
+import { isOnFullDisk, releasedTask } from './disk-pressure.ts';
 import { unfitFor, unfitReason, type Unfit } from './node-fitness.ts';
 import { decideRestart, isReplaceable } from './restart-policy.ts';
 import { rolloutPolicy } from './rollout-policy.ts';
@@ -59,7 +60,7 @@ export function keepUpSlot(slot: Slot, input: ReconcileInput, plan: TaskPlan): U
       successors.push({ task: successor, isOfCurrent: isTaskCurrent(service, task) });
     }
   }
-  const kept = withoutSurplus(wanted, service);
+  const kept = withoutReleased(withoutSurplus(wanted, service), input);
   const surplus = wanted.filter((task) => !kept.includes(task));
   surplus.forEach(({ id }) => plan.stop.push({ taskId: id, desiredState: 'shutdown' }));
   const stopping = [...stoppingTasks(slot, input.node), ...leavingTasks(slot, kept, input)];
@@ -81,7 +82,23 @@ export function keepUpSlot(slot: Slot, input: ReconcileInput, plan: TaskPlan): U
     isFinished,
     hasSuccessor: made !== undefined,
   });
-  return { facts, made, isOccupied: kept.length > 0 || made !== undefined || isFinished };
+  return {
+    facts: withDiskPressure(facts, input),
+    made,
+    isOccupied: kept.length > 0 || made !== undefined || isFinished,
+  };
+}
+
+function withDiskPressure(facts: SlotFacts, { node }: ReconcileInput): SlotFacts {
+  return facts.outdated.some((task) => isOnFullDisk(task, node)) ? { ...facts, isOnFullDisk: true } : facts;
+}
+
+function withoutReleased(wanted: readonly Task[], { service, node }: ReconcileInput): readonly Task[] {
+  const released =
+    rolloutPolicy(service).order === 'start-first'
+      ? undefined
+      : releasedTask(wanted, { isCurrent: (task) => isTaskCurrent(service, task), node });
+  return released === undefined ? wanted : wanted.filter((task) => task !== released);
 }
 
 /** As nearly all places of large services are at any time, their history aside: those cost no more than this look. */

@@ -83,6 +83,8 @@ export interface SlotFacts {
   readonly hasSuccessor: boolean;
   /** The last task ended and its place is not to be filled again by the restart policy. */
   readonly isFinished: boolean;
+  /** The outdated task runs on a node under disk pressure, where its replacement cannot go. */
+  readonly isOnFullDisk?: boolean;
 }
 
 /** Whether a node can be heard: a task on any other cannot report its end. */

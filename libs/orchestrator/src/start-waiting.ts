@@ -1,6 +1,7 @@
 import { effectiveStopGraceNs, type Service, type Task } from '@skep/model';
 
-import { isAlive, type SlotFacts } from './slot.ts';
+import { rolloutPolicy } from './rollout-policy.ts';
+import { isAlive, isWanted, type SlotFacts } from './slot.ts';
 import { STOP_WAIT_EXTRA_MS } from './slot-upkeep.ts';
 import { wakeAt, type TaskPlan } from './task-plan.ts';
 
@@ -18,14 +19,17 @@ export function startWaiting(
   if (!facts.current.some(isWaiting) && !facts.outdated.some(isWaiting)) {
     return;
   }
-  for (const task of [...facts.current, ...facts.outdated].filter(isWaiting)) {
+  const isHeld = facts.isOnFullDisk === true && rolloutPolicy(service).order !== 'start-first';
+  for (const task of isHeld ? [] : [...facts.current, ...facts.outdated].filter(isWaiting)) {
     const startAfterMs = task.startAfterMs ?? 0;
     if (startAfterMs > nowMs) {
       wakeAt(plan, startAfterMs);
       continue;
     }
     const patienceMs = effectiveStopGraceNs(service.spec.task.container) / 1e6 + STOP_WAIT_EXTRA_MS;
-    const waitEndMs = Math.max(task.createdAtMs, startAfterMs) + patienceMs;
+    // A predecessor on a full disk is stopped long after its replacement was created.
+    const stopTimes = facts.stopping.map((old) => (isWanted(old) ? nowMs : old.updatedAtMs));
+    const waitEndMs = Math.max(task.createdAtMs, startAfterMs, ...stopTimes) + patienceMs;
     if (facts.stopping.length > 0 && nowMs < waitEndMs) {
       wakeAt(plan, waitEndMs);
       continue;

@@ -172,20 +172,24 @@ function replaceNext(
     .forEach((facts) => replaceSlot(facts, policy, plan));
 }
 
-/** Slots that do not serve anyway go first. */
+/** Slots that do not serve anyway go first, and slots that may have to wait for disk space go last. */
 function inOrder(dirty: readonly SlotProgress[]): SlotFacts[] {
-  const [idle, serving]: [SlotFacts[], SlotFacts[]] = [[], []];
+  const [idle, serving, blocked]: [SlotFacts[], SlotFacts[], SlotFacts[]] = [[], [], []];
   for (const { facts } of dirty) {
-    (facts.outdated.some(isRunning) ? serving : idle).push(facts);
+    (facts.isOnFullDisk === true ? blocked : facts.outdated.some(isRunning) ? serving : idle).push(facts);
   }
-  return [idle, serving].flatMap((facts) => facts.sort((a, b) => compareSlots(a.slot, b.slot)));
+  return [idle, serving, blocked].flatMap((facts) => facts.sort((a, b) => compareSlots(a.slot, b.slot)));
 }
 
 function compareSlots(a: Slot, b: Slot): number {
   return a.slot - b.slot || (a.key < b.key ? -1 : 1);
 }
 
-function replaceSlot({ slot, outdated, stopping }: SlotFacts, policy: RolloutPolicy, plan: TaskPlan): void {
+function replaceSlot(
+  { slot, outdated, stopping, isOnFullDisk }: SlotFacts,
+  policy: RolloutPolicy,
+  plan: TaskPlan,
+): void {
   const place: Pick<NewTask, 'slot' | 'nodeId'> =
     slot.nodeId === undefined ? { slot: slot.slot } : { slot: 0, nodeId: slot.nodeId };
   if (policy.order === 'start-first') {
@@ -193,7 +197,10 @@ function replaceSlot({ slot, outdated, stopping }: SlotFacts, policy: RolloutPol
     plan.create.push({ ...place, desiredState: stopping.length > 0 ? 'ready' : 'running' });
     return;
   }
-  outdated.forEach(({ id }) => plan.stop.push({ taskId: id, desiredState: 'shutdown' }));
+  // On a full disk, `keepUpSlot` stops the old task once the new one has a node.
+  if (isOnFullDisk !== true) {
+    outdated.forEach(({ id }) => plan.stop.push({ taskId: id, desiredState: 'shutdown' }));
+  }
   const hasToWait = stopping.length > 0 || outdated.some(({ nodeId }) => nodeId !== undefined);
   plan.create.push({ ...place, desiredState: hasToWait ? 'ready' : 'running' });
 }

@@ -1,5 +1,6 @@
 import { isDeepEqual } from '@skep/kernel';
 import {
+  conditionOf,
   isTerminalState,
   type Node,
   type Service,
@@ -44,6 +45,7 @@ function mattersToTasks(before: Node | undefined, after: Node | undefined): bool
   }
   return (
     before.status.state !== after.status.state ||
+    conditionOf(before, 'diskPressure')?.sinceMs !== conditionOf(after, 'diskPressure')?.sinceMs ||
     !isDeepEqual(before.spec, after.spec) ||
     !isDeepEqual(before.description, after.description)
   );

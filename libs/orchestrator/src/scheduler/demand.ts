@@ -36,6 +36,8 @@ export interface Demand {
   readonly logDriver: string | undefined;
   /** Limits the search to some nodes; the others do not appear in the explanation. */
   readonly among?: (nodeId: string) => boolean;
+  /** A node that may take the task despite disk pressure; see `restartNodeOf`. */
+  readonly restartsOn?: string;
   /** Node attributes to spread over, outermost first. */
   readonly spread: readonly string[];
 }

@@ -29,7 +29,11 @@ export function explainRejections(
       b.length - a.length || FILTERS.indexOf(filterA) - FILTERS.indexOf(filterB),
   );
   const counts = Object.fromEntries(ranked.map(([filter, infos]) => [filter.name, infos.length]));
-  const main = ranked.find(([filter]) => filter.name !== 'ready') ?? ranked[0];
+  // A node that only lacks disk space is the closest to a fit.
+  const main =
+    ranked.find(([filter]) => filter.name === 'disk') ??
+    ranked.find(([filter]) => filter.name !== 'ready') ??
+    ranked[0];
   const texts = ranked.map(([filter, infos]) => filter.explain(infos.length));
   return {
     text: texts.length === 0 ? 'no suitable node' : `no suitable node (${texts.join('; ')})`,

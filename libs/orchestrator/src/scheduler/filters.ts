@@ -1,6 +1,7 @@
 import { formatBytes } from '@skep/kernel';
-import { sessionLevelOf, type Platform, type TaskReason } from '@skep/model';
+import { conditionOf, sessionLevelOf, type Platform, type TaskReason } from '@skep/model';
 
+import { hasDiskPressure } from '../disk-pressure.ts';
 import type { Demand } from './demand.ts';
 import type { NodeInfo } from './node-info.ts';
 
@@ -18,6 +19,7 @@ export interface Filter {
     | 'platform'
     | 'host-address'
     | 'host-port'
+    | 'disk'
     | 'max-replicas';
   /** Whether a placement on the node can change the answer. */
   readonly isDynamic: boolean;
@@ -232,6 +234,22 @@ const maxReplicas: Filter = {
   reason: (demand) => ({ code: 'sched.maxreplicas', params: { n: String(demand.maxReplicasPerNode) } }),
 };
 
+/** The last filter, so that it only rejects nodes that fit otherwise. */
+const disk: Filter = {
+  name: 'disk',
+  isDynamic: false,
+  appliesTo: () => true,
+  fits: (demand, info) => !hasDiskPressure(info.node) || demand.restartsOn === info.id,
+  explain: onNodes('disk pressure'),
+  reason: (_demand, [info]) => ({
+    code: 'sched.disk',
+    params: {
+      node: info === undefined ? '' : nameOf(info),
+      path: conditionOf(info?.node, 'diskPressure')?.params?.['path'] ?? '',
+    },
+  }),
+};
+
 /** All filters in the order in which they are asked. */
 export const FILTERS: readonly Filter[] = [
   ready,
@@ -243,4 +261,5 @@ export const FILTERS: readonly Filter[] = [
   hostAddress,
   hostPort,
   maxReplicas,
+  disk,
 ];

@@ -45,10 +45,11 @@ export const WAIT = {
     return waiting(code, { volume: name, node: nodeName }, `volume ${name} is on ${nodeName}, which ${text}`);
   },
   /** The node has the volume, but fails another filter of the scheduler. */
-  nodeUnfit({ name, nodeName }: Volume, { text }: Explanation): Explanation {
+  nodeUnfit({ name, nodeName }: Volume, { text, reason }: Explanation): Explanation {
     const cause = /\((.*)\)$/.exec(text)?.[1]?.replaceAll(/ on \d+ nodes?/g, '') ?? text;
     const params = { volume: name, node: nodeName, cause };
-    return waiting('volumeNodeUnfit', params, `volume ${name} is on ${nodeName}: ${cause}`);
+    const unfit = waiting('volumeNodeUnfit', params, `volume ${name} is on ${nodeName}: ${cause}`);
+    return reason.code === 'sched.disk' ? { ...unfit, reason } : unfit;
   },
   ambiguous(volume: string, copies: readonly Volume[]): Explanation {
     const nodes = nodeNames(copies);
