@@ -20,6 +20,9 @@ import { processTimers } from './process-timers.ts';
 const WELCOME_TIMEOUT_MS = 8_000;
 const RETRY_MIN_MS = 50;
 const RETRY_MAX_MS = 1_000;
+/** Backoff of a host that the leader refuses as a clone. */
+const CLONE_RETRY_MIN_MS = 1_000;
+const CLONE_RETRY_MAX_MS = 15_000;
 /** After so many attempts in vain other hosts are asked as well. */
 const LOST_AFTER = 8;
 /** While managers answer and have no leader: an election is under way. */
@@ -71,6 +74,8 @@ export class SessionClient {
   #isOpen = false;
   #leaderHint: string | undefined;
   #isElecting = false;
+  /** Attempts in a row that the leader refused as those of a clone. */
+  #refusals = 0;
   #unanswered = 0;
   #endSuspicion: () => void = () => undefined;
   #endSearch: () => void = () => undefined;
@@ -133,7 +138,11 @@ export class SessionClient {
     let failures = 0;
     while (this.#isRunning) {
       const addr = await this.#nextAddr(failures);
+      const refusals = this.#refusals;
       const wasOpen = addr !== undefined && (await this.#attempt(addr));
+      if (this.#refusals > refusals) {
+        await this.#pause(Math.min(CLONE_RETRY_MAX_MS, CLONE_RETRY_MIN_MS * 2 ** refusals));
+      }
       failures = wasOpen || this.#leaderHint !== undefined ? 0 : failures + 1;
       const limitMs = Math.min(RETRY_MAX_MS, RETRY_MIN_MS * 2 ** Math.min(failures, 6));
       const waitMs = this.#isElecting ? ELECTION_RETRY_MS : limitMs;
@@ -278,6 +287,7 @@ export class SessionClient {
   /** Answers the function that ends the heartbeats. */
   #opened(socket: ManagerSocket, addr: string, welcome: Welcome): () => void {
     this.#isOpen = true;
+    this.#refusals = 0;
     this.#unanswered = 0;
     this.#ports.log.info({ addr, sessionId: welcome.sessionId }, 'session with the manager opened');
     this.#learnManagers(welcome.managers);
@@ -339,6 +349,11 @@ export class SessionClient {
         return;
       case 'managers':
         this.#learnManagers(message.managers);
+        return;
+      case 'cloned':
+        this.#refusals += 1;
+        this.#ports.received(message);
+        this.#socket?.close();
         return;
       case 'removed':
         this.#ports.removed();

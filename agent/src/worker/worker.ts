@@ -311,6 +311,7 @@ export class Worker {
       },
       opened: (welcome) => {
         this.#options.welcomed(welcome);
+        this.#options.conditions?.set('cloned', undefined);
         this.#options.conditions?.connected(welcome.level ?? 0, (report) => this.#session.send(report));
         // Before the task statuses: the leader must know where data is before it replaces a task.
         this.#options.volumes?.connected(welcome.level ?? 0);
@@ -350,6 +351,9 @@ export class Worker {
       case 'assignments':
         this.#assign(message);
         return;
+      case 'cloned':
+        this.#yieldToOriginal(message);
+        return;
       case 'statusAck':
         this.#reporter.acknowledged(message.batch);
         return;
@@ -373,6 +377,16 @@ export class Worker {
         return;
       default:
     }
+  }
+
+  /** The assignments on this disk are those of the host that has the session. */
+  #yieldToOriginal({ addr, cloneAddr }: { readonly addr: string; readonly cloneAddr: string }): void {
+    this.#log.error(
+      { nodeId: this.#options.state().nodeId, addr, cloneAddr },
+      'refused as a clone: another host is connected as this node; on the copy, run "swarm leave --force" and join again',
+    );
+    this.#options.conditions?.set('cloned', { addr, cloneAddr });
+    this.#assign({ t: 'assignments', mode: 'complete', resultsIn: '', changes: [] });
   }
 
   #assign(step: Assignments): void {

@@ -7,6 +7,7 @@ import type { Dispatcher } from './dispatcher/dispatcher.ts';
 import type { RaftHandle } from './driver/raft-handle.ts';
 import type { ImageService } from './images/image-service.ts';
 import type { LoginService } from './logins/login-service.ts';
+import { CLOSE_POLICY } from './transport/channel.ts';
 import type { UpgradeKeeper } from './upgrades/upgrade-keeper.ts';
 
 /** Leads each channel that is opened on the manager port to the part that serves it. */
@@ -25,25 +26,35 @@ export function serveChannels(
   channels.on('/session', (channel) => {
     parts.dispatcher.accept(channel);
   });
-  channels.on('/registry/login', (channel) => {
+  // A clone has the certificate of its original. It must not release the original's addresses or act in its name.
+  const onOriginal: typeof channels.on = (path, accept) => {
+    channels.on(path, (channel) => {
+      if (parts.dispatcher.clones.isKnownClone(channel)) {
+        channel.close(CLOSE_POLICY, 'this host is a clone of another node');
+      } else {
+        accept(channel);
+      }
+    });
+  };
+  onOriginal('/registry/login', (channel) => {
     parts.logins.accept(channel);
   });
-  channels.on(ATTACHMENTS_PATH, (channel) => {
+  onOriginal(ATTACHMENTS_PATH, (channel) => {
     parts.attachments.accept(channel);
   });
-  channels.on('/images/place', (channel) => {
+  onOriginal('/images/place', (channel) => {
     parts.images.accept(channel);
   });
-  channels.on('/upgrade', (channel) => {
+  onOriginal('/upgrade', (channel) => {
     parts.upgrades.accept(channel);
   });
-  channels.on('/channel', (channel) => {
+  onOriginal('/channel', (channel) => {
     parts.followers.accept(channel);
   });
   channels.on('/ca/join', (channel) => {
     parts.certificates.acceptJoin(channel);
   });
-  channels.on('/ca/renew', (channel) => {
+  onOriginal('/ca/renew', (channel) => {
     parts.certificates.acceptRenewal(channel);
   });
 }

@@ -208,6 +208,8 @@ export const ManagerMessage = z.discriminatedUnion('t', [
   z.strictObject({ t: z.literal('close'), streamId: z.int().positive() }),
   /** This node was removed from the cluster: stop the tasks, forget the identity. */
   z.strictObject({ t: z.literal('removed') }),
+  /** Instead of `welcome`: this node has a live session from `addr`. Only for agents of session level 9 or later. */
+  z.strictObject({ t: z.literal('cloned'), addr: z.string(), cloneAddr: z.string() }),
   /** Wants a `usage` at this pace from now on. Only for agents of session level 2 or later. */
   z.strictObject({ t: z.literal('measure'), everyMs: z.int().min(1_000) }),
   /** An upgrade of the cluster is under way: see `UPGRADE_PATH`. Only for agents of session level 3 or later. */

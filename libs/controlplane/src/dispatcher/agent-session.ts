@@ -67,6 +67,11 @@ export class AgentSession {
     });
   }
 
+  /** The IP address that the connection comes from. */
+  get remoteAddress(): string {
+    return this.#channel.remoteAddress;
+  }
+
   /** Networks that the node takes part in, as it was told last. */
   get networkIds(): ReadonlySet<string> {
     return this.#assignments.networkIds;

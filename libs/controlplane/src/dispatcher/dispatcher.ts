@@ -1,12 +1,10 @@
 import { SwarmError, errorMessage, every, isSwarmError, type Clock, type Timers } from '@skep/kernel';
 import { sessionLevelOf, type Node, type NodeRole } from '@skep/model';
 import { isInstalling } from '@skep/orchestrator';
-import type { AppliedEntry, ReadTx } from '@skep/store';
+import type { AppliedEntry } from '@skep/store';
 import {
   CLOSE_RESTART,
-  SESSION_LEVEL,
   SESSION_PROTOCOL_VERSION,
-  SHELL_SESSION_LEVEL,
   encodeFrame,
   type AgentMessage,
   type ManagerAddress,
@@ -24,12 +22,14 @@ import { VolumeReports } from '../volumes/volume-reports.ts';
 import { readAgentFrame } from './agent-frame.ts';
 import { AgentSession } from './agent-session.ts';
 import { AssignmentFlow } from './assignment-flow.ts';
+import { CloneGuard } from './clone-guard.ts';
 import { storeDataPath } from './data-path.ts';
 import { ConditionReports } from './node-conditions.ts';
 import { NodeLiveness, timeToReturn } from './node-liveness.ts';
 import { recordShellEnd, storeDescription } from './node-records.ts';
 import { applyReports, heartbeatMs, markDown, silenceMs, systemContext } from './node-status.ts';
 import { registerNode, wantedRole, type Hello } from './registration.ts';
+import { leaderReply, sendWelcome } from './session-replies.ts';
 import type { AgentStream } from './session-streams.ts';
 import { ShortTurns } from './short-turns.ts';
 import { StatusBatcher, type PendingReport } from './status-batcher.ts';
@@ -67,6 +67,7 @@ export class Dispatcher {
   /** What images the nodes have told of; nothing on managers that do not lead. */
   readonly images = new ImageBook();
   readonly volumes = new VolumeReports();
+  readonly clones: CloneGuard;
   readonly #onSession = new Listeners<string>();
   #isLeading = false;
   #stopSweep: () => void = () => undefined;
@@ -81,6 +82,11 @@ export class Dispatcher {
       view: (fn) => ports.view(fn),
     });
     this.#usage = new UsageBook(ports.clock);
+    this.clones = new CloneGuard(ports, {
+      timers: this.#timers,
+      of: (nodeId) => this.#sessions.get(nodeId),
+      keepAlive: (nodeId) => this.#liveness.beat(nodeId, ports.clock.monotonicMs()),
+    });
     this.#conditions = new ConditionReports(ports);
     this.#batcher = new StatusBatcher((reports) => this.#commitReports(reports), {
       timers: this.#timers,
@@ -116,6 +122,7 @@ export class Dispatcher {
     this.resync();
     const nowMs = this.#ports.clock.monotonicMs();
     this.#ports.view((tx) => {
+      this.clones.start(tx.list('node'));
       for (const node of tx.list('node')) {
         // A node that never had a session has nothing to lose yet.
         if (node.status.state === 'ready' || node.status.state === 'disconnected') {
@@ -135,6 +142,7 @@ export class Dispatcher {
     this.#isLeading = false;
     this.#stopSweep();
     this.#liveness.clear();
+    this.clones.stop();
     this.#usage.clear();
     this.images.clear();
     this.volumes.clear();
@@ -188,7 +196,7 @@ export class Dispatcher {
       channel.close(1008, 'a node certificate is needed');
       return;
     }
-    if (this.#isLeading) {
+    if (this.#isLeading && !this.clones.isKnownClone(channel)) {
       this.#liveness.connected(peer.nodeId, this.#ports.clock.monotonicMs(), this.#ports.view(silenceMs));
     }
     let session: AgentSession | undefined;
@@ -196,10 +204,12 @@ export class Dispatcher {
     const meet = (frame: Uint8Array): void => {
       const message = isGreeting ? undefined : readAgentFrame(channel, frame, this.#ports.log);
       if (message?.t === 'whoLeads') {
-        channel.send(encodeFrame(this.#whoLeads()));
+        channel.send(encodeFrame(leaderReply('leader', this.#ports.managers(), this.#ports.leaderAddr())));
       } else if (message?.t === 'hello') {
         isGreeting = true;
-        void this.#greet(channel, message, { nodeId: peer.nodeId, role: peer.role }).then((greeted) => {
+        const greet = (): Promise<AgentSession | undefined> => this.#greet(channel, message, peer);
+        const applicant = { channel, nodeId: peer.nodeId, level: sessionLevelOf(message.description) };
+        void (this.#isLeading ? this.clones.admit(applicant, greet) : greet()).then((greeted) => {
           session = greeted;
         });
       } else if (message !== undefined) {
@@ -310,7 +320,7 @@ export class Dispatcher {
     this.#sessions.set(peer.nodeId, session);
     this.images.expect(peer.nodeId, greeted.level, this.#ports.clock.monotonicMs());
     this.#ports.view((tx) => {
-      this.#welcome(tx, session);
+      sendWelcome(tx, session, this.#ports.managers());
       this.#flow.tellAll(session);
       session.measure(this.#usage.paceMs());
       const node = tx.get('node', peer.nodeId);
@@ -324,24 +334,6 @@ export class Dispatcher {
     );
     this.#onSession.tell(peer.nodeId);
     return session;
-  }
-
-  #welcome(tx: ReadTx, session: AgentSession): void {
-    const cluster = tx.cluster();
-    const managers = [...this.#ports.managers()];
-    session.noteManagers(managers);
-    session.post({
-      t: 'welcome',
-      v: SESSION_PROTOCOL_VERSION,
-      sessionId: session.sessionId,
-      nodeId: session.nodeId,
-      role: session.certificateRole,
-      heartbeatMs: heartbeatMs(tx),
-      managers,
-      dataPathPort: cluster?.dataPathPort ?? 4789,
-      cluster: { id: cluster?.id ?? '', name: cluster?.spec.name ?? 'default' },
-      ...(session.level < SHELL_SESSION_LEVEL ? {} : { level: SESSION_LEVEL }),
-    });
   }
 
   #handle(session: AgentSession, channel: Channel, message: AgentMessage): void {
@@ -482,15 +474,11 @@ export class Dispatcher {
     }
   }
 
-  #whoLeads(): ManagerMessage {
-    return { t: 'leader', ...this.#managersWith(this.#ports.leaderAddr()) };
-  }
-
   #notLeader(): ManagerMessage {
-    return { t: 'notLeader', ...this.#managersWith(this.#isLeading ? undefined : this.#ports.leaderAddr()) };
-  }
-
-  #managersWith(leaderAddr?: string): { readonly leaderAddr?: string; readonly managers: ManagerAddress[] } {
-    return { ...(leaderAddr === undefined ? {} : { leaderAddr }), managers: [...this.#ports.managers()] };
+    return leaderReply(
+      'notLeader',
+      this.#ports.managers(),
+      this.#isLeading ? undefined : this.#ports.leaderAddr(),
+    );
   }
 }

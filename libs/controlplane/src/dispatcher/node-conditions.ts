@@ -11,7 +11,7 @@ import type { AgentSession } from './agent-session.ts';
 import { systemContext } from './node-status.ts';
 
 /** Kinds that the leader observes. An agent can neither raise nor clear them. */
-const LEADER_KINDS: ReadonlySet<string> = new Set([...DATA_PATH_CONDITIONS, 'cloned']);
+export const LEADER_KINDS: ReadonlySet<string> = new Set([...DATA_PATH_CONDITIONS, 'cloned']);
 
 interface Ports extends ChangesState {
   readonly log: Logger;

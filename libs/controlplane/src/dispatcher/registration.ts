@@ -3,6 +3,8 @@ import { sessionLevelOf, type Node, type NodeRole } from '@skep/model';
 import type { WriteTx } from '@skep/store';
 import { CONDITIONS_SESSION_LEVEL, DATA_PATH_SESSION_LEVEL, type AgentMessage } from '@skep/wire';
 
+import { LEADER_KINDS } from './node-conditions.ts';
+
 export type Hello = Extract<AgentMessage, { t: 'hello' }>;
 
 /**
@@ -31,9 +33,7 @@ export function registerNode(
       addr,
       sinceMs: wasReady ? (node.status.sinceMs ?? tx.nowMs) : tx.nowMs,
       isDataPathProbed: isProbeResultValid(node, hello, addr) ? node.status.isDataPathProbed : undefined,
-      // A downgraded agent would never clear them.
-      conditions:
-        sessionLevelOf(hello.description) < CONDITIONS_SESSION_LEVEL ? undefined : node.status.conditions,
+      conditions: keptConditions(node, hello),
     }),
     dataPathAddr: hello.dataPathAddr === addr ? undefined : hello.dataPathAddr,
     sessionEpoch,
@@ -59,6 +59,13 @@ function isProbeResultValid({ status, dataPathAddr }: Node, hello: Hello, addr: 
     (dataPathAddr ?? status.addr) === (hello.dataPathAddr ?? addr) &&
     sessionLevelOf(hello.description) >= DATA_PATH_SESSION_LEVEL
   );
+}
+
+/** An agent that was downgraded would never clear the conditions that it reported before. */
+function keptConditions({ status }: Node, { description }: Hello): Node['status']['conditions'] {
+  const canReport = sessionLevelOf(description) >= CONDITIONS_SESSION_LEVEL;
+  const kept = status.conditions?.filter(({ kind }) => canReport || LEADER_KINDS.has(kind));
+  return kept?.length === 0 ? undefined : kept;
 }
 
 /**

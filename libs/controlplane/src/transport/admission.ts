@@ -5,6 +5,8 @@ import { RAFT_WIRE_VERSION } from './raft-wire.ts';
 
 /** Close code by which a manager tells another that the cluster goes on without it. */
 export const CLOSE_REMOVED = 4003;
+/** Close code for a second host that connects as a member whose connection is alive. */
+export const CLOSE_CLONED = 4009;
 export const REMOVED_REASON = 'this member was removed from the cluster';
 
 /** How a manager introduces itself when it connects to another one. */

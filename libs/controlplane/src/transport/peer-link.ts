@@ -4,7 +4,7 @@ import { WebSocket } from 'ws';
 import { errorMessage } from '@skep/kernel';
 
 import type { TlsMaterial } from '../driver/raft-handle.ts';
-import { CLOSE_REMOVED } from './admission.ts';
+import { CLOSE_CLONED, CLOSE_REMOVED } from './admission.ts';
 import { watchLiveness } from './liveness.ts';
 import { RAFT_WIRE_VERSION, type LinkClass } from './raft-wire.ts';
 import { reconnectDelayMs } from './reconnect-delay.ts';
@@ -28,6 +28,8 @@ export interface PeerLinkOptions {
 const CONNECT_TIMEOUT_MS = 3_000;
 /** A peer that takes this much time to show a sign of life is tried anew: elections should not wait for it. */
 const DEAD_MS = 4_000;
+/** Pause after a peer has refused this host as a clone. */
+const CLONED_RETRY_MS = 10_000;
 /** What may wait for the network; Raft repeats what is dropped. */
 const QUEUED_BYTES_MAX: Readonly<Record<LinkClass, number>> = {
   control: 1024 * 1024,
@@ -141,7 +143,10 @@ export class PeerLink {
     socket.on('error', (error) => {
       this.#noteError(errorMessage(error));
     });
-    socket.on('close', (code) => {
+    socket.on('close', (code, reason) => {
+      if (code === CLOSE_CLONED) {
+        this.#noteError(`refused as a clone: ${reason.toString()}`);
+      }
       this.#onClose(socket, code);
     });
   }
@@ -171,7 +176,7 @@ export class PeerLink {
       () => {
         this.#connect();
       },
-      reconnectDelayMs(this.#failures, Math.random()),
+      code === CLOSE_CLONED ? CLONED_RETRY_MS : reconnectDelayMs(this.#failures, Math.random()),
     );
     this.#failures += 1;
   }

@@ -1,5 +1,4 @@
 import type { Logger } from 'pino';
-import type { WebSocket } from 'ws';
 
 import { errorMessage } from '@skep/kernel';
 import type { Member, Message, MessageOf, SnapshotMeta } from '@skep/raft';
@@ -7,7 +6,8 @@ import type { Member, Message, MessageOf, SnapshotMeta } from '@skep/raft';
 import type { TlsMaterial } from '../driver/raft-handle.ts';
 import { watchLiveness } from './liveness.ts';
 import type { AcceptedSocket } from './manager-server.ts';
-import { CLOSE_REMOVED, REMOVED_REASON, admit, type Admission } from './admission.ts';
+import { CLOSE_CLONED, CLOSE_REMOVED, REMOVED_REASON, admit, type Admission } from './admission.ts';
+import { firstAlive, rivalsOf } from './member-sockets.ts';
 import { PeerLink } from './peer-link.ts';
 import {
   SNAPSHOT_PART_BYTES,
@@ -58,7 +58,7 @@ export class RaftTransport {
   /** Addresses that peers named when they connected: newer than an old membership, until that names them itself. */
   readonly #learned = new Map<number, Member>();
   /** Accepted connections by the member that they speak for. */
-  readonly #incoming = new Map<number, Set<WebSocket>>();
+  readonly #incoming = new Map<number, Set<AcceptedSocket>>();
   #members: readonly Member[] = [];
   #removed: readonly number[] = [];
   #isClosed = false;
@@ -79,7 +79,7 @@ export class RaftTransport {
     }
     for (const raftId of removed) {
       this.#learned.delete(raftId);
-      for (const socket of this.#incoming.get(raftId) ?? []) {
+      for (const { socket } of this.#incoming.get(raftId) ?? []) {
         socket.close(CLOSE_REMOVED, REMOVED_REASON);
       }
     }
@@ -207,8 +207,29 @@ export class RaftTransport {
     }
   }
 
-  /** Takes a connection to `/raft`. */
-  accept({ socket, query, peer }: AcceptedSocket): void {
+  /** Takes a connection to `/raft`, unless it is from a clone: that would vote twice and draw the member's address to itself. */
+  accept(accepted: AcceptedSocket): void {
+    const { socket, query, peer, remoteAddress } = accepted;
+    const rivals = rivalsOf(accepted, this.#incoming.get(Number(query['from'])) ?? []);
+    if (rivals.length === 0) {
+      this.#serve(accepted);
+      return;
+    }
+    socket.pause();
+    void firstAlive(rivals).then((original) => {
+      socket.resume();
+      if (original !== undefined) {
+        const facts = { peer: peer?.nodeId, addr: original.remoteAddress, cloneAddr: remoteAddress };
+        this.#options.logger.warn(facts, 'refused a second host with the identity of a manager');
+        socket.close(CLOSE_CLONED, `this manager is already connected from ${original.remoteAddress}`);
+      } else if (socket.readyState === socket.OPEN) {
+        this.#serve(accepted);
+      }
+    });
+  }
+
+  #serve(accepted: AcceptedSocket): void {
+    const { socket, query, peer } = accepted;
     const admission = this.#admit(query, peer?.nodeId ?? '');
     if (!admission.isWelcome) {
       this.#options.logger.warn({ peer: peer?.nodeId, reason: admission.reason }, 'refused a manager');
@@ -220,7 +241,7 @@ export class RaftTransport {
     }
     this.#learn(query, peer?.nodeId ?? '');
     watchLiveness(socket);
-    this.#track(Number(query['from']), socket);
+    this.#track(Number(query['from']), accepted);
     const snapshots = new SnapshotReceiver();
     const from = Number(query['from']);
     socket.on('message', (data: Buffer) => {
@@ -236,11 +257,11 @@ export class RaftTransport {
     });
   }
 
-  #track(from: number, socket: WebSocket): void {
-    const sockets = this.#incoming.get(from) ?? new Set<WebSocket>();
-    this.#incoming.set(from, sockets.add(socket));
-    socket.once('close', () => {
-      sockets.delete(socket);
+  #track(from: number, accepted: AcceptedSocket): void {
+    const sockets = this.#incoming.get(from) ?? new Set<AcceptedSocket>();
+    this.#incoming.set(from, sockets.add(accepted));
+    accepted.socket.once('close', () => {
+      sockets.delete(accepted);
       if (sockets.size === 0) {
         this.#incoming.delete(from);
       }

@@ -1,0 +1,38 @@
+import type { ReadTx } from '@skep/store';
+import {
+  SESSION_LEVEL,
+  SESSION_PROTOCOL_VERSION,
+  SHELL_SESSION_LEVEL,
+  type ManagerAddress,
+  type ManagerMessage,
+} from '@skep/wire';
+
+import type { AgentSession } from './agent-session.ts';
+import { heartbeatMs } from './node-status.ts';
+
+/** Sends the first message of a session. */
+export function sendWelcome(tx: ReadTx, session: AgentSession, managers: readonly ManagerAddress[]): void {
+  const cluster = tx.cluster();
+  session.noteManagers(managers);
+  session.post({
+    t: 'welcome',
+    v: SESSION_PROTOCOL_VERSION,
+    sessionId: session.sessionId,
+    nodeId: session.nodeId,
+    role: session.certificateRole,
+    heartbeatMs: heartbeatMs(tx),
+    managers: [...managers],
+    dataPathPort: cluster?.dataPathPort ?? 4789,
+    cluster: { id: cluster?.id ?? '', name: cluster?.spec.name ?? 'default' },
+    ...(session.level < SHELL_SESSION_LEVEL ? {} : { level: SESSION_LEVEL }),
+  });
+}
+
+/** Points an agent to the leader, if there is one. */
+export function leaderReply(
+  t: 'leader' | 'notLeader',
+  managers: readonly ManagerAddress[],
+  leaderAddr: string | undefined,
+): ManagerMessage {
+  return { t, ...(leaderAddr === undefined ? {} : { leaderAddr }), managers: [...managers] };
+}
