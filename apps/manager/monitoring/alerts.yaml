@@ -112,6 +112,22 @@ groups:
           summary: Node {{ $labels.node }} is down
           description: Its tasks run elsewhere as far as there is room. A host that does not come back can be removed.
 
+      - alert: SkepNodeDiskPressure
+        expr: max by (node, node_id) (skep_node_condition{condition="diskPressure"}) == 1
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: Node {{ $labels.node }} gets no new tasks because its disk is almost full
+          description: '"swarm why {{ $labels.node }}" names the disk. Remove unused containers, images and volumes, or enlarge it.'
+
+      - alert: SkepNodeCloned
+        expr: max by (node, node_id) (skep_node_condition{condition="cloned"}) == 1
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: Two hosts use the identity of node {{ $labels.node }}
+          description: '"swarm why {{ $labels.node }}" names both addresses. Run "swarm leave --force" on the copy, and join it again.'
+
       - alert: SkepServiceShort
         expr: max by (service) (skep_service_replicas_running) < max by (service) (skep_service_replicas_wanted)
         for: 10m

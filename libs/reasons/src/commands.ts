@@ -56,6 +56,9 @@ export const COMMANDS: Readonly<Record<string, readonly string[]>> = {
   'cluster.backup': ['swarm backup run'],
   'cluster.recovery': ['swarm recover --dry-run'],
   'cluster.disk': ['docker system df'],
+  'sched.disk': ['swarm why {node}'],
+  'node.diskPressure': ['docker system df'],
+  'node.cloned': ['swarm leave --force'],
   'node.drained': ['swarm node activate {self}'],
   'node.paused': ['swarm node activate {self}'],
 };

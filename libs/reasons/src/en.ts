@@ -99,6 +99,12 @@ export const en = {
     'node.dataPathBlocked': '{node} ({address}) receives no overlay traffic from {peers} on UDP port {port}.',
     'node.dataPathMtu':
       '{node} ({address}) receives only small overlay packets from {peers}: packets of {lost} bytes are lost, packets of {passed} bytes arrive.',
+    'sched.disk': 'The disk of {node} ({path}) is almost full, and no other node fits.',
+    'node.diskPressure': 'The disk of {node} ({path}) is {percent}% full. The node gets no new tasks.',
+    'node.diskPressureInodes':
+      'The disk of {node} ({path}) uses {inodePercent}% of its inodes. The node gets no new tasks.',
+    'node.cloned':
+      'Two hosts use the identity of node {node}: {addr} is connected, and {cloneAddr} is refused as a clone.',
     'manager.lost': '{node} does not answer as a manager; {tolerance} more may fail.',
     'manager.lostLast': '{node} does not answer as a manager; no other may fail.',
     'cluster.quorum':
@@ -200,6 +206,12 @@ export const en = {
       'Allow UDP port {port} between these nodes in host firewalls and security groups, and check that the addresses are current. On VMware, see docs/firewalls.md.',
     'node.dataPathMtu':
       'Raise the MTU of the network between these nodes to {lost}, or set the MTU of their interfaces to {passed} and restart their containers.',
+    'sched.disk':
+      'Remove unused containers, images and volumes on {node}, or enlarge the disk. The task then starts by itself.',
+    'node.diskPressure':
+      'Remove unused containers, images and volumes on {node}, or enlarge the disk. This command on that host shows what uses the space.',
+    'node.cloned':
+      'On the host that is the copy, leave the cluster with this command, then join again as a new node.',
     'manager.lost': 'Bring the host back, or replace it by another manager.',
     'cluster.quorum': 'Bring back the managers’ hosts that do not answer; more than half are needed.',
     'cluster.backup': 'Correct what it names, then make one.',
@@ -221,6 +233,7 @@ export const en = {
     'sched.maxreplicas': 'Has {n} of its tasks already.',
     'sched.drained': 'Takes no new tasks.',
     'sched.volumeElsewhere': 'Does not have the data of volume {volume}, which is on {nodes}.',
+    'sched.disk': 'Its disk ({path}) is almost full.',
     'node.drained': 'Is drained.',
     'node.paused': 'Is paused.',
     'node.down': 'Does not answer.',
@@ -349,6 +362,7 @@ export const en = {
     'volume.removed': '{count} volumes that services use were removed',
     'volume.move-failed': '{count} volume moves failed',
     'volume.restore-failed': '{count} volume restores failed',
+    nodeConditions: '{count} nodes need attention',
     'over.service': '{name} is well again',
     'over.rollout': 'The update of {name} waits no more',
     'over.node': 'Node {name} is back',

@@ -100,6 +100,13 @@ export const fr: Texts = {
       '{node} ({address}) ne reçoit aucun trafic overlay de {peers} sur le port UDP {port}.',
     'node.dataPathMtu':
       '{node} ({address}) ne reçoit que les petits paquets overlay de {peers} : ceux de {lost} octets sont perdus, ceux de {passed} octets arrivent.',
+    'sched.disk': 'Le disque de {node} ({path}) est presque plein, et aucun autre nœud ne convient.',
+    'node.diskPressure':
+      'Le disque de {node} ({path}) est plein à {percent} %. Le nœud ne reçoit plus de nouvelles tâches.',
+    'node.diskPressureInodes':
+      'Le disque de {node} ({path}) utilise {inodePercent} % de ses inodes. Le nœud ne reçoit plus de nouvelles tâches.',
+    'node.cloned':
+      'Deux hôtes utilisent l’identité du nœud {node} : {addr} est connecté, et {cloneAddr} est refusé comme clone.',
     'manager.lost': '{node} ne répond plus comme gestionnaire ; pannes encore tolérées : {tolerance}.',
     'manager.lostLast': '{node} ne répond plus comme gestionnaire ; aucun autre ne peut tomber en panne.',
     'cluster.quorum':
@@ -206,6 +213,12 @@ export const fr: Texts = {
       'Autorisez le port UDP {port} entre ces nœuds dans les pare-feu et les groupes de sécurité, et vérifiez que les adresses sont à jour. Sous VMware, voir docs/firewalls.md.',
     'node.dataPathMtu':
       'Portez le MTU du réseau entre ces nœuds à {lost}, ou réglez le MTU de leurs interfaces à {passed} et redémarrez leurs conteneurs.',
+    'sched.disk':
+      'Supprimer les conteneurs, images et volumes inutilisés sur {node}, ou agrandir le disque. La tâche démarre ensuite d’elle-même.',
+    'node.diskPressure':
+      'Supprimer les conteneurs, images et volumes inutilisés sur {node}, ou agrandir le disque. Cette commande sur cet hôte montre ce qui occupe l’espace.',
+    'node.cloned':
+      'Sur l’hôte qui est la copie, quitter le cluster avec cette commande, puis le rejoindre comme nouveau nœud.',
     'manager.lost': 'Rétablir l’hôte, ou le remplacer par un autre gestionnaire.',
     'cluster.quorum':
       'Rétablir les hôtes des gestionnaires qui ne répondent pas ; il en faut plus de la moitié.',
@@ -227,6 +240,7 @@ export const fr: Texts = {
     'sched.maxreplicas': 'A déjà {n} de ses tâches.',
     'sched.drained': 'Ne prend pas de nouvelles tâches.',
     'sched.volumeElsewhere': 'N’a pas les données du volume {volume}, qui est sur {nodes}.',
+    'sched.disk': 'Son disque ({path}) est presque plein.',
     'node.drained': 'Est drainé.',
     'node.paused': 'Est suspendu.',
     'node.down': 'Ne répond pas.',
@@ -352,6 +366,7 @@ export const fr: Texts = {
     'volume.removed': '{count} volumes utilisés par des services ont été supprimés',
     'volume.move-failed': '{count} déplacements de volume ont échoué',
     'volume.restore-failed': '{count} restaurations de volume ont échoué',
+    nodeConditions: '{count} nœuds demandent une intervention',
     'over.service': '{name} va de nouveau bien',
     'over.rollout': 'La mise à jour de {name} n’attend plus',
     'over.node': 'Le nœud {name} est de retour',

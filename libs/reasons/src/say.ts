@@ -48,6 +48,7 @@ export const VARIANTS: Readonly<Record<string, readonly SentenceKey[]>> = {
   'run.loop': ['run.loop', 'run.loopNoCode'],
   'service.paused': ['service.pausedBy', 'service.paused'],
   'engine.unknown': ['engine.unknownSaid', 'engine.unknown'],
+  'node.diskPressure': ['node.diskPressure', 'node.diskPressureInodes'],
   'manager.lost': ['manager.lost', 'manager.lostLast'],
   'cluster.quorum': ['cluster.quorum', 'cluster.quorumUncounted'],
 };

@@ -109,6 +109,11 @@ export function takesPlace(task: TaskFacts): boolean {
   return !isEnded(task) || (isWanted(task) && taskState(task).family === 'bad');
 }
 
+const CONDITION_LABELS: Readonly<Record<string, string>> = {
+  diskPressure: 'node.diskPressure',
+  cloned: 'node.cloned',
+};
+
 export function nodeState(node: NodeFacts): ViewState {
   switch (node.status.state) {
     case 'down':
@@ -121,6 +126,10 @@ export function nodeState(node: NodeFacts): ViewState {
   }
   if (node.manager?.reachability === 'unreachable') {
     return view('warn', 'attention', 'node.managerUnreachable');
+  }
+  const [condition] = node.status.conditions ?? [];
+  if (condition !== undefined && node.spec.availability === 'active') {
+    return view('warn', 'attention', CONDITION_LABELS[condition.kind] ?? 'node.degraded');
   }
   switch (node.spec.availability) {
     case 'drain':

@@ -9,7 +9,7 @@ import { terminalReader } from '../terminal-reader.ts';
 import { lastLines } from '../wait/last-lines.ts';
 import { loopsOf, tell } from '../wait/trouble.ts';
 import { checkDataPath, checkHostNetwork, namesOf } from './doctor-network.ts';
-import { checkConditions } from './node-conditions.ts';
+import { checkConditions, checkHostConditions } from './node-conditions.ts';
 import { checkMasking } from './doctor-access.ts';
 import { checkVolumes, type Finding } from './volume/doctor.ts';
 import { readPlacements } from './volume/placements.ts';
@@ -117,6 +117,7 @@ async function lookAtHost(connection: Connection): Promise<readonly Finding[]> {
       isOk: info.state === 'active' && problems.length === 0,
       text: `this host: ${info.state ?? 'unknown'}, ${info.role ?? 'no role'}${error}`,
     },
+    ...checkHostConditions(info, terminalReader(Date.now())),
     ...problems,
   ];
 }

@@ -1,6 +1,7 @@
 import type { Node } from '@skep/model';
-import { conditionFindings, say, type Finding as Reason, type Reader } from '@skep/reasons';
+import { conditionFinding, conditionFindings, say, type Finding as Reason, type Reader } from '@skep/reasons';
 
+import type { HostInfo } from '../connection/host-info.ts';
 import type { Finding } from './volume/doctor.ts';
 
 /** A failed check of `swarm doctor` for a reason: the problem, the remedy and its command. */
@@ -13,4 +14,11 @@ export function failedCheck(section: string, reason: Reason, reader: Reader): Fi
 /** One failed check per condition of each node. */
 export function checkConditions(nodes: readonly Node[], reader: Reader): Finding[] {
   return nodes.flatMap(conditionFindings).map((reason) => failedCheck('nodes', reason, reader));
+}
+
+/** One failed check per condition that the local swarmd observes. These need no manager. */
+export function checkHostConditions({ conditions = [], hostname = '' }: HostInfo, reader: Reader): Finding[] {
+  return conditions.map(({ kind, params }) =>
+    failedCheck('this host', conditionFinding(kind, hostname, params), reader),
+  );
 }

@@ -17,7 +17,7 @@ export async function printNodes(
       row: (item) => [
         `${shortId(item.id)}${item.id === self.id ? ' *' : ''}`,
         item.description?.hostname ?? '',
-        item.status.state,
+        [item.status.state, ...conditionKinds(item)].join(','),
         item.spec.availability,
         managerStatus(item),
         item.status.addr,
@@ -56,4 +56,9 @@ export async function warnOfManagers(
       `Warning: ${String(items.length)} managers bear the loss of no more than ${String(items.length - 1)} do; an odd number is better.`,
     );
   }
+}
+
+/** The conditions of a node that is down are outdated. */
+function conditionKinds({ status }: NodeView): string[] {
+  return status.state === 'ready' ? (status.conditions ?? []).map(({ kind }) => kind) : [];
 }

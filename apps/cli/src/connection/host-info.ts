@@ -1,3 +1,5 @@
+import type { ObservedCondition } from '@skep/model';
+
 import type { Connection } from './connection.ts';
 
 /** What swarmd tells of its host. Outside of a cluster much is empty. */
@@ -9,6 +11,7 @@ export interface HostInfo {
   readonly nodeId?: string;
   readonly nodeAddr?: string;
   readonly error?: string;
+  readonly conditions?: readonly ObservedCondition[];
   /** Whether the node has a session with the leader. Older versions do not report this and `networkProblems`. */
   readonly isConnected?: boolean;
   readonly networkProblems?: readonly string[];

@@ -17,6 +17,7 @@ import { routes } from '../../ui/routes.ts';
 import { Banner, Empty, Fact, Facts, Loading, Panel } from '../../ui/screens.tsx';
 import { StateBadge } from '../../ui/state-badge.tsx';
 import { useLastKnown } from '../../ui/use-last-known.ts';
+import { NodeConditions } from './node-conditions.tsx';
 import { CertificateEnd } from './certificate-end.tsx';
 import { NodeActions, NodeMenu, NodeVerbButton, RoleName } from './node-actions.tsx';
 import { NodeUse } from './node-use.tsx';
@@ -182,6 +183,7 @@ function Overview({ node }: { readonly node: NodeRow }) {
           <p className="text-muted">{node.status.message ?? ''}</p>
         </Banner>
       ) : null}
+      <NodeConditions node={node} />
       <Suspense>
         <NodeVolumes nodeId={node.id} />
       </Suspense>

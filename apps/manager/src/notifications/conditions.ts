@@ -1,6 +1,12 @@
 import { formatBytes } from '@skep/kernel';
-import type { BackupRecord, NotificationKind, NotificationSeverity } from '@skep/model';
 import {
+  conditionOf,
+  type BackupRecord,
+  type NotificationKind,
+  type NotificationSeverity,
+} from '@skep/model';
+import {
+  conditionFindings,
   isWaitingForLostVolume,
   nodeName,
   pausedBy,
@@ -107,12 +113,14 @@ export function situationOf(facts: ClusterFacts): Situation {
       ...problems.flatMap((problem) => ofProblem(problem, summaries, (id) => byId.get(id)) ?? []),
       ...services.flatMap(({ service }) => newsOf(service, facts.nowMs) ?? []),
       ...facts.incidents.map(incidentCondition),
+      ...nodes.flatMap(nodeConditions),
       ...certificateConditions(facts),
       ...disks.flatMap((found) => (typeof found === 'object' ? found : [])),
       ...backupConditions(facts),
     ],
     unsure: new Set([
       ...nodes.filter((_, at) => disks[at] === 'unknown').map(({ id }) => `disk:${id}`),
+      ...nodes.filter(({ status }) => status.state !== 'ready').flatMap(conditionKeys),
       // One message for a host: that a manager is lost says that its node is.
       ...problems.flatMap((problem) => (problem.kind === 'manager' ? `node:${problem.node.id}` : [])),
       ...services.filter(isOnItsWay).map(({ service }) => `service:${service.id}`),
@@ -162,6 +170,10 @@ function ofProblem(
     case 'manager':
     case 'node': {
       const { kind, node, trouble } = problem;
+      if (kind === 'node' && problem.family === 'warn') {
+        // See `nodeConditions`.
+        return undefined;
+      }
       const key = `${kind}:${node.id}`;
       // One that is silent since a leader was chosen has a minute to come back by itself.
       return { key, kind, severity, name: nodeName(node), finding: trouble, holdMs: MINUTE_MS };
@@ -187,6 +199,26 @@ function ofProblem(
           };
     }
   }
+}
+
+/** Disk pressure continues the alert about a disk that fills up, so it has the same key. */
+function conditionKey(nodeId: string, code: string): string {
+  return code === 'node.diskPressure' ? `disk:${nodeId}` : `node:${nodeId}:${code}`;
+}
+
+function conditionKeys({ id, status }: NodeFacts): string[] {
+  return (status.conditions ?? []).map(({ kind }) => conditionKey(id, `node.${kind}`));
+}
+
+function nodeConditions(node: NodeFacts): Condition[] {
+  return conditionFindings(node).map((finding) => ({
+    key: conditionKey(node.id, finding.code),
+    kind: finding.code === 'node.diskPressure' ? 'disk' : 'node',
+    name: nodeName(node),
+    severity: 'error',
+    finding,
+    holdMs: MINUTE_MS,
+  }));
 }
 
 function holdOf({ code }: Finding, { culprit }: Extract<Problem, { kind: 'service' }>): number {
@@ -247,6 +279,9 @@ function certificateConditions({ nodes, rootEndsMs, nowMs }: ClusterFacts): read
 }
 
 function diskCondition(node: NodeFacts, disk: DiskFacts | undefined): Condition | 'unknown' | undefined {
+  if (conditionOf(node, 'diskPressure') !== undefined) {
+    return undefined;
+  }
   const { diskBytes, diskFreeBytes, files, filesFree } = disk ?? {};
   if (diskBytes === undefined || diskFreeBytes === undefined) {
     return 'unknown';

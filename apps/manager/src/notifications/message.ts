@@ -96,11 +96,16 @@ function sentence(notices: NoticeTexts, key: string, params: Readonly<Record<str
   return fill(text, params) ?? Object.values(params).join(' ');
 }
 
+const SILENT_NODE: ReadonlySet<string> = new Set(['node.down', 'node.unknown']);
+
 function headingOf({ state, kind = 'service', items }: Notice, notices: NoticeTexts): string {
   // All items of a news notice have one code.
   const code = items[0]?.finding?.code ?? '';
   const news = code.startsWith('volume.') ? code : code === 'service.rolledBack' ? 'rolledBack' : 'updated';
-  const key = state === 'over' ? `overAll.${kind}` : state === 'news' ? news : kind;
+  // A node with a condition still responds.
+  const hasConditions = kind === 'node' && items.some(({ finding }) => !SILENT_NODE.has(finding?.code ?? ''));
+  const begun = hasConditions ? 'nodeConditions' : kind;
+  const key = state === 'over' ? `overAll.${kind}` : state === 'news' ? news : begun;
   return sentence(notices, key, { count: String(items.length) });
 }
 

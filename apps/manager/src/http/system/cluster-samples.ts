@@ -69,6 +69,9 @@ function nodeSamples(nodes: readonly Node[]): Sample[] {
 function samplesOfNode(node: Node): Sample[] {
   const labels = { node: nodeName(node), node_id: node.id };
   const samples: Sample[] = [{ name: 'skep_node_up', labels, value: Number(node.status.state === 'ready') }];
+  for (const { kind } of node.status.state === 'ready' ? (node.status.conditions ?? []) : []) {
+    samples.push({ name: 'skep_node_condition', labels: { ...labels, condition: kind }, value: 1 });
+  }
   if (node.certificate !== undefined) {
     const value = node.certificate.expiresAtMs / 1000;
     samples.push({ name: 'skep_node_certificate_expiry_timestamp_seconds', labels, value });

@@ -11,6 +11,7 @@ const TASK = ['service', 'task', 'task_id', 'node'] as const;
  */
 const GAUGES = {
   skep_nodes: ['Nodes of the cluster.', 'role', 'state', 'availability'],
+  skep_node_condition: ['1 while a ready node has the condition.', 'node', 'node_id', 'condition'],
   skep_node_up: ['1 for a node that is ready, else 0.', 'node', 'node_id'],
   skep_node_certificate_expiry_timestamp_seconds: [
     'When the certificate of a node ends, in seconds since 1970.',

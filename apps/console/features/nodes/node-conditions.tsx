@@ -1,0 +1,25 @@
+'use client';
+
+import { conditionFindings } from '@skep/reasons';
+
+import type { NodeRow } from '../../live/rows.ts';
+import { Banner } from '../../ui/screens.tsx';
+import { RelTime } from '../../ui/quantity.tsx';
+import { useSay } from '../../ui/why.tsx';
+
+/** One banner per condition of a node, with the remedy. */
+export function NodeConditions({ node }: { readonly node: NodeRow }) {
+  const tell = useSay();
+  return conditionFindings(node)
+    .map(tell)
+    .map(({ code, headline, sinceMs, next, command }) => (
+      <Banner key={code} tone="warn">
+        <p className="font-semibold">
+          {headline} {sinceMs === undefined ? null : <RelTime atMs={sinceMs} />}
+        </p>
+        <p className="text-muted">
+          {next} {command === undefined ? null : <code className="font-mono">{command}</code>}
+        </p>
+      </Banner>
+    ));
+}
