@@ -6,6 +6,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 
 import { run, waitUntil, type CommandResult } from '@skep/lab';
 
+import { describeDeployOutcomes } from './deploy-outcomes.ts';
 import { LabFixture, SWARM_CLI } from './lab-fixture.ts';
 
 /** The swarm command against a real manager: how its waits end, what its verbs do, and its exit codes. */
@@ -48,6 +49,8 @@ const stackFile = (name: string, command: string): string =>
       rollback_config: { monitor: 1s }
 `,
   );
+
+describeDeployOutcomes(fixture, file);
 
 describe.concurrent('a wait', () => {
   test('for an update that is rolled back ends with the reason, and with exit code 6', async () => {

@@ -82,7 +82,7 @@ describe('nextStep', () => {
     [
       'a container that is not yet healthy is still starting',
       situation('starting', 'running', { ...running, health: 'starting' }),
-      'wait',
+      'report starting',
     ],
     [
       'a healthy container runs',
@@ -122,6 +122,13 @@ describe('nextStep', () => {
   ])('%s', (_name, given, expected) => {
     const step = nextStep(given);
     expect(step.kind === 'report' ? `report ${step.status.state}` : step.kind).toBe(expected);
+  });
+
+  test('the wait for the health check is reported once', () => {
+    const given = situation('starting', 'running', { ...running, health: 'starting' });
+    const step = nextStep(given);
+    expect(step).toMatchObject({ status: { container: { health: 'starting' } } });
+    expect(step.kind === 'report' && nextStep({ ...given, status: step.status }).kind).toBe('wait');
   });
 
   test('an exit says why, in Swarm words and with a code', () => {

@@ -202,6 +202,11 @@ function runningStep(
   if (situation.status.state === 'starting' && health !== 'starting') {
     return report(situation, { state: 'running', message: 'started' });
   }
+  const { state, message, container } = situation.status;
+  // Reported once, so that clients can tell that the task waits for its health check.
+  if (state === 'starting' && container?.health !== 'starting') {
+    return report(situation, { state, message });
+  }
   return WAIT;
 }
 

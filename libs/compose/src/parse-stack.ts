@@ -26,7 +26,7 @@ import { checkVolumes, collectDataDirectories } from './specs/mounts.ts';
 import { toNetworks, type StackNetwork } from './specs/networks.ts';
 import { toPayloads, type PayloadSpec } from './specs/payloads.ts';
 import { relationsOf } from './specs/relations.ts';
-import { toServiceSpec } from './specs/service.ts';
+import { oneShotCandidates, toServiceSpec } from './specs/service.ts';
 import type { StackContext } from './specs/stack-scope.ts';
 import { UNCHANGED, toStoredText, type StoredText } from './stored-text.ts';
 import { withLineFeeds } from './text/decode-text.ts';
@@ -65,6 +65,8 @@ export interface StackInput {
 export interface StackSpecs {
   readonly name: string;
   readonly services: readonly ServiceSpec[];
+  /** Names of the services that are not restarted after exit code 0 although their spec has no restart policy. */
+  readonly oneShotCandidates: readonly string[];
   readonly networks: readonly StackNetwork[];
   readonly secrets: readonly PayloadSpec[];
   readonly configs: readonly PayloadSpec[];
@@ -251,6 +253,7 @@ function toStackSpecs(
   return {
     name: stackName,
     services,
+    oneShotCandidates: oneShotCandidates(services, context),
     networks,
     secrets: toPayloads('secrets', context),
     configs: toPayloads('configs', context),

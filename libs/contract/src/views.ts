@@ -124,7 +124,7 @@ export type NodeView = z.infer<typeof NodeView>;
 export const TaskCounts = z.strictObject({
   running: z.int().nonnegative(),
   desired: z.int().nonnegative(),
-  /** Job modes: tasks of the current run that completed. */
+  /** Job modes: tasks of the current run that completed. Other modes: one-shot tasks that exited with code 0, if any. */
   completed: z.int().nonnegative().optional(),
 });
 export type TaskCounts = z.infer<typeof TaskCounts>;

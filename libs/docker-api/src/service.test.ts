@@ -297,6 +297,14 @@ describe('services', () => {
     expect(serviceToDocker(service, status).ServiceStatus).toEqual(status);
   });
 
+  test('have the objects that the docker CLI always sends', () => {
+    const bare = { name: 'web', task: { container: { image: 'web' } }, mode: { type: 'global' } } as const;
+    expect(serviceToDocker({ ...service, spec: bare }).Spec).toMatchObject({
+      EndpointSpec: { Mode: 'vip' },
+      TaskTemplate: { Resources: {}, Placement: {} },
+    });
+  });
+
   test('carry a job status only for jobs', () => {
     expect(serviceToDocker(service)).not.toHaveProperty('JobStatus');
     const job: Service = { ...service, spec: { ...spec, mode: { type: 'global-job' } }, jobIteration: 3 };

@@ -143,14 +143,27 @@ export function serviceSpecToDocker(spec: ServiceSpec): DockerServiceSpec {
   });
 }
 
+/**
+ * Adds the objects that `docker stack deploy` and `docker service create` always send, and that Skep's own clients omit.
+ * Tools rely on them: Traefik ignores a service without `EndpointSpec`. Sending them back changes nothing.
+ */
+function withClientDefaults(spec: ServiceSpec): ServiceSpec {
+  const { task } = spec;
+  return {
+    ...spec,
+    task: { ...task, resources: task.resources ?? {}, placement: task.placement ?? {} },
+    endpoint: spec.endpoint ?? { mode: 'vip' },
+  };
+}
+
 /** `status` is given for lists with `status=true` only. */
 export function serviceToDocker(service: Service, status?: DockerServiceStatus): DockerService {
   const isJob = service.spec.mode.type === 'replicated-job' || service.spec.mode.type === 'global-job';
   return compact<DockerService>({
     ID: service.id,
     ...metaToDocker(service),
-    Spec: serviceSpecToDocker(service.spec),
-    PreviousSpec: service.previousSpec && serviceSpecToDocker(service.previousSpec),
+    Spec: serviceSpecToDocker(withClientDefaults(service.spec)),
+    PreviousSpec: service.previousSpec && serviceSpecToDocker(withClientDefaults(service.previousSpec)),
     Endpoint: endpointToDocker(service.endpoint, service.spec.endpoint),
     UpdateStatus: service.updateStatus && updateStatusToDocker(service.updateStatus),
     ServiceStatus: status,

@@ -178,7 +178,9 @@ export {
   UserRole,
   isLoginToken,
 } from './user.ts';
-export { CRASH_LOOP_COUNT_MIN, crashLoopOf } from './looping.ts';
+export { CRASH_LOOP_COUNT_FAILED, CRASH_LOOP_COUNT_MIN, crashLoopOf } from './looping.ts';
+export { canonicalSpec, canonicalTaskSpec, isSameSpec } from './canonical-spec.ts';
+export { DependencyWait } from './service.ts';
 export {
   ObservedVolume,
   StaleVolume,

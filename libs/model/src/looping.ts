@@ -5,6 +5,9 @@ import type { CrashLoop } from './crash-loop.ts';
 /** Ends in a row from which on a place counts as looping. */
 export const CRASH_LOOP_COUNT_MIN = 3;
 
+/** Consecutive exits after which a deploy no longer expects the slot to recover. */
+export const CRASH_LOOP_COUNT_FAILED = 5;
+
 /** Two ends further apart than this have nothing to do with each other. */
 export const APART_MS_MAX = 600_000;
 

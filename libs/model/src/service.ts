@@ -149,6 +149,19 @@ export const UpdateStatus = z.strictObject({
 });
 export type UpdateStatus = z.infer<typeof UpdateStatus>;
 
+/** The dependency that holds back the first start or the update of a service. */
+export const DependencyWait = z.strictObject({
+  service: z.string(),
+  /** Set when waiting is futile. `service` names the root cause, which can be further down the chain. */
+  failure: z
+    .strictObject({
+      service: z.string(),
+      cause: z.enum(['failed', 'unhealthy', 'looping', 'rolledBack', 'cycle']),
+    })
+    .optional(),
+});
+export type DependencyWait = z.infer<typeof DependencyWait>;
+
 export const Service = z.strictObject({
   ...objectMetaShape,
   ...changedFromShape,
@@ -159,6 +172,7 @@ export const Service = z.strictObject({
   previousSpecVersion: z.int().nonnegative().optional(),
   endpoint: ServiceEndpoint.optional(),
   updateStatus: UpdateStatus.optional(),
+  waitingFor: DependencyWait.optional(),
   /** Job modes: raised at each run; tasks carry the iteration they belong to. */
   jobIteration: z.int().nonnegative().optional(),
   /** True from the request to remove the service until its last task is gone. */

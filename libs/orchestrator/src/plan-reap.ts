@@ -47,7 +47,9 @@ export function planReap(input: ReapInput): ReapPlan {
     }
     if (isRemovable(task, input.node)) {
       removeInTime(task, input.nowMs, plan);
-    } else if (isOver(task) && isHistory(task, input)) {
+    } else if (isOver(task) && isOfExpiredRun(task, input)) {
+      plan.remove.push(task.id);
+    } else if (isOver(task)) {
       history.set(placeOf(task), []);
     }
   }
@@ -55,21 +57,25 @@ export function planReap(input: ReapInput): ReapPlan {
     return plan;
   }
   for (const task of input.tasks) {
-    if (isHistory(task, input) && !isRemovable(task, input.node)) {
+    if (!(isOver(task) && isOfExpiredRun(task, input)) && !isRemovable(task, input.node)) {
       history.get(placeOf(task))?.push(task);
     }
   }
   for (const tasks of history.values()) {
     if (tasks.length > Math.max(1, input.historyLimit) || input.historyLimit === 0) {
-      reapSlot(tasks, input.historyLimit, plan);
+      reapSlot(tasks, input, plan);
     }
   }
   return plan;
 }
 
-/** The completed tasks of a job's run are its result. */
-const isHistory = (task: Task, { jobIteration }: ReapInput): boolean =>
-  jobIteration === undefined || (task.jobIteration ?? 0) !== jobIteration;
+/** The completed tasks of a job's current run are its result. */
+const isResult = (task: Task, { jobIteration }: ReapInput): boolean =>
+  task.status.state === 'complete' && (task.jobIteration ?? 0) === jobIteration;
+
+/** A job keeps as many runs as the history limit allows, including the current one. */
+const isOfExpiredRun = (task: Task, { jobIteration, historyLimit }: ReapInput): boolean =>
+  jobIteration !== undefined && jobIteration - (task.jobIteration ?? 0) >= Math.max(1, historyLimit);
 
 /** A task that was told to vanish and whose container cannot be there (any more). */
 function isRemovable(task: Task, node: ReapInput['node']): boolean {
@@ -103,18 +109,18 @@ function isOrphan(task: Task, { node, nowMs }: ReapInput): boolean {
   return downSinceMs !== undefined && nowMs - downSinceMs >= ORPHAN_AFTER_MS;
 }
 
-function reapSlot(tasks: readonly Task[], historyLimit: number, plan: ReapPlan): void {
+function reapSlot(tasks: readonly Task[], input: ReapInput, plan: ReapPlan): void {
   const ordered = [...tasks].sort(byNewest);
   const kept = ordered.filter((task) => !isOver(task)).length;
   // The last end of a place says whether it is to run again: forgotten, a task that is done would begin anew for ever.
-  let room = Math.max(kept === 0 ? 1 : 0, historyLimit - kept);
+  let room = Math.max(kept === 0 ? 1 : 0, input.historyLimit - kept);
   for (const task of ordered) {
     if (!isOver(task)) {
       continue;
     }
     if (room > 0) {
       room -= 1;
-    } else {
+    } else if (!isResult(task, input)) {
       plan.remove.push(task.id);
     }
   }

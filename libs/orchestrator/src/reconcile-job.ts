@@ -1,23 +1,47 @@
 import type { Node, Task } from '@skep/model';
 
 import { fillNodes } from './reconcile-global.ts';
-import { slotsByNode, slotsByNumber, type Slot } from './slot.ts';
-import { keepUpSlot } from './slot-upkeep.ts';
+import { isAlive, isNodeReachable, isWanted, slotsByNode, slotsByNumber, type Slot } from './slot.ts';
+import { keepUpSlot, type Upkeep } from './slot-upkeep.ts';
 import { startWaiting } from './start-waiting.ts';
 import { emptyPlan, type ReconcileInput, type TaskPlan } from './task-plan.ts';
 
-/** Tasks of the current run; those of earlier runs are made to go. */
-function tasksOfRun(input: ReconcileInput, plan: TaskPlan): Task[] {
+interface Run {
+  readonly tasks: readonly Task[];
+  /** Tasks of earlier runs that are still stopping. The current run waits for them. */
+  readonly stopping: readonly Task[];
+}
+
+/** Selects the tasks of the current run. Those of earlier runs are stopped and kept as history, with their logs. */
+function currentRun(input: ReconcileInput, plan: TaskPlan): Run {
   const iteration = input.service.jobIteration ?? 0;
-  const own: Task[] = [];
+  const [tasks, stopping]: [Task[], Task[]] = [[], []];
   for (const task of input.tasks) {
     if ((task.jobIteration ?? 0) === iteration) {
-      own.push(task);
-    } else if (task.desiredState !== 'remove') {
-      plan.stop.push({ taskId: task.id, desiredState: 'remove' });
+      tasks.push(task);
+      continue;
+    }
+    if (isWanted(task)) {
+      plan.stop.push({ taskId: task.id, desiredState: 'shutdown' });
+    }
+    if (isAlive(task) && task.nodeId !== undefined && isNodeReachable(input.node(task.nodeId))) {
+      stopping.push(task);
     }
   }
-  return own;
+  return { tasks, stopping };
+}
+
+function keepUpJobSlot(slot: Slot, run: Run, input: ReconcileInput, plan: TaskPlan): Upkeep {
+  const upkeep = keepUpSlot(slot, input, plan);
+  const facts = { ...upkeep.facts, stopping: [...upkeep.facts.stopping, ...run.stopping] };
+  startWaiting(facts, { service: input.service, nowMs: input.nowMs, plan });
+  return upkeep;
+}
+
+function afterEarlierRuns(plan: TaskPlan, { stopping }: Run): TaskPlan {
+  return stopping.length === 0
+    ? plan
+    : { ...plan, create: plan.create.map((task) => ({ ...task, desiredState: 'ready' })) };
 }
 
 const hasCompleted = (slot: Slot): boolean => slot.tasks.some((task) => task.status.state === 'complete');
@@ -34,9 +58,9 @@ export function reconcileReplicatedJob(input: ReconcileInput): TaskPlan {
   }
   const taken = new Set<number>();
   let active = 0;
-  for (const slot of slotsByNumber(tasksOfRun(input, plan))) {
-    const upkeep = keepUpSlot(slot, input, plan);
-    startWaiting(upkeep.facts, { service: input.service, nowMs: input.nowMs, plan });
+  const run = currentRun(input, plan);
+  for (const slot of slotsByNumber(run.tasks)) {
+    const upkeep = keepUpJobSlot(slot, run, input, plan);
     if (upkeep.isOccupied || hasCompleted(slot)) {
       taken.add(slot.slot);
     }
@@ -56,21 +80,21 @@ export function reconcileReplicatedJob(input: ReconcileInput): TaskPlan {
   if (room > input.createMax) {
     plan.hasMore = true;
   }
-  return plan;
+  return afterEarlierRuns(plan, run);
 }
 
 /** What a global job needs: on each eligible node one task that completes. */
 export function reconcileGlobalJob(input: ReconcileInput & { readonly nodes: readonly Node[] }): TaskPlan {
   const plan = emptyPlan();
   const filled = new Set<string>();
-  const slots = slotsByNode(tasksOfRun(input, plan));
+  const run = currentRun(input, plan);
+  const slots = slotsByNode(run.tasks);
   for (const slot of slots) {
-    const upkeep = keepUpSlot(slot, input, plan);
-    startWaiting(upkeep.facts, { service: input.service, nowMs: input.nowMs, plan });
+    const upkeep = keepUpJobSlot(slot, run, input, plan);
     if (upkeep.isOccupied || hasCompleted(slot)) {
       filled.add(slot.key);
     }
   }
   fillNodes(input, { plan, slots, filled });
-  return plan;
+  return afterEarlierRuns(plan, run);
 }

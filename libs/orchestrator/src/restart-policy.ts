@@ -65,6 +65,14 @@ function isRestartable(service: Service, policy: Policy, task: Task): boolean {
   }
 }
 
+/** Whether a task exited with code 0 and its service does not expect it to keep running. */
+export function hasSucceeded(service: Service, task: Task): boolean {
+  return (
+    task.status.state === 'complete' &&
+    !isRestartable(service, effectiveRestartPolicy(service.spec.task.restart), task)
+  );
+}
+
 function restartsInWindow(policy: Policy, task: Task, nowMs: number): NonNullable<Task['restarts']> {
   const { restarts } = task;
   const isOver =

@@ -1,5 +1,6 @@
 import type { Service, Task } from '@skep/model';
 
+import { hasSucceeded } from './restart-policy.ts';
 import type { RolloutPolicy } from './rollout-policy.ts';
 import { hasEndedByItself, isAlive, isRunning, isWanted, type SlotFacts } from './slot.ts';
 import { isTaskCurrent } from './spec-change.ts';
@@ -46,8 +47,8 @@ function workedOut(facts: SlotFacts, ofRollout: readonly Task[], rollout: Rollou
   const doneTimes = ofRollout
     .map((task, index) => doneTime(task, hasCurrent, ofRollout[index - 1]))
     .filter((time) => time !== undefined);
-  const failedTask = ofRollout.find((task) => isFailure(task, rollout.policy));
-  const relievedAtMs = relieveTime(facts, rollout.policy);
+  const failedTask = ofRollout.find((task) => isFailure(task, rollout));
+  const relievedAtMs = relieveTime(facts, rollout.policy) ?? successTime(facts, ofRollout, service);
   const isKnown =
     doneTimes.length > 0 || facts.current.some(isRunning) || (ofRollout.length === 0 && !facts.hasSuccessor);
   const isDone =
@@ -75,7 +76,24 @@ function isServingAlone({ current, outdated }: SlotFacts, ofRollout: readonly Ta
 
 function isFinishedOutdated(facts: SlotFacts, service: Service): boolean {
   const [latest] = facts.slot.tasks;
-  return facts.isFinished && latest !== undefined && !isTaskCurrent(service, latest);
+  if (!facts.isFinished || latest === undefined) {
+    return false;
+  }
+  // A resumed update runs a one-shot task again that failed, although the spec is the same.
+  const isRetried =
+    service.updateStatus?.state === 'updating' &&
+    latest.specVersion !== service.specVersion &&
+    !hasSucceeded(service, latest);
+  return isRetried || !isTaskCurrent(service, latest);
+}
+
+/** Start-first: a one-shot task that has succeeded replaces the old task too. */
+function successTime(
+  { outdated }: SlotFacts,
+  ofRollout: readonly Task[],
+  service: Service,
+): number | undefined {
+  return outdated.length === 0 ? undefined : ofRollout.find((task) => hasSucceeded(service, task))?.endedAtMs;
 }
 
 /** A place that the same change added. Nothing is replaced there, so no other place has to wait for it. */
@@ -119,9 +137,9 @@ function doneTime(task: Task, isFollowed: boolean, next: Task | undefined): numb
   return isAlive(task) || isLeftToNext ? undefined : task.endedAtMs;
 }
 
-/** A new task that ended by itself before it had run for the monitor period. */
-function isFailure(task: Task, policy: RolloutPolicy): boolean {
-  if (!hasEndedByItself(task)) {
+/** A new task that ended by itself before it had run for the monitor period, unless it is a one-shot that succeeded. */
+function isFailure(task: Task, { service, policy }: RolloutView): boolean {
+  if (!hasEndedByItself(task) || hasSucceeded(service, task)) {
     return false;
   }
   const ranMs = task.startedAtMs === undefined ? 0 : (task.endedAtMs ?? 0) - task.startedAtMs;

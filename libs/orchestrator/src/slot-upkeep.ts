@@ -9,6 +9,7 @@ import {
 } from '@skep/model';
 
 import { isOnFullDisk, releasedTask } from './disk-pressure.ts';
+import { handoverTask } from './drain-handover.ts';
 import { unfitFor, unfitReason, type Unfit } from './node-fitness.ts';
 import { decideRestart, isReplaceable } from './restart-policy.ts';
 import { rolloutPolicy } from './rollout-policy.ts';
@@ -40,10 +41,35 @@ export interface Upkeep {
  * the restart policy says.
  */
 export function keepUpSlot(slot: Slot, input: ReconcileInput, plan: TaskPlan): Upkeep {
-  const { service } = input;
   if (isAtRest(slot, input)) {
     return atRest(slot);
   }
+  const serving = handoverTask(slot, input, plan);
+  return serving === undefined ? keepUpTasks(slot, input, plan) : handOver(slot, serving, input, plan);
+}
+
+/** Starts the replacement of a task on a drained node. That task is left alone, and no rollout counts it. */
+function handOver(slot: Slot, serving: Task, input: ReconcileInput, plan: TaskPlan): Upkeep {
+  const others = { ...slot, tasks: slot.tasks.filter((task) => task !== serving) };
+  const own = { ...plan, create: [] };
+  const { facts, made: retry } = keepUpTasks(others, input, own);
+  plan.wakeAtMs = own.wakeAtMs;
+  const next = others.tasks.some(isWanted)
+    ? retry
+    : afterStopping({ ...placeOf(slot), desiredState: 'running' }, facts.stopping);
+  const made = next === undefined ? undefined : { ...next, generation: (serving.generation ?? 0) + 1 };
+  if (made !== undefined) {
+    plan.create.push(made);
+  }
+  return {
+    facts: { ...facts, slot, hasSuccessor: made !== undefined, isFinished: false },
+    made,
+    isOccupied: true,
+  };
+}
+
+function keepUpTasks(slot: Slot, input: ReconcileInput, plan: TaskPlan): Upkeep {
+  const { service } = input;
   const wanted: Task[] = [];
   const successors: { readonly task: NewTask; readonly isOfCurrent: boolean }[] = [];
   for (const task of slot.tasks.filter(isWanted)) {

@@ -1,5 +1,7 @@
 import { isDeepEqual } from '@skep/kernel';
 import {
+  canonicalTaskSpec,
+  isSameSpec,
   withEnding,
   type PortConfig,
   type Service,
@@ -24,10 +26,10 @@ export type SpecChange =
  * so is how a task ends. A virtual address is the service's own.
  */
 function fixedPart(spec: TaskSpec): object {
-  const { restart: _restart, placement: _placement, networks, ...fixed } = spec;
+  const { restart: _restart, placement: _placement, networks, ...fixed } = canonicalTaskSpec(spec);
   return {
     ...fixed,
-    container: withEnding(spec.container, {}),
+    container: withEnding(fixed.container, {}),
     networks: networks?.map(({ ipv4Address: _virtual, ...network }) => network),
   };
 }
@@ -37,12 +39,12 @@ function fixedPart(spec: TaskSpec): object {
  * policy, placement rules that the task still satisfies, and the way to end change without a restart.
  */
 export function specChange(before: ServiceSpec, after: ServiceSpec): SpecChange {
-  if (isDeepEqual(before, after)) {
+  if (isSameSpec(before, after)) {
     return 'none';
   }
   const isSame =
     isDeepEqual(fixedPart(before.task), fixedPart(after.task)) &&
-    isDeepEqual(hostModePorts(before), hostModePorts(after)) &&
+    areSamePorts(hostModePorts(before), hostModePorts(after)) &&
     needsIngress(before) === needsIngress(after);
   return isSame ? 'in-place' : 'replace';
 }
@@ -68,9 +70,19 @@ export function isTaskCurrent(service: Service, task: Task): boolean {
 function isMadeAlike(service: Service, task: Task): boolean {
   return (
     isDeepEqual(fixedPart(task.spec), fixedPart(service.spec.task)) &&
-    isDeepEqual(portsOfTask(task), hostModePorts(service.spec)) &&
+    areSamePorts(portsOfTask(task), hostModePorts(service.spec)) &&
     (task.endpointPorts ?? []).some(isIngress) === needsIngress(service.spec)
   );
+}
+
+function areSamePorts(a: readonly PortConfig[], b: readonly PortConfig[]): boolean {
+  const keys = (ports: readonly PortConfig[]): string[] =>
+    ports
+      .map(({ name, protocol, targetPort, publishedPort, hostIp }) =>
+        JSON.stringify([name, protocol, targetPort, publishedPort, hostIp]),
+      )
+      .sort();
+  return isDeepEqual(keys(a), keys(b));
 }
 
 const isIngress = (port: PortConfig): boolean => port.publishMode === 'ingress';

@@ -14,6 +14,7 @@ export interface NewTask {
   readonly startAfterMs?: number;
   readonly restarts?: NonNullable<Task['restarts']>;
   readonly loop?: CrashLoop;
+  readonly generation?: number;
   /** Why it does not start at once. */
   readonly reason?: TaskReason;
 }
@@ -97,6 +98,8 @@ export interface ReconcileInput {
   readonly nowMs: number;
   /** A service that has to be there first: nothing is started or replaced until then. */
   readonly heldBy?: string | undefined;
+  /** Whether a draining task may overlap with its replacement, which older managers cannot store. */
+  readonly canOverlap?: () => boolean;
   /** Most tasks to make in one go. */
   readonly createMax: number;
 }

@@ -3,6 +3,7 @@ import { isLegacyPlainExit } from './legacy-status.ts';
 import { faultTolerance } from './managers.ts';
 import type { Finding } from './say.ts';
 import {
+  isAwaitingHealthCheck,
   isWaitingForLostVolume,
   isWaitingForTransfer,
   type CrashLoop,
@@ -23,6 +24,9 @@ export function taskFinding(task: TaskFacts, nodeOf: NodeLookup): Finding {
   const about = { self: task.serviceName, ref: task.image };
   if (own !== undefined && taskState(task, own).label === 'task.unknown') {
     return { code: 'task.lost', params: { ...about, node: nodeName(own) }, sinceMs: own.status.sinceMs };
+  }
+  if (isAwaitingHealthCheck(task)) {
+    return { code: 'task.checking', params: about, sinceMs };
   }
   if (reason !== undefined) {
     // Managers name a node by its id where they have no name at hand.
@@ -72,7 +76,8 @@ export function taskTrouble(task: TaskFacts, nodeOf: NodeLookup, nowMs: number):
     return loopFinding(loop, task.serviceName);
   }
   const { family } = taskState(task, task.nodeId === undefined ? undefined : nodeOf(task.nodeId));
-  const isWaiting = family === 'wait' || (family === 'go' && task.status.reason !== undefined);
+  const isWaiting =
+    family === 'wait' || (family === 'go' && task.status.reason !== undefined) || isAwaitingHealthCheck(task);
   return family === 'bad' || (isWaiting && isWanted(task)) ? taskFinding(task, nodeOf) : undefined;
 }
 
@@ -105,6 +110,38 @@ export function causeFinding(
   return { ...loopFinding(loop, culprit.serviceName), cause: isSaid ? undefined : last };
 }
 
+/** What a service waits for, and why waiting is futile if it is. */
+export function dependencyFinding({
+  spec,
+  waitingFor,
+  updateStatus,
+  updatedAtMs,
+}: Pick<ServiceFacts, 'spec' | 'waitingFor' | 'updateStatus' | 'updatedAtMs'>): Finding | undefined {
+  if (waitingFor === undefined) {
+    return undefined;
+  }
+  const { service, failure } = waitingFor;
+  const params = { self: spec.name, service };
+  const sinceMs = updateStatus?.state === 'updating' ? updateStatus.startedAtMs : updatedAtMs;
+  if (failure === undefined) {
+    return { code: 'service.waiting', params, sinceMs };
+  }
+  const cause = {
+    code: `service.dependency.${failure.cause}`,
+    params: { ...params, service: failure.service },
+  };
+  return { code: 'service.blocked', params, sinceMs, cause };
+}
+
+/** Names the program of the health check. Its arguments may contain a password, and alerts leave the cluster. */
+function withHealthCheck(finding: Finding | undefined, { spec }: ServiceFacts): Finding | undefined {
+  if (finding?.code !== 'task.checking') {
+    return finding;
+  }
+  const [, command = ''] = spec.task.container.healthcheck?.test ?? [];
+  return { ...finding, params: { ...finding.params, check: /^[\w./-]+(?=\s|$)/.exec(command)?.[0] } };
+}
+
 /** What is wrong with a service; undefined when it is well, or on its way without trouble. */
 export function serviceTrouble(
   service: ServiceFacts,
@@ -112,12 +149,15 @@ export function serviceTrouble(
   nodeOf: NodeLookup,
 ): Finding | undefined {
   const { family, label, params } = summary.state;
-  const cause = causeFinding(summary, nodeOf);
+  if (label === 'service.waiting' || label === 'service.blocked') {
+    return dependencyFinding(service);
+  }
+  const cause = withHealthCheck(causeFinding(summary, nodeOf), service);
   const isIll = family === 'bad' || family === 'warn';
   if (!isIll && (family === 'ok' || family === 'off' || cause === undefined)) {
     return undefined;
   }
-  if (!isIll && isWaitingForTransfer(summary.culprit)) {
+  if (!isIll && (isWaitingForTransfer(summary.culprit) || isAwaitingHealthCheck(summary.culprit))) {
     return cause;
   }
   const { completedAtMs, startedAtMs } = service.updateStatus ?? {};

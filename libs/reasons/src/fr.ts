@@ -79,6 +79,16 @@ export const fr: Texts = {
     'service.unplaced': 'Aucun nœud pour {count} de ses tâches.',
     'service.updating': 'Sa mise à jour n’avance pas, {done} sur {total}.',
     'service.starting': 'Il ne démarre pas, {healthy} en marche sur {desired}.',
+    'service.waiting': 'Son déploiement attend {service}.',
+    'service.blocked': 'Son déploiement est bloqué par {service}.',
+    'service.dependency.failed': 'La dépendance {service} a échoué.',
+    'service.dependency.unhealthy': 'La dépendance {service} a échoué à son contrôle de santé.',
+    'service.dependency.looping': 'La dépendance {service} redémarre en boucle.',
+    'service.dependency.rolledBack': 'La mise à jour de la dépendance {service} a été annulée.',
+    'service.dependency.cycle': 'Le service {service} dépend de lui-même.',
+    'service.jobFailed': 'Le travail a échoué, {healthy} sur {desired} terminés.',
+    'task.checking': 'Le conteneur tourne, mais son contrôle de santé n’a pas encore réussi.',
+    'task.checkingNamed': 'Le conteneur tourne, mais son contrôle de santé ({check}) n’a pas encore réussi.',
     'service.jobRunning': 'Le travail a des difficultés, {healthy} sur {desired}.',
     'service.pausedBy': 'Sa mise à jour a été suspendue par {by}.',
     'service.paused': 'Sa mise à jour est suspendue.',
@@ -192,6 +202,20 @@ export const fr: Texts = {
     'service.unplaced': 'Regarder ses tâches.',
     'service.updating': 'Regarder ses tâches, ou restaurer la version précédente.',
     'service.starting': 'Regarder ses tâches.',
+    'service.waiting': 'Il reprendra quand {service} sera prêt.',
+    'service.blocked': 'Corriger {service} et redéployer.',
+    'service.dependency.failed':
+      'Corriger {service} et redéployer. Le déploiement de {self} reprendra alors.',
+    'service.dependency.unhealthy':
+      'Corriger {service} et redéployer. Le déploiement de {self} reprendra alors.',
+    'service.dependency.looping':
+      'Corriger {service} et redéployer. Le déploiement de {self} reprendra alors.',
+    'service.dependency.rolledBack':
+      'Corriger {service} et redéployer. Le déploiement de {self} reprendra alors.',
+    'service.dependency.cycle': 'Supprimer le cycle dans les dépendances de {service}.',
+    'service.jobFailed': 'Corriger la cause, puis relancer le travail.',
+    'task.checking':
+      'Attendre le contrôle. S’il ne réussit jamais, lire les journaux et le tester dans le conteneur.',
     'service.jobRunning': 'Regarder ses tâches.',
     'service.pausedBy': 'La reprendre, ou restaurer la version précédente.',
     'service.paused': 'Corriger la cause et mettre à jour de nouveau, ou restaurer la version précédente.',
@@ -261,6 +285,7 @@ export const fr: Texts = {
     'manager.reachable': 'Le gestionnaire {name} répond de nouveau.',
     'manager.unreachable': 'Le gestionnaire {name} ne répond pas.',
     'leader.changed': 'Le gestionnaire {name} est maintenant le chef.',
+    'rollout.blocked': 'Le déploiement de {name} est bloqué : sa dépendance {dependency} a échoué.',
     'rollout.completed': 'Le déploiement progressif de {name} est terminé.',
     'rollout.incomplete':
       'Le déploiement progressif de {name} est terminé, mais de nouvelles tâches ont échoué dans {failed} emplacements sur {total}.',

@@ -46,6 +46,7 @@ export const VARIANTS: Readonly<Record<string, readonly SentenceKey[]>> = {
     'run.hookUnended',
   ],
   'run.loop': ['run.loop', 'run.loopNoCode'],
+  'task.checking': ['task.checkingNamed', 'task.checking'],
   'service.paused': ['service.pausedBy', 'service.paused'],
   'engine.unknown': ['engine.unknownSaid', 'engine.unknown'],
   'node.diskPressure': ['node.diskPressure', 'node.diskPressureInodes'],

@@ -60,7 +60,7 @@ export function desiredCount(service: ServiceFacts, slots: readonly Slot[]): num
       return mode.totalCompletions;
     case 'global':
     case 'global-job':
-      return placesOf(slots).length;
+      return shownSlots(service, slots).length;
   }
 }
 
@@ -85,6 +85,37 @@ export function isOnVersion(service: ServiceFacts, task: TaskFacts): boolean {
       return task.specVersion === specVersion;
   }
 }
+
+/** Whether exit code 0 is a success: in a job, and in a service whose restart policy does not restart after it. */
+export function mayComplete({ spec }: Pick<ServiceFacts, 'spec'>): boolean {
+  return spec.mode.type.endsWith('-job') || (spec.task.restart?.condition ?? 'any') !== 'any';
+}
+
+/** Tasks of earlier runs of a job are history and say nothing about its state. */
+export function isOfCurrentRun(
+  service: Pick<ServiceFacts, 'jobIteration'>,
+  task: Pick<TaskFacts, 'jobIteration'>,
+): boolean {
+  return task.jobIteration === undefined || task.jobIteration === service.jobIteration;
+}
+
+const latestOf = (slot: Slot): TaskFacts | undefined => slot.current ?? slot.history[0];
+
+function isCompleted(slot: Slot): boolean {
+  const task = latestOf(slot);
+  return task?.status.state === 'complete' && task.desiredState !== 'remove';
+}
+
+/** The last attempt of a slot that failed and is not retried. */
+function givenUpTask({ current, history: [last] }: Slot): TaskFacts | undefined {
+  return current === undefined && last?.desiredState === 'shutdown' && isFallen(last, true)
+    ? last
+    : undefined;
+}
+
+/** A task is reported as running only after its first successful health check. */
+export const isAwaitingHealthCheck = (task: TaskFacts | undefined): boolean =>
+  task?.status.state === 'starting' && task.status.container?.health === 'starting';
 
 function isHealthy(task: TaskFacts | undefined, isJob: boolean, node: NodeFacts | undefined): boolean {
   if (task === undefined) {
@@ -185,6 +216,8 @@ interface Facts {
   readonly hasLostVolume: boolean;
   readonly looping: number;
   readonly isInGrace: boolean;
+  readonly completed: number;
+  readonly givenUp: number;
 }
 
 /** Who has paused the update of a service; undefined when it goes on, or was paused by failures. */
@@ -218,7 +251,33 @@ function updateState(service: ServiceFacts, facts: Facts, updated: number): View
   }
 }
 
-function jobState({ healthy, desired }: Facts): ViewState {
+/** The state of a service that a dependency holds back. A pause by a user comes first. */
+function dependencyState(service: ServiceFacts, facts: Facts): ViewState | undefined {
+  const { waitingFor, updateStatus } = service;
+  if (waitingFor === undefined || pausedBy(service) !== undefined) {
+    return undefined;
+  }
+  const { failure } = waitingFor;
+  const isDown = facts.healthy === 0;
+  if (failure !== undefined) {
+    return view(isDown ? 'bad' : 'warn', 'paused', 'service.blocked', { service: failure.service });
+  }
+  const params = { service: waitingFor.service };
+  return facts.healthy < facts.desired && !facts.isInGrace
+    ? view(isDown && updateStatus !== undefined ? 'bad' : 'warn', 'pending', 'service.waiting', params)
+    : view('go', 'pending', 'service.waiting', params);
+}
+
+function jobState({ healthy, desired, givenUp, looping, unplaced }: Facts): ViewState {
+  if (givenUp > 0) {
+    return view('bad', 'failed', 'service.jobFailed', { healthy, desired });
+  }
+  if (looping > 0) {
+    return view('bad', 'failed', 'service.looping', { healthy, desired });
+  }
+  if (unplaced > 0) {
+    return view('warn', 'attention', 'service.unplaced', { count: unplaced });
+  }
   return healthy < desired
     ? view('go', 'updating', 'service.jobRunning', { healthy, desired })
     : view('ok', 'complete', 'service.jobDone');
@@ -261,9 +320,46 @@ function healthState(service: ServiceFacts, facts: Facts): ViewState {
   if (service.updateStatus?.state === 'rollback_completed') {
     return view('warn', 'rolled-back', 'service.rolledBack');
   }
-  return facts.desired === 0
-    ? view('off', 'stopped', 'service.zero')
+  return settledState(facts);
+}
+
+function settledState({ desired, completed }: Facts): ViewState {
+  if (desired === 0) {
+    return view('off', 'stopped', 'service.zero');
+  }
+  return completed >= desired
+    ? view('ok', 'complete', 'service.jobDone')
     : view('ok', 'running', 'service.healthy');
+}
+
+/** The slots that count: those that have a task, and those whose task has run to its end. */
+function shownSlots(service: ServiceFacts, all: readonly Slot[]): readonly Slot[] {
+  const { type } = service.spec.mode;
+  const isGlobal = type.startsWith('global');
+  const isFinished = (slot: Slot): boolean =>
+    slot.current === undefined &&
+    mayComplete(service) &&
+    (isCompleted(slot) || (isGlobal && givenUpTask(slot) !== undefined));
+  if (type === 'replicated-job') {
+    return all;
+  }
+  const filled = new Set(isGlobal ? placesOf(all) : all.filter((slot) => slot.current !== undefined));
+  return all.filter((slot) => filled.has(slot) || isFinished(slot));
+}
+
+function stateOf(service: ServiceFacts, facts: Facts, updated: number): ViewState {
+  if (service.pendingDelete === true) {
+    return view('off', 'stopped', 'service.removing');
+  }
+  if (service.spec.mode.type.endsWith('-job')) {
+    return dependencyState(service, facts) ?? jobState(facts);
+  }
+  return (
+    dependencyState(service, facts) ??
+    updateState(service, facts, updated) ??
+    volumeState(facts) ??
+    healthState(service, facts)
+  );
 }
 
 /** The last attempt of a place that nobody fills any more, where places are missing. */
@@ -279,20 +375,23 @@ export function summarise(
   nodeOf: NodeLookup,
   nowMs: number,
 ): ServiceSummary {
-  const all = slotsOf(tasks);
+  const all = slotsOf(tasks.filter((task) => isOfCurrentRun(service, task)));
   const slots = all.filter((slot) => slot.current !== undefined);
   const isJob = service.spec.mode.type.endsWith('-job');
   const desired = desiredCount(service, all);
   const nodeOfTask = (task: TaskFacts | undefined) =>
     task?.nodeId === undefined ? undefined : nodeOf(task.nodeId);
-  const shown = isJob ? all : service.spec.mode.type === 'global' ? placesOf(slots) : slots;
-  const looping = loopingOf(isJob ? [] : slots, nowMs);
+  const shown = shownSlots(service, all);
+  const isOneShot = mayComplete(service);
+  const completed = new Set(isOneShot ? shown.filter(isCompleted) : []);
+  const looping = loopingOf(slots, nowMs);
   const healthy = shown.filter(
     (slot) =>
-      !looping.keys.has(slot.key) &&
-      isHealthy(slot.current ?? slot.history[0], isJob, nodeOfTask(slot.current)),
+      completed.has(slot) ||
+      (!looping.keys.has(slot.key) && isHealthy(latestOf(slot), isJob, nodeOfTask(slot.current))),
   ).length;
-  const failures = slots.flatMap((slot) => failureOf(slot, isJob) ?? []);
+  const failures = slots.flatMap((slot) => failureOf(slot, isOneShot) ?? []);
+  const givenUp = all.flatMap((slot) => givenUpTask(slot) ?? []);
   const waiting = slots.filter((slot) => !isHealthy(slot.current, isJob, nodeOfTask(slot.current)));
   const youngest = Math.max(service.updatedAtMs, ...waiting.map((slot) => slot.current?.createdAtMs ?? 0));
   const { unplaced: unplacedTasks, held } = waitingTasks(slots, nowMs);
@@ -311,12 +410,10 @@ export function summarise(
     hasLostVolume: unplacedTasks.some(isWaitingForLostVolume),
     looping: looping.keys.size,
     isInGrace: nowMs - youngest < START_GRACE_MS,
+    completed: completed.size,
+    givenUp: givenUp.length,
   };
-  const state =
-    service.pendingDelete === true
-      ? view('off', 'stopped', 'service.removing')
-      : (updateState(service, facts, updated) ??
-        (isJob ? jobState(facts) : (volumeState(facts) ?? healthState(service, facts))));
+  const state = stateOf(service, facts, updated);
   const bar = shown.map((slot): Family => {
     if (looping.keys.has(slot.key)) {
       return 'bad';
@@ -342,7 +439,10 @@ export function summarise(
             ...failures,
             ...unplacedTasks,
             ...held,
-          ].find((task) => task !== undefined) ?? leftBehind(all, desired, isJob)),
+            ...(isOneShot ? givenUp : []),
+          ].find((task) => task !== undefined) ??
+          leftBehind(all, desired, isOneShot) ??
+          waiting.map(latestOf).find(isAwaitingHealthCheck)),
     loop: looping.loop,
     unplaced: unplacedTasks.length,
     isJob,

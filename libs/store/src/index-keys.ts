@@ -97,14 +97,15 @@ export function claimsOf(kind: Kind, object: ObjectOf[Kind]): readonly string[] 
 const isWanted = (task: Task): boolean => compareTaskStates(task.desiredState, 'running') <= 0;
 
 /**
- * Of each version of a service, one task at most is wanted in one place, whoever made it: two leaders that overlap
+ * Of each version and generation, one task at most is wanted in one place, whoever made it: two leaders that overlap
  * cannot fill a slot twice. Addresses are held until the task has ended.
  */
 function taskClaims(task: Task): readonly string[] {
   const claims: string[] = [];
   if (isWanted(task)) {
     const place = placeOf(task);
-    claims.push(`slot/${task.serviceId}/${place}/${String(task.specVersion)}`);
+    const generation = task.generation === undefined ? '' : `/${String(task.generation)}`;
+    claims.push(`slot/${task.serviceId}/${place}/${String(task.specVersion)}${generation}`);
   }
   if (!isTerminalState(task.status.state)) {
     claims.push(...addressClaims(task.networks));

@@ -28,6 +28,8 @@ export const NodeImage = z.object({
   platform: z.string().max(100),
   /** Of what has to be fetched. */
   sizeBytes: z.int().nonnegative(),
+  /** Build time from the image configuration. Agents up to 0.2.0 do not send it. */
+  createdAtMs: z.int().optional(),
 });
 export type NodeImage = z.infer<typeof NodeImage>;
 

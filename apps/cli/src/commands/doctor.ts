@@ -13,6 +13,7 @@ import { checkConditions, checkHostConditions } from './node-conditions.ts';
 import { checkMasking } from './doctor-access.ts';
 import { checkVolumes, type Finding } from './volume/doctor.ts';
 import { readPlacements } from './volume/placements.ts';
+import { rolloutNote } from './service/rollout-notes.ts';
 
 /** Session level from which agents report their volumes. */
 const VOLUMES_LEVEL = 9;
@@ -132,7 +133,9 @@ async function lookAtServices(connection: Connection): Promise<readonly Finding[
     connection.client.call('listTasks', { query: { limit: 10_000 } }),
   ]);
   const bad = items.filter(
-    ({ tasks: { running, desired }, spec }) => running < desired && !isJob(spec.mode.type),
+    (service) =>
+      rolloutNote(service) !== undefined ||
+      (isJob(service.spec.mode.type) ? service.why !== undefined : isShort(service)),
   );
   const names = bad.map(({ spec }) => spec.name).join(', ');
   const nowMs = Date.now();
@@ -143,6 +146,10 @@ async function lookAtServices(connection: Connection): Promise<readonly Finding[
   });
   return [
     ...(await Promise.all(findings)),
+    ...items.flatMap((service) => {
+      const text = rolloutNote(service);
+      return text === undefined ? [] : [{ isOk: false, text: `services: ${service.spec.name}: ${text}` }];
+    }),
     {
       isOk: bad.length === 0,
       text:
@@ -151,6 +158,17 @@ async function lookAtServices(connection: Connection): Promise<readonly Finding[
           : `services: not complete: ${names}`,
     },
   ];
+}
+
+/** A one-shot task that has completed is not missing. A global service does not count it as desired. */
+function isShort({
+  spec,
+  tasks: { running, desired, completed = 0 },
+  why,
+}: ResponseOf<'getService'>): boolean {
+  return spec.mode.type === 'global'
+    ? running < desired || why?.code === 'service.down'
+    : running + completed < desired;
 }
 
 /** A cluster that is older than this should have a backup. */

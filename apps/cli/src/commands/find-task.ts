@@ -21,10 +21,24 @@ export async function findTask(
     items.find((task) => `${task.serviceName}.${String(task.slot)}` === name) ??
     items.find(({ serviceName }) => serviceName === name);
   if (found === undefined) {
-    throw new SwarmError(
-      'not_found',
-      `no ${isRunning ? 'running ' : ''}task "${name}"; swarm service ps shows the tasks of a service`,
-    );
+    const hint = (await scaledAway(client, name)) ?? 'swarm service ps shows the tasks of a service';
+    throw new SwarmError('not_found', `no ${isRunning ? 'running ' : ''}task "${name}"; ${hint}`);
   }
   return found;
+}
+
+/** Explains a slot number beyond the replica count, or a task ID that no longer exists. */
+async function scaledAway(client: Connection['client'], name: string): Promise<string | undefined> {
+  const removed = 'scaling down removes tasks together with their logs';
+  const [, service, slot] = /^(.+)\.(\d+)$/.exec(name) ?? [];
+  if (service === undefined) {
+    return /^[a-z\d]{12,}$/.test(name)
+      ? `${removed}, and so does the task history limit; swarm service ps shows the remaining tasks`
+      : undefined;
+  }
+  const { items } = await client.call('listServices', { query: { name: [service] } });
+  const mode = items.find(({ spec }) => spec.name === service)?.spec.mode;
+  return mode?.type === 'replicated' && Number(slot) > mode.replicas
+    ? `${service} is scaled to ${String(mode.replicas)}, and ${removed}`
+    : undefined;
 }

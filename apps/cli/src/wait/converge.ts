@@ -9,6 +9,7 @@ import { note } from '../output.ts';
 import { terminalReader } from '../terminal-reader.ts';
 import { judge, type Asked, type Facts, type Verdict } from './judge.ts';
 import { lastLines } from './last-lines.ts';
+import { failedDependency, partialRollback, type Observed } from './outcome.ts';
 import { Patience } from './patience.ts';
 import { ProgressLine } from './progress-line.ts';
 import { tell, type Telling } from './trouble.ts';
@@ -31,12 +32,14 @@ export interface ConvergeOptions {
 interface Failure {
   readonly code: ErrorCode;
   readonly message: string;
+  /** A dependency failed: the wait for all other services ends too. */
+  readonly isBlocked?: boolean;
 }
 
 /**
  * Shows the way of services to what was asked and returns when all are there and hold.
  * @throws SwarmError with the reason in one line when one is not: its rollout was paused or rolled back, its restart
- *   policy gave up, its containers end again and again, or it took too long (`deadline_exceeded`).
+ *   policy gave up, its containers end again and again, a dependency failed, or it took too long (`deadline_exceeded`).
  */
 export async function converge(
   connection: Connection,
@@ -45,21 +48,36 @@ export async function converge(
 ): Promise<void> {
   const line = new ProgressLine(!isQuiet);
   const waits = services.map((asked) => new Wait(connection, asked, { line, limitMs }));
-  const failures: Failure[] = [];
+  const failures = new Map<string, Failure>();
+  const isBlocked = (): boolean => [...failures.values()].some((failure) => failure.isBlocked === true);
   let left = waits;
-  while (left.length > 0) {
-    const results = await Promise.all(left.map((wait) => wait.look()));
-    failures.push(...results.flatMap((result) => (typeof result === 'object' ? result : [])));
-    left = left.filter((_, index) => results[index] === 'waiting');
+  while (left.length > 0 && !isBlocked()) {
+    const failed = new Set(failures.keys());
+    const results = await Promise.all(left.map(async (wait) => [wait, await wait.look(failed)] as const));
+    for (const [{ name }, result] of results) {
+      if (typeof result === 'object') {
+        failures.set(name, result);
+      }
+    }
+    left = results.flatMap(([wait, result]) => (result === 'waiting' ? wait : []));
     if (left.length > 0) {
       await delay(POLL_MS);
     }
   }
   line.clear();
-  const [first] = failures;
+  const [first] = failures.values();
   if (first !== undefined) {
-    throw new SwarmError(first.code, failures.map(({ message }) => message).join('\n'));
+    const lines = [
+      ...[...failures.values()].map(({ message }) => message),
+      ...(await Promise.all(left.map((wait) => wait.abandon()))).flat(),
+      partialRollback(waits.flatMap(({ observed }) => observed ?? [])) ?? [],
+    ];
+    throw new SwarmError(isBlocked() ? 'failed_precondition' : first.code, lines.flat().join('\n'));
   }
+}
+
+function blockedFailure(name: string, reason: string): Failure {
+  return { code: 'failed_precondition', message: `service ${name}: ${reason}`, isBlocked: true };
 }
 
 /** The wait for one service. */
@@ -70,6 +88,8 @@ class Wait {
   readonly #patience: Patience;
   #thereSinceMs: number | undefined;
   #blockedSinceMs: number | undefined;
+  #observed: Observed | undefined;
+  #verdict: Verdict | undefined;
   #heardMs = performance.now();
   /** Asked for once: sentences name them. */
   #nodes: readonly Node[] | undefined;
@@ -85,7 +105,29 @@ class Wait {
     this.#patience = new Patience(limitMs, performance.now());
   }
 
-  async look(): Promise<'there' | 'waiting' | Failure> {
+  get name(): string {
+    return this.#asked.spec.name;
+  }
+
+  get observed(): Observed | undefined {
+    return this.#observed;
+  }
+
+  /** Describes a service that is not waited for any longer. */
+  async abandon(): Promise<string[]> {
+    const verdict = this.#verdict;
+    if (verdict?.state !== 'waiting') {
+      return [];
+    }
+    await this.#showLastLines(verdict);
+    const cause = verdict.trouble === undefined ? verdict.blocked : tell(verdict.trouble, this.#telling());
+    return [
+      `service ${this.name}: not finished: ${verdict.text}${cause === undefined ? '' : `  (${cause})`}`,
+    ];
+  }
+
+  /** `failed`: names of the services of the same change that have failed. */
+  async look(failed: ReadonlySet<string>): Promise<'there' | 'waiting' | Failure> {
     const nowMs = performance.now();
     let facts: Facts;
     try {
@@ -96,6 +138,8 @@ class Wait {
     }
     const verdict = judge(this.#asked, facts);
     const { name } = this.#asked.spec;
+    this.#verdict = verdict;
+    this.#observed = { asked: this.#asked, view: facts.view, tasks: facts.tasks };
     if (verdict.state === 'failed') {
       await this.#showLastLines(verdict);
       return { code: verdict.code, message: `service ${name}: ${verdict.reason}` };
@@ -108,6 +152,13 @@ class Wait {
       }
     } else {
       this.#thereSinceMs = undefined;
+      const dependency = failedDependency(this.#observed, failed);
+      if (dependency !== undefined) {
+        return blockedFailure(
+          name,
+          verdict.blocked ?? `Its rollout is blocked by ${dependency}, which failed.`,
+        );
+      }
     }
     return this.#wait(verdict, verdict.state === 'waiting' ? volumeWaitOf(facts.tasks) : undefined, nowMs);
   }
@@ -123,9 +174,11 @@ class Wait {
     const cause = trouble === undefined ? '' : tell(trouble, this.#telling());
     const reason = cause === '' ? '' : `  (${cause})`;
     this.#line.show(`${name}: ${verdict.text}${reason}`, name);
-    this.#blockedSinceMs = volume?.isBlocked === true ? (this.#blockedSinceMs ?? nowMs) : undefined;
-    if (nowMs - (this.#blockedSinceMs ?? nowMs) >= BLOCKED_MS) {
-      return { code: 'failed_precondition', message: `service ${name}: ${cause} (see "swarm why ${name}")` };
+    const blocked = verdict.state === 'waiting' ? verdict.blocked : undefined;
+    if (this.#staysBlocked(blocked !== undefined || volume?.isBlocked === true, nowMs)) {
+      return blocked === undefined
+        ? { code: 'failed_precondition', message: `service ${name}: ${cause} (see "swarm why ${name}")` }
+        : blockedFailure(name, blocked);
     }
     const isAtWork = volume !== undefined || (mode.type.endsWith('-job') && trouble === undefined);
     const over = this.#patience.isOver(verdict.text, { hasReason: trouble !== undefined, isAtWork }, nowMs);
@@ -134,6 +187,11 @@ class Wait {
     }
     await this.#showLastLines(verdict);
     return { code: 'deadline_exceeded', message: `service ${name}: ${over}: ${verdict.text}${reason}` };
+  }
+
+  #staysBlocked(isBlocked: boolean, nowMs: number): boolean {
+    this.#blockedSinceMs = isBlocked ? (this.#blockedSinceMs ?? nowMs) : undefined;
+    return nowMs - (this.#blockedSinceMs ?? nowMs) >= BLOCKED_MS;
   }
 
   /** No answer for a moment is no failure of the service; a service that is gone is. */

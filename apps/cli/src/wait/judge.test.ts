@@ -161,3 +161,31 @@ describe('patience', () => {
     expect(free.isOver('1/2', { hasReason: false, isAtWork: true }, 10_000_000)).toBeUndefined();
   });
 });
+
+describe('a wait for tasks that end', () => {
+  test.each<ServiceMode>([
+    { type: 'global-job' },
+    { type: 'replicated-job', maxConcurrent: 1, totalCompletions: 1 },
+  ])('fails when the current run of a $type fails, whatever earlier runs did', (mode) => {
+    const view = aService({ jobIteration: 1, tasks: { running: 0, desired: 0, completed: 0 } }, mode);
+    const tasks = [
+      aTask('complete', { ...ended(0), jobIteration: 0 }),
+      aTask('failed', { ...ended(1), jobIteration: 1, createdAtMs: 1 }),
+    ];
+    expect(look(view, tasks, view).state).toBe('failed');
+  });
+
+  test('goes on while one replica of a one-shot service has completed and another has not', () => {
+    const { spec, ...rest } = aService(
+      { tasks: { running: 0, desired: 2 } },
+      { type: 'replicated', replicas: 2 },
+    );
+    const view = {
+      ...rest,
+      spec: { ...spec, task: { ...spec.task, restart: { condition: 'none' as const } } },
+    };
+    expect(look(view, [aTask('complete', ended(0)), aTask('preparing', { slot: 2 })], view).state).toBe(
+      'waiting',
+    );
+  });
+});

@@ -1,8 +1,8 @@
 import type { ServiceView } from '@skep/contract';
 import { defined } from '@skep/kernel';
 import type { ErrorCode } from '@skep/kernel';
-import { effectiveRestartPolicy, type RestartPolicy, type Task } from '@skep/model';
-import { pausedBy, say } from '@skep/reasons';
+import { CRASH_LOOP_COUNT_FAILED, type Task } from '@skep/model';
+import { dependencyFinding, isOfCurrentRun, mayComplete, pausedBy, say } from '@skep/reasons';
 
 import {
   failureOf,
@@ -30,7 +30,13 @@ export interface Facts {
 
 /** Where a service is on its way to what was asked. `text` is its progress in one line. */
 export type Verdict =
-  | { readonly state: 'waiting'; readonly text: string; readonly trouble?: Trouble }
+  /** `blocked`: describes the failed dependency that holds it back. */
+  | {
+      readonly state: 'waiting';
+      readonly text: string;
+      readonly trouble?: Trouble;
+      readonly blocked?: string;
+    }
   /** `isShaky`: its containers ended again and again until now, so it has to hold for longer. */
   | { readonly state: 'there'; readonly text: string; readonly isShaky: boolean }
   | {
@@ -41,10 +47,8 @@ export type Verdict =
       readonly trouble?: Trouble;
     };
 
-/** Containers that ended this often in a row will not come to rest by waiting. */
-const LOOP_COUNT_MAX = 5;
-
-export function judge(asked: Asked, facts: Facts): Verdict {
+export function judge(asked: Asked, found: Facts): Verdict {
+  const facts = { ...found, tasks: found.tasks.filter((task) => isOfCurrentRun(found.view, task)) };
   const { view, tasks, nowMs, telling } = facts;
   const text = describe(view);
   const fail = (code: ErrorCode, reason: string, trouble?: Trouble): Verdict =>
@@ -64,6 +68,25 @@ export function judge(asked: Asked, facts: Facts): Verdict {
   if (changed !== undefined) {
     return changed === 'waiting' ? waiting(text, cause) : fail(changed.code, changed.reason, cause);
   }
+  const dependency = dependencyFinding(view);
+  if (dependency !== undefined) {
+    const { headline } = say(dependency, telling.reader);
+    return dependency.cause === undefined
+      ? waiting(`${text}  (${headline})`, trouble)
+      : { state: 'waiting', text, blocked: headline };
+  }
+  return judgeTasks(facts, text, trouble);
+}
+
+function judgeTasks(facts: Facts, text: string, trouble: Trouble | undefined): Verdict {
+  const { view, tasks, telling } = facts;
+  const fail = (cause: Trouble): Verdict => ({
+    state: 'failed',
+    text,
+    code: 'failed_precondition',
+    reason: tell(cause, telling) + oneShotHint(cause),
+    trouble: cause,
+  });
   if (isDone(facts)) {
     return { state: 'there', text, isShaky: trouble?.kind === 'loops' };
   }
@@ -72,11 +95,17 @@ export function judge(asked: Asked, facts: Facts): Verdict {
   }
   const givenUp = missingForGood(view, tasks);
   if (givenUp !== undefined) {
-    return fail('failed_precondition', tell(givenUp, telling), givenUp);
+    return fail(givenUp);
   }
-  return trouble?.kind === 'loops' && trouble.loop.count >= LOOP_COUNT_MAX
-    ? fail('failed_precondition', tell(trouble, telling), trouble)
+  return trouble?.kind === 'loops' && trouble.loop.count >= CRASH_LOOP_COUNT_FAILED
+    ? fail(trouble)
     : waiting(text, trouble);
+}
+
+function oneShotHint(trouble: Trouble): string {
+  return trouble.kind === 'loops' && trouble.loop.exitCode === 0
+    ? ' If it is meant to run once, set restart: "no" (--restart-condition none).'
+    : '';
 }
 
 function waiting(text: string, trouble: Trouble | undefined): Verdict {
@@ -120,31 +149,43 @@ function isDone({ view, tasks, nodesAway }: Facts): boolean {
     return completed >= spec.mode.totalCompletions;
   }
   if (spec.mode.type === 'global-job') {
-    return completed >= desired;
+    return !tasks.some(isUnfinished) && missingForGood(view, tasks) === undefined;
   }
   const superfluous = tasks.filter(
     ({ status, desiredState, nodeId }) =>
       status.state === 'running' && desiredState !== 'running' && !nodesAway.has(nodeId ?? ''),
   );
-  const served = running - superfluous.length + countRunOnce(spec.task.restart, tasks);
-  return updateStatus?.state !== 'updating' && served >= desired && superfluous.length === 0;
+  const isServed =
+    spec.mode.type === 'global'
+      ? running - superfluous.length >= desired && missingForGood(view, tasks) === undefined
+      : running - superfluous.length + countRunOnce(view, tasks) >= desired;
+  return updateStatus?.state !== 'updating' && isServed && superfluous.length === 0;
 }
 
+const isUnfinished = ({ desiredState }: Task): boolean =>
+  desiredState === 'running' || desiredState === 'ready';
+
 /** Places whose task ended well and is not to be started again: it did what it was for. */
-function countRunOnce(restart: RestartPolicy | undefined, tasks: readonly Task[]): number {
-  return effectiveRestartPolicy(restart).condition === 'any'
-    ? 0
-    : placesOf(tasks).filter(([newest]) => newest !== undefined && hasCompleted(newest)).length;
+function countRunOnce(view: ServiceView, tasks: readonly Task[]): number {
+  return mayComplete(view)
+    ? placesOf(tasks).filter(([newest]) => newest !== undefined && hasCompleted(newest)).length
+    : 0;
 }
 
 /** A place that stays empty although the service needs it. A task of a job that completed did what it was for. */
-function missingForGood({ spec, tasks: counts }: ServiceView, tasks: readonly Task[]): Trouble | undefined {
+function missingForGood(view: ServiceView, tasks: readonly Task[]): Trouble | undefined {
+  const { spec, specVersion, tasks: counts } = view;
   const isJob = spec.mode.type.endsWith('-job');
-  if (!isJob && counts.running >= counts.desired) {
+  if (spec.mode.type === 'replicated' && counts.running >= counts.desired) {
     return undefined;
   }
   const places = placesOf(tasks).filter((place) => !isJob || !place.some(hasCompleted));
-  return givenUpOf(places.flat(), spec.task.restart)[0];
+  // A global service keeps the last task of a node that it no longer runs on.
+  const matters = ({ task }: Trouble): boolean =>
+    spec.mode.type !== 'global' || (mayComplete(view) && task.specVersion === specVersion);
+  return givenUpOf(places.flat(), spec.task.restart).find(
+    (trouble) => matters(trouble) && !(mayComplete(view) && hasCompleted(trouble.task)),
+  );
 }
 
 function hasCompleted({ status }: Task): boolean {
@@ -152,7 +193,8 @@ function hasCompleted({ status }: Task): boolean {
 }
 
 function describe({ spec, tasks, updateStatus }: ServiceView): string {
-  const total = spec.mode.type === 'replicated-job' ? spec.mode.totalCompletions : tasks.desired;
+  const ofNodes = spec.mode.type.startsWith('global') ? (tasks.completed ?? 0) : 0;
+  const total = spec.mode.type === 'replicated-job' ? spec.mode.totalCompletions : tasks.desired + ofNodes;
   const counts =
     tasks.completed === undefined
       ? `${String(tasks.running)}/${String(tasks.desired)} running`

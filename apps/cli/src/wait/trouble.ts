@@ -110,7 +110,8 @@ function hasEndedByItself({ status: { state } }: Task): boolean {
 
 /** How the tasks of one version ended that made its rollout fail. */
 export function failureOf(tasks: readonly Task[], specVersion: number): Trouble | undefined {
-  const failed = tasks.find((task) => task.specVersion === specVersion && hasEndedByItself(task));
+  const ended = tasks.filter((task) => task.specVersion === specVersion && hasEndedByItself(task));
+  const failed = ended.find(({ status }) => status.state !== 'complete') ?? ended[0];
   return failed === undefined ? undefined : { kind: 'failed', task: failed };
 }
 

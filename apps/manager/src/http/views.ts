@@ -29,7 +29,7 @@ import type {
   Task,
   User,
 } from '@skep/model';
-import type { NodeLookup } from '@skep/reasons';
+import { mayComplete, slotsOf, taskFacts, type NodeLookup, type Slot } from '@skep/reasons';
 
 import type { Principal } from '../auth/principal.ts';
 import { toGitSummary } from '../git/git-view.ts';
@@ -129,9 +129,9 @@ export function countIn(service: Service, tasks: readonly Task[], nodeOf: NodeLo
   const wanted = tasks.filter(({ desiredState }) => desiredState === 'running').length;
   switch (mode.type) {
     case 'replicated':
-      return { running, desired: mode.replicas };
+      return { running, desired: mode.replicas, ...completedOneShots(service, tasks) };
     case 'global':
-      return { running, desired: wanted };
+      return { running, desired: wanted, ...completedOneShots(service, tasks) };
     case 'replicated-job':
       return {
         running,
@@ -141,6 +141,25 @@ export function countIn(service: Service, tasks: readonly Task[], nodeOf: NodeLo
     case 'global-job':
       return { running, desired: wanted, completed: completed(service, tasks) };
   }
+}
+
+/** Slots of a one-shot service whose newest task exited with code 0; absent when there are none. */
+function completedOneShots(service: Service, tasks: readonly Task[]): Pick<TaskCounts, 'completed'> {
+  const isDone = ({ current, history }: Slot): boolean => {
+    const latest = current ?? history[0];
+    return latest?.status.state === 'complete' && latest.desiredState !== 'remove';
+  };
+  const count = mayComplete(service) ? slotsOf(tasks.map(taskFacts)).filter(isDone).length : 0;
+  return count === 0 ? {} : { completed: count };
+}
+
+/** How many tasks should run now. Completed tasks of jobs and one-shot services are not missing. */
+export function expectedTasks(
+  { spec: { mode } }: Service,
+  { desired, completed: done = 0 }: TaskCounts,
+): number {
+  const total = mode.type === 'replicated-job' ? mode.totalCompletions : desired;
+  return mode.type.startsWith('global') ? desired : Math.max(0, Math.min(desired, total - done));
 }
 
 function completed(service: Service, tasks: readonly Task[]): number {
@@ -166,7 +185,10 @@ export function toStackRow(stack: Stack): StackRow {
 
 /** `services`: those of the stack. */
 export function toStackView(tx: ReadTx, stack: Stack, services: readonly Service[]): StackView {
-  const counts = services.map((service) => countTasks(tx, service));
+  const counts = services.map((service) => {
+    const tasks = countTasks(tx, service);
+    return { running: tasks.running, desired: expectedTasks(service, tasks) };
+  });
   return {
     ...toStackRow(stack),
     hasSource: stack.source !== undefined,

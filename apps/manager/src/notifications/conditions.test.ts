@@ -78,12 +78,24 @@ test('a rollout is told by how it ended, and is no news for long', () => {
   expect(told(web(status('rollback_started', 'update rolled back due to failure of task x')))).toEqual([
     `error news:back:web:${at} service.rolledBack`,
   ]);
-  expect(told(web(status('rollback_started', 'manually requested rollback')))).toEqual([]);
+  const undone = service('web', 0, status('rollback_started', 'manually requested rollback'));
+  expect(told({ services: [{ ...undone, previousSpec: undone.spec }] })).toEqual([]);
+  // A rollback can finish between two checks.
+  expect(told(web({ ...status('completed'), state: 'rollback_completed' }))).toEqual([
+    `error news:back:web:${at} service.rolledBack`,
+  ]);
   expect(told(web({ ...status('completed'), completedAtMs: NOW - NEWS_MS - 1 }))).toEqual([]);
   // An update may be what mends a service that is down.
   const updating = look({ services: [service('web', 2, status('updating'))] });
   expect(updating.conditions).toEqual([]);
   expect([...updating.unsure]).toContain('service:web');
+});
+
+test('a rollout that a failed dependency blocks is an error at once', () => {
+  const waitingFor = { service: 'db', failure: { service: 'db', cause: 'failed' } } as const;
+  expect(look({ services: [{ ...service('web', 1), waitingFor }] }).conditions).toMatchObject([
+    { kind: 'rollout', severity: 'error', holdMs: 0, finding: { code: 'service.blocked' } },
+  ]);
 });
 
 test('a host whose manager is lost is told once', () => {

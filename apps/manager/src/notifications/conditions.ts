@@ -95,6 +95,7 @@ const DISK_PART_FREE = 0.1;
 const SERVICE_HOLD_MS: Readonly<Record<string, number>> = {
   'service.down': MINUTE_MS,
   'service.looping': 10_000,
+  'service.jobFailed': 0,
   'service.unplaced': 2 * MINUTE_MS,
 };
 const DEGRADED_HOLD_MS = 5 * MINUTE_MS;
@@ -233,7 +234,7 @@ function incidentCondition({ id, ...incident }: VolumeIncident): Condition {
 
 /** A rollout that has ended: well, or back where it began. */
 function newsOf(service: ServiceFacts, nowMs: number): Condition | undefined {
-  const { state, startedAtMs, completedAtMs, message } = service.updateStatus ?? {};
+  const { state, startedAtMs, completedAtMs } = service.updateStatus ?? {};
   const atMs = completedAtMs ?? startedAtMs ?? 0;
   if (startedAtMs === undefined || nowMs - atMs > NEWS_MS) {
     return undefined;
@@ -241,7 +242,11 @@ function newsOf(service: ServiceFacts, nowMs: number): Condition | undefined {
   const about = { kind: 'rollout', ...aboutService(service), holdMs: 0 } as const;
   const params = { self: service.spec.name };
   // One that a person asked for is told when it has ended; one that a failure caused, at once.
-  const isCaused = state === 'rollback_started' && message?.includes(' due to ') === true;
+  // Only an automatic rollback drops the previous spec.
+  const isCaused =
+    state?.startsWith('rollback') === true &&
+    state !== 'rollback_paused' &&
+    service.previousSpec === undefined;
   if (isCaused || state === 'rollback_completed') {
     const key = `${NEWS}back:${service.id}:${String(startedAtMs)}`;
     const finding = { code: 'service.rolledBack', params, sinceMs: startedAtMs };

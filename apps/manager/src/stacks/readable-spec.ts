@@ -1,7 +1,13 @@
 import { createHash } from 'node:crypto';
 
 import { formerNameOf, type ReadTx } from '@skep/controlplane';
-import { FILE_DIGEST_LABEL, type ConfigReference, type SecretReference, type ServiceSpec } from '@skep/model';
+import {
+  FILE_DIGEST_LABEL,
+  canonicalSpec,
+  type ConfigReference,
+  type SecretReference,
+  type ServiceSpec,
+} from '@skep/model';
 
 /** A service's spec with the names of its networks in place of their ids. */
 export function withNetworkNames(tx: ReadTx, spec: ServiceSpec): ServiceSpec {
@@ -17,7 +23,7 @@ export function withNetworkNames(tx: ReadTx, spec: ServiceSpec): ServiceSpec {
  * the cluster notes for itself.
  */
 export function readableSpec(tx: ReadTx, spec: ServiceSpec): unknown {
-  const { labels = {}, task, ...rest } = withNetworkNames(tx, spec);
+  const { labels = {}, task, ...rest } = canonicalSpec(withNetworkNames(tx, spec));
   const { secrets, configs, ...container } = task.container;
   const { [FILE_DIGEST_LABEL]: _digest, ...told } = labels;
   return {

@@ -77,6 +77,22 @@ function startOrder(
 const restartOfAwaited = (key: string, { relations }: StackContext): TaskSpec['restart'] =>
   relations.awaited.has(key) ? { condition: 'on-failure' } : undefined;
 
+/**
+ * Compose does not restart a service without `restart`, so migrations and setup scripts are written without it. A
+ * service with `deploy`, ports or a health check is meant to keep running, and keeps Swarm's default.
+ * `specs` are in the order of the file.
+ */
+export function oneShotCandidates(specs: readonly ServiceSpec[], { file }: StackContext): string[] {
+  return [...(file.services?.values() ?? [])].flatMap(({ deploy }, index) => {
+    const spec = specs[index];
+    if (spec === undefined || deploy !== undefined || spec.task.restart !== undefined) {
+      return [];
+    }
+    const [check = 'NONE'] = spec.task.container.healthcheck?.test ?? [];
+    return spec.endpoint === undefined && check === 'NONE' ? [spec.name] : [];
+  });
+}
+
 function toTaskSpec(key: string, service: ComposeService, context: StackContext): TaskSpec {
   const placement = service.deploy?.placement;
   const [os, architecture] = service.platform?.split('/') ?? [];

@@ -120,7 +120,7 @@ export function toWireService(
 
 /** A task as its node is to run it, in the words that an agent of this session level knows, and to end it as the service says now. */
 export function toWireTask(
-  { loop: _ofManagers, ...task }: Task,
+  { loop: _ofManagers, generation: _generation, ...task }: Task,
   { service, sessionLevel }: { readonly service: Service | undefined; readonly sessionLevel: number },
 ): Task {
   const { container, networks } = task.spec;

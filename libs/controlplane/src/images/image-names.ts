@@ -9,6 +9,7 @@ import { readyCopies, type ImageBook } from './image-book.ts';
 import { meaningOf } from './image-meaning.ts';
 import { fullTag, readImageName, type ImageName } from './image-name.ts';
 import { nameImage, withDigest } from './name-image.ts';
+import { newerBuild } from './newer-build.ts';
 
 /** After a change of leader the nodes tell what they have within moments; one that is gone is not waited for. */
 const SETTLE_MS = 1_000;
@@ -64,6 +65,27 @@ export class ImageNames {
     }
     const manifest = nameImage(name, copies, (id) => nodeTitle(tx, id));
     return manifest === undefined ? image : withDigest(name, manifest);
+  }
+
+  /** The local build that has taken over the tag of a pinned image, and the nodes that have it. */
+  newerBuildOf(
+    tx: ReadTx,
+    image: string,
+  ): { readonly image: string; readonly nodes: readonly string[] } | undefined {
+    const name = readImageName(image);
+    if (name.digest === undefined || name.tag === undefined) {
+      return undefined;
+    }
+    const { book } = this.#ports;
+    const tag = readImageName(image.slice(0, image.indexOf('@')));
+    const copies = newerBuild(tag, book.copiesOf(name), readyCopies(tx, book, tag));
+    const [first] = copies;
+    return first === undefined
+      ? undefined
+      : {
+          image: withDigest(tag, first.image.manifest),
+          nodes: copies.map(({ nodeId }) => nodeTitle(tx, nodeId)).sort(),
+        };
   }
 
   /** The node that built an image is away: the others have it by its digest alone, and no registry has it. */

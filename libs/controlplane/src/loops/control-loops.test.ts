@@ -403,7 +403,7 @@ describe('jobs', () => {
     expect(completed()).toHaveLength(10);
     expect(most).toBe(3);
     cluster.run((tx) => restartService(tx, { service: 'job' }));
-    cluster.until(() => completed().length === 10 && completed().every((task) => task.jobIteration === 1));
+    cluster.until(() => completed().filter((task) => task.jobIteration === 1).length === 10);
   });
 
   test('a global job runs once on each node; failures are tried again', () => {

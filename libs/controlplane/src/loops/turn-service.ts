@@ -2,6 +2,7 @@ import type { Task } from '@skep/model';
 import {
   allocateService,
   applyTaskPlan,
+  canStoreRolloutState,
   evictionOf,
   growService,
   isSettled,
@@ -10,6 +11,7 @@ import {
   reconcilePlaces,
   reconcileService,
   removeEmptied,
+  recordWait,
   waitsFor,
   type VolumeIndex,
 } from '@skep/orchestrator';
@@ -34,11 +36,14 @@ export function turnService(tx: WriteTx, serviceId: string, context: ServiceCont
     context.onProblem({ kind: 'service', id: serviceId, message: error.message });
   }
   const tasks = tx.tasksByService(serviceId);
+  const wait = waitsFor(tx, service, tx.nowMs);
+  recordWait(tx, service, wait);
   const plan = reconcileService({
     service,
     tasks,
-    heldBy: waitsFor(tx, service, tasks),
+    heldBy: wait?.service,
     eviction: (task) => evictionOf(context.volumes, service, task),
+    canOverlap: () => canStoreRolloutState(tx),
     node: (id) => tx.get('node', id),
     nodes: () => tx.list('node'),
     nowMs: tx.nowMs,
@@ -108,6 +113,7 @@ export function turnPlaces(
       service,
       tasksOf: (slot) => tx.tasksBySlot(serviceId, slot),
       eviction: (task) => evictionOf(context.volumes, service, task),
+      canOverlap: () => canStoreRolloutState(tx),
       node: (id) => tx.get('node', id),
       nowMs: tx.nowMs,
       createMax: context.createMax,

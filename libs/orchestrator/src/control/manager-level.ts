@@ -9,7 +9,7 @@ import type { ReadTx } from '@skep/store';
  * 4: rights of deployers on the hosts.
  * 5: stacks that follow git.
  * 6: containers on cluster networks that are no tasks.
- * 7: volume bindings and transfers.
+ * 7: volume bindings and transfers, and the state of dependencies and drains.
  */
 export const MANAGER_LEVEL = 7;
 
@@ -24,6 +24,9 @@ export const VOLUMES_LEVEL = 7;
 
 /** From this level on managers know the role `metrics` and mask sensitive values. */
 export const MASKING_LEVEL = 7;
+
+/** Whether all managers can store `Service.waitingFor` and `Task.generation`. */
+export const canStoreRolloutState = (tx: ReadTx): boolean => managersBelow(tx, 7).length === 0;
 
 /** Names of the managers below a level; none when the whole cluster has it. */
 function managersBelow(tx: ReadTx, level: number): string[] {

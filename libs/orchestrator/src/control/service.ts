@@ -57,12 +57,14 @@ export function updateService(tx: WriteTx, input: UpdateServiceInput): Service {
 
 function replaceSpec(tx: WriteTx, service: Service, spec: ServiceSpec): Service {
   const change = specChange(service.spec, spec);
-  const { updateStatus: _former, ...rest } = service;
+  const { updateStatus: _former, waitingFor: _stale, ...rest } = service;
   const isNewRun = isJob(spec) && change !== 'in-place';
-  const isRollout = !isJob(spec) && (change === 'replace' || (change === 'none' && isPaused(service)));
+  const isRollout = !isJob(spec) && (change === 'replace' || (change === 'none' && isRetryable(service)));
   const status = isRollout
     ? ({ state: 'updating', startedAtMs: tx.nowMs, message: 'update in progress' } as const)
-    : unfinished(service);
+    : isJob(spec)
+      ? undefined
+      : unfinished(service);
   dropServiceLogins(tx, service.id, [spec, service.spec]);
   return tx.update('service', {
     ...rest,
@@ -77,8 +79,13 @@ function replaceSpec(tx: WriteTx, service: Service, spec: ServiceSpec): Service 
 }
 
 /** Whether the rollout of a service has stopped and waits for a user. */
-export function isPaused(service: Service): boolean {
+function isPaused(service: Service): boolean {
   return service.updateStatus?.state === 'paused' || service.updateStatus?.state === 'rollback_paused';
+}
+
+/** Whether deploying the same spec again starts a new rollout. A rolled-back dependency blocks only older rollouts. */
+export function isRetryable(service: Service): boolean {
+  return isPaused(service) || service.waitingFor?.failure?.cause === 'rolledBack';
 }
 
 /** The state of a rollout that is under way or paused: a change in place leaves it alone. */
@@ -100,7 +107,8 @@ export interface RollbackInput extends ServiceTarget {
 }
 
 /**
- * Goes back to the spec before the last update, by the rollback policy. A second rollback comes forward again.
+ * Goes back to the spec before the last update, by the rollback policy. A second rollback comes forward again. A job
+ * starts a new run.
  * @throws SwarmError `failed_precondition` "service web does not have a previous spec".
  */
 export function rollbackService(tx: WriteTx, input: RollbackInput): Service {
@@ -112,18 +120,20 @@ export function rollbackService(tx: WriteTx, input: RollbackInput): Service {
   }
   const before = withImage(previousSpec, input.image);
   const spec = resolveServiceSpec(tx, withFileOf(service.spec, before), service.id);
+  const { updateStatus: _former, waitingFor: _stale, ...rest } = service;
+  const updateStatus = {
+    state: 'rollback_started',
+    startedAtMs: tx.nowMs,
+    message: 'manually requested rollback',
+  } as const;
   return tx.update('service', {
-    ...service,
+    ...rest,
     changedFrom: service.version,
     spec,
     specVersion: nextSpecVersion(tx, service),
     previousSpec: service.spec,
     previousSpecVersion: service.specVersion,
-    updateStatus: {
-      state: 'rollback_started',
-      startedAtMs: tx.nowMs,
-      message: 'manually requested rollback',
-    },
+    ...(isJob(spec) ? { jobIteration: (service.jobIteration ?? 0) + 1 } : { updateStatus }),
   });
 }
 

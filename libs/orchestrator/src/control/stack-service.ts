@@ -1,10 +1,17 @@
-import { encodeCbor, isDeepEqual, sha256Hex } from '@skep/kernel';
-import { FILE_DIGEST_LABEL, type Service, type ServiceSpec } from '@skep/model';
+import { encodeCbor, sha256Hex } from '@skep/kernel';
+import {
+  FILE_DIGEST_LABEL,
+  canonicalSpec,
+  effectiveRestartPolicy,
+  isSameSpec,
+  type Service,
+  type ServiceSpec,
+} from '@skep/model';
 import type { WriteTx } from '@skep/store';
 
 import type { ControlEnv } from './env.ts';
 import { resolveServiceSpec } from './service-spec.ts';
-import { createService, isPaused, updateService } from './service.ts';
+import { createService, isRetryable, updateService } from './service.ts';
 import type { StackChange } from './stack.ts';
 
 const DIGEST_LENGTH = 16;
@@ -14,6 +21,8 @@ interface ServiceDeploy {
   readonly image: string;
   /** See DeployStackInput. */
   readonly isReset: boolean;
+  /** The file names no restart policy, and the service may be a one-shot. */
+  readonly mayRunOnce: boolean;
   /** Secrets and configs with a new text, as `config/name`. */
   readonly replaced: ReadonlySet<string>;
   readonly env: ControlEnv;
@@ -27,10 +36,10 @@ interface ServiceDeploy {
 export function deployService(
   tx: WriteTx,
   spec: ServiceSpec,
-  { image, isReset, replaced, env }: ServiceDeploy,
+  { image, isReset, mayRunOnce, replaced, env }: ServiceDeploy,
 ): StackChange {
-  const marked = withDigest(spec, fileDigest(spec));
   const existing = tx.byName('service', spec.name);
+  const marked = withDigest(mayRunOnce ? withDefaultRestart(spec, existing) : spec, fileDigest(spec));
   if (existing === undefined) {
     return {
       kind: 'service',
@@ -40,7 +49,7 @@ export function deployService(
     };
   }
   const wanted = withRestarts(withImage(marked, image), existing);
-  const isUnchanged = digestIn(existing.spec) === digestIn(marked) && !isReset;
+  const isUnchanged = isFromFile(existing.spec, spec) && !isReset;
   const aim = isUnchanged ? withNewPayloads(withNewBuild(existing.spec, spec, image), replaced) : wanted;
   return {
     kind: 'service',
@@ -49,6 +58,13 @@ export function deployService(
     name: spec.name,
     ...(isUnchanged ? { wanted } : {}),
   };
+}
+
+/** A new service is not restarted after exit code 0. One that is already restarted after any exit keeps that policy. */
+function withDefaultRestart(spec: ServiceSpec, existing: Service | undefined): ServiceSpec {
+  return existing !== undefined && effectiveRestartPolicy(existing.spec.task.restart).condition === 'any'
+    ? spec
+    : { ...spec, task: { ...spec.task, restart: { condition: 'on-failure' } } };
 }
 
 const imageOf = ({ task }: ServiceSpec): string => task.container.image;
@@ -69,7 +85,7 @@ function withNewBuild(present: ServiceSpec, file: ServiceSpec, image: string): S
 
 function changeService(tx: WriteTx, existing: Service, aim: ServiceSpec): 'none' | 'update' {
   const resolved = aim === existing.spec ? aim : resolveServiceSpec(tx, aim, existing.id);
-  if (isPaused(existing) || !isDeepEqual(withoutDigest(resolved), withoutDigest(existing.spec))) {
+  if (isRetryable(existing) || !isSameSpec(withoutDigest(resolved), withoutDigest(existing.spec))) {
     updateService(tx, { service: existing.id, spec: aim });
     return 'update';
   }
@@ -83,10 +99,9 @@ function changeService(tx: WriteTx, existing: Service, aim: ServiceSpec): 'none'
 export function noteFile(tx: WriteTx, specs: readonly ServiceSpec[], room: number): void {
   let left = room;
   for (const spec of specs) {
-    const digest = fileDigest(spec);
     const service = tx.byName('service', spec.name);
-    if (left > 0 && service !== undefined && digestIn(service.spec) !== digest) {
-      tx.update('service', { ...service, spec: withDigest(service.spec, digest) });
+    if (left > 0 && service !== undefined && !isFromFile(service.spec, spec)) {
+      tx.update('service', { ...service, spec: withDigest(service.spec, fileDigest(spec)) });
       left -= 1;
     }
   }
@@ -95,8 +110,16 @@ export function noteFile(tx: WriteTx, specs: readonly ServiceSpec[], room: numbe
 const digestIn = ({ labels }: ServiceSpec): string | undefined => labels?.[FILE_DIGEST_LABEL];
 
 /** References in the spec are by name still: other text for a config is no other digest. */
-const fileDigest = (spec: ServiceSpec): string =>
+const fileDigest = (spec: ServiceSpec): string => digestOf(canonicalSpec(spec));
+
+const digestOf = (spec: ServiceSpec): string =>
   sha256Hex(encodeCbor(withoutDigest(spec))).slice(0, DIGEST_LENGTH);
+
+/** Whether a service was last deployed from this file. Versions up to 0.2.0 took the digest of the spec as written. */
+function isFromFile(present: ServiceSpec, file: ServiceSpec): boolean {
+  const digest = digestIn(present);
+  return digest === fileDigest(file) || digest === digestOf(file);
+}
 
 function withDigest(spec: ServiceSpec, digest: string): ServiceSpec {
   return { ...spec, labels: { ...spec.labels, [FILE_DIGEST_LABEL]: digest } };

@@ -43,6 +43,8 @@ export interface DeployStackInput {
   readonly services: readonly ServiceSpec[];
   /** By service: its image with the digest that it is to run by, where it needs one. */
   readonly images?: ReadonlyMap<string, string>;
+  /** Names of the services whose restart policy defaults to `on-failure`. */
+  readonly oneShotCandidates?: readonly string[];
   /** Ids by name of the services that earlier batches of this deploy changed. They stay as they are. */
   readonly deployed?: ReadonlyMap<string, string>;
   /** Removes services, and secrets, configs and networks no longer used, that are not in the input. */

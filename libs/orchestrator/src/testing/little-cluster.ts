@@ -54,7 +54,7 @@ export class LittleCluster extends TestStore {
       const plan = reconcileService({
         service,
         tasks,
-        heldBy: waitsFor(tx, service, tasks),
+        heldBy: waitsFor(tx, service, tx.nowMs)?.service,
         eviction: (task) => evictionOf(new VolumeIndex(tx), service, task),
         node: (id) => tx.get('node', id),
         nodes: () => tx.list('node'),

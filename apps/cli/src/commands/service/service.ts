@@ -27,6 +27,7 @@ import { noteRemainingVolumes } from '../volume/placements.ts';
 import { registerServiceCreate } from './create.ts';
 import { countOf } from './parse.ts';
 import { registerRollout } from './rollout.ts';
+import { rolloutNote } from './rollout-notes.ts';
 import { registerServiceUpdate } from './update.ts';
 import { registerVersions } from './versions.ts';
 
@@ -63,7 +64,7 @@ function registerLs(service: Command): void {
 /** Services whose tasks are asked for at once: their ids stand in the address. */
 const ASKED_MAX = 100;
 
-/** A note for each service with a place in a crash loop, by its id. Tasks of services that are well are not asked for. */
+/** A note for each service in a crash loop, with a stalled rollout or a failed job, by its id. Tasks of services that are well are not asked for. */
 export async function loopingServices(
   { client }: Pick<Connection, 'client'>,
   all: readonly Pick<ServiceView, 'id' | 'why'>[],
@@ -80,9 +81,10 @@ export async function loopingServices(
   const nowMs = Date.now();
   const reader = terminalReader(nowMs);
   return new Map(
-    [...services].flatMap(([id, own]) => {
-      const [worst] = loopsOf(own, nowMs);
-      return worst === undefined ? [] : [[id, tell(worst, { reader })] as const];
+    all.flatMap((service) => {
+      const [worst] = loopsOf(services.get(service.id) ?? [], nowMs);
+      const text = worst === undefined ? rolloutNote(service) : tell(worst, { reader });
+      return text === undefined ? [] : [[service.id, text] as const];
     }),
   );
 }
@@ -120,7 +122,9 @@ function replicasOf(mode: ServiceMode, { running, desired, completed }: ServiceV
   if (mode.type === 'replicated-job') {
     return `${counts} (${String(completed ?? 0)}/${String(mode.totalCompletions)} completed)`;
   }
-  return mode.type === 'global-job' ? `${counts} (${String(completed ?? 0)} completed)` : counts;
+  return mode.type === 'global-job' || completed !== undefined
+    ? `${counts} (${String(completed ?? 0)} completed)`
+    : counts;
 }
 
 function formatPort({

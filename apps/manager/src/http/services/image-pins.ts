@@ -1,5 +1,6 @@
 import { Inject, Injectable } from '@nestjs/common';
 
+import type { FieldProblem } from '@skep/contract';
 import type { ControlPlane, ReadTx } from '@skep/controlplane';
 import type { ServiceSpec } from '@skep/model';
 
@@ -56,6 +57,19 @@ export class ImagePins {
   builtNow(image: string): string | undefined {
     const pinned = this.controlPlane.view((tx) => this.controlPlane.images.pinned(tx, image));
     return pinned === image ? undefined : pinned;
+  }
+
+  /** Warns about a service that is pinned to an older local build than the one that has its tag now. */
+  outdatedBuild(tx: ReadTx, spec: ServiceSpec): FieldProblem[] {
+    const image = imageOf(spec);
+    const newer = this.controlPlane.images.newerBuildOf(tx, image);
+    if (newer === undefined) {
+      return [];
+    }
+    const message =
+      `${spec.name} runs an older build of ${image.slice(0, image.indexOf('@'))}; a newer build has this tag on ${newer.nodes.join(', ')}. ` +
+      `To run it: swarm service update --image ${newer.image} ${spec.name}`;
+    return [{ path: 'task.container.image', code: 'outdated_build', message }];
   }
 
   #imageNow(tx: ReadTx, spec: ServiceSpec, before: ServiceSpec | undefined): string {

@@ -15,7 +15,7 @@ import {
   type ControlPlane,
   type WriteTx,
 } from '@skep/controlplane';
-import { defined, type Clock } from '@skep/kernel';
+import { defined, isDeepEqual, type Clock } from '@skep/kernel';
 import { ServiceSpec, type RegistryCredentials, type Service } from '@skep/model';
 import type { Reader } from '@skep/reasons';
 
@@ -232,7 +232,10 @@ export class ServicesService {
         const problems = this.pins.volumes.problems(tx, [replaced]);
         assertNoBlockers(problems);
         recordRevision(tx, replaced.after, caller);
-        return { ...replaced, warnings: problems.warnings.map(({ message }) => message) };
+        const builds = isAboutImage(command, replaced)
+          ? this.pins.outdatedBuild(tx, replaced.after.spec)
+          : [];
+        return { ...replaced, warnings: [...problems.warnings, ...builds].map(({ message }) => message) };
       },
     );
     return {
@@ -241,6 +244,15 @@ export class ServicesService {
       ...(value.warnings.length === 0 ? {} : { warnings: value.warnings }),
     };
   }
+}
+
+/** Whether the user may expect the latest build: not when scaling, and not when rolling back. */
+function isAboutImage({ action }: Command, { before, after }: Replaced): boolean {
+  const isScaled =
+    before !== undefined &&
+    !isDeepEqual(before.spec.mode, after.spec.mode) &&
+    before.specVersion === after.specVersion;
+  return !isScaled && action !== 'service.scale' && action !== 'service.rollback';
 }
 
 /** Puts the spec into the history in the same entry, so that any of them can be gone back to. */

@@ -301,6 +301,7 @@ export class StacksService {
       configs: ownPayloads('config', stack),
       services: stack.services,
       images: this.pins.ofStack(tx, stack.services),
+      oneShotCandidates: stack.oneShotCandidates,
       ...how,
       ...stack.stored,
       deployedBy: caller.principal.name,
@@ -334,7 +335,10 @@ export class StacksService {
         isForecastWaiting: waiting.has(name),
       }));
     const volumes = this.pins.volumes.problems(tx, updates);
-    return { stack: result.stack, actions, doubts: addressDoubts(tx, stack.name), volumes };
+    const builds = updates.flatMap(({ after }) =>
+      after === undefined ? [] : this.pins.outdatedBuild(tx, after.spec),
+    );
+    return { stack: result.stack, actions, doubts: [...addressDoubts(tx, stack.name), ...builds], volumes };
   }
 }
 

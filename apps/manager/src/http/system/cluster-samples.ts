@@ -2,7 +2,7 @@ import { isGoodBackup, missingBackupParts, type Kind, type ReadTx } from '@skep/
 import { NodeAvailability, NodeRole, NodeState, TaskState, UpdateState, type Node } from '@skep/model';
 
 import { nodeName } from '../../common/lookup.ts';
-import { countTasks } from '../views.ts';
+import { countTasks, expectedTasks } from '../views.ts';
 import type { Sample } from './gauges.ts';
 
 /** Series of their own for so many nodes and so many services, by name; totals hold all of them. */
@@ -85,7 +85,10 @@ function serviceSamples(tx: ReadTx): Sample[] {
   // A job is not short of tasks when it has done its work.
   const lasting = services
     .filter(({ spec }) => spec.mode.type === 'replicated' || spec.mode.type === 'global')
-    .map((service) => ({ name: service.spec.name, tasks: countTasks(tx, service) }));
+    .map((service) => {
+      const tasks = countTasks(tx, service);
+      return { name: service.spec.name, tasks: { ...tasks, desired: expectedTasks(service, tasks) } };
+    });
   return [
     ...UpdateState.options.map((state): Sample => ({
       name: 'skep_service_updates',

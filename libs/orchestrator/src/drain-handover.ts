@@ -1,0 +1,61 @@
+import { CRASH_LOOP_COUNT_MIN, type Task } from '@skep/model';
+
+import { isReplaceable } from './restart-policy.ts';
+import { rolloutPolicy } from './rollout-policy.ts';
+import { hasEndedByItself, isRunning, isWanted, type Slot } from './slot.ts';
+import { isTaskCurrent } from './spec-change.ts';
+import { wakeAt, type ReconcileInput, type TaskPlan } from './task-plan.ts';
+
+/** How long a drain waits for a replacement to run, in addition to the start period of its health check. */
+const HANDOVER_TIMEOUT_MS = 300_000;
+
+/** The scheduler's verdict on a pending task does not trigger a reconcile pass, so it is polled. */
+const POLL_MS = 500;
+
+/**
+ * Returns the task that keeps serving on a drained node until its replacement runs (update order `start-first`).
+ * A drain must finish, so the task is given up when the replacement finds no node, keeps failing or times out.
+ */
+export function handoverTask(slot: Slot, input: ReconcileInput, plan: TaskPlan): Task | undefined {
+  const { service } = input;
+  const wanted = slot.tasks.filter(isWanted);
+  const serving = wanted.find((task) => isRunning(task) && isOnDrainedNode(task, input));
+  if (serving === undefined || !startsFirst(serving, input)) {
+    return undefined;
+  }
+  const [replacement, surplus] = wanted.filter((task) => task !== serving);
+  if (replacement === undefined) {
+    const [latest = serving] = slot.tasks;
+    return hasEndedByItself(latest) && isTaskCurrent(service, latest) ? undefined : serving;
+  }
+  const isAwaited = surplus === undefined && isTaskCurrent(service, replacement);
+  return isAwaited && isOnItsWay(replacement, input, plan) ? serving : undefined;
+}
+
+function isOnDrainedNode({ nodeId = '' }: Task, input: ReconcileInput): boolean {
+  const node = input.node(nodeId);
+  return node?.spec.availability === 'drain' && node.status.state !== 'down';
+}
+
+/** The rollout policy is `stop-first` for services that write to a volume. */
+function startsFirst(task: Task, { service, eviction, canOverlap }: ReconcileInput): boolean {
+  return (
+    service.spec.mode.type === 'replicated' &&
+    rolloutPolicy(service).order === 'start-first' &&
+    isReplaceable(service) &&
+    eviction?.(task) === undefined &&
+    canOverlap?.() === true
+  );
+}
+
+function isOnItsWay(task: Task, { nowMs }: ReconcileInput, plan: TaskPlan): boolean {
+  const { status, nodeId, loop, spec, createdAtMs } = task;
+  const hasNoNode = status.state === 'pending' && status.err !== undefined;
+  const deadlineMs =
+    createdAtMs + HANDOVER_TIMEOUT_MS + (spec.container.healthcheck?.startPeriodNs ?? 0) / 1e6;
+  if (isRunning(task) || hasNoNode || (loop?.count ?? 0) >= CRASH_LOOP_COUNT_MIN || nowMs >= deadlineMs) {
+    return false;
+  }
+  wakeAt(plan, nodeId === undefined ? nowMs + POLL_MS : deadlineMs);
+  return true;
+}

@@ -1,0 +1,115 @@
+import { describe, expect, test } from 'vitest';
+
+import { waitUntil, type CommandResult } from '@skep/lab';
+
+import type { LabFixture } from './lab-fixture.ts';
+
+/** Tests of how deploys end. They run in the lab of the calling file; `file` writes a temporary file and returns its path. */
+export function describeDeployOutcomes(
+  fixture: LabFixture,
+  file: (name: string, text: string) => string,
+): void {
+  const swarm = (...args: string[]): Promise<CommandResult> => fixture.swarm('h1', ...args);
+  const swarmOk = (...args: string[]): Promise<string> => fixture.swarmOk('h1', ...args);
+  const deploy = (stack: string, services: Record<string, object>): Promise<CommandResult> => {
+    const entries = Object.entries(services).map(
+      ([name, service]) => [name, { image: fixture.image, stop_signal: 'KILL', ...service }] as const,
+    );
+    const text = JSON.stringify({ services: Object.fromEntries(entries) });
+    return swarm('stack', 'deploy', '-c', file(`${stack}.yaml`, text), stack);
+  };
+  const until = (what: string, isDone: () => Promise<boolean>): Promise<void> =>
+    waitUntil(what, isDone, { timeoutMs: 30_000, everyMs: 250 });
+  const sh = (script: string): { command: string[] } => ({ command: ['sh', '-c', script] });
+  const update = { update_config: { monitor: '1s' } };
+
+  describe.concurrent('the outcome of a deploy', () => {
+    test.for([
+      ['once', { restart: 'no', deploy: update }],
+      ['job', { deploy: { mode: 'replicated-job', restart_policy: { condition: 'none' } } }],
+    ] as const)('follows its migration (%s)', async ([stack, policy], { onTestFinished }) => {
+      onTestFinished(async () => {
+        await swarm('stack', 'rm', stack);
+      });
+      const version = (name: string, code: number): Promise<CommandResult> =>
+        deploy(stack, {
+          migrate: { ...policy, ...sh(`echo ran ${name}; exit ${String(code)}`) },
+          web: {
+            ...sh(`echo ${name}; sleep 999`),
+            deploy: update,
+            depends_on: { migrate: { condition: 'service_completed_successfully' } },
+          },
+        });
+      for (const name of ['v1', 'v2']) {
+        const deployed = await version(name, 0);
+        expect(deployed, deployed.stderr).toMatchObject({ exitCode: 0 });
+      }
+      expect(await swarmOk('stack', 'ls')).toMatch(new RegExp(`^${stack} +2 +1/1 `, 'm'));
+
+      const failed = await version('v3', 1);
+      expect(failed, failed.stderr).toMatchObject({ exitCode: 6 });
+      const blocked = `Its rollout is blocked by ${stack}_migrate`;
+      expect(failed.stderr).toContain(`service ${stack}_web: ${blocked}`);
+      await until('why reports it', async () =>
+        (await swarm('why', `${stack}_web`)).stdout.includes(blocked),
+      );
+      for (const { stdout } of await Promise.all([swarm('doctor'), swarm('service', 'ls')])) {
+        expect(stdout).toContain(blocked);
+      }
+      expect(await swarmOk('service', 'logs', `${stack}_migrate`)).toMatch(/ran v1.*ran v2.*ran v3/s);
+      expect((await swarm('logs', `${stack}_web.2`)).stderr).toContain(`${stack}_web is scaled to 1`);
+    });
+
+    test('is a success for a service without restart that exits with 0', async ({ onTestFinished }) => {
+      onTestFinished(async () => {
+        await swarm('stack', 'rm', 'plain');
+      });
+      const deployed = await deploy('plain', { setup: sh('true') });
+      expect(deployed, deployed.stderr).toMatchObject({ exitCode: 0 });
+      expect(await swarmOk('service', 'ls')).toMatch(/plain_setup .*\(1 completed\)/);
+    });
+
+    test('names the services that were rolled back, and the others', async ({ onTestFinished }) => {
+      onTestFinished(async () => {
+        await swarm('stack', 'rm', 'part');
+      });
+      const back = {
+        update_config: { failure_action: 'rollback', monitor: '3s' },
+        rollback_config: { monitor: '1s' },
+      };
+      const version = (web: string, worker: string): Promise<CommandResult> =>
+        deploy('part', { web: { ...sh(web), deploy: back }, worker: { ...sh(worker), deploy: update } });
+      await version('sleep 998', 'sleep 998');
+      const { stderr } = await version('exit 1', 'sleep 999');
+      expect(stderr).toContain('rolled back: part_web; not rolled back: part_worker');
+    });
+
+    test('is explained by the health check that a task waits for', async ({ onTestFinished }) => {
+      onTestFinished(async () => {
+        await swarm('service', 'rm', 'checked');
+      });
+      const flags = ['--health-cmd', 'test -f /ok', '--health-start-period', '10m', '--stop-signal', 'KILL'];
+      await swarmOk('service', 'create', '-d', '--name', 'checked', ...flags, fixture.image, 'sleep', '999');
+      await until('why names the check', async () =>
+        (await swarm('why', 'checked')).stdout.includes('its health check (test) has not passed yet'),
+      );
+    });
+
+    test('warns of a newer local build', async ({ onTestFinished }) => {
+      onTestFinished(async () => {
+        await swarm('service', 'rm', 'built');
+      });
+      const docker = (...args: string[]): Promise<string> => fixture.dockerOk('h1', ...args);
+      await docker('create', '--name', 'base', fixture.image, 'true');
+      await docker('commit', '-c', 'ENV V=1', 'base', 'built');
+      await swarmOk('service', 'create', '--name', 'built', '--stop-signal', 'KILL', 'built', 'sleep', '999');
+      await docker('commit', '-c', 'ENV V=2', 'base', 'built');
+      await docker('rm', 'base');
+      await until('the update warns', async () =>
+        (await swarm('service', 'update', '-d', '--force', 'built')).stderr.includes(
+          'a newer build has this tag on h1',
+        ),
+      );
+    });
+  });
+}
