@@ -45,6 +45,8 @@ export async function recover(context: EngineContext, lifecycle: ContainerLifecy
     await lifecycle.noticeExit(entry.record.id);
   }
   await context.volumes.unmountUnused();
+  // The disk may be full. The next task with driver options records the origin again.
+  await context.volumes.recoverOrigins(entries.map(({ record }) => record.config)).catch(() => undefined);
   await removeLeftovers(context);
   for (const entry of entries) {
     if (context.containers.find(entry.record.id) === undefined || lifecycle.isRestartDue(entry)) {

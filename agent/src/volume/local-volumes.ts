@@ -2,13 +2,16 @@ import { randomBytes } from 'node:crypto';
 import { lstat, mkdir, readdir, rm } from 'node:fs/promises';
 import { join, posix } from 'node:path';
 import type { Readable } from 'node:stream';
-import { SwarmError, newHexId } from '@skep/kernel';
+import { SwarmError, defined, newHexId } from '@skep/kernel';
 import type { ArchivePool, FolderContent } from '@skep/oci';
+import type { ContainerConfig, VolumeMountConfig } from '../engine/api/container-config.ts';
 import type { EventApi } from '../engine/api/engine-api.ts';
 import { KeyedMutex } from '../engine/state/keyed-mutex.ts';
 import type { StateDb } from '../engine/state/state-db.ts';
 import { unmount } from '../engine/runtime/system-calls.ts';
+import { checkHostVolume, hasOptions, originOf } from './host-volumes.ts';
 import { isMountNeeded } from './mount-options.ts';
+import { SubpathMounts } from './subpath-mounts.ts';
 import type { VolumeApi, VolumeDetails, VolumeSpec } from './volume-api.ts';
 import { VolumeGate } from './volume-gate.ts';
 import { isMountPoint, mountVolume } from './volume-mount.ts';
@@ -31,6 +34,7 @@ export class LocalVolumes implements VolumeApi {
   readonly gate = new VolumeGate();
   readonly #options: LocalVolumesOptions;
   readonly #records: VolumeRecords;
+  readonly #subpaths: SubpathMounts;
   readonly #mutex = new KeyedMutex();
   /** Containers that run with a volume. */
   readonly #heldBy = new Map<string, Set<string>>();
@@ -38,6 +42,7 @@ export class LocalVolumes implements VolumeApi {
   private constructor(options: LocalVolumesOptions) {
     this.#options = options;
     this.#records = new VolumeRecords(options.root, options.db);
+    this.#subpaths = new SubpathMounts(options.root);
   }
 
   static async open(options: LocalVolumesOptions): Promise<LocalVolumes> {
@@ -95,7 +100,35 @@ export class LocalVolumes implements VolumeApi {
     await this.#options.pool.close();
   }
 
-  async create(spec: VolumeSpec): Promise<VolumeDetails> {
+  create(spec: VolumeSpec): Promise<VolumeDetails> {
+    return this.#create(spec, 'user');
+  }
+
+  /** Creates or finds the volume of a container's mount. @throws SwarmError as {@link checkHostVolume} too. */
+  async createForMount(mount: VolumeMountConfig, config: ContainerConfig): Promise<VolumeDetails> {
+    const { source: name, driver, driverOptions: options, labels } = mount;
+    return this.#create(defined({ name, driver, options, labels }), 'mount', (existing) => {
+      checkHostVolume(existing, mount, config);
+    });
+  }
+
+  /** Versions up to 0.2.0 did not record the origin of a volume. The containers that they left show it. */
+  async recoverOrigins(containers: readonly ContainerConfig[]): Promise<void> {
+    for (const mount of containers.flatMap(({ mounts = [] }) => mounts)) {
+      const isDeclared = mount.type === 'volume' && hasOptions(mount.driverOptions);
+      const record = isDeclared ? this.#records.get(mount.source ?? '') : undefined;
+      if (record !== undefined && record.origin === undefined) {
+        await this.#records.put({ ...record, origin: 'mount' });
+      }
+    }
+  }
+
+  async #create(
+    spec: VolumeSpec,
+    creator: 'mount' | 'user',
+    checkExisting?: (existing: VolumeRecord) => void,
+  ): Promise<VolumeDetails> {
+    const origin = originOf(spec, creator);
     const isAnonymous = spec.name === undefined || spec.name === '';
     const name = isAnonymous ? newHexId(randomBytes) : (spec.name ?? '');
     checkVolumeSpec(name, spec);
@@ -108,6 +141,10 @@ export class LocalVolumes implements VolumeApi {
             `create ${name}: volume ${name} already exists with other options; remove it first or use another name`,
           );
         }
+        checkExisting?.(existing);
+        if (origin !== undefined && origin !== existing.origin && existing.origin !== 'user') {
+          await this.#records.put({ ...existing, origin });
+        }
         return this.#details(existing);
       }
       const record: VolumeRecord = {
@@ -117,6 +154,7 @@ export class LocalVolumes implements VolumeApi {
         options: spec.options ?? {},
         isAnonymous,
         copyId: newCopyId(),
+        ...(origin === undefined ? {} : { origin }),
       };
       await mkdir(this.mountpoint(name), { recursive: true, mode: 0o755 });
       await this.#records.put(record);
@@ -314,9 +352,15 @@ export class LocalVolumes implements VolumeApi {
     });
   }
 
+  /** Returns a host path for a subpath of an acquired volume. It is valid until the holder's {@link release}. */
+  mountSubpath(name: string, holder: string, subpath: string): string {
+    return this.#subpaths.mount({ volume: name, holder }, this.mountpoint(name), subpath);
+  }
+
   /** The reverse of {@link acquire}; the last user's release unmounts. Idempotent: false when there was nothing to do. */
   release(name: string, containerId: string): Promise<boolean> {
     return this.#mutex.run(name, () => {
+      this.#subpaths.release({ volume: name, holder: containerId });
       const holders = this.#heldBy.get(name);
       const isHeld = holders?.delete(containerId) === true;
       if (isHeld && holders.size === 0) {
@@ -331,6 +375,11 @@ export class LocalVolumes implements VolumeApi {
 
   /** Unmounts what no container holds; called once when the engine has adopted the containers that run. */
   async unmountUnused(): Promise<void> {
+    for (const use of this.#subpaths.list()) {
+      if (this.#heldBy.get(use.volume)?.has(use.holder) !== true) {
+        this.#subpaths.release(use);
+      }
+    }
     for (const { name, options } of this.records()) {
       if (isMountNeeded(options)) {
         await this.#mutex.run(name, () => {

@@ -20,6 +20,11 @@ export interface VolumeRecord {
   readonly labels: Readonly<Record<string, string>>;
   readonly options: Readonly<Record<string, string>>;
   readonly isAnonymous: boolean;
+  /**
+   * Who gave the driver options: the mount of a container, or a user who created the volume itself. Absent without options,
+   * and in records of versions up to 0.2.0.
+   */
+  readonly origin?: 'mount' | 'user';
   /** Identifies this copy among all hosts. */
   readonly copyId: string;
   /** Identifies the data across moves. Absent: the same as `copyId`. */

@@ -1,15 +1,19 @@
+import { isSwarmError } from '@skep/kernel';
+
 import type { Mount } from './container-spec.ts';
 import { shown, type HostNeed } from './host-need.ts';
+import type { ServiceSpec } from './service.ts';
+import { expandTemplate } from './task-template.ts';
 
-/** What a mount shows of the host. `path` is the mount's own in the spec, `labels` are those of its service. */
-export function needsOfMount(
-  mount: Mount,
-  { path, labels }: { readonly path: string; readonly labels: Readonly<Record<string, string>> },
-): HostNeed[] {
+/** The parts of a service's spec that its templates can read. */
+type TemplateInputs = Pick<ServiceSpec, 'name' | 'labels'>;
+
+/** What a mount shows of the host. `path` is the mount's own in the spec. */
+export function needsOfMount(mount: Mount, path: string, service: TemplateInputs): HostNeed[] {
   switch (mount.type) {
     case 'bind': {
-      const source = withLabels(mount.source ?? '', labels);
-      const what = `mounts ${shown(source)} of the host`;
+      const source = sourceKey(mount.source ?? '', service);
+      const what = `mounts ${shown(displayedSource(mount.source ?? '', service))} of the host`;
       return [{ right: 'host.paths', what, path: `${path}.source`, opens: bindOpens(mount, source) }];
     }
     case 'volume':
@@ -34,24 +38,51 @@ function bindOpens({ readOnly, bind = {} }: Mount, source: string): string[] {
   ];
 }
 
-const LABEL = /\{\{-?\s*(?:index\s+\.Service\.Labels\s+"([^"]*)"|\.Service\.Labels\.(\w+))\s*-?\}\}/g;
+/** A template action that prints one field, or one label whose name it captures. */
+const SIMPLE_ACTION =
+  /\{\{-?\s*(?:index\s+\.Service\.Labels\s+"([^"\\]*)"|\.Service\.Labels\.(\w+)|\.Service\.(?:ID|Name)|\.(?:Node|Task)(?:\.\w+)+)\s*-?\}\}/g;
 
-/** With another label, the same text is another path. */
-function withLabels(source: string, labels: Readonly<Record<string, string>>): string {
-  return source.replaceAll(
-    LABEL,
-    (_, quoted: string | undefined, plain: string | undefined) => labels[quoted ?? plain ?? ''] ?? '',
-  );
+/**
+ * A value that is equal for two bind sources only if they expand to the same path for every task. It holds the template
+ * and everything in the spec that the template can read: the labels it names, or all labels if it does more than print fields.
+ */
+function sourceKey(source: string, { name, labels = {} }: TemplateInputs): string {
+  if (!source.includes('{{')) {
+    return JSON.stringify([source]);
+  }
+  const named = [...source.matchAll(SIMPLE_ACTION)].map(([, quoted, plain]) => quoted ?? plain);
+  const readsAll = source.replaceAll(SIMPLE_ACTION, '').includes('{{');
+  const read = Object.entries(labels).filter(([key]) => readsAll || named.includes(key));
+  return JSON.stringify([source, name, read.sort(([a], [b]) => (a < b ? -1 : 1))]);
+}
+
+/** The source with the service's values filled in; those of nodes and tasks are not known yet. */
+function displayedSource(source: string, { name, labels = {} }: TemplateInputs): string {
+  const Platform = { Architecture: '{{.Node.Platform.Architecture}}', OS: 'linux' };
+  const context = {
+    Service: { ID: '{{.Service.ID}}', Name: name, Labels: labels },
+    Node: { ID: '{{.Node.ID}}', Hostname: '{{.Node.Hostname}}', Platform },
+    Task: { ID: '{{.Task.ID}}', Name: '{{.Task.Name}}', Slot: '{{.Task.Slot}}' },
+  };
+  try {
+    return expandTemplate(source, context, 'mount source');
+  } catch (error) {
+    if (isSwarmError(error)) {
+      return source;
+    }
+    throw error;
+  }
 }
 
 /** A `local` volume can be a folder or a disk of its host, by its options. */
 function needsOfVolume({ volume, readOnly }: Mount, path: string): HostNeed[] {
   const options = volume?.driver?.options ?? {};
-  if (!isOfHost(options)) {
+  if (!isHostVolume(options)) {
     return [];
   }
   const { type = '', device = '', o = '' } = options;
-  const key = JSON.stringify([type, device, o]);
+  // As with bind mounts, only the same subpath counts as open already.
+  const key = JSON.stringify([type, device, o, volume?.subpath ?? '']);
   return [
     {
       right: 'host.paths',
@@ -67,9 +98,12 @@ function needsOfVolume({ volume, readOnly }: Mount, path: string): HostNeed[] {
 /** File systems that show nothing of the host. */
 const HARMLESS_TYPES: ReadonlySet<string> = new Set(['nfs', 'nfs4', 'cifs', 'tmpfs']);
 
-function isOfHost({ type = '', device = '', o = '' }: Readonly<Record<string, string>>): boolean {
+/** Whether the driver options of a `local` volume can show files of the host. */
+export function isHostVolume({ type = '', device = '', o = '' }: Readonly<Record<string, string>>): boolean {
   const isPlain = type === '' && device === '';
   // The kernel then looks at the device alone, whatever the type.
   const isBind = o.split(',').some((word) => word === 'bind' || word === 'rbind');
-  return !isPlain && (isBind || !HARMLESS_TYPES.has(type));
+  // Nodes do not expand templates in options, but this check must not depend on that.
+  const hasTemplate = /\{\{.*\}\}/s.test(o);
+  return !isPlain && (isBind || hasTemplate || !HARMLESS_TYPES.has(type));
 }

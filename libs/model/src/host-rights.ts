@@ -4,13 +4,11 @@ import { needsOfPrivileges } from './host-privileges.ts';
 import type { ServiceSpec } from './service.ts';
 
 /** Everything for which a service needs rights on the hosts. */
-export function hostRightsOf({ labels = {}, task }: ServiceSpec): HostNeed[] {
-  const { container, networks = [] } = task;
+export function hostRightsOf(spec: ServiceSpec): HostNeed[] {
+  const { container, networks = [] } = spec.task;
   const { mounts = [] } = container;
   return [
-    ...mounts.flatMap((mount, index) =>
-      needsOfMount(mount, { path: `task.container.mounts[${String(index)}]`, labels }),
-    ),
+    ...mounts.flatMap((mount, index) => needsOfMount(mount, `task.container.mounts[${String(index)}]`, spec)),
     ...needsOfPrivileges(container),
     ...networks.flatMap(({ target }, index) =>
       needsOfNetwork(target, `task.networks[${String(index)}].target`),

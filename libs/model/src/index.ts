@@ -82,6 +82,8 @@ export { addressProblem } from './fixed-address.ts';
 export { addressesMeet, isLoopback, oneAddress } from './host-address.ts';
 export { HostRight, type HostNeed } from './host-need.ts';
 export { USUAL_CAPABILITIES } from './host-privileges.ts';
+export { PLAIN_LIMITS } from './limit-messages.ts';
+export { isHostVolume } from './host-paths.ts';
 export { addedHostRights, hostRightsOf } from './host-rights.ts';
 export {
   CredentialHelper,

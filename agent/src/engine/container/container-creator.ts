@@ -280,14 +280,19 @@ async function resolveMounts(
       throw new SwarmError('invalid_argument', `Duplicate mount point: ${destination}`);
     }
     targets.add(destination);
-    resolved.push(await resolveMount(context, mount, destination));
+    resolved.push(await resolveMount(context, mount, destination, config));
   }
   for (const target of [...(config.anonymousVolumes ?? []), ...image.config.volumes]) {
     const destination = posix.normalize(target).replace(/(.)\/$/, '$1');
     if (!targets.has(destination) && destination.startsWith('/') && destination !== '/') {
       targets.add(destination);
       resolved.push(
-        await resolveVolume(context, { type: 'volume', target: destination, modeText: '' }, destination),
+        await resolveVolume(
+          context,
+          { type: 'volume', target: destination, modeText: '' },
+          destination,
+          config,
+        ),
       );
     }
   }
@@ -312,10 +317,11 @@ function resolveMount(
   context: EngineContext,
   mount: MountConfig,
   destination: string,
+  config: ContainerConfig,
 ): Promise<ResolvedMount> {
   switch (mount.type) {
     case 'volume':
-      return resolveVolume(context, mount, destination);
+      return resolveVolume(context, mount, destination, config);
     case 'bind':
       return Promise.resolve(
         resolveBind({ ...mount, source: bindSourceOf(mount.source, context.apiSocket) }, destination),
@@ -336,14 +342,10 @@ async function resolveVolume(
   context: EngineContext,
   mount: VolumeMountConfig,
   destination: string,
+  config: ContainerConfig,
 ): Promise<ResolvedMount> {
   const isAnonymous = mount.source === undefined || mount.source === '';
-  const volume = await context.volumes.create({
-    ...(isAnonymous ? {} : { name: mount.source }),
-    ...(mount.driver === undefined || mount.driver === '' ? {} : { driver: mount.driver }),
-    ...(mount.driverOptions === undefined ? {} : { options: mount.driverOptions }),
-    ...(mount.labels === undefined ? {} : { labels: mount.labels }),
-  });
+  const volume = await context.volumes.createForMount(mount, config);
   return defined({
     type: 'volume',
     name: volume.name,

@@ -1,11 +1,10 @@
 import { existsSync, statSync } from 'node:fs';
 import { release } from 'node:os';
-import { join } from 'node:path';
 
 import { SwarmError } from '@skep/kernel';
 
 import type { OciMount } from '../runtime/oci-types.ts';
-import { existsInRoot, mountWordsOf } from '../runtime/system-calls.ts';
+import { mountWordsOf } from '../runtime/system-calls.ts';
 import type { ContainerRecord, ResolvedMount } from '../state/container-record.ts';
 import { runtimeOf, type EngineContext } from '../state/engine-context.ts';
 import { bindOptions } from './bind-options.ts';
@@ -60,16 +59,10 @@ async function prepareVolume(
 ): Promise<OciMount> {
   const directory = await acquireVolume(context, record, { mount, rootfs, holder: record.id });
   publishVolumeEvent(context, mount, { action: 'mount', container: record.id });
-  let source = directory;
-  if (mount.subpath !== undefined) {
-    if (!existsInRoot(directory, mount.subpath)) {
-      throw new SwarmError(
-        'invalid_argument',
-        `cannot find the subpath ${mount.subpath.slice(0, 200)} in volume ${mount.name ?? ''}`,
-      );
-    }
-    source = join(directory, mount.subpath);
-  }
+  const source =
+    mount.subpath === undefined
+      ? directory
+      : context.volumes.mountSubpath(mount.name ?? '', record.id, mount.subpath);
   return {
     destination: mount.destination,
     type: 'bind',

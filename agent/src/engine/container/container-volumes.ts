@@ -1,5 +1,8 @@
 import { chownSync, readdirSync, statSync } from 'node:fs';
 
+import { isHostVolume } from '@skep/model';
+
+import { isTaskContainer } from '../../volume/host-volumes.ts';
 import { existsInRoot } from '../runtime/system-calls.ts';
 import type { ContainerRecord, ResolvedMount } from '../state/container-record.ts';
 import type { EngineContext } from '../state/engine-context.ts';
@@ -21,7 +24,9 @@ export async function acquireVolume(
     if (options['device'] === undefined) {
       takeFreshVolume(directory, record);
     }
-    if (mount.noCopy !== true && mount.subpath === undefined) {
+    // Copying the image's files would write to a host directory that the task may only read.
+    const isProtected = mount.isReadOnly && isHostVolume(options) && isTaskContainer(record.config);
+    if (mount.noCopy !== true && mount.subpath === undefined && !isProtected) {
       await populateVolume(context, { rootfs, target: mount.destination, directory });
     }
   });

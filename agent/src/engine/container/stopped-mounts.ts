@@ -1,5 +1,5 @@
 import { statSync } from 'node:fs';
-import { join, posix } from 'node:path';
+import { posix } from 'node:path';
 
 import type { ContainerRecord, ResolvedMount } from '../state/container-record.ts';
 import type { EngineContext } from '../state/engine-context.ts';
@@ -53,7 +53,8 @@ export async function openMountOfPath(
   };
   try {
     const directory = await acquireVolume(context, record, { mount, rootfs: place.rootfs, holder });
-    const root = mount.subpath === undefined ? directory : join(directory, mount.subpath);
+    const root =
+      mount.subpath === undefined ? directory : context.volumes.mountSubpath(name, holder, mount.subpath);
     return { root, destination, isReadOnly, release };
   } catch (error: unknown) {
     await release();

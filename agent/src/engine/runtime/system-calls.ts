@@ -232,6 +232,11 @@ function openInRoot(root: string, path: string, flags: number): number | undefin
   }
 }
 
+/** Opens `path` inside `root` with O_PATH. The caller closes the descriptor; undefined if the path is missing. */
+export function openPathInRoot(root: string, path: string): number | undefined {
+  return openInRoot(root, path, O_PATH);
+}
+
 /** Whether `path` is there when seen from inside `root`. */
 export function existsInRoot(root: string, path: string): boolean {
   const fd = openInRoot(root, path, O_PATH);
