@@ -3,7 +3,7 @@ import type { IncomingMessage } from 'node:http';
 import { z } from 'zod';
 
 import { SwarmError, errorMessage } from '@skep/kernel';
-import { NodeAvailability } from '@skep/model';
+import { PLAIN_LIMITS, NodeAvailability } from '@skep/model';
 
 /** Largest body of a request to swarmd itself. */
 const BODY_BYTES_MAX = 64 * 1024;
@@ -73,7 +73,7 @@ export async function readBody<S extends z.ZodType>(
 }
 
 function validated<S extends z.ZodType>(schema: S, value: unknown): z.infer<S> {
-  const result = schema.safeParse(value);
+  const result = schema.safeParse(value, PLAIN_LIMITS);
   if (!result.success) {
     const fields = result.error.issues.map((issue) => ({
       path: issue.path.join('.'),

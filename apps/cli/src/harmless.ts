@@ -1,15 +1,8 @@
-/**
- * Characters that a terminal obeys instead of showing: control codes (colours, titles, the clipboard, moving the cursor
- * over what was printed), and those that turn the direction of text or break lines unseen.
- */
-// oxlint-disable-next-line no-control-regex -- they are what is looked for
-const OBEYED = /[\u0000-\u0008\u000b-\u001f\u007f-\u009f\u061c\u200e\u200f\u2028-\u202e\u2066-\u2069]/g;
-
-const escape = (sign: string): string => `\\u${sign.charCodeAt(0).toString(16).padStart(4, '0')}`;
+import { escapeControls } from '@skep/kernel';
 
 /** Text that others wrote (names, labels, messages), made safe for a terminal: codes are shown, not obeyed. Lines stay. */
 export function harmless(text: string): string {
-  return text.replaceAll('\r\n', '\n').replace(OBEYED, escape);
+  return escapeControls(text.replaceAll('\r\n', '\n'));
 }
 
 /** The same on one line, for cells and progress. */
@@ -19,7 +12,7 @@ export function harmlessLine(text: string): string {
 
 /** JSON for a terminal and for programs: the same value, with such characters as escapes. */
 export function harmlessJson(value: unknown, indent = 2): string {
-  return (JSON.stringify(value, null, indent) as string | undefined)?.replace(OBEYED, escape) ?? 'null';
+  return escapeControls((JSON.stringify(value, null, indent) as string | undefined) ?? 'null');
 }
 
 const ESCAPE = String.fromCharCode(27);

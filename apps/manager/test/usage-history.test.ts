@@ -352,7 +352,7 @@ test.each([
   [{ untilMs: 5 }, 'query.sinceMs: must be given with untilMs'],
   [{ sinceMs: START + HOUR }, 'query.sinceMs: must be before untilMs, and in the past'],
   [{ sinceMs: 5 }, 'query.sinceMs: must be in the last 31 days; what was before is not kept'],
-  [{ points: 501 }, 'query.points: too big: expected number to be <=500'],
+  [{ points: 501 }, 'query.points: must be at most 500'],
 ] as const)('%j is refused', async (query, message) => {
   await expect(ask(leader, query)).rejects.toMatchObject({ code: 'invalid_argument', message });
 });

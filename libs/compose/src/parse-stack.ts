@@ -1,6 +1,6 @@
 import type { z } from 'zod';
 
-import { NetworkSpec, ObjectName, ServiceSpec, parseConstraint } from '@skep/model';
+import { PLAIN_LIMITS, NetworkSpec, ObjectName, ServiceSpec, parseConstraint } from '@skep/model';
 
 import {
   REMARKS_MAX,
@@ -312,7 +312,7 @@ function checked<S extends z.ZodType>(
   path: DocumentPath,
   report: Report,
 ): z.infer<S> {
-  const result = schema.safeParse(value);
+  const result = schema.safeParse(value, PLAIN_LIMITS);
   for (const issue of result.success ? [] : result.error.issues) {
     const steps = issue.path.filter((step): step is string | number => typeof step !== 'symbol');
     // Missing images have their own words.

@@ -230,7 +230,7 @@ describe('what people write is honoured', () => {
       'volumes:\n  - ./site.conf:/etc/site.conf:ro\n  - {type: bind, source: ../html, target: /srv}',
     );
     expect(read(text).said).toEqual([
-      expect.stringMatching(/^error 5:9 "\.\/site\.conf" is the path of a file where this text lies/),
+      expect.stringMatching(/^error 5:9 "\.\/site\.conf" cannot be sent with the stack: it was not found/),
       expect.stringMatching(/^error 6:9 /),
     ]);
     const { said, stack } = read(text, { variables: { STACK_FOLDER: '/home/ann/shop' } });

@@ -1,4 +1,5 @@
 import { SwarmError, type FieldError } from '@skep/kernel';
+import { PLAIN_LIMITS } from '@skep/model';
 import type { z } from 'zod';
 
 import { readAsGo } from './go-json.ts';
@@ -9,7 +10,7 @@ import { readAsGo } from './go-json.ts';
  * @throws SwarmError `invalid_argument` that names each bad field.
  */
 export function parseBody<S extends z.ZodType>(schema: S, json: unknown): z.infer<S> {
-  const result = schema.safeParse(readAsGo(schema, json));
+  const result = schema.safeParse(readAsGo(schema, json), PLAIN_LIMITS);
   if (result.success) {
     return result.data;
   }

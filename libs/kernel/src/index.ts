@@ -2,6 +2,7 @@ export { assert, assertNever, present, InvariantError, INVARIANT_EXIT_CODE } fro
 export { ManualClock, type Clock, type TimestampMs } from './clock.ts';
 export { closest } from './closest.ts';
 export { decodeCbor, encodeCbor } from './codec.ts';
+export { escapeControls, escapeLine } from './control-characters.ts';
 export { lacksHardwareVirtualization } from './cpu-info.ts';
 export { defined } from './defined.ts';
 export { isDeepEqual } from './deep-equal.ts';
@@ -49,6 +50,7 @@ export {
   type IpPrefix,
 } from './ip.ts';
 export { isJournal, journalLine } from './journal-lines.ts';
+export { isLoopbackHost } from './loopback.ts';
 export { Prng } from './prng.ts';
 export { parseProcStat, type ProcStat } from './proc-stat.ts';
 export { compileTemplate, type Template, type TemplateFunctions } from './template/template.ts';

@@ -44,6 +44,11 @@ export const Cluster = z.strictObject({
    */
   volumeFailover: z.boolean().optional(),
   /**
+   * Whether a git server or image registry on a host's loopback needs `host.network`. True in new clusters. Absent in
+   * clusters created by 0.1.0 and 0.2.0, where it means false.
+   */
+  restrictLoopback: z.boolean().optional(),
+  /**
    * Whether the API masks environment values, command lines and config contents for viewers and operators. True in new
    * clusters. Absent in clusters created by 0.1.0 and 0.2.0, where it means false.
    */

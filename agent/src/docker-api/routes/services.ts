@@ -135,6 +135,10 @@ async function withNetworkIds(
   return { ...spec, task: { ...spec.task, networks: resolved } };
 
   async function networkId(target: string): Promise<string> {
+    // Earlier versions let a cluster network take such a name.
+    if (PREDEFINED.includes(target)) {
+      return target;
+    }
     try {
       return (await swarm.call('getNetwork', { params: { network: target } })).id;
     } catch (error) {
@@ -147,7 +151,7 @@ async function withNetworkIds(
       throw new SwarmError('not_found', `network ${target} not found`);
     }
     if (PREDEFINED.includes(local.name)) {
-      return (await swarm.call('getNetwork', { params: { network: local.name } })).id;
+      return local.name;
     }
     throw new SwarmError(
       'permission_denied',

@@ -2,11 +2,15 @@ import type { z } from 'zod';
 
 import { SwarmError, type FieldError } from '@skep/kernel';
 import type { Endpoint } from '@skep/contract';
+import { PLAIN_LIMITS } from '@skep/model';
 
 /** Remarks told of one request at most. */
 const REMARKS_MAX = 100;
 /** A name that a client made up is told this far. */
 const KEY_CHARS_MAX = 100;
+
+/** With `reportInput` an issue shows whether the value was missing. */
+const PARSE_OPTIONS = { ...PLAIN_LIMITS, reportInput: true };
 
 interface RawRequest {
   readonly params: unknown;
@@ -29,9 +33,9 @@ interface Validated {
 export function validate(endpoint: Endpoint, request: RawRequest): Validated {
   const query = withIfMatch(endpoint, request);
   const parts = [
-    ['params', endpoint.params.safeParse(request.params ?? {})],
-    ['query', endpoint.query.safeParse(query)],
-    ['body', endpoint.body.safeParse(request.body)],
+    ['params', endpoint.params.safeParse(request.params ?? {}, PARSE_OPTIONS)],
+    ['query', endpoint.query.safeParse(query, PARSE_OPTIONS)],
+    ['body', endpoint.body.safeParse(request.body, PARSE_OPTIONS)],
   ] as const;
   const errors = parts.flatMap(([part, result]) =>
     result.success ? [] : toFieldErrors(result.error, part === 'body' ? '' : part),
@@ -45,7 +49,7 @@ export function validate(endpoint: Endpoint, request: RawRequest): Validated {
 
 /** Validates one value, for merge patches whose result must still fit. @throws SwarmError `invalid_argument`. */
 export function validateValue<S extends z.ZodType>(schema: S, value: unknown): z.output<S> {
-  const result = schema.safeParse(value);
+  const result = schema.safeParse(value, PARSE_OPTIONS);
   if (!result.success) {
     throw invalid(toFieldErrors(result.error, ''), false);
   }
@@ -104,7 +108,7 @@ function* issueErrors(issue: z.core.$ZodIssue, before: readonly PropertyKey[]): 
     }
     return;
   }
-  const isMissing = issue.code === 'invalid_type' && /received undefined$/.test(issue.message);
+  const isMissing = issue.code === 'invalid_type' && issue.input === undefined;
   yield {
     path: formatPath(path),
     code: isMissing ? 'required' : issue.code,

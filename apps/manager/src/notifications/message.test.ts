@@ -72,3 +72,15 @@ test('chat rooms get text in which no name is a command', () => {
   expect((JSON.parse(webhookBody(long, 'discord')) as { content: string }).content).toHaveLength(2000);
   expect(JSON.parse(webhookBody(message, 'json'))).toMatchObject({ version: 1, text: plainText(message) });
 });
+
+test('control characters in names reach no receiver', () => {
+  const name = 'a\u001b[2J\u009b\u202e\nb';
+  const message = messageOf(
+    { ...notice, items: [down(name)] },
+    { ...envelope, cluster: name },
+    readerFor('en'),
+  );
+  const escaped = String.raw`a\u001b[2J\u009b\u202e\nb`;
+  expect([message.cluster, message.things[0]?.name]).toEqual([escaped, escaped]);
+  expect(plainText(message)).not.toContain('\u001b');
+});

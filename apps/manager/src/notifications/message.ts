@@ -1,3 +1,4 @@
+import { escapeLine } from '@skep/kernel';
 import type { NotificationChannel, NotificationKind, NotificationSeverity } from '@skep/model';
 import { fill, say, type Reader, type Texts } from '@skep/reasons';
 
@@ -48,6 +49,18 @@ export function wanted(notice: Notice, { least, kinds, stacks }: Filter): Notice
 }
 
 export function messageOf(notice: Notice, envelope: Envelope, reader: Reader): Message {
+  return escaped(rawMessageOf(notice, envelope, reader));
+}
+
+/** Names and error messages come from users and containers, and receivers may show them in a terminal. */
+function escaped(message: Message): Message {
+  const json = JSON.stringify(message, (_key, value: unknown) =>
+    typeof value === 'string' ? escapeLine(value) : value,
+  );
+  return JSON.parse(json) as Message;
+}
+
+function rawMessageOf(notice: Notice, envelope: Envelope, reader: Reader): Message {
   const { state, kind, severity, items } = notice;
   const about = { ...envelope, state, severity };
   const { notices } = reader.texts;
@@ -79,14 +92,14 @@ export function messageOf(notice: Notice, envelope: Envelope, reader: Reader): M
 }
 
 export function testMessage(channel: string, envelope: Envelope, { texts }: Reader): Message {
-  return {
+  return escaped({
     ...envelope,
     state: 'test',
     severity: 'info',
     title: fill(texts.notices.test, { channel }) ?? channel,
     lines: [fill(texts.notices.testText, { cluster: envelope.cluster }) ?? ''],
     things: [],
-  };
+  });
 }
 
 type NoticeTexts = Texts['notices'];

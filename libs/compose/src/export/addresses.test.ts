@@ -32,3 +32,12 @@ test('addresses that a service asks for are made again by what is exported', () 
   expect(again.services, text).toEqual(services);
   expect(again.networks, text).toEqual(networks);
 });
+
+test('control characters are exported as escapes, and read back unchanged', () => {
+  const { name, services } = read(
+    String.raw`services: {web: {image: a, network_mode: host, labels: {"k\u202e": "a\u009b\e\nb"}}}`,
+  );
+  const text = exportStack({ name, services, secrets: [], configs: [], networks: [] });
+  expect(text).toMatch(/^[ -~\n]*$/);
+  expect(read(text).services).toEqual(services);
+});

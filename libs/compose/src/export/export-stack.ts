@@ -1,6 +1,6 @@
 import { Document, visit } from 'yaml';
 
-import { defined } from '@skep/kernel';
+import { defined, escapeControls } from '@skep/kernel';
 import type { NetworkSpec, ServiceSpec } from '@skep/model';
 
 import { STACK_LABEL, keyInStack } from '../specs/stack-scope.ts';
@@ -109,6 +109,9 @@ function toText(file: object): string {
   const document = new Document(file, { version: '1.2' });
   visit(document, {
     Scalar: (key, node) => {
+      if (typeof node.value === 'string' && escapeControls(node.value) !== node.value) {
+        node.type = 'QUOTE_DOUBLE';
+      }
       if (key !== 'key' && typeof node.value === 'string') {
         if (hasOddBlanks(node.value)) {
           node.type = 'QUOTE_DOUBLE';
@@ -117,5 +120,5 @@ function toText(file: object): string {
       }
     },
   });
-  return document.toString({ lineWidth: 0, doubleQuotedAsJSON: true });
+  return escapeControls(document.toString({ lineWidth: 0, doubleQuotedAsJSON: true }));
 }

@@ -247,3 +247,12 @@ describe('a stack with files', () => {
     expect(madeOf(again).configs[0]).toMatchObject({ name: 'shop_logo', isKept: true });
   });
 });
+
+test('without a host folder, as with git, the error names :ro or submodules', () => {
+  const folder = { 'pages/index.html': 'Hello' };
+  const fromGit = (volume: string) => () => deploy(web(volume), folder, { variables: {} });
+  expect(fromGit('./pages:/pages')).toThrow(
+    /cannot be sent with the stack: a folder may hold data; :ro makes/,
+  );
+  expect(fromGit('./theme:/theme:ro')).toThrow('a stack from git cannot use submodules');
+});

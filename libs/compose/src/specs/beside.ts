@@ -152,7 +152,8 @@ function toHostMount(
   const { path } = wish;
   const folder = context.variable(STACK_FOLDER);
   if (folder === undefined || source.startsWith('~')) {
-    const message = `"${source}" is the path of a file where this text lies; bring it along, write an absolute path, or say with the variable ${STACK_FOLDER} where it begins`;
+    const reason = why === '' && wish.access === undefined ? whyWritable(source, context) : why;
+    const message = describeUnsent(source, wish.access === 'rw' ? WRITABLE : reason);
     context.report({ severity: 'error', path, message });
     return { ...mount, source: '/' };
   }
@@ -164,6 +165,15 @@ function toHostMount(
   const message = describeHostPath(mount, { wish, why, absolute }, context);
   context.report({ severity: 'warning', path, message });
   return { ...mount, source: absolute };
+}
+
+const WRITABLE = 'it is writable; :ro makes its files travel with the stack';
+
+/** Why a relative path can be neither sent with the stack nor used as a host path. */
+function describeUnsent(source: string, why = ''): string {
+  const reason =
+    why === '' || why === NOT_ALONG ? 'it was not found (a stack from git cannot use submodules)' : why;
+  return `"${source}" cannot be sent with the stack: ${reason}. For a host path, write an absolute path or set the variable ${STACK_FOLDER}`;
 }
 
 function describeHostPath(

@@ -5,11 +5,13 @@ import type { NewObject, ReadTx, WriteTx } from '@skep/store';
 import { rangesOf } from '../allocator/host-ranges.ts';
 import { chooseSubnets } from '../allocator/ipam.ts';
 import { chooseVni } from '../allocator/vni.ts';
-import { assertVersion, invalidField, type ControlEnv } from './env.ts';
+import { assertPrintableName, assertVersion, invalidField, type ControlEnv } from './env.ts';
 import { MASKING_LEVEL, VOLUMES_LEVEL, assertManagerLevel } from './manager-level.ts';
 
 /** Managers below it let every deployer do what they could do before. */
 const RIGHTS_LEVEL = 4;
+/** Managers below it ignore `restrictLoopback`. */
+const LOOPBACK_LEVEL = 7;
 
 /**
  * Creates the cluster object and the ingress network of the routing mesh, which exists from the first moment. The node
@@ -21,6 +23,7 @@ export function createCluster(
   cluster: NewObject<Cluster>,
   env: ControlEnv & { readonly hostNetworks?: readonly string[] | undefined },
 ): { readonly cluster: Cluster; readonly ingress: Network } {
+  assertPrintableName(cluster.spec.name);
   cluster.addressPools.forEach((pool, index) => {
     const prefix = parsePrefix(pool);
     if (prefix?.family !== 4 || prefix.prefixLength > cluster.subnetPrefixLength) {
@@ -61,6 +64,8 @@ export interface UpdateClusterInput {
   readonly volumeFailover?: boolean | undefined;
   /** Absent: it stays as it is. */
   readonly maskSensitiveValues?: boolean | undefined;
+  /** Absent: it stays as it is. */
+  readonly restrictLoopback?: boolean | undefined;
   readonly version?: number;
 }
 
@@ -71,6 +76,7 @@ export interface UpdateClusterInput {
 export function updateCluster(tx: WriteTx, input: UpdateClusterInput): Cluster {
   const cluster = theCluster(tx);
   assertVersion(cluster, input.version);
+  assertPrintableName(input.spec.name, cluster.spec.name);
   if (input.spec.raft.electionTick <= input.spec.raft.heartbeatTick) {
     throw invalidField('raft.electionTick', 'election tick must be greater than heartbeat tick');
   }
@@ -86,6 +92,7 @@ export function updateCluster(tx: WriteTx, input: UpdateClusterInput): Cluster {
     ...cluster,
     changedFrom: cluster.version,
     spec: input.spec,
+    ...loopbackSetting(tx, input.restrictLoopback),
     ...(volumeFailover === undefined ? {} : { volumeFailover }),
     ...(maskSensitiveValues === undefined ? {} : { maskSensitiveValues }),
   };
@@ -97,6 +104,13 @@ export function updateCluster(tx: WriteTx, input: UpdateClusterInput): Cluster {
     assertManagerLevel(tx, RIGHTS_LEVEL, 'rights of deployers on the hosts');
   }
   return tx.update('cluster', { ...changed, deployerRights });
+}
+
+function loopbackSetting(tx: ReadTx, restrictLoopback?: boolean): Pick<Cluster, 'restrictLoopback'> {
+  if (restrictLoopback === true) {
+    assertManagerLevel(tx, LOOPBACK_LEVEL, 'restrictions on the loopback');
+  }
+  return restrictLoopback === undefined ? {} : { restrictLoopback };
 }
 
 /** Replaces join tokens; what is not given stays. */

@@ -1,4 +1,4 @@
-import { SwarmError } from '@skep/kernel';
+import { escapeLine, SwarmError } from '@skep/kernel';
 
 /** What a command needs besides the transaction and its input. Time is the transaction's. */
 export interface ControlEnv {
@@ -34,5 +34,12 @@ export function assertVersion(object: Versioned & { readonly id: string }, versi
     throw new SwarmError('version_conflict', 'update out of sequence', {
       details: { id: object.id, expectedVersion: version, currentVersion: object.version },
     });
+  }
+}
+
+/** Refuses a new name with control characters. An unchanged one passes, since older versions accepted any. */
+export function assertPrintableName(name: string | undefined, before?: string): void {
+  if (name !== undefined && name !== before && escapeLine(name) !== name) {
+    throw invalidField('name', 'the name must not contain control characters or line breaks');
   }
 }

@@ -1,5 +1,12 @@
 import { SwarmError } from '@skep/kernel';
-import { overlayOptionProblem, type Network, type NetworkSpec, type Service } from '@skep/model';
+import {
+  isEncryptedNetwork,
+  isPredefinedNetwork,
+  overlayOptionProblem,
+  type Network,
+  type NetworkSpec,
+  type Service,
+} from '@skep/model';
 import { servicesThatNeed, type WriteTx } from '@skep/store';
 
 import { assertValidIpam, chooseSubnets, isOverlay } from '../allocator/ipam.ts';
@@ -11,10 +18,20 @@ import { resolveNetwork } from './resolve.ts';
 
 /**
  * Creates a network of the cluster. VNI and subnet are given by the allocator right after.
- * @throws SwarmError `invalid_argument` (driver, IPAM), `name_conflict`, `failed_precondition` when a subnet overlaps
+ * @throws SwarmError `invalid_argument` (name, driver, IPAM), `name_conflict`, `failed_precondition` when a subnet overlaps
  *   another one, `unimplemented` for IPv6.
  */
 export function createNetwork(tx: WriteTx, spec: NetworkSpec, env: ControlEnv): Network {
+  // Docker clients use `default` for the default bridge.
+  if (isPredefinedNetwork(spec.name) || spec.name === 'default') {
+    throw invalidField('name', `${spec.name} is a predefined network of every host; use another name`);
+  }
+  if (isEncryptedNetwork(spec.driverOpts)) {
+    throw invalidField(
+      'driverOpts.encrypted',
+      'encrypted overlay networks are not supported; remove the option, and encrypt the link between the hosts if you need to, for example with WireGuard',
+    );
+  }
   if (!isOverlay(spec)) {
     throw invalidField(
       'driver',

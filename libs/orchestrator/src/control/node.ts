@@ -3,7 +3,7 @@ import type { Node, NodeSpec } from '@skep/model';
 import type { ReadTx, WriteTx } from '@skep/store';
 
 import { removeAttachmentsOf } from './attachment.ts';
-import { assertVersion } from './env.ts';
+import { assertPrintableName, assertVersion } from './env.ts';
 import { resolveNode } from './resolve.ts';
 
 export interface UpdateNodeInput {
@@ -21,6 +21,7 @@ export interface UpdateNodeInput {
 export function updateNode(tx: WriteTx, input: UpdateNodeInput): Node {
   const node = resolveNode(tx, input.node);
   assertVersion(node, input.version);
+  assertPrintableName(input.spec.name, node.spec.name);
   if (node.spec.role === 'manager' && input.spec.role === 'worker') {
     assertNotLastManager(tx, node.id);
   }

@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs';
 import { parseShortPort } from '@skep/compose';
 import { SwarmError, defined, errorMessage, parseBytes, parseDurationMs, type Result } from '@skep/kernel';
 import {
+  PLAIN_LIMITS,
   bindRecursion,
   BIND_RECURSIVE,
   Mount,
@@ -100,7 +101,7 @@ export function parseMountFlag(text: string): Mount {
     ...(pairs['consistency'] === undefined ? {} : { consistency: pairs['consistency'] }),
     ...mountOptions(text, pairs),
   };
-  const checked = Mount.safeParse(mount);
+  const checked = Mount.safeParse(mount, PLAIN_LIMITS);
   if (!checked.success) {
     const [issue] = checked.error.issues;
     return refuse(`--mount "${text}": ${issue?.path.join('.') ?? ''}: ${issue?.message ?? ''}`);

@@ -1,0 +1,32 @@
+import { expect, test } from 'vitest';
+
+import { TestStore } from '../testing/test-store.ts';
+import { theCluster, updateCluster } from './cluster.ts';
+import { createNetwork } from './network.ts';
+import { updateNode } from './node.ts';
+
+const env = { newId: (): string => 'n'.repeat(25) };
+
+test.each(['host', 'bridge', 'none', 'default'])('a cluster network cannot be named %s', (name) => {
+  expect(() => new TestStore().run((tx) => createNetwork(tx, { name }, env))).toThrow(
+    `${name} is a predefined network`,
+  );
+});
+
+test.each(['', 'true'])('a network with encrypted=%j is refused at once', (encrypted) => {
+  const spec = { name: 'front', driverOpts: { encrypted } };
+  expect(() => new TestStore().run((tx) => createNetwork(tx, spec, env))).toThrow(
+    'encrypted overlay networks are not supported',
+  );
+});
+
+test.each(['a\nb', 'a\u001b[2J', 'a\u009b', 'a\u202e'])('%j is refused as a cluster or node name', (name) => {
+  const cluster = new TestStore();
+  cluster.addNode('n1');
+  expect(() => cluster.run((tx) => updateCluster(tx, { spec: { ...theCluster(tx).spec, name } }))).toThrow(
+    'control characters',
+  );
+  expect(() =>
+    cluster.run((tx) => updateNode(tx, { node: 'n1', spec: { ...tx.get('node', 'n1')!.spec, name } })),
+  ).toThrow('control characters');
+});
