@@ -7,7 +7,7 @@ import { text } from 'node:stream/consumers';
 import { connect as connectTls, type TLSSocket } from 'node:tls';
 
 import type { HttpRequest, HttpResponse, ResponseOf } from '@skep/contract';
-import { must, waitUntil, type Host } from '@skep/lab';
+import { must, mustCall, waitUntil, type Host } from '@skep/lab';
 
 import type { LabFixture } from '../integration/lab-fixture.ts';
 import { EVENTUALLY, get } from './sample-cluster.ts';
@@ -59,6 +59,12 @@ export class ClientLab {
   async start(): Promise<void> {
     await this.#writeFiles();
     await must(this.manager.enter(['busybox', 'httpd', '-p', HTTP_ADDRESS, '-h', this.file('')]));
+    // As in an upgraded cluster, deployers may use the git server on the loopback.
+    await mustCall(this.manager.paths.apiSocket, {
+      method: 'PATCH',
+      path: '/api/v1/cluster',
+      body: { restrictLoopback: false },
+    });
     this.#ca = ((await get(this.manager, '/api/v1/cluster')) as ResponseOf<'getCluster'>).ca.certificatePem;
     // This process is outside the lab's network, and every caller on the manager's own socket is an administrator.
     const socat = [

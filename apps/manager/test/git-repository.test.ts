@@ -1,8 +1,12 @@
-import { readdirSync } from 'node:fs';
+import { once } from 'node:events';
+import { mkdirSync, readdirSync } from 'node:fs';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 
 import { unwrap } from '@skep/kernel';
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 
 import { parseGitAddress } from '../src/git/git-address.ts';
 import { GitRepository, type GitSource } from '../src/git/git-repository.ts';
@@ -52,4 +56,51 @@ test('asks for all files at once', () => {
   const asked = server.asked.filter((line) => line.startsWith('POST'));
   // Names, their commit, and its files; each in two steps of the protocol.
   expect(asked.length).toBeLessThanOrEqual(6);
+});
+
+const readFiles = (from: GitSource, paths: readonly string[]) =>
+  GitRepository.use(from, asker(), async (repository) => {
+    const { id } = await repository.fetch(await repository.find(undefined));
+    return { id, files: await repository.read(id, paths) };
+  });
+const at = (address: string, more: Partial<GitSource> = {}) =>
+  source({ address: unwrap(parseGitAddress(address)), ...more });
+
+test('reads a SHA-256 repository', async () => {
+  mkdirSync(join(server.dir, 'long.git'));
+  server.git('long', 'init', '--quiet', '--initial-branch=main', '--object-format=sha256');
+  const id = server.commit({ 'a.env': 'A=1' }, 'First', 'long');
+  expect(id).toHaveLength(64);
+  const read = await readFiles(at(server.address('long')), ['a.env']);
+  expect([read.id, read.files.get('a.env')]).toMatchObject([id, { size: 3 }]);
+});
+
+test('names the file that exceeds the size limit', async () => {
+  server.commit({ 'a.env': 'A=1', 'dump.sql': 'x'.repeat(5 * 1024 * 1024) }, 'First', 'large');
+  await expect(readFiles(at(server.address('large')), ['a.env', 'dump.sql'])).rejects.toThrow(
+    /may have 4.* in total, and dump\.sql has 5.*; put large files/,
+  );
+});
+
+test('checks the address of a redirect before connecting to it', async () => {
+  const front = createServer(({ url = '' }, response) => {
+    response.writeHead(302, { location: new URL(url, server.address()).href }).end();
+  });
+  await once(front.listen(0, '127.0.0.2'), 'listening');
+  onTestFinished(() => void front.close());
+  const address = `http://127.0.0.2:${String((front.address() as AddressInfo).port)}/shop.git`;
+  const refusing = (refused: string): GitSource =>
+    at(address, {
+      checkAddress: (_host, ip) => {
+        if (ip === refused) {
+          throw new Error(`${ip} is refused`);
+        }
+      },
+    });
+  const requests = server.asked.length;
+  await expect(readFiles(refusing('127.0.0.1'), [])).rejects.toThrow('127.0.0.1 is refused');
+  expect(server.asked).toHaveLength(requests);
+  expect((await readFiles(refusing(''), ['app.env'])).files.size).toBe(1);
+  front.close();
+  await expect(readFiles(refusing(''), [])).rejects.toThrow('does not answer manager-1');
 });

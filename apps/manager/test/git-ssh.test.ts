@@ -52,9 +52,9 @@ function start(): void {
 test('a key opens the repository, and a server with another key than at first is refused', async () => {
   const address = unwrap(parseGitAddress(`ssh://root@127.0.0.1:${String(port)}${server.dir}/shop.git`));
   const credentials = unwrap(readCredentials('key', readFileSync(file('key')), address));
-  const read = (hostKeys?: string) =>
+  const read = (hostKeys?: string, checkAddress?: () => void) =>
     GitRepository.use(
-      { address, credentials, secret: 'key', hostKeys },
+      { address, credentials, secret: 'key', hostKeys, checkAddress },
       { hostname: 'm1', prefix: 'skep-git-ssh-', signal: AbortSignal.timeout(60_000) },
       async (repository) => {
         const { subject } = await repository.fetch(await repository.find('main'));
@@ -63,7 +63,8 @@ test('a key opens the repository, and a server with another key than at first is
     );
   const first = await read();
   expect(first.subject).toBe('Open the shop');
-  expect(await read(first.hostKeys)).toEqual(first);
+  // With an address check, ssh connects to the checked address and finds the key under the same name.
+  expect(await read(first.hostKeys, () => undefined)).toEqual(first);
   const key = readFileSync(file('other.pub'), 'utf8').split(' ')[1] ?? '';
   await expect(read(first.hostKeys?.replace(/\S+\n$/, `${key}\n`))).rejects.toThrow(/shows another SSH key/);
 }, 120_000);

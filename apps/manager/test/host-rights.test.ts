@@ -1,4 +1,6 @@
-import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import dns from 'node:dns/promises';
+
+import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest';
 
 import type { Client } from '@skep/contract';
 import { theCluster } from '@skep/controlplane';
@@ -232,4 +234,40 @@ test('a plan of one service names what stands in the way, or what it takes', asy
     blockers: [],
     warnings: [{ message: 'web mounts /srv/data of the host, which needs the right host.paths' }],
   });
+});
+
+test("a registry on the host's loopback needs host.network, except in an upgraded cluster", async () => {
+  const resolve = (host: string) =>
+    Promise.resolve([{ address: host === 'inner.test' ? '127.0.1.1' : '192.0.2.1' }]);
+  const lookup = vi.spyOn(dns, 'lookup').mockImplementation(resolve as never);
+  onTestFinished(() => {
+    lookup.mockRestore();
+  });
+  const create = (name: string, image: string) =>
+    outcome(deployer.call('createService', { body: { ...web({ image }), name } }));
+  expect(await create('web', 'localhost:5000/app:1')).toBe('ok');
+  await admin.call('patchCluster', { body: { restrictLoopback: true } });
+  for (const host of ['localhost', '127.0.0.1:5000', '127.1:80', '0x7f000001:80', 'inner.test:5000']) {
+    expect(await create('other', `${host}/app`)).toContain('needs the right host.network');
+  }
+  const source = 'services:\n  a: {image: localhost:5000/app}\n';
+  for (const operation of ['planStack', 'deployStack'] as const) {
+    const asked = deployer.call(operation, { params: { stack: 'shop' }, body: { source } });
+    expect(await outcome(asked)).toContain('needs the right host.network');
+  }
+  expect(await create('remote', 'outer.test/app')).toBe('ok');
+  const update = (image: string) =>
+    outcome(deployer.call('patchService', { params, body: { task: { container: { image } } } }));
+  expect(await update('localhost:5000/app:2')).toBe('ok');
+  expect(await update('localhost:22/app:2')).toContain('host.network');
+  await give('host.network');
+  expect(await create('other', 'localhost:5000/app')).toBe('ok');
+});
+
+test('a limit is stated with its field and a remedy', async () => {
+  const headers = await edge.bearer('deployer');
+  const body = web({ mounts: Array.from({ length: 5000 }, () => ({ type: 'tmpfs', target: '/a' })) });
+  expect(edge.problem(await edge.ask('POST', '/api/v1/services', { headers, body })).detail).toMatch(
+    /^task\.container\.mounts: has 5000 items but may have at most \d+ items; remove some$/,
+  );
 });

@@ -288,12 +288,14 @@ describe('sending', () => {
 
 test('a node that is down is told once by all leaders, and so is its return', async () => {
   let nowMs = Date.now();
+  const credentialUses: unknown[] = [];
   const dutyOf = (manager = cluster.first): NotificationDuty =>
     new NotificationDuty(
       manager,
       readConfig(['--data-root=/nowhere', '--run-root=/nowhere', '--advertise-addr=127.0.0.1'], {}),
       { nowMs: () => nowMs, monotonicMs: () => nowMs },
       new Ids(randomBytes),
+      { credentialsUsedAgain: (use) => Promise.resolve(void credentialUses.push(use)) },
       pino({ enabled: false }),
     );
   const duties = cluster.managers.map((manager) => dutyOf(manager));
@@ -314,6 +316,9 @@ test('a node that is down is told once by all leaders, and so is its return', as
   await pass(5);
   await until('the first message is there', () => hook.got.length > 0);
   expect(titles()).toEqual(['2 nodes do not answer']);
+  await until('the use of the address is audited', () => credentialUses.length > 0);
+  const target = { kind: 'notificationChannel', name: 'team' };
+  expect(credentialUses).toEqual([{ target, sentTo: new URL(hook.url).host }]);
   cluster.elect(cluster.managers[1]);
   await pass(5);
   expect(titles()).toHaveLength(1);

@@ -127,8 +127,65 @@ test('a call without the right secret is told nothing', async () => {
   ]);
   expect(answers.map(({ status }) => status)).toEqual([403, 403, 403, 403, 403]);
   expect(new Set(answers.map((answer) => leader.problem(answer).detail)).size).toBe(1);
-  const large = 'x'.repeat(1024 * 1024 + 1);
+  const push = 'x'.repeat(25_000_000);
+  expect((await call({ 'x-hub-signature-256': signature(push) }, push)).status).toBe(202);
+  const large = 'x'.repeat(25 * 1024 * 1024 + 1);
   expect((await call({ 'x-hub-signature-256': signature(large) }, large)).status).toBe(413);
+});
+
+test('each use of the secret is audited with its host, and polls without a new commit only once', async () => {
+  const uses = () =>
+    cluster.first
+      .historyAfter(0)
+      .flatMap(({ record }) => (record.type === 'audit' && record.action === 'secret.use' ? [record] : []));
+  const lookedAt = async () => (await shown()).lookedAtMs;
+  for (let poll = 0; poll < 2; poll += 1) {
+    const before = await lookedAt();
+    await call({ 'x-gitlab-token': webhook.secret });
+    await until('the poll has ended', async () => (await lookedAt()) !== before, WAIT_MS);
+  }
+  const missing = { address: server.address('missing'), secret: 'repo' };
+  await expect(admin.call('planStackGit', { params, body: missing })).rejects.toThrow('no such repository');
+  const sent = `sent to 127.0.0.1:${String(server.port)} (${server.address()}) to`;
+  expect(uses().map(({ target, outcome, detail }) => `${target.name} ${outcome} ${detail}`)).toEqual([
+    `repo ok ${sent} plan stack shop`,
+    `repo ok ${sent} deploy stack shop`,
+    `repo ok ${sent} poll stack shop`,
+    `repo ok ${sent} poll stack shop`,
+    expect.stringMatching(
+      /^repo failed sent to 127\.0\.0\.1:\d+ .*missing\.git\) to plan stack shop; failed: /,
+    ),
+  ]);
+});
+
+test('a secret with the label skep.git-hosts goes to no other server', async () => {
+  const data = Buffer.from(`ann:${PASSWORD}`).toString('base64');
+  const labels = { 'skep.git-hosts': `git.example, 127.0.0.1:${String(server.port)}` };
+  await admin.call('createSecret', { body: { name: 'tied', data, labels } });
+  const plan = (address: string) =>
+    admin.call('planStackGit', { params, body: { address, paths: ['deploy'], secret: 'tied' } });
+  await expect(plan(server.address().replace('127.0.0.1', 'localhost'))).rejects.toThrow('may not be sent');
+  expect((await plan(server.address())).blockers).toEqual([]);
+});
+
+test('a git server on the loopback needs host.network, except in an upgraded cluster', async () => {
+  const deployer = leader.client(await leader.bearer('deployer'));
+  const plan = (address = server.address()) =>
+    deployer.call('planStackGit', { params, body: { address, paths: ['deploy'], secret: 'repo' } });
+  await plan();
+  await admin.call('patchCluster', { body: { restrictLoopback: true } });
+  const requests = server.asked.length;
+  const port = String(server.port);
+  for (const host of ['127.0.0.1', 'localhost', '127.1', '0x7f000001', '0.0.0.0', '[::ffff:127.0.0.1]']) {
+    await expect(plan(`http://${host}:${port}/shop.git`)).rejects.toThrow('needs the right host.network');
+  }
+  const overSsh = { address: `ssh://2130706433:${port}/shop.git` };
+  await expect(deployer.call('planStackGit', { params, body: overSsh })).rejects.toThrow('host.network');
+  expect(server.asked).toHaveLength(requests);
+  // An administrator chose this stack's address.
+  await deployer.call('lookAtStackGit', { params });
+  await admin.call('patchCluster', { body: { deployerRights: ['host.network'] } });
+  await plan();
 });
 
 test('a commit that cannot be deployed is told once, and a good one ends that', async () => {

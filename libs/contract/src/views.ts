@@ -46,6 +46,7 @@ export const ClusterView = z.strictObject({
   dataPathPort: clusterShape.dataPathPort,
   deployerRights: clusterShape.deployerRights,
   volumeFailover: clusterShape.volumeFailover,
+  restrictLoopback: clusterShape.restrictLoopback,
   maskSensitiveValues: clusterShape.maskSensitiveValues,
   recovery: clusterShape.recovery,
 });

@@ -152,6 +152,7 @@ function createFirstObjects(
       dataPathPort: settings.dataPathPort ?? DEFAULT_DATA_PATH_PORT,
       deployerRights: [],
       volumeFailover: false,
+      restrictLoopback: true,
       maskSensitiveValues: true,
     },
     {

@@ -1,4 +1,5 @@
 export type { BackupStorage } from './backups/backup-storage.ts';
+export { RepeatedUses, credentialEntry, type CredentialUse } from './credential-audit.ts';
 export { theBackupPlan } from './backups/backup-jobs.ts';
 export { ClusterBackups } from './backups/cluster-backups.ts';
 export { HostClient } from './broker/host-client.ts';

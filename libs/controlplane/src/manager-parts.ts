@@ -42,6 +42,7 @@ import {
 import { ImageNames } from './images/image-names.ts';
 import { ImageService } from './images/image-service.ts';
 import { askHelper } from './logins/credential-helper.ts';
+import { systemCredentialAudit } from './credential-audit.ts';
 import { LoginService } from './logins/login-service.ts';
 import { processTimers } from './process-timers.ts';
 import { KeyLock } from './recovery/key-lock.ts';
@@ -114,7 +115,8 @@ export class ManagerParts {
     });
     this.membership = this.#newMembership();
     this.certificates = new CertificateService({ ...ports, log: log.child({ component: 'ca' }) });
-    this.logins = new LoginService({ ...ports, log: log.child({ component: 'logins' }), askHelper });
+    const audit = systemCredentialAudit({ ...ports, nodeId: this.nodeId, log });
+    this.logins = new LoginService({ ...ports, log: log.child({ component: 'logins' }), askHelper, audit });
     this.attachments = new AttachmentService({ ...ports, log: log.child({ component: 'attachments' }) });
     this.images = new ImageService({
       ...ports,

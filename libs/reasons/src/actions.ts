@@ -128,6 +128,19 @@ const NOUNS: Readonly<Record<string, Said>> = {
 /** What a verb and a noun would say badly. */
 const WHOLE: Readonly<Record<string, Said>> = {
   'atStackGit.look': said('Look at a stack’s repository', 'Regarder le dépôt d’une pile'),
+  'backupSchedule.use': said(
+    'Use the credentials of the backup bucket',
+    'Utiliser les identifiants du bucket de sauvegarde',
+  ),
+  'notificationChannel.use': said(
+    'Use the credentials of a notification channel',
+    'Utiliser les identifiants d’un canal de notification',
+  ),
+  'registryLogin.use': said(
+    'Send registry credentials to a node',
+    'Envoyer les identifiants d’un registre à un nœud',
+  ),
+  'secret.use': said('Send a secret to a git server', 'Envoyer un secret à un serveur git'),
   'cluster.backup': said('Make a backup', 'Faire une sauvegarde'),
   'cluster.force-new': said('Go on without the lost managers', 'Continuer sans les gestionnaires perdus'),
   'cluster.init': said('Start the cluster', 'Démarrer le cluster'),

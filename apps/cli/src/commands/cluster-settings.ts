@@ -14,6 +14,7 @@ interface SettingsOptions {
   readonly deployerRights?: string;
   readonly dispatcherHeartbeat?: string;
   readonly maskSensitiveValues?: string;
+  readonly restrictLoopback?: string;
   readonly taskHistoryLimit?: string;
   readonly volumeFailover?: string;
 }
@@ -41,6 +42,10 @@ export function registerSettings(program: Command): void {
     .option(
       '--mask-sensitive-values <true|false>',
       'hide environment values, command lines and config contents from viewers and operators',
+    )
+    .option(
+      '--restrict-loopback <true|false>',
+      "require host.network for git servers and registries on a host's loopback",
     )
     .option('--task-history-limit <number>', 'how many former tasks are kept for each replica')
     .option(
@@ -72,11 +77,14 @@ export function settingsPatch(options: SettingsOptions): Result<Record<string, u
       options.maskSensitiveValues === undefined ? undefined : options.maskSensitiveValues === 'true',
     orchestration:
       taskHistoryLimit === undefined ? undefined : { taskHistoryRetentionLimit: Number(taskHistoryLimit) },
+    restrictLoopback: switchOf(options.restrictLoopback),
     volumeFailover: volumeFailover === undefined ? undefined : volumeFailover === 'true',
   });
   return Object.keys(patch).length > 0
     ? ok(patch)
     : fail('invalid_argument', 'no setting is named; swarm update --help lists them');
 }
+
+const switchOf = (text?: string): boolean | undefined => (text === undefined ? undefined : text === 'true');
 
 const nanoseconds = (duration: string): number => unwrap(parseDurationMs(duration)) * NS_PER_MS;

@@ -10,6 +10,7 @@ import { lastLines } from '../wait/last-lines.ts';
 import { loopsOf, tell } from '../wait/trouble.ts';
 import { checkDataPath, checkHostNetwork, namesOf } from './doctor-network.ts';
 import { checkConditions, checkHostConditions } from './node-conditions.ts';
+import { checkLoopback } from './doctor-loopback.ts';
 import { checkMasking } from './doctor-access.ts';
 import { checkVolumes, type Finding } from './volume/doctor.ts';
 import { readPlacements } from './volume/placements.ts';
@@ -69,6 +70,7 @@ const LOOKS: Readonly<Record<string, Look>> = {
       throw error;
     }),
   access: checkMasking,
+  loopback: checkLoopback,
   history: async ({ client }) => {
     const { deps } = await client.call('getHealth', {});
     const reason = deps.dbReason === undefined ? '' : ` (${deps.dbReason})`;

@@ -2,13 +2,15 @@ import { Inject, Injectable } from '@nestjs/common';
 import type { Logger } from 'pino';
 import type { z } from 'zod';
 
-import type { ControlPlane } from '@skep/controlplane';
+import { RepeatedUses, credentialEntry, type ControlPlane, type CredentialUse } from '@skep/controlplane';
 import { defined, errorMessage } from '@skep/kernel';
 import { AuditRecord, type Actor } from '@skep/model';
 
 import { sha256Of } from '../auth/credential.ts';
-import { actorOf, type Principal } from '../auth/principal.ts';
-import { CONTROL_PLANE, LOGGER } from '../tokens.ts';
+import { actorOf, localPrincipal, type Principal } from '../auth/principal.ts';
+import type { ManagerConfig } from '../config.ts';
+import { CONFIG, CONTROL_PLANE, LOGGER } from '../tokens.ts';
+import { Ids } from './ids.ts';
 import { LeaderDoor } from './leader-door.ts';
 import { FROM_HEADER, type Caller } from './request-context.ts';
 import { within } from './within.ts';
@@ -44,10 +46,13 @@ interface Request {
 @Injectable()
 export class AuditNotes {
   readonly #told = new Set<string>();
+  readonly #uses = new RepeatedUses({ monotonicMs: () => performance.now() });
 
   constructor(
     @Inject(CONTROL_PLANE) private readonly controlPlane: ControlPlane,
     @Inject(LeaderDoor) private readonly door: LeaderDoor,
+    @Inject(CONFIG) private readonly config: ManagerConfig,
+    @Inject(Ids) private readonly ids: Ids,
     @Inject(LOGGER) private readonly logger: Logger,
   ) {}
 
@@ -108,6 +113,22 @@ export class AuditNotes {
     }
     this.#told.add(key);
     await this.disclosed(caller, action);
+  }
+
+  /** Records that credentials were sent for a caller's request. */
+  credentialsUsed({ principal, requestId }: Caller, use: CredentialUse): Promise<void> {
+    return this.note(principal, { requestId, from: principal.from }, credentialEntry(use));
+  }
+
+  /** The same for automatic uses, which repeat: see {@link RepeatedUses}. Without a caller, the actor is `system`. */
+  credentialsUsedAgain(use: CredentialUse, caller?: Caller): Promise<void> {
+    const { principal, requestId } = caller ?? {
+      principal: { ...localPrincipal(this.config.hostname, 'system'), id: 'system' },
+      requestId: this.ids.newId(),
+    };
+    return this.#uses.record(use, (entry) =>
+      this.note(principal, { requestId, from: principal.from }, entry),
+    );
   }
 
   /** On the leader. @throws SwarmError `not_leader`, `unavailable`. */

@@ -1,16 +1,40 @@
 import { ok, type Result } from '@skep/kernel';
+import type { SecretSpec } from '@skep/model';
 
 import type { GitAddress } from './git-address.ts';
 import { refusedField } from './refused-field.ts';
 
 /** What a server is told of who asks. */
 export type GitCredentials =
-  | { readonly type: 'password'; readonly user: string; readonly password: string }
+  | {
+      readonly type: 'password';
+      readonly user: string;
+      readonly password: string;
+      /** Neither the secret nor the address names the user. */
+      readonly isUserGuessed?: boolean;
+    }
   | { readonly type: 'key'; readonly key: string };
 
-/** With a token alone the name does not matter to GitHub, GitLab, Gitea and Forgejo, but there must be one. */
+/** GitHub, Gitea and Forgejo accept any user name with a token, and so does GitLab except for deploy tokens. */
 const ANY_USER = 'git';
+const BITBUCKET = 'bitbucket.org';
 const KEY = /^-----BEGIN [A-Z ]*PRIVATE KEY-----\n/;
+
+/** On a secret: the git servers that managers may send it to, as `host` or `host:port`, separated by commas. */
+const GIT_HOSTS_LABEL = 'skep.git-hosts';
+
+/** Refuses a server that the secret's label does not list. Without the label, any server is allowed. */
+export function checkSecretHost(
+  { name, labels }: Pick<SecretSpec, 'name' | 'labels'>,
+  { host }: Pick<GitAddress, 'host'>,
+): Result<undefined> {
+  const hosts = labels?.[GIT_HOSTS_LABEL]?.split(',').map((each) => each.trim().toLowerCase());
+  return hosts === undefined || hosts.includes(host.toLowerCase())
+    ? ok(undefined)
+    : refuse(
+        `secret ${name} may not be sent to ${host}: its label ${GIT_HOSTS_LABEL} does not list that server`,
+      );
+}
 
 /** Reads a cluster secret: `user:token`, a token, or a private SSH key, as the address needs it. */
 export function readCredentials(name: string, data: Uint8Array, address: GitAddress): Result<GitCredentials> {
@@ -34,11 +58,30 @@ export function readCredentials(name: string, data: Uint8Array, address: GitAddr
     return refuse(`secret ${name} must be one line, user:token or a token, or a private SSH key`);
   }
   const colon = text.indexOf(':');
-  return ok({
-    type: 'password',
-    user: colon > 0 ? text.slice(0, colon) : (address.user ?? ANY_USER),
-    password: text.slice(colon + 1),
-  });
+  const password = text.slice(colon + 1);
+  const user = colon > 0 ? text.slice(0, colon) : userOfAddress(address, password);
+  if (user !== undefined) {
+    return ok({ type: 'password', user, password });
+  }
+  if (password.startsWith('gldt-')) {
+    return refuse(
+      `secret ${name} is a GitLab deploy token, which works only with its user name: store name:token, such as gitlab+deploy-token-1:gldt-...`,
+    );
+  }
+  return ok({ type: 'password', user: guessUser(address, password), password, isUserGuessed: true });
+}
+
+/** Bitbucket's clone addresses name the account, which its access tokens (ATCT...) do not work with. */
+function userOfAddress({ host, user }: GitAddress, token: string): string | undefined {
+  return host === BITBUCKET && token.startsWith('ATCT') ? undefined : user;
+}
+
+/** Bitbucket Cloud has one fixed user name for personal API tokens (ATAT...) and one for access tokens. */
+function guessUser({ host }: GitAddress, token: string): string {
+  if (host !== BITBUCKET) {
+    return ANY_USER;
+  }
+  return token.startsWith('ATAT') ? 'x-bitbucket-api-token-auth' : 'x-token-auth';
 }
 
 /** Whether a private key needs a passphrase: PEM says so in a line, OpenSSH's own form by the name of the cipher. */

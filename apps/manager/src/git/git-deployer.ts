@@ -12,6 +12,7 @@ import { FOLLOWS_GIT, StacksService } from '../http/stacks/stacks.service.ts';
 import { WantedStacks } from '../http/stacks/wanted-stacks.ts';
 import type { ComposeReading, ComposeText } from '../stacks/compose.port.ts';
 import { CLOCK, CONTROL_PLANE, LOGGER } from '../tokens.ts';
+import { callerFor } from './git-owner.ts';
 import { GitReader, type GitPlace, type GitReading } from './git-reader.ts';
 import { NO_LOOKS, type LookMemory } from './look-time.ts';
 
@@ -31,6 +32,8 @@ export interface GitOrder {
   readonly settings?: GitSettings;
   /** Deploys the commit that was deployed last as well. */
   readonly isWhole?: boolean;
+  /** The manager started it, on a schedule or after a webhook. */
+  readonly isPoll?: boolean;
   /** Undoes what others changed since. */
   readonly reset?: boolean | undefined;
 }
@@ -105,7 +108,12 @@ export class GitDeployer {
     { prune, reset, ...place }: GitPlace & { readonly prune?: boolean; readonly reset?: boolean },
     { name, caller, limitMs }: GitOrder,
   ): Promise<Plan> {
-    const reading = await this.reader.read(name, place, { limitMs, parse: this.#parse });
+    const reading = await this.reader.read(name, place, {
+      caller,
+      purpose: 'plan',
+      limitMs,
+      parse: this.#parse,
+    });
     assert(reading !== undefined, 'without a known commit there are files');
     const { source, variables, files } = reading.stack.text;
     const body = { source, ...defined({ variables, files, prune, reset }) };
@@ -142,7 +150,16 @@ export class GitDeployer {
       throw gone(name);
     }
     const known = settings === undefined && isWhole !== true ? former?.commit.id : undefined;
-    const reading = await this.reader.read(name, wanted, { limitMs, known, parse: this.#parse });
+    const owner = callerFor(wanted.owner, caller.principal.from, caller.requestId).principal;
+    const purpose = order.isPoll === true ? 'poll' : 'deploy';
+    const reading = await this.reader.read(name, wanted, {
+      caller,
+      owner,
+      purpose,
+      limitMs,
+      known,
+      parse: this.#parse,
+    });
     if (reading === undefined) {
       await this.#clearError(name, caller);
       return undefined;

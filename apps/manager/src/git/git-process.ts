@@ -1,6 +1,6 @@
 import { spawn } from 'node:child_process';
 
-import { SwarmError } from '@skep/kernel';
+import { SwarmError, formatBytes } from '@skep/kernel';
 
 /** Largest file that git may write: a pack with what was asked for. */
 const FILE_BYTES_MAX = 256 * 1024 * 1024;
@@ -52,7 +52,12 @@ export function runGit({ args, env, input = '', outputBytesMax, signal }: GitCal
     child.stdout.on('data', (chunk: Buffer) => {
       bytes += chunk.length;
       if (bytes > outputBytesMax) {
-        end(new SwarmError('too_large', `git has more than ${String(outputBytesMax)} bytes to say`));
+        end(
+          new SwarmError(
+            'too_large',
+            `the repository lists more than ${formatBytes(outputBytesMax)} of names; mount fewer files, or use a smaller repository`,
+          ),
+        );
       } else {
         chunks.push(chunk);
       }

@@ -2,17 +2,25 @@ import { Inject, Injectable, type OnApplicationBootstrap, type OnApplicationShut
 import type { Logger } from 'pino';
 
 import type { ControlPlane } from '@skep/controlplane';
-import { SwarmError, errorMessage, unwrap } from '@skep/kernel';
-import type { GitCommit, StackGit } from '@skep/model';
+import { SwarmError, errorMessage, isLoopbackHost, unwrap, type Clock } from '@skep/kernel';
+import type { GitCommit, Secret, StackGit } from '@skep/model';
 
+import { loopbackRefusal, mayReachLoopback } from '../auth/loopback.ts';
+import type { Principal } from '../auth/principal.ts';
+import { assertStanding } from '../auth/standing.ts';
+import { AuditNotes } from '../common/audit-notes.ts';
+import { isMetadataAddress } from '../common/metadata-address.ts';
+import type { Caller } from '../common/request-context.ts';
 import type { ManagerConfig } from '../config.ts';
 import type { ComposeReading, ComposeText } from '../stacks/compose.port.ts';
-import { CONFIG, CONTROL_PLANE, LOGGER } from '../tokens.ts';
+import { CLOCK, CONFIG, CONTROL_PLANE, LOGGER } from '../tokens.ts';
 import { parseGitAddress, type GitAddress } from './git-address.ts';
-import { readCredentials } from './git-credentials.ts';
+import { checkSecretHost, readCredentials } from './git-credentials.ts';
 import { checkPath, checkRef } from './git-names.ts';
+import type { AddressCheck } from './git-proxy.ts';
 import { GitRepository, type GitSource } from './git-repository.ts';
 import { GitTime } from './git-time.ts';
+import { refusedField } from './refused-field.ts';
 import { readStackText, type StackText } from './stack-text.ts';
 
 /** What says where a stack's files are. */
@@ -27,6 +35,10 @@ export interface GitReading {
 }
 
 export interface ReadOptions {
+  readonly caller: Caller;
+  /** Who chose the address, if not the caller. */
+  readonly owner?: Principal | undefined;
+  readonly purpose: 'plan' | 'deploy' | 'poll';
   readonly limitMs: number;
   /** Id of a commit that need not be read again. */
   readonly known?: string | undefined;
@@ -42,6 +54,8 @@ export class GitReader implements OnApplicationBootstrap, OnApplicationShutdown 
   constructor(
     @Inject(CONTROL_PLANE) private readonly controlPlane: ControlPlane,
     @Inject(CONFIG) private readonly config: ManagerConfig,
+    @Inject(CLOCK) private readonly clock: Clock,
+    @Inject(AuditNotes) private readonly notes: AuditNotes,
     @Inject(LOGGER) private readonly logger: Logger,
   ) {
     this.#prefix = `skep-git-${controlPlane.nodeId}-`;
@@ -63,16 +77,65 @@ export class GitReader implements OnApplicationBootstrap, OnApplicationShutdown 
    * The stack's files in the newest commit; undefined when that is the one that is known.
    * @throws SwarmError with a sentence for people: what is wrong, and what to do.
    */
-  async read(
+  async read(name: string, place: GitPlace, options: ReadOptions): Promise<GitReading | undefined> {
+    const { caller, purpose } = options;
+    const address = unwrap(parseGitAddress(place.address));
+    if (place.ref !== undefined) {
+      unwrap(checkRef(place.ref));
+    }
+    place.paths?.forEach((path) => unwrap(checkPath(path)));
+    const source = { address, hostKeys: place.hostKeys, checkAddress: this.#addressCheck(options) };
+    if (place.secret === undefined) {
+      return this.#fetch(name, { place, source }, options);
+    }
+    const secret = this.#secretOf(place.secret, address);
+    const credentials = unwrap(readCredentials(place.secret, secret.data, address));
+    const use = {
+      target: { kind: 'secret', id: secret.id, name: place.secret },
+      sentTo: `${address.host} (${address.url}) to ${purpose} stack ${name}`,
+    };
+    // Polls repeat, so only those that fetch a new commit always get an entry.
+    const audit = (isRoutine: boolean, error?: unknown): Promise<void> =>
+      purpose === 'poll' && isRoutine
+        ? this.notes.credentialsUsedAgain({ ...use, error }, caller)
+        : this.notes.credentialsUsed(caller, { ...use, error });
+    try {
+      const signedIn = { ...source, secret: place.secret, credentials };
+      const reading = await this.#fetch(name, { place, source: signedIn }, options);
+      await audit(reading === undefined || reading.stack.problem !== undefined);
+      return reading;
+    } catch (error) {
+      await audit(true, error);
+      throw error;
+    }
+  }
+
+  /** Undefined if any address is allowed. @throws SwarmError if the caller may no longer deploy. */
+  #addressCheck({ caller: { principal }, owner }: ReadOptions): AddressCheck | undefined {
+    const nowMs = this.clock.nowMs();
+    const isAllowed = this.controlPlane.view((tx) => {
+      assertStanding(tx, principal, { access: 'stack.write', nowMs });
+      return [principal, owner ?? principal].some((each) => mayReachLoopback(tx, each, nowMs));
+    });
+    if (isAllowed) {
+      return undefined;
+    }
+    return (host, address) => {
+      if (isLoopbackHost(address)) {
+        throw this.controlPlane.view((tx) => loopbackRefusal(tx, `the git server ${host}`, 'address'));
+      }
+      if (isMetadataAddress(address)) {
+        unwrap(refusedField('address', `the git server ${host} has the address of a cloud metadata service`));
+      }
+    };
+  }
+
+  async #fetch(
     name: string,
-    place: GitPlace,
+    { place, source }: { readonly place: GitPlace; readonly source: GitSource },
     { limitMs, known, parse }: ReadOptions,
   ): Promise<GitReading | undefined> {
-    const address = unwrap(parseGitAddress(place.address));
-    const ref = place.ref === undefined ? undefined : unwrap(checkRef(place.ref));
-    place.paths?.forEach((path) => unwrap(checkPath(path)));
-    const source = this.#sourceOf(address, place);
-    const time = new GitTime(limitMs, address.host);
+    const time = new GitTime(limitMs, source.address.host);
     this.#present.add(time);
     const { hostname } = this.config;
     try {
@@ -80,7 +143,7 @@ export class GitReader implements OnApplicationBootstrap, OnApplicationShutdown 
         source,
         { hostname, prefix: this.#prefix, signal: time.signal },
         async (repository) => {
-          const found = await repository.find(ref);
+          const found = await repository.find(place.ref);
           if (found.commit === known) {
             return undefined;
           }
@@ -102,16 +165,14 @@ export class GitReader implements OnApplicationBootstrap, OnApplicationShutdown 
     }
   }
 
-  #sourceOf(address: GitAddress, { secret, hostKeys }: GitPlace): GitSource {
-    if (secret === undefined) {
-      return { address, hostKeys };
-    }
+  #secretOf(secret: string, address: GitAddress): Secret {
     const found = this.controlPlane.view((tx) => tx.byName('secret', secret));
     if (found === undefined) {
       const message = `there is no secret ${secret} with the credentials for ${address.host}; make it with "swarm secret create ${secret} FILE"`;
       const fields = [{ path: 'secret', code: 'not_found', message: 'is not there' }];
       throw new SwarmError('failed_precondition', message, { fields });
     }
-    return { address, secret, hostKeys, credentials: unwrap(readCredentials(secret, found.data, address)) };
+    unwrap(checkSecretHost(found.spec, address));
+    return found;
   }
 }

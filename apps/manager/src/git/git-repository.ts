@@ -2,20 +2,28 @@ import { mkdir, mkdtemp, readFile, readdir, rm, writeFile } from 'node:fs/promis
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
-import { SwarmError } from '@skep/kernel';
+import { SwarmError, formatBytes, isSwarmError } from '@skep/kernel';
 import type { GitCommit } from '@skep/model';
 
 import { parseBatch, type GitEntry } from './cat-file.ts';
 import type { GitAddress } from './git-address.ts';
 import type { GitCredentials } from './git-credentials.ts';
 import { findRef, isCommitId, refPatterns, type RemoteRef } from './git-names.ts';
-import { gitProblem } from './git-problem.ts';
+import { connectionProblem, gitProblem, type GitQuestion } from './git-problem.ts';
 import { runGit, type GitCall, type GitOutcome } from './git-process.ts';
-import { HOST_KEYS_FILE, SSH_KEY_FILE, gitEnvironment, repositoryFiles } from './git-setting.ts';
+import { GitProxy, checkedAddresses, type AddressCheck } from './git-proxy.ts';
+import {
+  HOST_KEYS_FILE,
+  SSH_KEY_FILE,
+  gitEnvironment,
+  repositoryFiles,
+  type GitRoute,
+} from './git-setting.ts';
 
 const TOLD_BYTES_MAX = 1024 * 1024;
 /** All files that a stack can have, with room for git's own lines. */
 export const FILES_BYTES_MAX = 4 * 1024 * 1024;
+const SHA256_DIGITS = 64;
 const FETCHED = 'refs/skep/fetched';
 /** Trees alone: files are fetched when it is known which. */
 const FETCH = ['fetch', '--quiet', '--no-tags', '--filter=blob:none'];
@@ -46,6 +54,8 @@ export interface GitSource {
   readonly secret?: string | undefined;
   /** Lines of `known_hosts`. */
   readonly hostKeys?: string | undefined;
+  /** Applied to every address that git connects to. Absent: git connects directly. */
+  readonly checkAddress?: AddressCheck | undefined;
 }
 
 /** Who asks, and for how long at most. */
@@ -54,6 +64,12 @@ export interface GitAsker {
   /** What the folders of this manager begin with. */
   readonly prefix: string;
   readonly signal: AbortSignal;
+}
+
+interface Workspace {
+  readonly folder: string;
+  readonly route: GitRoute;
+  readonly proxy: GitProxy | undefined;
 }
 
 /**
@@ -65,17 +81,20 @@ export class GitRepository {
   readonly #asker: GitAsker;
   readonly #folder: string;
   readonly #env: Record<string, string>;
+  readonly #proxy: GitProxy | undefined;
   /** Whether files come when they are asked for; some servers send all at once. */
   #isPartial = true;
   readonly #brought = new Set<string>();
 
-  private constructor(source: GitSource, asker: GitAsker, folder: string) {
+  private constructor(source: GitSource, asker: GitAsker, { folder, route, proxy }: Workspace) {
+    this.#proxy = proxy;
     this.#source = source;
     this.#asker = asker;
     this.#folder = folder;
     this.#env = gitEnvironment(folder, {
       credentials: source.credentials,
       hasHostKeys: source.hostKeys !== undefined,
+      route,
     });
   }
 
@@ -86,8 +105,13 @@ export class GitRepository {
     work: (repository: GitRepository) => Promise<T>,
   ): Promise<T> {
     const folder = await mkdtemp(join(tmpdir(), asker.prefix));
+    let proxy: GitProxy | undefined;
     try {
-      const { credentials, hostKeys } = source;
+      const { address, credentials, hostKeys, checkAddress } = source;
+      if (checkAddress !== undefined && address.protocol !== 'ssh') {
+        proxy = await GitProxy.start(checkAddress);
+      }
+      const route = proxy === undefined ? await sshRoute(source, asker) : { proxy: proxy.url };
       const files = {
         ...repositoryFiles(source.address),
         ...(credentials?.type === 'key' ? { [SSH_KEY_FILE]: credentials.key } : {}),
@@ -97,8 +121,9 @@ export class GitRepository {
       for (const [name, text] of Object.entries(files)) {
         await writeFile(join(folder, name), text, { mode: 0o600 });
       }
-      return await work(new GitRepository(source, asker, folder));
+      return await work(new GitRepository(source, asker, { folder, route, proxy }));
     } finally {
+      proxy?.close();
       await rm(folder, { recursive: true, force: true, maxRetries: 3 });
     }
   }
@@ -125,7 +150,7 @@ export class GitRepository {
         'not_found',
         ref === undefined
           ? `the repository at ${host} has no commits yet; push one`
-          : `the repository at ${host} has no branch or tag ${ref} (of a commit all 40 digits are needed)`,
+          : `the repository at ${host} has no branch or tag ${ref} (a commit needs its full id)`,
         { fields: [{ path: 'ref', code: 'not_found', message: 'is not there' }] },
       );
     }
@@ -133,7 +158,12 @@ export class GitRepository {
   }
 
   /** Fetches what a name stands for: by then perhaps a newer commit. */
-  async fetch({ name }: RemoteRef): Promise<GitCommit> {
+  async fetch({ name, commit }: RemoteRef): Promise<GitCommit> {
+    if (commit.length === SHA256_DIGITS) {
+      // Both sides must use the same object format.
+      const { config = '' } = repositoryFiles(this.#source.address, 'sha256');
+      await writeFile(join(this.#folder, 'config'), config);
+    }
     const { said } = await this.#run([...FETCH, '--depth=1', 'origin', `+${name}:${FETCHED}`]);
     this.#isPartial = !said.includes('filtering not recognized');
     const told = await this.#run(['log', '-1', '--format=%H%n%s', FETCHED]);
@@ -150,8 +180,24 @@ export class GitRepository {
     const { output } = await this.#run(['cat-file', '--batch', '--follow-symlinks'], {
       input: questions(commit, paths),
       outputBytesMax: FILES_BYTES_MAX,
+    }).catch(async (error: unknown) => {
+      throw isSwarmError(error, 'too_large') ? await this.#tooLarge(commit, paths) : error;
     });
     return parseBatch(output, paths);
+  }
+
+  /** The error for files that exceed the limit together. It names the largest one. */
+  async #tooLarge(commit: string, paths: readonly string[]): Promise<SwarmError> {
+    const { output } = await this.#run(['cat-file', '--batch-check', '--follow-symlinks'], {
+      input: questions(commit, paths),
+    });
+    const [{ path, size } = { path: '', size: 0 }] = [...parseBatch(output, paths, { hasData: false })]
+      .flatMap(([name, entry]) => (entry.type === 'file' ? [{ path: name, size: entry.size }] : []))
+      .sort((a, b) => b.size - a.size);
+    return new SwarmError(
+      'too_large',
+      `the files of a stack may have ${formatBytes(FILES_BYTES_MAX)} in total, and ${path} has ${formatBytes(size)}; put large files into an image or a volume`,
+    );
   }
 
   /** The files that lie at a path: the one that is there, or those of the folder; undefined where nothing is. */
@@ -204,9 +250,14 @@ export class GitRepository {
   async #run(args: readonly string[], how?: GitCallOptions): Promise<GitOutcome> {
     const outcome = await this.#call(args, how);
     if (!outcome.isOk) {
-      const { address, secret } = this.#source;
-      const { hostname } = this.#asker;
-      throw new SwarmError('failed_precondition', gitProblem(outcome.said, { address, secret, hostname }));
+      const failure = this.#proxy?.failure;
+      if (failure instanceof Error) {
+        throw failure;
+      }
+      const question = questionOf(this.#source, this.#asker);
+      const message =
+        failure === undefined ? gitProblem(outcome.said, question) : connectionProblem(failure, question);
+      throw new SwarmError('failed_precondition', message);
     }
     return outcome;
   }
@@ -219,4 +270,25 @@ export class GitRepository {
 
 function questions(commit: string, paths: readonly string[]): string {
   return paths.map((path) => `${commit}:${path}\n`).join('');
+}
+
+function questionOf({ address, secret, credentials }: GitSource, { hostname }: GitAsker): GitQuestion {
+  const isUserGuessed = credentials?.type === 'password' && credentials.isUserGuessed;
+  return { address, secret, hostname, isUserGuessed };
+}
+
+/** Resolves and checks an SSH server here, so that ssh connects to the address that was checked. */
+async function sshRoute(source: GitSource, asker: GitAsker): Promise<GitRoute> {
+  if (source.checkAddress === undefined) {
+    return {};
+  }
+  // The name becomes part of a shell command, hence the strict form.
+  const [, name, port = '22'] =
+    /^([\w.-]+|\[[\da-f:.]+\])(?::(\d+))?$/.exec(source.address.host.toLowerCase()) ?? [];
+  const [address] = name === undefined ? [] : await checkedAddresses(name, source.checkAddress);
+  if (name === undefined || address === undefined) {
+    throw new SwarmError('failed_precondition', connectionProblem('resolve', questionOf(source, asker)));
+  }
+  const bare = name.replace(/^\[|\]$/g, '');
+  return { ssh: { address, keyName: port === '22' ? bare : `[${bare}]:${port}` } };
 }

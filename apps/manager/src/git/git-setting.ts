@@ -2,7 +2,10 @@ import type { GitAddress } from './git-address.ts';
 import type { GitCredentials } from './git-credentials.ts';
 
 /** Files of an empty repository that knows one remote, `origin`, and nothing of this host. */
-export function repositoryFiles({ protocol, url, host }: GitAddress): Readonly<Record<string, string>> {
+export function repositoryFiles(
+  { protocol, url, host }: GitAddress,
+  objectFormat: 'sha1' | 'sha256' = 'sha1',
+): Readonly<Record<string, string>> {
   return {
     HEAD: 'ref: refs/heads/none\n',
     config: `[core]
@@ -12,6 +15,7 @@ export function repositoryFiles({ protocol, url, host }: GitAddress): Readonly<R
 	attributesFile = /dev/null
 [extensions]
 	partialClone = origin
+	objectFormat = ${objectFormat}
 [remote "origin"]
 	url = "${url}"
 	promisor = true
@@ -38,13 +42,26 @@ ${
   };
 }
 
+/** How git reaches a server whose addresses are checked. */
+export interface GitRoute {
+  /** For HTTP and HTTPS. */
+  readonly proxy?: string;
+  /** The checked IP address, and the server's name in `known_hosts`. */
+  readonly ssh?: { readonly address: string; readonly keyName: string };
+}
+
 /** The environment that git gets, and nothing besides. Credentials are for the host of the address alone. */
 export function gitEnvironment(
   folder: string,
   {
     credentials,
     hasHostKeys,
-  }: { readonly credentials?: GitCredentials | undefined; readonly hasHostKeys: boolean },
+    route = {},
+  }: {
+    readonly credentials?: GitCredentials | undefined;
+    readonly hasHostKeys: boolean;
+    readonly route?: GitRoute;
+  },
 ): Record<string, string> {
   return {
     GIT_DIR: folder,
@@ -56,7 +73,8 @@ export function gitEnvironment(
     GIT_LITERAL_PATHSPECS: '1',
     GIT_ALLOW_PROTOCOL: 'https:http:ssh',
     GIT_SSH_VARIANT: 'ssh',
-    GIT_SSH_COMMAND: sshCommand(folder, { hasKey: credentials?.type === 'key', hasHostKeys }),
+    GIT_SSH_COMMAND: sshCommand(folder, { hasKey: credentials?.type === 'key', hasHostKeys, route }),
+    ...(route.proxy === undefined ? {} : { all_proxy: route.proxy }),
     LC_ALL: 'C',
     ...(credentials?.type === 'password'
       ? { SKEP_GIT_USER: credentials.user, SKEP_GIT_PASSWORD: credentials.password }
@@ -70,7 +88,11 @@ export const HOST_KEYS_FILE = 'host-keys';
 /** A server's first key is kept; afterwards only that one will do. */
 function sshCommand(
   folder: string,
-  { hasKey, hasHostKeys }: { readonly hasKey: boolean; readonly hasHostKeys: boolean },
+  {
+    hasKey,
+    hasHostKeys,
+    route: { ssh },
+  }: { readonly hasKey: boolean; readonly hasHostKeys: boolean; readonly route: GitRoute },
 ): string {
   const options = [
     'BatchMode=yes',
@@ -84,6 +106,7 @@ function sshCommand(
     'CheckHostIP=no',
     'HashKnownHosts=no',
     'ForwardAgent=no',
+    ...(ssh === undefined ? [] : [`HostName=${ssh.address}`, `'HostKeyAlias=${ssh.keyName}'`]),
   ];
   const identity = hasKey ? `${folder}/${SSH_KEY_FILE}` : 'none';
   return ['ssh', '-F', '/dev/null', '-i', identity, ...options.map((option) => `-o ${option}`)].join(' ');

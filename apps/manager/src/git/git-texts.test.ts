@@ -79,7 +79,7 @@ describe('credentials', () => {
 
   test('are user and token, a token, or a key', () => {
     expect(unwrap(read('ann:to:ken\n'))).toEqual({ type: 'password', user: 'ann', password: 'to:ken' });
-    expect(unwrap(read('token'))).toEqual({ type: 'password', user: 'git', password: 'token' });
+    expect(unwrap(read('token'))).toMatchObject({ user: 'git', password: 'token', isUserGuessed: true });
     const ann = unwrap(parseGitAddress('https://ann@git.example/shop'));
     expect(unwrap(read('token', ann))).toMatchObject({ user: 'ann' });
     expect(unwrap(read(key.replaceAll('\n', '\r\n'), ssh))).toEqual({ type: 'key', key });
@@ -237,4 +237,32 @@ test.each([
 ])('%s becomes a sentence with a remedy', (said, secret, sentence) => {
   const address = { protocol: 'https', host: 'git.example' } as const;
   expect(gitProblem(said, { address, secret, hostname: 'm1' })).toMatch(sentence);
+});
+
+test.each([
+  ['https://bitbucket.org/team/shop.git', 'ATCTtoken', 'x-token-auth'],
+  ['https://ann@bitbucket.org/team/shop.git', 'ATCTtoken', 'x-token-auth'],
+  ['https://bitbucket.org/team/shop.git', 'ATATtoken', 'x-bitbucket-api-token-auth'],
+  ['https://bitbucket.org/team/shop.git', 'ann:ATATtoken', 'ann'],
+  ['https://gitlab.example/team/shop.git', 'deploy-1:gldt-token', 'deploy-1'],
+  ['https://gitlab.example/team/shop.git', 'gldt-token', expect.stringContaining('store name:token')],
+])('the user for %s and %s', (address, token, user) => {
+  const read = readCredentials('repo', Buffer.from(token), unwrap(parseGitAddress(address)));
+  expect(read.ok ? read.value.type === 'password' && read.value.user : read.error.message).toEqual(user);
+});
+
+test.each([
+  ['Authentication failed', /try a secret with name:token$/],
+  ['GnuTLS recv error (-110): The TLS connection was non-properly terminated.', /does not answer/],
+  ['gnutls_handshake() failed: Error in the pull function.', /does not answer/],
+  ['OpenSSL SSL_connect: SSL_ERROR_SYSCALL in connection to git.example:443', /does not answer/],
+  ['SSL certificate problem: self-signed certificate', /does not trust/],
+  ['server verification failed: certificate signer not trusted.', /does not trust/],
+  ['The requested URL returned error: 404', /no such repository/],
+])('the cause of "%s" is named', (said, message) => {
+  const address = { protocol: 'https', host: 'git.example' } as const;
+  const question = { address, secret: 'repo', hostname: 'm1', isUserGuessed: true };
+  expect(gitProblem(`fatal: unable to access 'https://git.example/TLS.git/': ${said}`, question)).toMatch(
+    message,
+  );
 });

@@ -73,7 +73,7 @@ export class GitWatch implements OnApplicationBootstrap, OnApplicationShutdown {
     this.#looks += 1;
     try {
       const caller = callerFor(owner, this.config.hostname, this.ids.newId());
-      const deployed = await this.deployer.deploy({ name, caller, limitMs: LOOK_MS });
+      const deployed = await this.deployer.deploy({ name, caller, limitMs: LOOK_MS, isPoll: true });
       if (deployed !== undefined) {
         this.logger.info({ stack: name, revision: deployed.item.revision }, 'stack deployed from git');
       }

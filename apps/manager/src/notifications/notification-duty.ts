@@ -5,6 +5,7 @@ import { setNotified, type ControlPlane, type EventDraft } from '@skep/controlpl
 import { SwarmError, errorMessage, type Clock } from '@skep/kernel';
 import type { NotificationChannel, Notified } from '@skep/model';
 
+import { AuditNotes } from '../common/audit-notes.ts';
 import { Ids } from '../common/ids.ts';
 import { readerFor } from '../common/reads.ts';
 import type { ManagerConfig } from '../config.ts';
@@ -38,6 +39,7 @@ export class NotificationDuty implements OnApplicationBootstrap, OnApplicationSh
     @Inject(CONFIG) private readonly config: ManagerConfig,
     @Inject(CLOCK) private readonly clock: Clock,
     @Inject(Ids) private readonly ids: Ids,
+    @Inject(AuditNotes) private readonly notes: Pick<AuditNotes, 'credentialsUsedAgain'>,
     @Inject(LOGGER) private readonly logger: Logger,
   ) {
     this.#outbox = new Outbox({
@@ -198,15 +200,28 @@ export class NotificationDuty implements OnApplicationBootstrap, OnApplicationSh
     );
   }
 
-  async #deliver({ place, sealed }: NotificationChannel, message: Message): Promise<void> {
+  async #deliver({ name, place, sealed }: NotificationChannel, message: Message): Promise<void> {
     const cluster = this.controlPlane.view((tx) => tx.cluster());
     if (cluster === undefined) {
       throw new SwarmError('failed_precondition', 'the cluster is not set up yet');
     }
     const keys = openKeys(cluster, sealed);
     const sending = { reach: REACH, limitMs: SEND_MS };
-    await (place.type === 'webhook'
-      ? sendWebhook(place, keys, message, sending)
-      : sendMail(place, keys, message, sending));
+    const use = { target: { kind: 'notificationChannel', name }, sentTo: place.host };
+    const hasCredentials = place.type === 'webhook' || place.username !== undefined;
+    const audit = (error?: unknown): void => {
+      if (hasCredentials) {
+        void this.notes.credentialsUsedAgain({ ...use, error });
+      }
+    };
+    try {
+      await (place.type === 'webhook'
+        ? sendWebhook(place, keys, message, sending)
+        : sendMail(place, keys, message, sending));
+      audit();
+    } catch (error) {
+      audit(error);
+      throw error;
+    }
   }
 }

@@ -6,6 +6,8 @@ import type { ImageBook } from '../images/image-book.ts';
 import type { LeaderDuty } from '../leadership.ts';
 import type { ArchivedVolume, VolumeArchive } from './archive/volume-archive.ts';
 import { theBackupPlan } from './backup-jobs.ts';
+import { systemCredentialAudit } from '../credential-audit.ts';
+import { auditedStorage } from './audited-storage.ts';
 import { BackupLoop } from './backup-loop.ts';
 import { recordsIn, type BackupLoopPorts } from './backup-ports.ts';
 import { localImages } from './local-images.ts';
@@ -61,7 +63,12 @@ export class ClusterBackups implements LeaderDuty {
 
   /** The process sets this when its history database exists, which is after the control plane has started. */
   setHost(host: BackupHostPorts | undefined): void {
-    this.#host = host;
+    const audit = systemCredentialAudit(this.#ports);
+    this.#host = host && {
+      openStorage: (place, options) => auditedStorage(host.openStorage(place, options), place, audit),
+      copyHistory: () => host.copyHistory(),
+      checkHistory: (file, saved) => host.checkHistory(file, saved),
+    };
     this.#follow();
   }
 

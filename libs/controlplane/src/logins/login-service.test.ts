@@ -40,6 +40,7 @@ function aCluster(logins: readonly Partial<Login>[], ports: Partial<LoginPorts> 
     log: pino({ level: 'silent' }),
     view: (fn) => fn(store.view()),
     isLeader: () => true,
+    audit: () => undefined,
     leaderAddr: () => undefined,
     askHelper: () => Promise.reject(new SwarmError('failed_precondition', 'no login')),
     ...ports,
@@ -88,4 +89,11 @@ test('a helper that fails is told only when no other login is left', async () =>
 test('a follower names the leader', async () => {
   const { ask } = aCluster([], { isLeader: () => false, leaderAddr: () => '10.0.0.1:2377' });
   await expect(ask()).rejects.toMatchObject({ code: 'not_leader', details: { leaderAddr: '10.0.0.1:2377' } });
+});
+
+test('handing out a login is audited with registry and node', async () => {
+  const uses: unknown[] = [];
+  await aCluster([{ credentials }], { audit: (use) => uses.push(use) }).ask();
+  const target = { kind: 'registryLogin', id: 'l0', name: 'registry.example.com' };
+  expect(uses).toEqual([{ target, sentTo: 'node n1 for registry.example.com' }]);
 });

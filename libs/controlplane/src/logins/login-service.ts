@@ -5,6 +5,7 @@ import type { ReadTx } from '@skep/store';
 import { PullLoginRequest, decodeFrame, encodeFrame, toWireError, type PullLoginAnswer } from '@skep/wire';
 import type { Logger } from 'pino';
 
+import type { CredentialUse } from '../credential-audit.ts';
 import { notLeader } from '../not-leader.ts';
 import { answerOne } from '../transport/answer-one.ts';
 import type { Channel } from '../transport/channel.ts';
@@ -20,6 +21,7 @@ export interface LoginPorts {
   leaderAddr(): string | undefined;
   /** @throws SwarmError when the helper has no login. */
   askHelper(name: string, registry: string): Promise<RegistryCredentials>;
+  audit(use: CredentialUse): void;
 }
 
 interface HelperAnswer {
@@ -60,11 +62,17 @@ export class LoginService {
     const logins = this.#loginsOf(nodeId, request);
     const failures: unknown[] = [];
     for (const login of logins) {
+      const use = {
+        target: { kind: 'registryLogin', id: login.id, name: login.registry },
+        sentTo: `node ${nodeId} for ${login.registry}`,
+      };
       try {
         const credentials = login.credentials ?? (await this.#fromHelper(login));
         this.#ports.log.debug({ nodeId, taskId: request.taskId, loginId: login.id }, 'login was given');
+        this.#ports.audit(use);
         return { t: 'login', login: { id: login.id, credentials } };
       } catch (error) {
+        this.#ports.audit({ ...use, error });
         failures.push(error);
       }
     }

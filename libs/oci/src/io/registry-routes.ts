@@ -1,5 +1,6 @@
 import { Agent, Pool, ProxyAgent, buildConnector, errors, type Dispatcher } from 'undici';
 import { parseProxy, proxyFor, withoutCredentials } from '../core/proxy-choice.ts';
+import { guardLoopback } from './loopback-guard.ts';
 import { trustedAuthorities, type RegistryConfig } from './registry-config.ts';
 
 const CONNECTIONS_MAX = 8;
@@ -27,7 +28,7 @@ export class RegistryRoutes {
     this.#checks = { ...authoritiesOf(host, config), ...(isInsecure ? { rejectUnauthorized: false } : {}) };
     this.#direct = new Agent({
       connections: CONNECTIONS_MAX,
-      connect: patientConnector(this.#checks),
+      connect: guardLoopback(host, patientConnector(this.#checks)),
     });
   }
 

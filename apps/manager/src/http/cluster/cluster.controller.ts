@@ -19,15 +19,24 @@ import { toClusterView } from '../views.ts';
 import { RaftReporter } from './raft-reporter.ts';
 
 /** The settings that are not part of the spec. */
-const ExtraSettings = Cluster.pick({ deployerRights: true, volumeFailover: true, maskSensitiveValues: true });
+const ExtraSettings = Cluster.pick({
+  deployerRights: true,
+  volumeFailover: true,
+  restrictLoopback: true,
+  maskSensitiveValues: true,
+});
 
 function settingsOf({
   spec,
   deployerRights,
   volumeFailover,
+  restrictLoopback,
   maskSensitiveValues,
-}: Pick<Cluster, 'spec' | 'deployerRights' | 'volumeFailover' | 'maskSensitiveValues'>): unknown {
-  return { ...spec, deployerRights, volumeFailover, maskSensitiveValues };
+}: Pick<
+  Cluster,
+  'spec' | 'deployerRights' | 'volumeFailover' | 'restrictLoopback' | 'maskSensitiveValues'
+>): unknown {
+  return { ...spec, deployerRights, volumeFailover, restrictLoopback, maskSensitiveValues };
 }
 
 @Controller()
@@ -50,8 +59,13 @@ export class ClusterController {
     @Input() { query, body }: RequestOf<'patchCluster'>,
     @From() caller: Caller,
   ): Promise<ResponseOf<'patchCluster'>> {
-    const { deployerRights, volumeFailover, maskSensitiveValues, ...patch } = body;
-    const extra = validateValue(ExtraSettings, { deployerRights, volumeFailover, maskSensitiveValues });
+    const { deployerRights, volumeFailover, restrictLoopback, maskSensitiveValues, ...patch } = body;
+    const extra = validateValue(ExtraSettings, {
+      deployerRights,
+      volumeFailover,
+      restrictLoopback,
+      maskSensitiveValues,
+    });
     const before = settingsOf(this.get());
     const { rev } = await this.writer.write<Cluster>(
       caller,

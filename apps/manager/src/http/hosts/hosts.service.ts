@@ -102,7 +102,12 @@ export class HostsService {
   /** With what a node is to ask for an image: the logins of its service, if there is one, and of the cluster. */
   loginsFor(image: string, serviceId = ''): RegistryCredentials[] {
     const logins = this.view((tx) => loginsFor(tx, { serviceId, image }));
-    return logins.flatMap(({ credentials }) => credentials ?? []).slice(0, LOGINS_MAX);
+    const sent = logins.filter(({ credentials }) => credentials !== undefined).slice(0, LOGINS_MAX);
+    for (const { id, registry } of sent) {
+      const target = { kind: 'registryLogin', id, name: registry };
+      void this.notes.credentialsUsedAgain({ target, sentTo: `nodes for a request to ${registry}` });
+    }
+    return sent.flatMap(({ credentials }) => credentials ?? []);
   }
 
   /** Puts on record what was done on a host, or read there. */

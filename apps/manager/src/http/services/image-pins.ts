@@ -2,9 +2,12 @@ import { Inject, Injectable } from '@nestjs/common';
 
 import type { FieldProblem } from '@skep/contract';
 import type { ControlPlane, ReadTx } from '@skep/controlplane';
+import type { Clock } from '@skep/kernel';
 import type { ServiceSpec } from '@skep/model';
 
-import { CONTROL_PLANE } from '../../tokens.ts';
+import { addedRegistries, isLoopbackRegistry, loopbackRefusal, mayReachLoopback } from '../../auth/loopback.ts';
+import type { Caller } from '../../common/request-context.ts';
+import { CLOCK, CONTROL_PLANE } from '../../tokens.ts';
 import { HostsService } from '../hosts/hosts.service.ts';
 import { VolumeChecks } from './volume-checks.ts';
 
@@ -18,13 +21,18 @@ export class ImagePins {
 
   constructor(
     @Inject(CONTROL_PLANE) private readonly controlPlane: ControlPlane,
+    @Inject(CLOCK) private readonly clock: Clock,
     @Inject(HostsService) hosts: HostsService,
   ) {
     this.volumes = new VolumeChecks(hosts);
   }
 
-  /** To be awaited before the change: a leader that has just begun hears from the nodes what they have. */
-  async settle(specs: readonly ServiceSpec[], purpose: 'plan' | 'write' = 'write'): Promise<void> {
+  /**
+   * To be awaited before the change: a leader that has just begun hears from the nodes what they have.
+   * @throws SwarmError `permission_denied` for a registry that the caller may not use, before any node contacts it.
+   */
+  async settle(specs: readonly ServiceSpec[], caller: Caller, purpose: 'plan' | 'write' = 'write'): Promise<void> {
+    await this.#checkRegistries(specs, caller);
     await Promise.all([
       this.controlPlane.images.settle(specs.map(imageOf)),
       this.volumes.prepare(specs, purpose),
@@ -70,6 +78,16 @@ export class ImagePins {
       `${spec.name} runs an older build of ${image.slice(0, image.indexOf('@'))}; a newer build has this tag on ${newer.nodes.join(', ')}. ` +
       `To run it: swarm service update --image ${newer.image} ${spec.name}`;
     return [{ path: 'task.container.image', code: 'outdated_build', message }];
+  async #checkRegistries(specs: readonly ServiceSpec[], { principal }: Caller): Promise<void> {
+    const registries = this.controlPlane.view((tx) =>
+      mayReachLoopback(tx, principal, this.clock.nowMs()) ? [] : addedRegistries(tx, specs),
+    );
+    for (const registry of registries) {
+      if (await isLoopbackRegistry(registry)) {
+        const what = `the registry ${registry}`;
+        throw this.controlPlane.view((tx) => loopbackRefusal(tx, what, 'task.container.image'));
+      }
+    }
   }
 
   #imageNow(tx: ReadTx, spec: ServiceSpec, before: ServiceSpec | undefined): string {

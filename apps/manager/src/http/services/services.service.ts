@@ -101,7 +101,7 @@ export class ServicesService {
   }
 
   async create(spec: ServiceSpec, caller: Caller, registryLogin?: RegistryCredentials): Promise<Changed> {
-    await this.pins.settle([spec]);
+    await this.pins.settle([spec], caller);
     return this.#change({ action: 'service.create', change: 'created' }, caller, (tx) => {
       const after = createService(tx, this.pins.pinned(tx, spec), this.ids);
       this.#giveLogin(tx, after, registryLogin);

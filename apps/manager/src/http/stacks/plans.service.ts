@@ -53,7 +53,7 @@ export class PlansService {
       request.kind === 'service' && this.controlPlane.view((tx) => isMaskedFor(tx, caller.principal.role));
     try {
       if (request.kind === 'service') {
-        await this.pins.settle([request.spec], 'plan');
+        await this.pins.settle([request.spec], caller, 'plan');
       } else {
         const { spec } = this.controlPlane.view((tx) => resolveService(tx, request.service));
         await this.pins.volumes.prepare([spec], 'plan');

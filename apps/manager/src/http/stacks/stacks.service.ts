@@ -112,7 +112,7 @@ export class StacksService {
       return toPlan({ ...told, actions: [], blockers: errors });
     }
     try {
-      await this.pins.settle(stack.services, 'plan');
+      await this.pins.settle(stack.services, caller, 'plan');
       const { value, ...remarks } = await this.planner.rehearse(
         caller,
         (tx) =>
@@ -157,7 +157,7 @@ export class StacksService {
     }
     const baseRev = this.controlPlane.appliedRev();
     const packed = await this.wanted.pack(stack);
-    await this.pins.settle(stack.services);
+    await this.pins.settle(stack.services, caller);
     const told = follow === undefined ? [...warnings, ...this.#gitWarnings(name)] : warnings;
     const how = defined<HowToDeploy>({ prune: prune !== false, isReset: reset === true, message });
     const request = { stack, how, packed, planId: body.planId, follow, caller };

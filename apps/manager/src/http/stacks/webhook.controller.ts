@@ -17,8 +17,8 @@ import { webhookPath } from '../../git/git-view.ts';
 import { isSame, proofOf, signatureOf } from '../../git/webhook-proof.ts';
 import { CLOCK, CONTROL_PLANE, LOGGER } from '../../tokens.ts';
 
-/** Of what GitHub and others send with a push; nothing of it is kept. */
-const BODY_BYTES_MAX = 1024 * 1024;
+/** GitHub sends payloads of up to 25 MB. The body is only hashed, never kept. */
+const BODY_BYTES_MAX = 25 * 1024 * 1024;
 /** Calls without the right secret from one network in a minute. */
 const REFUSED_MAX = 60;
 
@@ -95,7 +95,7 @@ function signed(request: IncomingMessage, secret: string): Promise<string> {
       bytes += chunk.length;
       if (bytes > BODY_BYTES_MAX) {
         request.removeAllListeners('data').resume();
-        reject(new SwarmError('too_large', 'the body is larger than 1 MiB'));
+        reject(new SwarmError('too_large', 'the body is larger than 25 MiB'));
         return;
       }
       signature.update(chunk);

@@ -1,0 +1,12 @@
+import type { Connection } from '../connection/connection.ts';
+import type { Finding } from './volume/doctor.ts';
+
+/** A hint for upgraded clusters, where deployers without `host.network` can still name servers on a host's loopback. */
+export async function checkLoopback({ client }: Pick<Connection, 'client'>): Promise<Finding[]> {
+  const { restrictLoopback, deployerRights } = await client.call('getCluster', {});
+  if (restrictLoopback !== undefined || deployerRights?.includes('host.network') !== false) {
+    return [];
+  }
+  const text = `access: deployers can use git servers and registries on the hosts' loopback; to require host.network for that, run "swarm update --restrict-loopback=true"`;
+  return [{ isOk: true, isHint: true, text }];
+}

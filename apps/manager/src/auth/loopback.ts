@@ -1,0 +1,61 @@
+import dns from 'node:dns/promises';
+
+import type { ReadTx } from '@skep/controlplane';
+import { SwarmError, isLoopbackHost } from '@skep/kernel';
+import { imagePlaceOf, type ServiceSpec } from '@skep/model';
+
+import { within } from '../common/within.ts';
+import type { Principal } from './principal.ts';
+import { deployerRightsIn, standingOf } from './standing.ts';
+
+const LOOKUP_MS = 12_000;
+
+/** Whether a user may have managers and nodes connect to their own loopback. It goes by the user's current role. */
+export function mayReachLoopback(tx: ReadTx, principal: Principal, nowMs: number): boolean {
+  if (tx.cluster()?.restrictLoopback !== true) {
+    return true;
+  }
+  const standing = standingOf(tx, principal, nowMs);
+  const role = 'role' in standing ? standing.role : undefined;
+  return role === 'admin' || (role === 'deployer' && deployerRightsIn(tx).includes('host.network'));
+}
+
+/** `what` names the server, `path` its field in the request. */
+export function loopbackRefusal(tx: ReadTx, what: string, path: string): SwarmError {
+  const rights = [...new Set([...deployerRightsIn(tx), 'host.network'])].join();
+  const message =
+    `${what} is on the host's loopback, which needs the right host.network: an administrator can do it, ` +
+    `or give deployers the right with "swarm update --deployer-rights ${rights}"`;
+  return new SwarmError('permission_denied', message, {
+    fields: [{ path, code: 'host.right', message }],
+    details: { reason: 'host.right' },
+  });
+}
+
+const registryOf = (spec: ServiceSpec): string => imagePlaceOf(spec.task.container.image).registry;
+
+/** The registries that `specs` name and that their services do not use already. */
+export function addedRegistries(tx: ReadTx, specs: readonly ServiceSpec[]): string[] {
+  const added = specs.filter((spec) => {
+    const before = tx.byName('service', spec.name)?.spec;
+    return before === undefined || registryOf(before) !== registryOf(spec);
+  });
+  return [...new Set(added.map(registryOf))].filter((registry) => registry !== 'docker.io');
+}
+
+/**
+ * Whether `host[:port]` is, or resolves to, a loopback address. A name that does not resolve is not: only nodes may know it.
+ * @throws SwarmError `unavailable` if the lookup does not finish, since a slow name server must not skip the check.
+ */
+export async function isLoopbackRegistry(registry: string): Promise<boolean> {
+  const host = registry.replace(/:\d+$/, '');
+  if (isLoopbackHost(host)) {
+    return true;
+  }
+  const found = await within(
+    LOOKUP_MS,
+    dns.lookup(host.replace(/^\[|\]$/g, ''), { all: true }).catch(() => []),
+    `the DNS lookup of the registry ${host} timed out on the leader; try again`,
+  );
+  return found.some(({ address }) => isLoopbackHost(address));
+}

@@ -1,0 +1,24 @@
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
+
+import { request } from 'undici';
+import { expect, onTestFinished, test } from 'vitest';
+
+import { RegistryRoutes } from './registry-routes.ts';
+
+test('only a registry on the loopback can refer a node to its loopback', async () => {
+  let connections = 0;
+  const server = createServer((_request, response) => response.end()).on('connection', () => connections++);
+  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
+  onTestFinished(() => void server.close());
+  const url = `http://localhost:${String((server.address() as AddressInfo).port)}/blob`;
+  const follow = async (registry: string): Promise<number> => {
+    const routes = new RegistryRoutes(registry, {}, false);
+    onTestFinished(() => routes.close());
+    return (await request(url, { dispatcher: routes.to(url) })).statusCode;
+  };
+  // The remote registry itself is never contacted.
+  await expect(follow('192.0.2.1:5000')).rejects.toThrow("this host's loopback");
+  expect(connections).toBe(0);
+  expect(await follow('127.0.0.1:5000')).toBe(200);
+});
