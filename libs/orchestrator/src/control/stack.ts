@@ -102,10 +102,7 @@ export function deployStackBatch(
   input: DeployStackInput & { readonly limit: number },
   env: ControlEnv,
 ): StackChange[] {
-  const changes = deployObjects(tx, input, env)
-    .filter(({ op }) => op !== 'none')
-    .take(input.limit)
-    .toArray();
+  const changes = takeChanges(deployObjects(tx, input, env), input.limit);
   const stack = tx.byName('stack', input.name);
   if (stack !== undefined && changes.length > 0) {
     tx.update('stack', {
@@ -113,6 +110,17 @@ export function deployStackBatch(
       deployedAtMs: stack.deployedAtMs ?? stack.updatedAtMs,
       incompleteDeploy: { replaced: [...replacedPayloads(stack, changes)] },
     });
+  }
+  return changes;
+}
+
+/** Runs `steps` until `limit` objects have changed. The remaining steps do not run. */
+function takeChanges(steps: Iterable<StackChange>, limit: number): StackChange[] {
+  const changes: StackChange[] = [];
+  for (const change of steps) {
+    if (change.op !== 'none' && changes.push(change) === limit) {
+      break;
+    }
   }
   return changes;
 }
@@ -346,5 +354,5 @@ export function removeStack(tx: WriteTx, name: string): readonly StackChange[] {
 
 /** Removes the next `limit` objects of a stack, services first, and returns them. The stack itself stays. */
 export function removeStackBatch(tx: WriteTx, name: string, limit: number): StackChange[] {
-  return prune(tx, name, new Set(), true).take(limit).toArray();
+  return takeChanges(prune(tx, name, new Set(), true), limit);
 }
