@@ -8,6 +8,7 @@ export const DEFAULT_TESTS: readonly string[] = [
   'agent/src/engine/cgroups.itest.ts',
   'agent/src/engine/isolation.itest.ts',
   'agent/src/engine/features.itest.ts',
+  'agent/src/engine/processes.itest.ts',
   'agent/src/engine/recovery.itest.ts',
   'agent/src/volume/nfs.itest.ts',
 ];

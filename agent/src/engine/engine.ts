@@ -32,6 +32,7 @@ import { mountSecretsRoot, unmountSecretsRoot } from './container/container-file
 import { ContainerLifecycle } from './container/container-lifecycle.ts';
 import { ContainerManager } from './container/container-manager.ts';
 import { HealthMonitor } from './container/health-monitor.ts';
+import { OomMonitor } from './container/oom-monitor.ts';
 import { ensureInitLayer } from './container/init-layer.ts';
 import { LogRotation, logLimits } from './container/log-rotation.ts';
 import { VolumeFreezer } from './container/volume-freezer.ts';
@@ -106,6 +107,7 @@ export class Engine implements EngineApi {
   readonly #context: EngineContext;
   readonly #lifecycle: ContainerLifecycle;
   readonly #health: HealthMonitor;
+  readonly #oom: OomMonitor;
   readonly #registries: RegistryConfig;
   readonly #engineId: string;
   readonly #upkeep: NodeJS.Timeout;
@@ -128,13 +130,16 @@ export class Engine implements EngineApi {
         publishContainerEvent(context, entry, `health_status: ${status}`);
       },
     });
+    this.#oom = new OomMonitor(context);
     this.#lifecycle.listen({
       created: () => undefined,
       started: (entry) => {
         this.#health.start(entry);
+        this.#oom.start(entry);
       },
       ended: (entry) => {
         this.#health.stop(entry.record.id);
+        this.#oom.stop(entry.record.id);
         execs.containerEnded(entry.record.id);
       },
     });
@@ -341,6 +346,7 @@ export class Engine implements EngineApi {
     clearInterval(this.#collection);
     this.#context.exits.stop();
     this.#health.close();
+    this.#oom.close();
     this.#lifecycle.close();
     await this.builds.close();
     await Promise.all([this.#context.images.close(), this.#context.volumes.close()]);

@@ -256,7 +256,7 @@ function toHostContainer(
     createdAtMs,
     state: state.status,
     exitCode: state.exitCode,
-    isOomKilled: state.isOomKilled,
+    isOomKilled: state.isOomKilled && state.hasSurvivedOom !== true,
     error: state.error,
     startedAtMs: state.startedAtMs,
     finishedAtMs: state.finishedAtMs,

@@ -1,13 +1,12 @@
 import type { LogLine, StreamOpen } from '@skep/wire';
 
 import type { ContainerApi, LogRecord } from '../engine/api/container-api.ts';
-import { LineJoiner } from './line-joiner.ts';
 import { DATA_PART_BYTES, LINE_OVERHEAD_BYTES, pause, type OpenStream } from './open-stream.ts';
 
 const LINES_PER_PART = 500;
 const LINES_HOLD_MS = 20;
-/** A line that has begun is shown as far as it came when nothing more comes for this long. */
-const UNENDED_HOLD_MS = 500;
+/** The protocol carries only complete lines. An unfinished one, such as a prompt, is sent after this much silence. */
+const PARTIAL_LINE_HOLD_MS = 5000;
 /** How often a container that is about to start is looked at. */
 const START_LOOK_MS = 50;
 
@@ -25,6 +24,7 @@ export async function serveLogs(
   }
   const records = containers.logs(containerId, {
     follow: open.follow,
+    partialLineHoldMs: PARTIAL_LINE_HOLD_MS,
     stdout: open.stdout,
     stderr: open.stderr,
     ...(open.tail < 0 ? {} : { tail: open.tail }),
@@ -41,7 +41,7 @@ export async function serveLogs(
       await batch.add(record);
     }
   } finally {
-    await batch.end();
+    await batch.flush();
   }
 }
 
@@ -61,52 +61,30 @@ async function begun(
 /** Lines that go together: until there are many, or some time has passed. */
 class LineBatch {
   readonly #stream: OpenStream;
-  readonly #joiner = new LineJoiner();
   #lines: LogLine[] = [];
   #bytes = 0;
   #timer: NodeJS.Timeout | undefined;
-  #unendedTimer: NodeJS.Timeout | undefined;
 
   constructor(stream: OpenStream) {
     this.#stream = stream;
   }
 
   async add(record: LogRecord): Promise<void> {
-    clearTimeout(this.#unendedTimer);
-    const line = this.#joiner.add(record);
-    if (line !== undefined) {
-      this.#put(line);
-    }
-    if (this.#joiner.isInLine) {
-      // A prompt waits for its reader.
-      this.#unendedTimer = setTimeout(() => {
-        void this.end();
-      }, UNENDED_HOLD_MS);
+    const text = record.data.toString('utf8').replace(/\n$/, '');
+    if (text !== '' || record.isContinuation !== true) {
+      this.#lines.push({ tsNs: nanoseconds(record.timestamp), stream: record.stream, text });
+      this.#bytes += text.length + LINE_OVERHEAD_BYTES;
     }
     if (this.#lines.length >= LINES_PER_PART || this.#bytes >= DATA_PART_BYTES) {
-      await this.#flush();
+      await this.flush();
     } else if (this.#lines.length > 0) {
       this.#timer ??= setTimeout(() => {
-        void this.#flush();
+        void this.flush();
       }, LINES_HOLD_MS);
     }
   }
 
-  /** Sends everything, lines that have not ended too. */
-  async end(): Promise<void> {
-    clearTimeout(this.#unendedTimer);
-    for (const line of this.#joiner.flush()) {
-      this.#put(line);
-    }
-    await this.#flush();
-  }
-
-  #put(line: LogLine): void {
-    this.#lines.push(line);
-    this.#bytes += line.text.length + LINE_OVERHEAD_BYTES;
-  }
-
-  async #flush(): Promise<void> {
+  async flush(): Promise<void> {
     clearTimeout(this.#timer);
     this.#timer = undefined;
     if (this.#lines.length > 0) {
@@ -117,4 +95,14 @@ class LineBatch {
       await this.#stream.write({ lines }, bytes);
     }
   }
+}
+
+/** RFC 3339 with up to nine digits of fraction as nanoseconds since the epoch. */
+export function nanoseconds(timestamp: string): string {
+  const match = /^(.*?)(?:\.(\d{1,9}))?(Z|[+-]\d\d:\d\d)$/.exec(timestamp);
+  const seconds = Math.floor(Date.parse(`${match?.[1] ?? ''}${match?.[3] ?? ''}`) / 1000);
+  if (Number.isNaN(seconds)) {
+    return '0';
+  }
+  return `${String(seconds)}${(match?.[2] ?? '').padEnd(9, '0')}`;
 }

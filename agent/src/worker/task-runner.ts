@@ -3,7 +3,7 @@ import type { Logger } from 'pino';
 import { SwarmError, assertNever, defined, errorMessage, isSwarmError, type Timers } from '@skep/kernel';
 import { isTerminalState, oneAddress, type PortConfig, type Task, type TaskStatus } from '@skep/model';
 
-import type { ContainerApi, ContainerSummary, HealthState } from '../engine/api/container-api.ts';
+import type { ContainerApi, ContainerSummary, ExitStatus, HealthState } from '../engine/api/container-api.ts';
 import type { ExecApi } from '../engine/api/exec-api.ts';
 import type { PublishedPort } from '../engine/api/network-provider.ts';
 import type { ImagePuller } from './image-puller.ts';
@@ -64,8 +64,9 @@ export function observe(summary: ContainerSummary): ObservedContainer {
   }
 }
 
-function exited({ id, state: { exitCode, isOomKilled, error } }: ContainerSummary): ObservedContainer {
-  return { kind: 'exited', id, exitCode, isOomKilled, error };
+function exited({ id, state }: { id: string; state: Omit<ExitStatus, 'finishedAtMs'> }): ObservedContainer {
+  const { exitCode, isOomKilled, hasSurvivedOom = false, error } = state;
+  return { kind: 'exited', id, exitCode, isOomKilled: isOomKilled && !hasSurvivedOom, error };
 }
 
 /**
@@ -396,8 +397,8 @@ export class TaskRunner {
   #watch(id: string): void {
     this.#ports.containers
       .wait(id, 'not-running')
-      .then(({ exitCode, isOomKilled, error }) => {
-        this.#container = { kind: 'exited', id, exitCode, isOomKilled, error };
+      .then((state) => {
+        this.#container = exited({ id, state });
       })
       .catch((error: unknown) => {
         this.#log.debug({ err: errorMessage(error) }, 'container could not be followed');

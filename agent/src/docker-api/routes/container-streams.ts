@@ -119,7 +119,10 @@ async function copyLogs(stream: Writable, records: LogRecords, format: LogFormat
   try {
     for await (const record of records) {
       const prefix = `${format.timestamps ? `${record.timestamp} ` : ''}${format.details ? ' ' : ''}`;
-      const line = prefix === '' ? record.data : Buffer.concat([Buffer.from(prefix), record.data]);
+      const line =
+        prefix === '' || record.isContinuation === true
+          ? record.data
+          : Buffer.concat([Buffer.from(prefix), record.data]);
       const bytes = format.hasTerminal ? line : encodeFrame(record.stream, line);
       if (!(await writeAll(stream, bytes))) {
         return;

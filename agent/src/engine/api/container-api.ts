@@ -43,7 +43,10 @@ export interface ContainerState {
   /** 0 when no process runs. */
   readonly pid: number;
   readonly exitCode: number;
+  /** The kernel killed a process of this run for lack of memory. */
   readonly isOomKilled: boolean;
+  /** The run ended for another reason than that kill. */
+  readonly hasSurvivedOom?: boolean;
   /** Why the last start failed, else empty. */
   readonly error: string;
   /** 0: never. */
@@ -154,10 +157,12 @@ export interface LogOptions {
   readonly tail?: number;
   /** Go on until the container has stopped. */
   readonly follow?: boolean;
+  /** With `follow`: how long an unfinished line waits for more text before a part of it is returned. Default 0. */
+  readonly partialLineHoldMs?: number;
   readonly signal?: AbortSignal;
 }
 
-/** One line (or part of a long one) of output. */
+/** One line of output, or a part of a line that is overlong or still being written. */
 export interface LogRecord {
   readonly stream: 'stdout' | 'stderr';
   /** RFC 3339 with nanoseconds, as it was written. */
@@ -165,6 +170,8 @@ export interface LogRecord {
   readonly timeMs: number;
   /** With the newline at its end when the process wrote one. */
   readonly data: Buffer;
+  /** It continues the previous record of its stream. */
+  readonly isContinuation?: boolean;
 }
 
 export interface AttachOptions {
@@ -177,7 +184,10 @@ export type WaitCondition = 'not-running' | 'next-exit' | 'removed';
 
 export interface ExitStatus {
   readonly exitCode: number;
+  /** The kernel killed a process of this run for lack of memory. */
   readonly isOomKilled: boolean;
+  /** The run ended for another reason than that kill. */
+  readonly hasSurvivedOom?: boolean;
   readonly finishedAtMs: number;
   /** Why the container could not start, else empty. */
   readonly error: string;

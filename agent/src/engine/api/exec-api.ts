@@ -58,8 +58,8 @@ export interface ExecApi {
   inspect(execId: string): ExecDetails;
   /**
    * Runs to the end and collects output, for probes and small jobs.
-   * Of its output the first `outputBytesMax` (64 KiB when absent) are kept, with `keepsLast` the last; after `timeoutMs` the process is killed and the
-   * answer says so.
+   * Of its output the first `outputBytesMax` (64 KiB when absent) are kept, with `keepsLast` the last; after `timeoutMs` the process is killed
+   * together with its descendants and its session, and `isTimedOut` is set.
    */
   run(
     containerRef: string,

@@ -47,8 +47,14 @@ export async function thaw(context: EngineContext, entry: ContainerEntry): Promi
 
 /** How a container ended last. */
 export function exitStatusOf(entry: ContainerEntry): ExitStatus {
-  const { exitCode, isOomKilled, finishedAtMs, error } = entry.record.state;
-  return { exitCode, isOomKilled, finishedAtMs, error };
+  const { exitCode, isOomKilled, hasSurvivedOom, finishedAtMs, error } = entry.record.state;
+  return {
+    exitCode,
+    isOomKilled,
+    finishedAtMs,
+    error,
+    ...(hasSurvivedOom === true ? { hasSurvivedOom } : {}),
+  };
 }
 
 /** Why a container is not removed without force; undefined when it may go. */

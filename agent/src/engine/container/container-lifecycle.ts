@@ -1,6 +1,3 @@
-import { existsSync } from 'node:fs';
-import { join } from 'node:path';
-
 import { SwarmError, errorMessage } from '@skep/kernel';
 import { limitConcurrency, type Limiter } from '@skep/oci';
 
@@ -30,6 +27,7 @@ import { teardown } from './container-teardown.ts';
 import { ExitWaiters } from './exit-waiters.ts';
 import { makeAhead, takeProcess, unmake } from './made-ahead.ts';
 import { tellNetworks } from './network-events.ts';
+import { oomStateAtExit, unreportedOomMs } from './oom-monitor.ts';
 import { decideRestart } from './restart-decision.ts';
 import { startFailureExitCode } from './runtime-errors.ts';
 
@@ -348,6 +346,7 @@ export class ContainerLifecycle {
           exitCode: 0,
           error: '',
           isOomKilled: false,
+          hasSurvivedOom: false,
           isStoppedByUser: false,
           restartCount,
         });
@@ -396,7 +395,8 @@ export class ContainerLifecycle {
   async #finish(entry: ContainerEntry, exitCode: number, finishedAtMs: number): Promise<void> {
     const { record } = entry;
     const { state } = record;
-    const isOomKilled = existsSync(join(this.#context.paths.container(record.id).bundle, 'oom'));
+    const unreportedMs = unreportedOomMs(this.#context, entry);
+    const oom = oomStateAtExit(state, { exitCode, finishedAtMs }, unreportedMs);
     const restart = decideRestart({
       policy: record.config.restartPolicy ?? { name: 'no' },
       exitCode,
@@ -408,13 +408,13 @@ export class ContainerLifecycle {
     const isLeaving =
       restart === undefined && record.config.autoRemove === true && !this.#returning.has(record.id);
     const status = restart === undefined ? 'exited' : 'restarting';
-    const end = { status, pid: 0, exitCode, finishedAtMs, isOomKilled } as const;
+    const end = { status, pid: 0, exitCode, finishedAtMs, ...oom } as const;
     // Of one that goes now only that is written down: until then its exit file tells.
     const saved = isLeaving ? undefined : this.#context.containers.updateState(entry, end);
     if (isLeaving) {
       entry.record = { ...record, state: { ...state, ...end } };
     }
-    if (isOomKilled) {
+    if (unreportedMs !== undefined) {
       publishContainerEvent(this.#context, entry, 'oom');
     }
     publishContainerEvent(this.#context, entry, 'die', {

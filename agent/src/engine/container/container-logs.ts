@@ -4,6 +4,8 @@ import { dirname } from 'node:path';
 
 import type { LogOptions, LogRecord } from '../api/container-api.ts';
 import { closeLogFiles, openLogFiles, type LogFile } from './log-file.ts';
+import { LogLineJoiner } from './log-line-joiner.ts';
+import { TailSearch } from './log-tail.ts';
 
 const POLL_MS = 1000;
 /** Enough for the timestamp, the stream and the flag of a line. */
@@ -54,104 +56,97 @@ export interface LogSource {
   readonly isLive: () => boolean;
   /** Calls back when the container has ended; answers a function that ends the interest. */
   readonly onEnd: (callback: () => void) => () => void;
+  /** Start time of the latest run. No line continues across it. */
+  readonly startedAtMs?: () => number;
+  /** False if conmon adds no newline to an unfinished line at exit. */
+  readonly closesLinesAtExit?: boolean;
 }
 
-/** Reads a container's log, rotated parts first, in the order it was written; follows it when asked to. */
+/** Reads the lines of a container's log, rotated files first, in the order in which they were completed. */
 export async function* readLogs(source: LogSource, options: LogOptions): AsyncGenerator<LogRecord> {
-  const wantsStdout = options.stdout ?? true;
-  const wantsStderr = options.stderr ?? true;
-  const isWanted = (record: LogRecord): boolean =>
-    (record.stream === 'stdout' ? wantsStdout : wantsStderr) &&
-    (options.sinceMs === undefined || record.timeMs >= options.sinceMs);
-  const isPast = (record: LogRecord): boolean =>
-    options.untilMs !== undefined && record.timeMs > options.untilMs;
-  const isPlain =
-    wantsStdout && wantsStderr && options.sinceMs === undefined && options.untilMs === undefined;
-  const lines = readLines(source, options, isPlain ? options.tail : undefined);
-  const tail = isPlain ? undefined : options.tail;
-  if (tail !== undefined && options.follow !== true) {
-    yield* lastRecords(lines, tail, isWanted, isPast);
-    return;
-  }
-  const skipped = tail === undefined ? 0 : await countWanted(source, options, isWanted, tail);
-  let index = 0;
-  for await (const line of lines) {
-    const record = parseLogLine(line);
-    if (record === undefined || !isWanted(record)) {
-      continue;
-    }
-    if (isPast(record)) {
-      return;
-    }
-    index += 1;
-    if (index > skipped) {
-      yield record;
-    }
-  }
-}
-
-async function* lastRecords(
-  lines: AsyncIterable<Buffer>,
-  tail: number,
-  isWanted: (record: LogRecord) => boolean,
-  isPast: (record: LogRecord) => boolean,
-): AsyncGenerator<LogRecord> {
-  const kept: LogRecord[] = [];
-  for await (const line of lines) {
-    const record = parseLogLine(line);
-    if (record !== undefined && isWanted(record) && !isPast(record)) {
-      kept.push(record);
-      if (kept.length > tail) {
-        kept.shift();
+  const { sinceMs = -Infinity, untilMs = Infinity, partialLineHoldMs = 0 } = options;
+  const inRange = (lines: readonly LogRecord[]): LogRecord[] =>
+    lines.filter(({ timeMs }) => timeMs >= sinceMs && timeMs <= untilMs);
+  const joiner = new LogLineJoiner(source.closesLinesAtExit ?? true);
+  const wasLive = source.isLive();
+  let lastMs = -Infinity;
+  for await (const record of readRecords(source, options)) {
+    if (record === undefined) {
+      yield* inRange(joiner.idle(Date.now(), partialLineHoldMs));
+    } else {
+      const isNewRun = startsRun(source, lastMs, record.timeMs);
+      lastMs = record.timeMs;
+      for (const line of inRange(
+        isNewRun ? [...joiner.flush(true), ...joiner.add(record)] : joiner.add(record),
+      )) {
+        yield line;
       }
     }
-  }
-  yield* kept;
-}
-
-/** How many wanted records there are now before the last `tail`. */
-async function countWanted(
-  source: LogSource,
-  options: LogOptions,
-  isWanted: (record: LogRecord) => boolean,
-  tail: number,
-): Promise<number> {
-  let count = 0;
-  const { follow: _follow, ...rest } = options;
-  for await (const line of readLines(source, rest, undefined)) {
-    const record = parseLogLine(line);
-    count += record !== undefined && isWanted(record) ? 1 : 0;
-  }
-  return Math.max(0, count - tail);
-}
-
-async function* readLines(
-  source: LogSource,
-  options: LogOptions,
-  tail: number | undefined,
-): AsyncGenerator<Buffer> {
-  const queue = await openLogFiles(source.path);
-  try {
-    if (tail !== undefined) {
-      await seekTail(queue, tail);
-    }
-    if (options.follow === true) {
-      yield* followLines(source, queue, options.signal);
+    if (lastMs > untilMs && (record === undefined || !joiner.hasLineFrom(untilMs))) {
+      yield* inRange(joiner.flush(false));
       return;
     }
-    for (const file of queue) {
-      yield* file.available();
+  }
+  yield* inRange(joiner.flush(options.follow === true ? !source.isLive() : !wasLive));
+}
+
+function startsRun(source: LogSource, previousMs: number, timeMs: number): boolean {
+  const startedAtMs = source.startedAtMs?.() ?? -Infinity;
+  return previousMs < startedAtMs && timeMs >= startedAtMs;
+}
+
+/** Yields conmon's records for the selected streams, and undefined whenever a following reader has caught up. */
+async function* readRecords(source: LogSource, options: LogOptions): AsyncGenerator<LogRecord | undefined> {
+  const queue = await openLogFiles(source.path);
+  try {
+    const surplus = await seekTail(queue, options);
+    const lines = options.follow === true ? followLines(source, queue, options.signal) : allLines(queue);
+    for await (const line of lines) {
+      const record = line && parseSelected(line, options);
+      if (record !== undefined && surplus[record.stream] > 0) {
+        surplus[record.stream] -= 1;
+      } else if (record !== undefined || line === undefined) {
+        yield record;
+      }
     }
   } finally {
     await closeLogFiles(queue);
   }
 }
 
-async function seekTail(files: readonly LogFile[], tail: number): Promise<void> {
-  let missing = tail;
-  for (const file of files.toReversed()) {
-    missing -= await file.seekTail(missing);
+function parseSelected(line: Buffer, options: LogOptions): LogRecord | undefined {
+  const record = parseLogLine(line);
+  return record !== undefined && options[record.stream] !== false ? record : undefined;
+}
+
+async function* allLines(files: readonly LogFile[]): AsyncGenerator<Buffer> {
+  for (const file of files) {
+    yield* file.available();
   }
+}
+
+/** Positions the files before the last `tail` lines. Returns how many records of each stream to skip from there. */
+async function seekTail(files: readonly LogFile[], options: LogOptions): Promise<TailSearch['surplus']> {
+  const { tail, untilMs = Infinity } = options;
+  const search = new TailSearch(tail ?? 0);
+  const rewind = async (file: LogFile): Promise<void> => {
+    for await (const line of file.rewind()) {
+      const record = parseSelected(line, options);
+      if (record !== undefined && record.timeMs <= untilMs) {
+        search.take(record);
+      }
+      if (search.isDone) {
+        return;
+      }
+    }
+  };
+  for (const file of tail === undefined ? [] : files.toReversed()) {
+    await file.seekEnd();
+    if (!search.isDone) {
+      await rewind(file);
+    }
+  }
+  return search.surplus;
 }
 
 /** Reads the files of `queue` and their successors. The caller closes the files that remain in it. */
@@ -159,7 +154,7 @@ async function* followLines(
   source: LogSource,
   queue: LogFile[],
   signal?: AbortSignal,
-): AsyncGenerator<Buffer> {
+): AsyncGenerator<Buffer | undefined> {
   const news = new NewsWaiter(source, signal);
   let lastLine: Buffer | undefined;
   try {
@@ -179,6 +174,7 @@ async function* followLines(
       if (next !== -1) {
         await closeLogFiles(queue.splice(0, next));
       } else if (wasLive) {
+        yield undefined;
         await news.wait();
       } else {
         return;

@@ -33,6 +33,7 @@ import { updateContainer } from '../runtime/oci-runtime.ts';
 import { buildResources } from '../spec/oci-resources.ts';
 import { parseContainerName } from '../state/container-names.ts';
 import { isAlive, type ContainerEntry, type ContainerRecord } from '../state/container-record.ts';
+import { closesLinesAtExit } from '../runtime/program-rules.ts';
 import { cgroupsPathOf, runtimeOf, type EngineContext } from '../state/engine-context.ts';
 import { Attachments } from './attachments.ts';
 import { BorrowedFiles } from './borrowed-files.ts';
@@ -231,6 +232,8 @@ export class ContainerManager implements ContainerApi {
     yield* readLogs(
       {
         path: this.#context.paths.container(id).log,
+        startedAtMs: () => entry.record.state.startedAtMs,
+        closesLinesAtExit: closesLinesAtExit(this.#context.programs.conmon),
         isLive: () => isAlive(entry.record.state.status) || entry.record.state.status === 'restarting',
         onEnd: (callback) => {
           const abort = new AbortController();

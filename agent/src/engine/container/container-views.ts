@@ -19,6 +19,7 @@ export function toState(entry: ContainerEntry): ContainerState {
     pid: state.pid,
     exitCode: state.exitCode,
     isOomKilled: state.isOomKilled,
+    ...(state.hasSurvivedOom === true ? { hasSurvivedOom: true } : {}),
     error: state.error,
     startedAtMs: state.startedAtMs,
     finishedAtMs: state.finishedAtMs,

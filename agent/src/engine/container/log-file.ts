@@ -55,13 +55,42 @@ export class LogFile {
     return buffer.subarray(0, bytesRead);
   }
 
-  /** Moves the read position before the last `count` lines. Returns how many lines follow it. */
-  async seekTail(count: number): Promise<number> {
-    const { size } = await this.#file.stat();
-    const { offset, lines } =
-      count === 0 ? { offset: size, lines: 0 } : await scanBackwards(this.#file, size, count);
-    this.#position = offset;
-    return lines;
+  /** Moves the read position behind the last complete line. */
+  async seekEnd(): Promise<void> {
+    this.#position = (await this.#file.stat()).size;
+    for await (const { length } of this.#segmentsBackwards()) {
+      this.#position -= length;
+      return;
+    }
+  }
+
+  /** Yields the lines before the read position, newest first, and moves the position before each one. */
+  async *rewind(): AsyncGenerator<Buffer> {
+    let isFirst = true;
+    for await (const line of this.#segmentsBackwards()) {
+      // The first segment is the empty one behind the last newline.
+      if (!isFirst) {
+        this.#position -= line.length + 1;
+        yield line;
+      }
+      isFirst = false;
+    }
+  }
+
+  /** Splits the bytes before the read position at newlines, and yields the segments in reverse order. */
+  async *#segmentsBackwards(): AsyncGenerator<Buffer> {
+    let rest = Buffer.alloc(0);
+    for (let position = this.#position; position > 0;) {
+      const block = Buffer.alloc(Math.min(READ_BYTES, position));
+      position -= block.length;
+      await this.#file.read(block, 0, block.length, position);
+      rest = Buffer.concat([block, rest]);
+      for (let end = rest.lastIndexOf(NEWLINE); end !== -1; end = rest.lastIndexOf(NEWLINE)) {
+        yield rest.subarray(end + 1);
+        rest = rest.subarray(0, end);
+      }
+    }
+    yield rest;
   }
 
   /** Whether `path` names another file. While it names nothing, conmon still writes to the rotated file. */
@@ -100,28 +129,4 @@ export async function openLogFiles(path: string): Promise<LogFile[]> {
 
 export async function closeLogFiles(files: readonly LogFile[]): Promise<void> {
   await Promise.all(files.map((file) => file.close()));
-}
-
-async function scanBackwards(
-  file: FileHandle,
-  size: number,
-  count: number,
-): Promise<{ offset: number; lines: number }> {
-  const buffer = Buffer.alloc(READ_BYTES);
-  let found = 0;
-  let position = size;
-  while (position > 0) {
-    const length = Math.min(READ_BYTES, position);
-    position -= length;
-    const { bytesRead } = await file.read(buffer, 0, length, position);
-    for (let index = bytesRead - 1; index >= 0; index -= 1) {
-      // The newline at the very end closes the last line and begins none.
-      const isBetweenLines = buffer[index] === NEWLINE && position + index !== size - 1;
-      found += isBetweenLines ? 1 : 0;
-      if (isBetweenLines && found === count) {
-        return { offset: position + index + 1, lines: count };
-      }
-    }
-  }
-  return { offset: 0, lines: size === 0 ? 0 : found + 1 };
 }

@@ -1,22 +1,25 @@
 import { randomBytes } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { setTimeout as delay } from 'node:timers/promises';
 
 import { SwarmError, defined, newHexId } from '@skep/kernel';
 
 import type { ExecApi, ExecConfig, ExecDetails, StartedExec } from '../api/exec-api.ts';
-import { requireRunning } from '../container/container-control.ts';
+import { requireRunning, settlesWithin } from '../container/container-control.ts';
 import { publishContainerEvent } from '../container/container-creator.ts';
 import { writeControl } from '../container/container-logs.ts';
+import { cgroupPids } from '../container/process-table.ts';
 import { startFailureExitCode } from '../container/runtime-errors.ts';
 import { runConmonExec, runPipedExec, type RunningExec } from '../runtime/exec-session.ts';
 import type { OciProcess, OciSpec } from '../runtime/oci-types.ts';
 import { readInRoot, statInRoot } from '../runtime/system-calls.ts';
 import { volumeNamesOf, type ContainerEntry } from '../state/container-record.ts';
-import { runtimeOf, type EngineContext } from '../state/engine-context.ts';
+import { cgroupsPathOf, runtimeOf, type EngineContext } from '../state/engine-context.ts';
 import { BoundedOutput } from './bounded-output.ts';
 import { buildExecProcess } from './exec-process.ts';
 import { executableFault } from './executable-lookup.ts';
+import { killTree, signalTree, type ProcessTree } from './process-tree.ts';
 
 const EXECS_MAX = 10_000;
 const ENDED_KEPT_MS = 5 * 60_000;
@@ -24,6 +27,11 @@ const PASSWD_BYTES_MAX = 1024 * 1024;
 const OUTPUT_BYTES_MAX_DEFAULT = 64 * 1024;
 /** A program that passes over the end of its terminal is killed after this. */
 const HANG_UP_MS = 5_000;
+/** How long a signal waits for the runtime to start the process. */
+const START_MS_MAX = 10_000;
+const START_POLL_MS = 25;
+/** How long the runtime command may outlive the killed processes. runc waits for a daemon that holds their output. */
+const RUNTIME_EXIT_MS = 500;
 
 interface ExecEntry {
   readonly id: string;
@@ -92,10 +100,16 @@ export class ExecManager implements ExecApi {
     if (exec.status !== 'running') {
       return;
     }
-    await this.#signalProcess(exec, 'SIGHUP');
+    // The kernel and the shell pass a terminal's hangup on to the jobs that should get it.
+    await this.#withTree(exec, (tree, pid) =>
+      signalTree(
+        exec.config.tty === true ? { roots: [pid], candidates: () => Promise.resolve(new Set([pid])) } : tree,
+        'SIGHUP',
+      ),
+    );
     const timer = setTimeout(() => {
       if (exec.status === 'running') {
-        void this.#signalProcess(exec, 'SIGKILL');
+        void this.#withTree(exec, killTree);
       }
     }, HANG_UP_MS);
     timer.unref();
@@ -143,7 +157,7 @@ export class ExecManager implements ExecApi {
         ? undefined
         : setTimeout(() => {
             isTimedOut = true;
-            void this.#signalProcess(exec, 'SIGKILL');
+            void this.#kill(exec, running);
           }, options.timeoutMs);
     try {
       const exitCode = await running.exitCode;
@@ -295,17 +309,36 @@ export class ExecManager implements ExecApi {
     return entry;
   }
 
-  /** Signals the process inside the container, whose pid the runtime wrote down. */
-  async #signalProcess(exec: ExecEntry, signal: NodeJS.Signals): Promise<void> {
-    const text = await readFile(join(this.#directory(exec), 'pid'), 'utf8').catch(() => '');
-    const pid = Number.parseInt(text, 10);
-    if (pid > 0) {
-      try {
-        process.kill(pid, signal);
-      } catch (err: unknown) {
-        this.#context.log.debug({ err, execId: exec.id }, 'an exec ended before it could be told to');
-      }
+  async #kill(exec: ExecEntry, running: RunningExec): Promise<void> {
+    await this.#withTree(exec, killTree);
+    if (!(await settlesWithin(running.exitCode, RUNTIME_EXIT_MS))) {
+      running.kill();
     }
+  }
+
+  /** Calls `signal` with the processes of an exec, as soon as the runtime has started them. Never rejects. */
+  async #withTree(exec: ExecEntry, signal: (tree: ProcessTree, pid: number) => Promise<void>): Promise<void> {
+    const { cgroups, containers, log } = this.#context;
+    try {
+      const path = cgroupsPathOf(this.#context, containers.resolve(exec.containerId).record);
+      const pid = await this.#processId(exec);
+      await signal({ roots: [pid, exec.pid], candidates: () => cgroupPids(cgroups, path) }, pid);
+    } catch (err: unknown) {
+      log.debug({ err, execId: exec.id }, 'signalling an exec failed');
+    }
+  }
+
+  /** Returns the pid of the process in the container, or 0 if the runtime has written none. */
+  async #processId(exec: ExecEntry): Promise<number> {
+    for (let waitedMs = 0; exec.status === 'running' && waitedMs < START_MS_MAX; waitedMs += START_POLL_MS) {
+      const text = await readFile(join(this.#directory(exec), 'pid'), 'utf8').catch(() => '');
+      const pid = Number.parseInt(text, 10);
+      if (pid > 0) {
+        return pid;
+      }
+      await delay(START_POLL_MS);
+    }
+    return 0;
   }
 
   #directory(exec: ExecEntry): string {

@@ -74,6 +74,11 @@ export function isAtLeast(facts: ProgramFacts, version: string): boolean | undef
   return true;
 }
 
+/** Whether conmon ends an unfinished log line with an empty record when the container exits. */
+export function closesLinesAtExit(conmon: ProgramFacts | undefined): boolean {
+  return conmon !== undefined && isAtLeast(conmon, '2.2.1') === true;
+}
+
 export function abilitiesOf(name: 'crun' | 'runc', facts: ProgramFacts): RuntimeAbilities {
   const isCrun = name === 'crun';
   return {

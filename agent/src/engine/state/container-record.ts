@@ -40,6 +40,9 @@ export interface RunState {
   readonly conmonPid: number;
   readonly exitCode: number;
   readonly isOomKilled: boolean;
+  /** Time of the latest OOM kill. Valid only with `isOomKilled`. */
+  readonly oomAtMs?: number;
+  readonly hasSurvivedOom?: boolean;
   readonly error: string;
   readonly startedAtMs: number;
   readonly finishedAtMs: number;

@@ -1,0 +1,82 @@
+import { readFileSync } from 'node:fs';
+
+import { parseProcStat } from '@skep/kernel';
+import { isErrno } from '@skep/oci';
+
+/** Limits the work for a tree that keeps growing because another process resumes its members. */
+const ROUNDS_MAX = 20;
+
+export interface ProcessTree {
+  /** The exec's process and the runtime command. Their sessions contain no process of another exec. */
+  readonly roots: readonly number[];
+  /** Lists the container's processes. No other process is signalled. */
+  readonly candidates: () => Promise<ReadonlySet<number>>;
+}
+
+/** Sends a signal to every process of an exec. */
+export async function signalTree(tree: ProcessTree, signal: NodeJS.Signals): Promise<void> {
+  for (const pid of await findMembers(tree)) {
+    send(pid, signal);
+  }
+}
+
+/** Kills every process of an exec. It stops them first, so that none can fork or run its next command meanwhile. */
+export async function killTree(tree: ProcessTree): Promise<void> {
+  const stopped = new Set<number>();
+  try {
+    for (let round = 0, count = -1; round < ROUNDS_MAX && count < stopped.size; round += 1) {
+      count = stopped.size;
+      for (const pid of await findMembers(tree)) {
+        stopped.add(pid);
+        send(pid, 'SIGSTOP');
+      }
+    }
+  } finally {
+    for (const pid of stopped) {
+      send(pid, 'SIGKILL');
+    }
+  }
+}
+
+/** Returns the members of the roots' sessions, their descendants, and the sessions that those have started. */
+async function findMembers({ roots, candidates }: ProcessTree): Promise<readonly number[]> {
+  const pids = await candidates();
+  const related = new Map<number, number[]>();
+  for (const pid of pids) {
+    for (const owner of parentAndSessionOf(pid)) {
+      const list = related.get(owner) ?? [];
+      list.push(pid);
+      related.set(owner, list);
+    }
+  }
+  // With crun, the session leader is an intermediate process that has already exited.
+  const sessions = roots.filter((pid) => pids.has(pid)).map((pid) => parentAndSessionOf(pid)[1] ?? 0);
+  const members = new Set([...roots, ...sessions].filter((pid) => pid > 0));
+  for (const pid of members) {
+    related.get(pid)?.forEach((other) => members.add(other));
+  }
+  return [...members].filter((pid) => pids.has(pid));
+}
+
+function parentAndSessionOf(pid: number): readonly number[] {
+  try {
+    const text = readFileSync(`/proc/${String(pid)}/stat`, 'utf8');
+    const [, , , session] = text.slice(text.lastIndexOf(')') + 2).split(' ');
+    return [parseProcStat(text).parent, Number(session)];
+  } catch (error: unknown) {
+    if (isErrno(error, 'ENOENT') || isErrno(error, 'ESRCH')) {
+      return [];
+    }
+    throw error;
+  }
+}
+
+function send(pid: number, signal: NodeJS.Signals): void {
+  try {
+    process.kill(pid, signal);
+  } catch (error: unknown) {
+    if (!isErrno(error, 'ESRCH')) {
+      throw error;
+    }
+  }
+}
