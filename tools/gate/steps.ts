@@ -113,7 +113,7 @@ const SUITES: readonly Suite[] = [
     ...IN_LAB,
     step: 'cluster',
     id: 'cluster-four-hosts',
-    paths: itests('tests/integration', 'docker-cli', 'linearizability', 'failure', 'recovery'),
+    paths: itests('tests/integration', 'docker-cli', 'streams', 'linearizability', 'failure', 'recovery'),
   },
   {
     ...IN_LAB,

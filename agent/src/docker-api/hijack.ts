@@ -179,6 +179,10 @@ function pumpInput(
   });
   socket.on('data', onData);
   socket.once('end', onEnd);
+  // An empty input can end while the process is still starting.
+  if (socket.readableEnded) {
+    onEnd();
+  }
   // Reading the request's body has paused the connection.
   socket.resume();
   return stop;

@@ -13,6 +13,7 @@ import type { SwarmApi, SwarmLogOptions } from './swarm-api.ts';
 
 /** Frames that wait for a slow reader before the socket is paused. */
 const FRAMES_PENDING_MAX = 64;
+const HEARTBEAT_MS = 5000;
 
 /** Reads logs over the manager's log socket: `ws+unix://<manager.sock>:/api/v1/logs/stream`. */
 export function managerLogs(socketPath: string): SwarmApi['logs'] {
@@ -114,6 +115,12 @@ async function* readLogs(socketPath: string, options: SwarmLogOptions): AsyncGen
     onAbort();
   }
   const reader = new LogReader();
+  // A paused socket sees no pings. An unsolicited pong keeps it alive (RFC 6455, section 5.5.3).
+  const heartbeat = setInterval(() => {
+    if (socket.isPaused) {
+      socket.pong();
+    }
+  }, HEARTBEAT_MS);
   try {
     for (;;) {
       const received = await inbox.take();
@@ -132,6 +139,7 @@ async function* readLogs(socketPath: string, options: SwarmLogOptions): AsyncGen
       }
     }
   } finally {
+    clearInterval(heartbeat);
     options.signal.removeEventListener('abort', onAbort);
     socket.on('error', () => undefined);
     socket.terminate();

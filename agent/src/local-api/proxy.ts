@@ -35,6 +35,7 @@ export function proxyRequest(
     { socketPath: managerSocket, method: incoming.method, path: incoming.url, headers },
     (answer) => {
       outgoing.writeHead(answer.statusCode ?? 502, answer.headers);
+      answer.on('error', (error) => outgoing.destroy(error));
       answer.pipe(outgoing);
     },
   );
@@ -60,7 +61,9 @@ export function proxyUpgrade(
   head: Buffer,
   managerSocket: string,
 ): void {
+  let isConnected = false;
   const upstream = connect(managerSocket, () => {
+    isConnected = true;
     const lines = [`${incoming.method ?? 'GET'} ${incoming.url ?? '/'} HTTP/1.1`];
     for (let i = 0; i < incoming.rawHeaders.length; i += 2) {
       const name = incoming.rawHeaders[i] ?? '';
@@ -78,10 +81,12 @@ export function proxyUpgrade(
     client.destroy();
   };
   upstream.on('error', () => {
-    refuseUpgrade(client, 503, 'the manager of this host does not answer');
-    end();
+    if (!isConnected) {
+      refuseUpgrade(client, 503, 'the manager of this host does not answer');
+    }
   });
-  upstream.on('close', end);
+  // A slow client still gets the bytes that are queued for it.
+  upstream.on('close', () => client.resume().end(end));
   client.on('error', end);
   client.on('close', end);
 }

@@ -104,7 +104,11 @@ export class AgentStreams {
   }
 
   close(streamId: number): void {
-    this.#open.get(streamId)?.abort.abort();
+    const stream = this.#open.get(streamId);
+    if (stream !== undefined) {
+      stream.isCancelled = true;
+      stream.abort.abort();
+    }
     this.#open.delete(streamId);
   }
 

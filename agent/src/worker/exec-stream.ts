@@ -28,10 +28,10 @@ export async function serveExec(
   feed({ execs, log }, stream, { started, execId });
   const leave = (): void => {
     started.detach();
-    if (open.tty) {
-      // A terminal's input has no end that its program could notice.
+    // A terminal has no end of input. Other commands survive a lost session, for example during a leader election.
+    if (open.tty || stream.isCancelled) {
       execs.hangUp(execId).catch((error: unknown) => {
-        log.debug({ execId, err: errorMessage(error) }, 'a terminal was not ended');
+        log.debug({ execId, err: errorMessage(error) }, 'ending an exec failed');
       });
     }
   };

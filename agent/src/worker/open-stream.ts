@@ -18,17 +18,22 @@ type PartBody = Omit<StreamPart, 't' | 'streamId'>;
 export class OpenStream {
   readonly id: number;
   readonly abort = new AbortController();
+  /** The manager closed the stream, as opposed to a lost session. */
+  isCancelled = false;
   readonly #send: (message: AgentMessage) => void;
   #inFlightBytes = 0;
   #consumedBytes = 0;
-  #wake: (() => void) | undefined;
+  /** Writers that wait for credit: stdout and stderr share one window. */
+  readonly #waiting: (() => void)[] = [];
   #onInput: ((part: StreamPart) => void) | undefined;
   readonly #early: StreamPart[] = [];
 
   constructor(id: number, send: (message: AgentMessage) => void) {
     this.id = id;
     this.#send = send;
-    this.abort.signal.addEventListener('abort', () => this.#wake?.());
+    this.abort.signal.addEventListener('abort', () => {
+      this.#wake();
+    });
   }
 
   get onInput(): ((part: StreamPart) => void) | undefined {
@@ -70,14 +75,20 @@ export class OpenStream {
     this.post(body);
     while (this.#inFlightBytes >= WINDOW_BYTES && !this.abort.signal.aborted) {
       await new Promise<void>((resolve) => {
-        this.#wake = resolve;
+        this.#waiting.push(resolve);
       });
     }
   }
 
   #credited(bytes: number): void {
     this.#inFlightBytes = Math.max(0, this.#inFlightBytes - bytes);
-    this.#wake?.();
+    this.#wake();
+  }
+
+  #wake(): void {
+    for (const resolve of this.#waiting.splice(0)) {
+      resolve();
+    }
   }
 
   /** Input was taken: the manager may send as much more. */

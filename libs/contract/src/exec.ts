@@ -40,7 +40,7 @@ export const ExecClientFrame = z.discriminatedUnion('t', [
       .optional(),
   }),
   z.strictObject({ t: z.literal('resize'), ...Size }),
-  /** Bytes of output the client has dealt with since its last ack; output stops at 512 KiB un-acked. */
+  /** Bytes of output processed since the last ack. Output stops at 512 KiB un-acked, except while input is blocked. */
   z.strictObject({ t: z.literal('ack'), bytes: z.int().positive() }),
   /** Standard input is complete. */
   z.strictObject({ t: z.literal('eof') }),

@@ -4,6 +4,7 @@ import { execPath, type ExecClientFrame, type ExecServerFrame } from '@skep/cont
 import { SwarmError } from '@skep/kernel';
 
 import type { Connection } from '../connection/connection.ts';
+import { controlOutputFlow } from '../connection/output-flow.ts';
 import { action, collect } from '../run.ts';
 import { findTask } from './find-task.ts';
 
@@ -52,6 +53,7 @@ interface Execution extends ExecOptions {
 
 function execute(connection: Connection, taskId: string, options: Execution): Promise<number> {
   const socket = connection.openSocket(execPath(taskId));
+  const printed = controlOutputFlow(socket);
   const isTty = options.tty === true;
   const send = (frame: ExecClientFrame): void => socket.send(JSON.stringify(frame));
   const size = (): { cols: number; rows: number } => ({
@@ -76,7 +78,14 @@ function execute(connection: Connection, taskId: string, options: Execution): Pr
           process.stdin.setRawMode(true);
           process.stdout.on('resize', onResize);
         }
-        process.stdin.on('data', (chunk: Buffer) => socket.send(chunk));
+        process.stdin.on('data', (chunk: Buffer) => {
+          process.stdin.pause();
+          socket.send(chunk, (error) => {
+            if (!(error instanceof Error)) {
+              process.stdin.resume();
+            }
+          });
+        });
         process.stdin.on('end', () => send({ t: 'eof' }));
       } else {
         send({ t: 'eof' });
@@ -85,7 +94,7 @@ function execute(connection: Connection, taskId: string, options: Execution): Pr
     socket.on('message', (data: Buffer, isBinary: boolean) => {
       if (isBinary) {
         writeOutput(data, isTty);
-        send({ t: 'ack', bytes: data.length });
+        printed(data.length);
         return;
       }
       const frame = JSON.parse(data.toString()) as ExecServerFrame;

@@ -10,6 +10,7 @@ import {
 import { SwarmError, defined, isSwarmError, parseDurationMs } from '@skep/kernel';
 
 import type { Connection } from '../connection/connection.ts';
+import { controlOutputFlow } from '../connection/output-flow.ts';
 import { harmlessLine } from '../harmless.ts';
 import { note } from '../output.ts';
 import { action } from '../run.ts';
@@ -83,7 +84,11 @@ function parseSince(text: string): number {
 function streamLogs(connection: Connection, start: StartFrame, options: LogsOptions): Promise<void> {
   const socket = connection.openSocket(LOGS_PATH);
   const reader = new LogReader();
-  const stop = (): void => socket.close();
+  const printed = controlOutputFlow(socket);
+  const stop = (): void => {
+    socket.resume();
+    socket.close();
+  };
   process.once('SIGINT', stop);
   return new Promise<void>((resolve, reject) => {
     socket.on('open', () => socket.send(JSON.stringify(start)));
@@ -101,7 +106,7 @@ function streamLogs(connection: Connection, start: StartFrame, options: LogsOpti
       if (frame.t === 'end') {
         socket.close();
       } else if (frame.t === 'l') {
-        socket.send(JSON.stringify({ t: 'ack', bytes: data.length } satisfies LogsClientFrame));
+        printed(data.length);
       }
     });
     socket.on('unexpected-response', (_request, response) => {

@@ -3,6 +3,8 @@ import type { StreamChannel, StreamItem } from '@skep/controlplane';
 import { SwarmError } from '@skep/kernel';
 import type { WebSocket } from 'ws';
 
+import { closeWhenRead } from './close-when-read.ts';
+
 const BUFFERED_MAX = 1024 * 1024;
 /** Input that may wait for its command; then the client waits. */
 const EARLY_FRAMES_MAX = 256;
@@ -28,6 +30,8 @@ export class ExecSession {
   #opened: OpenedExec | undefined;
   #hasExited = false;
   #unacked = 0;
+  /** Output that counted as acknowledged before its acknowledgement could be read. */
+  #advanced = 0;
   #hasAcked = false;
   #isPaused = false;
   /** What was typed before the command ran. */
@@ -73,7 +77,7 @@ export class ExecSession {
       } else if (isKept && !this.#hasExited) {
         this.tell({ t: 'err', code: 'taken', message: 'this shell is open in another window now' });
       }
-      this.#socket.close(1000);
+      closeWhenRead(this.#socket);
     });
     channel.onItem((item) => {
       this.#output(item);
@@ -99,6 +103,7 @@ export class ExecSession {
       }
     } else if (this.#channel?.send({ type: 'stdin', data }) === false) {
       this.#socket.pause();
+      this.#throttle();
     }
   }
 
@@ -108,11 +113,17 @@ export class ExecSession {
 
   ack(bytes: number): void {
     this.#hasAcked = true;
+    const settled = Math.min(bytes, this.#advanced);
+    this.#advanced -= settled;
+    this.#release(bytes - settled);
+    this.#throttle();
+  }
+
+  #release(bytes: number): void {
     this.#unacked = Math.max(0, this.#unacked - bytes);
-    if (this.isKept) {
+    if (this.isKept && bytes > 0) {
       this.send({ type: 'shown', bytes });
     }
-    this.#throttle();
   }
 
   tell(frame: ExecServerFrame): void {
@@ -152,6 +163,12 @@ export class ExecSession {
   }
 
   #throttle(): void {
+    // Acknowledgements queue behind blocked input. Waiting for them would deadlock a command that writes before it reads
+    // again, so only the socket's own backpressure applies then.
+    if (this.#socket.isPaused) {
+      this.#advanced += this.#unacked;
+      this.#release(this.#unacked);
+    }
     const isBehind =
       (this.#hasAcked && this.#unacked > EXEC_UNACKED_BYTES_MAX) ||
       this.#socket.bufferedAmount > BUFFERED_MAX;

@@ -12,6 +12,7 @@ const TAIL_DEFAULT = 100;
 /** A source that does not end in this time is answered as far as it came. */
 const COLLECT_MS = 10_000;
 const LINES_MAX = 100_000;
+const CHARS_MAX = 64 * 1024 * 1024;
 
 /** Reads the last lines of many tasks once, in order of time. */
 @Injectable()
@@ -88,6 +89,7 @@ class LogBatch {
   readonly #sources: LogSources;
   readonly #lines: Line[] = [];
   readonly #tasks = new Map<string, LogTask & { problem?: string }>();
+  #chars = 0;
 
   constructor(sources: LogSources) {
     this.#sources = sources;
@@ -95,9 +97,13 @@ class LogBatch {
 
   add(item: StreamItem): void {
     if (item.type === 'lines') {
-      this.#task(item.taskId);
+      const task = this.#task(item.taskId);
       for (const line of item.lines) {
-        if (this.#lines.length < LINES_MAX) {
+        if (this.#chars >= CHARS_MAX) {
+          task.problem =
+            'lines are missing because the response is too large; lower tail or use the log stream';
+        } else if (this.#lines.length < LINES_MAX) {
+          this.#chars += line.text.length;
           this.#lines.push({ ...line, taskId: item.taskId });
         }
       }

@@ -17,10 +17,17 @@ export class LogMerger {
   #waiting: Waiting[] = [];
   #isSorted = true;
   #lastTsNs = 0n;
+  #chars = 0;
 
   add(line: LogsLine, nowMs: number): void {
     this.#waiting.push({ tsNs: BigInt(line[0]), arrivedMs: nowMs, line });
     this.#isSorted = false;
+    this.#chars += line[4].length;
+  }
+
+  /** Total text length of the waiting lines. */
+  get chars(): number {
+    return this.#chars;
   }
 
   get size(): number {
@@ -44,6 +51,7 @@ export class LogMerger {
       }
     }
     return this.#waiting.splice(0, count).map(({ tsNs, line }) => {
+      this.#chars -= line[4].length;
       const isLate = tsNs < this.#lastTsNs;
       this.#lastTsNs = isLate ? this.#lastTsNs : tsNs;
       return isLate ? withFlag(line) : line;

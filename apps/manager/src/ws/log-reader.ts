@@ -10,6 +10,7 @@ import { SwarmError, defined, type Clock } from '@skep/kernel';
 import type { WebSocket } from 'ws';
 
 import { toSwarmError } from '../common/problem.filter.ts';
+import { closeWhenRead } from './close-when-read.ts';
 import { LogMerger } from './log-merger.ts';
 import type { LogSource, LogSources } from './log-sources.ts';
 
@@ -20,7 +21,10 @@ const FRAME_CHARS_MAX = 64 * 1024;
 const UNACKED_MAX = 1024 * 1024;
 /** Bytes waiting in the socket at which a client is paused, and cut. */
 const BUFFERED_PAUSE = 1024 * 1024;
-const BUFFERED_MAX = 8 * 1024 * 1024;
+const BUFFERED_MAX = 32 * 1024 * 1024;
+/** Lines, and their text, that wait in the merger before the sources are paused. */
+const MERGING_LINES_MAX = 20_000;
+const MERGING_CHARS_MAX = 3 * 1024 * 1024;
 const POSITION_MS = 2000;
 /** How often a followed selection is looked at anew, for tasks and services that it has got since. */
 const JOIN_MS = 2000;
@@ -256,7 +260,7 @@ export class LogReader {
       this.#tellPosition();
       this.#send({ t: 'end' });
       this.close();
-      this.#parts.socket.close(1000);
+      closeWhenRead(this.#parts.socket);
     }
   }
 
@@ -282,7 +286,8 @@ export class LogReader {
     const isBehind =
       (this.#hasAcked && this.#unacked > UNACKED_MAX) ||
       this.#parts.socket.bufferedAmount > BUFFERED_PAUSE ||
-      this.#merger.size > 20_000;
+      this.#merger.size > MERGING_LINES_MAX ||
+      this.#merger.chars > MERGING_CHARS_MAX;
     if (isBehind === this.#isPaused) {
       return;
     }

@@ -2,8 +2,14 @@ import { SwarmError, errorMessage, fromErrorRecord, type ErrorRecord } from '@sk
 import { decodeFrame, encodeFrame, toWireError } from '@skep/wire';
 
 import type { StreamChannel, StreamInput, StreamItem, StreamRequest } from '../stream-api.ts';
-import type { Channel } from '../transport/channel.ts';
+import { HIGH_WATER_BYTES, type Channel } from '../transport/channel.ts';
 import { StreamClientMessage, StreamServerMessage } from './channel-messages.ts';
+
+/** Input that a kept terminal may queue. Its output needs acknowledgements, which would wait behind paused input. */
+const TERMINAL_BACKLOG_BYTES = 16 * 1024 * 1024;
+
+/** How long a slow follower may take to read the end of a stream. Followers before 0.3.0 never close a stream themselves. */
+const LINGER_MS = 3600_000;
 
 const say = (channel: Channel, message: StreamServerMessage): boolean => channel.send(encodeFrame(message));
 
@@ -14,21 +20,31 @@ function wireError(error: unknown): StreamServerMessage {
 /** Serves a follower's stream connection on the leader. */
 export function serveStream(channel: Channel, open: (request: StreamRequest) => StreamChannel): void {
   let stream: StreamChannel | undefined;
-  let isUpload = false;
+  let isOver = false;
+  let backlogBytes = 0;
+  let backlogBytesMax = 0;
   channel.onClose(() => stream?.close());
   channel.onFrame((frame) => {
     try {
       const message = decodeFrame(StreamClientMessage, frame);
       if (message.t !== 'open') {
-        // Not for a command, which may wait for somebody to take its output: word of that comes the same way.
-        if (stream?.send(toInput(message)) === false && isUpload) {
-          channel.pause();
+        if (stream?.send(toInput(message)) === false && message.t === 'stdin' && !isOver) {
+          backlogBytes += message.data.byteLength;
+          if (backlogBytes > backlogBytesMax) {
+            channel.pause();
+          }
         }
       } else if (stream === undefined) {
         const request = message.request as StreamRequest;
-        isUpload = request.kind === 'host' && request.open.kind === 'writeFile';
+        backlogBytesMax = isKeptTerminal(request) ? TERMINAL_BACKLOG_BYTES : 0;
         stream = open(request);
-        pipe(stream, channel);
+        stream.onDrain(() => {
+          backlogBytes = 0;
+          channel.resume();
+        });
+        pipe(stream, channel, () => {
+          isOver = true;
+        });
       }
     } catch (error) {
       say(channel, wireError(error));
@@ -37,22 +53,43 @@ export function serveStream(channel: Channel, open: (request: StreamRequest) => 
   });
 }
 
-function pipe(stream: StreamChannel, channel: Channel): void {
+function isKeptTerminal(request: StreamRequest): boolean {
+  const options = request.kind === 'host' ? request.open : request;
+  return 'shell' in options && options.shell !== undefined;
+}
+
+function pipe(stream: StreamChannel, channel: Channel, onEnd: () => void): void {
   say(channel, { t: 'opened' });
   channel.onDrain(() => {
     stream.resume();
   });
-  stream.onDrain(() => {
-    channel.resume();
-  });
+  let sentBytes = 0;
   stream.onItem((item) => {
-    if (!say(channel, { t: 'item', item: item as Extract<StreamServerMessage, { t: 'item' }>['item'] })) {
+    const frame = encodeFrame({ t: 'item', item });
+    sentBytes += frame.byteLength;
+    if (!channel.send(frame)) {
       stream.pause();
     }
   });
   stream.onClose((error) => {
+    onEnd();
     say(channel, error === undefined ? { t: 'end' } : wireError(error));
+    channel.resume();
+    // The follower may have stopped reading, and the closing handshake would time out before it has the rest.
+    if (sentBytes > HIGH_WATER_BYTES / 2) {
+      closeLater(channel);
+    } else {
+      channel.close();
+    }
+  });
+}
+
+function closeLater(channel: Channel): void {
+  const timer = setTimeout(() => {
     channel.close();
+  }, LINGER_MS).unref();
+  channel.onClose(() => {
+    clearTimeout(timer);
   });
 }
 
@@ -77,20 +114,30 @@ class RemoteStream implements StreamChannel {
   #onItem: ((item: StreamItem) => void) | undefined;
   #onClose: ((error?: SwarmError) => void) | undefined;
   #isOver = false;
+  #disconnectReason: string | undefined;
   #error: SwarmError | undefined;
 
   constructor(channel: Channel) {
     this.#channel = channel;
     channel.pause();
     channel.onClose((_code, reason) => {
-      this.finish(
-        new SwarmError('unavailable', `the leader ended the stream: ${reason || 'connection lost'}`),
-      );
+      this.#disconnectReason = reason || 'connection lost';
+      this.#drain();
     });
   }
 
+  /** After the connection has closed, delivers the frames that a pause has held back. The end may be among them. */
+  #drain(): void {
+    if (this.#disconnectReason !== undefined && this.#onItem !== undefined) {
+      this.#channel.resume();
+      this.finish(new SwarmError('unavailable', `the leader ended the stream: ${this.#disconnectReason}`));
+    }
+  }
+
   deliver(item: StreamItem): void {
-    this.#onItem?.(item);
+    if (!this.#isOver) {
+      this.#onItem?.(item);
+    }
   }
 
   finish(error: SwarmError | undefined): void {
@@ -104,6 +151,7 @@ class RemoteStream implements StreamChannel {
   onItem(callback: (item: StreamItem) => void): void {
     this.#onItem = callback;
     this.#channel.resume();
+    this.#drain();
   }
 
   onClose(callback: (error?: SwarmError) => void): void {
@@ -121,7 +169,9 @@ class RemoteStream implements StreamChannel {
   }
 
   pause(): void {
-    this.#channel.pause();
+    if (this.#disconnectReason === undefined) {
+      this.#channel.pause();
+    }
   }
 
   resume(): void {
@@ -167,12 +217,13 @@ export function openRemoteStream(channel: Channel, request: StreamRequest): Prom
             stream.deliver(message.item as StreamItem);
             return;
           case 'end':
-            stream.finish(undefined);
+            stream.close();
             return;
           case 'error': {
             const error = fromErrorRecord(message.error as ErrorRecord);
             stream.finish(error);
             reject(error);
+            channel.close();
             return;
           }
         }
