@@ -8,7 +8,7 @@ import type { Command } from 'commander';
 import { SwarmError, formatBytes } from '@skep/kernel';
 
 import { leaveContexts, removeContexts } from '../machine/contexts.ts';
-import { dockerHostOf } from '../machine/docker-context.ts';
+import { dockerEndpointOf } from '../machine/docker-tls.ts';
 import { SHELLS, environmentLines, shellOf, type Shell } from '../machine/environment.ts';
 import { sshFiles } from '../machine/given.ts';
 import { keepMachine } from '../machine/keeper.ts';
@@ -136,8 +136,14 @@ function registerEnv(machine: Command): void {
       requireRecord(name);
       const sockets = machineSockets(name);
       const isUnset = options.unset === true;
+      const { host, certFolder } = dockerEndpointOf(name);
+      const tls = {
+        DOCKER_TLS_VERIFY: isUnset ? undefined : '1',
+        DOCKER_CERT_PATH: isUnset ? undefined : certFolder,
+      };
       const variables = {
-        DOCKER_HOST: isUnset ? undefined : dockerHostOf(sockets.docker, process.platform),
+        DOCKER_HOST: isUnset ? undefined : host,
+        ...(certFolder === undefined ? {} : tls),
         SKEP_HOST: isUnset ? undefined : `unix://${sockets.skep}`,
       };
       const words = [

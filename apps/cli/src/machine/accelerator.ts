@@ -1,4 +1,4 @@
-import { spawn } from 'node:child_process';
+import { spawn, spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 
 import { SwarmError, lacksHardwareVirtualization } from '@skep/kernel';
@@ -58,14 +58,28 @@ export async function chooseAccelerator(architecture: ImageArchitecture): Promis
   return { accelerator: 'tcg', remedy: REMEDIES[wanted] };
 }
 
+/** Returns the output of `qemu --version` for the one accelerator whose CPU model depends on it, and otherwise ''. */
+export function qemuVersionFor(architecture: ImageArchitecture, accelerator: Accelerator): string {
+  if (accelerator !== 'whpx') {
+    return '';
+  }
+  const options = { encoding: 'utf8', timeout: PROBE_TIMEOUT_MS, windowsHide: true } as const;
+  const { status, stdout } = spawnSync(qemuProgram(architecture), ['--version'], options);
+  return status === 0 ? stdout : '';
+}
+
 function works(architecture: ImageArchitecture, accelerator: Accelerator): Promise<boolean> {
   const program = qemuProgram(architecture);
   return new Promise((resolve, reject) => {
-    const probe = spawn(program, probeArguments(architecture, accelerator), {
-      stdio: ['pipe', 'ignore', 'ignore'],
-      timeout: PROBE_TIMEOUT_MS,
-      windowsHide: true,
-    });
+    const probe = spawn(
+      program,
+      probeArguments(architecture, accelerator, qemuVersionFor(architecture, accelerator)),
+      {
+        stdio: ['pipe', 'ignore', 'ignore'],
+        timeout: PROBE_TIMEOUT_MS,
+        windowsHide: true,
+      },
+    );
     probe.on('error', ({ message }) => {
       reject(
         new SwarmError(

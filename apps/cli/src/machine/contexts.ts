@@ -7,6 +7,7 @@ import {
   removeDockerContext,
   useDockerContext,
 } from './docker-context.ts';
+import { dockerEndpointOf } from './docker-tls.ts';
 import { machineSockets } from './places.ts';
 
 const hostOf = (name: string): string => `unix://${machineSockets(name).skep}`;
@@ -28,7 +29,7 @@ export function useContexts(name: string): boolean {
   const file = readContexts();
   const context = { host: hostOf(name), description: 'Skep machine' };
   writeContexts({ current: name, contexts: { ...file.contexts, [name]: context } });
-  return useDockerContext(name, machineSockets(name).docker);
+  return useDockerContext(name, dockerEndpointOf(name));
 }
 
 /** Both go to this computer again, if they went to the machine. */

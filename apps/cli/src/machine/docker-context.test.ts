@@ -35,7 +35,7 @@ describe.skipIf(!hasDocker())('the contexts of the docker command', () => {
   });
 
   test('get one for a machine, and lose it with the machine', () => {
-    expect(useDockerContext('work', '/tmp/work.sock')).toBe(true);
+    expect(useDockerContext('work', { host: 'unix:///tmp/work.sock' })).toBe(true);
     expect(() => checkDockerContext('work')).not.toThrow();
     expect(list()).toBe('default false\nwork true\n');
     removeDockerContext('work');

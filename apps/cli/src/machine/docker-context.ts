@@ -1,4 +1,5 @@
 import { spawnSync } from 'node:child_process';
+import { join } from 'node:path';
 
 import { SwarmError } from '@skep/kernel';
 
@@ -30,6 +31,32 @@ export function dockerHostOf(socketPath: string, os: NodeJS.Platform): string {
   return os === 'win32' ? `npipe://${socketPath.replaceAll('\\', '/')}` : `unix://${socketPath}`;
 }
 
+/** Where the docker CLI connects. */
+export interface DockerEndpoint {
+  readonly host: string;
+  /** For mutual TLS: the directory with `ca.pem`, `cert.pem` and `key.pem`. */
+  readonly certFolder?: string;
+}
+
+function contextOptions({ host, certFolder }: DockerEndpoint): readonly string[] {
+  const files =
+    certFolder === undefined
+      ? []
+      : ['ca', 'cert', 'key'].map((kind) => `${kind}=${join(certFolder, `${kind}.pem`)}`);
+  // The value is one CSV record, and a path may contain commas.
+  const fields = [`host=${host}`, ...files].map((field) =>
+    /[",]/.test(field) ? `"${field.replaceAll('"', '""')}"` : field,
+  );
+  return ['--description', DESCRIPTION, '--docker', fields.join(',')];
+}
+
+/** Updates the endpoint of the machine's context, if it has one. */
+export function refreshDockerContext(name: string, endpoint: DockerEndpoint): void {
+  if (descriptionOf(name) === DESCRIPTION) {
+    docker('update', ...contextOptions(endpoint), name);
+  }
+}
+
 export function hasDocker(): boolean {
   return docker('ls', '--quiet').ok;
 }
@@ -46,18 +73,14 @@ export function checkDockerContext(name: string): void {
 }
 
 /** Makes the context, and the one that docker uses. Answers whether it did. */
-export function useDockerContext(name: string, socketPath: string): boolean {
+export function useDockerContext(name: string, endpoint: DockerEndpoint): boolean {
   if (!hasDocker()) {
     return false;
   }
-  const options = [
-    '--description',
-    DESCRIPTION,
-    '--docker',
-    `host=${dockerHostOf(socketPath, process.platform)}`,
-  ];
   const isThere = docker('inspect', name).ok;
-  return docker(isThere ? 'update' : 'create', ...options, name).ok && docker('use', name).ok;
+  return (
+    docker(isThere ? 'update' : 'create', ...contextOptions(endpoint), name).ok && docker('use', name).ok
+  );
 }
 
 /** Docker goes to this computer's own engine again, if it went to the machine. */

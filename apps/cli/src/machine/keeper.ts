@@ -9,6 +9,9 @@ import { Agent, request } from 'undici';
 
 import { errorMessage } from '@skep/kernel';
 
+import { qemuVersionFor } from './accelerator.ts';
+import { refreshDockerContext } from './docker-context.ts';
+import { dockerEndpointOf, listenForDocker } from './docker-tls.ts';
 import { Forwards, freePort } from './forwards.ts';
 import { join, passGate, type Destination } from './gate.ts';
 import { givenFiles, readSecret } from './given.ts';
@@ -48,11 +51,15 @@ export async function keepMachine(name: string, accelerator: Accelerator): Promi
     writeStatus(name, status);
   };
   tell({});
+  const secret = readSecret(name);
+  const pass = (destination: Destination): Promise<Duplex> => passGate({ port: gate, secret }, destination);
+  await openDockerPort(name, pass);
   const qemu = spawn(
     qemuProgram(record.architecture),
     machineArguments({
       record,
       accelerator,
+      qemuVersion: qemuVersionFor(record.architecture, accelerator),
       ports,
       files: {
         kernel: joinPath(folder, 'vmlinuz'),
@@ -68,8 +75,6 @@ export async function keepMachine(name: string, accelerator: Accelerator): Promi
   if (qemu.pid !== undefined) {
     tell({ qemuPid: qemu.pid });
   }
-  const secret = readSecret(name);
-  const pass = (destination: Destination): Promise<Duplex> => passGate({ port: gate, secret }, destination);
   const forwards = new Forwards(record.listen, new Monitor(qemu.stdin, qemu.stdout), pass);
   const sockets = machineSockets(name);
   const servers = openSockets(sockets, pass);
@@ -139,19 +144,36 @@ function openSockets(
       rmSync(sockets[name], { force: true });
     }
     const server = createServer({ allowHalfOpen: true }, (client) => {
-      client.on('error', () => undefined);
-      pass(name).then(
-        (way) => {
-          join(client, way);
-        },
-        () => client.destroy(),
-      );
+      relay(client, pass(name));
     });
     server.listen(sockets[name]);
     return server;
   });
   process.umask(before);
   return servers;
+}
+
+/** On Windows, serves the Docker API over TCP as well, until this process exits. */
+async function openDockerPort(
+  name: string,
+  pass: (destination: Destination) => Promise<Duplex>,
+): Promise<void> {
+  if (process.platform === 'win32') {
+    await listenForDocker(name, (client) => {
+      relay(client, pass('docker'));
+    });
+    refreshDockerContext(name, dockerEndpointOf(name));
+  }
+}
+
+function relay(client: Duplex, upstream: Promise<Duplex>): void {
+  client.on('error', () => undefined);
+  upstream.then(
+    (connection) => {
+      join(client, connection);
+    },
+    () => client.destroy(),
+  );
 }
 
 async function untilItWorks(isOver: () => boolean, attempt: () => Promise<void>): Promise<void> {

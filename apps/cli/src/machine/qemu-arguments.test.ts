@@ -6,6 +6,7 @@ import {
   folderLines,
   imageArchitectureOf,
   machineArguments,
+  probeArguments,
   qemuProgram,
 } from './qemu-arguments.ts';
 import type { Accelerator, MachineRecord } from './record.ts';
@@ -45,6 +46,16 @@ describe('the accelerator', () => {
     expect(acceleratorFor({ os, arch }, architecture)).toBe(accelerator);
   });
 
+  test.each([
+    ['9.2.0', 'qemu64'],
+    ['11.1.0', 'qemu64'],
+    ['11.1.1', 'host'],
+    ['11.10.0', 'host'],
+  ])('WHPX in QEMU %s uses the CPU model %s', (version, model) => {
+    const cpu = probeArguments('amd64', 'whpx', `QEMU emulator version ${version} (v${version})`).at(-1);
+    expect(cpu?.split(',')[0]).toBe(model);
+  });
+
   test('an unknown processor has no image of its own', () => {
     expect(imageArchitectureOf({ os: 'linux', arch: 'riscv64' })).toBeUndefined();
   });
@@ -69,7 +80,11 @@ describe('the arguments of qemu', () => {
   test.each([
     ['amd64', 'kvm', '-machine q35 -accel kvm -cpu host'],
     ['amd64', 'tcg', '-machine q35 -accel tcg,thread=multi -cpu max,pku=off'],
-    ['amd64', 'whpx', '-machine q35 -accel whpx,kernel-irqchip=off -cpu qemu64'],
+    [
+      'amd64',
+      'whpx',
+      '-machine q35 -accel whpx,kernel-irqchip=off -cpu qemu64,+cx16,+lahf-lm,+popcnt,+sse4.1,+sse4.2,+ssse3',
+    ],
     ['arm64', 'hvf', '-machine virt -accel hvf -cpu host'],
   ] as const)('for %s with %s are %s', (architecture, accelerator, expected) => {
     expect(argumentsFor({ architecture }, accelerator)).toContain(expected);

@@ -41,24 +41,41 @@ export function canShareFolders({ os }: Laptop): boolean {
   return os !== 'win32';
 }
 
-function processorArguments(architecture: ImageArchitecture, accelerator: Accelerator): string[] {
+/** `qemu64` with the features of x86-64-v2, which RHEL 9 images need. */
+const X86_64_V2 = 'qemu64,+cx16,+lahf-lm,+popcnt,+sse4.1,+sse4.2,+ssse3';
+
+/** WHPX supports `host` from QEMU 11.1.1 on. In earlier versions `max` fails as well. */
+function whpxModel(qemuVersion: string): string {
+  const version = /version (\d+\.\d+\.\d+)/.exec(qemuVersion)?.[1] ?? '0';
+  return version.localeCompare('11.1.1', 'en', { numeric: true }) >= 0 ? 'host' : X86_64_V2;
+}
+
+function processorArguments(
+  architecture: ImageArchitecture,
+  accelerator: Accelerator,
+  qemuVersion: string,
+): string[] {
   const isArm = architecture === 'arm64';
   // V8 guards its code with protection keys where it finds them, and with emulated ones its own check fails at times.
   const emulated = isArm ? 'max,pauth-impdef=on' : 'max,pku=off';
   const [accel, cpu] = {
     kvm: ['kvm', 'host'],
     hvf: ['hvf', 'host'],
-    whpx: isArm ? ['whpx', 'max'] : ['whpx,kernel-irqchip=off', 'qemu64'],
+    whpx: isArm ? ['whpx', 'max'] : ['whpx,kernel-irqchip=off', whpxModel(qemuVersion)],
     tcg: ['tcg,thread=multi', emulated],
   }[accelerator] as [string, string];
   return ['-machine', isArm ? 'virt' : 'q35', '-accel', accel, '-cpu', cpu];
 }
 
 /** Arguments that start a machine which never runs: they show whether an accelerator works here. */
-export function probeArguments(architecture: ImageArchitecture, accelerator: Accelerator): readonly string[] {
+export function probeArguments(
+  architecture: ImageArchitecture,
+  accelerator: Accelerator,
+  qemuVersion = '',
+): readonly string[] {
   return [
     ...['-nodefaults', '-no-user-config', '-display', 'none', '-m', '64', '-S', '-monitor', 'stdio'],
-    ...processorArguments(architecture, accelerator),
+    ...processorArguments(architecture, accelerator, qemuVersion),
   ];
 }
 
@@ -75,14 +92,16 @@ export interface MachineFiles {
 export function machineArguments(machine: {
   readonly record: MachineRecord;
   readonly accelerator: Accelerator;
+  /** The output of `qemu --version`. */
+  readonly qemuVersion?: string;
   readonly files: MachineFiles;
   readonly ports: MachinePorts;
 }): readonly string[] {
-  const { record, accelerator, files, ports } = machine;
+  const { record, accelerator, qemuVersion = '', files, ports } = machine;
   const line = record.architecture === 'amd64' ? 'ttyS0' : 'ttyAMA0';
   return [
     ...['-name', `skep-${record.name}`, '-nodefaults', '-no-user-config', '-display', 'none'],
-    ...processorArguments(record.architecture, accelerator),
+    ...processorArguments(record.architecture, accelerator, qemuVersion),
     ...['-smp', String(record.cpus), '-m', String(Math.floor(record.memoryBytes / 1024 ** 2))],
     ...['-chardev', 'stdio,id=control,signal=off', '-mon', 'chardev=control,mode=control'],
     ...['-chardev', `file,id=boot,path=${escaped(files.bootLog)}`, '-serial', 'chardev:boot'],
