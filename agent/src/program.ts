@@ -19,6 +19,7 @@ import { believeHostAuthorities } from '@skep/oci';
 import { enterPrivateMountNamespace } from './engine/runtime/cgroup-host.ts';
 import { CONFIG_FILE, readConfigFile } from './config/config-file.ts';
 import { missingOnHost, withInstalledParts } from './config/installed.ts';
+import { hidePasswordsInCommandLine } from './config/hide-passwords.ts';
 import { USAGE } from './config/options.ts';
 import {
   PRODUCT_VERSION,
@@ -144,6 +145,7 @@ function check({ problems, settings, config }: CommandLine & { readonly kind: 'c
 }
 
 async function main(): Promise<void> {
+  hidePasswordsInCommandLine();
   const args = process.argv.slice(2);
   const named = configFileOf(args);
   const file = await readConfigFile(named ?? CONFIG_FILE, named === undefined);

@@ -70,7 +70,8 @@ export function describeSettings(values: FlagValues, origins: Settings['origins'
   return lines.map(({ setting, origin }) => `${setting.padEnd(48)} # ${origin}\n`).join('');
 }
 
-function withoutPasswords(name: string, text: string): string {
+/** Returns the value of a setting without the credentials in its URL. */
+export function withoutPasswords(name: string, text: string): string {
   return name.endsWith('-proxy') || name === 'database-url' || name === 'registry-mirror'
     ? withoutCredentials(text).replace(/(password=)[^&\s]*/gi, '$1***')
     : text;

@@ -114,6 +114,8 @@ function programRoot(program: string): string {
   return dirname(dirname(dirname(dirname(program))));
 }
 
+type Inherited = 'TZ' | 'LANG' | 'SSL_CERT_FILE' | 'SSL_CERT_DIR' | 'NODE_EXTRA_CA_CERTS';
+
 /** Nothing of swarmd's environment but what a service needs. */
 function managerEnvironment(): Record<string, string> {
   const { PATH, TZ, LANG, SSL_CERT_FILE, SSL_CERT_DIR, NODE_EXTRA_CA_CERTS } = process.env;
@@ -121,7 +123,13 @@ function managerEnvironment(): Record<string, string> {
     PATH: PATH ?? '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin',
     NODE_ENV: 'production',
     NODE_OPTIONS: NEW_SPACE,
-    ...defined<Record<string, string>>({ TZ, LANG, SSL_CERT_FILE, SSL_CERT_DIR, NODE_EXTRA_CA_CERTS }),
+    ...defined<Partial<Record<Inherited, string>>>({
+      TZ,
+      LANG,
+      SSL_CERT_FILE,
+      SSL_CERT_DIR,
+      NODE_EXTRA_CA_CERTS,
+    }),
   };
 }
 

@@ -6,8 +6,8 @@ import { join } from 'node:path';
 import { pino } from 'pino';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 
-import type { ManagerLauncher } from './manager-launcher.ts';
-import { ManagerProcess } from './manager-process.ts';
+import type { ManagerCommand, ManagerLauncher } from './manager-launcher.ts';
+import { ManagerProcess, type ManagerProcessOptions } from './manager-process.ts';
 import { isProcessAlive, recordProcess, type ProcessRecord } from './process-record.ts';
 
 const PLACE = { advertiseAddr: '10.0.0.1', listenAddr: '0.0.0.0:2377' };
@@ -31,7 +31,7 @@ const launcher: ManagerLauncher = {
   lastWords: () => Promise.resolve('nothing'),
 };
 
-function newManager(): ManagerProcess {
+function newManager(options: Partial<ManagerProcessOptions> = {}): ManagerProcess {
   return new ManagerProcess({
     dataRoot: join(root, 'data'),
     runRoot: join(root, 'run'),
@@ -46,6 +46,7 @@ function newManager(): ManagerProcess {
     logLevel: 'info',
     user: { name: 'me', uid: process.getuid?.() ?? 0, gid: process.getgid?.() ?? 0 },
     log: pino({ level: 'silent' }),
+    ...options,
   });
 }
 
@@ -110,4 +111,18 @@ test('a manager that is just being started is known to the next swarmd, and ends
   proceed();
   await stopped;
   expect(started.map(isProcessAlive)).toEqual([false, false]);
+});
+
+test('the database URL reaches the manager in its environment, not in its arguments', async () => {
+  const databaseUrl = 'postgres://me:MARKER@db/skep';
+  const commands: ManagerCommand[] = [];
+  const launch: ManagerLauncher['launch'] = (command) => {
+    commands.push(command);
+    return launcher.launch(command);
+  };
+  const manager = newManager({ databaseUrl, hasDatabase: true, launcher: { ...launcher, launch } });
+  manager.start(PLACE, { kind: 'run' });
+  await manager.stop();
+  expect(commands[0]?.environment).toEqual({ DATABASE_URL: databaseUrl });
+  expect(commands[0]?.flags((path) => path).join(' ')).not.toContain('MARKER');
 });

@@ -1,5 +1,6 @@
 import { spawn } from 'node:child_process';
 import { join } from 'node:path';
+import { unescape as percentDecode } from 'node:querystring';
 
 import { SwarmError, fail, ok, type Result } from '@skep/kernel';
 
@@ -46,17 +47,46 @@ export async function fetchGitSource(
   directory: string,
   signal: AbortSignal | undefined,
 ): Promise<string> {
-  const { repository, reference } = source;
+  const { reference } = source;
+  const { repository, environment } = splitCredentials(source.repository);
   await git(['init', '--quiet', directory], signal);
   const here = ['-C', directory];
-  await git([...here, 'fetch', '--quiet', '--depth', '1', '--', repository, reference || 'HEAD'], signal);
+  await git(
+    [...here, 'fetch', '--quiet', '--depth', '1', '--', repository, reference || 'HEAD'],
+    signal,
+    environment,
+  );
   await git([...here, '-c', 'advice.detachedHead=false', 'checkout', '--quiet', 'FETCH_HEAD'], signal);
-  await git([...here, 'submodule', '--quiet', 'update', '--init', '--recursive', '--depth', '1'], signal);
+  await git(
+    [...here, 'submodule', '--quiet', 'update', '--init', '--recursive', '--depth', '1'],
+    signal,
+    environment,
+  );
   return source.directory === '' ? directory : join(directory, source.directory);
 }
 
+/** Moves the credentials of an HTTP URL to the environment, because every user of the host can read git's arguments. */
+function splitCredentials(repository: string): { repository: string; environment: Record<string, string> } {
+  const url = URL.parse(repository);
+  if (url === null || !url.protocol.startsWith('http') || url.username + url.password === '') {
+    return { repository, environment: {} };
+  }
+  const environment = {
+    GIT_CONFIG_COUNT: '1',
+    GIT_CONFIG_KEY_0: `credential.${url.origin}.helper`,
+    GIT_CONFIG_VALUE_0: String.raw`!f() { printf 'username=%s\npassword=%s\n' "$SOURCE_USER" "$SOURCE_PASSWORD"; }; f`,
+    SOURCE_USER: percentDecode(url.username),
+    SOURCE_PASSWORD: percentDecode(url.password),
+  };
+  return { repository: `${url.origin}${url.pathname}${url.search}`, environment };
+}
+
 /** Runs git without any configuration of this host, without asking anybody, and without hooks. */
-function git(args: readonly string[], signal: AbortSignal | undefined): Promise<void> {
+function git(
+  args: readonly string[],
+  signal: AbortSignal | undefined,
+  environment: Readonly<Record<string, string>> = {},
+): Promise<void> {
   return new Promise((resolve, reject) => {
     const child = spawn(
       'setpriv',
@@ -70,6 +100,7 @@ function git(args: readonly string[], signal: AbortSignal | undefined): Promise<
           GIT_TERMINAL_PROMPT: '0',
           GIT_ALLOW_PROTOCOL: 'http:https:git:ssh',
           GIT_SSH_COMMAND: 'ssh -o BatchMode=yes',
+          ...environment,
         },
         ...(signal === undefined ? {} : { signal, killSignal: 'SIGKILL' as const }),
       },
