@@ -1,5 +1,6 @@
 import { mkdtempSync, readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
+import { Readable } from 'node:stream';
 
 import { afterAll, beforeAll, expect, test } from 'vitest';
 
@@ -65,7 +66,9 @@ function recordsWith(marker: string, count: number): PlacedRecord[] {
 }
 
 const read = (clusterId: string, key = cipher): Promise<PlacedRecord[]> =>
-  database.transaction((tx) => Array.fromAsync(storedRecords(tx, clusterId, key)));
+  database.transaction(
+    (tx) => Readable.from(storedRecords(tx, clusterId, key)).toArray() as Promise<PlacedRecord[]>,
+  );
 
 function projectorOf(clusterId: string, into: Database, restoredIn?: string): Projector {
   const store = new Store();
