@@ -9,7 +9,7 @@ export {
   repositoryName,
   type ImageReference,
 } from './core/reference.ts';
-export { MEDIA_TYPES, isIndexType, isManifestType } from './core/media-types.ts';
+export { MEDIA_TYPES, detectCompression, isIndexType, isManifestType } from './core/media-types.ts';
 export {
   choosePlatform,
   parseManifest,

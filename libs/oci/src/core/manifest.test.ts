@@ -24,6 +24,14 @@ describe('parseManifest', () => {
     expect(untyped.ok && untyped.value.mediaType).toBe(MEDIA_TYPES.ociManifest);
   });
 
+  test('reads a list that Go wrote as null', () => {
+    const parsed = parseManifest(
+      bytes({ schemaVersion: 2, config: descriptor, layers: null }),
+      MEDIA_TYPES.ociManifest,
+    );
+    expect(parsed.ok && parsed.value).toMatchObject({ kind: 'manifest', layers: [] });
+  });
+
   test.each([
     ['schema 1', { schemaVersion: 1, name: 'x', fsLayers: [] }, 'schema 1'],
     ['no JSON', undefined, 'not JSON'],

@@ -27,18 +27,23 @@ const descriptorSchema = z.object({
   urls: z.array(z.string()).optional(),
 });
 
+/** Go writes an empty list as `null`. */
+function descriptorsSchema(max: number): z.ZodType<z.infer<typeof descriptorSchema>[]> {
+  return z.preprocess((value) => (value === null ? [] : value), z.array(descriptorSchema).max(max));
+}
+
 const manifestSchema = z.object({
   schemaVersion: z.literal(2),
   mediaType: z.string().optional(),
   config: descriptorSchema,
-  layers: z.array(descriptorSchema).max(LAYERS_MAX),
+  layers: descriptorsSchema(LAYERS_MAX),
   annotations: z.record(z.string(), z.string()).optional(),
 });
 
 const indexSchema = z.object({
   schemaVersion: z.literal(2),
   mediaType: z.string().optional(),
-  manifests: z.array(descriptorSchema).max(INDEX_ENTRIES_MAX),
+  manifests: descriptorsSchema(INDEX_ENTRIES_MAX),
   annotations: z.record(z.string(), z.string()).optional(),
 });
 

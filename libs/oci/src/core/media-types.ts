@@ -1,3 +1,5 @@
+import { startsWithZstdFrame } from './zstd-frames.ts';
+
 /** Media types of the OCI image spec 1.1 and of Docker's image manifest version 2, schema 2. */
 export const MEDIA_TYPES = {
   ociIndex: 'application/vnd.oci.image.index.v1+json',
@@ -41,8 +43,5 @@ export function detectCompression(head: Uint8Array): Compression {
   if (head[0] === 0x1f && head[1] === 0x8b) {
     return 'gzip';
   }
-  if (head[0] === 0x28 && head[1] === 0xb5 && head[2] === 0x2f && head[3] === 0xfd) {
-    return 'zstd';
-  }
-  return 'none';
+  return startsWithZstdFrame(head) ? 'zstd' : 'none';
 }

@@ -13,7 +13,6 @@ import {
   statSync,
 } from 'node:fs';
 import { Transform, type Readable } from 'node:stream';
-import { createGunzip, createZstdDecompress } from 'node:zlib';
 import { SwarmError, defined, isSwarmError } from '@skep/kernel';
 import { cleanEntryPath } from '../core/layer-entry.ts';
 import { detectCompression } from '../core/media-types.ts';
@@ -30,6 +29,7 @@ import type {
   UnpackResult,
 } from './archive-job.ts';
 import { ConfinedWorker } from './confined-worker.ts';
+import { decompress } from './decompress.ts';
 import { ArchiveExtractor } from './extract-archive.ts';
 import { confineTo } from './native.ts';
 import { packArchive } from './pack-archive.ts';
@@ -46,7 +46,7 @@ import { listFolder, readContent, replaceFile } from './volume-files.ts';
 const BYTES_MAX_DEFAULT = 64 * 1024 ** 3;
 const ENTRIES_MAX_DEFAULT = 4_000_000;
 const PROGRESS_STEP_BYTES = 1024 * 1024;
-const DECOMPRESS_CHUNK_BYTES = 256 * 1024;
+const READ_CHUNK_BYTES = 256 * 1024;
 
 const worker = new ConfinedWorker();
 worker.serve((job) => perform(job as ArchiveJob));
@@ -82,7 +82,7 @@ async function unpack(job: UnpackJob): Promise<UnpackResult> {
   const archive: Readable =
     job.archivePath === undefined
       ? worker.input
-      : createReadStream('', { fd: openSync(job.archivePath, 'r'), highWaterMark: DECOMPRESS_CHUNK_BYTES });
+      : createReadStream('', { fd: openSync(job.archivePath, 'r'), highWaterMark: READ_CHUNK_BYTES });
   confineTo(job.root);
   const directory = cleanEntryPath(job.directory);
   if (!directory.ok) {
@@ -136,15 +136,7 @@ async function closed(stream: Readable): Promise<void> {
 
 async function decompressed(archive: Readable): Promise<AsyncIterable<Buffer>> {
   const head = await firstBytes(archive);
-  const compression = detectCompression(head);
-  const counted = countBytes(archive);
-  if (compression === 'none') {
-    return counted;
-  }
-  const options = { chunkSize: DECOMPRESS_CHUNK_BYTES };
-  const decompressor = compression === 'gzip' ? createGunzip(options) : createZstdDecompress(options);
-  counted.on('error', (error) => decompressor.destroy(error));
-  return counted.pipe(decompressor) as AsyncIterable<Buffer>;
+  return decompress(countBytes(archive), detectCompression(head));
 }
 
 function countBytes(archive: Readable): Transform {

@@ -169,6 +169,17 @@ test('what we push, skopeo reads: the same digests from manifest to layers', asy
   }
 });
 
+test('a layer in the format zstd:chunked, with a frame for each file, is unpacked', async () => {
+  const archive = join(root, 'chunked.tar');
+  await writeFile(archive, buildArchive(makeImage('many frames'), ['chunked:1']));
+  const name = `${registry.domain}/chunked/app:1`;
+  const chunked = ['--format', 'oci', '--dest-compress-format', 'zstd:chunked'];
+  await skopeo('copy', ...PLAIN, ...chunked, `docker-archive:${archive}`, `docker://${name}`);
+  await withStore(async (store) => {
+    expect(textOf(store, await pull(store, name), 0, 'etc/motd')).toBe('many frames on amd64\n');
+  });
+});
+
 test('what skopeo pushes with zstd, we unpack; pushed on, it keeps its digests', async () => {
   const archive = join(root, 'zstd.tar');
   await writeFile(archive, buildArchive(makeImage('packed by zstd'), ['zstd:1']));

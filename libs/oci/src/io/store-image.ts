@@ -1,12 +1,12 @@
 import { createHash } from 'node:crypto';
 import { createReadStream } from 'node:fs';
 import { open } from 'node:fs/promises';
-import { createGunzip, createZstdDecompress } from 'node:zlib';
 import { SwarmError } from '@skep/kernel';
 import type { Digest } from '../core/digest.ts';
 import { parseImageConfig } from '../core/image-config.ts';
 import type { Descriptor } from '../core/manifest.ts';
 import { MEDIA_TYPES, detectCompression, type Compression } from '../core/media-types.ts';
+import { decompress } from './decompress.ts';
 import type { HoldBlob } from './content-store.ts';
 import type { ImageStore, StoredImage } from './image-store.ts';
 import { chainIds } from './layer-store.ts';
@@ -133,13 +133,8 @@ async function compressionOf(path: string): Promise<Compression> {
 /** Computes the digest of a tar as it would be unpacked; used when a layer is made from a stream. */
 export async function describeLayer(path: string): Promise<{ diffId: Digest; compression: Compression }> {
   const compression = await compressionOf(path);
-  const file = createReadStream(path);
   const hash = createHash('sha256');
-  const plain =
-    compression === 'none'
-      ? file
-      : file.pipe(compression === 'gzip' ? createGunzip() : createZstdDecompress());
-  for await (const chunk of plain as AsyncIterable<Buffer>) {
+  for await (const chunk of decompress(createReadStream(path), compression)) {
     hash.update(chunk);
   }
   return { diffId: `sha256:${hash.digest('hex')}`, compression };
