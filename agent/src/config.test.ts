@@ -28,8 +28,8 @@ describe('readCommandLine', () => {
     [['--label=novalue'], 'must be KEY=VALUE'],
     [['--parallel-starts=0'], '--parallel-starts'],
     [['--registry-mirror=mirror.lan'], '--registry-mirror "mirror.lan": must be URL or DOMAIN=URL'],
-    [['--registry-mirror=https://mirror.lan/path'], 'the URL without a path'],
-    [['--registry-mirror=https://me:secret@mirror.lan'], 'the URL without a path'],
+    [['--registry-mirror=https://mirror.lan/path?a=b'], 'without credentials or a query'],
+    [['--registry-mirror=https://me:secret@mirror.lan'], 'without credentials or a query'],
     [['--registry-certs=certs'], '--registry-certs "certs": must be an absolute path'],
     [
       ['--https-proxy=ftp://me:secret@proxy'],
@@ -66,12 +66,12 @@ describe('readCommandLine', () => {
     const mirrors = [
       'https://first.lan',
       'registry.lan:5000=http://10.0.0.1:80/',
-      'https://second.lan:5000/',
+      'https://second.lan:5000/hub/',
     ];
     expect(readCommandLine(mirrors.map((text) => `--registry-mirror=${text}`))).toMatchObject({
       config: {
         registryMirrors: {
-          'docker.io': ['https://first.lan', 'https://second.lan:5000'],
+          'docker.io': ['https://first.lan', 'https://second.lan:5000/hub'],
           'registry.lan:5000': ['http://10.0.0.1:80'],
         },
         registryCertificates: '/etc/docker/certs.d',

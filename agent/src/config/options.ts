@@ -85,7 +85,7 @@ const ListenAddress = z
 /** Bytes in a second. With less, nodes would take each other for dead. */
 const IMAGE_RATE_MIN = 1024 ** 2;
 const WATERMARKS = /^(\d{1,3}):(\d{1,3})$/;
-export const MIRROR = /^(?:([a-zA-Z0-9.:[\]-]+)=)?(https?:\/\/[^/?#@=\s]+)\/?$/;
+export const MIRROR = /^(?:([a-zA-Z0-9.:[\]-]+)=)?(https?:\/\/[^/?#@=\s]+(?:\/[\w.~%-]+)*)\/?$/;
 const ProxyAddress = z
   .string()
   .refine(
@@ -126,7 +126,7 @@ export const Flags = z.strictObject({
     .optional(),
   'insecure-registry': z.array(z.string()).default([]),
   'registry-mirror': z
-    .array(z.string().regex(MIRROR, 'must be URL or DOMAIN=URL, the URL without a path'))
+    .array(z.string().regex(MIRROR, 'must be URL or DOMAIN=URL, the URL without credentials or a query'))
     .default([]),
   'registry-certs': AbsolutePath.default('/etc/docker/certs.d'),
   'http-proxy': ProxyAddress.optional(),

@@ -2,7 +2,7 @@ import type { Readable } from 'node:stream';
 import { SwarmError, defined, isSwarmError } from '@skep/kernel';
 import { request } from 'undici';
 import { describeConnectionFailure } from '../core/connection-failure.ts';
-import { RegistryAuthenticator, type Credentials } from './registry-auth.ts';
+import { RegistryAuthenticator, type Credentials, type TokenFetch } from './registry-auth.ts';
 import { isInsecureRegistry, registryHost, type RegistryConfig } from './registry-config.ts';
 import { PATIENCE, RegistryPauses, askInTime, type Patience } from './registry-patience.ts';
 import { discard, headerOf, toError, type RegistryResponse } from './registry-response.ts';
@@ -35,6 +35,7 @@ export class RegistryConnection {
   readonly #isInsecure: boolean;
   readonly #authorities: string | undefined;
   readonly #authenticator: RegistryAuthenticator;
+  readonly #anonymous = new Map<string, RegistryAuthenticator>();
   readonly #patience: Patience;
   readonly #pauses: RegistryPauses;
   /** Limits are counted by account. */
@@ -53,28 +54,24 @@ export class RegistryConnection {
     this.#pauses = config.pauses ?? new RegistryPauses();
     this.#account = credentials.username ?? credentials.identityToken ?? credentials.registryToken ?? '';
     this.#authenticator = new RegistryAuthenticator(credentials, (ask) => this.#fetchToken(ask));
-    this.#baseUrl = base === undefined ? undefined : Promise.resolve(base.replace(/\/+$/, ''));
+    this.#baseUrl = base === undefined ? undefined : Promise.resolve(base.replace(/(\/v2)?\/*$/, ''));
   }
 
   /** Sends a request, answering authentication challenges and following redirects. Any status may come back. */
   async send(ask: RegistryRequest): Promise<RegistryResponse> {
     const base = await this.#base(ask.signal);
-    const url = new URL(ask.path, `${base}/`).toString();
-    let authorization = this.#authenticator.known(ask.scope);
-    const first = await this.#follow(url, ask, authorization);
-    if (first.status !== 401) {
-      return first;
+    let url = new URL(ask.path.startsWith('/') ? `${base}${ask.path}` : ask.path, `${base}/`);
+    const { origin } = url;
+    for (let hop = 0; hop <= REDIRECTS_MAX; hop += 1) {
+      const authenticator = url.origin === origin ? this.#authenticator : this.#anonymousAt(url.origin);
+      const response = await this.#authorized(url.href, ask, authenticator);
+      const next = await redirectOf(response, url);
+      if (next === undefined) {
+        return response;
+      }
+      url = next;
     }
-    const challenge = headerOf(first, 'www-authenticate') ?? '';
-    await discard(first);
-    authorization = await this.#authenticator.answer(challenge, ask.scope);
-    if (authorization === undefined) {
-      throw new SwarmError(
-        'permission_denied',
-        `pull access denied for ${this.domain}: the repository does not exist or needs a login (docker login ${this.domain})`,
-      );
-    }
-    return this.#follow(url, ask, authorization);
+    throw new SwarmError('unavailable', `the registry ${this.domain} redirects in circles`);
   }
 
   /** Like {@link send}, and throws what the registry's error body says unless the status is one of `expected`. */
@@ -120,29 +117,36 @@ export class RegistryConnection {
     throw lastError;
   }
 
-  async #follow(
+  /** Credentials are for the registry only. A host behind a redirect gets at most an anonymous token of its own. */
+  #anonymousAt(origin: string): RegistryAuthenticator {
+    const authenticator =
+      this.#anonymous.get(origin) ?? new RegistryAuthenticator({}, (ask) => this.#fetchToken(ask));
+    this.#anonymous.set(origin, authenticator);
+    return authenticator;
+  }
+
+  /** Sends a request to one URL, and again after an authentication challenge. */
+  async #authorized(
     url: string,
     ask: RegistryRequest,
-    authorization: string | undefined,
+    authenticator: RegistryAuthenticator,
   ): Promise<RegistryResponse> {
-    let current = url;
-    for (let hop = 0; hop <= REDIRECTS_MAX; hop += 1) {
-      // Credentials are for the registry only: storage behind a redirect gets none.
-      const isSameOrigin = new URL(current).origin === new URL(url).origin;
-      const headers = {
-        ...ask.headers,
-        ...(authorization !== undefined && isSameOrigin ? { authorization } : {}),
-      };
-      const response = await this.#once(current, ask, headers);
-      const location = headerOf(response, 'location');
-      const isRedirect = [301, 302, 303, 307, 308].includes(response.status) && location !== undefined;
-      if (!isRedirect) {
-        return response;
-      }
-      await discard(response);
-      current = new URL(location, current).toString();
+    const send = (authorization: string | undefined): Promise<RegistryResponse> =>
+      this.#once(url, ask, { ...ask.headers, ...(authorization === undefined ? {} : { authorization }) });
+    const first = await send(authenticator.known(ask.scope));
+    if (first.status !== 401) {
+      return first;
     }
-    throw new SwarmError('unavailable', `the registry ${this.domain} redirects in circles`);
+    const challenge = headerOf(first, 'www-authenticate') ?? '';
+    await discard(first);
+    const authorization = await authenticator.answer(challenge, ask.scope);
+    if (authorization === undefined) {
+      throw new SwarmError(
+        'permission_denied',
+        `pull access denied for ${this.domain}: the repository does not exist or needs a login (docker login ${this.domain})`,
+      );
+    }
+    return send(authorization);
   }
 
   /** One answer, asked for again where the registry only wants a moment. */
@@ -201,18 +205,35 @@ export class RegistryConnection {
     });
   }
 
-  async #fetchToken(ask: {
-    url: string;
-    method: 'GET' | 'POST';
-    headers: Record<string, string>;
-    body?: string;
-  }): Promise<{ status: number; body: string }> {
-    const { url, method, headers, body } = ask;
-    const answer = { method, path: url, scope: '', ...(body === undefined ? {} : { body: () => body }) };
-    const response = await this.#once(url, answer, headers);
-    if (response.status === 429) {
-      throw await toError(response, `the token service of ${this.domain}`);
+  async #fetchToken(first: Parameters<TokenFetch>[0]): ReturnType<TokenFetch> {
+    let ask = first;
+    for (let hop = 0; hop <= REDIRECTS_MAX; hop += 1) {
+      const { url, method, headers, body } = ask;
+      const sent = { method, path: url, scope: '', ...(body === undefined ? {} : { body: () => body }) };
+      const response = await this.#once(url, sent, headers);
+      if (response.status === 429) {
+        throw await toError(response, `the token service of ${this.domain}`);
+      }
+      const next = await redirectOf(response, new URL(url));
+      if (next === undefined) {
+        return { status: response.status, body: await response.body.text() };
+      }
+      // The header and the body hold credentials, which another origin must not receive.
+      ask =
+        next.origin === new URL(url).origin
+          ? { ...ask, url: next.href }
+          : { url: next.href, method: 'GET', headers: {} };
     }
-    return { status: response.status, body: await response.body.text() };
+    throw new SwarmError('unavailable', `the token service of ${this.domain} redirects in circles`);
   }
+}
+
+/** Returns where a response redirects to, and then discards its body. */
+async function redirectOf(response: RegistryResponse, from: URL): Promise<URL | undefined> {
+  const location = headerOf(response, 'location');
+  if (![301, 302, 303, 307, 308].includes(response.status) || location === undefined) {
+    return undefined;
+  }
+  await discard(response);
+  return new URL(location, from);
 }
