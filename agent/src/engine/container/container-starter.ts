@@ -17,6 +17,7 @@ import { makeNamespaces, type MadeNamespaces } from './container-namespaces.ts';
 import { makeSpec, requireFilter } from './container-spec.ts';
 import { teardown } from './container-teardown.ts';
 import { hardLimit, logLimits } from './log-rotation.ts';
+import { requireMountPoints } from './init-layer.ts';
 import { leaveRootTo } from './own-roots.ts';
 import { mountRootfs } from './rootfs.ts';
 import { translateRuntimeError } from './runtime-errors.ts';
@@ -46,6 +47,7 @@ export async function createProcess(context: EngineContext, entry: ContainerEntr
       letRootPass(paths.bundle, record.idMap);
     }
     const rootfs = mountRootfs(context, record, { isPassing: record.config.autoRemove === true });
+    requireMountPoints(rootfs);
     const namespaces = await makeNamespaces(context, entry);
     network = namespaces.network;
     makeNetworkFiles(paths);

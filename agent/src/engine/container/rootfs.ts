@@ -7,6 +7,7 @@ import { MS_RDONLY, mount, unmount } from '../runtime/system-calls.ts';
 import type { ContainerRecord } from '../state/container-record.ts';
 import type { EngineContext } from '../state/engine-context.ts';
 import type { EnginePaths } from '../state/engine-paths.ts';
+import { isInitLayer } from './init-layer.ts';
 
 /** mount(2) takes one page of options. */
 const OPTION_BYTES_MAX = 4000;
@@ -42,7 +43,9 @@ export function mountRootfs(
     return merged;
   }
   // A mapped directory on the way must have owners that the map knows: the directories above these two need not.
-  const trees = [...new Set(lower.map((path) => (path === paths.initLayer ? path : dirname(path))))];
+  const trees = [
+    ...new Set(lower.map((path) => (isInitLayer(path, paths.initLayer) ? path : dirname(path)))),
+  ];
   userNamespaces.mounted(record.idMap, { sources: trees, target: mapped }, (targets) => {
     const below = lower.map((path) => {
       const index = trees.findIndex((tree) => path === tree || dirname(path) === tree);

@@ -16,6 +16,8 @@ export function renderDefaultProfile(daemon: string): string {
   unix,
   umount,
   deny mount,
+  # Seccomp cannot see the family of a socket that a 32-bit program opens with socketcall.
+  deny network alg,
 
 ${[...new Set(senders)].map((sender) => `  signal (receive) peer=${sender},`).join('\n')}
   signal (receive) set=(exists),

@@ -47,6 +47,44 @@ describe('seccomp', () => {
     }
   });
 
+  test('sockets of every family are allowed, except AF_ALG and AF_VSOCK', () => {
+    const rules = defaultSeccomp('amd64', ['CAP_SYS_ADMIN']).syscalls.filter(({ names }) =>
+      names.includes('socket'),
+    );
+    const isAllowed = (family: number): boolean =>
+      rules.some(({ args = [] }) =>
+        args.every(
+          ({ op, value }) =>
+            ({ SCMP_CMP_LT: family < value, SCMP_CMP_EQ: family === value, SCMP_CMP_GT: family > value })[op],
+        ),
+      );
+    expect(Array.from({ length: 64 }, (_, family) => family).filter((family) => !isAllowed(family))).toEqual([
+      38, 40,
+    ]);
+  });
+
+  test.each([
+    [
+      'arm64',
+      ['set_tls', 'cacheflush', 'breakpoint', 'arm_fadvise64_64', 'arm_sync_file_range', 'sync_file_range2'],
+    ],
+    ['arm', ['set_tls', 'cacheflush']],
+    ['ppc64le', ['swapcontext', 'sync_file_range2']],
+    ['riscv64', ['riscv_flush_icache', 'riscv_hwprobe']],
+    ['s390x', ['s390_runtime_instr']],
+  ])('%s has its own system calls', (architecture, names) => {
+    expect(defaultSeccomp(architecture, []).syscalls[0]?.names).toEqual(expect.arrayContaining(names));
+  });
+
+  test('the calls for security modules need CAP_SYS_ADMIN', () => {
+    for (const name of ['lsm_get_self_attr', 'lsm_list_modules', 'lsm_set_self_attr']) {
+      expect([allowed(DEFAULT_CAPABILITIES).has(name), allowed(['CAP_SYS_ADMIN']).has(name)]).toEqual([
+        false,
+        true,
+      ]);
+    }
+  });
+
   test('capabilities bring their calls, and clone3 is answered only for administrators', () => {
     expect(allowed([...DEFAULT_CAPABILITIES, 'CAP_SYS_ADMIN']).has('mount')).toBe(true);
     const rule = defaultSeccomp('amd64', DEFAULT_CAPABILITIES).syscalls.find((each) =>

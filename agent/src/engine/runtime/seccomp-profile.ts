@@ -27,7 +27,15 @@ const ENOSYS = 38;
 
 /** clone(2) flags that make a namespace (all but CLONE_NEWTIME, which shares bits with the exit signal). */
 const NAMESPACE_FLAGS = 0x7e020000;
+/** Socket families that are refused: the kernel's crypto interface, and sockets to the hypervisor. */
+const AF_ALG = 38;
 const AF_VSOCK = 40;
+/** The other families. libseccomp takes only one condition on an argument per rule. */
+const SOCKET_FAMILIES: readonly SeccompArgument[] = [
+  { index: 0, value: AF_ALG, op: 'SCMP_CMP_LT' },
+  { index: 0, value: AF_ALG + 1, op: 'SCMP_CMP_EQ' },
+  { index: 0, value: AF_VSOCK, op: 'SCMP_CMP_GT' },
+];
 /** personality(2) values that are harmless: PER_LINUX, UNAME26 variants, PER_LINUX32, and the query. */
 const PERSONALITIES: readonly number[] = [0x0, 0x0008, 0x20000, 0x20008, 0xffffffff];
 
@@ -35,7 +43,7 @@ const PERSONALITIES: readonly number[] = [0x0, 0x0008, 0x20000, 0x20008, 0xfffff
 const ALLOWED: Readonly<Record<string, string>> = {
   files: `access chdir chmod chown chown32 close close_range copy_file_range creat dup dup2 dup3 faccessat faccessat2
     fadvise64 fadvise64_64 fallocate fchdir fchmod fchmodat fchmodat2 fchown fchown32 fchownat fcntl fcntl64 fdatasync
-    fgetxattr file_getattr file_setattr flistxattr flock fremovexattr fsetxattr fstat fstat64 fstatat64 fstatfs
+    fgetxattr flistxattr flock fremovexattr fsetxattr fstat fstat64 fstatat64 fstatfs
     fstatfs64 fsync ftruncate ftruncate64 futimesat getcwd getdents getdents64 getxattr getxattrat lchown lchown32
     lgetxattr link linkat listxattr listxattrat llistxattr _llseek lremovexattr lseek lsetxattr lstat lstat64 mkdir
     mkdirat mknod mknodat name_to_handle_at newfstatat open openat openat2 pipe pipe2 readlink readlinkat
@@ -61,7 +69,7 @@ const ALLOWED: Readonly<Record<string, string>> = {
     setgroups setgroups32 setpgid setpriority setregid setregid32 setresgid setresgid32 setresuid setresuid32 setreuid
     setreuid32 setrlimit set_robust_list setsid set_thread_area set_tid_address setuid setuid32 tgkill tkill ugetrlimit
     vfork wait4 waitid waitpid seccomp landlock_add_rule landlock_create_ruleset landlock_restrict_self ioprio_get
-    ioprio_set lsm_get_self_attr lsm_list_modules lsm_set_self_attr uretprobe`,
+    ioprio_set uretprobe`,
   signals: `rt_sigaction rt_sigpending rt_sigprocmask rt_sigqueueinfo rt_sigreturn rt_sigsuspend rt_sigtimedwait
     rt_sigtimedwait_time64 rt_tgsigqueueinfo sigaltstack sigprocmask sigreturn alarm getitimer setitimer`,
   time: `adjtimex clock_adjtime clock_adjtime64 clock_getres clock_getres_time64 clock_gettime clock_gettime64
@@ -72,7 +80,19 @@ const ALLOWED: Readonly<Record<string, string>> = {
     recvmmsg_time64 recvmsg send sendmmsg sendmsg sendto setsockopt shutdown socketcall socketpair`,
   ipc: `ipc mq_getsetattr mq_notify mq_open mq_timedreceive mq_timedreceive_time64 mq_timedsend mq_timedsend_time64
     mq_unlink msgctl msgget msgrcv msgsnd semctl semget semop semtimedop semtimedop_time64 shmat shmctl shmdt shmget`,
-  system: `getcpu getrandom ioctl sysinfo uname arch_prctl modify_ldt`,
+  system: `getcpu getrandom ioctl sysinfo uname`,
+};
+
+const ARM_CALLS = 'arm_fadvise64_64 arm_sync_file_range breakpoint cacheflush set_tls sync_file_range2';
+
+/** System calls that only one architecture has, including its 32-bit mode. */
+const BY_ARCHITECTURE: Readonly<Record<string, string>> = {
+  amd64: 'arch_prctl modify_ldt',
+  arm64: ARM_CALLS,
+  arm: ARM_CALLS,
+  ppc64le: 'swapcontext sync_file_range2',
+  riscv64: 'riscv_flush_icache riscv_hwprobe',
+  s390x: 's390_pci_mmio_read s390_pci_mmio_write s390_runtime_instr',
 };
 
 /** Names above that only keep a place in the table. */
@@ -83,7 +103,7 @@ const BY_CAPABILITY: Readonly<Record<string, string>> = {
   CAP_DAC_READ_SEARCH: 'open_by_handle_at',
   CAP_SYS_ADMIN: `bpf clone clone3 fanotify_init fsconfig fsmount fsopen fspick lookup_dcookie mount mount_setattr
     move_mount open_tree perf_event_open quotactl quotactl_fd setdomainname sethostname setns syslog umount umount2
-    unshare`,
+    unshare lsm_get_self_attr lsm_list_modules lsm_set_self_attr`,
   CAP_SYS_BOOT: 'reboot',
   CAP_SYS_CHROOT: 'chroot',
   CAP_SYS_MODULE: 'delete_module init_module finit_module',
@@ -132,6 +152,7 @@ function buildDefault(architecture: string, capabilities: readonly string[]): Se
   const isAdmin = capabilities.includes('CAP_SYS_ADMIN');
   const names = new Set([
     ...Object.values(ALLOWED).flatMap(words),
+    ...words(BY_ARCHITECTURE[architecture] ?? ''),
     'ptrace',
     'process_vm_readv',
     'process_vm_writev',
@@ -144,7 +165,7 @@ function buildDefault(architecture: string, capabilities: readonly string[]): Se
       action: ALLOW,
       args: [{ index: 0, value, op: 'SCMP_CMP_EQ' }],
     })),
-    { names: ['socket'], action: ALLOW, args: [{ index: 0, value: AF_VSOCK, op: 'SCMP_CMP_NE' }] },
+    ...SOCKET_FAMILIES.map((family): SeccompRule => ({ names: ['socket'], action: ALLOW, args: [family] })),
   ];
   if (!isAdmin) {
     rules.push(
