@@ -93,7 +93,7 @@ function providedBy({ id, config }: StoredImage): Provided {
   const shell = config.shell.length === 0 ? DEFAULT_SHELL : config.shell;
   const workingDir = config.workingDir === '' ? '/' : config.workingDir;
   const setting = { ...EMPTY_SETTING, env: Object.fromEntries(env), shell, workingDir };
-  return { id: hexOf(id), isDirectory: false, setting };
+  return { id: hexOf(id), isDirectory: false, setting, triggers: config.onBuild };
 }
 
 /** A failure that has to do with an image says which line wants it. */

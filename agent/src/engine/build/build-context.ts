@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import type { Readable } from 'node:stream';
 
 import { SwarmError, unwrap } from '@skep/kernel';
-import type { ArchivePool } from '@skep/oci';
+import { detectCompression, type ArchivePool } from '@skep/oci';
 
 import type { BuildRequest, BuildSource } from '../api/build-api.ts';
 import { fetchGitSource, parseGitUrl } from './git-source.ts';
@@ -15,8 +15,6 @@ import { fetchSource, parseSourceUrl } from './url-source.ts';
 const CONTEXT_BYTES_MAX = 256 * 1024 ** 3;
 const DOWNLOAD_BYTES_MAX = 16 * 1024 ** 3;
 const DOCKERFILE_BYTES_MAX = 1024 * 1024;
-const GZIP_MAGIC = Buffer.from([0x1f, 0x8b]);
-const ZSTD_MAGIC = Buffer.from([0x28, 0xb5, 0x2f, 0xfd]);
 const TAR_MAGIC_OFFSET = 257;
 const TAR_HEADER_BYTES = 512;
 const DEFAULT_NAMES: readonly string[] = ['Dockerfile', 'dockerfile'];
@@ -106,9 +104,9 @@ async function isArchive(path: string): Promise<boolean> {
   try {
     const first = Buffer.alloc(TAR_HEADER_BYTES);
     await file.read(first, 0, first.length, 0);
-    const magics = [...UNPACKERS.map(({ magic }) => magic), GZIP_MAGIC, ZSTD_MAGIC];
     return (
-      magics.some((magic) => first.subarray(0, magic.length).equals(magic)) ||
+      detectCompression(first) !== 'none' ||
+      UNPACKERS.some(({ magic }) => first.subarray(0, magic.length).equals(magic)) ||
       first.subarray(TAR_MAGIC_OFFSET).toString('latin1').startsWith('ustar')
     );
   } finally {

@@ -64,7 +64,8 @@ export function needsOf(
   };
 }
 
-function triggersIn(stage: DockerfileStage | undefined): readonly string[] {
+/** The ONBUILD instructions of a stage, without that keyword. */
+export function triggersIn(stage: DockerfileStage | undefined): readonly string[] {
   const triggers = stage?.instructions.filter(({ keyword }) => keyword === 'ONBUILD') ?? [];
   return triggers.map(({ text }) => text.replace(/^\S+\s+/, ''));
 }

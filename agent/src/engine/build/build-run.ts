@@ -12,6 +12,8 @@ import {
 } from '@skep/oci';
 
 import type { BuildEvent, BuildRequest } from '../api/build-api.ts';
+import { defaultSeccomp } from '../runtime/seccomp-profile.ts';
+import { DEFAULT_CAPABILITIES } from '../spec/capabilities.ts';
 import { bringBases, hexOf, type BroughtBases, type Build, type BuildParts } from './build-bases.ts';
 import { openBuildContext, type BuildContext } from './build-context.ts';
 import { digestOfFiles, namedContexts, withContextStages, writeProvidedFiles } from './build-contexts.ts';
@@ -25,9 +27,9 @@ import { storeBuiltImage } from './built-image.ts';
 import { bringCacheSources } from './cache-sources.ts';
 import { neededStages, parseDockerfile, type Dockerfile } from './dockerfile.ts';
 import { rewriteDockerfile, type RewrittenDockerfile } from './dockerfile-rewrite.ts';
-import { KEPT_PREFIX, writeMountKeeper } from './mount-keeper.ts';
 import { layOutPicked } from './picked-files.ts';
 import { DOCUMENTS_CONTEXT, SECRETS_CONTEXT } from './rewrite-scope.ts';
+import { readRefusal, writeRuntimeWrapper } from './runtime-wrapper.ts';
 
 /** What has been made ready for the builder. */
 interface Prepared {
@@ -191,6 +193,7 @@ async function runBuilder(parts: BuildParts, build: Build, prepared: Prepared): 
   const run = storage.runDirectory(build.id);
   await writeFile(join(build.work, 'Dockerfile'), rewritten.text);
   const runtimePath = await runtimeOf(parts, build, rewritten);
+  const seccomp = await writeSeccompProfile(parts, run);
   const network = await prepareBuildNetwork(context, {
     id: build.id,
     mode: request.networkMode,
@@ -217,7 +220,7 @@ async function runBuilder(parts: BuildParts, build: Build, prepared: Prepared): 
     const work = (): Promise<BuilderEnd> =>
       storage.run(
         build.id,
-        builderArguments(request, { ...settingOf(parts, build, prepared), runtimePath }),
+        builderArguments(request, { ...settingOf(parts, build, prepared), runtimePath, seccomp }),
         {
           network: network.network,
           signal: request.signal,
@@ -229,10 +232,11 @@ async function runBuilder(parts: BuildParts, build: Build, prepared: Prepared): 
           },
         },
       );
-    const end = await parts.turns.run(prepared.files.dockerfile, work);
+    const end = await withLocks(parts, prepared, work);
     const { imageId, error, step } = output.end(end.exitCode === 0);
     if (end.exitCode !== 0 || imageId === '') {
-      const { message, ...details } = describeFailure(error, build.names, step);
+      const refusal = await readRefusal(run);
+      const { message, ...details } = describeFailure(refusal ?? error, build.names, step);
       throw new SwarmError('failed_precondition', message, { details });
     }
     await storage.noteUse([...output.stepImages, imageId, ...build.names.keys()]);
@@ -242,7 +246,19 @@ async function runBuilder(parts: BuildParts, build: Build, prepared: Prepared): 
   }
 }
 
-/** The runtime, or what stands in its place for the sake of the mounts. */
+/** Builds of one Dockerfile take turns, and so do builds with the same exclusive cache. Sorted keys prevent a deadlock. */
+function withLocks(
+  { turns }: BuildParts,
+  { files, rewritten }: Prepared,
+  work: () => Promise<BuilderEnd>,
+): Promise<BuilderEnd> {
+  const caches = new Set(rewritten.cacheMounts.filter((mount) => mount.needsLock).map((mount) => mount.key));
+  const run = ([key, ...rest]: readonly string[]): Promise<BuilderEnd> =>
+    key === undefined ? work() : turns.run(key, () => run(rest));
+  return run([files.dockerfile, ...[...caches].sort()]);
+}
+
+/** Writes the wrapper that the builder calls as its runtime, and returns its path. */
 async function runtimeOf(
   { storage, context }: BuildParts,
   build: Build,
@@ -251,11 +267,22 @@ async function runtimeOf(
   const { crun, runc } = context.programs;
   // The program itself: the builder has other processes than we, and would not find the copy that we start.
   const runtime = (context.defaultRuntime === 'runc' ? runc : crun)?.path ?? context.defaultRuntime;
-  if (!rewritten.text.includes(KEPT_PREFIX)) {
-    return runtime;
-  }
   const path = join(build.work, 'runtime');
-  await writeMountKeeper(path, { runtime, notes: storage.runDirectory(build.id) });
+  await writeRuntimeWrapper(path, {
+    runtime,
+    notes: storage.runDirectory(build.id),
+    sources: rewritten.mountSources,
+  });
+  return path;
+}
+
+/** RUN gets the filter of a container. The builder's own allows more, such as `unshare`, `keyctl` and `AF_ALG`. */
+async function writeSeccompProfile({ context }: BuildParts, directory: string): Promise<string> {
+  if (!context.seccompIsAvailable) {
+    return 'unconfined';
+  }
+  const path = join(directory, 'seccomp.json');
+  await writeFile(path, JSON.stringify(defaultSeccomp(context.architecture, DEFAULT_CAPABILITIES)));
   return path;
 }
 
@@ -263,7 +290,7 @@ function settingOf(
   { storage, context }: BuildParts,
   build: Build,
   { files, contexts, session }: Prepared,
-): Omit<BuilderSetting, 'runtimePath'> {
+): Omit<BuilderSetting, 'runtimePath' | 'seccomp'> {
   return {
     dockerfile: join(build.work, 'Dockerfile'),
     ignoreFile: files.ignoreFile,

@@ -5,6 +5,8 @@ export interface BuilderSetting {
   readonly ignoreFile: string;
   readonly context: string;
   readonly policy: string;
+  /** The file of the seccomp profile for RUN, or `unconfined`. */
+  readonly seccomp: string;
   readonly runtimePath: string;
   readonly runtimeRoot: string;
   readonly cgroup: string;
@@ -30,6 +32,7 @@ export function builderArguments(request: BuildRequest, setting: BuilderSetting)
     // The network is the builder's own namespace: RUN shares it.
     ...['--isolation=oci', '--network=host', '--jobs=1'],
     `--signature-policy=${setting.policy}`,
+    `--security-opt=seccomp=${setting.seccomp}`,
     `--runtime=${setting.runtimePath}`,
     `--runtime-flag=root=${setting.runtimeRoot}`,
     `--cgroup-parent=${setting.cgroup}`,

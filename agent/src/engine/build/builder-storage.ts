@@ -88,6 +88,8 @@ export class BuilderStorage {
       hasExclude: has('1.37'),
       keepsMountTargets: has('1.31'),
       comparesMounts: has('1.39'),
+      confinesMounts: has('1.38.1') || (has('1.33.12') && !has('1.34')),
+      locksCaches: has('1.29'),
     };
   }
 

@@ -105,11 +105,11 @@ function timesAt(atMs: number): Pick<Index[string], 'createdAtMs' | 'lastUsedAtM
   return { createdAtMs: atMs, lastUsedAtMs: atMs, usageCount: 1 };
 }
 
-/** Later versions of the builder call the directory of a mount by a digest of its key, so each is noted under both names. */
+/** Notes each mount under all names that builders give its directory: its key, the key's digest, and from 1.40 on that of key and owner. */
 export function noteMounts(index: Index, mounts: readonly CacheMount[], nowMs: number): Index {
   const next = { ...index };
-  for (const { key, description } of mounts) {
-    for (const name of [key, hashOf(key).slice(0, 16)]) {
+  for (const { key, owner, description } of mounts) {
+    for (const name of [key, hashOf(key).slice(0, 16), hashOf(`${key}:${owner}`).slice(0, 16)]) {
       const { createdAtMs, usageCount } = next[name] ?? { createdAtMs: nowMs, usageCount: 0 };
       next[name] = { description, createdAtMs, lastUsedAtMs: nowMs, usageCount: usageCount + 1 };
     }

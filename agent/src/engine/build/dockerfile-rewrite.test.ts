@@ -10,10 +10,12 @@ import { DOCUMENTS_CONTEXT, contextId, hashOf, type Provided } from './rewrite-s
 const OLD = {
   ...{ hasContexts: true, skipsStages: true, hasRunNetwork: false, hasStartInterval: false },
   ...{ hasExclude: false, comparesMounts: false, keepsMountTargets: true },
+  ...{ confinesMounts: false, locksCaches: true },
 };
 const NEW = {
   ...{ hasContexts: true, skipsStages: true, hasRunNetwork: true, hasStartInterval: true },
   ...{ hasExclude: true, comparesMounts: true, keepsMountTargets: true },
+  ...{ confinesMounts: true, locksCaches: true },
 };
 const IMAGE: Provided = {
   id: 'ab'.repeat(32),
@@ -99,8 +101,91 @@ describe('what cannot be done names the line and another way:', () => {
   });
 });
 
-test('what nothing needs may say anything', () => {
-  expect(rewrite(['FROM nosuch AS x', 'RUN --bad', 'FROM a']).text).toContain('RUN --bad');
+test('a stage that nothing needs may have mistakes, and its flags do not reach the builder', () => {
+  const { text } = rewrite(['FROM nosuch AS x', 'RUN --bad', 'RUN <<E', 'RUN --worse', 'E', 'FROM a']);
+  expect(text).toBe(`FROM nosuch AS x\nRUN exit 1\nRUN exit 1\nFROM ${IMAGE.id}`);
+});
+
+describe('mount options', () => {
+  test.each([
+    ['type=bind,target=/t,rw=true', 'type=bind,target=/t,rw'],
+    ['type=bind,target=/t,readonly=false', 'type=bind,target=/t,rw'],
+    ['type=bind,target=/t,readwrite=False', 'type=bind,target=/t,ro'],
+    ['type=bind,target=/t,ro,rw,readonly', 'type=bind,target=/t,ro'],
+    ['type=bind,target=/t,id=x,uid=1', 'type=bind,target=/t'],
+    ['type=tmpfs,target=/t,rw', 'type=tmpfs,target=/t'],
+  ])('%s reaches the builder as %s', (given, wanted) => {
+    expect(said(`RUN --mount=${given} true`, NEW)).toBe(`RUN --mount=${wanted} true`);
+  });
+
+  test.each([
+    ['target=/t,bind-propagation=shared', 'unknown option "bind-propagation"'],
+    ['target=/t,U', 'unknown option "u"'],
+    ['type=cache,target=/t,z', 'unknown option "z"'],
+    ['target=/t,rw=maybe', 'use true or false'],
+    ['target=/t,source=$LIST', 'invalid value "a,U" for source'],
+    [String.raw`target=/t,source=\$LIST`, 'invalid value "$LIST" for source'],
+    ['target=/à', 'invalid value "/à" for target'],
+    ['type=constructor', 'unsupported mount type'],
+  ])('%s is refused on every builder', (given, message) => {
+    for (const abilities of [OLD, NEW]) {
+      expect(() => rewrite(['FROM a', 'ENV LIST=a,U', `RUN --mount=${given} true`], abilities)).toThrow(
+        message,
+      );
+    }
+  });
+
+  test('the engine locks an exclusive cache if the builder cannot', () => {
+    const lines = ['FROM a', 'RUN --mount=type=cache,target=/c,sharing=locked,uid=5 true'];
+    const { text, cacheMounts } = rewrite(lines, { ...OLD, locksCaches: false });
+    expect(text).toContain('sharing=shared');
+    expect(cacheMounts).toMatchObject([{ needsLock: true, owner: '5:0' }]);
+    expect(rewrite(lines).cacheMounts).toMatchObject([{ needsLock: false }]);
+  });
+});
+
+describe('a builder that trusts its mounts', () => {
+  test('receives one instruction per line', () => {
+    const lines = ['# escape=`', 'FROM a', '# comment', 'RUN a `', '  # comment', '', '  b'];
+    expect(rewrite(lines).text).toBe(`# escape=\`\nFROM ${IMAGE.id}\nRUN a   b`);
+  });
+
+  test('receives the root of a mount, and the guard its source', () => {
+    const { text, mountSources } = rewrite(['FROM a', 'RUN --mount=source=../a/b,target=/t true']);
+    const key = hashOf('/a/b').slice(0, 16);
+    expect(text).toContain(`RUN --mount=type=bind,target=/.mounts-${key}/t true`);
+    expect(mountSources).toEqual({ [key]: '/a/b' });
+  });
+
+  test('receives a long instruction in lines that it can read', () => {
+    const pieces = Array.from({ length: 900 }, () => `echo ${'x'.repeat(90)} '#' &&`);
+    const text = said(`RUN ${pieces.join(' \\\n')} true`);
+    expect(Math.max(...text.split('\n').map((line) => line.length))).toBeLessThan(21_000);
+    expect(text.replaceAll('\\\n', '')).toBe(`RUN ${pieces.join(' ')} true`);
+  });
+
+  test.each([
+    [['RUN -\\', '-mount=target=/t,U true'], 'unknown option "U"'],
+    [['RUN -\\', '-mount=type=cache,id=../x,target=/t true'], 'needs an id'],
+    [['ONBUILD RUN <<E', 'RUN --mount=target=/t,U true', 'E'], 'here-document in ONBUILD'],
+  ])('does not receive %j', (lines, message) => {
+    expect(() => rewrite(['FROM a', ...lines])).toThrow(message);
+  });
+
+  test.each([
+    ['RUN --mount=target=/t,U true', 'unknown option "U"'],
+    ['RUN --$FLAG true', 'without variables'],
+    ['RUN --mount=src=link,target=/t true', 'cannot have a source'],
+    ['RUN --mount=type=cache,target=/c true', 'needs an id'],
+    ['RUN --mount=type=cache,id=a/link,target=/c true', 'needs an id'],
+    ['RUN --mount=type=cache,id=a,target=/c --mount=target=/c/link true', 'each mount needs a type'],
+  ])('does not run the trigger %s', (trigger, message) => {
+    const lines = ['FROM a AS base', `ONBUILD ${trigger}`, 'FROM base'];
+    expect(() => rewrite(lines)).toThrow(message);
+    expect(rewrite(lines, NEW).text).toContain(trigger);
+    // Declaring a trigger runs nothing.
+    expect(rewrite(lines.slice(0, 2)).text).toContain(trigger);
+  });
 });
 
 test('files as a base are copied onto nothing, and both steps are one to the user', () => {

@@ -1,8 +1,11 @@
 import { expandWord } from '../image/expand-word.ts';
 import { withArgumentValues } from './argument-values.ts';
+import { triggersIn } from './build-needs.ts';
 import { flagsOf, neededStages, type BaseUse, type Dockerfile, type DockerfileStage } from './dockerfile.ts';
+import { checkTriggers, flattenDockerfile } from './dockerfile-guard.ts';
 import { applyEdits, mistakeAt, type Edit, type Instruction } from './dockerfile-text.ts';
 import { EMPTY_SETTING, afterInstruction, variablesOf, type StageSetting } from './dockerfile-variables.ts';
+import type { MountSources } from './mount-sources.ts';
 import { rewriteCopy } from './rewrite-copy.ts';
 import { commandOf, rewriteRun } from './rewrite-run.ts';
 import {
@@ -43,6 +46,7 @@ export interface RewrittenDockerfile {
   readonly picked: readonly PickedFiles[];
   readonly cacheMounts: readonly CacheMount[];
   readonly warnings: readonly string[];
+  readonly mountSources: MountSources;
 }
 
 export interface RewriteRequest {
@@ -83,8 +87,12 @@ export function rewriteDockerfile(request: RewriteRequest): RewrittenDockerfile 
     const name = stage.name === '' ? `stage-${String(index)}` : stage.name;
     stages.push({ name: isOnly ? '' : name, steps: rewritten.steps });
   }
+  const { dockerfile, abilities } = request;
+  // Stages after the target are left out.
+  const text = applyEdits(request.text.slice(0, dockerfile.stages.at(-1)?.instructions.at(-1)?.end), edits);
   return {
-    text: applyEdits(request.text, edits),
+    text: abilities.confinesMounts ? text : flattenDockerfile(text, dockerfile.given.escape, abilities),
+    mountSources: Object.fromEntries(results.flatMap((result) => result.mountSources ?? [])),
     stages,
     files: results.flatMap((result) => result.files ?? []),
     secrets: results.flatMap((result) => result.secrets ?? []),
@@ -116,10 +124,17 @@ function rewriteStage(
   const edits: Edit[] = [];
   const results: Rewritten[] = [];
   const steps: StepSource[] = [];
+  const [from] = stage.instructions;
+  if (from !== undefined && needed.has(index) && !request.abilities.confinesMounts) {
+    checkTriggers(
+      from,
+      base?.triggers ?? triggersIn(dockerfile.stages[stage.parent ?? -1]),
+      request.abilities,
+    );
+  }
   for (const instruction of stage.instructions) {
     const scope = scopeOf(request, { setting, index });
-    // The builder passes over stages that nothing needs, and so may be what is written there.
-    const result = needed.has(index) ? rewriteOne(instruction, { scope, base, use }) : {};
+    const result = needed.has(index) ? rewriteOne(instruction, { scope, base, use }) : disarm(instruction);
     const { lines, command = startedBy(instruction, setting) } = result;
     if (lines !== undefined) {
       edits.push({ start: instruction.start, end: instruction.end, text: lines.join('\n') });
@@ -130,6 +145,13 @@ function rewriteStage(
     setting = afterInstruction(setting, instruction, dockerfile.given);
   }
   return { edits, results, steps, end: setting };
+}
+
+/** The builder skips stages that nothing needs, so their mistakes do not count. Their unchecked flags must not reach it. */
+function disarm(instruction: Instruction): Rewritten {
+  const { keyword, documents, text } = instruction;
+  const hasFlags = (keyword === 'RUN' && /^\S+\s+--/.test(text)) || keyword === 'ONBUILD';
+  return hasFlags || documents.length > 0 ? { lines: ['RUN exit 1'] } : {};
 }
 
 function scopeOf(

@@ -5,7 +5,8 @@ import { secretIdOf } from './build-needs.ts';
 import { flagsOf, mountOptions } from './dockerfile.ts';
 import { documentEnd, mistakeAt, type Instruction, type Word } from './dockerfile-text.ts';
 import { listOf, variablesOf } from './dockerfile-variables.ts';
-import { KEPT_PREFIX } from './mount-keeper.ts';
+import { optionName, requireLiterals, selectMountOptions, type MountOptions } from './mount-options.ts';
+import { KEPT_PREFIX, keyedTarget } from './mount-sources.ts';
 import {
   DOCUMENTS_CONTEXT,
   SECRETS_CONTEXT,
@@ -13,6 +14,7 @@ import {
   renamedWord,
   textBehindFlags,
   type CacheMount,
+  type MountSource,
   type ProvidedFile,
   type RewriteScope,
   type Rewritten,
@@ -31,9 +33,8 @@ interface RunFlag {
   /** A secret that the command finds in a variable, and where its file is mounted. */
   readonly variable?: { readonly name: string; readonly path: string };
   readonly cacheMount?: CacheMount;
+  readonly mountSource?: MountSource;
 }
-
-type MountOptions = ReadonlyMap<string, string>;
 
 /** The words that RUN starts: the shell with its command, or the list as it is written. */
 export function commandOf(instruction: Instruction, shell: readonly string[]): readonly string[] {
@@ -56,7 +57,7 @@ export function rewriteRun(instruction: Instruction, scope: RewriteScope): Rewri
     variables.length === 0 &&
     flags.every((flag, index) => flag.text === words[index]?.text);
   if (isSame) {
-    return {};
+    return { cacheMounts: flags.flatMap((flag) => flag.cacheMount ?? []) };
   }
   const texts = [...flags.flatMap((flag) => flag.text ?? []), ...(mount === undefined ? [] : [mount])];
   const plain = argv ?? commandOf(instruction, scope.setting.shell);
@@ -70,6 +71,7 @@ export function rewriteRun(instruction: Instruction, scope: RewriteScope): Rewri
     files,
     secrets: flags.flatMap((flag) => flag.secrets ?? []),
     cacheMounts: flags.flatMap((flag) => flag.cacheMount ?? []),
+    mountSources: flags.flatMap(({ mountSource }) => (mountSource === undefined ? [] : [mountSource])),
   };
 }
 
@@ -92,7 +94,8 @@ function rewriteFlag(
   const text = renamedWord(at.word, scope);
   const options = mountOptions(text);
   if (options !== undefined) {
-    return rewriteMount(instruction, { index: at.index, options: plainOptions(options, scope) }, scope);
+    const selected = selectMountOptions(instruction, plainOptions(options, scope));
+    return rewriteMount(instruction, { index: at.index, options: selected }, scope);
   }
   const [, name, value = ''] = /^--(\w+)=(.*)$/.exec(text) ?? [];
   if ((name === 'network' && value === 'default') || (name === 'security' && value === 'sandbox')) {
@@ -116,10 +119,6 @@ function rewriteFlag(
   );
 }
 
-const OPTION_NAMES: Readonly<Record<string, string>> = {
-  ...{ dst: 'target', destination: 'target', src: 'source' },
-};
-
 /** Options under one name each, without variables, and with absolute targets: old builders know no others. */
 function plainOptions(
   options: readonly (readonly [name: string, value: string])[],
@@ -127,9 +126,13 @@ function plainOptions(
 ): MountOptions {
   const plain = new Map([['type', 'bind']]);
   for (const [written, value] of options) {
-    const name = OPTION_NAMES[written] ?? written;
+    const name = optionName(written);
     const expanded = expandWord(value, variablesOf(setting), escape);
     const isPath = name === 'target' && expanded !== '';
+    // Of `ro` and `rw` the last one counts.
+    if (name === 'ro' || name === 'rw') {
+      plain.delete(name);
+    }
     plain.set(name, isPath ? posix.resolve(setting.workingDir, expanded) : expanded);
   }
   return plain;
@@ -139,8 +142,29 @@ function plainOptions(
 function mountText(options: MountOptions, { abilities }: Pick<RewriteScope, 'abilities'>): string {
   const target = targetOf(options);
   const isSafe = abilities.keepsMountTargets || /^(\/?$|\/(dev|proc|sys)(\/|$))/.test(target);
-  const told = isSafe ? options : new Map([...options, ['target', `${KEPT_PREFIX}${target}`]]);
-  return `--mount=${[...told].map(([name, value]) => (value === '' ? name : `${name}=${value}`)).join(',')}`;
+  return formatMount(isSafe ? options : new Map([...options, ['target', `${KEPT_PREFIX}${target}`]]));
+}
+
+function formatMount(options: MountOptions): string {
+  return `--mount=${[...options].map(([name, value]) => (value === '' ? name : `${name}=${value}`)).join(',')}`;
+}
+
+/** A mount of the user's files. An old builder receives no source: see mount-sources.ts. */
+function confinedMount(options: MountOptions, scope: RewriteScope): RunFlag {
+  if (scope.abilities.confinesMounts) {
+    return { text: mountText(options, scope) };
+  }
+  const path = posix.resolve('/', options.get('source') ?? '/');
+  const ofRoot = new Map([...options].filter(([name]) => name !== 'source'));
+  // Old builders ignore the source in a cache that starts empty.
+  if (path === '/' || targetOf(options) === '' || (options.get('type') === 'cache' && !options.has('from'))) {
+    return { text: mountText(ofRoot, scope) };
+  }
+  const key = hashOf(path).slice(0, 16);
+  return {
+    text: formatMount(ofRoot.set('target', keyedTarget(key, targetOf(options)))),
+    mountSource: [key, path],
+  };
 }
 
 function rewriteMount(
@@ -150,6 +174,9 @@ function rewriteMount(
 ): RunFlag {
   const { options } = mount;
   const type = options.get('type') ?? '';
+  // The builder receives only a digest of these.
+  const hashed = { secret: ['id', 'source'], cache: ['id'] }[type] ?? [];
+  requireLiterals(instruction, new Map([...options].filter(([name]) => !hashed.includes(name))));
   switch (type) {
     case 'secret':
       return secretMount(instruction, mount, scope);
@@ -159,15 +186,11 @@ function rewriteMount(
       return { text: mountText(options, scope).replace(/,required(?=,|$)/, ',required=true') };
     case 'tmpfs':
       return { text: mountText(options, scope).replace(/,size=/, ',tmpfs-size=') };
-    case 'bind': {
+    default: {
       // Their files are no part of the step's text, by which the builder finds its result.
       const digest = scope.abilities.comparesMounts ? '' : scope.digestOf(options.get('from')).slice(0, 16);
-      return {
-        text: mountText(digest === '' ? options : new Map([...options, ['consistency', digest]]), scope),
-      };
+      return confinedMount(digest === '' ? options : new Map([...options, ['consistency', digest]]), scope);
     }
-    default:
-      throw mistakeAt(instruction, `unsupported mount type ${JSON.stringify(type.slice(0, 50))}`);
   }
 }
 
@@ -255,19 +278,21 @@ function secretFile(file: Omit<SecretFile, 'path'>): SecretFile {
   return { ...file, path: hashOf([file.id, file.mode, file.uid, file.gid].join(' ')).slice(0, 16) };
 }
 
-/** Old builders take an id for a path, wherever it leads, and know two ways of sharing. */
+/** Old builders use the id as a path, so they receive a digest. No builder has `sharing=private`. */
 function cacheMount(options: MountOptions, scope: RewriteScope): RunFlag {
   const target = targetOf(options);
   const id = options.get('id') ?? target;
   const key = hashOf(id).slice(0, 16);
-  const sharing = options.get('sharing') === 'private' ? [['sharing', 'locked'] as const] : [];
-  const isOwn = !options.has('from');
-  return {
-    text: mountText(new Map([...options, ['id', key], ...sharing]), scope),
-    ...(isOwn
-      ? { cacheMount: { key, description: `cached mount ${target} with id ${JSON.stringify(id)}` } }
-      : {}),
-  };
+  const isExclusive = ['locked', 'private'].includes(options.get('sharing') ?? '');
+  const { locksCaches } = scope.abilities;
+  const sharing = isExclusive ? [['sharing', locksCaches ? 'locked' : 'shared'] as const] : [];
+  const flag = confinedMount(new Map([...options, ['id', key], ...sharing]), scope);
+  if (options.has('from')) {
+    return flag;
+  }
+  const owner = ['uid', 'gid'].map((name) => String(Number(options.get(name) ?? 0))).join(':');
+  const description = `cached mount ${target} with id ${JSON.stringify(id)}`;
+  return { ...flag, cacheMount: { key, owner, description, needsLock: isExclusive && !locksCaches } };
 }
 
 /** What RUN starts when documents follow it. */

@@ -20,6 +20,10 @@ export interface BuilderAbilities {
   readonly keepsMountTargets: boolean;
   /** Looks at the files of a bind mount before it takes a step from the cache. */
   readonly comparesMounts: boolean;
+  /** Keeps the sources of mounts inside their stage, context or cache, also through symbolic links. */
+  readonly confinesMounts: boolean;
+  /** Keeps the lock file of a cache outside the cache, where a step cannot replace it with a link. */
+  readonly locksCaches: boolean;
 }
 
 /** An image or a context as the builder is to call it. */
@@ -30,6 +34,8 @@ export interface Provided {
   readonly isDirectory: boolean;
   /** What a stage that is built on it begins with. */
   readonly setting: StageSetting;
+  /** The ONBUILD instructions of an image. */
+  readonly triggers?: readonly string[];
 }
 
 /** A file that the builder finds in a context of its own. */
@@ -59,10 +65,17 @@ export interface PickedFiles {
   readonly lines: readonly [first: number, last: number];
 }
 
+/** The source of a mount that the mount guard resolves. */
+export type MountSource = readonly [key: string, path: string];
+
 /** Files that a cache mount keeps. */
 export interface CacheMount {
   readonly key: string;
+  /** `uid:gid`. */
+  readonly owner: string;
   readonly description: string;
+  /** The mount is exclusive, and the builder cannot lock it. */
+  readonly needsLock: boolean;
 }
 
 /** What the rewriting of one instruction has to know. */
@@ -89,6 +102,7 @@ export interface Rewritten {
   readonly secrets?: readonly SecretFile[];
   readonly picked?: readonly PickedFiles[];
   readonly cacheMounts?: readonly CacheMount[];
+  readonly mountSources?: readonly MountSource[];
   readonly warnings?: readonly string[];
 }
 

@@ -1,0 +1,120 @@
+import { mkdirSync, readFileSync, readdirSync, statSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { Readable } from 'node:stream';
+
+import { buildArchive, buildBusyboxImage, buildTar } from '@skep/oci';
+import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
+
+import { EngineFixture } from '../testing/engine-fixture.ts';
+
+/** Each Dockerfile tries to reach a directory with a marker file, which the test creates outside the build. */
+describe('isolation from the host', () => {
+  let fixture: EngineFixture;
+  let outside: string;
+
+  beforeAll(async () => {
+    fixture = await EngineFixture.create();
+    await fixture.loadBusybox();
+    outside = join(fixture.root, 'outside');
+    mkdirSync(outside);
+    writeFileSync(join(outside, 'marker'), 'host');
+    const links = ['dev', 'proc', 'sys'].map((path) => ({
+      path,
+      type: 'symlink' as const,
+      linkPath: outside,
+    }));
+    const image = buildArchive(buildBusyboxImage({ files: links }), ['links-as-mount-points:latest']);
+    await fixture.engine.images.load(Readable.from([image]));
+  });
+
+  afterEach(() => {
+    expect(readdirSync(outside)).toEqual(['marker']);
+    expect(readFileSync(join(outside, 'marker'), 'utf8')).toBe('host');
+    expect(statSync(join(outside, 'marker')).uid).toBe(0);
+  });
+
+  afterAll(async () => {
+    await fixture.close();
+    expect(await fixture.destroy()).toEqual([]);
+  });
+
+  /** Returns the output of the steps, or the error message. The context has a link to the directory. */
+  async function build(lines: readonly string[], tags: readonly string[] = []): Promise<string> {
+    const context = buildTar([{ path: 'link', type: 'symlink', linkPath: outside }]);
+    let output = '';
+    return fixture.engine.builds
+      .build({
+        source: { kind: 'archive', archive: Readable.from([context]) },
+        ...{ dockerfileText: lines.join('\n'), networkMode: 'none', tags },
+        onEvent: (event) => {
+          output += event.kind === 'output' ? event.text : '';
+        },
+      })
+      .then(
+        () => output,
+        (error: unknown) => String(error),
+      );
+  }
+
+  const WRITE = 'cat /m/marker && touch /m/written';
+  const NOT_FOUND = /not found|no such file/;
+  const stage = (): string[] => ['FROM busybox AS stage', `RUN ln -s ${outside} /link`];
+
+  test('a link in the context does not lead to the host', async () => {
+    expect(await build(['FROM busybox', `RUN --mount=source=link,target=/m,rw ${WRITE}`])).toMatch(NOT_FOUND);
+  });
+
+  test.each(['type=bind,rw', 'type=cache,sharing=locked'])(
+    'a link in a stage does not lead to the host (%s)',
+    async (options) => {
+      const run = `RUN --mount=${options},from=stage,source=/link,target=/m ${WRITE}`;
+      expect(await build([...stage(), 'FROM busybox', run])).toMatch(NOT_FOUND);
+    },
+  );
+
+  test('absolute and relative links resolve inside their image', async () => {
+    const links = `ln -s ${outside} /absolute && ln -s ../../../../../../../../../../../..${outside} /relative`;
+    await build(
+      ['FROM busybox', `RUN mkdir -p ${outside} && echo image >${outside}/marker && ${links}`],
+      ['links'],
+    );
+    const mounts =
+      '--mount=from=links,source=/absolute,target=/a --mount=from=links,source=relative/marker,target=/b';
+    expect(await build(['FROM busybox', `RUN ${mounts} cat /a/marker /b`])).toBe('image\nimage\n');
+  });
+
+  test('a trigger of the base image does not lead to the host', async () => {
+    await build(['FROM busybox', `ONBUILD RUN --mount=source=link,target=/m,rw ${WRITE}`], ['trigger']);
+    expect(await build(['FROM trigger'])).toMatch(/cannot have a source|no such file/);
+  });
+
+  test('a link in the place of the lock file of a cache creates nothing on the host', async () => {
+    const cache = '--mount=type=cache,target=/c';
+    const plant = `RUN ${cache} ln -sf ${outside}/lock /c/buildah-cache-lockfile`;
+    expect(await build(['FROM busybox', plant, `RUN ${cache},sharing=locked echo done`])).toBe('done\n');
+  });
+
+  test('a stage whose /dev is a link gets no devices on the host', async () => {
+    expect(await build(['FROM links-as-mount-points', 'RUN true'])).toContain('/dev is a symbolic link');
+  });
+
+  test.each(['crun', 'runc'])(
+    '%s starts a container of that image with directories in the place of the links',
+    async (runtime) => {
+      const { containers } = fixture.engine;
+      const script = 'test -c /dev/null && test -d /proc/self && ! test -L /dev && test -L /etc/mtab';
+      const { id } = await containers.create({
+        ...{ image: 'links-as-mount-points', runtime, network: { mode: 'none' } },
+        cmd: ['sh', '-c', script],
+      });
+      await containers.start(id);
+      expect(await containers.wait(id, 'not-running')).toMatchObject({ exitCode: 0 });
+      expect(await containers.diff(id)).toEqual([]);
+      await containers.remove(id, {});
+    },
+  );
+
+  test('RUN has the seccomp filter of a container', async () => {
+    expect(await build(['FROM busybox', 'RUN unshare -U true 2>&1 || true'])).toContain('not permitted');
+  });
+});
