@@ -1,5 +1,6 @@
 import { setImmediate } from 'node:timers/promises';
 
+import { SwarmError } from '@skep/kernel';
 import { expect, test } from 'vitest';
 
 import { Outbox } from './outbox.ts';
@@ -10,12 +11,13 @@ const MINUTE = 60_000;
 class Post {
   nowMs = 0;
   isDown = true;
+  error = new Error('no answer');
   readonly log: string[] = [];
   readonly failures: string[] = [];
   readonly box = new Outbox({
     send: (channel, { id }) => {
       this.log.push(`${channel} ${id} ${String(Math.round(this.nowMs / MINUTE))}`);
-      return this.isDown ? Promise.reject(new Error('no answer')) : Promise.resolve();
+      return this.isDown ? Promise.reject(this.error) : Promise.resolve();
     },
     nowMs: () => this.nowMs,
     onFailure: (channel, error) => {
@@ -34,6 +36,15 @@ class Post {
     }
   }
 }
+
+test('a message that some recipients received is reported, and not sent again', async () => {
+  const post = new Post();
+  post.error = new SwarmError('failed_precondition', 'rejected bob', { details: { isPartlySent: true } });
+  post.put('a');
+  await post.pass(20);
+  expect([post.log, post.failures]).toEqual([['team a 0'], ['team: rejected bob']]);
+  expect(post.box.stateOf('team')).toMatchObject({ waiting: 0, error: 'rejected bob' });
+});
 
 test('a channel that does not answer is tried with growing gaps, and its failure is told once', async () => {
   const post = new Post();

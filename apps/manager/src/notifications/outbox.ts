@@ -1,4 +1,4 @@
-import { errorMessage } from '@skep/kernel';
+import { errorMessage, isSwarmError } from '@skep/kernel';
 
 import type { Notice } from './decide.ts';
 
@@ -111,20 +111,27 @@ export class Outbox {
         return;
       }
       box.isBusy = true;
-      const error = await send(channel, letter).then(() => undefined, errorMessage);
+      const { error, isSent } = await send(channel, letter).then(
+        () => ({ error: undefined, isSent: true }),
+        // A retry would send the message twice to the recipients that have it.
+        (cause: unknown) => ({
+          error: errorMessage(cause),
+          isSent: isSwarmError(cause) && cause.details['isPartlySent'] === true,
+        }),
+      );
       box.isBusy = false;
       const wasWell = box.error === undefined;
       this.#note(box, error);
-      if (error === undefined || box.tries >= GAPS_MS.length) {
+      if (error !== undefined && wasWell) {
+        onFailure(channel, error);
+      }
+      if (isSent || box.tries >= GAPS_MS.length) {
         box.letters = box.letters.filter((each) => each !== letter);
         box.tries = 0;
         continue;
       }
       box.dueMs = nowMs() + (GAPS_MS[box.tries] ?? 0);
       box.tries += 1;
-      if (wasWell) {
-        onFailure(channel, error);
-      }
     }
   }
 

@@ -1,4 +1,6 @@
 import { isIP } from 'node:net';
+import { hostname } from 'node:os';
+import { domainToASCII } from 'node:url';
 
 import { SwarmError, errorMessage, formatHostPort } from '@skep/kernel';
 import type { MailPlace } from '@skep/model';
@@ -24,7 +26,9 @@ export async function sendMail(
 ): Promise<void> {
   const { host, port, security, username, from, to, caPem } = place;
   const address = await addressOf(host, reach);
+  const name = greetingName(hostname(), from);
   const transport = createTransport({
+    name,
     // Already looked up, so that no other address is taken than the one that was checked.
     host: address,
     port,
@@ -49,32 +53,54 @@ export async function sendMail(
     subject: `[${cluster}] ${title}`.slice(0, 200),
     text: `${plainText(message)}\n`,
     date: new Date(atMs),
-    messageId: `<${id}@skep>`,
+    messageId: `<${id}@${name}>`,
     // No answering machine answers to it.
     headers: { 'Auto-Submitted': 'auto-generated' },
   };
+  let rejected: readonly string[];
   try {
-    await within(
+    ({ rejected } = await within(
       limitMs,
       transport.sendMail(mail),
       `${host} has not taken the mail within ${String(limitMs / 1000)} seconds`,
-    );
+    ));
   } catch (error) {
     throw error instanceof SwarmError ? error : mailProblem(place, error);
   } finally {
     transport.close();
   }
+  if (rejected.length > 0) {
+    throw new SwarmError(
+      'failed_precondition',
+      `${formatHostPort(host, port)} rejected mail for ${rejected.join(', ')}; the other recipients received it`,
+      { details: { isPartlySent: true } },
+    );
+  }
 }
 
-const CERTIFICATE = /SELF_SIGNED|UNABLE_TO_VERIFY|UNABLE_TO_GET_ISSUER|CERT_|ERR_TLS_CERT/;
+/** The name for EHLO and message ids. Relays such as Google's reject a name that is not a public domain name. */
+export function greetingName(hostName: string, from: string): string {
+  const isQualified = /^([a-z\d-]+\.)+[a-z][a-z\d-]*$/i.test(hostName);
+  return isQualified && !/\.(local|localdomain|localhost)$/i.test(hostName)
+    ? hostName
+    : domainToASCII(from.slice(from.lastIndexOf('@') + 1));
+}
+
+const CERTIFICATE_CODE = /SELF_SIGNED|UNABLE_TO_VERIFY|UNABLE_TO_GET_ISSUER|CERT_/;
+
+interface MailError {
+  readonly code?: string;
+  /** The code of the system or of OpenSSL, which `code` replaces. */
+  readonly originalCode?: string;
+  readonly response?: string;
+}
 
 /** What a mail server's refusal means, and what to do about it. */
-export function mailProblem({ host, port, security, username = '' }: MailPlace, error: unknown): SwarmError {
-  const { code = '', response } = (error ?? {}) as { readonly code?: string; readonly response?: string };
-  const text = errorMessage(error);
-  const said = (response ?? text).replace(/\s+/g, ' ').slice(0, 200);
+function mailProblem({ host, port, security, username = '' }: MailPlace, error: unknown): SwarmError {
+  const { code = '', originalCode = '', response } = (error ?? {}) as MailError;
+  const said = (response ?? errorMessage(error)).replace(/\s+/g, ' ').slice(0, 200);
   const at = formatHostPort(host, port);
-  if (CERTIFICATE.test(`${code} ${text}`) || /certificate/i.test(text)) {
+  if (CERTIFICATE_CODE.test(originalCode)) {
     return new SwarmError(
       'failed_precondition',
       `${at} has a certificate that is not trusted (${said}): give that of its authority`,
@@ -89,7 +115,7 @@ export function mailProblem({ host, port, security, username = '' }: MailPlace, 
       `${at} does not take mail from or to these addresses: ${said}`,
     );
   }
-  if (code === 'ETLS' || /wrong version number|STARTTLS/i.test(text)) {
+  if (code === 'ETLS' || /^(ERR_SSL_|EPROTO$)/.test(originalCode)) {
     const other = security === 'tls' ? 'STARTTLS (port 587)' : 'TLS from the first byte (port 465)';
     return new SwarmError('failed_precondition', `${at} does not speak TLS this way: try ${other}`);
   }
