@@ -17,6 +17,16 @@ test('there are a dozen, in the order of their names', () => {
   expect(names).toEqual([...new Set(names)].toSorted());
 });
 
+test.each([
+  ['nextcloud', 'entrypoint: [/cron.sh]'],
+  ['n8n', ' N8N_WEBHOOK_URL:'],
+  ['matomo', 'MATOMO_DATABASE_PASSWORD_FILE:'],
+  ['gitea', 'GITEA__service__DISABLE_REGISTRATION: "false"'],
+  ['gitea', 'ALLOWED_HOST_LIST: external,private'],
+])('%s has the setting that its upstream documentation asks for: %s', (name, setting) => {
+  expect(TEMPLATES.find((template) => template.name === name)?.source).toContain(setting);
+});
+
 describe.each(TEMPLATES)('$name', (template) => {
   const given = firstAnswers(template, { node: 'worker-1', randomBytes: bytes() });
   const examples = openQuestions(template, given).map(({ name, example }) => [name, example ?? ''] as const);

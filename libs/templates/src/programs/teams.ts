@@ -42,6 +42,23 @@ export const nextcloud: Template = {
       placement:
         constraints: [node.hostname == $NODE]
 
+  # Background jobs, such as reminders and cleanup, every five minutes.
+  cron:
+    image: nextcloud:34.0-apache
+    depends_on:
+      web:
+        condition: service_healthy
+    entrypoint: [/cron.sh]
+    volumes:
+      - files:/var/www/html
+    healthcheck:
+      test: [CMD, grep, -q, crond, /proc/1/cmdline]
+      interval: 1m
+      start_period: 1m
+    deploy:
+      placement:
+        constraints: [node.hostname == $NODE]
+
   db:
     image: postgres:17.12-alpine
     environment:
@@ -96,6 +113,12 @@ export const gitea: Template = {
       GITEA__server__SSH_PORT: $SSH_PORT
       GITEA__database__DB_TYPE: sqlite3
       GITEA__security__INSTALL_LOCK: "true"
+      # The first user becomes the administrator. Set this to "true" afterwards to close registration.
+      GITEA__service__DISABLE_REGISTRATION: "false"
+      # Lets webhooks reach private addresses, such as the managers of this cluster.
+      GITEA__security__ALLOWED_HOST_LIST: external,private
+      # Webhooks may call private addresses, such as those of the managers.
+      GITEA__security__ALLOWED_HOST_LIST: external,private
       GITEA__security__SECRET_KEY__FILE: /run/secrets/secret_key
     secrets: [secret_key]
     ports:
@@ -124,8 +147,8 @@ export const vaultwarden: Template = {
   name: 'vaultwarden',
   title: 'Vaultwarden',
   about: {
-    en: 'Passwords for a team, for the apps of Bitwarden. Browsers want HTTPS: put a reverse proxy before it. Invite people under /admin.',
-    fr: 'Mots de passe d’une équipe, pour les applications Bitwarden. Les navigateurs veulent HTTPS : mettez un mandataire inverse devant. Les invitations se font sous /admin.',
+    en: 'Passwords for a team, for the apps of Bitwarden. Browsers want HTTPS: put a reverse proxy before it. Invite users under /admin. Vaultwarden warns that the password of that page is not hashed: to fix this, enter the output of "vaultwarden hash" as the password here.',
+    fr: 'Mots de passe d’une équipe, pour les applications Bitwarden. Les navigateurs veulent HTTPS : mettez un mandataire inverse devant. Les invitations se font sous /admin. Vaultwarden signale que le mot de passe de cette page n’est pas haché : pour y remédier, saisissez ici la sortie de « vaultwarden hash ».',
   },
   questions: [
     domain('vault.example.com'),
@@ -176,7 +199,7 @@ export const n8n: Template = {
     image: n8nio/n8n:2.43.6
     environment:
       N8N_HOST: $DOMAIN
-      WEBHOOK_URL: http://$DOMAIN:$PORT/
+      N8N_WEBHOOK_URL: http://$DOMAIN:$PORT/
       # Behind a reverse proxy with HTTPS this line can go.
       N8N_SECURE_COOKIE: "false"
     ports:

@@ -171,14 +171,11 @@ export const matomo: Template = {
     depends_on:
       db:
         condition: service_healthy
-    # It takes its password from the environment alone.
-    entrypoint: [sh, -c]
-    command:
-      - export MATOMO_DATABASE_PASSWORD="$$(cat /run/secrets/db_password)"; exec /entrypoint.sh apache2-foreground
     environment:
       MATOMO_DATABASE_HOST: db
       MATOMO_DATABASE_DBNAME: matomo
       MATOMO_DATABASE_USERNAME: matomo
+      MATOMO_DATABASE_PASSWORD_FILE: /run/secrets/db_password
     secrets: [db_password]
     ports:
       - "$PORT:80"
