@@ -1,5 +1,6 @@
 import { fail, ok, type Result } from '@skep/kernel/errors';
 import { hostOf } from '@skep/kernel/host-port';
+import { containsIp, parseIp, parsePrefix, type IpPrefix } from '@skep/kernel/ip';
 
 import type { Node } from './node.ts';
 import type { Placement } from './service.ts';
@@ -52,6 +53,17 @@ const FIXED_KEYS = [
 
 /** Parses one constraint. Keys are those of Docker: `node.id`, `node.labels.<key>`, `engine.labels.<key>`, ... */
 export function parseConstraint(text: string): Result<Constraint> {
+  const parsed = parseSyntax(text);
+  if (parsed.ok && isIpKey(parsed.value.key) && rangeOf(parsed.value.value) === undefined) {
+    return fail(
+      'invalid_argument',
+      `constraint "${text}": node.ip takes an IP address or a CIDR range, such as 10.0.0.0/24`,
+    );
+  }
+  return parsed;
+}
+
+function parseSyntax(text: string): Result<Constraint> {
   const match = /==|!=/.exec(text);
   const value = text.slice((match?.index ?? 0) + 2).trim();
   if (match === null || /[\n\r\u2028\u2029]/.test(value)) {
@@ -88,41 +100,57 @@ export function parseConstraints(texts: readonly string[]): Result<Constraint[]>
   return ok(parsed);
 }
 
-/** Parsed constraints of a placement. Specs were checked when they came in; a bad one now fits no node. */
+/** No node has an empty id. */
+const MATCHES_NO_NODE: Constraint = { key: 'node.id', operator: '==', value: '' };
+
+/** Parsed constraints of a stored placement. Earlier versions stored any value for `node.ip`. */
 export function constraintsOf(placement: Placement | undefined): readonly Constraint[] {
-  const texts = placement?.constraints ?? [];
-  if (texts.length === 0) {
-    return [];
-  }
-  const parsed = parseConstraints(texts);
-  return parsed.ok ? parsed.value : [{ key: 'node.id', operator: '==', value: '' }];
+  return (placement?.constraints ?? []).map((text) => {
+    const parsed = parseSyntax(text);
+    return parsed.ok ? parsed.value : MATCHES_NO_NODE;
+  });
 }
 
-/** Whether a node satisfies one constraint. Names compare without case, labels exactly, as in Swarm. */
-export function matchesConstraint(constraint: Constraint, subject: ConstraintSubject): boolean {
-  const actual = factOf(constraint.key, subject);
-  const isFold = FIXED_KEYS.includes(constraint.key.toLowerCase());
-  const isEqual = isFold
-    ? actual.toLowerCase() === constraint.value.toLowerCase()
-    : actual === constraint.value;
-  return constraint.operator === '==' ? isEqual : !isEqual;
+/** Whether a node satisfies one constraint. As in Docker Swarm, only the key of a label is case-sensitive. */
+export function matchesConstraint({ key, operator, value }: Constraint, subject: ConstraintSubject): boolean {
+  const isEqual = isIpKey(key)
+    ? isInRange(subject.ip, value)
+    : factOf(key, subject).toLowerCase() === value.toLowerCase();
+  return isEqual === (operator === '==');
+}
+
+function isIpKey(key: string): boolean {
+  return key.toLowerCase() === 'node.ip';
+}
+
+function isInRange(ip: string, text: string): boolean {
+  const [address, range] = [parseIp(ip), rangeOf(text)];
+  return address !== undefined && range !== undefined && containsIp(range, address);
+}
+
+/** An address, or a CIDR range. Host bits are ignored: 10.0.0.7/24 is 10.0.0.0/24. */
+function rangeOf(text: string): IpPrefix | undefined {
+  return parsePrefix(text.includes('/') ? text : `${text}/${text.includes(':') ? '128' : '32'}`);
 }
 
 function factOf(key: string, subject: ConstraintSubject): string {
   const lower = key.toLowerCase();
   if (lower.startsWith('node.labels.')) {
-    return subject.labels[key.slice('node.labels.'.length)] ?? '';
+    return labelOf(subject.labels, key.slice('node.labels.'.length));
   }
   if (lower.startsWith('engine.labels.')) {
-    return subject.engineLabels[key.slice('engine.labels.'.length)] ?? '';
+    return labelOf(subject.engineLabels, key.slice('engine.labels.'.length));
   }
   const facts: Readonly<Record<string, string>> = {
     'node.id': subject.id,
     'node.hostname': subject.hostname,
     'node.role': subject.role,
-    'node.ip': subject.ip,
     'node.platform.os': subject.os,
     'node.platform.arch': subject.architecture,
   };
   return facts[lower] ?? '';
+}
+
+function labelOf(labels: Readonly<Record<string, string>>, key: string): string {
+  return Object.hasOwn(labels, key) ? (labels[key] ?? '') : '';
 }

@@ -28,7 +28,7 @@ describe('constraints', () => {
   test.each([
     ['node.labels.zone == east', true],
     ['node.labels.zone==West', false],
-    ['node.labels.zone==East', false],
+    ['node.labels.zone==East', true],
     ['node.labels.missing != x', true],
     ['node.hostname == worker-1', true],
     ['node.role!=manager', true],

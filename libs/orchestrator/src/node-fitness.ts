@@ -19,7 +19,11 @@ export function compileConstraint(constraint: Constraint): (subject: ConstraintS
   for (const [prefix, field] of LABEL_PREFIXES) {
     if (lower.startsWith(prefix)) {
       const label = key.slice(prefix.length);
-      return (subject) => ((subject[field][label] ?? '') === value) === isEqualWanted;
+      const wanted = value.toLowerCase();
+      return (subject) => {
+        const actual: unknown = subject[field][label];
+        return ((typeof actual === 'string' ? actual.toLowerCase() : '') === wanted) === isEqualWanted;
+      };
     }
   }
   return (subject) => matchesConstraint(constraint, subject);
