@@ -224,7 +224,7 @@ export const keyHelp: KeyHelp = {
   'networks.internal': '`true`: no way out of this network',
   'networks.attachable': '`true`: single containers may join it too',
   'networks.enable_ipv4': 'Is always so',
-  'networks.enable_ipv6': '`true`: IPv6 addresses too',
+  'networks.enable_ipv6': 'Only `false`: overlay networks have no IPv6',
   'networks.ipam': 'The addresses of the network; without it the cluster chooses',
   'networks.ipam.config': 'Subnets of the network',
   'networks.ipam.config.subnet': 'All addresses, like `10.20.0.0/24`',

@@ -227,7 +227,7 @@ export const keyHelp: KeyHelp = {
   'networks.internal': '`true` : aucune sortie de ce réseau',
   'networks.attachable': '`true` : des conteneurs isolés peuvent aussi le joindre',
   'networks.enable_ipv4': 'Toujours le cas',
-  'networks.enable_ipv6': '`true` : des adresses IPv6 aussi',
+  'networks.enable_ipv6': 'Seulement `false` : les réseaux overlay n’ont pas d’IPv6',
   'networks.ipam': 'Les adresses du réseau ; sans cela, le cluster choisit',
   'networks.ipam.config': 'Sous-réseaux du réseau',
   'networks.ipam.config.subnet': 'Toutes les adresses, comme `10.20.0.0/24`',
