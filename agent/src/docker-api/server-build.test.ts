@@ -99,6 +99,7 @@ test('every parameter reaches the engine', async () => {
 
 test.each([
   ['version=2', 501, /\(version=2\) is not supported/],
+  ['outputs=%5B%7B%22Type%22%3A%22tar%22%7D%5D', 501, /outputs is not supported/],
   ['squash=1', 400, /squash is only supported/],
   ['buildargs=%7B', 400, /error reading buildargs/],
   ['memory=much', 400, /invalid value for memory/],
@@ -124,4 +125,6 @@ test('the cache is listed and pruned', async () => {
   expect(harness.engine.builds.prunes[0]).toMatchObject({ all: true, keepBytes: 9 });
   expect((await prune({ until: { '1970-01-01T00:00:01Z': true } })).json.CachesDeleted).toBeNull();
   expect((await prune({ id: { ef: true } })).json.CachesDeleted).toBeNull();
+  expect((await harness.call('POST', '/v1.48/build/prune?min-free-space=0')).status).toBe(200);
+  expect((await harness.call('POST', '/v1.48/build/prune?min-free-space=1')).status).toBe(501);
 });

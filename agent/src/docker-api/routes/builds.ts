@@ -124,6 +124,12 @@ function refuseUnsupported(exchange: Exchange): void {
       'this form of builds (version=2) is not supported: build with DOCKER_BUILDKIT=0, or with a docker CLI from 23 on',
     );
   }
+  if (!['', 'null', '[]'].includes(exchange.text('outputs') ?? '')) {
+    throw new SwarmError(
+      'unimplemented',
+      'outputs is not supported by POST /build: use docker build --output with a docker CLI from 23 on',
+    );
+  }
   if (exchange.flag('squash')) {
     throw new SwarmError('invalid_argument', 'squash is only supported with experimental mode');
   }
@@ -178,6 +184,10 @@ function resourcesOf(exchange: Exchange): BuildResources {
 }
 
 async function prune({ engine }: DockerApiContext, exchange: Exchange): Promise<void> {
+  // Clients send 0 when the flag is not given.
+  if ((exchange.integer('min-free-space') ?? 0) > 0) {
+    throw new SwarmError('unimplemented', 'min-free-space is not supported: use max-used-space');
+  }
   const filters = parseFilters(exchange.text('filters'));
   checkFilters(filters, CACHE_FILTERS);
   const until = filters.get('until') ?? filters.get('unused-for');
