@@ -115,8 +115,6 @@ export const gitea: Template = {
       GITEA__security__INSTALL_LOCK: "true"
       # The first user becomes the administrator. Set this to "true" afterwards to close registration.
       GITEA__service__DISABLE_REGISTRATION: "false"
-      # Lets webhooks reach private addresses, such as the managers of this cluster.
-      GITEA__security__ALLOWED_HOST_LIST: external,private
       # Webhooks may call private addresses, such as those of the managers.
       GITEA__security__ALLOWED_HOST_LIST: external,private
       GITEA__security__SECRET_KEY__FILE: /run/secrets/secret_key
