@@ -15,7 +15,7 @@ export function portConflictFindings(
     .flatMap(conditionFindings)
     .filter(({ code }) => code === 'node.portConflict')
     .flatMap((finding) => {
-      const held = finding.params?.['ports']?.split(', ') ?? [];
+      const held = finding.params['ports']?.split(', ') ?? [];
       const ports = published.filter((port) => held.includes(port)).join(', ');
       return ports === '' ? [] : [{ ...finding, params: { ...finding.params, ports } }];
     });

@@ -166,7 +166,7 @@ function toNetwork(key: string, network: ComposeNetwork, context: StackContext):
 function checkDriverOptions(key: string, network: ComposeNetwork, { report }: StackContext): void {
   for (const [name, value] of network.driver_opts ?? []) {
     const path = ['networks', key, 'driver_opts', name];
-    const problem = overlayOptionProblem(name, value);
+    const problem = overlayOptionProblem(name, value ?? '');
     if (problem !== undefined) {
       report({ severity: 'error', path, atKey: true, message: problem });
     } else if (name === BRIDGE_OPTION.name || (name === BRIDGE_OPTION.mtu && network.driver === 'bridge')) {
