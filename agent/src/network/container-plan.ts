@@ -8,8 +8,7 @@ import {
   requireIp,
   requirePrefix,
 } from '@skep/kernel';
-import { isEncryptedNetwork } from '@skep/model';
-import { BRIDGE_OPTION } from '@skep/model';
+import { BRIDGE_OPTION, isEncryptedNetwork } from '@skep/model';
 import type { WireNetwork } from '@skep/wire';
 
 import { parseLink } from '../engine/api/link-text.ts';
