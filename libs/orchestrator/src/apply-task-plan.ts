@@ -40,7 +40,7 @@ export function newTask(
     ...(service.jobIteration === undefined ? {} : { jobIteration: service.jobIteration }),
     ...(wanted.startAfterMs === undefined ? {} : { startAfterMs: wanted.startAfterMs }),
     ...(wanted.restarts === undefined ? {} : { restarts: wanted.restarts }),
-    ...defined({ generation: wanted.generation }),
+    ...(wanted.generation === undefined ? {} : { generation: wanted.generation }),
     ...(wanted.loop === undefined ? {} : { loop: wanted.loop }),
   };
 }

@@ -145,7 +145,10 @@ function* deployObjects(tx: WriteTx, input: DeployStackInput, env: ControlEnv): 
   const replaced = replacedPayloads(tx.byName('stack', input.name), changes);
   for (const spec of servicesToDeploy(input)) {
     const image = input.images?.get(spec.name) ?? spec.task.container.image;
-    yield noted(deployService(tx, spec, { image, isReset: input.isReset === true, replaced, env }));
+    const mayRunOnce = input.oneShotCandidates?.includes(spec.name) === true;
+    yield noted(
+      deployService(tx, spec, { image, isReset: input.isReset === true, mayRunOnce, replaced, env }),
+    );
   }
   if (input.prune === true) {
     yield* prune(
