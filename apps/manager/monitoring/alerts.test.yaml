@@ -80,6 +80,11 @@ tests:
       - { series: 'skep_data_filesystem_avail_bytes{instance="a"}', values: '4x90' }
       - { series: 'skep_data_filesystem_size_bytes{instance="a"}', values: '100x90' }
       - { series: 'skep_node_up{instance="a", node="host-1", node_id="n1"}', values: '0x90' }
+      - {
+          series: 'skep_node_condition{node="host-2", node_id="n2", condition="diskPressure"}',
+          values: '1x90',
+        }
+      - { series: 'skep_node_condition{node="host-2", node_id="n2", condition="cloned"}', values: '1x90' }
       - { series: 'skep_service_replicas_wanted{instance="a", service="web"}', values: '3x90' }
       - { series: 'skep_service_replicas_running{instance="a", service="web"}', values: '1x90' }
       - { series: 'skep_task_failures_total{instance="a", reason="run.oom"}', values: '0+2x90' }
@@ -138,6 +143,8 @@ tests:
           - { labels: '{alertname="SkepTaskProcessesKilled"}', value: 1 }
           - { labels: '{alertname="SkepTasksOutOfMemory"}', value: 1 }
           - { labels: '{alertname="SkepNodeDown"}', value: 1 }
+          - { labels: '{alertname="SkepNodeDiskPressure"}', value: 1 }
+          - { labels: '{alertname="SkepNodeCloned"}', value: 1 }
           - { labels: '{alertname="SkepServiceShort"}', value: 1 }
           - { labels: '{alertname="SkepTasksFail"}', value: 1 }
           - { labels: '{alertname="SkepUpdatePaused"}', value: 1 }

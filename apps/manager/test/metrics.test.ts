@@ -57,7 +57,7 @@ function addNode(name: string, state: NodeState, expiresAtMs = 2_000_000_000_000
     tx.create('node', {
       id,
       spec: { name, role: 'worker', availability: 'active' },
-      status: { state, addr: '10.0.0.9' },
+      status: { state, addr: '10.0.0.9', conditions: [{ kind: 'diskPressure', sinceMs: 1 }] },
       certificate: { issuedAtMs: 0, expiresAtMs, fingerprint: 'sha256:00' },
     });
   });
@@ -121,6 +121,7 @@ test('nodes and services are told by their state, and nothing of them without a 
     'skep_nodes{role="worker",state="ready",availability="active"}': 1,
     'skep_nodes{role="worker",state="down",availability="active"}': 1,
     'skep_nodes{role="worker",state="down",availability="drain"}': 0,
+    [`skep_node_condition{node="host-up",node_id="${up}",condition="diskPressure"}`]: 1,
     [`skep_node_up{node="host-up",node_id="${up}"}`]: 1,
     [`skep_node_up{node="host-\\"down\\"",node_id="${down}"}`]: 0,
     [`skep_node_certificate_expiry_timestamp_seconds{node="host-up",node_id="${up}"}`]: 2_000_000_000,

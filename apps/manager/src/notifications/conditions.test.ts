@@ -148,3 +148,16 @@ test('during a recovery, the paused schedule is reported instead of the last bac
     { severity: 'warning', finding: { code: 'cluster.recovery' }, holdMs: 3_600_000 },
   ]);
 });
+
+test('each condition of a node is one alert, which does not end while the node is down', () => {
+  const conditions = ['cloned', 'diskPressure'].map((kind) => ({ kind, sinceMs: 1 }));
+  const nodes = (state: 'ready' | 'down'): Node[] => [
+    node('w1', { status: { state, addr: '', conditions } }),
+  ];
+  const diskOf = () => ({ diskBytes: 100e9, diskFreeBytes: 1e9 });
+  expect(told({ nodes: nodes('ready'), diskOf })).toEqual([
+    'error node:w1:node.cloned node.cloned',
+    'error disk:w1 node.diskPressure',
+  ]);
+  expect([...look({ nodes: nodes('down') }).unsure]).toEqual(['node:w1:node.cloned', 'disk:w1']);
+});

@@ -13,7 +13,8 @@ import { ManagerServer } from './manager-server.ts';
 import { RaftTransport } from './raft-transport.ts';
 import { RAFT_FRAME_BYTES_MAX, linkClassOf } from './raft-wire.ts';
 
-const logger = pino({ level: 'silent' });
+const warnings: string[] = [];
+const logger = pino({ level: 'warn' }, { write: (line) => warnings.push(line) });
 const SNAPSHOT_BYTES = 16 * 1024 * 1024;
 
 interface End {
@@ -38,12 +39,14 @@ interface EndOptions {
   /** False for a member that takes connections and never reads from them. */
   readonly hears?: boolean;
   readonly port?: number;
+  /** Takes each announced address for the source of its connection, since all members are on one host here. */
+  readonly hasOwnHosts?: boolean;
 }
 
 async function makeEnd(
   authority: TestAuthority,
   raftId: number,
-  { hears = true, port: wantedPort = 0 }: EndOptions = {},
+  { hears = true, port: wantedPort = 0, hasOwnHosts = false }: EndOptions = {},
 ): Promise<End> {
   const nodeId = `n${String(raftId)}`;
   const tls = await authority.issue(nodeId, 'manager');
@@ -65,7 +68,8 @@ async function makeEnd(
             frameBytesMax: RAFT_FRAME_BYTES_MAX,
             accept: (accepted) => {
               if (hears) {
-                made.transport?.accept(accepted);
+                const remoteAddress = hasOwnHosts ? (accepted.query['addr'] ?? '') : accepted.remoteAddress;
+                made.transport?.accept({ ...accepted, remoteAddress });
               } else {
                 accepted.socket.pause();
               }
@@ -194,6 +198,26 @@ describe('two managers', { timeout: 60_000 }, () => {
       return again.received.length > 0;
     });
     expect(again.received[0]?.type).toBe('heartbeat');
+  });
+
+  test('a clone of a member is refused while the original is alive', async () => {
+    const authority = await TestAuthority.create();
+    const one = await makeEnd(authority, 1, { hasOwnHosts: true });
+    const two = await makeEnd(authority, 2);
+    const members = [one.member, two.member];
+    [one, two].forEach(({ transport }) => transport.setMembers(members, []));
+    await until('the links are up', () => one.transport.isConnected(2) && two.transport.isConnected(1));
+    const clone = await makeEnd(authority, 2);
+    clone.transport.setMembers(members, []);
+    await until('the clone is refused', () => {
+      clone.transport.send([{ ...heartbeat, from: 2, to: 1 }]);
+      return warnings.filter((line) => line.includes('refused as a clone')).length === 2;
+    });
+    await until('the original still gets the messages', () => {
+      one.transport.send([heartbeat]);
+      return two.received.length > 0;
+    });
+    expect([one.received, clone.received]).toEqual([[], []]);
   });
 
   test('one that was closed dials nobody any more, whoever still comes to it', async () => {
