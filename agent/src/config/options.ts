@@ -71,7 +71,8 @@ export const USAGE = `swarmd: container engine and swarm agent of one host (runs
   --dns IP                   resolver for containers instead of the host's (repeat)
   --label KEY=VALUE          label of this engine (repeat)
   --parallel-starts N        containers started at one time (6)
-  --image-gc HIGH:LOW|off    use of the disk in percent at which unused images begin and cease to be removed (90:80)
+  --image-gc HIGH:LOW|off    use of the disk in percent at which unused images begin and cease to be removed (90:80);
+                             from HIGH on, a node with less than 4 GiB free gets no new tasks
   --image-port PORT          where other nodes get the images of this one, at its advertised address (7946); 0: nowhere
   --image-rate SIZE          bytes that all of them together get in a second, such as 50m (no limit)
   --userns-remap NAME        root of containers is a subordinate user of default, USER[:GROUP] or UID[:GID]
