@@ -5,7 +5,12 @@ import type { ControlPlane, ReadTx } from '@skep/controlplane';
 import type { Clock } from '@skep/kernel';
 import type { ServiceSpec } from '@skep/model';
 
-import { addedRegistries, isLoopbackRegistry, loopbackRefusal, mayReachLoopback } from '../../auth/loopback.ts';
+import {
+  addedRegistries,
+  isLoopbackRegistry,
+  loopbackRefusal,
+  mayReachLoopback,
+} from '../../auth/loopback.ts';
 import type { Caller } from '../../common/request-context.ts';
 import { CLOCK, CONTROL_PLANE } from '../../tokens.ts';
 import { HostsService } from '../hosts/hosts.service.ts';
@@ -31,7 +36,11 @@ export class ImagePins {
    * To be awaited before the change: a leader that has just begun hears from the nodes what they have.
    * @throws SwarmError `permission_denied` for a registry that the caller may not use, before any node contacts it.
    */
-  async settle(specs: readonly ServiceSpec[], caller: Caller, purpose: 'plan' | 'write' = 'write'): Promise<void> {
+  async settle(
+    specs: readonly ServiceSpec[],
+    caller: Caller,
+    purpose: 'plan' | 'write' = 'write',
+  ): Promise<void> {
     await this.#checkRegistries(specs, caller);
     await Promise.all([
       this.controlPlane.images.settle(specs.map(imageOf)),
@@ -78,6 +87,8 @@ export class ImagePins {
       `${spec.name} runs an older build of ${image.slice(0, image.indexOf('@'))}; a newer build has this tag on ${newer.nodes.join(', ')}. ` +
       `To run it: swarm service update --image ${newer.image} ${spec.name}`;
     return [{ path: 'task.container.image', code: 'outdated_build', message }];
+  }
+
   async #checkRegistries(specs: readonly ServiceSpec[], { principal }: Caller): Promise<void> {
     const registries = this.controlPlane.view((tx) =>
       mayReachLoopback(tx, principal, this.clock.nowMs()) ? [] : addedRegistries(tx, specs),
