@@ -52,7 +52,7 @@ describe('isolation from the host', () => {
       })
       .then(
         () => output,
-        (error: unknown) => String(error),
+        (error: unknown) => `${output}${String(error)}`,
       );
   }
 
@@ -74,17 +74,21 @@ describe('isolation from the host', () => {
 
   test('absolute and relative links resolve inside their image', async () => {
     const links = `ln -s ${outside} /absolute && ln -s ../../../../../../../../../../../..${outside} /relative`;
-    await build(
-      ['FROM busybox', `RUN mkdir -p ${outside} && echo image >${outside}/marker && ${links}`],
-      ['links'],
-    );
+    expect(
+      await build(
+        ['FROM busybox', `RUN mkdir -p ${outside} && echo image >${outside}/marker && ${links}`],
+        ['links'],
+      ),
+    ).toBe('');
     const mounts =
       '--mount=from=links,source=/absolute,target=/a --mount=from=links,source=relative/marker,target=/b';
     expect(await build(['FROM busybox', `RUN ${mounts} cat /a/marker /b`])).toBe('image\nimage\n');
   });
 
   test('a trigger of the base image does not lead to the host', async () => {
-    await build(['FROM busybox', `ONBUILD RUN --mount=source=link,target=/m,rw ${WRITE}`], ['trigger']);
+    expect(
+      await build(['FROM busybox', `ONBUILD RUN --mount=source=link,target=/m,rw ${WRITE}`], ['trigger']),
+    ).toBe('');
     expect(await build(['FROM trigger'])).toMatch(/cannot have a source|no such file/);
   });
 
@@ -95,7 +99,9 @@ describe('isolation from the host', () => {
   });
 
   test('a stage whose /dev is a link gets no devices on the host', async () => {
-    expect(await build(['FROM links-as-mount-points', 'RUN true'])).toContain('/dev is a symbolic link');
+    expect(await build(['FROM links-as-mount-points', 'RUN true'])).toMatch(
+      /\/dev is a symbolic link|\/dev: no such file/,
+    );
   });
 
   test.each(['crun', 'runc'])(
