@@ -1,3 +1,6 @@
+import { execFileSync } from 'node:child_process';
+import { dirname } from 'node:path';
+
 import { describe, expect, test } from 'vitest';
 
 import { run, waitUntil } from '@skep/lab';
@@ -7,6 +10,7 @@ import { ShellClient } from './shell-client.ts';
 
 /** What the cluster must survive: each failure by the lab's own verbs. */
 const fixture = new LabFixture({ hosts: 4, managers: 3, isReusable: true });
+const WAIT = { timeoutMs: 60_000, everyMs: 200 };
 const managers = ['h1', 'h2', 'h3'];
 
 const sleeper = (name: string, replicas: number, ...more: string[]) => [
@@ -195,4 +199,59 @@ describe('failures', () => {
     }
     await fixture.waitReplicas('h1', 'steady', '1/1');
   });
+});
+
+/** Runs `work` while the data root of a host is on a tmpfs with little room. */
+async function onSmallDisk(host: string, work: () => Promise<void>): Promise<void> {
+  const cwd = dirname(dirname(fixture.lab.host(host).paths.apiSocket));
+  const restartAfter = async (script: string): Promise<void> => {
+    await fixture.lab.crash(host);
+    execFileSync('sh', ['-ec', script], { cwd });
+    await fixture.lab.start(host);
+    await waitUntil('all Ready', async () => (await fixture.lab.readyNodes()) === 4, WAIT);
+  };
+  const size = '$(($(du -sm moved | cut -f1) + 100))m';
+  await restartAfter(
+    `mv data moved; mkdir data; mount -t tmpfs -o size=${size} tmpfs data; cp -a moved/. data; rm -r moved`,
+  );
+  try {
+    await work();
+  } finally {
+    await restartAfter('cp -a data moved; umount --lazy data; rmdir data; mv moved data');
+  }
+}
+
+test('a full disk: the node reports it, gets no tasks, removes things, and recovers', async () => {
+  const says = (what: string, pattern: RegExp): Promise<unknown> =>
+    waitUntil(`why ${what}`, async () => pattern.test((await fixture.swarm('h1', 'why', what)).stdout), WAIT);
+  await fixture.dockerOk('h1', 'network create --driver overlay --attachable full');
+  await onSmallDisk('h4', async () => {
+    const fill = 'while :; do cat /dev/zero >> /f/z; sleep 0.5; done 2>/dev/null';
+    await fixture.dockerOk(
+      'h4',
+      'run -d --name hog --network full -v hog:/f',
+      fixture.image,
+      'sh',
+      '-c',
+      fill,
+    );
+    await says('h4', /The disk of h4 \(.*\) is (?:99|100)% full/);
+    expect(await fixture.swarmOk('h1', 'node ls')).toMatch(/h4 +ready,diskPressure/);
+    expect((await fixture.swarm('h4', 'doctor')).stdout).toMatch(/BAD +this host: The disk of h4/);
+    // Changes the assignments and the network state that h4 stores.
+    await fixture.dockerOk('h1', ...sleeper('beside', 3, '--network', 'full'));
+    expect(await fixture.dockerOk('h1', 'service ps beside --format {{.Node}}')).not.toContain('h4');
+    const bound = sleeper('bound', 1, '--constraint', 'node.hostname==h4');
+    await fixture.dockerOk('h1', ...bound.map((arg) => arg.replace('--detach=false', '--detach')));
+    await says('bound', /The disk of h4 \(.*\) is almost full/);
+    await fixture.dockerOk('h4', 'rm --force hog');
+    await fixture.dockerOk('h4', 'volume rm hog');
+    await fixture.waitReplicas('h1', 'bound', '1/1');
+    await fixture.dockerOk('h1', 'service rm beside bound');
+  });
+  await waitUntil(
+    'the network is removed',
+    async () => (await fixture.docker('h1', 'network rm full')).exitCode === 0,
+    WAIT,
+  );
 });

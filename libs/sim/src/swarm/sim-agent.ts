@@ -107,6 +107,11 @@ export class SimAgent {
     this.engine.powerLoss();
   }
 
+  /** Replaces what this host has stored of its tasks by a copy from another host. */
+  copyDiskOf(original: SimAgent): void {
+    this.#memory.copyFrom(original.#memory);
+  }
+
   checkpoint(): void {
     this.#memory.checkpoint();
   }

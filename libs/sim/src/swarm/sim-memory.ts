@@ -48,6 +48,10 @@ export class SimMemory implements WorkerMemory {
     this.#durable = copyOf(this.#content);
   }
 
+  copyFrom(other: SimMemory): void {
+    this.#content = copyOf(other.#content);
+  }
+
   powerLoss(): void {
     this.#content = copyOf(this.#durable);
   }

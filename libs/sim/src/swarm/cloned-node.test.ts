@@ -1,0 +1,224 @@
+import { Prng } from '@skep/kernel';
+import { SESSION_LEVEL_LABEL, conditionOf, type Node } from '@skep/model';
+import { createService } from '@skep/orchestrator';
+import { SESSION_LEVEL } from '@skep/wire';
+import { expect, test } from 'vitest';
+
+import { SimProcess } from '../sim-process.ts';
+import { SimAgent } from './sim-agent.ts';
+import { SimEngine } from './sim-engine.ts';
+import { addressOf } from './sim-manager.ts';
+import { drawSwarmScenario, type SwarmScenario } from './swarm-scenario.ts';
+import { SwarmWorld } from './swarm-world.ts';
+
+const NODE = 'node4';
+const ADDRESS = '10.1.0.4';
+const OTHER_HOST = 9;
+const OTHER_ADDRESS = '10.1.0.9';
+
+/** Three managers and one worker, with no fault but those of the test. */
+function quietScenario(): SwarmScenario {
+  const drawn = drawSwarmScenario(new Prng(1));
+  const rates = Object.keys(drawn).filter((key) => /(?:PerMinute|Share)$/.test(key));
+  return {
+    ...drawn,
+    ...Object.fromEntries(rates.map((key) => [key, 0])),
+    ...{ managers: 3, hosts: 4, safetyMs: 600_000, latencyMs: [1, 5], engineMs: [1, 20], writeMs: [1, 3] },
+  };
+}
+
+class Story {
+  readonly world: SwarmWorld;
+  readonly events: string[] = [];
+  readonly #labels: Record<string, string>;
+  #node: Node | undefined;
+  #logIndex = 0;
+  /** Connections that the second host has opened. */
+  dials = 0;
+
+  constructor(level: number) {
+    this.#labels = { [SESSION_LEVEL_LABEL]: String(level) };
+    this.world = new SwarmWorld(1, undefined, {
+      scenario: quietScenario(),
+      engineLabels: this.#labels,
+      setUp: (tx) => {
+        const task = { container: { image: 'good:1' }, placement: { constraints: [`node.id==${NODE}`] } };
+        const spec = { name: 'db', task, mode: { type: 'replicated', replicas: 1 } } as const;
+        createService(tx, spec, { newId: () => 'service1' });
+      },
+      leaderDuties: () => [],
+      loopTx: (tx) => tx,
+      nextCommand: () => () => undefined,
+      onDial: () => undefined,
+      onContainer: () => undefined,
+      onApplied: (tx, { logIndex, history }) => {
+        if (logIndex > this.#logIndex) {
+          this.#logIndex = logIndex;
+          this.#node = tx.get('node', NODE);
+          this.events.push(
+            ...history.flatMap(({ record }) => (record.type === 'event' ? [record.action] : [])),
+          );
+        }
+      },
+      problem: () => undefined,
+    });
+  }
+
+  get node(): Node | undefined {
+    return this.#node;
+  }
+
+  get original(): SimAgent {
+    return this.world.hosts[3]!.agent;
+  }
+
+  pass(ms: number): Promise<void> {
+    return new Promise((resolve) => this.world.queue.after(ms, resolve));
+  }
+
+  powerOff(agent: SimAgent): void {
+    this.world.connections.died(agent.process, false);
+    agent.powerLoss();
+  }
+
+  /** Starts a host at another address with the identity and the stored assignments of the worker. */
+  startCopy(): SimAgent {
+    const { queue, connections, hosts } = this.world;
+    const process = new SimProcess(queue, () => 0);
+    const quiet = (): void => undefined;
+    const place = { host: OTHER_HOST, nodeId: NODE, address: OTHER_ADDRESS, process };
+    const agent = new SimAgent({
+      ...place,
+      engineLabels: this.#labels,
+      role: () => 'worker',
+      roleWanted: quiet,
+      engine: new SimEngine({
+        ...{ host: OTHER_HOST, queue, random: new Prng(2), engineMs: [200, 300], plant: undefined },
+        ...{ pullFailureShare: 0, startFailureShare: 0, onCreated: quiet, onStarted: quiet, onEnded: quiet },
+      }),
+      random: new Prng(3),
+      plant: undefined,
+      nowMs: () => hosts[3]!.clock.nowMs(),
+      managers: [1, 2, 3].map((number) => ({ nodeId: `node${String(number)}`, addr: addressOf(number) })),
+      dial: (addr) => {
+        const { number, manager } = hosts.find((host) => addressOf(host.number) === addr)!;
+        this.dials += 1;
+        return connections.dial({
+          agent: { ...place, life: process.life, role: 'worker' },
+          manager: {
+            host: number,
+            process: manager.process,
+            accept: (channel) => manager.plane?.accept(channel),
+          },
+          toAgent: (frame) => frame,
+          toManager: (frame) => frame,
+        });
+      },
+      onNetworks: quiet,
+    });
+    agent.copyDiskOf(this.original);
+    agent.start();
+    return agent;
+  }
+}
+
+/** Runs a script once the worker's task runs. The world's own checkers watch meanwhile. */
+async function play(script: (story: Story) => Promise<void>, level = SESSION_LEVEL): Promise<void> {
+  const story = new Story(level);
+  const finished = new Error('the script has finished');
+  const run = async (): Promise<void> => {
+    await story.pass(15_000);
+    expect(story.original.engine.running).toHaveLength(1);
+    await script(story);
+    throw finished;
+  };
+  story.world.guard(run());
+  const outcome = await story.world.run().catch((error: unknown) => error);
+  if (outcome !== finished) {
+    throw outcome;
+  }
+}
+
+test.each([SESSION_LEVEL, 0])('a clone of session level %i is refused and named', (level) =>
+  play(async (story) => {
+    const epoch = story.node?.sessionEpoch;
+    const tasks = story.original.engine.running.map(({ taskId }) => taskId);
+    const clone = story.startCopy();
+    await story.pass(6_000);
+    expect(conditionOf(story.node, 'cloned')?.params).toEqual({ addr: ADDRESS, cloneAddr: OTHER_ADDRESS });
+    expect(story.node).toMatchObject({ sessionEpoch: epoch, status: { state: 'ready', addr: ADDRESS } });
+    expect([story.original.isConnected, clone.isConnected]).toEqual([true, false]);
+    expect(story.original.engine.running.map(({ taskId }) => taskId)).toEqual(tasks);
+    expect(clone.engine.running).toEqual([]);
+    expect(story.events.filter((action) => action.startsWith('node.condition'))).toEqual(['node.condition']);
+  }, level),
+);
+
+test('a clone backs off, and the condition ends when it is gone', () =>
+  play(async (story) => {
+    const clone = story.startCopy();
+    await story.pass(20_000);
+    story.dials = 0;
+    await story.pass(45_000);
+    // Each attempt asks three managers for the leader first.
+    expect(story.dials).toBeLessThanOrEqual(12);
+    expect(conditionOf(story.node, 'cloned')).toBeDefined();
+    story.powerOff(clone);
+    await story.pass(46_000);
+    expect(story.node?.status.conditions).toBeUndefined();
+    expect(story.events).toContain('node.condition-cleared');
+  }));
+
+test('a clone stays refused through a leader change and a reboot of the original, and takes over when that is gone', () =>
+  play(async (story) => {
+    const clone = story.startCopy();
+    await story.pass(6_000);
+    const { manager } = story.world.hosts.find((host) => host.manager.plane?.isLeading === true)!;
+    story.world.connections.died(manager.process, true);
+    manager.crash();
+    await story.pass(10_000);
+    expect([story.original.isConnected, clone.isConnected]).toEqual([true, false]);
+    story.powerOff(story.original);
+    await story.pass(25_000);
+    expect(clone.isConnected).toBe(false);
+    story.original.start();
+    await story.pass(2_000);
+    expect(story.original.isConnected).toBe(true);
+    story.powerOff(story.original);
+    await story.pass(55_000);
+    expect(story.node?.status).toMatchObject({ state: 'ready', addr: OTHER_ADDRESS });
+    expect(story.node?.status.conditions).toBeUndefined();
+  }));
+
+test('of two hosts that start together, one gets the session and keeps it', () =>
+  play(async (story) => {
+    story.powerOff(story.original);
+    await story.pass(5_000);
+    const epoch = story.node?.sessionEpoch ?? 0;
+    const clone = story.startCopy();
+    story.original.start();
+    await story.pass(10_000);
+    expect(story.node?.sessionEpoch).toBe(epoch + 1);
+    expect([story.original, clone].filter(({ isConnected }) => isConnected)).toHaveLength(1);
+    expect(conditionOf(story.node, 'cloned')).toBeDefined();
+  }));
+
+test('a restart, a reboot and a new address behind a half-open connection are no clones', () =>
+  play(async (story) => {
+    const { original, world } = story;
+    world.connections.died(original.process, true);
+    original.crash();
+    original.start();
+    await story.pass(500);
+    expect(original.isConnected).toBe(true);
+    story.powerOff(original);
+    original.start();
+    await story.pass(500);
+    expect(original.isConnected).toBe(true);
+    story.powerOff(original);
+    const moved = story.startCopy();
+    await story.pass(2_500);
+    expect(moved.isConnected).toBe(true);
+    await story.pass(5_000);
+    expect(story.events.filter((action) => /^node\.(?:down|condition)/.test(action))).toEqual([]);
+  }));
