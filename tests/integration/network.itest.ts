@@ -453,7 +453,10 @@ describe('underlay failures', () => {
       (await fixture.docker('h1', 'node', 'inspect', '-f', format, 'h3')).stdout.trim();
     await fixture.waitReplicas('h1', 'moving', '3/3');
 
+    // h3 moves while swarmd is not running, as at boot. h1 moves while it runs.
+    await fixture.lab.host('h3').killAgent();
     await move('h3', '10.88.0.3', '10.88.0.33');
+    await fixture.lab.start('h3');
     await expect.poll(inspect, soon).toBe('ready/10.88.0.33/7');
     await move('h1', '10.88.0.1', '10.88.0.11');
     await expect.poll(() => fixture.swarmOk('h1', 'join-token', 'worker'), soon).toContain('10.88.0.11:2377');

@@ -90,8 +90,8 @@ describe.each(DISKS)('$name', ({ mount, fill: script }) => {
     disk.free();
     await fixture.close();
     const next = await fixture.open();
-    const lists = [next.containers.list({ all: true }), next.volumes.list(), next.images.list()];
-    expect(await Promise.all(lists)).toEqual([[], [], []]);
+    const lists = [await next.containers.list({ all: true }), await next.volumes.list(), next.images.list()];
+    expect(lists).toEqual([[], [], []]);
   });
 
   test('worker, network and membership state wait in memory and are written later', async ({ skip }) => {

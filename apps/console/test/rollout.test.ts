@@ -139,3 +139,40 @@ describe('a rollout', () => {
     expect(report.failure).toBeUndefined();
   });
 });
+
+test('a rollout names the dependency that it waits for', () => {
+  const world = rollOut('web:2');
+  const waitingFor = { service: 'api', failure: { service: 'db', cause: 'failed' } } as const;
+  const service = { ...world.service('web')!, waitingFor };
+  const report = rolloutReport({
+    service,
+    tasks: [],
+    desired: 6,
+    nodeOf: () => undefined,
+    nowMs: world.nowMs,
+  });
+  expect(report).toMatchObject({ wait: { kind: 'blocked', service: 'db' }, leastLeftMs: undefined });
+});
+
+test('a one-shot task that exits with 0 is no failure of its rollout', () => {
+  const world = rollOut('web:2');
+  const web = world.service('web')!;
+  const service = {
+    ...web,
+    spec: { ...web.spec, task: { ...web.spec.task, restart: { condition: 'none' as const } } },
+  };
+  const task = {
+    ...taskFacts(world.view.tasksByService(web.id)[0]!),
+    specVersion: web.specVersion,
+    desiredState: 'shutdown',
+    status: { state: 'complete', atMs: 0, message: '' },
+  } as const;
+  const report = rolloutReport({
+    service,
+    tasks: [task],
+    desired: 1,
+    nodeOf: () => undefined,
+    nowMs: world.nowMs,
+  });
+  expect(report).toMatchObject({ done: 1, failure: undefined });
+});

@@ -8,8 +8,8 @@ import {
   type TaskReason,
 } from '@skep/model';
 
-import { isOnFullDisk, releasedTask } from './disk-pressure.ts';
 import { handoverTask } from './drain-handover.ts';
+import { isOnFullDisk, releasedTask } from './disk-pressure.ts';
 import { unfitFor, unfitReason, type Unfit } from './node-fitness.ts';
 import { decideRestart, isReplaceable } from './restart-policy.ts';
 import { rolloutPolicy } from './rollout-policy.ts';

@@ -152,12 +152,13 @@ export function serviceTrouble(
   if (label === 'service.waiting' || label === 'service.blocked') {
     return dependencyFinding(service);
   }
-  const cause = withHealthCheck(causeFinding(summary, nodeOf), service);
+  const culprit = summary.culprit ?? summary.checking;
+  const cause = withHealthCheck(causeFinding({ culprit, loop: summary.loop }, nodeOf), service);
   const isIll = family === 'bad' || family === 'warn';
   if (!isIll && (family === 'ok' || family === 'off' || cause === undefined)) {
     return undefined;
   }
-  if (!isIll && (isWaitingForTransfer(summary.culprit) || isAwaitingHealthCheck(summary.culprit))) {
+  if (!isIll && (isWaitingForTransfer(culprit) || isAwaitingHealthCheck(culprit))) {
     return cause;
   }
   const { completedAtMs, startedAtMs } = service.updateStatus ?? {};

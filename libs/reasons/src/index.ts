@@ -53,5 +53,5 @@ export {
   type ViewState,
 } from './view-state.ts';
 export { groupByLacks, lacksOf, smallestChange, type Lacking, type NodeFit } from './fit.ts';
-export { portConflictFindings } from './port-conflicts.ts';
 export { dataPathFindings, isDataPathFinding, overlayNodeIds, unprobedNodes } from './data-path.ts';
+export { portConflictFindings } from './port-conflicts.ts';

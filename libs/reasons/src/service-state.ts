@@ -32,6 +32,8 @@ export interface ServiceSummary {
   readonly bar: readonly Family[];
   /** The task whose reason speaks for the service, when it is not well. */
   readonly culprit: TaskFacts | undefined;
+  /** A task that waits for its first successful health check. It becomes the culprit once the service is late. */
+  readonly checking?: TaskFacts | undefined;
   readonly loop: CrashLoop | undefined;
   readonly unplaced: number;
   readonly isJob: boolean;
@@ -413,6 +415,7 @@ export function summarise(
     completed: completed.size,
     givenUp: givenUp.length,
   };
+  const checking = waiting.map(latestOf).find(isAwaitingHealthCheck);
   const state = stateOf(service, facts, updated);
   const bar = shown.map((slot): Family => {
     if (looping.keys.has(slot.key)) {
@@ -442,7 +445,8 @@ export function summarise(
             ...(isOneShot ? givenUp : []),
           ].find((task) => task !== undefined) ??
           leftBehind(all, desired, isOneShot) ??
-          waiting.map(latestOf).find(isAwaitingHealthCheck)),
+          (state.family === 'go' ? undefined : checking)),
+    checking,
     loop: looping.loop,
     unplaced: unplacedTasks.length,
     isJob,

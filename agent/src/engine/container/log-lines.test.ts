@@ -1,11 +1,12 @@
 import { appendFileSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { Readable } from 'node:stream';
 
 import fc from 'fast-check';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 
-import type { LogOptions } from '../api/container-api.ts';
+import type { LogOptions, LogRecord } from '../api/container-api.ts';
 import { readLogs, type LogSource } from './container-logs.ts';
 import { LINE_BYTES_MAX, LogLineJoiner } from './log-line-joiner.ts';
 
@@ -38,8 +39,10 @@ function recordsOf(text: string, stream = 'stdout'): Buffer[] {
 const write = (...records: Buffer[]): void => writeFileSync(path, Buffer.concat(records));
 const open = (options: LogOptions, source: Partial<LogSource> = {}) =>
   readLogs({ path, isLive: () => false, onEnd: () => () => undefined, ...source }, options);
-const read = (options: LogOptions = {}, source: Partial<LogSource> = {}): Promise<string[]> =>
-  Array.fromAsync(open(options, source), ({ data }) => data.toString());
+const collect = (records: AsyncIterable<LogRecord>) =>
+  Readable.from(records).toArray() as Promise<LogRecord[]>;
+const read = async (options: LogOptions = {}, source: Partial<LogSource> = {}): Promise<string[]> =>
+  (await collect(open(options, source))).map(({ data }) => data.toString());
 
 test.each([{}, { tail: 1 }, { tail: 1, follow: true }, { tail: 1, stderr: false }, { sinceMs: 0 }])(
   'a long line with multi-byte characters is one line across a rotation: %o',
@@ -99,9 +102,9 @@ test('a line above the limit comes in parts that split no character', async () =
   const atLimit = `${'x'.repeat(LINE_BYTES_MAX)}\n`;
   write(...recordsOf(atLimit));
   expect(await read({}, { closesLinesAtExit: false })).toEqual([atLimit]);
-  const line = `${'€'.repeat(LINE_BYTES_MAX / 2)}\n`;
+  const line = `${'€'.repeat(400_000)}\n`;
   write(...recordsOf(line));
-  const parts = await Array.fromAsync(open({ tail: 1 }));
+  const parts = await collect(open({ tail: 1 }));
   expect(parts.map(({ isContinuation }) => isContinuation)).toEqual([undefined, true]);
   expect(parts.map(({ data }) => data.toString()).join('')).toBe(line);
 });

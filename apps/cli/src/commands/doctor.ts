@@ -120,8 +120,8 @@ async function lookAtHost(connection: Connection): Promise<readonly Finding[]> {
       isOk: info.state === 'active' && problems.length === 0,
       text: `this host: ${info.state ?? 'unknown'}, ${info.role ?? 'no role'}${error}`,
     },
-    ...checkHostConditions(info, terminalReader(Date.now())),
     ...problems,
+    ...checkHostConditions(info, terminalReader(Date.now())),
   ];
 }
 

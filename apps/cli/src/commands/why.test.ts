@@ -87,6 +87,11 @@ const running: Task = {
   networks: [{ networkId: 'front', addresses: ['10.0.1.2/24'] }],
 };
 
+const raft = {
+  ...{ nodeId: 'node-1', leaderId: 'node-1', isLeader: true, term: 1, commitIndex: 1, appliedIndex: 1 },
+  ...{ disk: 'ok', members: [], sentence: '', advice: [] },
+};
+
 let nodes = [node];
 let webTask = failed;
 let hasQuorum = true;
@@ -118,7 +123,7 @@ function answer(path: string): unknown {
     case '/nodes':
       return page(nodes);
     case '/cluster/raft':
-      return { hasQuorum };
+      return { ...raft, hasQuorum };
     case '/nodes/node-1':
       return nodes[0];
     case '/services/web':
@@ -187,9 +192,9 @@ describe('swarm why', () => {
     hasQuorum = false;
     expect(await swarm('why', 'node-1')).toContain('Not checked: the managers have no quorum');
   });
-  test('does not report a starting service as healthy', async () => {
+  test('does not report a starting task as healthy', async () => {
     webTask = { ...running, status: { state: 'starting', atMs: Date.now(), message: '' } };
-    expect(await swarm('why', 'web')).toContain('(state: starting)');
+    expect(await swarm('why', 'web.1')).toContain('(state: starting)');
   });
   test('gives scripts the same as data', async () => {
     expect(JSON.parse(await swarm('why', '--format', 'json', 'web.1'))).toMatchObject({

@@ -1,5 +1,5 @@
 import { effectiveUpdateConfig } from '@skep/model/defaults';
-import { isOnVersion, isWanted, pausedBy, slotsOf, taskStateAt } from '@skep/reasons';
+import { isOnVersion, isWanted, mayComplete, pausedBy, slotsOf, taskStateAt } from '@skep/reasons';
 import type { NodeLookup, Slot } from '@skep/reasons';
 
 import type { ServiceRow, TaskRow } from '../../live/rows.ts';
@@ -18,6 +18,8 @@ export type RolloutWait =
   | { readonly kind: 'delay'; readonly leftMs: number }
   /** Nothing but the managers, who replace the next or say that it is done. */
   | { readonly kind: 'next' | 'finishing' }
+  /** Another service has to be ready first, or has failed. */
+  | { readonly kind: 'dependency' | 'blocked'; readonly service: string }
   | { readonly kind: 'paused'; readonly by: string | undefined };
 
 export interface RolloutFailure {
@@ -78,6 +80,10 @@ interface Place {
 const hasEndedByItself = ({ status: { state } }: TaskRow) =>
   state === 'failed' || state === 'rejected' || state === 'complete';
 
+/** A one-shot task that exited with code 0. */
+const hasSucceeded = (service: ServiceRow, task: TaskRow) =>
+  task.status.state === 'complete' && mayComplete(service);
+
 /** How managers end the message of a rollout whose new tasks did not all prove themselves. */
 const ENDED_BADLY = / failed in \d+ of \d+ places$/;
 
@@ -108,8 +114,11 @@ export function rolloutReport(facts: RolloutFacts): RolloutReport | undefined {
     policy,
     fresh,
     old: places.flatMap(({ old }) => old),
-    done: fresh.filter((task) => isWanted(task) && taskStateAt(task, undefined, facts.nowMs).family === 'ok')
-      .length,
+    done: fresh.filter(
+      (task) =>
+        hasSucceeded(service, task) ||
+        (isWanted(task) && taskStateAt(task, undefined, facts.nowMs).family === 'ok'),
+    ).length,
     batch: isOver ? undefined : batchOf(places, policy),
     wait,
     leastLeftMs: wait === undefined ? undefined : leastLeftOf(places, wait, policy),
@@ -141,7 +150,7 @@ function placeOf(slot: Slot, { service, nodeOf }: RolloutFacts, policy: RolloutP
         !isOnVersion(service, task) && (isWanted(task) || (task.status.state === 'running' && !isLost(task))),
     ),
     doneAtMs: known.length === 0 ? undefined : Math.min(...known),
-    failed: made.findLast((task) => isFailure(task, policy)),
+    failed: made.findLast((task) => isFailure(task, policy) && !hasSucceeded(service, task)),
   };
 }
 
@@ -162,9 +171,20 @@ function waitOf(
   if (service.updateStatus?.state.endsWith('paused') === true) {
     return { kind: 'paused', by: pausedBy(service) };
   }
+  if (service.waitingFor !== undefined) {
+    const { failure } = service.waitingFor;
+    return {
+      kind: failure === undefined ? 'dependency' : 'blocked',
+      service: (failure ?? service.waitingFor).service,
+    };
+  }
   const rising = places.filter(
     ({ made, fresh, failed }) =>
-      made.length > 0 && failed === undefined && fresh !== undefined && fresh.status.state !== 'running',
+      made.length > 0 &&
+      failed === undefined &&
+      fresh !== undefined &&
+      fresh.status.state !== 'running' &&
+      !hasSucceeded(service, fresh),
   );
   if (rising.length > 0) {
     const isHeld = ({ fresh, old }: Place) => fresh?.desiredState === 'ready' && old.length > 0;
@@ -210,7 +230,7 @@ function batchOf(places: readonly Place[], { parallelism }: RolloutPolicy): Roll
 
 function leastLeftOf(places: readonly Place[], wait: RolloutWait, policy: RolloutPolicy): number | undefined {
   const dirty = places.filter(isDirty).length;
-  if (wait.kind === 'paused' || dirty === 0) {
+  if (wait.kind === 'paused' || 'service' in wait || dirty === 0) {
     return undefined;
   }
   // A batch of which nothing runs yet has all of its pause before it.

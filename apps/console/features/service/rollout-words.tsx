@@ -23,6 +23,10 @@ function useWaitText(): (wait: RolloutWait) => string {
         return t('watching', { left: duration(wholeSeconds(wait.leftMs)) });
       case 'delay':
         return t('delay', { left: duration(wholeSeconds(wait.leftMs)) });
+      case 'dependency':
+        return t('dependency', { service: wait.service });
+      case 'blocked':
+        return t('blocked', { service: wait.service });
       case 'next':
         return t('next');
       case 'finishing':

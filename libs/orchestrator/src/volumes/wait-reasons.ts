@@ -45,8 +45,8 @@ export const WAIT = {
     return waiting(code, { volume: name, node: nodeName }, `volume ${name} is on ${nodeName}, which ${text}`);
   },
   /** The node has the volume, but fails another filter of the scheduler. */
-  nodeUnfit({ name, nodeName }: Volume, { text, reason }: Explanation): Explanation {
-    const cause = /\((.*)\)$/.exec(text)?.[1]?.replaceAll(/ on \d+ nodes?/g, '') ?? text;
+  nodeUnfit({ name, nodeName }: Volume, { text, reason, causes = [] }: Explanation): Explanation {
+    const cause = causes.length === 0 ? text : causes.join('; ');
     const params = { volume: name, node: nodeName, cause };
     const unfit = waiting('volumeNodeUnfit', params, `volume ${name} is on ${nodeName}: ${cause}`);
     return reason.code === 'sched.disk' ? { ...unfit, reason } : unfit;
