@@ -100,7 +100,7 @@ module.exports = {
           '^libs/oci/src/confined\\.ts$',
           '^libs/wire/src/tree-codec\\.ts$',
           '^libs/kernel/src/testing/index\\.ts$',
-          '^libs/kernel/src/(closest|errors|host-port|units)\\.ts$',
+          '^libs/kernel/src/(closest|errors|host-port|ip|units)\\.ts$',
           '^libs/compose/src/testing/used-keys\\.ts$',
           '^libs/compose/src/text/env-file\\.ts$',
           '^libs/compose/src/shape/key-(tree|help-en|help-fr)\\.ts$',

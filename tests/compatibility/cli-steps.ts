@@ -1,4 +1,4 @@
-import type { Role } from '@skep/model';
+import type { UserRole } from '@skep/model';
 
 import { GIT_URL, PASSWORD } from './client-lab.ts';
 
@@ -17,7 +17,7 @@ export interface StepOptions {
  * `input`, `$NAME` is a variable of the test, and `@name` is a file of the client lab.
  */
 export type CliStep = readonly [
-  caller: Role | 'h1' | 'h2',
+  caller: UserRole | 'h1' | 'h2',
   command: string,
   args?: string,
   options?: StepOptions,

@@ -3,7 +3,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { Client, Operation } from '@skep/contract';
 import { VERSION } from '@skep/kernel';
 import { callSocket } from '@skep/lab';
-import type { Role } from '@skep/model';
+import type { UserRole } from '@skep/model';
 
 import { LabFixture } from '../integration/lab-fixture.ts';
 import { runCliStep, runningTaskId } from './cli-step-runner.ts';
@@ -44,7 +44,7 @@ describe.each(BUILT)("the clients of $version with today's manager", ({ build, .
   const options: SessionOptions = { lab, release, contract, succeeded: new Set() };
   const sessions = Object.fromEntries(
     ROLES.map((role) => [role, new ContractSession(options, role)]),
-  ) as Record<Role, ContractSession>;
+  ) as Record<UserRole, ContractSession>;
   const { admin } = sessions;
 
   async function cliOk(words: string, input?: string): Promise<string> {

@@ -1,5 +1,5 @@
 import type { Client, Operation } from '@skep/contract';
-import type { Role } from '@skep/model';
+import type { UserRole } from '@skep/model';
 
 import type { ClientLab } from './client-lab.ts';
 
@@ -8,7 +8,7 @@ export interface ScenarioContext {
   readonly call: Client['call'];
   /** Reports whether the release has an operation. */
   readonly has: (operation: Operation) => boolean;
-  readonly role: Role;
+  readonly role: UserRole;
   /** A name for the objects that the scenario creates; each run has its own. */
   readonly name: string;
   readonly lab: ClientLab;
@@ -17,7 +17,7 @@ export interface ScenarioContext {
 /** Calls of the released client. A scenario runs once for each role from `lowestRole` up. */
 export interface Scenario {
   readonly title: string;
-  readonly lowestRole?: Role;
+  readonly lowestRole?: UserRole;
   /** Releases without this operation do not have the feature. */
   readonly requires?: Operation;
   readonly run: (context: ScenarioContext) => Promise<void>;

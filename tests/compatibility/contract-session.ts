@@ -1,5 +1,5 @@
 import type { Client, Operation } from '@skep/contract';
-import type { Role } from '@skep/model';
+import type { UserRole } from '@skep/model';
 
 import { PASSWORD, ROLES, type ClientLab } from './client-lab.ts';
 import type { ReleasedContract } from './released-contract.ts';
@@ -14,7 +14,7 @@ export interface SessionOptions {
 }
 
 /** Reports whether the released contract, with the documented changes since, lets `role` call an operation. */
-export function isAllowed({ release, contract }: SessionOptions, role: Role, operation: string): boolean {
+export function isAllowed({ release, contract }: SessionOptions, role: UserRole, operation: string): boolean {
   const access = contract.ENDPOINTS[operation]?.access ?? '';
   const hasPermission = ['public', 'signed-in', ...contract.ROLE_PERMISSIONS[role]].includes(access);
   return hasPermission && ROLES.indexOf(role) >= ROLES.indexOf(release.raisedRoles[operation] ?? 'viewer');
@@ -22,12 +22,12 @@ export function isAllowed({ release, contract }: SessionOptions, role: Role, ope
 
 /** The released client with the cookie of a user. Each role has one user, who is named after it. */
 export class ContractSession {
-  readonly role: Role;
+  readonly role: UserRole;
   readonly #options: SessionOptions;
   readonly #client: Client;
   #cookie: string | undefined;
 
-  constructor(options: SessionOptions, role: Role) {
+  constructor(options: SessionOptions, role: UserRole) {
     this.role = role;
     this.#options = options;
     this.#client = options.contract.createClient(async (request) => {

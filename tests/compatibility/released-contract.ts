@@ -3,7 +3,7 @@ import { createRequire } from 'node:module';
 import type { z } from 'zod';
 
 import type { Client, Endpoint, Transport } from '@skep/contract';
-import type { Role } from '@skep/model';
+import type { UserRole } from '@skep/model';
 
 import type { ReleaseBuild } from './release-build.ts';
 
@@ -11,7 +11,7 @@ import type { ReleaseBuild } from './release-build.ts';
 export interface ReleasedContract {
   readonly ENDPOINTS: Readonly<Record<string, Endpoint>>;
   readonly PERMISSIONS: readonly string[];
-  readonly ROLE_PERMISSIONS: Readonly<Record<Role, readonly string[]>>;
+  readonly ROLE_PERMISSIONS: Readonly<Record<UserRole, readonly string[]>>;
   /** Absent in 0.1.0, which has the state, log and exec sockets. */
   readonly SOCKETS?: Readonly<Record<string, { readonly path: string; readonly access: string }>>;
   readonly STREAM_PATH: string;

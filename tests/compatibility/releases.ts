@@ -1,4 +1,4 @@
-import type { Role } from '@skep/model';
+import type { UserRole } from '@skep/model';
 
 /** A schema difference that is accepted although a released client can fail on it. */
 export interface KnownDifference {
@@ -20,7 +20,7 @@ export interface Release {
   /** npm packages that its manager loads from node_modules and today's manager bundles. */
   readonly unbundledPackages: readonly string[];
   /** Operations that now need a higher role than its contract states. The changelog names each. */
-  readonly raisedRoles: Readonly<Record<string, Role>>;
+  readonly raisedRoles: Readonly<Record<string, UserRole>>;
   readonly knownDifferences: readonly KnownDifference[];
 }
 

@@ -398,7 +398,7 @@ describe('containers that are no tasks', () => {
 describe('underlay failures', () => {
   const soon = { timeout: 90_000, interval: 500 };
   const shell = (host: string, script: string) => must(fixture.lab.host(host).enter(['sh', '-c', script]));
-  const doctor = async (host = 'h1') => (await fixture.swarm(host, 'doctor')).stdout;
+  const doctor = async () => (await fixture.swarm('h1', 'doctor')).stdout;
   const HEALTHY = 'ok   data path: small and full-size probes pass between 3 nodes';
 
   test('doctor names a one-way block and a small MTU, with both nodes', async () => {

@@ -111,9 +111,9 @@ describe.each(DISKS)('$name', ({ mount, fill: script }) => {
     const tls = (age: string) => ({ certificatePem: age, keyPem: age, caPem: 'ca' });
     await identity.writeState(state('old'));
     await identity.writeTls(tls('old'));
-    const stored = (): Promise<unknown[]> => {
+    const stored = async (): Promise<unknown[]> => {
       const reader = new IdentityStore(join(disk.root, 'node'), 0);
-      return Promise.all([reader.readState(), reader.readTls(), network.read()]);
+      return [await reader.readState(), await reader.readTls(), network.read()];
     };
     disk.fill();
 

@@ -84,7 +84,7 @@ test('host volumes of version 0.2.0 are judged by their labels and containers', 
     const { origin: _origin, ...old } = record as VolumeRecord;
     await db.put('volume', name, old);
   }
-  await db.close();
+  db.close();
   await fixture.open();
   await fixture.remove(id);
   expect(await isAllowed(task({ source: 'old-user' }))).toBe(true);

@@ -12,7 +12,7 @@ export function harmlessLine(text: string): string {
 
 /** JSON for a terminal and for programs: the same value, with such characters as escapes. */
 export function harmlessJson(value: unknown, indent = 2): string {
-  return escapeControls((JSON.stringify(value, null, indent) as string | undefined) ?? 'null');
+  return escapeControls(JSON.stringify(value ?? null, null, indent));
 }
 
 const ESCAPE = String.fromCharCode(27);

@@ -146,6 +146,8 @@ export const UpdateStatus = z.strictObject({
   message: z.string(),
   /** The actor who paused it. Absent when failures paused it, and when 0.2.0 wrote the status. */
   pausedBy: z.string().optional(),
+  /** Of a completed rollout: the slots whose new task failed. Absent when there are none, and when 0.2.0 wrote the status. */
+  failedSlots: z.int().positive().optional(),
 });
 export type UpdateStatus = z.infer<typeof UpdateStatus>;
 

@@ -48,7 +48,7 @@ function workedOut(facts: SlotFacts, ofRollout: readonly Task[], rollout: Rollou
     .map((task, index) => doneTime(task, hasCurrent, ofRollout[index - 1]))
     .filter((time) => time !== undefined);
   const failedTask = ofRollout.find((task) => isFailure(task, rollout));
-  const relievedAtMs = relieveTime(facts, rollout.policy) ?? successTime(facts, ofRollout, service);
+  const relievedAtMs = releaseTime(facts, ofRollout, rollout);
   const isKnown =
     doneTimes.length > 0 || facts.current.some(isRunning) || (ofRollout.length === 0 && !facts.hasSuccessor);
   const isDone =
@@ -87,13 +87,15 @@ function isFinishedOutdated(facts: SlotFacts, service: Service): boolean {
   return isRetried || !isTaskCurrent(service, latest);
 }
 
-/** Start-first: a one-shot task that has succeeded replaces the old task too. */
-function successTime(
-  { outdated }: SlotFacts,
+/** When the old task can stop. A one-shot task that has succeeded replaces it too. */
+function releaseTime(
+  facts: SlotFacts,
   ofRollout: readonly Task[],
-  service: Service,
+  { service, policy }: RolloutView,
 ): number | undefined {
-  return outdated.length === 0 ? undefined : ofRollout.find((task) => hasSucceeded(service, task))?.endedAtMs;
+  return facts.outdated.length === 0
+    ? undefined
+    : (relieveTime(facts, policy) ?? ofRollout.find((task) => hasSucceeded(service, task))?.endedAtMs);
 }
 
 /** A place that the same change added. Nothing is replaced there, so no other place has to wait for it. */

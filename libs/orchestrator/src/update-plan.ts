@@ -230,6 +230,7 @@ function finishWhenWatched(progress: readonly SlotProgress[], rollout: Rollout):
     startedAtMs,
     completedAtMs: nowMs,
     message,
+    ...(failing.length === 0 ? {} : { failedSlots: failing.length }),
   };
   plan.events.push({
     action: 'rollout.completed',

@@ -161,16 +161,19 @@ export function serviceTrouble(
   if (!isIll && (isWaitingForTransfer(culprit) || isAwaitingHealthCheck(culprit))) {
     return cause;
   }
-  const { completedAtMs, startedAtMs } = service.updateStatus ?? {};
   return {
     code: label,
     params: {
       self: service.spec.name,
       ...texts(params),
     },
-    sinceMs: cause?.sinceMs ?? completedAtMs ?? startedAtMs ?? service.updatedAtMs,
+    sinceMs: cause?.sinceMs ?? lastChangeMs(service),
     cause,
   };
+}
+
+function lastChangeMs({ updateStatus, updatedAtMs }: ServiceFacts): number {
+  return updateStatus?.completedAtMs ?? updateStatus?.startedAtMs ?? updatedAtMs;
 }
 
 function texts(params: Readonly<Record<string, string | number>> = {}): Params {

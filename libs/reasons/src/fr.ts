@@ -100,7 +100,7 @@ export const fr: Texts = {
     'node.down': 'Le nœud {node} ne répond pas.',
     'node.unknown': 'Les gestionnaires sont sans nouvelles de {node} depuis l’élection de leur chef.',
     'node.portConflict':
-      '{node} ne sert pas le port publié {ports} : un autre processus de cet hôte l’utilise.',
+      '{node} ne sert pas le port publié {ports} : un autre processus de cet hôte l’utilise.',
     'node.drain': 'Déplacée, car {node} ne prend plus de tâches.',
     'node.drained': '{node} est drainé : il ne reçoit plus de tâches et a cédé les siennes.',
     'node.paused': '{node} est suspendu : il garde ses tâches et n’en reçoit plus.',

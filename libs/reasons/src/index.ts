@@ -1,5 +1,5 @@
 export { dependencyFinding } from './find.ts';
-export { isOfCurrentRun, mayComplete } from './service-state.ts';
+export { failedSlots, isOfCurrentRun, mayComplete } from './service-state.ts';
 export { crashLoopOf } from '@skep/model/looping';
 
 export { problemsOf, verdictOf, type Cluster, type Problem, type SummarisedService } from './attention.ts';

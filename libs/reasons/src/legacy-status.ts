@@ -7,3 +7,8 @@ export function legacyPausedBy(message: string): string | undefined {
 export function isLegacyPlainExit(err: string): boolean {
   return /^(?:task: non-zero exit \(\d+\))?$/.test(err);
 }
+
+/** Returns the number of failed slots in the status of a completed rollout that 0.2.0 writes, which has no `failedSlots`. */
+export function legacyFailedSlots(message: string): number {
+  return Number(/ failed in (\d+) of \d+ places$/.exec(message)?.[1] ?? 0);
+}

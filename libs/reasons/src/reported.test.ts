@@ -103,10 +103,19 @@ function volumeWaits(): Report[] {
   });
 }
 
-const reports = globSync(['libs/{orchestrator,controlplane}/src/**/*.ts', 'agent/src/**/*.ts'], { cwd: ROOT })
-  .filter((path) => !/\.i?test\.ts$|\/(?:testing|bench)\//.test(path))
-  .flatMap(reportsIn)
-  .concat(volumeWaits());
+/** The reason code of a node's condition is `node.<kind>`. */
+function conditionKinds(): string[] {
+  return sources.flatMap((path) => {
+    const raised = /(?:conditions\??\.set|setCondition)\('(\w+)'|kind: '(\w+)', params/g;
+    const found = readFileSync(join(ROOT, path), 'utf8').matchAll(raised);
+    return [...found].map(([, ofAgent, ofLeader]) => `node.${ofAgent ?? ofLeader ?? ''}`);
+  });
+}
+
+const sources = globSync(['libs/{orchestrator,controlplane}/src/**/*.ts', 'agent/src/**/*.ts'], {
+  cwd: ROOT,
+}).filter((path) => !/\.i?test\.ts$|\/(?:testing|bench)\//.test(path));
+const reports = sources.flatMap(reportsIn).concat(volumeWaits());
 
 /** What is known of every task, whatever is reported; see `taskFinding`. */
 const KNOWN = { self: 'web', ref: 'web:1', node: 'worker-1' };
@@ -136,7 +145,7 @@ describe.each(Object.entries(LANGUAGES))('in %s', (_language, texts) => {
   });
 
   test('no sentence is for a reason that nobody reports', () => {
-    const reported = new Set(reports.map(({ code }) => code));
+    const reported = new Set([...reports.map(({ code }) => code), ...conditionKinds()]);
     const own =
       /^(?:service|cluster|manager|task)\.|^run\.(?:loop|left|done)|^node\.(?:unknown|drained|paused)|^volume\.(?:failover|removed|\w+-failed)/;
     const codes = Object.keys(says).map(

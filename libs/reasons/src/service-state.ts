@@ -1,7 +1,7 @@
 import { crashLoopOf } from '@skep/model/looping';
 
 import { stackOf, type NodeFacts, type NodeLookup, type ServiceFacts, type TaskFacts } from './facts.ts';
-import { legacyPausedBy } from './legacy-status.ts';
+import { legacyFailedSlots, legacyPausedBy } from './legacy-status.ts';
 import { slotsOf, type Slot } from './slots.ts';
 import {
   isEnded,
@@ -222,6 +222,11 @@ interface Facts {
   readonly givenUp: number;
 }
 
+/** The number of slots whose new task failed in a completed rollout. */
+export function failedSlots({ updateStatus }: Pick<ServiceFacts, 'updateStatus'>): number {
+  return updateStatus?.failedSlots ?? legacyFailedSlots(updateStatus?.message ?? '');
+}
+
 /** Who has paused the update of a service; undefined when it goes on, or was paused by failures. */
 export function pausedBy({ updateStatus }: Pick<ServiceFacts, 'updateStatus'>): string | undefined {
   const { state, message = '', pausedBy: actor = legacyPausedBy(message) } = updateStatus ?? {};
@@ -370,6 +375,13 @@ function leftBehind(all: readonly Slot[], desired: number, isJob: boolean): Task
   return isMissing ? all.map((slot) => slot.history[0]).find((task) => isFallen(task, isJob)) : undefined;
 }
 
+function familyOf(slot: Slot, nodeOf: NodeLookup): Family {
+  const task = latestOf(slot);
+  return task === undefined
+    ? 'wait'
+    : taskState(task, task.nodeId === undefined ? undefined : nodeOf(task.nodeId)).family;
+}
+
 /** How a service does, from the service and its tasks. */
 export function summarise(
   service: ServiceFacts,
@@ -417,13 +429,7 @@ export function summarise(
   };
   const checking = waiting.map(latestOf).find(isAwaitingHealthCheck);
   const state = stateOf(service, facts, updated);
-  const bar = shown.map((slot): Family => {
-    if (looping.keys.has(slot.key)) {
-      return 'bad';
-    }
-    const task = slot.current ?? slot.history[0];
-    return task === undefined ? 'wait' : taskState(task, nodeOfTask(task)).family;
-  });
+  const bar = shown.map((slot): Family => (looping.keys.has(slot.key) ? 'bad' : familyOf(slot, nodeOf)));
   while (bar.length < Math.min(desired, 1000)) {
     bar.push('wait');
   }

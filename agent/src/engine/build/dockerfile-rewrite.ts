@@ -124,13 +124,8 @@ function rewriteStage(
   const edits: Edit[] = [];
   const results: Rewritten[] = [];
   const steps: StepSource[] = [];
-  const [from] = stage.instructions;
-  if (from !== undefined && needed.has(index) && !request.abilities.confinesMounts) {
-    checkTriggers(
-      from,
-      base?.triggers ?? triggersIn(dockerfile.stages[stage.parent ?? -1]),
-      request.abilities,
-    );
+  if (needed.has(index)) {
+    checkInheritedTriggers(request, stage, base?.triggers);
   }
   for (const instruction of stage.instructions) {
     const scope = scopeOf(request, { setting, index });
@@ -145,6 +140,17 @@ function rewriteStage(
     setting = afterInstruction(setting, instruction, dockerfile.given);
   }
   return { edits, results, steps, end: setting };
+}
+
+/** `imageTriggers` is absent if the stage starts from another stage. */
+function checkInheritedTriggers(
+  { dockerfile, abilities }: RewriteRequest,
+  { instructions: [from], parent = -1 }: DockerfileStage,
+  imageTriggers: readonly string[] | undefined,
+): void {
+  if (from !== undefined && !abilities.confinesMounts) {
+    checkTriggers(from, imageTriggers ?? triggersIn(dockerfile.stages[parent]), abilities);
+  }
 }
 
 /** The builder skips stages that nothing needs, so their mistakes do not count. Their unchecked flags must not reach it. */

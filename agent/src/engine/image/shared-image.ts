@@ -24,7 +24,7 @@ export function toNodeImage(
   const { config, manifest } = image;
   const bounded = (each: readonly string[]): string[] =>
     each.filter((name) => name.length <= NAME_LENGTH_MAX).slice(0, NAMES_MAX);
-  const createdAtMs = Date.parse(config.created ?? '');
+  const createdAtMs = Date.parse(config.created);
   return {
     ...(Number.isNaN(createdAtMs) ? {} : { createdAtMs }),
     id: image.id,

@@ -1,4 +1,4 @@
-import { InvalidArgumentError, type Command } from 'commander';
+import type { Command } from 'commander';
 
 import { SwarmError, formatHostPort } from '@skep/kernel';
 
@@ -30,7 +30,7 @@ export function registerCluster(program: Command): void {
       '--data-path-addr <ip-or-interface>',
       'address for traffic between containers, when it is another',
     )
-    .option('--data-path-port <port>', 'UDP port for overlay traffic (default 4789)', parseDataPathPort)
+    .option('--data-path-port <udp-port>', 'UDP port for overlay traffic (default 4789)', Number)
     .option('--availability <active|pause|drain>', 'whether it gets tasks', 'active')
     .option('--autolock', 'managers need an unlock key after each start')
     .option(
@@ -83,15 +83,6 @@ export function registerCluster(program: Command): void {
     );
   registerLeave(program);
   registerTokens(program);
-}
-
-/** Accepts the same range as Docker. */
-function parseDataPathPort(text: string): number {
-  const port = /^\d+$/.test(text) ? Number(text) : 0;
-  if (port < 1024 || port > 49_151) {
-    throw new InvalidArgumentError('Use a port from 1024 to 49151.');
-  }
-  return port;
 }
 
 function registerLeave(program: Command): void {

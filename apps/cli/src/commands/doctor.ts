@@ -195,33 +195,33 @@ export function judgeBackups(
   nowMs: number,
 ): readonly Finding[] {
   const { isScheduled, items, bornMs } = known;
-  const bad = isScheduled ? items.filter(({ error }) => error !== undefined) : [];
-  const last = items.find(({ rev, error }) => rev !== undefined && error === undefined);
-  const lacking = isScheduled ? (last?.volumes ?? []).filter(({ error }) => error !== undefined) : [];
-  const lost = isScheduled ? last?.history?.error : undefined;
-  const hasBackup = isScheduled && last !== undefined;
-  const isYoung = nowMs - bornMs < NO_BACKUP_MS;
-  const text = isScheduled
-    ? last === undefined
-      ? 'none yet'
-      : `the last was made ${ago(last.endedAtMs, nowMs)}`
-    : 'none are scheduled; "swarm backup schedule" does it';
+  const last = isScheduled
+    ? items.find(({ rev, error }) => rev !== undefined && error === undefined)
+    : undefined;
+  const failed = (isScheduled ? items : []).flatMap(({ name, error }) =>
+    error === undefined ? [] : `${name}: ${error}`,
+  );
+  const problems = [...failed, ...missingParts(last)].map((text) => ({
+    isOk: false,
+    text: `backups: ${text}`,
+  }));
+  if (last !== undefined) {
+    return [...problems, { isOk: true, text: `backups: the last was made ${ago(last.endedAtMs, nowMs)}` }];
+  }
+  const text = `backups: ${isScheduled ? 'none yet' : 'none are scheduled; "swarm backup schedule" does it'}`;
   return [
-    ...bad.map(({ name, error = '' }) => ({ isOk: false, text: `backups: ${name}: ${error}` })),
-    ...lacking.map(({ node, name, error = '' }) => ({
-      isOk: false,
-      text: `backups: the last lacks volume ${node}/${name}: ${error}`,
-    })),
-    ...(isScheduled ? (last?.images ?? []) : []).flatMap(({ name, error }) =>
-      error === undefined ? [] : [{ isOk: false, text: `backups: the last lacks image ${name}: ${error}` }],
-    ),
-    ...(lost === undefined ? [] : [{ isOk: false, text: `backups: the last lacks the history: ${lost}` }]),
-    {
-      isOk: isYoung || hasBackup,
-      ...(isYoung && !hasBackup ? { isHint: true } : {}),
-      text: `backups: ${text}`,
-    },
+    ...problems,
+    nowMs - bornMs < NO_BACKUP_MS ? { isOk: true, isHint: true, text } : { isOk: false, text },
   ];
+}
+
+function missingParts(backup: ResponseOf<'listBackups'>['items'][number] | undefined): string[] {
+  const { volumes = [], images = [], history } = backup ?? {};
+  return [
+    ...volumes.map(({ node, name, error }) => ({ part: `volume ${node}/${name}`, error })),
+    ...images.map(({ name, error }) => ({ part: `image ${name}`, error })),
+    { part: 'the history', error: history?.error },
+  ].flatMap(({ part, error }) => (error === undefined ? [] : `the last lacks ${part}: ${error}`));
 }
 
 /** Jobs run until they are done; that none of their tasks runs is no fault. */

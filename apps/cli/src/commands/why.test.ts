@@ -195,6 +195,7 @@ describe('swarm why', () => {
   test('does not report a starting task as healthy', async () => {
     webTask = { ...running, status: { state: 'starting', atMs: Date.now(), message: '' } };
     expect(await swarm('why', 'web.1')).toContain('(state: starting)');
+    expect(await swarm('why', 'web')).toContain('web: Down, 0 of 1 running.');
   });
   test('gives scripts the same as data', async () => {
     expect(JSON.parse(await swarm('why', '--format', 'json', 'web.1'))).toMatchObject({

@@ -62,6 +62,7 @@ const VALUES: Readonly<Record<string, readonly [good: string, bad: string]>> = {
   text: ['first deploy', ''],
   time: ['10m', 'yesterday'],
   token: ['SWMTKN-1-x', ''],
+  'udp-port': ['7789', '80'],
   ulimit: ['nofile=1024:2048', 'nofile'],
   names: ['data,uploads', 'data, uploads'],
   url: ['https://s3.example.com', 's3.example.com'],

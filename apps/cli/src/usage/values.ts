@@ -123,6 +123,7 @@ export const VALUE_CHECKS: Readonly<Record<string, Check>> = {
   text: given,
   time,
   token: given,
+  'udp-port': (text) => whole(text) ?? between(1024, 49_151)(text),
   ulimit: parseUlimit,
   url: matches(/^https?:\/\/[^/\s]+\/?$/, 'a server such as https://s3.example.com'),
 };

@@ -1,5 +1,13 @@
 import { effectiveUpdateConfig } from '@skep/model/defaults';
-import { isOnVersion, isWanted, mayComplete, pausedBy, slotsOf, taskStateAt } from '@skep/reasons';
+import {
+  failedSlots,
+  isOnVersion,
+  isWanted,
+  mayComplete,
+  pausedBy,
+  slotsOf,
+  taskStateAt,
+} from '@skep/reasons';
 import type { NodeLookup, Slot } from '@skep/reasons';
 
 import type { ServiceRow, TaskRow } from '../../live/rows.ts';
@@ -84,9 +92,6 @@ const hasEndedByItself = ({ status: { state } }: TaskRow) =>
 const hasSucceeded = (service: ServiceRow, task: TaskRow) =>
   task.status.state === 'complete' && mayComplete(service);
 
-/** How managers end the message of a rollout whose new tasks did not all prove themselves. */
-const ENDED_BADLY = / failed in \d+ of \d+ places$/;
-
 const toMs = (nanoseconds: number) => nanoseconds / 1e6;
 
 /**
@@ -99,7 +104,7 @@ export function rolloutReport(facts: RolloutFacts): RolloutReport | undefined {
   if (updateStatus === undefined) {
     return undefined;
   }
-  const { state, message } = updateStatus;
+  const { state } = updateStatus;
   const isBack = state.startsWith('rollback');
   const isOver = state === 'completed' || state === 'rollback_completed';
   const isAutomatic = isBack && service.previousSpec === undefined;
@@ -122,7 +127,7 @@ export function rolloutReport(facts: RolloutFacts): RolloutReport | undefined {
     batch: isOver ? undefined : batchOf(places, policy),
     wait,
     leastLeftMs: wait === undefined ? undefined : leastLeftOf(places, wait, policy),
-    failure: isOver && !ENDED_BADLY.test(message) ? undefined : failureOf(places),
+    failure: isOver && failedSlots(service) === 0 ? undefined : failureOf(places),
     allowed: Math.floor((policy.maxFailurePerMille * facts.desired) / 1000),
     // Where there is no way back, they stop.
     onFailure:

@@ -103,7 +103,9 @@ export const RESERVATION_NOTES: Notes = {
 
 export const NETWORK_NOTES: Notes = {
   driver: elsewhere(changed('bridge is an overlay of the stack; macvlan and others are refused')),
-  driver_opts: elsewhere(refused('with encrypted, or bridge options that restrict access; otherwise honoured')),
+  driver_opts: elsewhere(
+    refused('with encrypted, or bridge options that restrict access; otherwise honoured'),
+  ),
   enable_ipv4: quiet('is always so'),
   enable_ipv6: elsewhere(refused('when true: overlay networks have only IPv4')),
 };

@@ -249,7 +249,7 @@ describe('a stack with files', () => {
 });
 
 test('without a host folder, as with git, the error names :ro or submodules', () => {
-  const folder = { 'pages/index.html': 'Hello' };
+  const folder = { 'pages/index.html': { text: 'Hello' } };
   const fromGit = (volume: string) => () => deploy(web(volume), folder, { variables: {} });
   expect(fromGit('./pages:/pages')).toThrow(
     /cannot be sent with the stack: a folder may hold data; :ro makes/,

@@ -25,5 +25,9 @@ test('in a container that is of no task, the container and its node are named', 
     action: 'container.execEnd',
     target: { kind: 'container', name: 'db' },
     detail: 'on worker-1: the shell of user:ada ended: with code 3',
+    detailParts: [
+      { code: 'onNode', params: { what: 'worker-1' } },
+      { code: 'text', params: { what: 'the shell of user:ada ended: with code 3' } },
+    ],
   });
 });

@@ -66,7 +66,7 @@ test('a failed hook is reported as hookError', async () => {
   const fixture = withVolumes('data');
   const error = 'backup hook "dump" in container db exited with code 1';
   fixture.node.tamper = () => {
-    throw new SwarmError('unavailable', error, { details: { code: 'hook_failed' } });
+    throw new SwarmError('failed_precondition', error, { details: { reason: 'hook_failed' } });
   };
   expect(await fixture.save(1)).toEqual({
     volumes: [{ node: 'h1', name: 'data', error, errorCode: 'hook_failed' }],

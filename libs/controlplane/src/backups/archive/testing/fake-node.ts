@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 
-import { errorMessage } from '@skep/kernel';
+import { errorMessage, isSwarmError } from '@skep/kernel';
 import {
   CHUNK_BYTES,
   TreeRecordReader,
@@ -156,7 +156,10 @@ export class FakeNode {
       this.streams.receive({
         t: 'stream',
         streamId,
-        error: { code: 'internal', message: errorMessage(error) },
+        error: {
+          code: String((isSwarmError(error) && error.details['reason']) || 'internal'),
+          message: errorMessage(error),
+        },
       });
     }
   }
