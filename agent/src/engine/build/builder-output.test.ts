@@ -102,9 +102,9 @@ test('what a command left without an end is parted from what follows, and an err
   output.feed('stderr', 'Error: building at STEP "RUN a\nb": while running runtime: exit status 2\n');
   expect(written).toBe('no end\n ---> 0123456789a\n');
   written = '';
-  output.feed('stdout', 'BEGIN; COMMIT\nold[1/2] COMMIT\n--> 0123456789b\n');
-  expect(written).toBe('BEGIN; COMMIT\nold\n ---> 0123456789b\n');
-  expect(output.stepImages).toEqual(['0123456789a', '0123456789b']);
+  output.feed('stdout', 'BEGIN; COMMIT\nold[1/2] COMMIT\n--> 0123456789bc\n');
+  expect(written).toBe('BEGIN; COMMIT\nold\n ---> 0123456789bc\n');
+  expect(output.stepImages).toEqual(['0123456789a', '0123456789bc']);
   expect(describeFailure(output.end(false).error, new Map()).exitCode).toBe(2);
 });
 

@@ -1,6 +1,6 @@
-/** What a command left without the end of a line stands before what the builder says next. */
-const UNFINISHED = /^(.*[^\s>-].*)(--> [0-9a-f]{11})$/;
-const MADE = /^--> [0-9a-f]{11}$/;
+/** Output without a final newline precedes the next line of the builder. buildah 1.28 prints 11 digits of an id, later versions 12. */
+const UNFINISHED = /^(.*[^\s>-].*)(--> [0-9a-f]{11,12})$/;
+const MADE = /^--> [0-9a-f]{11,12}$/;
 const COMMIT = /(?:\[\d+\/\d+\] )?COMMIT$/;
 
 /** Parts the builder's own words from the output of commands where both are in one line. */
