@@ -17,7 +17,7 @@ const HOP_BY_HOP = new Set([
   'upgrade',
 ]);
 
-/** Headers by which managers tell each other who asks. Users of this socket cannot set them. */
+/** Headers that identify the caller of a request that one manager forwards to another. Users of this socket cannot set them. */
 const BETWEEN_MANAGERS = /^x-skep-(?:principal|from|secure|forward-key)$/i;
 
 /** Passes a request to the manager's socket and its answer back, both as streams. */

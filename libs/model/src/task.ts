@@ -73,7 +73,7 @@ export const Task = z.strictObject({
   restarts: z.strictObject({ count: z.int().nonnegative(), sinceMs: z.int() }).optional(),
   /** How the attempts before this one ended, when they did so in a row; see `crashLoopOf`. */
   loop: CrashLoop.optional(),
-  /** Tells the replacement of a draining task from that task: both are wanted in one slot, with the same spec version. */
+  /** Distinguishes a draining task from its replacement: both are wanted in one slot, with the same spec version. */
   generation: z.int().positive().optional(),
   /** The request that caused the task, for correlation in logs. */
   requestId: z.string().optional(),

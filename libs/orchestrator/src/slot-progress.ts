@@ -139,7 +139,7 @@ function doneTime(task: Task, isFollowed: boolean, next: Task | undefined): numb
   return isAlive(task) || isLeftToNext ? undefined : task.endedAtMs;
 }
 
-/** A new task that ended by itself before it had run for the monitor period, unless it is a one-shot that succeeded. */
+/** A new task that exited within the monitor period, unless it is a one-shot that succeeded. */
 function isFailure(task: Task, { service, policy }: RolloutView): boolean {
   if (!hasEndedByItself(task) || hasSucceeded(service, task)) {
     return false;

@@ -227,7 +227,7 @@ export const en = {
     'node.dataPathMtu':
       'Raise the MTU of the network between these nodes to {lost}, or set the MTU of their interfaces to {passed} and restart their containers.',
     'sched.disk':
-      'Remove unused containers, images and volumes on {node}, or enlarge the disk. The task then starts by itself.',
+      'Remove unused containers, images and volumes on {node}, or enlarge the disk. The task then starts automatically.',
     'node.diskPressure':
       'Remove unused containers, images and volumes on {node}, or enlarge the disk. This command on that host shows what uses the space.',
     'node.cloned':

@@ -59,7 +59,7 @@ export const WireEndpoint = z.strictObject({
   /** Plain address. */
   address: z.string(),
   isServing: z.boolean(),
-  /** Further names of a container by itself, or the host names of a task. Sent from session level 8 on. */
+  /** Aliases of a standalone container, or the host names of a task. Sent from session level 8 on. */
   aliases: z.array(z.string()).optional(),
 });
 export type WireEndpoint = z.infer<typeof WireEndpoint>;

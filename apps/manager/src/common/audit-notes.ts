@@ -137,7 +137,7 @@ export class AuditNotes {
   }
 }
 
-/** The codes travel in a parameter of their own, because an older leader rejects a note with unknown fields. */
+/** The codes are a separate parameter, because an older leader rejects a note with unknown fields. */
 function notePath({ detailParts, ...note }: AuditNote): string {
   const encode = (value: object): string => encodeURIComponent(JSON.stringify(value));
   return `${AUDIT_PATH}?note=${encode(note)}${detailParts === undefined ? '' : `&parts=${encode(detailParts)}`}`;

@@ -162,7 +162,7 @@ export class Database implements Statements {
   }
 
   /**
-   * Runs statements that may take long, on a connection of their own without a time limit. `signal` closes it.
+   * Runs statements that may take long, on a dedicated connection without a time limit. `signal` closes it.
    * @throws SwarmError `unavailable` with the reason.
    */
   maintain<T>(signal: AbortSignal, work: (session: Statements) => Promise<T>): Promise<T> {

@@ -211,7 +211,7 @@ export class Projector {
     this.#purgeIfDue();
   }
 
-  /** Runs beside the projection, because it waits for open transactions. */
+  /** Runs concurrently with the projection, because it waits for open transactions. */
   #purgeIfDue(): void {
     if (this.#purging !== undefined || this.#purgeAtMs === undefined || performance.now() < this.#purgeAtMs) {
       return;

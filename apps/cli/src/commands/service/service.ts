@@ -64,7 +64,7 @@ function registerLs(service: Command): void {
 /** Services whose tasks are asked for at once: their ids stand in the address. */
 const ASKED_MAX = 100;
 
-/** A note for each service in a crash loop, with a stalled rollout or a failed job, by its id. Tasks of services that are well are not asked for. */
+/** Returns a note, by service id, for each crash loop, stalled rollout and failed job. Skips the tasks of healthy services. */
 export async function loopingServices(
   { client }: Pick<Connection, 'client'>,
   all: readonly Pick<ServiceView, 'id' | 'why'>[],
