@@ -59,11 +59,11 @@ export class ClientLab {
   async start(): Promise<void> {
     await this.#writeFiles();
     await must(this.manager.enter(['busybox', 'httpd', '-p', HTTP_ADDRESS, '-h', this.file('')]));
-    // As in an upgraded cluster, deployers may use the git server on the loopback.
+    // As in an upgraded cluster, deployers may use the git server on the loopback, and viewers read configs.
     await mustCall(this.manager.paths.apiSocket, {
       method: 'PATCH',
       path: '/api/v1/cluster',
-      body: { restrictLoopback: false },
+      body: { restrictLoopback: false, maskSensitiveValues: false },
     });
     this.#ca = ((await get(this.manager, '/api/v1/cluster')) as ResponseOf<'getCluster'>).ca.certificatePem;
     // This process is outside the lab's network, and every caller on the manager's own socket is an administrator.

@@ -24,6 +24,12 @@ export interface Release {
   readonly knownDifferences: readonly KnownDifference[];
 }
 
+const NEWER_NAMES: KnownDifference = {
+  pattern:
+    /^(setUp|signIn|choosePassword|getMe|extendSession|updateMe|listRoles|listTokens|createToken) response(\.item|\.items\[\])?\.(role|permissions\[\]): enum$/,
+  reason: 'the manager sends newer roles and permissions only to clients that state their version',
+};
+
 /** Every compatibility test runs once for each row. */
 export const RELEASES: readonly Release[] = [
   {
@@ -37,10 +43,7 @@ export const RELEASES: readonly Release[] = [
     // The text of a stack can contain the values of variables.
     raisedRoles: { getStackSource: 'deployer', planStack: 'deployer' },
     knownDifferences: [
-      {
-        pattern: /^(setUp|signIn|getMe|extendSession|updateMe) response\.permissions\[\]: enum$/,
-        reason: 'the manager sends newer names only to clients that state their version',
-      },
+      NEWER_NAMES,
       {
         pattern:
           /(Ns|Bytes|nanoCpus|pids|soft|hard|maxAttempts|maxReplicasPerNode|parallelism): (minimum|maximum)$|\.forceUpdate: type$/,
@@ -71,6 +74,6 @@ export const RELEASES: readonly Release[] = [
     unknownAgentFlags: [],
     unbundledPackages: [],
     raisedRoles: {},
-    knownDifferences: [],
+    knownDifferences: [NEWER_NAMES],
   },
 ];

@@ -1,5 +1,6 @@
 import { spawn, type ChildProcessWithoutNullStreams } from 'node:child_process';
 import { createHash, randomBytes } from 'node:crypto';
+import { readFileSync } from 'node:fs';
 import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 
@@ -8,8 +9,11 @@ import { expect } from 'vitest';
 
 const MIB = 1024 * 1024;
 const BLOCK = randomBytes(MIB);
-/** All buffers on the way from the client to the process and back, with room to spare. */
-const IN_FLIGHT_MIB_MAX = 56;
+/** The kernel grows each TCP buffer up to the last number of its setting. */
+const tcpBufferMib = (name: string): number =>
+  Number(readFileSync(`/proc/sys/net/ipv4/${name}`, 'utf8').trim().split(/\s+/).at(-1)) / MIB;
+/** Three TCP connections (client, follower, leader, node) in both directions, and the buffers of the programs. */
+const IN_FLIGHT_MIB_MAX = 6 * (tcpBufferMib('tcp_rmem') + tcpBufferMib('tcp_wmem')) + 32;
 /** The soak run also outlasts the liveness and closing timeouts of the WebSockets. */
 const STALL_MS = testSize({ gate: 500, soak: 45_000 });
 const TIMEOUT_MS = 120_000;
@@ -24,11 +28,12 @@ function start(command: StreamCommand, script: string): ChildProcessWithoutNullS
   return child;
 }
 
-/** Writes `mib` blocks as fast as the command takes them, then ends the input. */
-function feed(child: ChildProcessWithoutNullStreams, mib: number): () => number {
+/** Writes `mib` blocks as fast as the command takes them, or fewer if `signal` aborts. Then it ends the input. */
+function feed(child: ChildProcessWithoutNullStreams, mib: number, signal?: AbortSignal): () => number {
   let written = 0;
   function* blocks(): Generator<Buffer> {
-    for (; written < mib; written += 1) {
+    while (written < mib && signal?.aborted !== true) {
+      written += 1;
       yield BLOCK;
     }
   }
@@ -77,9 +82,9 @@ export const STREAM_CASES: Readonly<Record<string, (command: StreamCommand) => P
   },
 
   'slow reader': async (command) => {
-    const mib = IN_FLIGHT_MIB_MAX + 8;
+    const stalled = new AbortController();
     const child = start(command, 'cat');
-    const written = feed(child, mib);
+    const written = feed(child, IN_FLIGHT_MIB_MAX + 8, stalled.signal);
     await until(() => child.stdout.readableLength > 0 || child.exitCode !== null, TIMEOUT_MS);
     expect(child.exitCode).toBeNull();
     let last = { mib: -1, atMs: 0 };
@@ -87,7 +92,8 @@ export const STREAM_CASES: Readonly<Record<string, (command: StreamCommand) => P
       last = written() === last.mib ? last : { mib: written(), atMs: Date.now() };
       return Date.now() - last.atMs > STALL_MS;
     }, TIMEOUT_MS);
-    expect(await outcome(child)).toEqual([0, await blocksOf(mib), '']);
+    stalled.abort();
+    expect(await outcome(child)).toEqual([0, await blocksOf(written()), '']);
     expect(last.mib).toBeLessThan(IN_FLIGHT_MIB_MAX);
   },
 

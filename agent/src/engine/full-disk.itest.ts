@@ -90,7 +90,11 @@ describe.each(DISKS)('$name', ({ mount, fill: script }) => {
     disk.free();
     await fixture.close();
     const next = await fixture.open();
-    const lists = [await next.containers.list({ all: true }), await next.volumes.list(), next.images.list()];
+    const lists = [
+      await next.containers.list({ all: true }),
+      await next.volumes.list(),
+      await next.images.list(),
+    ];
     expect(lists).toEqual([[], [], []]);
   });
 

@@ -59,10 +59,11 @@ test('ten heavy plans at a time hold up nobody else', async () => {
   }
   delay.disable();
   for (const { name, answer } of await Promise.all(plans)) {
-    // Refused by its blockers, by the time limit, or because too many wait: each in a sentence.
+    // A blocker, the time limit and a full queue each give a message.
     expect([200, 413, 429], name).toContain(answer.status);
     const { blockers = [], detail } = answer.json as { blockers?: { message: string }[]; detail?: string };
-    expect(blockers[0]?.message ?? detail, name).toMatch(/\w+ \w+/);
+    const isPlanned = name === 'as many services as may be' && answer.status === 200;
+    expect(blockers[0]?.message ?? detail ?? '', name).toMatch(isPlanned ? /^$/ : /\w+ \w+/);
     expect(blockers.length).toBeLessThanOrEqual(100);
   }
   expect(answered).toBeGreaterThan(100);
