@@ -137,6 +137,7 @@ beforeAll(async () => {
   const actor = { name: 'system', from: 'here', via: 'system' } as const;
   vi.spyOn(HistoryReader.prototype, 'serviceRevisions').mockResolvedValue({
     items: [{ revision: 1, logIndex: 1, atMs: 1, actor, spec: service().previousSpec! }],
+    rev: 1,
   });
   await setMasking(true);
 });

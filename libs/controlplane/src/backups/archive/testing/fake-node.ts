@@ -157,7 +157,7 @@ export class FakeNode {
         t: 'stream',
         streamId,
         error: {
-          code: String((isSwarmError(error) && error.details['reason']) || 'internal'),
+          code: isSwarmError(error) && error.details['reason'] === 'hook_failed' ? 'hook_failed' : 'internal',
           message: errorMessage(error),
         },
       });
