@@ -7,11 +7,14 @@ import { updateNode } from './node.ts';
 
 const env = { newId: (): string => 'n'.repeat(25) };
 
-test.each(['host', 'bridge', 'none', 'default'])('a cluster network cannot be named %s', (name) => {
-  expect(() => new TestStore().run((tx) => createNetwork(tx, { name }, env))).toThrow(
-    `${name} is a predefined network`,
-  );
-});
+test.each(['host', 'bridge', 'none', 'default', 'Host', 'BRIDGE'])(
+  'a cluster network cannot be named %s',
+  (name) => {
+    expect(() => new TestStore().run((tx) => createNetwork(tx, { name }, env))).toThrow(
+      `${name} is a predefined network`,
+    );
+  },
+);
 
 test.each(['', 'true'])('a network with encrypted=%j is refused at once', (encrypted) => {
   const spec = { name: 'front', driverOpts: { encrypted } };

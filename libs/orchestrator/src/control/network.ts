@@ -22,8 +22,9 @@ import { resolveNetwork } from './resolve.ts';
  *   another one, `unimplemented` for IPv6.
  */
 export function createNetwork(tx: WriteTx, spec: NetworkSpec, env: ControlEnv): Network {
-  // Docker clients use `default` for the default bridge.
-  if (isPredefinedNetwork(spec.name) || spec.name === 'default') {
+  // Docker clients use `default` for the default bridge. Lookups by name ignore case.
+  const name = spec.name.toLowerCase();
+  if (isPredefinedNetwork(name) || name === 'default') {
     throw invalidField('name', `${spec.name} is a predefined network of every host; use another name`);
   }
   if (isEncryptedNetwork(spec.driverOpts)) {
