@@ -236,8 +236,10 @@ test('a full disk: the node reports it, gets no tasks, removes things, and recov
       fill,
     );
     await says('h4', /The disk of h4 \(.*\) is (?:99|100)% full/);
-    expect(await fixture.swarmOk('h1', 'node ls')).toMatch(/h4 +ready,diskPressure/);
-    expect((await fixture.swarm('h4', 'doctor')).stdout).toMatch(/BAD +this host: The disk of h4/);
+    expect(await fixture.swarmOk('h1', 'node ls')).toMatch(/h4 +ready .* diskPressure$/m);
+    const { stdout: onWorker } = await fixture.swarm('h4', 'doctor');
+    expect(onWorker.match(/^BAD .*/gm)).toEqual([expect.stringContaining('this host: The disk of h4')]);
+    expect(onWorker).toContain('hint cluster: not checked');
     // Changes the assignments and the network state that h4 stores.
     await fixture.dockerOk('h1', ...sleeper('beside', 3, '--network', 'full'));
     expect(await fixture.dockerOk('h1', 'service ps beside --format {{.Node}}')).not.toContain('h4');

@@ -78,11 +78,28 @@ const LOOKS: Readonly<Record<string, Look>> = {
   },
 };
 
+/** A worker cannot read the state of the cluster. */
+const WORKER_LOOKS: Readonly<Record<string, Look>> = {
+  'this host': lookAtHost,
+  cluster: () =>
+    Promise.resolve([
+      { isOk: true, isHint: true, text: 'cluster: not checked on a worker; run "swarm doctor" on a manager' },
+    ]),
+};
+
+async function isWorker(connection: Connection): Promise<boolean> {
+  const info =
+    connection.target.kind === 'socket' ? await hostInfo(connection).catch(() => undefined) : undefined;
+  return info?.role === 'worker';
+}
+
 /** `swarm doctor`: says what is well and what is not; exit code 1 when something is not. */
 export async function examine(connection: Connection): Promise<void> {
   let isAllOk = true;
   const raft = await connection.client.call('getRaft', {}).catch(() => undefined);
-  for (const [what, look] of Object.entries(LOOKS)) {
+  for (const [what, look] of Object.entries(
+    raft === undefined && (await isWorker(connection)) ? WORKER_LOOKS : LOOKS,
+  )) {
     const findings = await look(connection).catch((error: unknown): Finding[] => [
       { isOk: false, text: `${what}: ${errorMessage(error)}` },
     ]);

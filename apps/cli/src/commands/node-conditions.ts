@@ -17,8 +17,12 @@ export function checkConditions(nodes: readonly Node[], reader: Reader): Finding
 }
 
 /** One failed check per condition that the local swarmd observes. These need no manager. */
-export function checkHostConditions({ conditions = [], hostname = '' }: HostInfo, reader: Reader): Finding[] {
+export function checkHostConditions(
+  { conditions = [], hostname = '', nodeId = '' }: HostInfo,
+  reader: Reader,
+): Finding[] {
+  // A clone does not know the host name of its original.
   return conditions.map(({ kind, params }) =>
-    failedCheck('this host', conditionFinding(kind, hostname, params), reader),
+    failedCheck('this host', conditionFinding(kind, kind === 'cloned' ? nodeId : hostname, params), reader),
   );
 }

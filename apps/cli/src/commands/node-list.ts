@@ -10,23 +10,35 @@ export async function printNodes(
   options: ListOptions,
 ): Promise<void> {
   const self = await client.call('getNode', { params: { node: 'self' } });
+  const hasConditions = items.some((item) => conditionKinds(item).length > 0);
   printList<NodeView>(
     {
       items,
-      header: ['ID', 'HOSTNAME', 'STATUS', 'AVAILABILITY', 'MANAGER STATUS', 'ADDRESS', 'ENGINE'],
+      header: [
+        'ID',
+        'HOSTNAME',
+        'STATUS',
+        'AVAILABILITY',
+        'MANAGER STATUS',
+        'ADDRESS',
+        'ENGINE',
+        ...(hasConditions ? ['CONDITIONS'] : []),
+      ],
       row: (item) => [
         `${shortId(item.id)}${item.id === self.id ? ' *' : ''}`,
         item.description?.hostname ?? '',
-        [item.status.state, ...conditionKinds(item)].join(','),
+        item.status.state,
         item.spec.availability,
         managerStatus(item),
         item.status.addr,
         item.description?.engine.version ?? '',
+        ...(hasConditions ? [conditionKinds(item).join(',')] : []),
       ],
       id: ({ id }) => id,
       fields: (item) => ({
         ID: item.id,
         Self: item.id === self.id,
+        Conditions: conditionKinds(item).join(','),
         EngineVersion: item.description?.engine.version ?? '',
       }),
     },
