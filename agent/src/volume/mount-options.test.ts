@@ -138,3 +138,14 @@ test('errors read as those of Docker, without passwords', () => {
     'failed to mount local volume: mount //h/s:/v/_data, data: username=u,password=********,vers=3: permission denied',
   );
 });
+
+test.each(['pass', 'password2', 'secret'])('the option %s is not in the error of a mount', (name) => {
+  const step = {
+    operation: 'mount',
+    source: '//h/s',
+    type: 'cifs',
+    flags: 0,
+    data: `${name}=x,vers=3`,
+  } as const;
+  expect(mountErrorText(step, '/v', 'denied')).toContain(`data: ${name}=********,vers=3`);
+});

@@ -137,7 +137,9 @@ export function mountErrorText(step: MountStep, target: string, reason: string):
   const where = step.source === '' ? target : `${step.source}:${target}`;
   const flags = step.flags === 0 ? '' : `, flags: 0x${step.flags.toString(16)}`;
   const data =
-    step.data === '' ? '' : `, data: ${step.data.replaceAll(/(^|,)password=[^,]*/g, '$1password=********')}`;
+    step.data === ''
+      ? ''
+      : `, data: ${step.data.replaceAll(/(^|,)(pass|password2?|secret)=[^,]*/g, '$1$2=********')}`;
   return `failed to mount local volume: ${step.operation} ${where}${flags}${data}: ${reason}`;
 }
 
