@@ -70,7 +70,7 @@ function RoleTable({ rules }: { readonly rules: Rules }) {
               {t('deed')}
             </th>
             {ROLES.map((role) => (
-              <th key={role} scope="col" className="w-24 px-1 py-2 font-medium">
+              <th key={role} scope="col" className="px-2 py-2 font-medium">
                 {shell(`roles.${role}`)}
               </th>
             ))}
