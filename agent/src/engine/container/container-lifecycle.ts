@@ -347,6 +347,7 @@ export class ContainerLifecycle {
           error: '',
           isOomKilled: false,
           hasSurvivedOom: false,
+          oomKills: 0,
           isStoppedByUser: false,
           restartCount,
         });
@@ -395,7 +396,7 @@ export class ContainerLifecycle {
   async #finish(entry: ContainerEntry, exitCode: number, finishedAtMs: number): Promise<void> {
     const { record } = entry;
     const { state } = record;
-    const unreportedMs = unreportedOomMs(this.#context, entry);
+    const unreportedMs = unreportedOomMs(this.#context, entry, finishedAtMs);
     const oom = oomStateAtExit(state, { exitCode, finishedAtMs }, unreportedMs);
     const restart = decideRestart({
       policy: record.config.restartPolicy ?? { name: 'no' },

@@ -32,6 +32,11 @@ export function readUsage(
   return { ...figures, ...sumTraffic(interfaces ?? '', (name) => name !== 'lo') };
 }
 
+/** Reads the number of OOM kills from a `memory.events` file; undefined if the file is missing. */
+export function readOomKills(path: string): number | undefined {
+  return counter(textOf(path), 'oom_kill');
+}
+
 export function usageOfVersion2(read: ReadCounter): TaskFigures {
   const cpu = read('cpu', 'cpu.stat');
   const io = read('io', 'io.stat');

@@ -42,6 +42,8 @@ export interface RunState {
   readonly isOomKilled: boolean;
   /** Time of the latest OOM kill. Valid only with `isOomKilled`. */
   readonly oomAtMs?: number;
+  /** With cgroup v2: the kernel's number of OOM kills at the latest event. */
+  readonly oomKills?: number;
   readonly hasSurvivedOom?: boolean;
   readonly error: string;
   readonly startedAtMs: number;
