@@ -97,13 +97,15 @@ async function logs({ engine }: DockerApiContext, exchange: Exchange): Promise<v
     throw new SwarmError('unimplemented', 'configured logging driver does not support reading');
   }
   const hasTerminal = config.tty === true;
-  const stream = exchange.startStream(streamType(exchange.version, hasTerminal));
-  await copyLogs(stream, engine.containers.logs(id, options), {
+  // docker-py removes the container before it reads the body, so the headers wait until the log is open.
+  let stream: Writable | undefined;
+  const start = (): Writable => (stream ??= exchange.startStream(streamType(exchange.version, hasTerminal)));
+  await copyLogs(start, engine.containers.logs(id, { ...options, onOpen: start }), {
     hasTerminal,
     timestamps: exchange.flag('timestamps'),
     details: exchange.flag('details'),
   });
-  stream.end();
+  start().end();
 }
 
 interface LogFormat {
@@ -115,7 +117,7 @@ interface LogFormat {
 type LogRecords = ReturnType<DockerApiContext['engine']['containers']['logs']>;
 
 /** Writes log records; an error that comes on the way is told inside the stream, as Docker does. */
-async function copyLogs(stream: Writable, records: LogRecords, format: LogFormat): Promise<void> {
+async function copyLogs(output: () => Writable, records: LogRecords, format: LogFormat): Promise<void> {
   try {
     for await (const record of records) {
       const prefix = `${format.timestamps ? `${record.timestamp} ` : ''}${format.details ? ' ' : ''}`;
@@ -124,11 +126,12 @@ async function copyLogs(stream: Writable, records: LogRecords, format: LogFormat
           ? record.data
           : Buffer.concat([Buffer.from(prefix), record.data]);
       const bytes = format.hasTerminal ? line : encodeFrame(record.stream, line);
-      if (!(await writeAll(stream, bytes))) {
+      if (!(await writeAll(output(), bytes))) {
         return;
       }
     }
   } catch (error) {
+    const stream = output();
     if (!isSwarmError(error, 'cancelled') && !stream.destroyed) {
       const text = Buffer.from(`Error grabbing logs: ${error instanceof Error ? error.message : ''}\n`);
       await writeAll(stream, format.hasTerminal ? text : encodeFrame('systemerr', text));
@@ -168,7 +171,7 @@ async function attach(context: DockerApiContext, exchange: Exchange): Promise<vo
       stderr: wants('stderr'),
       signal: exchange.signal,
     });
-    await copyLogs(socket, records, { hasTerminal, timestamps: false, details: false });
+    await copyLogs(() => socket, records, { hasTerminal, timestamps: false, details: false });
   }
   if (streams === undefined) {
     socket.end();

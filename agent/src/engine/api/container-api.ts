@@ -159,6 +159,8 @@ export interface LogOptions {
   readonly follow?: boolean;
   /** With `follow`: how long an unfinished line waits for more text before a part of it is returned. Default 0. */
   readonly partialLineHoldMs?: number;
+  /** Called once the log files are open. From then on, removing the container loses no line. */
+  readonly onOpen?: () => void;
   readonly signal?: AbortSignal;
 }
 

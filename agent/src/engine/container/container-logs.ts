@@ -99,6 +99,7 @@ function startsRun(source: LogSource, previousMs: number, timeMs: number): boole
 async function* readRecords(source: LogSource, options: LogOptions): AsyncGenerator<LogRecord | undefined> {
   const queue = await openLogFiles(source.path);
   try {
+    options.onOpen?.();
     const surplus = await seekTail(queue, options);
     const lines = options.follow === true ? followLines(source, queue, options.signal) : allLines(queue);
     for await (const line of lines) {
@@ -221,7 +222,7 @@ async function countRead(files: readonly LogFile[], lastLine: Buffer | undefined
 class NewsWaiter {
   #wake: (() => void) | undefined;
   #hasNews = false;
-  readonly #watcher: FSWatcher;
+  readonly #watcher: FSWatcher | undefined;
   readonly #endInterest: () => void;
   readonly #signal: AbortSignal | undefined;
   readonly #onNews = (): void => {
@@ -230,8 +231,11 @@ class NewsWaiter {
   };
 
   constructor(source: LogSource, signal: AbortSignal | undefined) {
-    this.#watcher = watch(dirname(source.path), this.#onNews);
-    this.#watcher.on('error', this.#onNews);
+    try {
+      this.#watcher = watch(dirname(source.path), this.#onNews).on('error', this.#onNews);
+    } catch {
+      // The container was removed, or the host has no inotify watch left. `wait` also polls.
+    }
     this.#endInterest = source.onEnd(this.#onNews);
     this.#signal = signal;
     signal?.addEventListener('abort', this.#onNews);
@@ -256,7 +260,7 @@ class NewsWaiter {
   }
 
   close(): void {
-    this.#watcher.close();
+    this.#watcher?.close();
     this.#endInterest();
     this.#signal?.removeEventListener('abort', this.#onNews);
   }

@@ -1,6 +1,6 @@
-import { appendFileSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { appendFileSync, existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { Readable } from 'node:stream';
 
 import fc from 'fast-check';
@@ -18,7 +18,7 @@ beforeEach(() => {
   path = join(folder, 'log');
 });
 afterEach(() => {
-  rmSync(folder, { recursive: true });
+  rmSync(folder, { recursive: true, force: true });
 });
 
 /** One record in conmon's format. A text that ends with a newline is a full record. */
@@ -145,4 +145,11 @@ describe('an empty record after an unfinished line', () => {
     appendFileSync(path, record(3, '\n'));
     expect(await read()).toEqual(['abc\n', '\n']);
   });
+});
+
+test('a follower gets all lines of a container that is removed once its log is open', async () => {
+  write(...recordsOf('hello\n'));
+  const onOpen = (): void => rmSync(dirname(path), { recursive: true });
+  expect(await read({ follow: true, onOpen })).toEqual(['hello\n']);
+  expect(existsSync(path)).toBe(false);
 });
