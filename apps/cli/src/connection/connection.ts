@@ -47,17 +47,18 @@ export function resolveTarget(options: GlobalOptions): Target {
   const target = parseHost(explicit ?? context?.host ?? `unix://${DEFAULT_SOCKET}`);
   const token = tokenOf(options, context);
   if (target.kind === 'socket') {
-    return token === undefined ? target : { ...target, token };
+    // An empty variable counts as unset. An empty flag does not: the manager rejects it.
+    return token === undefined || (token === '' && options.token === undefined)
+      ? target
+      : { ...target, token };
   }
   const caFile = options.caFile ?? process.env['SKEP_CA_FILE'];
   const caPem = caFile === undefined ? context?.caPem : readFileSync(caFile, 'utf8');
   return { ...target, ...(token === undefined ? {} : { token }), ...(caPem === undefined ? {} : { caPem }) };
 }
 
-/** An empty variable counts as unset. An empty flag does not: the manager rejects it. */
 function tokenOf(options: GlobalOptions, context: Context | undefined): string | undefined {
-  const variable = process.env['SKEP_TOKEN'];
-  return options.token ?? (variable === undefined || variable === '' ? context?.token : variable);
+  return options.token ?? process.env['SKEP_TOKEN'] ?? context?.token;
 }
 
 /** The context that is named or in use; undefined for the default one. */

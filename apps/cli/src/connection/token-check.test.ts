@@ -63,3 +63,16 @@ test('a host without a manager can still join a cluster', async () => {
   await connection.local('POST', '/local/v1/join');
   expect(paths.at(-1)).toBe('/local/v1/join');
 });
+
+test('an empty SKEP_TOKEN does not fall back to the token of the context', () => {
+  vi.stubEnv('XDG_CONFIG_HOME', dir);
+  vi.stubEnv('SKEP_HOST', undefined);
+  writeContexts({
+    current: 'prod',
+    contexts: { prod: { host: 'https://manager.example:8377', token: 'admin' } },
+  });
+  vi.stubEnv('SKEP_TOKEN', undefined);
+  expect(resolveTarget({}).token).toBe('admin');
+  vi.stubEnv('SKEP_TOKEN', '');
+  expect(resolveTarget({}).token).toBe('');
+});
