@@ -93,20 +93,23 @@ test('the image id at the end and the error at the end are results, those in bet
   expect(written).toBe(`hello\n${ID}\nmore\nError: of a command\nwarning\n${ID}\n`);
 });
 
-test('what a command left without an end is parted from what follows, and an error may have lines', () => {
-  let written = '';
-  const output = new BuilderOutput(CONTEXT, (text) => {
-    written += text;
-  });
-  output.feed('stdout', 'no end--> 0123456789a\n');
-  output.feed('stderr', 'Error: building at STEP "RUN a\nb": while running runtime: exit status 2\n');
-  expect(written).toBe('no end\n ---> 0123456789a\n');
-  written = '';
-  output.feed('stdout', 'BEGIN; COMMIT\nold[1/2] COMMIT\n--> 0123456789bc\n');
-  expect(written).toBe('BEGIN; COMMIT\nold\n ---> 0123456789bc\n');
-  expect(output.stepImages).toEqual(['0123456789a', '0123456789bc']);
-  expect(describeFailure(output.end(false).error, new Map()).exitCode).toBe(2);
-});
+test.each(['0123456789b', '0123456789bc'])(
+  'output without a final newline is split from the image id %s, and an error may have lines',
+  (id) => {
+    let written = '';
+    const output = new BuilderOutput(CONTEXT, (text) => {
+      written += text;
+    });
+    output.feed('stdout', 'no end--> 0123456789a\n');
+    output.feed('stderr', 'Error: building at STEP "RUN a\nb": while running runtime: exit status 2\n');
+    expect(written).toBe('no end\n ---> 0123456789a\n');
+    written = '';
+    output.feed('stdout', `BEGIN; COMMIT\nold[1/2] COMMIT\n--> ${id}\n`);
+    expect(written).toBe(`BEGIN; COMMIT\nold\n ---> ${id}\n`);
+    expect(output.stepImages).toEqual(['0123456789a', id]);
+    expect(describeFailure(output.end(false).error, new Map()).exitCode).toBe(2);
+  },
+);
 
 test('a line without an end is passed on in pieces', () => {
   let length = 0;
