@@ -57,7 +57,7 @@ export interface LocalNetworkSpec {
   readonly isInternal?: boolean;
   readonly isAttachable?: boolean;
   readonly labels?: Readonly<Record<string, string>>;
-  /** Docker's driver options. `bridgeOptionProblem` refuses those that are not implemented. */
+  /** Docker's driver options. `bridgeOptionProblem` refuses unsupported ones. */
   readonly options?: Readonly<Record<string, string>>;
   /** Whether containers get an IPv6 address too. */
   readonly isIpv6?: boolean;
