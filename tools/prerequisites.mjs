@@ -18,6 +18,8 @@ const RUNTIME = {
   nsenter: 'util-linux',
   mount: 'mount',
   tar: 'tar',
+  xz: 'xz-utils',
+  bzip2: 'bzip2',
   ps: 'procps',
 };
 

@@ -9,6 +9,7 @@ export type MachineArchitecture = keyof typeof KERNELS;
 /** Skep's package brings its own list; what it only recommends is there too, so that builds and `--init` work. */
 const PACKAGES: readonly string[] = [
   ...['systemd-sysv', 'udev', 'kmod', 'e2fsprogs', 'openssh-server', 'ca-certificates', 'zstd'],
+  ...['bzip2', 'xz-utils'],
   ...['crun', 'conmon', 'nftables', 'iproute2', 'procps', 'apparmor', 'buildah', 'git', 'catatonit'],
 ];
 

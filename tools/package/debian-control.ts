@@ -32,6 +32,9 @@ const RECOMMENDS: readonly string[] = [
   'ca-certificates',
   'git',
   'openssh-client',
+  // For archives in these formats.
+  'bzip2',
+  'xz-utils',
 ];
 
 export interface ControlFacts {

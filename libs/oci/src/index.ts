@@ -45,6 +45,7 @@ export {
 export { TarReader, type TarSink } from './core/tar-reader.ts';
 export type { TarEntry, TarEntryType } from './core/tar-entry.ts';
 export { encodeTarHeader, tarEnd, tarPadding, type TarEntryInput } from './core/tar-writer.ts';
+export { decompressArchive, hasArchiveHeader } from './io/decompress-archive.ts';
 export { ArchivePool } from './io/archive-pool.ts';
 export type { ConfinedStat, FolderContent, UnpackResult } from './io/archive-job.ts';
 export { syncDirectory, writeFileAtomically } from './io/atomic-file.ts';

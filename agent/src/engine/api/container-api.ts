@@ -310,7 +310,7 @@ export interface ContainerApi {
   statPath(ref: string, path: string): Promise<PathStat>;
   /** A tar of `path` (`docker cp` out of a container). */
   getArchive(ref: string, path: string): Promise<{ readonly stat: PathStat; readonly tar: Readable }>;
-  /** Unpacks a tar (plain, gzip, zstd) into the directory `path`. */
+  /** Unpacks a tar (plain, gzip, zstd, xz, bzip2) into the directory `path`. */
   putArchive(
     ref: string,
     path: string,

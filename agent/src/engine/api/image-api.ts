@@ -176,7 +176,7 @@ export interface ImageApi {
   /** A `docker save` archive of one or more images. */
   save(refs: readonly string[]): Promise<Readable>;
   /**
-   * Reads a `docker save` archive or an OCI layout in a tar (plain, gzip or zstd); answers what was loaded: of each image
+   * Reads a `docker save` archive or an OCI layout in a tar (plain or compressed); answers what was loaded: of each image
    * the variant for this host, or with `platform` only what is for that one.
    */
   load(

@@ -2,7 +2,7 @@ import { posix } from 'node:path';
 import type { Readable } from 'node:stream';
 
 import { SwarmError } from '@skep/kernel';
-import type { ArchivePool, ConfinedStat, IdMap } from '@skep/oci';
+import { decompressArchive, type ArchivePool, type ConfinedStat, type IdMap } from '@skep/oci';
 
 import type { PathStat } from '../api/container-api.ts';
 
@@ -82,7 +82,7 @@ export async function putArchive(
       ...mapOf(at),
       ...(request.owner === undefined ? {} : { owner: request.owner }),
     },
-    { input: request.tar },
+    { input: await decompressArchive(request.tar) },
   );
 }
 

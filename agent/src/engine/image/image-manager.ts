@@ -5,6 +5,7 @@ import { SwarmError, defined, unwrap } from '@skep/kernel';
 import {
   RegistryClient,
   RegistryPauses,
+  decompressArchive,
   familiarName,
   familiarReference,
   findManifest,
@@ -336,7 +337,7 @@ export class ImageManager implements ImageApi {
     const { os, architecture, variant = '' } = choosePlatform(options.platform);
     const base: ImageConfig = { ...EMPTY_CONFIG, os, architecture, variant };
     const image = await addImageLayer(this.#context.images, {
-      tar,
+      tar: await decompressArchive(tar),
       base,
       options,
       layers: [],

@@ -1,6 +1,6 @@
 import type { Readable, Writable } from 'node:stream';
 import { Worker } from 'node:worker_threads';
-import { SwarmError, errorMessage, fromErrorRecord } from '@skep/kernel';
+import { SwarmError, errorMessage, isSwarmError, fromErrorRecord } from '@skep/kernel';
 import { CHUNK_WINDOW, type FromWorker, type ToWorker } from './confined-messages.ts';
 
 const IDLE_WORKERS_MAX = 2;
@@ -206,9 +206,13 @@ class InputFeeder {
         if (this.#isStopped) {
           return;
         }
-        this.failure = new SwarmError('unavailable', `the ${this.#name} broke off: ${errorMessage(error)}`, {
-          cause: error,
-        });
+        // Corrupt input and a missing decompressor are not broken connections: a retry cannot help.
+        this.failure =
+          isSwarmError(error, 'invalid_argument') || isSwarmError(error, 'failed_precondition')
+            ? error
+            : new SwarmError('unavailable', `the ${this.#name} broke off: ${errorMessage(error)}`, {
+                cause: error,
+              });
         send(this.#worker, { kind: 'abort' });
       });
     }

@@ -12,6 +12,7 @@ import { MEDIA_TYPES } from '../core/media-types.ts';
 import { formatPlatform, platformDistance, type Platform } from '../core/platform.ts';
 import { formatReference, parseReference } from '../core/reference.ts';
 import { DOCUMENT_BYTES_MAX } from './content-store.ts';
+import { decompressArchive } from './decompress-archive.ts';
 import type { ImageStore, StoredImage } from './image-store.ts';
 import { storeImage } from './store-image.ts';
 
@@ -59,7 +60,7 @@ export async function loadImages(request: LoadRequest): Promise<readonly LoadedI
         owner: { uid: 0, gid: 0 },
         bytesMax: ARCHIVE_BYTES_MAX,
       },
-      { input: request.archive },
+      { input: await decompressArchive(request.archive) },
     );
     const source = new ArchiveDirectory(scratch);
     const dockerManifest = await source.readJson('manifest.json');
