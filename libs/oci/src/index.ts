@@ -63,6 +63,7 @@ export { checkRegistryLogin } from './io/registry-login.ts';
 export { isInsecureRegistry, type RegistryConfig } from './io/registry-config.ts';
 export type { Credentials } from './io/registry-auth.ts';
 export { pullImage, type PullProgress } from './io/pull-image.ts';
+export type { PushFormat } from './core/push-format.ts';
 export { pushImage } from './io/push-image.ts';
 export { saveImages, type SavedImage } from './io/save-images.ts';
 export { loadImages, type LoadedImage } from './io/load-images.ts';

@@ -72,7 +72,9 @@ export class ImageCollector {
 
   /** Of the images that no registry has, those that the cluster can do without here; undefined when nobody knows. */
   async #askCluster(): Promise<ReadonlySet<string> | undefined> {
-    const alone = this.#candidates(undefined).filter(({ isInUse, isFetchable }) => !isInUse && !isFetchable);
+    const alone = this.#candidates(undefined).filter(
+      ({ id, isInUse }) => !isInUse && !this.#context.images.canPullAgain(id),
+    );
     return alone.length === 0 ? undefined : this.#spare(alone.map(({ id }) => id));
   }
 
@@ -82,7 +84,11 @@ export class ImageCollector {
       id: image.id,
       isInUse: used.has(image.id) || this.#context.images.isPinned(image),
       isDangling: this.#context.images.referencesOf(image.id).every((name) => name.includes('@')),
-      isFetchable: this.#context.images.registryNamesOf(image.id).length > 0,
+      // Only the cluster knows whether a service is pinned to the local manifest of a pushed image.
+      isFetchable:
+        spare === undefined
+          ? this.#context.images.registryNamesOf(image.id).length > 0
+          : this.#context.images.canPullAgain(image.id),
       isSpare: spare?.has(image.id),
       lastUsedAtMs: Math.max(image.taggedAtMs, this.#usedAtMs.get(image.id) ?? 0),
     }));

@@ -56,7 +56,7 @@ export class ImageExchange implements SharedImages {
   /** See {@link ImageApi.lastCopies}. */
   async lastCopies(imageIds: readonly string[]): ReturnType<ImageApi['lastCopies']> {
     const cluster = this.#cluster;
-    const ids = imageIds.filter((id) => this.#context.images.registryNamesOf(id).length === 0);
+    const ids = imageIds.filter((id) => !this.#context.images.canPullAgain(id));
     if (cluster === undefined || ids.length === 0) {
       return { ids: [], isConfirmed: true };
     }

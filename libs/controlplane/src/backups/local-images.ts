@@ -2,6 +2,7 @@ import type { ReadTx } from '@skep/store';
 
 import { isReady, type ImageBook } from '../images/image-book.ts';
 import { readImageName } from '../images/image-name.ts';
+import { isManifestInRegistry } from '../images/needed-images.ts';
 import type { ImageToSave } from './backup-destination.ts';
 
 /**
@@ -14,9 +15,14 @@ export function localImages(tx: ReadTx, book: ImageBook): ImageToSave[] {
   const names = new Set(specs.map(({ task }) => task.container.image));
   const saved = new Set(tx.list('backup').flatMap(({ images = [] }) => images.map(({ name }) => name)));
   return [...names].sort().flatMap((name) => {
-    const copies = book.copiesOf(readImageName(name));
+    const reference = readImageName(name);
+    const copies = book.copiesOf(reference);
     const isLocal =
-      copies.length === 0 ? saved.has(name) : copies.every(({ image }) => image.digests.length === 0);
+      copies.length === 0
+        ? saved.has(name)
+        : copies.every(({ image }) =>
+            image.manifest === reference.digest ? !isManifestInRegistry(image) : image.digests.length === 0,
+          );
     const nodeIds = new Set(copies.map(({ nodeId }) => nodeId).filter((nodeId) => isReady(tx, nodeId)));
     return isLocal ? [{ name, nodeIds: [...nodeIds].sort() }] : [];
   });

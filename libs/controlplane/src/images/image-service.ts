@@ -20,7 +20,7 @@ import { ImageLines, type ImageLine } from './image-lines.ts';
 import { copiesFor, platformName } from './image-meaning.ts';
 import { fullTag, readImageName, type ImageName } from './image-name.ts';
 import { ambiguousImage, nameImage } from './name-image.ts';
-import { isNeeded, neededImages } from './needed-images.ts';
+import { isNeeded, isPinnedLocally, neededImages } from './needed-images.ts';
 import { RegistryTurns } from './registry-turns.ts';
 import { spareImages } from './spare-images.ts';
 
@@ -225,14 +225,18 @@ export class ImageService {
   #spare(tx: ReadTx, node: Node, { images, isRequested }: Question<'spareImages'>): ImageAnswer {
     const { book } = this.#ports;
     const asked = new Set(images);
+    const needs = neededImages(tx, (packed) => this.#ports.readCopy(packed));
     const candidates = book
       .imagesOf(node.id)
       .filter(({ id }) => asked.has(id))
       .map((image) => {
         const holders = book.copiesBy(image.manifest).map(({ nodeId }) => nodeId);
-        return { image, holders: holders.filter((nodeId) => isReady(tx, nodeId)) };
+        return {
+          image,
+          holders: holders.filter((nodeId) => isReady(tx, nodeId)),
+          isPinnedLocally: isPinnedLocally(needs, image),
+        };
       });
-    const needs = neededImages(tx, (packed) => this.#ports.readCopy(packed));
     const spare = spareImages(node.id, candidates, (image) => isNeeded(needs, image), isRequested);
     return { t: 'spare', images: [...spare] };
   }

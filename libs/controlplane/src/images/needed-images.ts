@@ -29,3 +29,11 @@ export const isNeeded = ({ digests, names, texts }: Needs, { manifest, names: ow
   digests.has(manifest) ||
   own.some((name) => names.has(name)) ||
   texts.some((text) => text.includes(manifest));
+
+/** Whether a registry has this very manifest. A push compresses local layers, which gives the image another digest. */
+export const isManifestInRegistry = ({ manifest, digests }: NodeImage): boolean =>
+  digests.some((name) => name.endsWith(`@${manifest}`));
+
+/** Whether a service or a stack revision refers to an image by a digest that only nodes can serve. */
+export const isPinnedLocally = (needs: Needs, image: NodeImage): boolean =>
+  !isManifestInRegistry(image) && isNeeded(needs, { ...image, names: [] });

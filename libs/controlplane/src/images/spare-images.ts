@@ -6,6 +6,8 @@ export interface Candidate {
   readonly image: NodeImage;
   /** The nodes that have it and are ready. */
   readonly holders: readonly string[];
+  /** It is needed under a digest that no registry has. */
+  readonly isPinnedLocally?: boolean;
 }
 
 /**
@@ -20,11 +22,13 @@ export function spareImages(
   isRequested = false,
 ): readonly string[] {
   return candidates
-    .filter(({ image, holders }) => {
+    .filter(({ image, holders, isPinnedLocally = false }) => {
       const { digests, manifest, names } = image;
       const isKeptElsewhere = holders.length > 1 && keeperOf(manifest, holders) !== nodeId;
       return (
-        digests.length > 0 || isKeptElsewhere || ((isRequested || names.length === 0) && !isNeeded(image))
+        (digests.length > 0 && !isPinnedLocally) ||
+        isKeptElsewhere ||
+        ((isRequested || names.length === 0) && !isNeeded(image))
       );
     })
     .map(({ image }) => image.id);

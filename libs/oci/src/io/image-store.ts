@@ -5,6 +5,7 @@ import { z } from 'zod';
 import { isDigest, type Digest } from '../core/digest.ts';
 import { parseImageConfig, type ImageConfig } from '../core/image-config.ts';
 import { parseManifest, type ImageManifest } from '../core/manifest.ts';
+import { layerCompression, pushFormatSchema, type PushFormat } from '../core/push-format.ts';
 import { formatReference, parseReference, parseReferenceParts, repositoryName } from '../core/reference.ts';
 import { ArchivePool } from './archive-pool.ts';
 import { writeFileAtomically } from './atomic-file.ts';
@@ -17,13 +18,21 @@ const ID_PREFIX_PATTERN = /^(?:sha256:)?([0-9a-f]{1,64})$/;
 
 const digestSchema = z.string().refine((text) => isDigest(text), 'not a digest');
 
+const convertedLayerSchema = z.object({ diffId: digestSchema, digest: digestSchema, size: z.int() });
+
 const fileSchema = z.object({
   version: z.literal(1),
   images: z.record(z.string(), z.object({ manifestDigest: digestSchema, taggedAtMs: z.number() })),
   references: z.record(
     z.string(),
-    z.object({ imageId: digestSchema, digest: digestSchema, isLocal: z.boolean().optional() }),
+    z.object({
+      imageId: digestSchema,
+      digest: digestSchema,
+      isLocal: z.boolean().optional(),
+      pushFormat: pushFormatSchema.optional(),
+    }),
   ),
+  convertedLayers: z.record(z.string(), convertedLayerSchema).default({}),
 });
 
 /** An image in the local store. */
@@ -42,6 +51,8 @@ interface ReferenceTarget {
   readonly digest: Digest;
   /** The name has a digest, and no registry is known to have it: the image came from another node. */
   readonly isLocal?: boolean | undefined;
+  /** The output options of the build that created this name. */
+  readonly pushFormat?: PushFormat | undefined;
 }
 
 /** A full reference that an image gets. */
@@ -52,6 +63,8 @@ export class ImageStore {
   readonly content: ContentStore;
   readonly layers: LayerStore;
   readonly pool: ArchivePool;
+  /** The blobs that pushes made of layers, by layer and compression. Saved with the references; the blobs are not kept. */
+  readonly convertedLayers = new Map<string, z.infer<typeof convertedLayerSchema>>();
   readonly #file: string;
   readonly #images = new Map<Digest, StoredImage>();
   readonly #references = new Map<string, ReferenceTarget>();
@@ -104,6 +117,24 @@ export class ImageStore {
     );
   }
 
+  /**
+   * Whether a push rewrites the manifest of this image. A service may be pinned to the local manifest, which no registry
+   * can serve, even after a push.
+   */
+  hasLocalManifest({ id, manifest, manifestDigest }: StoredImage): boolean {
+    return (
+      !this.registryNamesOf(id).some((name) => name.endsWith(`@${manifestDigest}`)) &&
+      (manifest.layers.some((layer) => layerCompression(layer) === 'none') ||
+        this.referencesOf(id).some((name) => this.#references.get(name)?.pushFormat !== undefined))
+    );
+  }
+
+  /** Whether a registry can serve an image under every digest that a service may be pinned to. */
+  canPullAgain(imageId: Digest): boolean {
+    const image = this.#images.get(imageId);
+    return image !== undefined && this.registryNamesOf(imageId).length > 0 && !this.hasLocalManifest(image);
+  }
+
   /** What a full reference points at. */
   reference(name: string): ReferenceTarget | undefined {
     return this.#references.get(name);
@@ -150,19 +181,25 @@ export class ImageStore {
     const stored = await this.#read(image.manifestDigest, Date.now());
     this.#images.set(stored.id, stored);
     for (const { name, ...target } of image.references) {
-      this.#references.set(name, { imageId: stored.id, ...target });
+      const before = this.#references.get(name);
+      const pushFormat = before?.imageId === stored.id ? before.pushFormat : undefined;
+      this.#references.set(name, { imageId: stored.id, pushFormat, ...target });
     }
     await this.#save();
     return stored;
   }
 
   /** Points a reference at an image. */
-  async tag(imageId: Digest, name: string): Promise<void> {
+  async tag(
+    imageId: Digest,
+    name: string,
+    target: Partial<Pick<ReferenceTarget, 'digest' | 'pushFormat'>> = {},
+  ): Promise<void> {
     const image = this.#images.get(imageId);
     if (image === undefined) {
       throw new SwarmError('not_found', `No such image: ${imageId}`);
     }
-    this.#references.set(name, { imageId, digest: image.manifestDigest });
+    this.#references.set(name, { imageId, digest: image.manifestDigest, ...target });
     this.#images.set(imageId, { ...image, taggedAtMs: Date.now() });
     await this.#save();
   }
@@ -181,6 +218,12 @@ export class ImageStore {
       this.#references.delete(name);
     }
     this.#images.delete(imageId);
+    const diffIds = new Set(this.list().flatMap(({ config }) => config.diffIds));
+    for (const [key, { diffId }] of this.convertedLayers) {
+      if (!diffIds.has(diffId)) {
+        this.convertedLayers.delete(key);
+      }
+    }
     // After a crash, a listed image whose manifest is gone is dropped when the list is loaded.
     await this.#retry.writeOrDefer(() => this.#write());
     return this.collect();
@@ -213,6 +256,17 @@ export class ImageStore {
         } else {
           this.#pins.set(digest, count);
         }
+      }
+    };
+  }
+
+  /** Pins a blob. The returned function removes it, unless something else needs it. */
+  pinTemporary(digest: Digest): () => Promise<void> {
+    const release = this.pin([digest]);
+    return async () => {
+      release();
+      if (!this.#needed().blobs.has(digest)) {
+        await this.content.remove(digest);
       }
     };
   }
@@ -329,6 +383,9 @@ export class ImageStore {
         // A damaged or missing document makes its image unusable: it is forgotten, and pulled again when wanted.
       }
     }
+    for (const [key, layer] of Object.entries(parsed.data.convertedLayers)) {
+      this.convertedLayers.set(key, layer);
+    }
     for (const [name, target] of Object.entries(parsed.data.references)) {
       if (this.#images.has(target.imageId) && parseReferenceParts(name).ok) {
         this.#references.set(name, target);
@@ -352,6 +409,7 @@ export class ImageStore {
         version: 1,
         images: Object.fromEntries(images),
         references: Object.fromEntries(this.#references),
+        convertedLayers: Object.fromEntries(this.convertedLayers),
       };
       return writeFileAtomically(this.#file, JSON.stringify(file, null, 1));
     });

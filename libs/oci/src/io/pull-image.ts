@@ -46,7 +46,9 @@ export async function pullImage(
   const report = request.onProgress ?? (() => undefined);
   const top = await findManifest(request, reference, signal);
   const { manifest, digest: manifestDigest, documents } = await resolveManifest(request, top);
+  const local = store.list().find(({ id }) => id === manifest.config.digest);
   const releasePins = store.pin([
+    ...(local === undefined ? [] : partsOf(local)),
     ...documents.map((document) => document.digest),
     manifest.config.digest,
     ...manifest.layers.map((layer) => layer.digest),
@@ -56,15 +58,27 @@ export async function pullImage(
     for (const document of documents) {
       await store.content.putDocument(document.bytes);
     }
-    await fetchContent(request, manifest);
-    // Layers that were here already have brought no contents along.
-    await store.layers.disk.sync();
+    const references = request.names?.() ?? namesOf(reference, top.digest);
+    const isInRegistry = references.some(
+      ({ name, isLocal }) => name.endsWith(`@${top.digest}`) && isLocal !== true,
+    );
+    // Services may be pinned to the local manifest of an image, so its compressed copy must not replace it.
+    const keepsLocal =
+      isInRegistry &&
+      local !== undefined &&
+      store.hasLocalManifest(local) &&
+      (await isComplete(store, local));
+    if (!keepsLocal) {
+      await fetchContent(request, manifest);
+      // Layers that were here already have brought no contents along.
+      await store.layers.disk.sync();
+    }
     const image = await store.add({
-      manifestDigest,
-      references: request.names?.() ?? namesOf(reference, top.digest),
+      manifestDigest: keepsLocal ? local.manifestDigest : manifestDigest,
+      references,
     });
     report({ id: '', status: `Digest: ${top.digest}` });
-    return { image, digest: top.digest, isNew: before !== manifestDigest };
+    return { image, digest: top.digest, isNew: before !== image.manifestDigest };
   } catch (error: unknown) {
     if (isNoSpace(error)) {
       // Layers of an image that does not fit would fill the disk, and no name leads to them.
@@ -76,6 +90,20 @@ export async function pullImage(
   } finally {
     releasePins();
   }
+}
+
+function partsOf({ manifestDigest, manifest, config }: StoredImage): readonly Digest[] {
+  return [manifestDigest, ...manifest.layers.map(({ digest }) => digest), ...chainIds(config.diffIds)];
+}
+
+/** Whether the documents of an image are intact, and all its layers are stored and unpacked. */
+async function isComplete({ content, layers }: ImageStore, image: StoredImage): Promise<boolean> {
+  const checks = await Promise.all([
+    content.verify(image.id),
+    content.verify(image.manifestDigest),
+    ...image.manifest.layers.map(async ({ digest, size }) => (await content.size(digest)) === size),
+  ]);
+  return checks.every(Boolean) && layers.chain(image.config.diffIds) !== undefined;
 }
 
 /** Content that was damaged on our disk since an earlier pull is found out here, and fetched once more. */

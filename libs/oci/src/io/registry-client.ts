@@ -1,9 +1,10 @@
 import { createHash } from 'node:crypto';
 import type { Readable } from 'node:stream';
 import { SwarmError, isSwarmError, type ErrorCode } from '@skep/kernel';
+import { z } from 'zod';
 import { isDigest, type Digest } from '../core/digest.ts';
 import { ACCEPTED_MANIFESTS } from '../core/media-types.ts';
-import { familiarReference, type ImageReference } from '../core/reference.ts';
+import { TAG_PATTERN, familiarName, familiarReference, type ImageReference } from '../core/reference.ts';
 import { DOCUMENT_BYTES_MAX } from './content-store.ts';
 import type { Credentials } from './registry-auth.ts';
 import type { RegistryConfig } from './registry-config.ts';
@@ -40,6 +41,11 @@ const REFUSALS: ReadonlySet<ErrorCode> = new Set([
   'not_found',
   'failed_precondition',
 ]);
+
+const TAGS_MAX = 100_000;
+const TAG_PAGES_MAX = 1000;
+const NEXT_PAGE_PATTERN = /<[^<>?]*(\?[^<>]*)>\s*;\s*rel="?next\b/;
+const tagListSchema = z.object({ tags: z.array(z.string().regex(TAG_PATTERN)).nullish() });
 
 /** Speaks the OCI distribution API (spec 1.1) with the registry of one image reference, mirrors first for reading. */
 export class RegistryClient {
@@ -99,6 +105,28 @@ export class RegistryClient {
       }
       throw error;
     }
+  }
+
+  /** Lists the tags of the repository, following the registry's pagination. */
+  async listTags(signal?: AbortSignal): Promise<readonly string[]> {
+    const name = familiarName(this.#reference);
+    const tags = new Set<string>();
+    let query = '';
+    for (let page = 0; page < TAG_PAGES_MAX && tags.size <= TAGS_MAX; page += 1) {
+      const response = await this.#read(
+        `/v2/${this.#reference.path}/tags/list${query}`,
+        {},
+        { expected: [200], signal, what: `repository ${name} not found` },
+      );
+      parseTagList(await readBody(response, DOCUMENT_BYTES_MAX), name).forEach((tag) => tags.add(tag));
+      // Only the query of the link is used, so credentials never go to another host.
+      const next = NEXT_PAGE_PATTERN.exec(headerOf(response, 'link') ?? '')?.[1];
+      if (next === undefined) {
+        return [...tags].sort();
+      }
+      query = next;
+    }
+    throw new SwarmError('too_large', `repository ${name} has too many tags to list: pull them by name`);
   }
 
   /** Opens a blob at `offset`. The stream may break; the caller resumes with a new offset. */
@@ -192,6 +220,15 @@ export class RegistryClient {
     return 'uploaded';
   }
 
+  /** Mounts a blob from another repository of the registry. Returns false if the registry wants an upload instead. */
+  async mountBlob(digest: Digest, from: string, signal?: AbortSignal): Promise<boolean> {
+    const begun = await this.#mount(digest, from, signal);
+    if (begun !== undefined) {
+      await discard(begun.response);
+    }
+    return begun?.response.status === 201;
+  }
+
   /** Puts a manifest under a tag or its digest. */
   async putManifest(
     tagOrDigest: string,
@@ -270,6 +307,16 @@ export class RegistryClient {
       }
     }
     throw new SwarmError('internal', 'no registry to read from');
+  }
+}
+
+function parseTagList(bytes: Buffer, repository: string): readonly string[] {
+  try {
+    return tagListSchema.parse(JSON.parse(bytes.toString())).tags ?? [];
+  } catch (cause) {
+    throw new SwarmError('unavailable', `the registry sent a malformed tag list for ${repository}`, {
+      cause,
+    });
   }
 }
 

@@ -6,6 +6,7 @@ import type { Digest } from '../core/digest.ts';
 import { parseImageConfig } from '../core/image-config.ts';
 import type { Descriptor } from '../core/manifest.ts';
 import { MEDIA_TYPES, detectCompression, type Compression } from '../core/media-types.ts';
+import { OCI_LAYER_TYPES, layerCompression } from '../core/push-format.ts';
 import { decompress } from './decompress.ts';
 import type { HoldBlob } from './content-store.ts';
 import type { ImageStore, StoredImage } from './image-store.ts';
@@ -95,32 +96,19 @@ function knownLayer(store: ImageStore, chainId: Digest): LayerDescriptor | undef
     const layer = manifest.layers[chainIds(config.diffIds).indexOf(chainId)];
     if (layer !== undefined) {
       const { digest, size } = layer;
-      return { mediaType: ociLayerType(layer.mediaType), digest, size };
+      return { mediaType: OCI_LAYER_TYPES[layerCompression(layer)], digest, size };
     }
   }
   return undefined;
 }
 
-/** Docker's name of a layer's form in OCI's words: the new manifest is OCI's. */
-function ociLayerType(mediaType: string): string {
-  if (/[+.]gzip$/.test(mediaType)) {
-    return MEDIA_TYPES.ociLayerGzip;
-  }
-  return /[+.]zstd$/.test(mediaType) ? MEDIA_TYPES.ociLayerZstd : MEDIA_TYPES.ociLayer;
-}
-
 async function ingestLayer(store: ImageStore, path: string, hold: HoldBlob): Promise<LayerDescriptor> {
   const { digest, size } = await store.content.ingestUnnamed(createReadStream(path), hold);
-  return { mediaType: LAYER_TYPES[await compressionOf(path)], digest, size };
+  return { mediaType: OCI_LAYER_TYPES[await compressionOf(path)], digest, size };
 }
 
-const LAYER_TYPES: Readonly<Record<Compression, string>> = {
-  none: MEDIA_TYPES.ociLayer,
-  gzip: MEDIA_TYPES.ociLayerGzip,
-  zstd: MEDIA_TYPES.ociLayerZstd,
-};
-
-async function compressionOf(path: string): Promise<Compression> {
+/** Detects the compression of a file from its first bytes. */
+export async function compressionOf(path: string): Promise<Compression> {
   const file = await open(path, 'r');
   try {
     const { buffer, bytesRead } = await file.read(Buffer.alloc(4), 0, 4, 0);

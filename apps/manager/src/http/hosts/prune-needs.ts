@@ -24,10 +24,12 @@ export function imageNeeds(tx: ReadTx): ImageNeed {
   const { texts } = neededImages(tx, (packed) => unpackTexts(packed).whole);
   return (image) => {
     const { manifest, digests, isInRegistry = digests.length > 0 } = image;
-    if (isInRegistry) {
+    if (isInRegistry && (manifest === undefined || digests.some((name) => name.endsWith(`@${manifest}`)))) {
       return undefined;
     }
-    const [user] = namesOf(image).flatMap((name) => users.get(name) ?? []);
+    // A push compresses local layers, so the registry cannot serve the digest from before the push.
+    const names = namesOf(isInRegistry ? { tags: [], digests: [], manifest } : image);
+    const [user] = names.flatMap((name) => users.get(name) ?? []);
     const isInRevision = manifest !== undefined && texts.some((text) => text.includes(manifest));
     return user ?? (isInRevision ? 'a rollback of a stack' : undefined);
   };
