@@ -1,5 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import { request } from 'node:http';
+import { text } from 'node:stream/consumers';
 
 import { SwarmError, errorMessage } from '@skep/kernel';
 import { benchOptions, median, type BenchFigure } from '@skep/kernel/testing';
@@ -59,18 +60,16 @@ function randomArchive(): Buffer {
 
 /** As `docker load`. */
 async function load(socketPath: string, archive: Buffer): Promise<void> {
-  const status = await new Promise<number | undefined>((resolve, reject) => {
+  const output = await new Promise<string>((resolve, reject) => {
     const headers = { 'content-type': 'application/x-tar', 'content-length': archive.length };
     request({ socketPath, method: 'POST', path: '/images/load?quiet=1', headers }, (answer) => {
-      answer.resume().once('end', () => {
-        resolve(answer.statusCode);
-      });
+      text(answer).then(resolve, reject);
     })
       .once('error', reject)
       .end(archive);
   });
-  if (status !== 200) {
-    throw new SwarmError('internal', `the image could not be loaded (${String(status)})`);
+  if (!output.includes('Loaded image')) {
+    throw new SwarmError('internal', `the image could not be loaded: ${output}`);
   }
 }
 

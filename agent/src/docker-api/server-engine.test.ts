@@ -233,7 +233,7 @@ describe('images', () => {
       .trim()
       .split('\r\n')
       .map((line) => JSON.parse(line) as unknown);
-    expect(lines[0]).toEqual({ status: 'Pulling from alpine', id: '3' });
+    expect(lines[0]).toEqual({ status: 'Pulling from library/alpine', id: '3' });
     expect(lines.at(-2)).toEqual({ status: `Digest: sha256:${'d'.repeat(64)}` });
     expect(lines.at(-1)).toEqual({ status: 'Status: Downloaded newer image for alpine:3' });
     expect(harness.engine.images.lastPull?.credentials).toEqual({ username: 'u', password: 'p' });

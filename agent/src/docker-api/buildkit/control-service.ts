@@ -97,6 +97,7 @@ async function solve(
     throw new GrpcError(GRPC.invalidArgument, 'the build has no ref');
   }
   refuseEntitlements(request);
+  const exporters = exportersOf(request);
   const run = new BuildRun(request);
   const giveUp = (): void => {
     run.end(new SwarmError('cancelled', 'the build was cancelled'));
@@ -111,7 +112,6 @@ async function solve(
       run.succeed(await solveFrontend(context, builds, { run, request: solved, signal: run.signal }));
     }
     const imageId = await run.result();
-    const exporters = exportersOf(request);
     const session = (): Promise<ClientSession> => builds.sessions.find(run.sessionId, run.signal);
     const response =
       imageId === undefined

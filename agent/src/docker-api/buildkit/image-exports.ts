@@ -1,14 +1,11 @@
 import { CONTROL, sendFiles, type Exporter, type GrpcRequest, type SolveRequest } from '@skep/buildkit';
-import { SwarmError } from '@skep/kernel';
-import { formatReference, parseReference } from '@skep/oci';
 
 import type { EngineApi } from '../../engine/api/engine-api.ts';
 import type { BuildRun } from './build-run.ts';
 import type { ClientSession } from './client-session.ts';
+import { IMAGE_TYPES, checkExporter, imageNamesOf, pushFormatOf } from './exporter-options.ts';
 
 const CHUNK_BYTES = 32 * 1024;
-/** How the docker driver of buildx names a result that stays in the engine. */
-const IMAGE_TYPES: readonly string[] = ['moby', 'image', 'docker'];
 
 export interface ExportRequest {
   readonly engine: Pick<EngineApi, 'builds' | 'images'>;
@@ -18,10 +15,12 @@ export interface ExportRequest {
   readonly session: () => Promise<ClientSession>;
 }
 
-/** What a client wants done with the result. Clients before buildx 0.13 say it in other fields. */
+/** Returns the validated exporters of a request. Clients before buildx 0.13 send them in other fields. */
 export function exportersOf(request: SolveRequest): readonly Exporter[] {
   const { exporters, exporterDeprecated: type, exporterAttrsDeprecated: attrs } = request;
-  return exporters.length > 0 || type === '' ? exporters : [{ type, attrs }];
+  const requested = exporters.length > 0 || type === '' ? exporters : [{ type, attrs }];
+  requested.forEach(checkExporter);
+  return requested;
 }
 
 /** Whether the client wants an image in the engine, with or without a name. */
@@ -54,21 +53,15 @@ async function exportOne(
   index: number,
 ): Promise<Record<string, string>> {
   if (IMAGE_TYPES.includes(type)) {
-    const names = await nameImage(engine, imageId, attrs['name'] ?? '');
+    const names = await nameImage(engine, imageId, attrs);
     return {
       'containerimage.digest': imageId,
       'containerimage.config.digest': imageId,
       ...(names.length === 0 ? {} : { 'image.name': names.join(',') }),
     };
   }
-  if (type !== 'tar' && type !== 'local') {
-    throw new SwarmError(
-      'unimplemented',
-      `--output type=${type} is not supported: use type=tar or type=local, or docker save for an archive of the image`,
-    );
-  }
   await saveFiles(engine, imageId, {
-    type,
+    type: type === 'tar' ? 'tar' : 'local',
     call: (await session()).saveFiles(index, run.signal),
     signal: run.signal,
   });
@@ -105,18 +98,13 @@ export async function saveFiles(
 async function nameImage(
   engine: Pick<EngineApi, 'images'>,
   imageId: string,
-  list: string,
+  attrs: Exporter['attrs'],
 ): Promise<readonly string[]> {
-  const names = list.split(',').filter((name) => name !== '');
-  const references = names.map((name) => {
-    const parsed = parseReference(name);
-    if (!parsed.ok) {
-      throw parsed.error;
-    }
-    return formatReference(parsed.value);
-  });
+  const references = imageNamesOf(attrs);
+  // Only a build with such options needs the image's platform.
+  const pushFormat = pushFormatOf(attrs) && pushFormatOf(attrs, await engine.images.inspect(imageId));
   for (const reference of references) {
-    await engine.images.tag(imageId, reference);
+    await engine.images.tag(imageId, reference, pushFormat);
   }
   return references;
 }

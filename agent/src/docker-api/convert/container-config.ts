@@ -112,7 +112,8 @@ function refuseUnsupported(host: DockerHostConfig): void {
   }
 }
 
-function healthcheckOf(check: NonNullable<DockerContainerCreate['Healthcheck']>): HealthcheckConfig {
+/** Converts and validates the `Healthcheck` of a request. */
+export function healthcheckOf(check: NonNullable<DockerContainerCreate['Healthcheck']>): HealthcheckConfig {
   const ms = (nanos: number | undefined): number | undefined =>
     nanos === undefined || nanos === 0 ? undefined : nanos / NANOS_PER_MS;
   const times = {

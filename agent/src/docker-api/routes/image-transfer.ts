@@ -1,12 +1,21 @@
 import { pipeline } from 'node:stream/promises';
 
 import { SwarmError, defined } from '@skep/kernel';
-import { formatPlatform } from '@skep/oci';
+import {
+  familiarReference,
+  formatPlatform,
+  formatReference,
+  parseReferenceParts,
+  repositoryName,
+  type ImageReference,
+} from '@skep/oci';
 
+import type { ImageApi } from '../../engine/api/image-api.ts';
 import type { DockerApiContext } from '../context.ts';
 import type { Exchange } from '../exchange.ts';
 import { ProgressStream } from '../progress-stream.ts';
 import type { Route } from '../router.ts';
+import { isRepository, localTags, targetName, withTagParameter } from './image-names.ts';
 import { platformParameter, requirePlatform } from './image-platform.ts';
 import { credentialsOf } from './registry-credentials.ts';
 
@@ -21,84 +30,71 @@ export function imageTransferRoutes(context: DockerApiContext): Route[] {
   ];
 }
 
-/** `name` with a tag or digest: clients send the two apart. */
-export function joinReference(name: string, tag: string | undefined): string {
-  if (tag === undefined) {
-    return name;
-  }
-  return tag.includes(':') ? `${name}@${tag}` : `${name}:${tag}`;
-}
-
-/** The part of a reference without registry, tag and digest: `library/busybox`. */
-function repositoryPath(reference: string): string {
-  const bare = reference.replace(/@.*$/, '').replace(/:[^/:]+$/, '');
-  const [first = '', ...rest] = bare.split('/');
-  const isRegistry = rest.length > 0 && (/[.:]/.test(first) || first === 'localhost');
-  return isRegistry ? rest.join('/') : bare;
-}
-
-/** A reference as people write it: `docker.io/library/busybox:latest` is `busybox:latest`. */
-function familiarName(reference: string): string {
-  return reference.replace(/^docker\.io\/(library\/)?/, '');
-}
-
-function tagOf(reference: string): string {
-  const digest = reference.indexOf('@');
-  return digest >= 0 ? reference.slice(digest + 1) : (/:([^/:]+)$/.exec(reference)?.[1] ?? 'latest');
-}
-
-async function create({ engine }: DockerApiContext, exchange: Exchange): Promise<void> {
+async function create({ engine: { images } }: DockerApiContext, exchange: Exchange): Promise<void> {
   const fromImage = exchange.text('fromImage');
-  if (fromImage === undefined) {
-    await importRootfs(engine.images, exchange);
-    return;
+  await (fromImage === undefined
+    ? importRootfs(images, exchange)
+    : pull(images, exchange, withTagParameter(fromImage, exchange)));
+}
+
+async function pull(images: ImageApi, exchange: Exchange, requested: ImageReference): Promise<void> {
+  const name = familiarReference(requested);
+  const options = defined({
+    ...credentialsOf(exchange),
+    platform: exchange.text('platform'),
+    signal: exchange.signal,
+  });
+  const references = isRepository(requested)
+    ? (await images.listTags(name, options)).map((tag) => ({ ...requested, tag }))
+    : [requested];
+  if (references.length === 0) {
+    throw new SwarmError('not_found', `repository ${name} has no tags`);
   }
-  const reference = joinReference(fromImage, exchange.text('tag'));
-  const platform = exchange.text('platform');
   const progress = new ProgressStream(exchange);
   await progress.run(async () => {
-    let hasHeading = false;
-    const pulled = await engine.images.pull(reference, {
-      ...credentialsOf(exchange),
-      ...(platform === undefined ? {} : { platform }),
-      onProgress: (step) => {
-        if (!hasHeading) {
-          hasHeading = true;
-          progress.write({ status: `Pulling from ${repositoryPath(reference)}`, id: tagOf(reference) });
-        }
-        // The end of the pull is told below, in Docker's words.
-        if (!/^(Digest|Status): /.test(step.status)) {
-          progress.onProgress(step);
-        }
-      },
-      signal: exchange.signal,
-    });
-    const name = familiarName(pulled.reference);
-    progress.write({ status: `Digest: ${pulled.digest}` });
+    let isNew = false;
+    for (const reference of references) {
+      let hasHeading = false;
+      const pulled = await images.pull(familiarReference(reference), {
+        ...options,
+        onProgress: (step) => {
+          if (!hasHeading) {
+            hasHeading = true;
+            progress.write({
+              status: `Pulling from ${reference.path}`,
+              id: reference.tag ?? formatReference(reference),
+            });
+          }
+          // These lines are written below.
+          if (!/^(Digest|Status): /.test(step.status)) {
+            progress.onProgress(step);
+          }
+        },
+      });
+      progress.write({ status: `Digest: ${pulled.digest}` });
+      isNew ||= pulled.isNew;
+    }
     progress.write({
-      status: pulled.isNew
-        ? `Status: Downloaded newer image for ${name}`
-        : `Status: Image is up to date for ${name}`,
+      status: `Status: ${isNew ? 'Downloaded newer image' : 'Image is up to date'} for ${name}`,
     });
   });
 }
 
-async function importRootfs(images: DockerApiContext['engine']['images'], exchange: Exchange): Promise<void> {
+async function importRootfs(images: ImageApi, exchange: Exchange): Promise<void> {
   if (exchange.text('fromSrc') !== '-') {
     throw new SwarmError(
       'unimplemented',
-      'importing from a URL is not supported; download the archive and give it on standard input',
+      'fromSrc: importing from a URL is not supported; download the archive and give it on standard input',
     );
   }
-  const repo = exchange.text('repo');
-  const message = exchange.text('message');
+  const message = exchange.text('message') ?? 'Imported from -';
   const platform = exchange.text('platform');
   const progress = new ProgressStream(exchange);
   await progress.run(async () => {
     const id = await images.importRootfs(
       exchange.body,
       defined({
-        reference: repo === undefined ? undefined : joinReference(repo, exchange.text('tag')),
+        reference: targetName(exchange),
         message,
         platform,
         changes: exchange.query.getAll('changes').filter((change) => change !== ''),
@@ -112,6 +108,8 @@ async function load({ engine }: DockerApiContext, exchange: Exchange): Promise<v
   const platform = platformParameter(exchange, 48);
   const progress = new ProgressStream(exchange, { isQuiet: exchange.flag('quiet') });
   await progress.run(async () => {
+    // Like Docker, report a bad archive inside the stream.
+    progress.open();
     const loaded = await engine.images.load(
       exchange.body,
       defined({
@@ -137,36 +135,39 @@ async function save(context: DockerApiContext, exchange: Exchange): Promise<void
     throw new SwarmError('invalid_argument', 'no image specified: names must be given');
   }
   const platform = platformParameter(exchange, 48);
+  const { images } = context.engine;
+  const refs: string[] = [];
   for (const name of wanted) {
-    await requirePlatform(context, name, platform);
+    const parsed = parseReferenceParts(name);
+    const tags = parsed.ok && isRepository(parsed.value) ? await localTags(images, parsed.value) : [];
+    refs.push(...(tags.length === 0 ? [name] : tags.map(familiarReference)));
   }
-  const tar = await context.engine.images.save(wanted);
-  await pipeline(tar, exchange.startStream('application/x-tar'));
+  for (const ref of refs) {
+    await requirePlatform(context, ref, platform);
+  }
+  await pipeline(await images.save(refs), exchange.startStream('application/x-tar'));
 }
 
 async function push(context: DockerApiContext, exchange: Exchange): Promise<void> {
-  const name = exchange.param('name');
-  const tag = exchange.text('tag');
-  const reference = joinReference(name, tag);
-  await requirePlatform(context, reference, platformParameter(exchange, 46));
+  const { images } = context.engine;
+  const requested = withTagParameter(exchange.param('name'), exchange);
+  if (requested.digest !== undefined) {
+    throw new SwarmError('invalid_argument', 'cannot push a digest reference');
+  }
+  const tags = isRepository(requested) ? await localTags(images, requested) : [];
+  const references = tags.length === 0 ? [requested] : tags;
+  for (const reference of references) {
+    await requirePlatform(context, familiarReference(reference), platformParameter(exchange, 46));
+  }
   const progress = new ProgressStream(exchange);
+  const options = { ...credentialsOf(exchange), onProgress: progress.onProgress, signal: exchange.signal };
   await progress.run(async () => {
-    let hasHeading = false;
-    const pushed = await context.engine.images.push(reference, {
-      ...credentialsOf(exchange),
-      onProgress: (step) => {
-        if (!hasHeading) {
-          hasHeading = true;
-          progress.write({ status: `The push refers to repository [${name}]` });
-        }
-        progress.onProgress(step);
-      },
-      signal: exchange.signal,
-    });
-    const shownTag = tag ?? tagOf(reference);
-    progress.write({
-      status: `${shownTag}: digest: ${pushed.digest} size: ${String(pushed.sizeBytes)}`,
-    });
-    progress.write({ aux: { Tag: shownTag, Digest: pushed.digest, Size: pushed.sizeBytes } });
+    progress.write({ status: `The push refers to repository [${repositoryName(requested)}]` });
+    for (const reference of references) {
+      const { tag = 'latest' } = reference;
+      const { digest, sizeBytes } = await images.push(familiarReference(reference), options);
+      progress.write({ status: `${tag}: digest: ${digest} size: ${String(sizeBytes)}` });
+      progress.write({ aux: { Tag: tag, Digest: digest, Size: sizeBytes } });
+    }
   });
 }

@@ -1,9 +1,11 @@
 import {
+  DockerContainerCreate,
   booleanFilter,
   checkFilters,
   isAtLeast,
   lacksLabels,
   matchesLabels,
+  parseBody,
   parseFilters,
   type Filters,
 } from '@skep/docker-api';
@@ -12,6 +14,7 @@ import { shortDigest } from '@skep/oci';
 
 import type { ImageSummary } from '../../engine/api/image-api.ts';
 import type { DockerApiContext } from '../context.ts';
+import { commitConfigOf } from '../convert/commit-config.ts';
 import {
   imageHistoryToDocker,
   imageRemovalToDocker,
@@ -22,6 +25,7 @@ import { matchesReference } from '../convert/reference-pattern.ts';
 import type { Exchange } from '../exchange.ts';
 import type { Route } from '../router.ts';
 import { neededImages } from './cluster-needs.ts';
+import { targetName } from './image-names.ts';
 import { checkPlatform, platformParameter, requirePlatform } from './image-platform.ts';
 import { pruneCutoff } from './prune.ts';
 import { credentialsOf } from './registry-credentials.ts';
@@ -62,12 +66,11 @@ export function imageRoutes(context: DockerApiContext): Route[] {
       method: 'POST',
       path: '/images/{name*}/tag',
       handle: async (exchange) => {
-        const repo = exchange.text('repo');
-        if (repo === undefined) {
+        const target = targetName(exchange);
+        if (target === undefined) {
           throw new SwarmError('invalid_argument', 'repository name must have at least one component');
         }
-        const tag = exchange.text('tag');
-        await images.tag(exchange.param('name'), tag === undefined ? repo : `${repo}:${tag}`);
+        await images.tag(exchange.param('name'), target);
         exchange.sendEmpty(201);
       },
     },
@@ -99,8 +102,12 @@ export function imageRoutes(context: DockerApiContext): Route[] {
 const LIST_FILTERS = ['before', 'dangling', 'label', 'reference', 'since', 'until'];
 
 async function list({ engine }: DockerApiContext, exchange: Exchange): Promise<void> {
-  const filters = parseFilters(exchange.text('filters'));
+  const filters = new Map(parseFilters(exchange.text('filters')));
   checkFilters(filters, LIST_FILTERS);
+  const legacyName = isAtLeast(exchange.version, 41) ? undefined : exchange.text('filter');
+  if (legacyName !== undefined) {
+    filters.set('reference', [...(filters.get('reference') ?? []), legacyName]);
+  }
   const images = await engine.images.list({ all: exchange.flag('all') });
   const counts = exchange.flag('shared-size') ? (await engine.diskUsage()).images : [];
   const shared = new Map(counts.map(({ id, sharedBytes }) => [id, sharedBytes]));
@@ -119,11 +126,10 @@ async function selectImages(
   filters: Filters,
   inspect: (ref: string) => Promise<ImageSummary>,
 ): Promise<ImageSummary[]> {
-  const timeOf = async (key: string): Promise<number | undefined> => {
-    const ref = filters.get(key)?.[0];
-    return ref === undefined ? undefined : (await inspect(ref)).createdAtMs;
-  };
-  const [beforeMs, sinceMs] = [await timeOf('before'), await timeOf('since')];
+  const timesOf = (key: string): Promise<number[]> =>
+    Promise.all((filters.get(key) ?? []).map(async (ref) => (await inspect(ref)).createdAtMs));
+  const beforeMs = Math.min(...(await timesOf('before')));
+  const sinceMs = Math.max(...(await timesOf('since')));
   const cutoffMs = pruneCutoff(filters, LIST_FILTERS, Date.now());
   const isDangling = booleanFilter(filters, 'dangling');
   const references = filters.get('reference') ?? [];
@@ -131,8 +137,8 @@ async function selectImages(
     .filter(
       (image) =>
         (isDangling === undefined || isDangling === (image.tags.length === 0)) &&
-        (beforeMs === undefined || image.createdAtMs < beforeMs) &&
-        (sinceMs === undefined || image.createdAtMs > sinceMs) &&
+        image.createdAtMs < beforeMs &&
+        image.createdAtMs > sinceMs &&
         image.createdAtMs < cutoffMs &&
         matchesLabels(filters, image.labels),
     )
@@ -214,14 +220,14 @@ async function commit({ engine }: DockerApiContext, exchange: Exchange): Promise
   if (container === undefined) {
     throw new SwarmError('invalid_argument', 'no container specified: container must be given');
   }
-  const repo = exchange.text('repo');
-  const tag = exchange.text('tag');
+  const config = commitConfigOf(parseBody(DockerContainerCreate, (await exchange.json()) ?? {}));
   const comment = exchange.text('comment');
   const author = exchange.text('author');
   const id = await engine.images.commit(
     container,
     defined({
-      reference: repo === undefined ? undefined : tag === undefined ? repo : `${repo}:${tag}`,
+      reference: targetName(exchange),
+      config,
       message: comment,
       author,
       changes: exchange.query.getAll('changes').filter((change) => change !== ''),

@@ -69,6 +69,10 @@ export class FakeImages implements ImageApi {
     return Promise.resolve();
   }
 
+  async listTags(): Promise<readonly string[]> {
+    return ['latest'];
+  }
+
   async push(reference: string, options: PullOptions = {}): Promise<{ digest: string; sizeBytes: number }> {
     this.#find(reference);
     options.onProgress?.({ id: '0123456789ab', status: 'Pushed' });

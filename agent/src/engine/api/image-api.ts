@@ -1,5 +1,7 @@
 import type { Readable } from 'node:stream';
 
+import type { PushFormat } from '@skep/oci';
+
 /** Who we are to a registry. Never logged. */
 export interface RegistryCredentials {
   readonly username?: string;
@@ -120,9 +122,23 @@ export interface ImportOptions {
   readonly platform?: string;
 }
 
+/** Values that override the container's in a committed image. */
+export type CommitConfig = Partial<ImageDetails['config']>;
+
+export interface CommitOptions extends ImportOptions {
+  readonly author?: string;
+  readonly pause?: boolean;
+  readonly config?: CommitConfig;
+}
+
 /** Images of one host. `ref` is a reference, an id, or an unambiguous prefix of an id. */
 export interface ImageApi {
   pull(reference: string, options?: PullOptions): Promise<PullResult>;
+  /** Lists the tags of a repository in its registry. */
+  listTags(
+    repository: string,
+    options?: Pick<PullOptions, 'credentials' | 'signal'>,
+  ): Promise<readonly string[]>;
   push(
     reference: string,
     options?: PullOptions,
@@ -163,7 +179,8 @@ export interface ImageApi {
   list(options?: { readonly all?: boolean }): Promise<readonly ImageSummary[]>;
   inspect(ref: string): Promise<ImageDetails>;
   history(ref: string): Promise<readonly ImageHistoryEntry[]>;
-  tag(ref: string, reference: string): Promise<void>;
+  /** `pushFormat` sets how the new name is pushed. The default is that of the name `ref`. */
+  tag(ref: string, reference: string, pushFormat?: PushFormat): Promise<void>;
   remove(
     ref: string,
     options?: { readonly force?: boolean; readonly noPrune?: boolean },
@@ -186,8 +203,5 @@ export interface ImageApi {
   /** A root file system in a tar becomes an image with one layer (`docker import`). */
   importRootfs(tar: Readable, options?: ImportOptions): Promise<string>;
   /** A container's changes become an image (`docker commit`). Answers the image id. */
-  commit(
-    containerRef: string,
-    options?: ImportOptions & { readonly author?: string; readonly pause?: boolean },
-  ): Promise<string>;
+  commit(containerRef: string, options?: CommitOptions): Promise<string>;
 }

@@ -19,16 +19,17 @@ import {
   platformFromNodeArch,
   pullImage,
   pushImage,
-  repositoryName,
   saveImages,
   shortDigest,
   type ImageConfig,
   type Platform,
+  type PushFormat,
   type RegistryConfig,
   type StoredImage,
 } from '@skep/oci';
 
 import type {
+  CommitOptions,
   ImageApi,
   ImageDetails,
   ImageHistoryEntry,
@@ -41,16 +42,18 @@ import type {
   RegistryCredentials,
 } from '../api/image-api.ts';
 import type { ResolvedImage } from '../api/shared-images.ts';
+import { publishContainerEvent } from '../container/container-creator.ts';
 import { mountPointPaths } from '../container/container-diff.ts';
 import { isAlive } from '../state/container-record.ts';
 import type { EngineContext } from '../state/engine-context.ts';
+import { commitConfig } from './commit-config.ts';
 import type { ImageExchange } from './image-exchange.ts';
 import { EMPTY_CONFIG, addImageLayer } from './image-layer.ts';
+import { planRemoval } from './image-removal.ts';
 import { toImageDetails, toImageSummary } from './image-views.ts';
 import { platformsOf, registryVolumes } from './remote-config.ts';
-import { isOfOthers } from './shared-image.ts';
 
-const SAVED_IMAGES_MAX = 100;
+const SAVED_IMAGES_MAX = 10_000;
 const CONFIG_TIMEOUT_MS = 10_000;
 const DOCKER_HUB = 'docker.io';
 
@@ -128,9 +131,21 @@ export class ImageManager implements ImageApi {
           onProgress: options.onProgress,
         }),
       );
-      await this.#context.images.tag(image.id, `${repositoryName(reference)}@${pushed.digest}`);
       this.#publish('push', familiarReference(reference), familiarName(reference));
       return pushed;
+    } finally {
+      await client.close();
+    }
+  }
+
+  async listTags(repository: string, options: PullOptions = {}): Promise<readonly string[]> {
+    const client = new RegistryClient(
+      unwrap(parseReference(repository)),
+      this.#registries,
+      options.credentials ?? {},
+    );
+    try {
+      return await client.listTags(options.signal);
     } finally {
       await client.close();
     }
@@ -217,13 +232,23 @@ export class ImageManager implements ImageApi {
     return Promise.resolve(entries.reverse());
   }
 
-  async tag(ref: string, text: string): Promise<void> {
+  async tag(ref: string, text: string, format?: PushFormat): Promise<void> {
     const image = this.#context.images.get(ref);
     const reference = unwrap(parseReference(text));
     if (reference.digest !== undefined) {
       throw new SwarmError('invalid_argument', 'refusing to create a tag with a digest reference');
     }
-    await this.#context.images.tag(image.id, formatReference(reference));
+    if (familiarName(reference) === 'sha256') {
+      throw new SwarmError(
+        'invalid_argument',
+        'refusing to create an ambiguous tag using digest algorithm as name',
+      );
+    }
+    const source = parseReference(ref);
+    const inherited = source.ok ? this.#context.images.reference(formatReference(source.value)) : undefined;
+    await this.#context.images.tag(image.id, formatReference(reference), {
+      pushFormat: format ?? inherited?.pushFormat,
+    });
     this.#publish('tag', image.id, familiarReference(reference));
   }
 
@@ -233,38 +258,30 @@ export class ImageManager implements ImageApi {
   ): Promise<ImageRemoval> {
     const { images } = this.#context;
     const image = images.get(ref);
-    const names = images.referencesOf(image.id);
-    const parsed = parseReference(ref);
-    if (parsed.ok && isOfOthers(parsed.value, names)) {
-      throw new SwarmError('not_found', `No such image: ${ref}`);
+    const plan = planRemoval({
+      ref,
+      isForced: options.force ?? false,
+      imageId: image.id,
+      names: images.referencesOf(image.id),
+      containers: this.#usersOf(image.id),
+    });
+    const { untag, deletesImage } = unwrap(plan);
+    if (deletesImage) {
+      return this.#delete(image.id, untag);
     }
-    const named = parsed.ok ? names.find((name) => name === formatReference(parsed.value)) : undefined;
-    const users = this.#usersOf(image.id);
-    if (named !== undefined) {
-      const dropped = this.#namesDroppedWith(named, names);
-      if (dropped.length < names.length) {
-        await images.untag(dropped);
-        this.#publish('untag', image.id, familiar(named));
-        return { untagged: dropped.map(familiar), deleted: [] };
-      }
-      this.#refuseWhileUsed(image, users, { isForced: options.force ?? false, ref });
-    } else {
-      if (names.filter((name) => !name.includes('@')).length > 1 && options.force !== true) {
-        throw conflict(
-          `conflict: unable to delete ${shortDigest(image.id)} (must be forced) - image is referenced in multiple repositories`,
-        );
-      }
-      this.#refuseWhileUsed(image, users, { isForced: options.force ?? false, ref });
-    }
-    if (users.length > 0) {
-      await images.untag(names);
-      this.#publish('untag', image.id, image.id);
-      return { untagged: names.map(familiar), deleted: [] };
-    }
-    const layers = await images.remove(image.id);
+    await images.untag(untag);
     this.#publish('untag', image.id, image.id);
-    this.#publish('delete', image.id, image.id);
-    return { untagged: names.map(familiar), deleted: [image.id, ...[...layers].reverse()] };
+    return { untagged: untag.map(familiar), deleted: [] };
+  }
+
+  async #delete(imageId: string, names: readonly string[]): Promise<ImageRemoval> {
+    const labels = this.#context.images.find(imageId)?.config.labels;
+    const layers = await this.#context.images.remove(imageId);
+    if (names.length > 0) {
+      this.#publish('untag', imageId, imageId, labels);
+    }
+    this.#publish('delete', imageId, imageId);
+    return { untagged: names.map(familiar), deleted: [imageId, ...layers.toReversed()] };
   }
 
   async prune(
@@ -281,8 +298,9 @@ export class ImageManager implements ImageApi {
       if (isUsed || (!isDangling && options.all !== true) || options.isPrunable?.(summary) === false) {
         continue;
       }
-      untagged.push(...images.referencesOf(image.id).map(familiar));
-      deleted.push(image.id, ...(await images.remove(image.id)));
+      const removal = await this.#delete(image.id, images.referencesOf(image.id));
+      untagged.push(...removal.untagged);
+      deleted.push(...removal.deleted);
     }
     const reclaimedBytes = before - layerBytes(images);
     this.#context.events.publish({
@@ -305,8 +323,13 @@ export class ImageManager implements ImageApi {
       const name = parsed.ok ? formatReference(parsed.value) : '';
       const isTag = this.#context.images.reference(name) !== undefined && !name.includes('@');
       const entry = saved.get(image.id) ?? { image, references: [] };
-      saved.set(image.id, { image, references: isTag ? [...entry.references, name] : entry.references });
-      this.#publish('save', image.id, image.id);
+      saved.set(image.id, {
+        image,
+        references: isTag ? [...new Set([...entry.references, name])] : entry.references,
+      });
+    }
+    for (const imageId of saved.keys()) {
+      this.#publish('save', imageId, imageId);
     }
     return Promise.resolve(saveImages(this.#context.images, [...saved.values()]));
   }
@@ -343,28 +366,17 @@ export class ImageManager implements ImageApi {
       layers: [],
       createdBy: '',
     });
-    this.#publish('import', image.id, options.reference ?? image.id);
+    this.#publish('import', image.id, image.id);
     return image.id;
   }
 
-  async commit(
-    containerRef: string,
-    options: ImportOptions & { readonly author?: string; readonly pause?: boolean } = {},
-  ): Promise<string> {
-    const { record } = this.#context.containers.resolve(containerRef);
+  async commit(containerRef: string, options: CommitOptions = {}): Promise<string> {
+    const entry = this.#context.containers.resolve(containerRef);
+    const { record } = entry;
     const image = this.#context.images.get(record.imageId);
     const mustPause = options.pause !== false && record.state.status === 'running';
     const { effective } = record;
-    const base: ImageConfig = {
-      ...image.config,
-      env: effective.env,
-      cmd: effective.cmd,
-      entrypoint: effective.entrypoint,
-      workingDir: effective.workingDir,
-      user: effective.user,
-      labels: effective.labels,
-      exposedPorts: effective.exposedPorts,
-    };
+    const base = commitConfig(image.config, record, options.config);
     if (mustPause) {
       await this.#hooks.pause(record.id);
     }
@@ -386,7 +398,16 @@ export class ImageManager implements ImageApi {
         ...{ tar, base, options, layers, createdBy },
         author: options.author ?? '',
       });
-      this.#publish('commit', record.id, committed.id);
+      const imageRef =
+        options.reference === undefined ? '' : familiarReference(unwrap(parseReference(options.reference)));
+      if (imageRef !== '') {
+        this.#publish('tag', committed.id, imageRef);
+      }
+      publishContainerEvent(this.#context, entry, 'commit', {
+        comment: options.message ?? '',
+        imageID: committed.id,
+        imageRef,
+      });
       return committed.id;
     } finally {
       if (mustPause && isAlive(this.#context.containers.find(record.id)?.record.state.status ?? 'dead')) {
@@ -412,39 +433,13 @@ export class ImageManager implements ImageApi {
       .map(({ record }) => ({ id: record.id, isAlive: isAlive(record.state.status) }));
   }
 
-  /** A tag takes its repository's digest along when no other tag of the repository is left. */
-  #namesDroppedWith(name: string, names: readonly string[]): readonly string[] {
-    const repository = (text: string): string => {
-      const parsed = parseReferenceParts(text);
-      return parsed.ok ? repositoryName(parsed.value) : text;
-    };
-    const own = repository(name);
-    const siblings = names.filter((each) => each !== name && repository(each) === own);
-    const hasOtherTag = siblings.some((each) => !each.includes('@'));
-    return hasOtherTag || name.includes('@') ? [name] : [name, ...siblings];
-  }
-
-  #refuseWhileUsed(
-    image: StoredImage,
-    users: readonly { id: string; isAlive: boolean }[],
-    how: { readonly isForced: boolean; readonly ref: string },
+  #publish(
+    action: string,
+    actorId: string,
+    name: string,
+    labels = this.#context.images.find(actorId)?.config.labels,
   ): void {
-    const running = users.find((user) => user.isAlive);
-    const user = running ?? users[0];
-    if (user === undefined || (running === undefined && how.isForced)) {
-      return;
-    }
-    const short = user.id.slice(0, 12);
-    const verb = running === undefined ? 'must be forced' : 'cannot be forced';
-    const state = running === undefined ? 'stopped' : 'running';
-    throw conflict(
-      `conflict: unable to remove repository reference "${how.ref}" (${verb}) - container ${short} is using its referenced ` +
-        `image ${shortDigest(image.id)}: image is being used by ${state} container ${short}`,
-    );
-  }
-
-  #publish(action: string, actorId: string, name: string): void {
-    this.#context.events.publish({ kind: 'image', action, actorId, attributes: { name } });
+    this.#context.events.publish({ kind: 'image', action, actorId, attributes: { ...labels, name } });
   }
 }
 
@@ -459,10 +454,6 @@ function choosePlatform(text: string | undefined): Platform {
 function familiar(name: string): string {
   const parsed = parseReferenceParts(name);
   return parsed.ok ? familiarReference(parsed.value) : name;
-}
-
-function conflict(message: string): SwarmError {
-  return new SwarmError('failed_precondition', message, { details: { dockerStatus: 409 } });
 }
 
 /** Removes what broken loads and removals left, and makes the directory. */

@@ -113,14 +113,14 @@ export function mergeEnvironment(base: readonly string[], over: readonly string[
  * The container's variables, and those of the image that it does not speak of. A name without a value is kept: it stands
  * for "no such variable".
  */
-function inheritEnvironment(own: readonly string[], image: readonly string[]): readonly string[] {
+export function inheritEnvironment(own: readonly string[], image: readonly string[]): readonly string[] {
   const keyOf = (entry: string): string => entry.split('=', 1)[0] ?? '';
   const spoken = new Set(own.map(keyOf));
   return [...own, ...image.filter((entry) => !spoken.has(keyOf(entry)))];
 }
 
 /** The container's check with the image's values where it gives none; defaults are left open. */
-function inheritHealthcheck(
+export function inheritHealthcheck(
   own: HealthcheckConfig | undefined,
   image: ImageConfig['healthcheck'],
 ): HealthcheckConfig | undefined {
