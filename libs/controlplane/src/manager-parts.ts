@@ -292,6 +292,7 @@ export class ManagerParts {
     this.replica.store.onRestored(() => {
       this.#fates.restored();
       this.admitManagers();
+      this.#applySnapshotPolicy();
       this.dispatcher.resync();
     });
     return [
@@ -339,6 +340,7 @@ export class ManagerParts {
     this.#guard.applied(applied);
     if (applied.events.some(({ kind }) => kind === 'cluster')) {
       this.#keyLock.check();
+      this.#applySnapshotPolicy();
     }
   }
 
@@ -365,6 +367,17 @@ export class ManagerParts {
   /** A certificate outlives a demotion: who may be a manager is what the store says. */
   admitManagers(): void {
     this.raft.admit(this.view((tx) => managerIds(tx)));
+  }
+
+  #applySnapshotPolicy(): void {
+    const settings = this.view((tx) => tx.cluster()?.spec.raft);
+    if (settings !== undefined) {
+      this.raft.setSnapshotPolicy({
+        intervalEntries: settings.snapshotInterval,
+        keepEntries: settings.logEntriesForSlowFollowers ?? 0,
+        keepOldSnapshots: settings.keepOldSnapshots,
+      });
+    }
   }
 
   #tellStatus(): void {

@@ -13,6 +13,7 @@ import type {
   RaftHandle,
   RaftStartOptions,
   RaftStatus,
+  SnapshotPolicy,
   TlsMaterial,
 } from './raft-handle.ts';
 import {
@@ -319,6 +320,10 @@ class RaftClient implements RaftHandle {
 
   admit(nodeIds: readonly string[]): void {
     this.#post({ op: 'admit', nodeIds });
+  }
+
+  setSnapshotPolicy(policy: SnapshotPolicy): void {
+    this.#post({ op: 'setSnapshotPolicy', policy });
   }
 
   async setAddress(addr: string): Promise<void> {

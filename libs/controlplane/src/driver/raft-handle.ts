@@ -146,6 +146,8 @@ export interface RaftHandle {
   changeMembership(request: MembershipRequest): Promise<void>;
   /** With `admission: 'named'`: these nodes may join from now on, no others. Nobody may before the first call. */
   admit(nodeIds: readonly string[]): void;
+  /** Replaces the snapshot settings that the member was started with. */
+  setSnapshotPolicy(policy: SnapshotPolicy): void;
   /** Hands the leadership to a member, by default the most advanced one, and waits until it is taken over. */
   transferLeadership(nodeId?: string): Promise<void>;
   /**
@@ -168,4 +170,13 @@ export interface RaftHandle {
   setKeyEncryptionKey(key: Uint8Array | undefined): Promise<void>;
   /** Stops the thread after the write under way. */
   stop(): Promise<void>;
+}
+
+/** When a member takes a snapshot, and what it retains afterwards. */
+export interface SnapshotPolicy {
+  readonly intervalEntries: number;
+  /** Log entries that stay in memory for slow followers. */
+  readonly keepEntries: number;
+  /** Snapshot files to retain besides the newest. At least one is always retained. */
+  readonly keepOldSnapshots?: number | undefined;
 }

@@ -307,6 +307,9 @@ class RaftThread {
           this.#admin.transfer(command.nodeId, answer);
         });
         break;
+      case 'setSnapshotPolicy':
+        this.#loop.snapshotKeeper.setPolicy(command.policy);
+        break;
       case 'admit':
         this.#admin.admit(command.nodeIds);
         break;

@@ -5,14 +5,13 @@ import type { RaftNode } from '@skep/raft';
 import type { SnapshotFolder } from '../wal/snapshot-file.ts';
 import type { Wal } from '../wal/wal.ts';
 import { isNoSpace } from './disk-health.ts';
+import type { SnapshotPolicy } from './raft-handle.ts';
 
-export interface SnapshotKeeperOptions {
+export interface SnapshotKeeperOptions extends SnapshotPolicy {
   readonly node: Pick<RaftNode, 'compact' | 'releaseSnapshotData' | 'snapshotMetaAt'>;
   readonly wal: Pick<Wal, 'removeBefore'>;
   readonly snapshots: Pick<SnapshotFolder, 'save' | 'removeOld'>;
   readonly logger: Logger;
-  readonly intervalEntries: number;
-  readonly keepEntries: number;
   /** Asks the application for a snapshot of what it has applied. */
   readonly ask: (logIndex: number) => void;
 }
@@ -27,7 +26,7 @@ const EMPTY = new Uint8Array(0);
 
 /** Decides when the log is long enough for a snapshot, stores it, and then forgets what it covers. */
 export class SnapshotKeeper {
-  readonly #options: SnapshotKeeperOptions;
+  #options: SnapshotKeeperOptions;
   #snapshotIndex: number;
   #isAsked = false;
   #isSaving = false;
@@ -45,6 +44,10 @@ export class SnapshotKeeper {
   /** Index of the newest durable snapshot. */
   get snapshotIndex(): number {
     return this.#snapshotIndex;
+  }
+
+  setPolicy(policy: SnapshotPolicy): void {
+    this.#options = { ...this.#options, ...policy };
   }
 
   /** The application was given more of the log. */
@@ -105,6 +108,6 @@ export class SnapshotKeeper {
   /** Only what a durable snapshot covers. */
   #forget(): void {
     this.#options.wal.removeBefore(this.#snapshotIndex);
-    this.#options.snapshots.removeOld();
+    this.#options.snapshots.removeOld(this.#options.keepOldSnapshots);
   }
 }

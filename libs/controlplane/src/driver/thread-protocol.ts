@@ -8,6 +8,7 @@ import type {
   MembershipRequest,
   RaftStartOptions,
   RaftStatus,
+  SnapshotPolicy,
   TlsMaterial,
 } from './raft-handle.ts';
 
@@ -38,6 +39,7 @@ export type ThreadCommand =
       readonly term: number | undefined;
     }
   | { readonly op: 'applied'; readonly logIndex: number }
+  | { readonly op: 'setSnapshotPolicy'; readonly policy: SnapshotPolicy }
   /** Nodes that may join the group. */
   | { readonly op: 'admit'; readonly nodeIds: readonly string[] }
   | { readonly op: 'snapshot'; readonly logIndex: number; readonly data: Uint8Array | undefined };

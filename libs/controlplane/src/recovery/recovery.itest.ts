@@ -1,4 +1,4 @@
-import { readFileSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 import { updateCluster, theCluster } from '@skep/orchestrator';
@@ -244,4 +244,28 @@ describe('auto-lock', () => {
     expect(isLocked(raftDir)).toBe(true);
     expect(wasUnlocked).not.toContain(true);
   });
+});
+
+test('snapshots follow the Raft settings of the cluster, also after a restart', async () => {
+  const made = new TestCluster();
+  cluster = made;
+  const first = await made.bootstrap();
+  await first.update(context(), (tx) => {
+    const { spec } = theCluster(tx);
+    updateCluster(tx, {
+      spec: { ...spec, raft: { ...spec.raft, snapshotInterval: 2, keepOldSnapshots: 5 } },
+    });
+  });
+  const folder = join(made.folder(first.nodeId), 'raft', 'snapshots');
+  const count = (): number => readdirSync(folder).filter((name) => name.endsWith('.snapshot')).length;
+  const writeUntil = async (manager: ControlPlane, snapshots: number): Promise<void> => {
+    for (let writes = 0; count() < snapshots; writes += 1) {
+      expect(writes).toBeLessThan(2000);
+      await addConfig(manager, `c${String(snapshots)}x${String(writes)}`);
+    }
+  };
+  await writeUntil(first, 2);
+  await made.stop(first.nodeId);
+  await made.restart(first.nodeId);
+  await writeUntil(await made.leader(), 6);
 });

@@ -133,11 +133,12 @@ export class SnapshotFolder {
     return { meta, data };
   }
 
-  /** Removes all but the newest two, and what a crash left half-written. */
-  removeOld(): void {
+  /** Removes half-written files, and all snapshots except the newest and `keepOld` older ones (at least one). */
+  removeOld(keepOld = 0): void {
+    const keptCount = Math.max(KEPT_COUNT, keepOld + 1);
     const stale = readdirSync(this.#folder).filter((name) => name.endsWith('.tmp'));
     const names = this.#names();
-    for (const name of [...stale, ...names.slice(0, Math.max(0, names.length - KEPT_COUNT))]) {
+    for (const name of [...stale, ...names.slice(0, Math.max(0, names.length - keptCount))]) {
       rmSync(join(this.#folder, name), { force: true });
     }
     syncFolder(this.#folder);
