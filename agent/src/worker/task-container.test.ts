@@ -50,6 +50,27 @@ describe('toContainerConfig', () => {
     });
   });
 
+  test('lists the assigned generic resources in the environment', () => {
+    const assignedGenericResources = [
+      { kind: 'gpu', value: 'a' },
+      { kind: 'ssd', value: 2 },
+      { kind: 'gpu', value: 'b' },
+    ];
+    const { env } = toContainerConfig(task({ env: ['A=1'] }, { assignedGenericResources }), node, nothing);
+    expect(env).toEqual(['A=1', 'DOCKER_RESOURCE_GPU=a,b', 'DOCKER_RESOURCE_SSD=2']);
+  });
+
+  test('passes the driver options of each network to its endpoint', () => {
+    const driverOpts = { 'com.docker.network.endpoint.ifname': 'db0' };
+    const networks = ['ingress', 'db'].map((networkId) => ({ networkId, addresses: [] }));
+    const { network } = toContainerConfig(
+      task({}, { networks }, { networks: [{ target: 'db', driverOpts }] }),
+      node,
+      nothing,
+    );
+    expect(network?.attachments?.map(({ driverOptions }) => driverOptions)).toEqual([undefined, driverOpts]);
+  });
+
   test('expands templates in env, host name and mounts', () => {
     const config = toContainerConfig(
       task(

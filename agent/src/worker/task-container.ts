@@ -129,6 +129,7 @@ function toNetwork(task: Task): NetworkConfig {
     defined<NetworkAttachment>({
       network: networkId,
       aliases,
+      driverOptions: task.spec.networks?.find(({ target }) => target === networkId)?.driverOpts,
       ipv4Address: addresses[0]?.split('/')[0],
     }),
   );
@@ -159,6 +160,16 @@ function toNetwork(task: Task): NetworkConfig {
   });
 }
 
+/** As in Docker, `DOCKER_RESOURCE_<KIND>` lists the generic resources that the scheduler assigned to the task. */
+function toEnvironment(task: Task, context: TemplateContext): string[] | undefined {
+  const env = task.spec.container.env?.map((line) => expandTemplate(line, context, 'env'));
+  const byKind = Map.groupBy(task.assignedGenericResources ?? [], ({ kind }) => kind.toUpperCase());
+  const resources = [...byKind].map(
+    ([kind, items]) => `DOCKER_RESOURCE_${kind}=${items.map(({ value }) => value).join(',')}`,
+  );
+  return resources.length === 0 ? env : [...(env ?? []), ...resources];
+}
+
 function swarmLabels(task: Task, node: NodeFacts): Record<string, string> {
   return {
     'com.docker.swarm.node.id': node.id,
@@ -183,7 +194,7 @@ export function toContainerConfig(task: Task, node: NodeFacts, payloads: Payload
     name: taskNameOf(task),
     entrypoint: container.command,
     cmd: container.args,
-    env: container.env?.map((line) => expandTemplate(line, context, 'env')),
+    env: toEnvironment(task, context),
     labels: { ...container.labels, ...swarmLabels(task, node) },
     user: container.user === '' ? undefined : container.user,
     workingDir: container.dir === '' ? undefined : container.dir,
