@@ -138,6 +138,49 @@ describe('membership', () => {
     );
   });
 
+  test('an update replaces the labels', async () => {
+    await harness.call('POST', '/swarm/init', { body: { Spec: { Labels: { a: '1', b: '2' } } } });
+    for (const Labels of [{ b: '3' }, {}]) {
+      const { json } = await harness.call('GET', '/swarm');
+      await harness.call('POST', `/swarm/update?version=${String(json.Version.Index)}`, {
+        body: { ...json.Spec, Labels },
+      });
+      expect((await harness.call('GET', '/swarm')).json.Spec.Labels).toEqual(Labels);
+    }
+  });
+
+  test('the ForceRotate counter of init is returned, and an update may repeat it', async () => {
+    await harness.call('POST', '/swarm/init', { body: { Spec: { CAConfig: { ForceRotate: 6 } } } });
+    const { json } = await harness.call('GET', '/swarm');
+    expect(json.Spec.CAConfig.ForceRotate).toBe(6);
+    const path = `/swarm/update?version=${String(json.Version.Index)}`;
+    expect((await harness.call('POST', path, { body: { CAConfig: { ForceRotate: 7 } } })).status).toBe(501);
+    expect((await harness.call('POST', path, { body: json.Spec })).status).toBe(200);
+  });
+
+  test('info lists each insecure registry once, and shows only runc as the runc version', async () => {
+    const insecureRegistries = ['127.0.0.0/8', '10.1.0.0/16', 'registry.lan:5000'];
+    const host = { ...(await harness.engine.info()), insecureRegistries };
+    vi.spyOn(harness.engine, 'info').mockResolvedValue(host);
+    const { RegistryConfig, RuncCommit } = (await harness.call('GET', '/info')).json;
+    expect(RegistryConfig.InsecureRegistryCIDRs).toEqual(['::1/128', '127.0.0.0/8', '10.1.0.0/16']);
+    expect(Object.keys(RegistryConfig.IndexConfigs)).toEqual(['docker.io', 'registry.lan:5000']);
+    expect(RuncCommit.ID).toBe('');
+  });
+
+  test('a seccomp profile is stored as JSON and returned in base 64', async () => {
+    await harness.makeManager();
+    const profile = '{"defaultAction":"SCMP_ACT_ALLOW"}';
+    const Privileges = { Seccomp: { Mode: 'custom', Profile: btoa(profile) } };
+    const id = await createService({
+      ...SPEC,
+      TaskTemplate: { ContainerSpec: { Image: 'nginx', Privileges } },
+    });
+    expect(harness.swarm.services.get(id)?.spec.task.container.privileges?.seccomp?.profile).toBe(profile);
+    const { json } = await harness.call('GET', '/services/web');
+    expect(json.Spec.TaskTemplate.ContainerSpec.Privileges).toMatchObject(Privileges);
+  });
+
   test('info tells the swarm to clients that deploy stacks', async () => {
     await harness.makeManager();
     expect((await harness.call('GET', '/info')).json.Swarm).toMatchObject({

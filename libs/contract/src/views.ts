@@ -48,6 +48,7 @@ export const ClusterView = z.strictObject({
   volumeFailover: clusterShape.volumeFailover,
   restrictLoopback: clusterShape.restrictLoopback,
   maskSensitiveValues: clusterShape.maskSensitiveValues,
+  caForceRotate: clusterShape.caForceRotate,
   recovery: clusterShape.recovery,
 });
 export type ClusterView = z.infer<typeof ClusterView>;

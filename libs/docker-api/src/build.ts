@@ -2,7 +2,7 @@ import { SwarmError } from '@skep/kernel';
 import { z } from 'zod';
 
 import { compact, parseBody } from './body.ts';
-import { decodeBase64 } from './payload.ts';
+import { decodeBase64 } from './base64.ts';
 import { DockerAuthConfig } from './registry-auth.ts';
 import { formatTimeMs } from './timestamps.ts';
 

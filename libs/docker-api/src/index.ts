@@ -92,10 +92,9 @@ export {
   type DockerNode,
   type DockerTlsInfo,
 } from './node.ts';
+export { decodeBase64, encodeBase64 } from './base64.ts';
 export {
   DockerPayloadSpec,
-  decodeBase64,
-  encodeBase64,
   payloadFromDocker,
   payloadToDocker,
   type DockerPayload,
@@ -125,6 +124,7 @@ export {
   DockerSwarmJoin,
   DockerSwarmSpec,
   DockerSwarmUnlock,
+  assertNoCaRotation,
   clusterToDocker,
   mergeSwarmSpec,
   swarmSpecToDocker,

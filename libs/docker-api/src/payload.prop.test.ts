@@ -1,7 +1,8 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 
-import { decodeBase64, encodeBase64, payloadFromDocker, payloadToDocker } from './payload.ts';
+import { decodeBase64, encodeBase64 } from './base64.ts';
+import { payloadFromDocker, payloadToDocker } from './payload.ts';
 
 test('base 64 agrees with the platform’s in both alphabets', () => {
   fc.assert(

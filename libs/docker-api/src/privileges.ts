@@ -2,6 +2,7 @@ import { SwarmError } from '@skep/kernel';
 import type { ContainerSpec } from '@skep/model';
 import { z } from 'zod';
 
+import { decodeBase64, encodeBase64 } from './base64.ts';
 import { compact, orOmit } from './body.ts';
 
 type Privileges = NonNullable<ContainerSpec['privileges']>;
@@ -43,7 +44,7 @@ export function privilegesFromDocker(privileges: DockerPrivileges): Privileges {
     noNewPrivileges: orOmit(privileges.NoNewPrivileges),
     seccomp: privileges.Seccomp && {
       mode: orOmit(privileges.Seccomp.Mode) ?? 'default',
-      profile: orOmit(privileges.Seccomp.Profile),
+      profile: profileFromDocker(orOmit(privileges.Seccomp.Profile)),
     },
     appArmor: privileges.AppArmor && { mode: orOmit(privileges.AppArmor.Mode) ?? 'default' },
     seLinux: selinux
@@ -73,9 +74,28 @@ export function privilegesToDocker(privileges: Privileges): DockerPrivileges {
         }
       : null,
     ...(privileges.seccomp
-      ? { Seccomp: compact({ Mode: privileges.seccomp.mode, Profile: privileges.seccomp.profile }) }
+      ? {
+          Seccomp: compact({
+            Mode: privileges.seccomp.mode,
+            Profile: profileToDocker(privileges.seccomp.profile),
+          }),
+        }
       : {}),
     ...(privileges.appArmor ? { AppArmor: { Mode: privileges.appArmor.mode } } : {}),
     NoNewPrivileges: privileges.noNewPrivileges ?? false,
   };
+}
+
+/** Docker's clients send a seccomp profile in base 64. The cluster stores its JSON. */
+function profileFromDocker(profile: string | undefined): string | undefined {
+  return profile === undefined || profile.includes('{')
+    ? profile
+    : new TextDecoder().decode(decodeBase64(profile, 'Privileges.Seccomp.Profile'));
+}
+
+/** Versions before 0.3.0 stored the base 64 text, which is returned unchanged. */
+function profileToDocker(profile: string | undefined): string | undefined {
+  return profile === undefined || /^(?:[A-Za-z0-9+/=]{4})*$/.test(profile)
+    ? profile
+    : encodeBase64(new TextEncoder().encode(profile));
 }

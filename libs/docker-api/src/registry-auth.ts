@@ -2,7 +2,7 @@ import { SwarmError } from '@skep/kernel';
 import { z } from 'zod';
 
 import { parseBody } from './body.ts';
-import { decodeBase64 } from './payload.ts';
+import { decodeBase64 } from './base64.ts';
 
 /** What a client says of itself to a registry: body of `POST /auth`, and header `X-Registry-Auth` in base 64. */
 export const DockerAuthConfig = z.object({

@@ -72,6 +72,7 @@ export interface ClusterFacts {
   readonly createdAtMs: number;
   readonly updatedAtMs: number;
   readonly spec: ClusterSpec;
+  readonly caForceRotate?: number | undefined;
   readonly tls: DockerTlsInfo;
   readonly addressPools: readonly string[];
   readonly subnetPrefixLength: number;
@@ -89,7 +90,7 @@ export interface DockerClusterInfo extends DockerMeta {
   readonly DataPathPort: number;
 }
 
-export function swarmSpecToDocker(spec: ClusterSpec): DockerSwarmSpec {
+export function swarmSpecToDocker(spec: ClusterSpec, caForceRotate?: number): DockerSwarmSpec {
   return {
     Name: spec.name,
     Labels: spec.labels ?? {},
@@ -102,7 +103,7 @@ export function swarmSpecToDocker(spec: ClusterSpec): DockerSwarmSpec {
       HeartbeatTick: spec.raft.heartbeatTick,
     },
     Dispatcher: { HeartbeatPeriod: spec.dispatcher.heartbeatPeriodNs },
-    CAConfig: { NodeCertExpiry: spec.ca.nodeCertExpiryNs },
+    CAConfig: compact({ NodeCertExpiry: spec.ca.nodeCertExpiryNs, ForceRotate: caForceRotate }),
     TaskDefaults: {},
     EncryptionConfig: { AutoLockManagers: spec.autoLockManagers },
   };
@@ -135,17 +136,26 @@ export function mergeSwarmSpec(current: ClusterSpec, given: DockerSwarmSpec): Cl
  * Numbers that must not be zero stay as they are.
  * @throws SwarmError as {@link mergeSwarmSpec}, and for a rotation of the CA.
  */
-export function updateSwarmSpec(current: ClusterSpec, update: DockerSwarmSpec): ClusterSpec {
-  if ((update.CAConfig?.ForceRotate ?? 0) !== 0) {
-    throw new SwarmError(
-      'unimplemented',
-      'rotating the root CA is not supported; the certificates of the nodes renew themselves',
-    );
-  }
+export function updateSwarmSpec(
+  current: ClusterSpec,
+  update: DockerSwarmSpec,
+  caForceRotate?: number,
+): ClusterSpec {
+  assertNoCaRotation(update, caForceRotate);
   return {
     ...mergeSwarmSpec({ ...current, autoLockManagers: false }, update),
     labels: update.Labels,
   };
+}
+
+/** @throws SwarmError `unimplemented` if `spec` changes the `ForceRotate` counter, which requests a new root CA. */
+export function assertNoCaRotation(spec: DockerSwarmSpec, counter = 0): void {
+  if ((spec.CAConfig?.ForceRotate ?? counter) !== counter) {
+    throw new SwarmError(
+      'unimplemented',
+      'CAConfig.ForceRotate: rotating the root CA is not supported; the certificates of the nodes renew themselves',
+    );
+  }
 }
 
 function mergeRaft(
@@ -184,7 +194,7 @@ export function clusterToDocker(cluster: ClusterFacts): DockerClusterInfo {
   return {
     ID: cluster.id,
     ...metaToDocker(cluster),
-    Spec: swarmSpecToDocker(cluster.spec),
+    Spec: swarmSpecToDocker(cluster.spec, cluster.caForceRotate),
     TLSInfo: cluster.tls,
     RootRotationInProgress: false,
     DefaultAddrPool: cluster.addressPools,

@@ -58,3 +58,4 @@ export { every, type Timers } from './timers.ts';
 export { formatBytes, formatDurationMs, parseBytes, parseDurationMs } from './units.ts';
 export { VERSION } from './version.ts';
 export { logFile } from './log-file.ts';
+export { mergePatch, replacingPatch } from './merge-patch.ts';

@@ -53,6 +53,8 @@ export const Cluster = z.strictObject({
    * clusters. Absent in clusters created by 0.1.0 and 0.2.0, where it means false.
    */
   maskSensitiveValues: z.boolean().optional(),
+  /** Docker's `CAConfig.ForceRotate` counter, as given at init. Clients compare it with the value that they sent. */
+  caForceRotate: z.int().min(0).optional(),
   /** Set from a restore of the cluster until its volumes are back. Volume failover and scheduled backups are suspended. */
   recovery: z.strictObject({ sinceMs: z.int() }).optional(),
   /** One-time link that lets a browser create the first administrator: SHA-256 of the token, and its end. */

@@ -74,7 +74,7 @@ export function infoToDocker(parts: InfoParts): Readonly<Record<string, unknown>
     Isolation: '',
     InitBinary: '',
     ContainerdCommit: { ID: '' },
-    RuncCommit: { ID: host.runtimes[host.defaultRuntime]?.version ?? '' },
+    RuncCommit: { ID: host.runtimes['runc']?.version ?? '' },
     InitCommit: { ID: '' },
     SecurityOptions: [
       ...(host.appArmorIsEnabled === true ? ['name=apparmor'] : []),
@@ -109,11 +109,13 @@ function registryConfigOf(host: EngineInfo): Readonly<Record<string, unknown>> {
     Secure: isSecure,
     Official: name === 'docker.io',
   });
+  const ranges = host.insecureRegistries.filter((entry) => /\/\d+$/.test(entry));
+  const names = host.insecureRegistries.filter((entry) => !ranges.includes(entry));
   return {
-    InsecureRegistryCIDRs: ['::1/128', '127.0.0.0/8'],
+    InsecureRegistryCIDRs: [...new Set(['::1/128', '127.0.0.0/8', ...ranges])],
     IndexConfigs: {
       'docker.io': registry('docker.io', true),
-      ...Object.fromEntries(host.insecureRegistries.map((name) => [name, registry(name, false)])),
+      ...Object.fromEntries(names.map((name) => [name, registry(name, false)])),
     },
     Mirrors: mirrors.length === 0 ? null : mirrors,
   };

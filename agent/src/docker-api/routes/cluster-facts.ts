@@ -38,6 +38,7 @@ export function clusterFactsOf(cluster: ClusterView): ClusterFacts {
     createdAtMs: cluster.createdAtMs,
     updatedAtMs: cluster.updatedAtMs,
     spec: cluster.spec,
+    caForceRotate: cluster.caForceRotate,
     tls: tlsInfoOf(cluster.ca.certificatePem),
     addressPools: cluster.addressPools,
     subnetPrefixLength: cluster.subnetPrefixLength,

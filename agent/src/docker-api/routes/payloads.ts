@@ -26,7 +26,6 @@ import { versionParameter } from './version-parameter.ts';
 /** What secrets and configs have in common: the same routes over different calls. */
 interface PayloadCalls {
   readonly kind: 'secret' | 'config';
-  readonly filters: readonly string[];
   readonly list: (swarm: SwarmApi) => Promise<readonly PayloadObject[]>;
   readonly get: (swarm: SwarmApi, ref: string) => Promise<PayloadObject>;
   readonly create: (swarm: SwarmApi, body: BodyOf<'createSecret'>) => Promise<ResponseOf<'createSecret'>>;
@@ -40,7 +39,6 @@ interface PayloadCalls {
 
 const SECRETS: PayloadCalls = {
   kind: 'secret',
-  filters: ['id', 'label', 'name', 'names'],
   list: (swarm) => allPages((query) => swarm.call('listSecrets', { query })),
   get: (swarm, secret) => swarm.call('getSecret', { params: { secret } }),
   create: (swarm, body) => swarm.call('createSecret', { body }),
@@ -51,7 +49,6 @@ const SECRETS: PayloadCalls = {
 
 const CONFIGS: PayloadCalls = {
   kind: 'config',
-  filters: ['id', 'label', 'name'],
   list: (swarm) => allPages((query) => swarm.call('listConfigs', { query })),
   get: async (swarm, config) => {
     const { data, ...entry } = await swarm.call('getConfig', { params: { config } });
@@ -107,7 +104,7 @@ function isListed(payload: PayloadObject, filters: Filters): boolean {
 
 async function list(context: DockerApiContext, calls: PayloadCalls, exchange: Exchange): Promise<void> {
   const filters = parseFilters(exchange.text('filters'));
-  checkFilters(filters, calls.filters);
+  checkFilters(filters, ['id', 'label', 'name', 'names']);
   const payloads = await onManager(context, { kind: calls.kind }, (swarm) => calls.list(swarm));
   const listed = payloads.filter((payload) => isListed(payload, filters));
   await exchange.sendList(listed, (payload) => payloadToDocker(payload));

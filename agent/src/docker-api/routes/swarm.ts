@@ -4,12 +4,13 @@ import {
   DockerSwarmSpec,
   DockerSwarmUnlock,
   SWARM_SENTENCES,
+  assertNoCaRotation,
   clusterToDocker,
   mergeSwarmSpec,
   parseBody,
   updateSwarmSpec,
 } from '@skep/docker-api';
-import { SwarmError, isDeepEqual } from '@skep/kernel';
+import { SwarmError, defined, isDeepEqual, replacingPatch } from '@skep/kernel';
 import { defaultClusterSpec } from '@skep/model';
 
 import type { SwarmInitOptions, SwarmJoinOptions } from '../../supervise/node-control.ts';
@@ -99,7 +100,9 @@ async function refuseMember({ node }: DockerApiContext): Promise<void> {
 async function init(context: DockerApiContext, exchange: Exchange): Promise<void> {
   const body = parseBody(DockerSwarmInit, await exchange.requiredJson());
   const isForced = body.ForceNewCluster === true;
-  if (!isForced) {
+  if (isForced) {
+    assertNoCaRotation(body.Spec ?? {});
+  } else {
     await refuseMember(context);
   }
   const spec: DockerSwarmSpec = {
@@ -134,8 +137,10 @@ async function applySpec(context: DockerApiContext, spec: DockerSwarmSpec): Prom
   await onManager(context, { kind: 'swarm' }, async (swarm) => {
     const cluster = await swarm.call('getCluster');
     const wanted = mergeSwarmSpec(cluster.spec, spec);
-    if (!isDeepEqual(wanted, cluster.spec)) {
-      await swarm.call('patchCluster', { query: { version: cluster.version }, body: { ...wanted } });
+    const caForceRotate = spec.CAConfig?.ForceRotate;
+    if (!isDeepEqual(wanted, cluster.spec) || caForceRotate !== undefined) {
+      const body = { ...replacingPatch(cluster.spec, wanted), ...defined({ caForceRotate }) };
+      await swarm.call('patchCluster', { query: { version: cluster.version }, body });
     }
   });
 }
@@ -163,7 +168,7 @@ async function update(context: DockerApiContext, exchange: Exchange): Promise<vo
     if (cluster.version !== version) {
       throw new SwarmError('version_conflict', SWARM_SENTENCES.outOfSequence);
     }
-    const wanted = updateSwarmSpec(cluster.spec, body);
+    const wanted = updateSwarmSpec(cluster.spec, body, cluster.caForceRotate);
     for (const role of ['worker', 'manager'] as const) {
       if (exchange.flag(role === 'worker' ? 'rotateWorkerToken' : 'rotateManagerToken')) {
         await swarm.call('rotateJoinToken', { body: { role } });
@@ -175,7 +180,10 @@ async function update(context: DockerApiContext, exchange: Exchange): Promise<vo
     if (!isDeepEqual(wanted, cluster.spec)) {
       // Rotating a token makes a new version of the cluster; the client's was checked above.
       const { version: current } = await swarm.call('getCluster');
-      await swarm.call('patchCluster', { query: { version: current }, body: { ...wanted } });
+      await swarm.call('patchCluster', {
+        query: { version: current },
+        body: replacingPatch(cluster.spec, wanted),
+      });
     }
   });
   exchange.sendEmpty(200);

@@ -8,8 +8,10 @@ import type {
   ServiceView,
   TaskUsage,
 } from '@skep/contract';
-import { SwarmError } from '@skep/kernel';
+import { SwarmError, mergePatch } from '@skep/kernel';
 import {
+  Cluster,
+  ClusterSpec,
   defaultClusterSpec,
   type Network,
   type Node,
@@ -158,9 +160,14 @@ export class FakeSwarm implements SwarmApi {
 
   readonly #operations: Operations = {
     getCluster: () => this.#cluster,
-    patchCluster: ({ query, body }) => {
+    patchCluster: ({ query, body: { caForceRotate, ...patch } = {} }) => {
       const next = this.#nextVersion(this.#cluster, query?.version);
-      this.#cluster = { ...this.#cluster, ...next, spec: body as unknown as ClusterView['spec'] };
+      this.#cluster = {
+        ...this.#cluster,
+        ...next,
+        caForceRotate: Cluster.shape.caForceRotate.parse(caForceRotate) ?? this.#cluster.caForceRotate,
+        spec: ClusterSpec.parse(mergePatch(this.#cluster.spec, patch)),
+      };
       return this.#changed(this.#cluster);
     },
     getJoinTokens: () => this.tokens,

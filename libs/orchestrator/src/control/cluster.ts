@@ -66,6 +66,8 @@ export interface UpdateClusterInput {
   readonly maskSensitiveValues?: boolean | undefined;
   /** Absent: it stays as it is. */
   readonly restrictLoopback?: boolean | undefined;
+  /** Absent: it stays as it is. */
+  readonly caForceRotate?: number | undefined;
   readonly version?: number;
 }
 
@@ -93,6 +95,7 @@ export function updateCluster(tx: WriteTx, input: UpdateClusterInput): Cluster {
     changedFrom: cluster.version,
     spec: input.spec,
     ...loopbackSetting(tx, input.restrictLoopback),
+    ...(input.caForceRotate === undefined ? {} : { caForceRotate: input.caForceRotate }),
     ...(volumeFailover === undefined ? {} : { volumeFailover }),
     ...(maskSensitiveValues === undefined ? {} : { maskSensitiveValues }),
   };

@@ -2,14 +2,13 @@ import { Controller, Inject } from '@nestjs/common';
 
 import type { ClusterView, JoinTokensView, RaftView, RequestOf, ResponseOf } from '@skep/contract';
 import { settleUnlockKey, theCluster, updateCluster, type ControlPlane } from '@skep/controlplane';
-import type { RandomBytes } from '@skep/kernel';
+import { type RandomBytes, mergePatch } from '@skep/kernel';
 import { Cluster, ClusterSpec } from '@skep/model';
 
 import { AuditNotes } from '../../common/audit-notes.ts';
 import { summarize, fieldChanges } from '../../common/diff.ts';
 import { From, Handles, Input } from '../../common/endpoint.decorator.ts';
 import { findNode } from '../../common/lookup.ts';
-import { mergePatch } from '../../common/merge-patch.ts';
 import type { Caller } from '../../common/request-context.ts';
 import { versionOf } from '../../common/targets.ts';
 import { validateValue } from '../../common/validate.ts';
@@ -24,6 +23,7 @@ const ExtraSettings = Cluster.pick({
   volumeFailover: true,
   restrictLoopback: true,
   maskSensitiveValues: true,
+  caForceRotate: true,
 });
 
 function settingsOf({
@@ -59,12 +59,14 @@ export class ClusterController {
     @Input() { query, body }: RequestOf<'patchCluster'>,
     @From() caller: Caller,
   ): Promise<ResponseOf<'patchCluster'>> {
-    const { deployerRights, volumeFailover, restrictLoopback, maskSensitiveValues, ...patch } = body;
+    const { deployerRights, volumeFailover, restrictLoopback, maskSensitiveValues, caForceRotate, ...patch } =
+      body;
     const extra = validateValue(ExtraSettings, {
       deployerRights,
       volumeFailover,
       restrictLoopback,
       maskSensitiveValues,
+      caForceRotate,
     });
     const before = settingsOf(this.get());
     const { rev } = await this.writer.write<Cluster>(

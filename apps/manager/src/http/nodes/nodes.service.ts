@@ -8,7 +8,7 @@ import {
   type ReadTx,
   type UpdateContext,
 } from '@skep/controlplane';
-import { SwarmError } from '@skep/kernel';
+import { SwarmError, mergePatch } from '@skep/kernel';
 import { NodeSpec, type Node, type NodeRole } from '@skep/model';
 import { nodeTrouble, type Reader } from '@skep/reasons';
 
@@ -16,7 +16,6 @@ import { coded, type AuditDetail } from '../../common/audit-detail.ts';
 import { hasLabel, isAny, toPage } from '../../common/list.ts';
 import { LeaderDoor } from '../../common/leader-door.ts';
 import { findNode, nodeName } from '../../common/lookup.ts';
-import { mergePatch } from '../../common/merge-patch.ts';
 import type { Caller } from '../../common/request-context.ts';
 import { versionOf } from '../../common/targets.ts';
 import { validateValue } from '../../common/validate.ts';

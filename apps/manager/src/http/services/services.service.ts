@@ -15,7 +15,7 @@ import {
   type ControlPlane,
   type WriteTx,
 } from '@skep/controlplane';
-import { defined, isDeepEqual, type Clock } from '@skep/kernel';
+import { defined, isDeepEqual, type Clock, mergePatch } from '@skep/kernel';
 import { ServiceSpec, type RegistryCredentials, type Service } from '@skep/model';
 import type { Reader } from '@skep/reasons';
 
@@ -24,7 +24,6 @@ import { fieldChanges, summarize } from '../../common/diff.ts';
 import { Ids } from '../../common/ids.ts';
 import { hasLabel, isAny, toPage } from '../../common/list.ts';
 import { listAnswer } from '../../common/long-answer.ts';
-import { mergePatch } from '../../common/merge-patch.ts';
 import type { Caller } from '../../common/request-context.ts';
 import { specTarget, versionOf } from '../../common/targets.ts';
 import { validateValue } from '../../common/validate.ts';

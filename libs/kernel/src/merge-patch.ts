@@ -15,6 +15,17 @@ export function mergePatch(target: unknown, patch: unknown): unknown {
   return Object.fromEntries(merged);
 }
 
+/** Returns a merge patch that turns `current` into `wanted`: it sets every key that `wanted` lacks to `null`. */
+export function replacingPatch(current: object, wanted: object): Record<string, unknown> {
+  const before = new Map<string, unknown>(Object.entries(current));
+  const patch = new Map<string, unknown>([...before.keys()].map((key) => [key, null]));
+  for (const [key, value] of Object.entries(wanted)) {
+    const old = before.get(key);
+    patch.set(key, isRecord(old) && isRecord(value) ? replacingPatch(old, value) : (value ?? null));
+  }
+  return Object.fromEntries(patch);
+}
+
 function isRecord(value: unknown): value is Record<string, unknown> {
   return typeof value === 'object' && value !== null && !Array.isArray(value);
 }
