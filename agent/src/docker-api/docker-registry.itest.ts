@@ -1,8 +1,10 @@
 import { execFileSync } from 'node:child_process';
-import { copyFileSync, mkdirSync, writeFileSync } from 'node:fs';
+import { copyFileSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 import { until } from '@skep/kernel/testing';
+import { findDebianClient } from '@skep/lab/clients';
+import { MEDIA_TYPES } from '@skep/oci';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 
 import { SwarmdFixture, hasDockerCli } from './testing/swarmd-fixture.ts';
@@ -89,6 +91,39 @@ describe.skipIf(!hasDockerCli())('registries of the docker CLI', () => {
     expect(await host.ok('pull', `${ABSENT}/team/mirrored:1`)).toContain(`${ABSENT}/team/mirrored:1`);
     const missing = await host.docker(['pull', `${ABSENT}/team/nosuch:1`]);
     expect([missing.code, missing.stderr]).toEqual([1, expect.stringContaining(`registry ${ABSENT}`)]);
+  });
+
+  test('buildx pushes with its output options, and reports the pushed digest', async () => {
+    await host.addPlugin(findDebianClient('buildx-of-today') ?? '');
+    const [context, metadata] = [join(host.root, 'context'), join(host.root, 'metadata.json')];
+    mkdirSync(context);
+    writeFileSync(join(context, 'Dockerfile'), 'FROM busybox\nCOPY Dockerfile /\n');
+    const output = `type=image,name=${GUARDED}/built:1,push=true,compression=zstd`;
+    await host.ok(
+      'buildx',
+      'build',
+      '-o',
+      output,
+      '--annotation',
+      'team=web',
+      '--metadata-file',
+      metadata,
+      context,
+    );
+    const digest =
+      (JSON.parse(readFileSync(metadata, 'utf8')) as Record<string, string>)['containerimage.digest'] ?? '';
+    const url = `https://${GUARDED}/v2/built/manifests/${digest}`;
+    const manifest = host.onHost(
+      `curl -s --noproxy '*' --cacert ${authority} -H 'Accept: ${MEDIA_TYPES.ociManifest}' ${url}`,
+    );
+    expect(JSON.parse(manifest)).toMatchObject({
+      annotations: { team: 'web' },
+      layers: [{ mediaType: MEDIA_TYPES.ociLayerGzip }, { mediaType: MEDIA_TYPES.ociLayerZstd }],
+    });
+    const pinned = `${GUARDED}/built@${digest}`;
+    expect(
+      await host.ok('run', '--rm', '--pull=never', '--network=none', pinned, 'cat', '/Dockerfile'),
+    ).toContain('COPY');
   });
 
   test('info tells of the mirrors of Docker Hub', async () => {

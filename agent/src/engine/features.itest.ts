@@ -280,7 +280,7 @@ test('a commit becomes an image, is pushed, pulled anew, and run', async () => {
   const nameless = await images.commit(again, {});
   expect(await images.inspect(nameless)).toMatchObject({ comment: '', author: '' });
   await images.remove(nameless);
-  await expect(images.remove(reference)).rejects.toThrow('image is being used by stopped container');
+  await expect(images.remove(reference)).rejects.toThrow('(must force) - container');
   await fixture.remove(again);
   await images.remove(reference);
 });

@@ -142,6 +142,14 @@ test('the last copy of an image that a service or its rollback needs is removed 
   expect(await removeImage('current:1', { force: true })).toBe('');
 });
 
+test('a pushed image is still needed by a service that is pinned to its local digest', async () => {
+  const [manifest, pushed] = [`sha256:${'1'.repeat(64)}`, `sha256:${'2'.repeat(64)}`];
+  await api.call('createService', { body: specOf(`app:1@${manifest}`) });
+  const image = { ...builtImage('app'), manifest, digests: [`app@${pushed}`], isInRegistry: true };
+  respond = ({ ask }) => (ask === 'images' ? [image] : []);
+  expect(await removeImage('app:1', {})).toContain('service db needs app:1');
+});
+
 test('a prune neither offers nor removes needed images, and checks bindings at removal', async () => {
   await useImages(['one']);
   const { items: offered } = await api.call('planPrune', { query: {} });

@@ -2,6 +2,7 @@ import {
   compact,
   formatTimeMs,
   isAtLeast,
+  orOmit,
   type ApiVersion,
   type DockerImageConfig,
   type DockerImageDeletion,
@@ -71,7 +72,7 @@ const CONTAINER_FIELDS = {
 function imageConfigToDocker({ config }: ImageDetails, version: ApiVersion): DockerImageConfig {
   const check = config.healthcheck;
   const nanos = (ms: number | undefined): number | undefined =>
-    ms === undefined ? undefined : ms * NANOS_PER_MS;
+    ms === undefined || ms === 0 ? undefined : ms * NANOS_PER_MS;
   return compact<DockerImageConfig>({
     ...(isAtLeast(version, 50) ? {} : CONTAINER_FIELDS),
     User: config.user,
@@ -93,7 +94,7 @@ function imageConfigToDocker({ config }: ImageDetails, version: ApiVersion): Doc
             Timeout: nanos(check.timeoutMs),
             StartPeriod: nanos(check.startPeriodMs),
             StartInterval: nanos(check.startIntervalMs),
-            Retries: check.retries,
+            Retries: orOmit(check.retries),
           },
     Shell: config.shell.length === 0 ? undefined : config.shell,
   });

@@ -11,6 +11,15 @@ import {
 import type { ImageApi } from '../../engine/api/image-api.ts';
 import type { Exchange } from '../exchange.ts';
 
+/** The reference or image id in the path. @throws SwarmError `invalid_argument` if it is neither. */
+export function imageInPath(exchange: Exchange): string {
+  const name = exchange.param('name');
+  if (!/^[0-9a-f]{64}$/.test(name)) {
+    unwrap(parseReferenceParts(name));
+  }
+  return name;
+}
+
 /** Combines a name with the `tag` parameter, which holds a tag or a digest and replaces the tag in the name. */
 export function withTagParameter(name: string, exchange: Exchange): ImageReference {
   const reference = unwrap(parseReferenceParts(name));

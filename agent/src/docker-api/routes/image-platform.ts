@@ -1,9 +1,16 @@
 import { isAtLeast } from '@skep/docker-api';
 import { SwarmError } from '@skep/kernel';
-import { formatPlatform, parsePlatform, platformDistance, type Platform } from '@skep/oci';
+import {
+  formatPlatform,
+  isIndexType,
+  normalizePlatform,
+  parsePlatform,
+  platformDistance,
+  type Platform,
+} from '@skep/oci';
 import { z } from 'zod';
 
-import type { ImageDetails } from '../../engine/api/image-api.ts';
+import type { ImageApi, ImageDetails, PullOptions } from '../../engine/api/image-api.ts';
 import type { DockerApiContext } from '../context.ts';
 import type { Exchange } from '../exchange.ts';
 
@@ -68,6 +75,31 @@ export async function requirePlatform(
 ): Promise<void> {
   if (wanted !== undefined) {
     checkPlatform(await engine.images.inspect(ref), ref, wanted);
+  }
+}
+
+/**
+ * Checks that a pull got the requested platform. An index is trusted, because cross-built images often have a wrong platform
+ * in their configuration.
+ */
+export async function checkPulledPlatform(
+  images: ImageApi,
+  ref: string,
+  options: PullOptions,
+): Promise<void> {
+  if (options.platform === undefined) {
+    return;
+  }
+  const wanted = readPlatform(options.platform);
+  const image = await images.inspect(ref);
+  if (
+    platformDistance(wanted, image) === undefined &&
+    !isIndexType((await images.resolveDigest(ref, options)).mediaType)
+  ) {
+    throw new SwarmError(
+      'not_found',
+      `image with reference ${ref} was found but does not match the specified platform: wanted ${options.platform}, actual: ${formatPlatform(normalizePlatform(image))}`,
+    );
   }
 }
 

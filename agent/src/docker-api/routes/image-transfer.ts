@@ -16,7 +16,7 @@ import type { Exchange } from '../exchange.ts';
 import { ProgressStream } from '../progress-stream.ts';
 import type { Route } from '../router.ts';
 import { isRepository, localTags, targetName, withTagParameter } from './image-names.ts';
-import { platformParameter, requirePlatform } from './image-platform.ts';
+import { checkPulledPlatform, platformParameter, requirePlatform } from './image-platform.ts';
 import { credentialsOf } from './registry-credentials.ts';
 
 /** Images on their way in and out. These routes stand before those of routes/images.ts: names are greedy. */
@@ -77,6 +77,9 @@ async function pull(images: ImageApi, exchange: Exchange, requested: ImageRefere
     progress.write({
       status: `Status: ${isNew ? 'Downloaded newer image' : 'Image is up to date'} for ${name}`,
     });
+    for (const reference of references) {
+      await checkPulledPlatform(images, familiarReference(reference), options);
+    }
   });
 }
 
@@ -154,8 +157,8 @@ async function push(context: DockerApiContext, exchange: Exchange): Promise<void
   if (requested.digest !== undefined) {
     throw new SwarmError('invalid_argument', 'cannot push a digest reference');
   }
-  const tags = isRepository(requested) ? await localTags(images, requested) : [];
-  const references = tags.length === 0 ? [requested] : tags;
+  const tags = await localTags(images, requested);
+  const references = isRepository(requested) && tags.length > 0 ? tags : [requested];
   for (const reference of references) {
     await requirePlatform(context, familiarReference(reference), platformParameter(exchange, 46));
   }
@@ -165,9 +168,12 @@ async function push(context: DockerApiContext, exchange: Exchange): Promise<void
     progress.write({ status: `The push refers to repository [${repositoryName(requested)}]` });
     for (const reference of references) {
       const { tag = 'latest' } = reference;
+      if (tags.length > 0 && !tags.some((each) => each.tag === tag)) {
+        throw new SwarmError('not_found', `tag does not exist: ${familiarReference(reference)}`);
+      }
       const { digest, sizeBytes } = await images.push(familiarReference(reference), options);
       progress.write({ status: `${tag}: digest: ${digest} size: ${String(sizeBytes)}` });
-      progress.write({ aux: { Tag: tag, Digest: digest, Size: sizeBytes } });
+      progress.write({ progressDetail: {}, aux: { Tag: tag, Digest: digest, Size: sizeBytes } });
     }
   });
 }

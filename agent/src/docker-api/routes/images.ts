@@ -25,7 +25,7 @@ import { matchesReference } from '../convert/reference-pattern.ts';
 import type { Exchange } from '../exchange.ts';
 import type { Route } from '../router.ts';
 import { neededImages } from './cluster-needs.ts';
-import { targetName } from './image-names.ts';
+import { imageInPath, targetName } from './image-names.ts';
 import { checkPlatform, platformParameter, requirePlatform } from './image-platform.ts';
 import { pruneCutoff } from './prune.ts';
 import { credentialsOf } from './registry-credentials.ts';
@@ -40,7 +40,7 @@ export function imageRoutes(context: DockerApiContext): Route[] {
       method: 'GET',
       path: '/images/{name*}/json',
       handle: async (exchange) => {
-        const name = exchange.param('name');
+        const name = imageInPath(exchange);
         const image = await images.inspect(name);
         const platform = platformParameter(exchange, 49);
         if (platform !== undefined) {
@@ -56,7 +56,7 @@ export function imageRoutes(context: DockerApiContext): Route[] {
       method: 'GET',
       path: '/images/{name*}/history',
       handle: async (exchange) => {
-        const name = exchange.param('name');
+        const name = imageInPath(exchange);
         await requirePlatform(context, name, platformParameter(exchange, 48));
         const history = await images.history(name);
         exchange.sendJson(200, history.map(imageHistoryToDocker));
@@ -70,7 +70,7 @@ export function imageRoutes(context: DockerApiContext): Route[] {
         if (target === undefined) {
           throw new SwarmError('invalid_argument', 'repository name must have at least one component');
         }
-        await images.tag(exchange.param('name'), target);
+        await images.tag(imageInPath(exchange), target);
         exchange.sendEmpty(201);
       },
     },
@@ -78,7 +78,7 @@ export function imageRoutes(context: DockerApiContext): Route[] {
       method: 'DELETE',
       path: '/images/{name*}',
       handle: async (exchange) => {
-        const name = exchange.param('name');
+        const name = imageInPath(exchange);
         await requirePlatform(context, name, platformParameter(exchange, 50, 'platforms'));
         if (!exchange.flag('force')) {
           await assertNotNeeded(context, name);

@@ -60,8 +60,12 @@ export async function addImageLayer(
   const hold = (digest: string): void => {
     pins.push(images.pin([digest]));
   };
+  // The archive is removed again if no image results from it.
+  let discard = (): Promise<void> => Promise.resolve();
   try {
-    const { digest, size } = await images.content.ingestUnnamed(made.tar, hold);
+    const { digest, size } = await images.content.ingestUnnamed(made.tar, (held) => {
+      discard = images.pinTemporary(held);
+    });
     const path = images.content.blobPath(digest);
     const { diffId, compression } = await describeLayer(path);
     const diffIds = [...base.diffIds, diffId];
@@ -99,5 +103,6 @@ export async function addImageLayer(
     for (const release of pins) {
       release();
     }
+    await discard();
   }
 }

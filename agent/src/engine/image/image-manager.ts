@@ -277,7 +277,9 @@ export class ImageManager implements ImageApi {
   async #delete(imageId: string, names: readonly string[]): Promise<ImageRemoval> {
     const labels = this.#context.images.find(imageId)?.config.labels;
     const layers = await this.#context.images.remove(imageId);
-    if (names.length > 0) {
+    // One event for each tag, or one for an image that had only digests.
+    const tags = names.filter((name) => !name.includes('@'));
+    for (const _name of tags.length > 0 ? tags : names.slice(0, 1)) {
       this.#publish('untag', imageId, imageId, labels);
     }
     this.#publish('delete', imageId, imageId);
@@ -298,7 +300,7 @@ export class ImageManager implements ImageApi {
       if (isUsed || (!isDangling && options.all !== true) || options.isPrunable?.(summary) === false) {
         continue;
       }
-      const removal = await this.#delete(image.id, images.referencesOf(image.id));
+      const removal = await this.#delete(image.id, images.referencesOf(image.id).toSorted());
       untagged.push(...removal.untagged);
       deleted.push(...removal.deleted);
     }
@@ -366,6 +368,7 @@ export class ImageManager implements ImageApi {
       layers: [],
       createdBy: '',
     });
+    this.#publishTag(image.id, options.reference);
     this.#publish('import', image.id, image.id);
     return image.id;
   }
@@ -398,11 +401,7 @@ export class ImageManager implements ImageApi {
         ...{ tar, base, options, layers, createdBy },
         author: options.author ?? '',
       });
-      const imageRef =
-        options.reference === undefined ? '' : familiarReference(unwrap(parseReference(options.reference)));
-      if (imageRef !== '') {
-        this.#publish('tag', committed.id, imageRef);
-      }
+      const imageRef = this.#publishTag(committed.id, options.reference);
       publishContainerEvent(this.#context, entry, 'commit', {
         comment: options.message ?? '',
         imageID: committed.id,
@@ -414,6 +413,16 @@ export class ImageManager implements ImageApi {
         await this.#hooks.unpause(record.id);
       }
     }
+  }
+
+  /** Publishes the tag of a new image, if it has one, and returns its familiar form. */
+  #publishTag(imageId: string, reference: string | undefined): string {
+    if (reference === undefined) {
+      return '';
+    }
+    const name = familiarReference(unwrap(parseReference(reference)));
+    this.#publish('tag', imageId, name);
+    return name;
   }
 
   #summary(image: StoredImage): ImageSummary {

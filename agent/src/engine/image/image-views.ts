@@ -12,7 +12,7 @@ export interface ImageFacts {
 
 /** One line of `docker images`. */
 export function toImageSummary(image: StoredImage, facts: ImageFacts): ImageSummary {
-  const names = facts.references.flatMap((name) => {
+  const names = facts.references.toSorted().flatMap((name) => {
     const parsed = parseReferenceParts(name);
     return parsed.ok
       ? [{ text: familiarReference(parsed.value), isDigest: parsed.value.digest !== undefined }]

@@ -6,7 +6,13 @@ import { isDigest, type Digest } from '../core/digest.ts';
 import { parseImageConfig, type ImageConfig } from '../core/image-config.ts';
 import { parseManifest, type ImageManifest } from '../core/manifest.ts';
 import { layerCompression, pushFormatSchema, type PushFormat } from '../core/push-format.ts';
-import { formatReference, parseReference, parseReferenceParts, repositoryName } from '../core/reference.ts';
+import {
+  familiarReference,
+  formatReference,
+  parseReference,
+  parseReferenceParts,
+  repositoryName,
+} from '../core/reference.ts';
 import { ArchivePool } from './archive-pool.ts';
 import { writeFileAtomically } from './atomic-file.ts';
 import { ContentStore, isErrno } from './content-store.ts';
@@ -167,7 +173,7 @@ export class ImageStore {
       const parsed = parseReference(ref);
       throw new SwarmError(
         'not_found',
-        `No such image: ${parsed.ok && !ref.includes(':') ? `${ref}:latest` : ref}`,
+        `No such image: ${parsed.ok ? familiarReference(parsed.value) : ref}`,
       );
     }
     return image;

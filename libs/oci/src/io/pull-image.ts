@@ -69,7 +69,7 @@ export async function pullImage(
       store.hasLocalManifest(local) &&
       (await isComplete(store, local));
     if (!keepsLocal) {
-      await fetchContent(request, manifest);
+      await fetchContent(quietIfPresent(request, manifestDigest), manifest);
       // Layers that were here already have brought no contents along.
       await store.layers.disk.sync();
     }
@@ -90,6 +90,13 @@ export async function pullImage(
   } finally {
     releasePins();
   }
+}
+
+/** Like Docker, a pull lists no layers for an image that is already here. */
+function quietIfPresent(request: PullRequest, manifestDigest: Digest): PullRequest {
+  const image = request.store.findManifest(manifestDigest);
+  const isPresent = image !== undefined && request.store.layers.chain(image.config.diffIds) !== undefined;
+  return isPresent ? { ...request, onProgress: () => undefined } : request;
 }
 
 function partsOf({ manifestDigest, manifest, config }: StoredImage): readonly Digest[] {
