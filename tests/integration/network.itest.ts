@@ -45,7 +45,7 @@ describe('overlay and mesh', () => {
     );
     await docker(
       `service create --stop-grace-period 1s --update-monitor 2s --quiet --detach=false --name caller --mode global
-        --network front`,
+        --network name=front,driver-opt=com.docker.network.endpoint.sysctls=net.ipv4.conf.IFNAME.arp_ignore=2`,
       fixture.image,
       'sleep',
       '10000',
@@ -64,6 +64,30 @@ describe('overlay and mesh', () => {
       expect([...answers].sort()).toEqual(['h1', 'h2', 'h3']);
     },
   );
+
+  test('tasks get the endpoint options of their service', async () => {
+    const caller = await containerOf('h1', 'caller');
+    expect((await docker(`exec ${caller} cat /proc/sys/net/ipv4/conf/eth0/arp_ignore`)).trim()).toBe('2');
+  });
+
+  test('inspect --verbose lists the tasks of all hosts', async () => {
+    const [{ Services }] = JSON.parse(await docker('network inspect --verbose front'));
+    expect(Services.who).toMatchObject({
+      VIP: expect.stringMatching(/^10\./),
+      Ports: ['Target: 80, Publish: 8080'],
+    });
+    const tasks = Services.who.Tasks as { Info: Record<string, string> }[];
+    expect(new Set(tasks.map(({ Info }) => Info['Host IP']))).toEqual(
+      new Set(['10.88.0.1', '10.88.0.2', '10.88.0.3']),
+    );
+  });
+
+  test('prune on a manager removes unused overlay networks', async () => {
+    await docker('network create -d overlay unused');
+    expect(await docker('network prune -f --filter label=other')).not.toContain('unused');
+    const pruned = (await docker('network prune -f')).split('\n');
+    expect(pruned.filter((name) => ['unused', 'front', 'ingress'].includes(name))).toEqual(['unused']);
+  });
 
   test('the name has one address, tasks.<name> has one per task', async () => {
     const caller = await containerOf('h2', 'caller');

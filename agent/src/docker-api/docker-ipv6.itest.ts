@@ -103,9 +103,8 @@ describe.skipIf(!hasDockerCli() || !existsSync('/proc/net/if_inet6'))('IPv6 on b
     [['--ipv6', '--subnet', 'fd00:71:0:0::/48'], 'Pool overlaps with other one on this address space'],
     [['--ipv6', '--subnet', '2001:db8:99::/64'], 'Pool overlaps with other one on this address space'],
     [['--ipv6', '--subnet', 'fd00:72::1/64'], 'invalid subnet fd00:72::1/64: it should be fd00:72::/64'],
-    [['--subnet', 'fd00:72::/64'], 'create the network with --ipv6'],
     [['--ipv6', '--subnet', 'fd00:72::/64', '--subnet', 'fd00:73::/64'], 'at most one IPv6 subnet'],
-    [['--ipv4=false', '--ipv6'], 'networks without IPv4 are not supported'],
+    [['--ipv4=false'], 'IPv4 or IPv6 must be enabled'],
   ])('%o is refused', async (options, message) => {
     expect(await host.refused('network', 'create', ...options, 'bad')).toContain(message);
   });
@@ -141,8 +140,8 @@ describe.skipIf(!hasDockerCli() || !existsSync('/proc/net/if_inet6'))('IPv6 on b
       await host.refused('run', '--rm', '--network', 'four', '--ip6', 'fd00:74::9', 'busybox', 'true'),
     ).toContain('network four has no IPv6 subnet');
     expect(
-      await host.refused('run', '--rm', '--network', 'four', '-p', '[::1]:8085:80', 'busybox', 'true'),
-    ).toContain('is an IPv6 address, and the container has none to lead to');
+      await host.refused('run', '--rm', '--network', 'four', '-p', '[::1]:8085:80/sctp', 'busybox', 'true'),
+    ).toContain('SCTP cannot be relayed to an IPv4-only container');
     await host.ok('rm', '-f', 'old');
     await host.ok('network', 'rm', 'four');
   });

@@ -12,7 +12,7 @@ import {
 import type { NetlinkRequest } from './kernel/netlink.ts';
 import { VETH_HOST_MAC, bridgedVethName, routedVethName } from './state/naming.ts';
 import type { Naming } from './state/naming.ts';
-import type { LocalAttachment } from './state/state.ts';
+import type { LocalAttachment, MacvlanSettings } from './state/state.ts';
 
 const LINK_LOCAL = { prefixLength: 16, broadcast: requireIp('169.254.255.255') };
 const DEFAULT_ROUTE = { 4: requirePrefix('0.0.0.0/0'), 6: requirePrefix('::/0') };
@@ -23,7 +23,11 @@ export interface InterfacePlan {
   readonly attachment: LocalAttachment;
   /** The bridge that the host's end is a port of; routed when absent. */
   readonly bridgeName: string | undefined;
-  readonly gateway: string;
+  readonly isIsolated?: boolean;
+  /** Set for a macvlan interface, which has no host end. */
+  readonly macvlan?: MacvlanSettings & { readonly parent: string; readonly mtu: number | undefined };
+  /** Absent on an IPv6-only network. */
+  readonly gateway?: string;
   readonly mtu: number;
   /** Whether the container's default route goes this way. */
   readonly isDefaultRoute: boolean;
@@ -75,7 +79,7 @@ export function hostRequests(
   return [
     addVeth({ near, far, farNamespaceFd: namespaceFd }),
     withoutOwnAddress(name),
-    ...(bridgeIndex === undefined ? [] : [withHairpin(name)]),
+    ...(bridgeIndex === undefined ? [] : [withHairpin(name, plan.isIsolated)]),
     bringLinkUp(name),
   ];
 }
@@ -87,14 +91,20 @@ export function hostRequests(
  */
 export function containerRequests(plan: InterfacePlan, deviceIndex: number): NetlinkRequest[] {
   const { attachment, isDefaultRoute, bridgeName } = plan;
-  const { interfaceName, prefixLength } = attachment;
+  const { interfaceName, prefixLength = 32 } = attachment;
+  const further = (attachment.linkLocalAddresses ?? []).map((one) =>
+    addAddress({ deviceIndex, address: requireIp(one, 'address', 4), ...LINK_LOCAL }),
+  );
+  if (attachment.address === undefined || plan.gateway === undefined) {
+    return [bringLinkUp(interfaceName), ...further, ...ipv6Requests(plan, deviceIndex)];
+  }
   const address = requireIp(attachment.address, 'address', 4);
   const gateway = requireIp(plan.gateway, 'gateway', 4);
   const subnet = prefixOf(address, prefixLength);
   const own = { deviceIndex, address, prefixLength };
   const up = bringLinkUp(interfaceName);
   const addressing =
-    bridgeName !== undefined
+    bridgeName !== undefined || plan.macvlan !== undefined
       ? [addAddress({ ...own, broadcast: { family: 4, value: lastOf(subnet) } }), up]
       : [
           addAddress(own),
@@ -103,9 +113,6 @@ export function containerRequests(plan: InterfacePlan, deviceIndex: number): Net
           addRoute({ deviceIndex, destination: prefixOf(gateway, 32), source: address }),
           addRoute({ deviceIndex, destination: subnet, gateway, source: address }),
         ];
-  const further = (attachment.linkLocalAddresses ?? []).map((one) =>
-    addAddress({ deviceIndex, address: requireIp(one, 'address', 4), ...LINK_LOCAL }),
-  );
   return [
     ...addressing,
     ...further,
@@ -143,6 +150,25 @@ export function ipv6Sysctls(interfaceName: string): readonly (readonly [path: st
     [`${at}/accept_ra`, '0'],
     [`${at}/accept_dad`, '0'],
     [`${at}/disable_ipv6`, '0'],
+  ];
+}
+
+/** Returns the sysctls to set before an interface comes up. The user's come last, so they take precedence. */
+export function interfaceSysctls({
+  attachment,
+  ipv6,
+  macvlan,
+}: InterfacePlan): readonly (readonly [path: string, value: string])[] {
+  const { interfaceName: name, sysctls = [] } = attachment;
+  // Neighbours on the LAN may have cached another MAC address for this IP address.
+  const announcements = [
+    `ipv4/conf/${name}/arp_notify`,
+    ...(ipv6 === undefined ? [] : [`ipv6/conf/${name}/ndisc_notify`]),
+  ];
+  return [
+    ...(ipv6 === undefined ? [] : ipv6Sysctls(name)),
+    ...(macvlan === undefined ? [] : announcements.map((path) => [path, '1'] as const)),
+    ...sysctls.map(([path, value]) => [path.replace('IFNAME', name), value] as const),
   ];
 }
 

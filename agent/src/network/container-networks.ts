@@ -11,34 +11,30 @@ import type {
 import { hostEndsOf } from './attach.ts';
 import type { InterfacePlan } from './attach.ts';
 import {
-  defaultHostAddress,
   findNetwork,
   freeInterfaceName,
-  hostAddressesOf,
   joinableNetworks,
   planAttachment,
   preparedNetwork,
-  wantedPublications,
 } from './container-plan.ts';
 import type { JoinableNetwork } from './container-plan.ts';
+import { ContainerPorts } from './container-ports.ts';
 import {
   adoptedAttachments,
-  disconnectLines,
+  defaultRouteLines,
   gatewaysOf,
   interfacePlan,
   isSelfContained,
   localContainer,
-  publicationTarget,
-  repointed,
   takenAddresses,
 } from './container-state.ts';
 import type { GatewayNetworks } from './container-state.ts';
-import { isOnOverlay, wantsEmbeddedDns } from './container-resolvers.ts';
+import { isBehindMacvlan, isOnOverlay, wantsEmbeddedDns } from './container-resolvers.ts';
 import type { DnsServer } from './dns/dns-server.ts';
 import { EMBEDDED_DNS_ADDRESS, renderResolvConf } from './dns/resolv-conf.ts';
 import type { ResolverConfig } from './dns/resolv-conf.ts';
 import type { HostNetwork } from './host-network.ts';
-import type { HostPorts, PortRequest } from './host-ports.ts';
+import type { HostPorts } from './host-ports.ts';
 import { InterfaceMaker } from './interface-maker.ts';
 import type { KernelFollower } from './kernel-follower.ts';
 import type { VethLink } from './kernel/kernel-object.ts';
@@ -53,7 +49,7 @@ import {
 import type { NamespaceDns } from './kernel/namespace-setup.ts';
 import type { NetnsDirectory } from './kernel/netns.ts';
 import type { Naming } from './state/naming.ts';
-import type { LocalAttachment, LocalContainer, LocalPublication } from './state/state.ts';
+import type { LocalAttachment, LocalContainer } from './state/state.ts';
 
 export interface ContainerNetworksOptions {
   readonly naming: Naming;
@@ -79,6 +75,7 @@ interface ContainerRecord {
 export class ContainerNetworks implements NetworkProvider {
   readonly #options: ContainerNetworksOptions;
   readonly #maker: InterfaceMaker;
+  readonly #published: ContainerPorts;
   readonly #records = new Map<string, ContainerRecord>();
   /** Interfaces that are being made: their addresses are taken already. */
   readonly #pending = new Map<string, LocalAttachment[]>();
@@ -86,6 +83,7 @@ export class ContainerNetworks implements NetworkProvider {
   constructor(options: ContainerNetworksOptions) {
     this.#options = options;
     this.#maker = new InterfaceMaker(options.netns);
+    this.#published = new ContainerPorts(options.host, options.ports);
   }
 
   async prepare(
@@ -103,7 +101,7 @@ export class ContainerNetworks implements NetworkProvider {
       const attachments = this.#planAll(request, networks);
       const gateways = gatewaysOf(attachments, networks, request);
       const isEmbeddedDns = this.#wantsEmbeddedDns(request, attachments, networks);
-      const publications = this.#publish(request, attachments, gateways);
+      const publications = this.#published.publish({ request, attachments, gateways });
       const plans = attachments.map((attachment) => this.#interfacePlan(attachment, networks, gateways));
       const openInside = (): NamespaceDns | undefined => {
         setNamespaceSysctls();
@@ -132,6 +130,13 @@ export class ContainerNetworks implements NetworkProvider {
 
   async release(containerId: string): Promise<void> {
     const { dns, host, netns, ports, follower } = this.#options;
+    // The kernel destroys a namespace in the background. Until then, a macvlan interface would block its MAC address.
+    const macvlans = [...this.placesOf(containerId), ...(this.#pending.get(containerId) ?? [])].filter(
+      ({ networkId }) => host.localNetworks.get(networkId)?.macvlan?.parent !== undefined,
+    );
+    if (macvlans.length > 0 && netns.isAlive(containerId)) {
+      await this.#discard(containerId, macvlans);
+    }
     dns.detach(containerId);
     ports.release(containerId);
     this.#records.delete(containerId);
@@ -144,7 +149,14 @@ export class ContainerNetworks implements NetworkProvider {
       follower.forgetDevices(new Set(hostEndsOf(this.#options.naming, container.attachments)));
       this.#followSoon(container);
     }
-    await Promise.resolve();
+  }
+
+  /** Deletes interfaces during cleanup, which must continue after a failure. */
+  async #discard(containerId: string, attachments: readonly LocalAttachment[]): Promise<void> {
+    const names = attachments.map(({ interfaceName }) => interfaceName);
+    await this.#maker.remove(containerId, names).catch((err: unknown) => {
+      this.#options.logger.warn({ err, containerId, names }, 'failed to delete container interfaces');
+    });
   }
 
   async adopt(live: readonly LiveNetwork[]): Promise<void> {
@@ -182,7 +194,7 @@ export class ContainerNetworks implements NetworkProvider {
     }
     const made = planAttachment({
       containerId,
-      interfaceName: freeInterfaceName(container.attachments),
+      interfaceName: freeInterfaceName(container.attachments, attachment),
       wanted: attachment,
       network,
       taken: this.#taken(network.id),
@@ -192,24 +204,36 @@ export class ContainerNetworks implements NetworkProvider {
       const attachments = [...container.attachments, made];
       const request = { ...record.request, attachments: [...record.request.attachments, attachment] };
       const gateways = gatewaysOf(attachments, networks, request);
-      const plan = this.#interfacePlan(made, networks, gateways);
+      // The default routes move last, so that a failure leaves them intact.
+      const plan = this.#interfacePlan(made, networks, record.gateways);
       const links = await this.#maker.make(containerId, container.name, [plan]);
+      const publications = this.#published.move(container, record.gateways, {
+        request,
+        attachments,
+        gateways,
+      });
+      await this.#moveRoutes(container, { before: record.gateways, gateways, attachments, networks });
       const isEmbeddedDns = record.isEmbeddedDns || this.#wantsEmbeddedDns(request, attachments, networks);
       if (isEmbeddedDns && !record.isEmbeddedDns) {
         await this.#serveDns(containerId, netns.enter(containerId, openDns));
       }
       this.#records.set(containerId, { request, gateways, isEmbeddedDns });
       const current = host.containers.get(containerId) ?? container;
-      const next = repointed({ ...current, attachments }, gateways);
+      const next = { ...current, attachments, publications };
       await this.#enter(next, links);
       return this.#prepared(next, networks);
+    } catch (error) {
+      if (!this.placesOf(containerId).includes(made)) {
+        await this.#discard(containerId, [made]);
+      }
+      throw error;
     } finally {
       this.#pending.delete(containerId);
     }
   }
 
   async disconnect(containerId: string, network: string): Promise<PreparedNetwork> {
-    const { host, netns, follower } = this.#options;
+    const { host, follower } = this.#options;
     const { container, record } = this.#require(containerId);
     const networks = this.#networks();
     const { id, name } = findNetwork(networks, network);
@@ -223,21 +247,25 @@ export class ContainerNetworks implements NetworkProvider {
       attachments: record.request.attachments.filter((item) => item.network !== id && item.network !== name),
     };
     const gateways = gatewaysOf(attachments, networks, request);
-    for (const [family, lines] of disconnectLines(gone, {
-      before: record.gateways,
-      gateways,
-      attachments,
-      networks,
-    })) {
-      requireSuccess(await netns.enter(containerId, () => runIpBatch(family, lines)), container.name);
-    }
+    const publications = this.#published.move(container, record.gateways, { request, attachments, gateways });
+    await this.#maker.remove(containerId, [gone.interfaceName]);
+    await this.#moveRoutes(container, { before: record.gateways, gateways, attachments, networks });
     follower.forgetDevices(new Set(hostEndsOf(this.#options.naming, [gone])));
     this.#records.set(containerId, { ...record, request, gateways });
     const current = host.containers.get(containerId) ?? container;
-    const changed = repointed({ ...current, attachments }, gateways);
+    const changed = { ...current, attachments, publications };
     host.putContainer(changed);
     await follower.follow();
     return this.#prepared(changed, networks);
+  }
+
+  async #moveRoutes(
+    { containerId, name }: LocalContainer,
+    change: Parameters<typeof defaultRouteLines>[0],
+  ): Promise<void> {
+    for (const [family, lines] of defaultRouteLines(change)) {
+      requireSuccess(await this.#options.netns.enter(containerId, () => runIpBatch(family, lines)), name);
+    }
   }
 
   /** Names can be read and outlive a network that is made anew; the id serves where a name means another network. */
@@ -271,22 +299,31 @@ export class ContainerNetworks implements NetworkProvider {
   serversOf(containerId: string): readonly string[] {
     const record = this.#records.get(containerId);
     const own = record?.request.dns.nameservers ?? [];
-    if (record?.gateways.ipv4 === undefined) {
-      return own.filter((server) => this.#isOnOverlay(containerId, server));
+    if ((record?.gateways.ipv4 ?? record?.gateways.ipv6) === undefined) {
+      return own.filter((server) => this.#isBeyondHost(containerId, server));
     }
     return own.length > 0 ? own : this.#options.hostResolvers().nameservers;
   }
 
-  /** A resolver that is a service of a cluster network is asked from the container's own place: the host is not on it. */
+  /** Opens a socket in the container's namespace for a resolver on an overlay or macvlan network, which the host is not on. */
   socketToward(containerId: string, server: string): number | undefined {
-    const request = { protocol: 'udp', address: requireIp('0.0.0.0'), port: 0, mode: 'hold' } as const;
-    return this.#isOnOverlay(containerId, server)
+    const address = requireIp(server.includes(':') ? '::' : '0.0.0.0');
+    const request = { protocol: 'udp', address, port: 0, mode: 'hold' } as const;
+    return this.#isBeyondHost(containerId, server)
       ? this.#options.netns.enter(containerId, () => openSocket(request))
       : undefined;
   }
 
-  #isOnOverlay(containerId: string, server: string): boolean {
-    return isOnOverlay(server, this.placesOf(containerId), this.#options.host.cluster?.networks ?? []);
+  #isBeyondHost(containerId: string, server: string): boolean {
+    const attachments = this.placesOf(containerId);
+    const record = this.#records.get(containerId);
+    const isJoined = ({ id }: JoinableNetwork): boolean =>
+      attachments.some(({ networkId }) => networkId === id);
+    return (
+      isOnOverlay(server, attachments, this.#options.host.cluster?.networks ?? []) ||
+      (record?.request.dns.nameservers?.includes(server) === true &&
+        isBehindMacvlan(server, this.#networks().filter(isJoined), record.gateways))
+    );
   }
 
   /** A container's places on networks, in the order in which names are looked up. */
@@ -307,7 +344,7 @@ export class ContainerNetworks implements NetworkProvider {
   }
 
   async #adoptOne(item: LiveNetwork): Promise<void> {
-    const { host, netns, ports } = this.#options;
+    const { host, netns } = this.#options;
     const { request, prepared, pid } = item;
     const { containerId } = request;
     netns.leaveTo(containerId, pid);
@@ -317,21 +354,7 @@ export class ContainerNetworks implements NetworkProvider {
     const networks = this.#networks();
     const attachments = adoptedAttachments(request, prepared);
     const gateways = gatewaysOf(attachments, networks, request);
-    const publications = prepared.ports.map((port): LocalPublication => ({
-      containerId,
-      ...port,
-      address: publicationTarget(attachments, gateways, port.hostAddress) ?? '',
-    }));
-    for (const { hostAddress, hostPort, protocol } of prepared.ports) {
-      ports.take({
-        owner: containerId,
-        protocol,
-        hostAddresses: [hostAddress],
-        first: hostPort,
-        last: hostPort,
-        relayTo: this.#relayTo(containerId),
-      });
-    }
+    const publications = this.#published.restore({ request, attachments, gateways }, prepared.ports);
     const isEmbeddedDns = prepared.resolvConf.includes(`nameserver ${EMBEDDED_DNS_ADDRESS}\n`);
     this.#records.set(containerId, { request, gateways, isEmbeddedDns });
     host.putContainer(localContainer(request, { attachments, publications, isRunning: true }));
@@ -367,7 +390,7 @@ export class ContainerNetworks implements NetworkProvider {
       planned.push(
         planAttachment({
           containerId: request.containerId,
-          interfaceName: freeInterfaceName(planned),
+          interfaceName: freeInterfaceName(planned, wanted, request.attachments),
           wanted,
           network,
           taken: this.#taken(network.id),
@@ -375,49 +398,6 @@ export class ContainerNetworks implements NetworkProvider {
       );
     }
     return planned;
-  }
-
-  #publish(
-    request: NetworkRequest,
-    attachments: readonly LocalAttachment[],
-    gateways: GatewayNetworks,
-  ): LocalPublication[] {
-    const { containerId } = request;
-    const targetOf = (hostAddress: string): string | undefined =>
-      publicationTarget(attachments, gateways, hostAddress);
-    if (gateways.ipv4 === undefined) {
-      return [];
-    }
-    const defaultAddress = defaultHostAddress(this.#options.host.localNetworks.get(gateways.ipv4));
-    return wantedPublications(request).flatMap((port) => {
-      const first = port.hostPort ?? 0;
-      const hostAddresses = hostAddressesOf(port, targetOf('::') !== undefined, defaultAddress);
-      const { protocol, containerPort } = port;
-      const hostPort = this.#options.ports.take({
-        owner: containerId,
-        protocol,
-        hostAddresses,
-        first,
-        last: Math.max(first, port.hostPortEnd ?? first),
-        relayTo: this.#relayTo(containerId),
-      });
-      return hostAddresses.map((hostAddress): LocalPublication => {
-        const address = targetOf(hostAddress) ?? '';
-        return { containerId, protocol, hostAddress, hostPort, address, containerPort };
-      });
-    });
-  }
-
-  /** Where connections to a published port of a container lead at the moment they come. */
-  #relayTo(containerId: string): NonNullable<PortRequest['relayTo']> {
-    return (port, hostAddress) => {
-      const found = this.#options.host.containers
-        .get(containerId)
-        ?.publications.find(
-          (one) => one.protocol === 'tcp' && one.hostPort === port && one.hostAddress === hostAddress,
-        );
-      return found === undefined ? undefined : { address: found.address, port: found.containerPort };
-    };
   }
 
   #interfacePlan(

@@ -11,12 +11,13 @@ import {
   gatewayNetworkOf,
   joinableNetworks,
   planAttachment,
-  subnetFor,
+  gatewayFor,
   wantedPublications,
 } from './container-plan.ts';
 import { assignNodeIndexes } from './host-network.ts';
 import { failedLines } from './kernel/apply.ts';
-import { findByReference, newLocalNetwork } from './local-networks.ts';
+import { findByReference } from './local-networks.ts';
+import { newLocalNetwork } from './new-local-network.ts';
 import { DEFAULT_NAMING, NODE_INDEX_MAX } from './state/naming.ts';
 import { SAMPLE_BRIDGE, SAMPLE_CLUSTER, sampleAttachment, sampleNetwork } from './testing/sample-cluster.ts';
 
@@ -126,8 +127,8 @@ test('a network with several subnets answers the one of the address', () => {
     name: 'n',
     network: { ...sampleNetwork('n', 5, '10.1.0.0/24'), subnets },
   } as const;
-  expect(subnetFor(network, '10.2.0.9').gateway).toBe('10.2.0.1');
-  expect(subnetFor(network, undefined).gateway).toBe('10.1.0.1');
+  expect(gatewayFor(network, '10.2.0.9')).toBe('10.2.0.1');
+  expect(gatewayFor(network, '10.1.0.9')).toBe('10.1.0.1');
 });
 
 describe('indexes of nodes in the mesh', () => {
@@ -172,7 +173,7 @@ describe('local networks', () => {
       isDefault: false,
       nowMs: 5,
       existing: [SAMPLE_BRIDGE],
-      taken: [SAMPLE_BRIDGE.subnet],
+      taken: ['172.17.0.0/16'],
       ipv6Obstacle: undefined,
       hostSeed: 'host',
     });
@@ -199,9 +200,9 @@ describe('local networks', () => {
     [{ name: 'a\nb' }, /network name "a\\nb" is not valid/],
     [{ name: ' ' }, /network name " " is not valid/],
     [{ name: 'container:a' }, /do not begin with container:/],
-    [{ name: 'a', driver: 'macvlan' }, /driver macvlan is not a driver for local networks/],
+    [{ name: 'a', driver: 'ipvlan' }, /driver ipvlan is not a driver for local networks/],
     [{ name: 'a', ipam: [{}, {}] }, /at most one IPv4 subnet/],
-    [{ name: 'a', options: { 'com.docker.network.bridge.enable_icc': 'false' } }, /is not supported/],
+    [{ name: 'a', options: { 'com.docker.network.bridge.enable_icc': 'no' } }, /is not true or false/],
     [{ name: 'a', options: { 'com.docker.network.bridge.name': 'a b' } }, /is not a name for a device/],
     [{ name: 'a', options: { 'com.docker.network.driver.mtu': '1' } }, /mtu 1 is not a number from/],
   ])('%j is refused', (spec, message) => {

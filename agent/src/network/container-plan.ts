@@ -3,10 +3,11 @@ import {
   containsIp,
   defined,
   formatIp,
+  isSwarmError,
   parseIp,
-  parsePrefix,
   requireIp,
   requirePrefix,
+  type IpFamily,
 } from '@skep/kernel';
 import { BRIDGE_OPTION, isEncryptedNetwork } from '@skep/model';
 import type { WireNetwork } from '@skep/wire';
@@ -24,10 +25,11 @@ import type {
 import { chooseAddress } from './address/pools.ts';
 import type { AddressPool } from './address/pools.ts';
 import { chooseGateway } from './attach.ts';
+import { parseEndpointOptions } from './endpoint-options.ts';
 import { findByReference } from './local-networks.ts';
 import { overlayMtu } from './plan.ts';
 import { containerMac, endpointIdOf } from './state/naming.ts';
-import type { LocalAttachment, LocalContainer, LocalNetwork } from './state/state.ts';
+import { poolsOf, type LocalAttachment, type LocalContainer, type LocalNetwork } from './state/state.ts';
 
 /** A network a container can join on this host. */
 export type JoinableNetwork =
@@ -64,25 +66,33 @@ export function findNetwork(networks: readonly JoinableNetwork[], reference: str
   }
 }
 
-/** The pool an address of this network is from; the first one when `address` is absent. */
-export function subnetFor(network: JoinableNetwork, address: string | undefined): AddressPool {
-  if (network.kind === 'local') {
-    return network.network;
+function poolsOfFamily({ kind, network }: JoinableNetwork, family: IpFamily): readonly AddressPool[] {
+  if (kind === 'local') {
+    return poolsOf(network, family);
   }
-  const wanted = address === undefined ? undefined : requireIp(address, 'address', 4);
-  const { subnets } = network.network;
-  const match = subnets.find(({ subnet }) => {
-    const prefix = parsePrefix(subnet);
-    return wanted !== undefined && prefix !== undefined && containsIp(prefix, wanted);
-  });
-  const chosen = match ?? (address === undefined ? subnets[0] : undefined);
-  if (chosen === undefined) {
-    throw new SwarmError(
-      'invalid_argument',
-      `address ${address ?? '(none)'} is in no subnet of network ${network.name}`,
-    );
-  }
-  return chosen;
+  return family === 4 ? network.subnets : [];
+}
+
+function poolFor(network: JoinableNetwork, address: string): AddressPool | undefined {
+  const ip = requireIp(address, 'address');
+  return poolsOfFamily(network, ip.family).find(({ subnet }) => containsIp(requirePrefix(subnet), ip));
+}
+
+/** Returns the gateway of the subnet that contains an address of either family. */
+export function gatewayFor(network: JoinableNetwork, address: string | undefined): string | undefined {
+  return address === undefined ? undefined : poolFor(network, address)?.gateway;
+}
+
+export function isMacvlan({ kind, network }: JoinableNetwork): boolean {
+  return kind === 'local' && network.macvlan !== undefined;
+}
+
+/** Whether the network provides no default route. */
+function isInternal({ kind, network }: JoinableNetwork): boolean {
+  return (
+    network.isInternal ||
+    (kind === 'local' && network.macvlan !== undefined && network.macvlan.parent === undefined)
+  );
 }
 
 /** MTU of a container's interface on this network. */
@@ -104,7 +114,12 @@ export interface AttachmentInput {
 /** Plans one interface: its address, hardware address and endpoint. */
 export function planAttachment(input: AttachmentInput): LocalAttachment {
   const { network, wanted, containerId } = input;
-  const pool = subnetFor(network, wanted.ipv4Address);
+  if (network.kind === 'local' && network.network.configOnly !== undefined) {
+    throw new SwarmError(
+      'permission_denied',
+      `cannot create endpoint on configuration-only network ${network.name}; create a network with --config-from`,
+    );
+  }
   if (network.kind === 'overlay' && wanted.ipv4Address === undefined) {
     throw new SwarmError(
       'unimplemented',
@@ -118,21 +133,23 @@ export function planAttachment(input: AttachmentInput): LocalAttachment {
       `network ${network.name}: encrypted overlay networks are not supported`,
     );
   }
-  const address = chooseAddress({
-    networkName: network.name,
-    pool,
-    taken: input.taken,
-    wanted: wanted.ipv4Address,
-  });
-  const ipv6 = ipv6AddressOf(input);
+  const ipv4 = allocateAddress(input, 4);
+  const ipv6 = allocateAddress(input, 6);
+  const address = (ipv4 ?? ipv6)?.address;
+  if (address === undefined) {
+    throw new SwarmError(
+      'failed_precondition',
+      `network ${network.name} has only IPv6, which is disabled on this host; enable it`,
+    );
+  }
   return defined({
     containerId,
     networkId: network.id,
     endpointId: endpointIdOf(containerId, network.id),
     interfaceName: input.interfaceName,
-    macAddress: checkedMac(wanted.macAddress) ?? containerMac(address),
-    address,
-    prefixLength: Number(pool.subnet.split('/')[1]),
+    macAddress: inheritedMac(input) ?? checkedMac(wanted.macAddress) ?? containerMac(address),
+    sysctls: parseEndpointOptions(wanted.driverOptions).sysctls,
+    ...ipv4,
     ipv6,
     ...linkLocalOf(network, wanted),
     aliases: wanted.aliases ?? [],
@@ -159,30 +176,80 @@ export function linksOf({ links }: Pick<NetworkAttachment, 'links'>): Pick<Local
   return links === undefined || links.length === 0 ? {} : { links: links.map(parseLink) };
 }
 
-function ipv6AddressOf({ network, wanted, taken }: AttachmentInput): LocalAttachment['ipv6'] {
-  const pool = network.kind === 'local' ? network.network.ipv6 : undefined;
+/** In passthru mode, a single container takes over the parent interface with its MAC address. */
+function inheritedMac({ network, wanted, taken }: AttachmentInput): string | undefined {
+  const inherited = network.kind === 'local' ? network.network.macvlan?.macAddress : undefined;
+  if (
+    inherited !== undefined &&
+    (taken.size > 0 || (checkedMac(wanted.macAddress) ?? inherited) !== inherited)
+  ) {
+    throw new SwarmError(
+      'failed_precondition',
+      `network ${network.name}: macvlan_mode=passthru allows one container, with the MAC address of the parent; use another mode`,
+    );
+  }
+  return inherited;
+}
+
+/** Returns the requested address, or the lowest free address of the first pool that has one. */
+function allocateAddress(
+  { network, wanted: attachment, taken }: AttachmentInput,
+  family: IpFamily,
+): LocalAttachment['ipv6'] {
+  const wanted = family === 4 ? attachment.ipv4Address : attachment.ipv6Address;
+  const pools =
+    wanted === undefined ? poolsOfFamily(network, family) : [requirePool(network, wanted, family)];
+  for (const pool of pools) {
+    try {
+      const address = chooseAddress({ networkName: network.name, pool, taken, wanted });
+      return { address, prefixLength: Number(pool.subnet.split('/')[1]) };
+    } catch (error) {
+      if (pool === pools.at(-1) || !isSwarmError(error, 'resource_exhausted')) {
+        throw error;
+      }
+    }
+  }
+  return undefined;
+}
+
+function requirePool(network: JoinableNetwork, address: string, family: IpFamily): AddressPool {
+  const [first, ...others] = poolsOfFamily(network, family);
+  if (first === undefined) {
+    throw new SwarmError(
+      'invalid_argument',
+      `network ${network.name} has no IPv${family} subnet for the address ${address}; ` +
+        `leave the address out, or use a network that was created with --ipv${family}`,
+    );
+  }
+  requireIp(address, 'address', family);
+  const pool = network.kind === 'local' && others.length === 0 ? first : poolFor(network, address);
   if (pool === undefined) {
-    if (wanted.ipv6Address !== undefined) {
+    throw new SwarmError('invalid_argument', `address ${address} is in no subnet of network ${network.name}`);
+  }
+  return pool;
+}
+
+/** Returns the interface name that `wanted` asks for, else the lowest `ethN` that is free and that none of `all` asks for. */
+export function freeInterfaceName(
+  attachments: readonly LocalAttachment[],
+  wanted?: NetworkAttachment,
+  all: readonly NetworkAttachment[] = [],
+): string {
+  const requested = parseEndpointOptions(wanted?.driverOptions).interfaceName;
+  const existing = attachments.map(({ interfaceName }) => interfaceName);
+  if (requested !== undefined) {
+    if (existing.includes(requested)) {
       throw new SwarmError(
         'invalid_argument',
-        `network ${network.name} has no IPv6 subnet for the address ${wanted.ipv6Address}; ` +
-          'leave the address out, or use a network that was created with --ipv6',
+        `the container already has an interface ${requested}; choose another ifname`,
       );
     }
-    return undefined;
+    return requested;
   }
-  const address = chooseAddress({ networkName: network.name, pool, taken, wanted: wanted.ipv6Address });
-  return { address, prefixLength: Number(pool.subnet.split('/')[1]) };
-}
-
-/** The gateway of a network's IPv6 addresses; undefined when it has none. */
-export function ipv6GatewayOf(network: JoinableNetwork): string | undefined {
-  return network.kind === 'local' ? network.network.ipv6?.gateway : undefined;
-}
-
-/** Lowest `ethN` that is free. */
-export function freeInterfaceName(attachments: readonly LocalAttachment[]): string {
-  const used = new Set(attachments.map((attachment) => attachment.interfaceName));
+  const used = new Set([
+    ...existing,
+    ...all.map(({ driverOptions }) => parseEndpointOptions(driverOptions).interfaceName),
+  ]);
   for (let index = 0; ; index += 1) {
     const name = `eth${String(index)}`;
     if (!used.has(name)) {
@@ -198,22 +265,20 @@ export function gatewayNetworkOf(
   wanted: readonly NetworkAttachment[],
 ): string | undefined {
   const byId = new Map(networks.map((network) => [network.id, network]));
+  const joined = attachments.flatMap(({ networkId }) => byId.get(networkId) ?? []);
+  if (joined.some(isMacvlan)) {
+    // The choice decides the source address on the LAN. Docker breaks the tie by name, and setups rely on that.
+    joined.sort((a, b) => (a.name < b.name ? -1 : 1));
+  }
   return chooseGateway(
-    attachments.flatMap((attachment) => {
-      const network = byId.get(attachment.networkId);
-      const request = wanted.find((item) => item.network === network?.id || item.network === network?.name);
-      return network === undefined
-        ? []
-        : [
-            {
-              networkId: network.id,
-              isIngress: network.kind === 'overlay' && network.network.isIngress,
-              isInternal: network.network.isInternal,
-              isBridge: network.kind === 'local',
-              priority: request?.gatewayPriority ?? 0,
-            },
-          ];
-    }),
+    joined.map((network) => ({
+      networkId: network.id,
+      isIngress: network.kind === 'overlay' && network.network.isIngress,
+      isInternal: isInternal(network),
+      isBridge: network.kind === 'local',
+      priority:
+        wanted.find((item) => [network.id, network.name].includes(item.network))?.gatewayPriority ?? 0,
+    })),
   );
 }
 
@@ -242,7 +307,7 @@ export function defaultHostAddress(network: LocalNetwork | undefined): string {
 
 /**
  * The addresses of the host that a publication is for: its own, else `defaultAddress`, else all of the container's families.
- * @throws SwarmError `invalid_argument` for an IPv6 address when the container has none.
+ * @throws SwarmError `invalid_argument` for SCTP on an IPv6 address when the container has none: there is no SCTP relay.
  */
 export function hostAddressesOf(
   publication: PortPublication,
@@ -254,10 +319,10 @@ export function hostAddressesOf(
   if (hostAddress === '') {
     return hasIpv6 ? ['0.0.0.0', '::'] : ['0.0.0.0'];
   }
-  if (wanted?.family === 6 && !hasIpv6) {
+  if (wanted?.family === 6 && !hasIpv6 && publication.protocol === 'sctp') {
     throw new SwarmError(
       'invalid_argument',
-      `port publication: ${hostAddress} is an IPv6 address, and the container has none to lead to; ` +
+      `port publication: ${hostAddress} is an IPv6 address, and SCTP cannot be relayed to an IPv4-only container; ` +
         'put it on a network that was created with --ipv6',
     );
   }
@@ -284,13 +349,11 @@ export function preparedNetwork(input: {
       {
         networkId: network.id,
         networkName: network.name,
-        driver: network.kind === 'local' ? 'bridge' : 'overlay',
+        driver: network.kind === 'overlay' ? 'overlay' : isMacvlan(network) ? 'macvlan' : 'bridge',
         endpointId: attachment.endpointId,
         interfaceName: attachment.interfaceName,
         macAddress: attachment.macAddress,
-        ipv4Address: `${attachment.address}/${String(attachment.prefixLength)}`,
-        ...(network.network.isInternal ? {} : { gateway: subnetFor(network, attachment.address).gateway }),
-        ...ipv6Interface(attachment, network),
+        ...interfaceAddresses(attachment, network),
         aliases: attachment.aliases,
         dnsNames: isNamed
           ? [
@@ -308,7 +371,7 @@ export function preparedNetwork(input: {
   return {
     netnsPath: input.netnsPath,
     hostsEntries: container.attachments.flatMap(({ address, ipv6 }): HostsEntry[] =>
-      [address, ...(ipv6 === undefined ? [] : [ipv6.address])].map((one) => ({
+      [address ?? [], ipv6?.address ?? []].flat().map((one) => ({
         address: one,
         names: [container.hostname],
       })),
@@ -324,14 +387,15 @@ export function preparedNetwork(input: {
   };
 }
 
-function ipv6Interface(
-  { ipv6 }: LocalAttachment,
+function interfaceAddresses(
+  { address, prefixLength, ipv6 }: LocalAttachment,
   network: JoinableNetwork,
-): Pick<AttachedInterface, 'ipv6Address' | 'ipv6Gateway'> {
-  const gateway = network.network.isInternal ? undefined : ipv6GatewayOf(network);
+): Pick<AttachedInterface, 'ipv4Address' | 'gateway' | 'ipv6Address' | 'ipv6Gateway'> {
   return defined({
+    ipv4Address: address === undefined ? undefined : `${address}/${String(prefixLength)}`,
     ipv6Address: ipv6 === undefined ? undefined : `${ipv6.address}/${String(ipv6.prefixLength)}`,
-    ...(ipv6 === undefined || gateway === undefined ? {} : { ipv6Gateway: gateway }),
+    gateway: isInternal(network) ? undefined : gatewayFor(network, address),
+    ipv6Gateway: isInternal(network) ? undefined : gatewayFor(network, ipv6?.address),
   });
 }
 

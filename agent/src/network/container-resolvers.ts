@@ -1,6 +1,7 @@
 import { containsIp, parseIp, requirePrefix } from '@skep/kernel';
 
-import { findNetwork, type JoinableNetwork } from './container-plan.ts';
+import { findNetwork, gatewayFor, isMacvlan, type JoinableNetwork } from './container-plan.ts';
+import type { GatewayNetworks } from './container-state.ts';
 import type { ClusterNetworkState, LocalAttachment } from './state/state.ts';
 import { areReachableByContainers } from './dns/resolv-conf.ts';
 
@@ -19,6 +20,22 @@ export function isOnOverlay(
         joined.has(id) && subnets.some(({ subnet }) => containsIp(requirePrefix(subnet), address)),
     )
   );
+}
+
+/** Whether a container reaches a resolver through a macvlan interface: on its subnet, or by its default route. */
+export function isBehindMacvlan(
+  server: string,
+  joined: readonly JoinableNetwork[],
+  gateways: GatewayNetworks,
+): boolean {
+  const address = parseIp(server);
+  if (address === undefined || server.startsWith('127.') || server === '::1') {
+    return false;
+  }
+  const route =
+    joined.find((network) => gatewayFor(network, server) !== undefined) ??
+    joined.find(({ id }) => id === gateways[`ipv${address.family}`]);
+  return route !== undefined && isMacvlan(route);
 }
 
 /** Resolvers that a container names itself, and those of its host. */

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { joinableNetworks } from './container-plan.ts';
 import {
   adoptedAttachments,
-  disconnectLines,
+  defaultRouteLines,
   gatewaysOf,
   isSelfContained,
   publicationTarget,
@@ -31,27 +31,27 @@ test('each family has its own default route', () => {
 test('publications lead to the address of their family', () => {
   expect(publicationTarget([six, four], gateways, '0.0.0.0')).toBe('172.17.0.9');
   expect(publicationTarget([six, four], gateways, '::1')).toBe('fd00:6::2');
-  expect(publicationTarget([four], { ipv4: FOUR.id, ipv6: undefined }, '::')).toBeUndefined();
+  expect(publicationTarget([four], { ipv4: FOUR.id, ipv6: undefined }, '::')).toBe('172.17.0.9');
 });
 
-test('when the address of IPv6 goes, so do the publications that led to it', () => {
+test('publications fall back to the IPv4 address when the IPv6 address is removed', () => {
   const left = repointed({ ...ipv6SampleContainer, attachments: [four] }, { ipv4: FOUR.id, ipv6: undefined });
-  expect(left.publications).toEqual([
-    { ...ipv6SampleContainer.publications[0], hostAddress: '0.0.0.0', address: '172.17.0.9' },
-  ]);
+  expect(left.publications).toEqual(
+    ipv6SampleContainer.publications.map((port) => ({ ...port, address: '172.17.0.9' })),
+  );
 });
 
 test('leaving a network hands on the default routes it carried', () => {
   const left = { attachments: [four], networks, gateways: gatewaysOf([four], networks, request) };
-  expect(disconnectLines(six, { ...left, before: { ipv4: IPV6_BRIDGE.id, ipv6: IPV6_BRIDGE.id } })).toEqual([
-    [4, ['link del dev eth0', 'route replace default via 172.17.0.1 dev eth1']],
+  expect(defaultRouteLines({ ...left, before: { ipv4: IPV6_BRIDGE.id, ipv6: IPV6_BRIDGE.id } })).toEqual([
+    [4, ['route replace default via 172.17.0.1 dev eth1']],
   ]);
   const other = { attachments: [six], networks, gateways: gatewaysOf([six], networks, request) };
-  expect(disconnectLines(four, { ...other, before: { ipv4: FOUR.id, ipv6: FOUR.id } })).toEqual([
-    [4, ['link del dev eth1', 'route replace default via 10.6.0.1 dev eth0']],
+  expect(defaultRouteLines({ ...other, before: { ipv4: FOUR.id, ipv6: FOUR.id } })).toEqual([
+    [4, ['route replace default via 10.6.0.1 dev eth0']],
     [6, ['route replace default via fd00:6::1 dev eth0']],
   ]);
-  expect(disconnectLines(four, { ...other, before: other.gateways })).toEqual([[4, ['link del dev eth1']]]);
+  expect(defaultRouteLines({ ...other, before: other.gateways })).toEqual([]);
 });
 
 test('others on the host are concerned by what is published, and by containers on networks of the cluster', () => {

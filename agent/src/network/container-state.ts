@@ -6,11 +6,11 @@ import type { InterfacePlan } from './attach.ts';
 import {
   TASK_ID_LABEL,
   findNetwork,
+  gatewayFor,
   gatewayNetworkOf,
   interfaceMtu,
-  ipv6GatewayOf,
+  isMacvlan,
   linksOf,
-  subnetFor,
 } from './container-plan.ts';
 import type { JoinableNetwork } from './container-plan.ts';
 import { overlayGroup } from './state/naming.ts';
@@ -21,6 +21,8 @@ import type { LocalAttachment, LocalContainer, LocalPublication } from './state/
 export interface GatewayNetworks {
   readonly ipv4: string | undefined;
   readonly ipv6: string | undefined;
+  /** Networks that published ports lead to, if they can differ: the host cannot reach a macvlan interface. */
+  readonly forPorts?: GatewayNetworks;
 }
 
 /** A container as this host's networks see it. */
@@ -60,7 +62,9 @@ export function takenAddresses(
   const take = (attachments: readonly LocalAttachment[]): void => {
     for (const attachment of attachments) {
       if (attachment.networkId === networkId) {
-        taken.add(attachment.address);
+        if (attachment.address !== undefined) {
+          taken.add(attachment.address);
+        }
         if (attachment.ipv6 !== undefined) {
           taken.add(attachment.ipv6.address);
         }
@@ -88,13 +92,16 @@ export function interfacePlan(
 ): InterfacePlan {
   const { naming, gateways } = on;
   const network = findNetwork(on.networks, attachment.networkId);
-  const ipv6Gateway = ipv6GatewayOf(network);
+  const ipv6Gateway = gatewayFor(network, attachment.ipv6?.address);
+  const { bridgeName, isIsolated, macvlan, mtu } = network.kind === 'local' ? network.network : {};
   return defined({
     naming,
     attachment,
-    bridgeName: network.kind === 'local' ? network.network.bridgeName : undefined,
+    bridgeName,
+    isIsolated,
+    macvlan: macvlan?.parent === undefined ? undefined : { ...macvlan, parent: macvlan.parent, mtu },
     group: network.kind === 'local' ? 0 : overlayGroup(naming, network.network.vni),
-    gateway: subnetFor(network, attachment.address).gateway,
+    gateway: gatewayFor(network, attachment.address),
     mtu: interfaceMtu(network, on.underlayMtu),
     isDefaultRoute: attachment.networkId === gateways.ipv4,
     ipv6:
@@ -113,7 +120,7 @@ export function adoptedAttachments(
     const wanted = attachments.find(({ network }) => [entry.networkName, entry.networkId].includes(network));
     const ipv4 = splitAddress(entry.ipv4Address);
     const ipv6 = splitAddress(entry.ipv6Address);
-    return ipv4 === undefined
+    return ipv4 === undefined && ipv6 === undefined
       ? []
       : [
           {
@@ -138,27 +145,23 @@ function splitAddress(text: string | undefined): { address: string; prefixLength
     : { address, prefixLength: Number(prefixLength) };
 }
 
-/** The address that a publication on `hostAddress` leads to; undefined when the container has none of its family. */
+/** The address that a publication on `hostAddress` leads to: of the same family if the container has one. */
 export function publicationTarget(
   attachments: readonly LocalAttachment[],
   gateways: GatewayNetworks,
   hostAddress: string,
 ): string | undefined {
-  return parseIp(hostAddress)?.family === 6
-    ? attachments.find(({ networkId }) => networkId === gateways.ipv6)?.ipv6?.address
-    : attachments.find(({ networkId }) => networkId === gateways.ipv4)?.address;
+  const networks = gateways.forPorts ?? gateways;
+  const ipv4 = attachments.find(({ networkId }) => networkId === networks.ipv4)?.address;
+  const ipv6 = attachments.find(({ networkId }) => networkId === networks.ipv6)?.ipv6?.address;
+  return parseIp(hostAddress)?.family === 6 ? (ipv6 ?? ipv4) : (ipv4 ?? ipv6);
 }
 
-/**
- * Publications lead to the address on the network of the default route, whichever that is now; one that has no address
- * any more to lead to is left as it is for IPv4 and goes for IPv6.
- */
+/** Points publications at the container's current addresses. Those without a target are dropped. */
 export function repointed(container: LocalContainer, gateways: GatewayNetworks): LocalContainer {
   const publications = container.publications.flatMap((port): LocalPublication[] => {
     const address = publicationTarget(container.attachments, gateways, port.hostAddress);
-    return address === undefined && parseIp(port.hostAddress)?.family === 6
-      ? []
-      : [{ ...port, address: address ?? port.address }];
+    return address === undefined ? [] : [{ ...port, address }];
   });
   return { ...container, publications };
 }
@@ -169,34 +172,43 @@ export function gatewaysOf(
   networks: readonly JoinableNetwork[],
   { attachments: wanted }: Pick<NetworkRequest, 'attachments'>,
 ): GatewayNetworks {
-  const able = attachments.filter(({ ipv6 }) => ipv6 !== undefined);
-  return {
-    ipv4: gatewayNetworkOf(attachments, networks, wanted),
-    ipv6: able.length === 0 ? undefined : gatewayNetworkOf(able, networks, wanted),
-  };
+  const among = (candidates: readonly JoinableNetwork[]): GatewayNetworks => ({
+    ipv4: gatewayNetworkOf(
+      attachments.filter(({ address }) => address !== undefined),
+      candidates,
+      wanted,
+    ),
+    ipv6: gatewayNetworkOf(
+      attachments.filter(({ ipv6 }) => ipv6 !== undefined),
+      candidates,
+      wanted,
+    ),
+  });
+  const joined = networks.filter(({ id }) => attachments.some(({ networkId }) => networkId === id));
+  return joined.some(isMacvlan)
+    ? { ...among(joined), forPorts: among(joined.filter((network) => !isMacvlan(network))) }
+    : among(joined);
 }
 
-/** Lines for `ip -batch`, by family, that take an interface away and give its default routes to those that are left. */
-export function disconnectLines(
-  gone: LocalAttachment,
-  left: {
-    readonly before: GatewayNetworks;
-    readonly gateways: GatewayNetworks;
-    readonly attachments: readonly LocalAttachment[];
-    readonly networks: readonly JoinableNetwork[];
-  },
-): readonly (readonly [family: IpFamily, lines: readonly string[]])[] {
-  const { before, gateways, attachments, networks } = left;
-  const lines: Record<IpFamily, string[]> = { 4: [`link del dev ${gone.interfaceName}`], 6: [] };
-  const next4 = attachments.find(({ networkId }) => networkId === gateways.ipv4);
-  if (next4 !== undefined && before.ipv4 === gone.networkId) {
-    const { gateway } = subnetFor(findNetwork(networks, next4.networkId), next4.address);
-    lines[4].push(defaultRouteLine(gateway, next4.interfaceName));
-  }
-  const next6 = attachments.find(({ networkId }) => networkId === gateways.ipv6);
-  if (next6 !== undefined && before.ipv6 === gone.networkId) {
-    const gateway = ipv6GatewayOf(findNetwork(networks, next6.networkId));
-    lines[6].push(...(gateway === undefined ? [] : [defaultRouteLine(gateway, next6.interfaceName)]));
+/** Lines for `ip -batch`, by family, that move the default routes after a connect or disconnect. */
+export function defaultRouteLines(change: {
+  readonly before: GatewayNetworks;
+  readonly gateways: GatewayNetworks;
+  readonly attachments: readonly LocalAttachment[];
+  readonly networks: readonly JoinableNetwork[];
+}): readonly (readonly [family: IpFamily, lines: readonly string[]])[] {
+  const { before, gateways, attachments, networks } = change;
+  const lines: Record<IpFamily, string[]> = { 4: [], 6: [] };
+  for (const family of [4, 6] as const) {
+    const key = `ipv${family}` as const;
+    const next = attachments.find(({ networkId }) => networkId === gateways[key]);
+    if (next !== undefined && before[key] !== gateways[key]) {
+      const gateway = gatewayFor(
+        findNetwork(networks, next.networkId),
+        family === 4 ? next.address : next.ipv6?.address,
+      );
+      lines[family].push(...(gateway === undefined ? [] : [defaultRouteLine(gateway, next.interfaceName)]));
+    }
   }
   return ([4, 6] as const).flatMap((family) =>
     lines[family].length === 0 ? [] : [[family, lines[family]] as const],

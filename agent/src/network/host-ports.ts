@@ -3,8 +3,8 @@ import { SwarmError, isSwarmError, parseIp, requireIp } from '@skep/kernel';
 import type { TransportProtocol } from '../engine/api/network-provider.ts';
 import { ERRNO, closeFd, openSocket } from './kernel/libc.ts';
 import type { SocketRequest } from './kernel/libc.ts';
-import { LoopbackRelay } from './loopback-relay.ts';
-import type { RelayTarget } from './loopback-relay.ts';
+import { TcpRelay, UdpRelay } from './port-relay.ts';
+import type { RelayTarget } from './port-relay.ts';
 
 export interface PortRequest {
   readonly owner: string;
@@ -14,7 +14,9 @@ export interface PortRequest {
   /** First and last port that may be taken; 0: any free one. */
   readonly first: number;
   readonly last: number;
-  /** Where connections to ::1 are carried to; they cannot be translated. */
+  /** Whether IPv4 host addresses get a relay too. IPv6 addresses always get one. */
+  readonly isIpv4Relayed?: boolean;
+  /** Returns the target for traffic that the kernel cannot translate. */
   readonly relayTo?: (port: number, hostAddress: string) => RelayTarget | undefined;
 }
 
@@ -25,8 +27,6 @@ interface Held {
 }
 
 const EVERY_ADDRESS: readonly string[] = ['0.0.0.0', '::'];
-/** Published addresses that connections to ::1 may mean. */
-const LOOPBACK_ADDRESSES: readonly string[] = ['::', '::1'];
 
 /** Ports that are given when the user leaves the choice, as in Docker: the kernel's ephemeral range. */
 const CHOSEN_FIRST = 32_768;
@@ -174,7 +174,10 @@ function clashes(a: string, b: string): boolean {
 /** Takes a port on one address and answers how to give it back, or undefined when another process has it. */
 function hold(request: PortRequest, hostAddress: string, port: number): (() => void) | undefined {
   const { protocol, relayTo } = request;
-  const isRelayed = protocol === 'tcp' && relayTo !== undefined && LOOPBACK_ADDRESSES.includes(hostAddress);
+  const isRelayed =
+    protocol !== 'sctp' &&
+    relayTo !== undefined &&
+    (hostAddress.includes(':') || request.isIpv4Relayed === true);
   if (!isRelayed) {
     const fd = bindPort({ protocol, hostAddress, port });
     return fd === undefined
@@ -183,11 +186,12 @@ function hold(request: PortRequest, hostAddress: string, port: number): (() => v
           closeFd(fd);
         };
   }
-  const fd = tryOpen({ protocol, hostAddress, port, mode: 'serve' });
+  const fd = tryOpen({ protocol, hostAddress, port, mode: protocol === 'tcp' ? 'serve' : 'hold' });
   if (fd === undefined) {
     return undefined;
   }
-  const relay = new LoopbackRelay(fd, () => relayTo(port, hostAddress));
+  const target = (): RelayTarget | undefined => relayTo(port, hostAddress);
+  const relay = protocol === 'tcp' ? new TcpRelay(fd, target) : new UdpRelay(fd, hostAddress, target);
   return () => {
     relay.close();
   };

@@ -2,15 +2,16 @@ import { closeSync, openSync } from 'node:fs';
 
 import { SwarmError, errorMessage, isSwarmError } from '@skep/kernel';
 
-import { containerRequests, hostEndOfPlan, hostRequests, ipv6Sysctls } from './attach.ts';
+import { containerRequests, hostEndOfPlan, hostRequests, interfaceSysctls } from './attach.ts';
 import type { InterfacePlan } from './attach.ts';
 import type { VethLink } from './kernel/kernel-object.ts';
 import { KernelSocket } from './kernel/kernel-socket.ts';
 import { ERRNO, deviceIndexOf } from './kernel/libc.ts';
 import { setSysctls } from './kernel/namespace-setup.ts';
-import { removeLink } from './kernel/netlink.ts';
+import { addMacvlan, removeLink, renameLink } from './kernel/netlink.ts';
 import type { NetlinkRequest } from './kernel/netlink.ts';
 import type { NetnsDirectory } from './kernel/netns.ts';
+import { ensureParent } from './macvlan/parent-links.ts';
 
 /** Makes the interfaces of containers: both ends in one go, without a child process. */
 export class InterfaceMaker {
@@ -32,17 +33,24 @@ export class InterfaceMaker {
     try {
       const links: VethLink[] = [];
       for (const plan of plans) {
-        const bridgeIndex = plan.bridgeName === undefined ? undefined : deviceIndexOf(plan.bridgeName);
-        await this.#makePair(plan, hostRequests(plan, namespaceFd, bridgeIndex));
+        if (plan.macvlan === undefined) {
+          const bridgeIndex = plan.bridgeName === undefined ? undefined : deviceIndexOf(plan.bridgeName);
+          await this.#makePair(plan, hostRequests(plan, namespaceFd, bridgeIndex));
+          links.push(hostEndLink(plan, bridgeIndex !== undefined));
+        } else {
+          // Older kernels look for the name in the host's namespace, where eth0 may exist.
+          const link = { ...plan.macvlan, name: hostEndOfPlan(plan), macAddress: plan.attachment.macAddress };
+          const parentIndex = await ensureParent(plan.naming, link.parent);
+          await this.#host.request([addMacvlan({ ...link, parentIndex, namespaceFd })]);
+          const created = this.#netns.enter(containerId, () => deviceIndexOf(link.name));
+          await inside.request([renameLink(created ?? 0, plan.attachment.interfaceName)]);
+        }
         const { interfaceName } = plan.attachment;
         const index = this.#netns.enter(containerId, () => {
-          if (plan.ipv6 !== undefined) {
-            setSysctls(ipv6Sysctls(interfaceName));
-          }
+          setSysctls(interfaceSysctls(plan));
           return deviceIndexOf(interfaceName);
         });
         await inside.request(containerRequests(plan, index ?? 0));
-        links.push(hostEndLink(plan, bridgeIndex !== undefined));
       }
       return links;
     } catch (error) {
@@ -54,6 +62,18 @@ export class InterfaceMaker {
     } finally {
       inside.close();
       closeSync(namespaceFd);
+    }
+  }
+
+  /** Deletes interfaces of a container. Interfaces that do not exist are skipped. */
+  async remove(containerId: string, names: readonly string[]): Promise<void> {
+    const inside = this.#netns.enter(containerId, () => new KernelSocket('routes'));
+    try {
+      for (const name of names) {
+        await removeIfPresent(inside, name);
+      }
+    } finally {
+      inside.close();
     }
   }
 
@@ -72,14 +92,18 @@ export class InterfaceMaker {
       if (!isRefusal(error, ERRNO.EEXIST)) {
         throw error;
       }
-      await this.#host.request([removeLink(hostEndOfPlan(plan))]).catch((refusal: unknown) => {
-        if (!isRefusal(refusal, ERRNO.ENODEV)) {
-          throw refusal;
-        }
-      });
+      await removeIfPresent(this.#host, hostEndOfPlan(plan));
       await this.#host.request(requests);
     }
   }
+}
+
+async function removeIfPresent(socket: KernelSocket, name: string): Promise<void> {
+  await socket.request([removeLink(name)]).catch((error: unknown) => {
+    if (!isRefusal(error, ERRNO.ENODEV)) {
+      throw error;
+    }
+  });
 }
 
 /** Whether the kernel refused a request for this reason. */
@@ -90,5 +114,13 @@ function isRefusal(error: unknown, errno: number | undefined): boolean {
 function hostEndLink(plan: InterfacePlan, isPort: boolean): VethLink {
   const name = hostEndOfPlan(plan);
   const port = isPort && plan.bridgeName !== undefined ? { master: plan.bridgeName, isHairpin: true } : {};
-  return { kind: 'link', type: 'veth', name, group: plan.group, isUp: true, ...port };
+  return {
+    kind: 'link',
+    type: 'veth',
+    name,
+    group: plan.group,
+    isUp: true,
+    ...port,
+    ...(isPort && plan.isIsolated === true ? { isIsolated: true } : {}),
+  };
 }

@@ -7,7 +7,7 @@ import { HostNetwork } from './host-network.ts';
 import { encodeBatch } from './kernel/netlink.ts';
 import { reconcile } from './kernel/reconcile.ts';
 import { renderOps } from './kernel/render-ip.ts';
-import { newLocalNetwork } from './local-networks.ts';
+import { newLocalNetwork } from './new-local-network.ts';
 import { renderNftTable } from './nft/render-nft.ts';
 import { planNetworks } from './plan.ts';
 import { DEFAULT_NAMING } from './state/naming.ts';
@@ -161,9 +161,9 @@ test.each([
   expect(hostAddressesOf({ containerPort: 80, protocol: 'tcp', ...port }, hasIpv6)).toEqual(expected);
 });
 
-test('an IPv6 address of the host needs one of the container', () => {
-  expect(() => hostAddressesOf({ containerPort: 80, protocol: 'tcp', hostAddress: '::1' }, false)).toThrow(
-    /::1 is an IPv6 address, and the container has none to lead to/,
+test('SCTP on an IPv6 host address needs a container with IPv6', () => {
+  expect(() => hostAddressesOf({ containerPort: 80, protocol: 'sctp', hostAddress: '::1' }, false)).toThrow(
+    /::1 is an IPv6 address, and SCTP cannot be relayed/,
   );
 });
 
@@ -189,11 +189,6 @@ describe('a new network', () => {
   });
 
   test.each([
-    [
-      { ipam: [{ subnet: 'fd00:6::/64' }] },
-      undefined,
-      /fd00:6::\/64 is an IPv6 subnet; create the network with --ipv6/,
-    ],
     [{ isIpv6: true }, 'IPv6 is disabled', /network new: IPv6 is disabled/],
     [{ isIpv6: true, ipam: [{ subnet: 'fd00:9:0:1::/64' }] }, undefined, /Pool overlaps/],
     [{ isIpv6: true, ipam: [{ subnet: 'fd00:6::1/64' }] }, undefined, /it should be fd00:6::\/64/],

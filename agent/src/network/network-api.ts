@@ -1,3 +1,5 @@
+import type { PortConfig } from '@skep/model';
+
 import type { NetworkProvider } from '../engine/api/network-provider.ts';
 import type { PoolSpec } from './address/ipam-checks.ts';
 import type { ClusterNetworkState } from './state/state.ts';
@@ -31,6 +33,8 @@ export interface NetworkApi {
   inspectNetwork(network: string): NetworkDetails;
   /** Local networks and the cluster networks this host knows, by name. */
   listNetworks(): NetworkDetails[];
+  /** Services on a cluster network that this host takes part in. Absent in a simulation. */
+  listServices?(networkId: string): ServiceView[];
 
   stats(): NetworkStats;
 
@@ -49,10 +53,10 @@ export interface NetworkApi {
   removeAll(): Promise<void>;
 }
 
-/** `docker network create` for the `bridge` driver. */
+/** `docker network create` for a network of this host. */
 export interface LocalNetworkSpec {
   readonly name: string;
-  /** Only `bridge` is a local driver that can be created. */
+  /** `bridge` (the default) or `macvlan`. */
   readonly driver?: string;
   readonly isInternal?: boolean;
   readonly isAttachable?: boolean;
@@ -61,7 +65,13 @@ export interface LocalNetworkSpec {
   readonly options?: Readonly<Record<string, string>>;
   /** Whether containers get an IPv6 address too. */
   readonly isIpv6?: boolean;
-  /** At most one pool of each family; what is absent is chosen from Docker's default pools or the host's own block. */
+  readonly isIpv4?: boolean;
+  readonly isConfigOnly?: boolean;
+  /** Name of a config-only network that provides pools, options and labels. */
+  readonly configFrom?: string;
+  /** Stored and returned. They have no effect, as with Docker's default IPAM driver. */
+  readonly ipamOptions?: Readonly<Record<string, string>>;
+  /** A bridge has at most one pool of each family; what is absent is chosen from Docker's default pools or the host's own block. */
   readonly ipam?: readonly PoolSpec[];
   /** 64 hexadecimal digits; made when absent. */
   readonly id?: string;
@@ -73,12 +83,17 @@ export interface NetworkDetails {
   readonly name: string;
   readonly createdAtMs: number;
   readonly scope: 'local' | 'swarm';
-  readonly driver: 'bridge' | 'overlay' | 'host' | 'null';
+  readonly driver: 'bridge' | 'macvlan' | 'overlay' | 'host' | 'null';
   readonly isInternal: boolean;
   readonly isAttachable: boolean;
   readonly isIngress: boolean;
   readonly isIpv6: boolean;
-  readonly ipam: readonly PoolView[];
+  /** True when absent. */
+  readonly isIpv4?: boolean;
+  readonly isConfigOnly?: boolean;
+  readonly configFrom?: string;
+  readonly ipam: readonly PoolSpec[];
+  readonly ipamOptions?: Readonly<Record<string, string>>;
   readonly options: Readonly<Record<string, string>>;
   readonly labels: Readonly<Record<string, string>>;
   /** Containers of this host only. */
@@ -87,11 +102,17 @@ export interface NetworkDetails {
   readonly peers: readonly { readonly name: string; readonly address: string }[];
 }
 
-export interface PoolView {
-  readonly subnet: string;
-  readonly gateway: string;
-  readonly range?: string;
-  readonly auxiliary?: Readonly<Record<string, string>>;
+/** A service as `docker network inspect --verbose` shows it. */
+export interface ServiceView {
+  readonly name: string;
+  readonly virtualIp: string | undefined;
+  readonly ports: readonly PortConfig[];
+  readonly tasks: readonly {
+    readonly name: string;
+    readonly endpointId: string;
+    readonly address: string;
+    readonly hostAddress: string;
+  }[];
 }
 
 export interface AttachedContainer {
@@ -99,7 +120,7 @@ export interface AttachedContainer {
   readonly name: string;
   readonly endpointId: string;
   readonly macAddress: string;
-  /** With prefix length. */
+  /** With prefix length. Empty on an IPv6-only network. */
   readonly ipv4Address: string;
   readonly ipv6Address?: string;
 }

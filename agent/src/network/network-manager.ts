@@ -25,17 +25,25 @@ import {
   parseHostNetworks,
   parseUnderlayMtu,
 } from './kernel/parse-ip.ts';
-import { findByReference, listViews, newLocalNetwork } from './local-networks.ts';
-import type { PredefinedIds } from './local-networks.ts';
-import type { LocalNetworkSpec, NetworkApi, NetworkStats, NetworkDetails } from './network-api.ts';
+import { findByReference, listViews, serviceViews } from './local-networks.ts';
+import { releaseParents, withParent } from './macvlan/parent-links.ts';
+import type {
+  LocalNetworkSpec,
+  NetworkApi,
+  NetworkStats,
+  NetworkDetails,
+  ServiceView,
+} from './network-api.ts';
+import { newLocalNetwork } from './new-local-network.ts';
 import { plainElements } from './nft/parse-nft.ts';
 import { nftTableOf } from './nft/render-nft.ts';
 import { planNetworks } from './plan.ts';
 import { DEFAULT_NAMING } from './state/naming.ts';
 import type { Naming } from './state/naming.ts';
 import { Shortcuts } from './shortcut/shortcuts.ts';
-import { ClusterFile, LocalNetworksFile, StateFile } from './state/state-file.ts';
-import type { ClusterNetworkState, LocalNetwork } from './state/state.ts';
+import { LocalNetworkStore } from './state/local-network-store.ts';
+import { ClusterFile, StateFile } from './state/state-file.ts';
+import { poolsOf, type ClusterNetworkState, type LocalNetwork, type PredefinedIds } from './state/state.ts';
 import { writeDelayMs } from './state/write-delay.ts';
 
 export interface NetworkManagerOptions {
@@ -73,7 +81,7 @@ export class NetworkManager implements NetworkApi {
   readonly #flows: FlowFollower;
   readonly #shortcuts: Shortcuts;
   readonly #resolvers: HostResolvers;
-  readonly #localFile: StateFile<LocalNetworksFile>;
+  readonly #localStore: LocalNetworkStore;
   readonly #clusterFile: StateFile<ClusterFile>;
   #predefined: PredefinedIds = { hostId: '', noneId: '', createdAtMs: 0 };
   #foreignSubnets: readonly string[] = [];
@@ -94,7 +102,7 @@ export class NetworkManager implements NetworkApi {
     this.#resolvers = new HostResolvers(options.hostResolvConf, this.#logger);
     this.#host = new HostNetwork({ naming: this.#naming });
     this.#netns = new NetnsDirectory(join(options.runDir, 'netns'));
-    this.#localFile = new StateFile(options.stateDir, 'networks.json', LocalNetworksFile);
+    this.#localStore = new LocalNetworkStore(options.stateDir, this.#logger);
     this.#clusterFile = new StateFile(options.stateDir, 'cluster.json', ClusterFile);
     this.#follower = new KernelFollower({
       naming: this.#naming,
@@ -167,27 +175,26 @@ export class NetworkManager implements NetworkApi {
   }
 
   async createLocalNetwork(spec: LocalNetworkSpec): Promise<NetworkDetails> {
+    if (spec.isIpv6 === true || spec.configFrom !== undefined) {
+      this.#onLook(await observeKernel(this.#naming, new Map()));
+    }
     if (this.listNetworks().some((network) => network.name === spec.name)) {
       throw new SwarmError('name_conflict', `network with name ${spec.name} already exists`);
     }
-    if (spec.isIpv6 === true) {
-      this.#onLook(await observeKernel(this.#naming, new Map()));
-    }
     const network = this.#newNetwork(spec, false);
-    if ([...this.#host.localNetworks.values()].some((other) => other.bridgeName === network.bridgeName)) {
-      throw new SwarmError(
-        'name_conflict',
-        `network ${spec.name}: bridge ${network.bridgeName} is already in use`,
-      );
-    }
     this.#host.putLocalNetwork(network);
     this.#observeIpv6();
     try {
+      const prepared = await withParent(this.#naming, network);
+      if (this.#host.localNetworks.has(network.id)) {
+        this.#host.putLocalNetwork(prepared);
+      }
       this.#persistLocal(true);
       await this.#followIfAdopted();
     } catch (error) {
       this.#host.removeLocalNetwork(network.id);
       this.#persistLocal();
+      await releaseParents(this.#naming, [network], this.#host.localNetworks);
       throw error;
     }
     return this.inspectNetwork(network.id);
@@ -212,26 +219,34 @@ export class NetworkManager implements NetworkApi {
         { details: { dockerStatus: 403 } },
       );
     }
-    this.#host.removeLocalNetwork(network.id);
-    this.#persistLocal();
-    await this.#followIfAdopted();
+    if (this.listNetworks().some(({ configFrom }) => configFrom === network.name)) {
+      throw new SwarmError('failed_precondition', `configuration network "${network.name}" is in use`);
+    }
+    await this.#remove([network]);
   }
 
   async pruneLocalNetworks(filter?: (network: NetworkDetails) => boolean): Promise<string[]> {
-    const names: string[] = [];
-    for (const view of this.listNetworks()) {
-      const network = this.#host.localNetworks.get(view.id);
-      const isWanted = network !== undefined && !network.isDefault && (filter?.(view) ?? true);
-      if (isWanted && !this.#containers.isInUse(view.id)) {
-        this.#host.removeLocalNetwork(view.id);
-        names.push(view.name);
-      }
+    const unused = this.listNetworks()
+      .filter((view) => view.isConfigOnly !== true && (filter?.(view) ?? true))
+      .flatMap(({ id }) => this.#host.localNetworks.get(id) ?? [])
+      .filter(({ id, isDefault }) => !isDefault && !this.#containers.isInUse(id));
+    if (unused.length > 0) {
+      await this.#remove(unused);
     }
-    if (names.length > 0) {
-      this.#persistLocal();
-      await this.#followIfAdopted();
+    return unused.map(({ name }) => name);
+  }
+
+  async #remove(networks: readonly LocalNetwork[]): Promise<void> {
+    for (const { id } of networks) {
+      this.#host.removeLocalNetwork(id);
     }
-    return names;
+    this.#persistLocal();
+    await releaseParents(this.#naming, networks, this.#host.localNetworks);
+    await this.#followIfAdopted();
+  }
+
+  listServices(networkId: string): ServiceView[] {
+    return this.#host.cluster === undefined ? [] : serviceViews(this.#host.cluster, networkId);
   }
 
   inspectNetwork(reference: string): NetworkDetails {
@@ -292,6 +307,7 @@ export class NetworkManager implements NetworkApi {
     this.#dns.close();
     this.#netns.removeAll();
     await this.#follower.removeAll();
+    await releaseParents(this.#naming, [...this.#host.localNetworks.values()], new Map());
     await this.close();
   }
 
@@ -325,17 +341,15 @@ export class NetworkManager implements NetworkApi {
   }
 
   #loadLocal(): void {
-    const file = this.#localFile.read();
+    const file = this.#localStore.read();
     const nowMs = Date.now();
-    this.#predefined = file ?? {
+    this.#predefined = file?.predefined ?? {
       hostId: newHexId(randomBytes),
       noneId: newHexId(randomBytes),
       createdAtMs: nowMs,
     };
     for (const network of file?.networks ?? []) {
-      this.#host.putLocalNetwork(
-        defined({ ...network, ipv6: network.ipv6 === undefined ? undefined : defined(network.ipv6) }),
-      );
+      this.#host.putLocalNetwork(network);
     }
     if (![...this.#host.localNetworks.values()].some((network) => network.isDefault)) {
       const subnet = this.#options.defaultSubnet;
@@ -383,7 +397,7 @@ export class NetworkManager implements NetworkApi {
     const containers = toldApart === undefined ? [] : [...this.#host.containers.values()];
     return new Set(
       containers
-        .filter(({ attachments }) => !attachments.some(({ address }) => toldApart?.has(address)))
+        .filter(({ attachments }) => !attachments.some(({ address = '' }) => toldApart?.has(address)))
         .map(({ containerId }) => containerId),
     );
   }
@@ -406,12 +420,10 @@ export class NetworkManager implements NetworkApi {
       nowMs: Date.now(),
       existing,
       taken: [
-        ...existing.flatMap(({ subnet, ipv6 }) => [subnet, ...(ipv6 === undefined ? [] : [ipv6.subnet])]),
-        ...(this.#host.cluster?.networks ?? []).flatMap((network) =>
-          network.subnets.map((item) => item.subnet),
-        ),
-        ...this.#foreignSubnets,
-      ],
+        ...existing.flatMap((network) => poolsOf(network)),
+        ...(this.#host.cluster?.networks ?? []).flatMap(({ subnets }) => subnets),
+      ].map(({ subnet }) => subnet),
+      hostSubnets: this.#foreignSubnets,
       ipv6Obstacle: ipv6Obstacle(),
       hostSeed: this.#predefined.hostId,
     });
@@ -439,20 +451,8 @@ export class NetworkManager implements NetworkApi {
   }
 
   #persistLocal(mustSucceed = false): void {
-    this.#localFile.write(
-      {
-        v: 1,
-        networks: [...this.#host.localNetworks.values()].map((network) => ({
-          ...network,
-          labels: { ...network.labels },
-          options: { ...network.options },
-        })),
-        hostId: this.#predefined.hostId,
-        noneId: this.#predefined.noneId,
-        createdAtMs: this.#predefined.createdAtMs,
-      },
-      { isDurable: true, mustSucceed },
-    );
+    const networks = [...this.#host.localNetworks.values()];
+    this.#localStore.write({ predefined: this.#predefined, networks }, mustSucceed);
   }
 
   /** A burst of states is written once, and a large one less often; the managers tell a lost one again. */

@@ -14,6 +14,7 @@ import {
   NODE_INDEX_MAX,
   bridgeGroup,
   bridgedVethName,
+  containerMac,
   nodeMac,
   nodeMark,
   overlayGroup,
@@ -21,7 +22,7 @@ import {
 } from './state/naming.ts';
 import type { Naming } from './state/naming.ts';
 import type { PlanInput } from './state/plan-input.ts';
-import type { LocalNetwork } from './state/state.ts';
+import { hasBridge, type LocalNetwork } from './state/state.ts';
 
 /** Bytes VXLAN over IPv4 adds: outer IPv4 20, UDP 8, VXLAN 8, inner Ethernet 14 (RFC 7348). */
 export const VXLAN_OVERHEAD_BYTES = 50;
@@ -40,7 +41,7 @@ export interface NetworkPlan {
 /** Plans the whole wanted state of this host's networks. Pure: the same input gives the same plan. */
 export function planNetworks(given: PlanInput): NetworkPlan {
   const problems: string[] = [];
-  const input = withUsableIpv6(given, problems);
+  const input = withUsableIpv6(withHostSideOnly(given), problems);
   const hasIpv6 = input.localNetworks.some(({ ipv6 }) => ipv6 !== undefined);
   const overlays = activeOverlays(input, problems);
   const objects: KernelObject[] = [
@@ -58,6 +59,25 @@ export function planNetworks(given: PlanInput): NetworkPlan {
     ...(hasIpv6 ? { nft6: planNft6(input) } : {}),
     udpPorts: planUdpPorts(input, overlays),
     problems,
+  };
+}
+
+/** The host does not route macvlan networks. One with a parent needs nothing, and one without needs a bridge with no address. */
+function withHostSideOnly(input: PlanInput): PlanInput {
+  const skipped = new Set(input.localNetworks.filter((network) => !hasBridge(network)).map(({ id }) => id));
+  return {
+    ...input,
+    localNetworks: input.localNetworks.filter(hasBridge).map((network) => {
+      const { subnet: _subnet, gateway: _gateway, ipv6: _ipv6, ...bare } = network;
+      return network.macvlan === undefined ? network : { ...bare, isInternal: true };
+    }),
+    containers:
+      skipped.size === 0
+        ? input.containers
+        : input.containers.map((container) => ({
+            ...container,
+            attachments: container.attachments.filter(({ networkId }) => !skipped.has(networkId)),
+          })),
   };
 }
 
@@ -100,23 +120,31 @@ export function overlayMtu(network: WireNetwork, underlayMtu: number): number {
 
 function bridgeObjects(input: PlanInput): KernelObject[] {
   return input.localNetworks.flatMap((network): KernelObject[] => {
-    const prefixLength = network.subnet.split('/')[1] ?? '32';
     return [
       {
         kind: 'link',
         type: 'bridge',
         name: network.bridgeName,
-        macAddress: `02:42:${nodeMac(network.gateway).slice(6)}`,
+        macAddress: containerMac(network.gateway ?? network.id),
         mtu: network.mtu ?? input.host.underlayMtu,
         group: bridgeGroup(input.naming, network.groupIndex),
         isUp: true,
       },
-      { kind: 'address', device: network.bridgeName, address: `${network.gateway}/${prefixLength}` },
-      // Connections from 127.0.0.1 to a published port leave by the bridge.
-      routeLocalnet(network.bridgeName),
+      ...bridgeIpv4Objects(network),
       ...bridgeIpv6Objects(network),
     ];
   });
+}
+
+function bridgeIpv4Objects({ bridgeName: device, subnet, gateway }: LocalNetwork): KernelObject[] {
+  if (subnet === undefined || gateway === undefined) {
+    return [];
+  }
+  return [
+    { kind: 'address', device, address: `${gateway}/${subnet.split('/')[1] ?? '32'}` },
+    // Connections from 127.0.0.1 to a published port leave by the bridge.
+    routeLocalnet(device),
+  ];
 }
 
 function bridgeIpv6Objects({ bridgeName: device, ipv6 }: LocalNetwork): KernelObject[] {
@@ -144,7 +172,16 @@ function vethObjects(input: PlanInput): KernelObject[] {
     if (bridge !== undefined) {
       const name = bridgedVethName(input.naming, attachment.endpointId);
       const master = bridge.bridgeName;
-      objects.push({ kind: 'link', type: 'veth', name, group: 0, isUp: true, master, isHairpin: true });
+      objects.push({
+        kind: 'link',
+        type: 'veth',
+        name,
+        group: 0,
+        isUp: true,
+        master,
+        isHairpin: true,
+        ...(bridge.isIsolated === true ? { isIsolated: true } : {}),
+      });
       continue;
     }
     const name = routedVethName(input.naming, attachment.endpointId);
@@ -153,7 +190,7 @@ function vethObjects(input: PlanInput): KernelObject[] {
     const group = overlay === undefined ? input.naming.groupBase : overlayGroup(input.naming, overlay.vni);
     objects.push({ kind: 'link', type: 'veth', name, group, isUp: true });
     // What is published is there on 127.0.0.1 too.
-    if (overlay?.isIngress === true || published.has(attachment.address)) {
+    if (overlay?.isIngress === true || published.has(attachment.address ?? '')) {
       objects.push(routeLocalnet(name));
     }
     if (input.host.allRpFilter < 2) {

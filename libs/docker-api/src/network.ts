@@ -57,6 +57,7 @@ export const DockerNetworkConnect = z.object({
       Aliases: z.array(z.string()).optional(),
       MacAddress: z.string().optional(),
       DriverOpts: StringMap.optional(),
+      NetworkID: z.string().optional(),
       GwPriority: z.number().optional(),
     })
     .optional(),
@@ -118,6 +119,12 @@ const VXLAN_OPTION = 'com.docker.network.driver.overlay.vxlanid_list';
 export function networkSpecFromDocker(create: DockerNetworkCreate): NetworkSpec {
   if (create.ConfigOnly === true || create.ConfigFrom?.Network) {
     throw new SwarmError('unimplemented', 'configuration-only networks are not supported in a swarm');
+  }
+  if (create.EnableIPv4 === false) {
+    throw new SwarmError(
+      'invalid_argument',
+      'IPv4 cannot be disabled in a swarm network; remove --ipv4=false',
+    );
   }
   const driver = orOmit(create.Driver) ?? 'overlay';
   if (driver !== 'overlay') {

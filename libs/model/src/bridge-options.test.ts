@@ -9,7 +9,7 @@ test.each([
   ['bridge.enable_ip_masquerade', '0', undefined, false],
   ['bridge.enable_ip_masquerade', 'off', 'invalid_argument', false],
   ['bridge.enable_icc', 'True', undefined, true],
-  ['bridge.enable_icc', '0', 'unimplemented', false],
+  ['bridge.enable_icc', '0', undefined, false],
   ['bridge.gateway_mode_ipv4', 'nat', undefined, true],
   ['bridge.gateway_mode_ipv4', 'isolated', 'unimplemented', false],
   ['bridge.gateway_mode_ipv6', 'routed', 'unimplemented', false],

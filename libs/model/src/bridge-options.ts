@@ -6,6 +6,7 @@ const BRIDGE = 'com.docker.network.bridge.';
 export const BRIDGE_OPTION = {
   name: `${BRIDGE}name`,
   masquerade: `${BRIDGE}enable_ip_masquerade`,
+  icc: `${BRIDGE}enable_icc`,
   hostBinding: `${BRIDGE}host_binding_ipv4`,
   mtu: 'com.docker.network.driver.mtu',
 } as const;
@@ -22,7 +23,7 @@ export function parseBooleanOption(value: string | undefined): boolean | undefin
 const DEFAULTS = new Map<string, string | boolean>([
   [BRIDGE_OPTION.masquerade, true],
   [BRIDGE_OPTION.hostBinding, '0.0.0.0'],
-  [`${BRIDGE}enable_icc`, true],
+  [BRIDGE_OPTION.icc, true],
   [`${BRIDGE}default_bridge`, false],
   [`${BRIDGE}inhibit_ipv4`, false],
   [`${BRIDGE}gateway_mode_ipv4`, 'nat'],
@@ -61,6 +62,9 @@ export function bridgeOptionProblem(key: string, value: string): OptionProblem |
         /^\d+$/.test(value) && Number(value) >= 68 && Number(value) <= 65_535,
         `mtu ${value} is not a number from 68 to 65535`,
       );
+    case 'com.docker.network.enable_ipv4':
+    case 'com.docker.network.enable_ipv6':
+    case BRIDGE_OPTION.icc:
     case BRIDGE_OPTION.masquerade:
       return invalidUnless(parseBooleanOption(value) !== undefined, `${key}=${value} is not true or false`);
     case BRIDGE_OPTION.hostBinding:

@@ -148,7 +148,7 @@ async function carrySession(builds: BuildsUnderWay, call: GrpcCall): Promise<voi
 /** Of the host, as its containers reach it. */
 function bridgeAddress({ networks }: DockerApiContext): string {
   try {
-    return networks.inspectNetwork('bridge').ipam[0]?.gateway.replace(/\/.*$/, '') ?? '';
+    return networks.inspectNetwork('bridge').ipam[0]?.gateway?.replace(/\/.*$/, '') ?? '';
   } catch (error) {
     if (isSwarmError(error, 'not_found')) {
       return '';

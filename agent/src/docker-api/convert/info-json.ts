@@ -33,7 +33,7 @@ export function infoToDocker(parts: InfoParts): Readonly<Record<string, unknown>
     DriverStatus: [['Backing Filesystem', 'overlayfs']],
     Plugins: {
       Volume: ['local'],
-      Network: ['bridge', 'host', 'null', 'overlay'],
+      Network: ['bridge', 'host', 'macvlan', 'null', 'overlay'],
       Authorization: null,
       Log: ['json-file', 'local', 'none'],
     },

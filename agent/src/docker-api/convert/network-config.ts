@@ -12,6 +12,7 @@ import type {
   PortPublication,
   TransportProtocol,
 } from '../../engine/api/network-provider.ts';
+import { parseEndpointOptions } from '../../network/endpoint-options.ts';
 import { withProtocol } from './port.ts';
 
 /** Mode as the engine names it: `default` and nothing are `bridge`. */
@@ -70,6 +71,8 @@ function attachmentsOf(mode: string, body: DockerContainerCreate): NetworkAttach
 
 /** How a container joins one network; for create and for `docker network connect`. */
 export function attachmentOf(network: string, config: DockerEndpointConfig): NetworkAttachment {
+  // Invalid options fail the request, not the later start.
+  parseEndpointOptions(config.DriverOpts);
   const ipam = config.IPAMConfig ?? {};
   return {
     network,

@@ -11,7 +11,7 @@ import { defined } from '@skep/kernel';
 
 import type { ContainerDetails, ContainerSummary } from '../../engine/api/container-api.ts';
 import type { AttachedInterface, NetworkAttachment } from '../../engine/api/network-provider.ts';
-import type { NetworkDetails } from '../../network/network-api.ts';
+import type { NetworkDetails, ServiceView } from '../../network/network-api.ts';
 
 function splitCidr(cidr: string | undefined): { readonly address: string; readonly length: number } {
   const [address = '', length = '0'] = (cidr ?? '').split('/');
@@ -177,11 +177,11 @@ export function localNetworkToDocker(network: NetworkDetails, withContainers: bo
     Created: formatTimeMs(network.createdAtMs),
     Scope: network.scope,
     Driver: network.driver,
-    EnableIPv4: true,
+    EnableIPv4: network.isIpv4 ?? true,
     EnableIPv6: network.isIpv6,
     IPAM: {
       Driver: 'default',
-      Options: null,
+      Options: network.ipamOptions ?? null,
       Config: network.ipam.map(({ subnet, gateway, range, auxiliary }) =>
         defined({
           Subnet: subnet,
@@ -194,8 +194,8 @@ export function localNetworkToDocker(network: NetworkDetails, withContainers: bo
     Internal: network.isInternal,
     Attachable: network.isAttachable,
     Ingress: network.isIngress,
-    ConfigFrom: { Network: '' },
-    ConfigOnly: false,
+    ConfigFrom: { Network: network.configFrom ?? '' },
+    ConfigOnly: network.isConfigOnly ?? false,
     Containers: withContainers ? (Object.fromEntries(containers) as DockerNetwork['Containers']) : {},
     Options: network.options,
     Labels: network.labels,
@@ -203,4 +203,26 @@ export function localNetworkToDocker(network: NetworkDetails, withContainers: bo
       ? { Peers: network.peers.map(({ name, address }) => ({ Name: name, IP: address })) }
       : {}),
   };
+}
+
+/** `Services` of a verbose inspect. `LocalLBIndex` is Docker's IPVS mark, which does not exist here. */
+export function servicesToDocker(services: readonly ServiceView[]): Readonly<Record<string, unknown>> {
+  return Object.fromEntries(
+    services.map(({ name, virtualIp, ports, tasks }) => [
+      name,
+      {
+        VIP: virtualIp ?? '',
+        Ports: ports.map(
+          ({ targetPort, publishedPort = 0 }) => `Target: ${targetPort}, Publish: ${publishedPort}`,
+        ),
+        LocalLBIndex: 0,
+        Tasks: tasks.map((task) => ({
+          Name: task.name,
+          EndpointID: task.endpointId,
+          EndpointIP: task.address,
+          Info: { 'Host IP': task.hostAddress },
+        })),
+      },
+    ]),
+  );
 }

@@ -20,6 +20,7 @@ import { containerUpdateOf } from '../convert/resource-config.ts';
 import type { Exchange } from '../exchange.ts';
 import type { Route } from '../router.ts';
 import { removalRoutes } from './container-removal.ts';
+import { checkEndpoints } from './network-membership.ts';
 import { pruneCutoff } from './prune.ts';
 import { addVolumesFrom } from './volumes-from.ts';
 
@@ -136,6 +137,7 @@ const LASTING_NETWORKS: ReadonlySet<string> = new Set(['bridge', 'default', 'non
 async function create(context: DockerApiContext, exchange: Exchange): Promise<void> {
   const json = await exchange.requiredJson();
   const body = parseBody(DockerContainerCreate, json);
+  checkEndpoints(context, body.NetworkingConfig?.EndpointsConfig);
   const config = containerConfigOf(body, {
     name: exchange.text('name'),
     platform: exchange.text('platform'),

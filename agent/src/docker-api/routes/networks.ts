@@ -8,26 +8,24 @@ import {
   matchesExactly,
   matchesLabels,
   matchesPattern,
-  matchesPrefix,
   networkSpecFromDocker,
   networkToDocker,
   parseBody,
   parseFilters,
   booleanFilter,
-  type DockerIpamConfig,
   type DockerNetwork,
   type Filters,
 } from '@skep/docker-api';
-import { SwarmError, defined, isSwarmError } from '@skep/kernel';
+import { SwarmError, isSwarmError } from '@skep/kernel';
+import { parseBooleanOption } from '@skep/model';
 
-import type { PoolSpec } from '../../network/address/ipam-checks.ts';
-import type { NetworkDetails } from '../../network/network-api.ts';
 import type { DockerApiContext } from '../context.ts';
 import { attachmentOf } from '../convert/network-config.ts';
-import { localNetworkToDocker } from '../convert/network-json.ts';
+import { isSwarmScoped, localNetworkSpecOf, unusedSubnetWarning } from '../convert/network-create.ts';
+import { localNetworkToDocker, servicesToDocker } from '../convert/network-json.ts';
 import type { Exchange } from '../exchange.ts';
 import type { Route } from '../router.ts';
-import { checkMembership } from './network-membership.ts';
+import { checkEndpoints, checkMembership } from './network-membership.ts';
 import { pruneCutoff } from './prune.ts';
 import { onManager } from './swarm-access.ts';
 
@@ -48,6 +46,7 @@ export function networkRoutes(context: DockerApiContext): Route[] {
         const body = parseBody(DockerNetworkConnect, await exchange.requiredJson());
         const [network, container] = [exchange.param('id'), body.Container ?? ''];
         await checkMembership(context, { network, container });
+        checkEndpoints(context, { [network]: body.EndpointConfig });
         const attachment = attachmentOf(network, body.EndpointConfig ?? {});
         await context.engine.containers.connectNetwork(container, attachment);
         exchange.sendEmpty(200);
@@ -129,7 +128,7 @@ function isListed(network: DockerNetwork, filters: Filters, isDangling: boolean 
   const isUnused = !isBuiltIn && network.Scope === 'local' && Object.keys(network.Containers).length === 0;
   return (
     matchesPattern(filters, 'name', [network.Name]) &&
-    matchesPrefix(filters, 'id', network.Id) &&
+    matchesPattern(filters, 'id', [network.Id]) &&
     matchesExactly(filters, 'driver', network.Driver) &&
     matchesExactly(filters, 'scope', network.Scope) &&
     matchesExactly(filters, 'type', isBuiltIn ? 'builtin' : 'custom') &&
@@ -162,12 +161,22 @@ function findNetwork(networks: readonly DockerNetwork[], ref: string): DockerNet
 }
 
 async function inspect(context: DockerApiContext, exchange: Exchange): Promise<void> {
-  const scope = exchange.text('scope');
+  const verbose = exchange.text('verbose') || 'false';
+  const isVerbose = parseBooleanOption(verbose);
+  if (isVerbose === undefined) {
+    throw new SwarmError('invalid_argument', `invalid value for verbose: ${verbose}; use true or false`);
+  }
+  const scope = exchange.text('scope') || undefined;
   const networks = await allNetworks(context, true);
   const inScope = scope === undefined ? networks : networks.filter((network) => network.Scope === scope);
   const reference = exchange.param('id');
   try {
-    exchange.sendJson(200, findNetwork(inScope, reference));
+    const network = findNetwork(inScope, reference);
+    const services = isVerbose ? (context.networks.listServices?.(network.Id) ?? []) : [];
+    exchange.sendJson(
+      200,
+      services.length === 0 ? network : { ...network, Services: servicesToDocker(services) },
+    );
   } catch (error) {
     // Compose looks for an external network before it makes a container there.
     const network =
@@ -190,7 +199,7 @@ async function create(context: DockerApiContext, exchange: Exchange): Promise<vo
   if ([...BUILT_IN, 'default'].includes(name)) {
     throw new SwarmError('permission_denied', `operation is not permitted on predefined ${name} network`);
   }
-  const isOfSwarm = body.Driver === 'overlay' || body.Scope === 'swarm';
+  const isOfSwarm = isSwarmScoped(body);
   const taken = context.networks.listNetworks().find((network) => network.name === name);
   if (taken !== undefined) {
     throw new SwarmError('name_conflict', `network with name ${name} already exists`);
@@ -203,55 +212,9 @@ async function create(context: DockerApiContext, exchange: Exchange): Promise<vo
     exchange.sendJson(201, { Id: created.item.id, Warning: (created.warnings ?? []).join('\n') });
     return;
   }
-  const network = await createLocal(context, body);
+  const network = await context.networks.createLocalNetwork(localNetworkSpecOf(body));
   tell(context, 'create', { Id: network.id, Name: network.name, Driver: network.driver });
-  exchange.sendJson(201, { Id: network.id, Warning: '' });
-}
-
-/** @throws SwarmError that names what local networks do not have. */
-function localDriverOf(body: DockerNetworkCreate): string {
-  const driver = body.Driver ? body.Driver : 'bridge';
-  if (driver === 'host' || driver === 'null') {
-    throw new SwarmError('permission_denied', `only one instance of "${driver}" network is allowed`);
-  }
-  if (driver !== 'bridge') {
-    throw new SwarmError(
-      'not_found',
-      `plugin "${driver}" not found: the network drivers are bridge and overlay`,
-    );
-  }
-  if (body.EnableIPv4 === false) {
-    throw new SwarmError('unimplemented', 'networks without IPv4 are not supported; leave --ipv4=false out');
-  }
-  if (body.ConfigOnly === true || body.ConfigFrom?.Network) {
-    throw new SwarmError('unimplemented', 'configuration-only networks are not supported');
-  }
-  return driver;
-}
-
-function createLocal({ networks }: DockerApiContext, body: DockerNetworkCreate): Promise<NetworkDetails> {
-  const driver = localDriverOf(body);
-  return networks.createLocalNetwork(
-    defined({
-      name: body.Name ?? '',
-      driver,
-      isInternal: body.Internal ?? false,
-      isAttachable: body.Attachable ?? false,
-      isIpv6: body.EnableIPv6 ?? false,
-      labels: body.Labels,
-      options: body.Options,
-      ipam: body.IPAM?.Config === undefined ? undefined : body.IPAM.Config.map(poolOf),
-    }),
-  );
-}
-
-function poolOf({ Subnet, Gateway, IPRange, AuxiliaryAddresses }: DockerIpamConfig): PoolSpec {
-  return {
-    ...(Subnet ? { subnet: Subnet } : {}),
-    ...(Gateway ? { gateway: Gateway } : {}),
-    ...(IPRange ? { range: IPRange } : {}),
-    ...(AuxiliaryAddresses === undefined ? {} : { auxiliary: AuxiliaryAddresses }),
-  };
+  exchange.sendJson(201, { Id: network.id, Warning: unusedSubnetWarning(network) });
 }
 
 async function remove(context: DockerApiContext, exchange: Exchange): Promise<void> {
@@ -295,15 +258,35 @@ function tell(
   });
 }
 
-async function prune({ networks, engine }: DockerApiContext, exchange: Exchange): Promise<void> {
+async function prune(context: DockerApiContext, exchange: Exchange): Promise<void> {
+  const { networks, engine } = context;
   const filters = parseFilters(exchange.text('filters'));
   const cutoffMs = pruneCutoff(filters, ['label', 'label!', 'until'], Date.now());
-  const names = await networks.pruneLocalNetworks(
-    (network) =>
-      network.createdAtMs < cutoffMs &&
-      matchesLabels(filters, network.labels) &&
-      lacksLabels(filters, network.labels),
-  );
+  const matches = ({ Created, Labels }: DockerNetwork): boolean =>
+    Date.parse(Created) < cutoffMs && matchesLabels(filters, Labels) && lacksLabels(filters, Labels);
+  const local = networks.listNetworks().filter(({ scope }) => scope === 'local');
+  const names = await networks.pruneLocalNetworks((network) => matches(localNetworkToDocker(network, false)));
+  for (const network of local.filter(({ name }) => names.includes(name))) {
+    tell(context, 'destroy', localNetworkToDocker(network, false));
+  }
+  for (const network of await swarmNetworks(context)) {
+    if (!network.Ingress && matches(network) && (await removeIfUnused(context, network.Id))) {
+      names.push(network.Name);
+    }
+  }
   engine.events.publish({ kind: 'network', action: 'prune', actorId: '', attributes: { reclaimed: '0' } });
   exchange.sendJson(200, { NetworksDeleted: names.length === 0 ? null : names });
+}
+
+/** Removes a cluster network. Returns false if it is in use or already removed. */
+async function removeIfUnused({ swarm }: DockerApiContext, network: string): Promise<boolean> {
+  try {
+    await swarm.call('removeNetwork', { params: { network } });
+    return true;
+  } catch (error) {
+    if (isSwarmError(error, 'failed_precondition') || isSwarmError(error, 'not_found')) {
+      return false;
+    }
+    throw error;
+  }
 }

@@ -56,7 +56,7 @@ test.each([
 
 test('all faults are told at once', () => {
   expect(faults({ subnet: 'x' }, { subnet: '10.0.0.0/24', gateway: 'y' }).split('\n')).toEqual([
-    'invalid subnet x: invalid CIDR block notation',
-    'invalid gateway y: invalid address',
+    '* invalid subnet x: invalid CIDR block notation',
+    '* invalid gateway y: invalid address',
   ]);
 });

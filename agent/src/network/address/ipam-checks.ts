@@ -28,7 +28,8 @@ const FAMILY_NAME: Readonly<Record<IpFamily, string>> = { 4: 'IPv4', 6: 'IPv6' }
 export function checkPools(pools: readonly PoolSpec[]): void {
   const faults = pools.flatMap((pool) => (pool.subnet === undefined ? [] : faultsOf(pool, pool.subnet)));
   if (faults.length > 0) {
-    throw new SwarmError('invalid_argument', ['invalid network config:', ...faults].join('\n'));
+    const separator = faults.length > 1 ? '\n* ' : '\n';
+    throw new SwarmError('invalid_argument', ['invalid network config:', ...faults].join(separator));
   }
 }
 

@@ -101,9 +101,8 @@ function addContainers(
           addAddress(network.ipv6Addresses, name, attachment.ipv6.address);
         }
       }
-      network.reverse.set(attachment.address, container.name);
-      if (attachment.ipv6 !== undefined) {
-        network.reverse.set(attachment.ipv6.address, container.name);
+      for (const address of [attachment.address ?? [], attachment.ipv6?.address ?? []].flat()) {
+        network.reverse.set(address, container.name);
       }
     }
   }
@@ -235,11 +234,11 @@ function addService(
   }
 }
 
-function addAddress(names: Map<string, string[]>, name: string, address: string): void {
-  const addresses = names.get(name);
-  if (addresses === undefined) {
-    names.set(name, [address]);
-  } else if (!addresses.includes(address)) {
+/** Registers the name even without an address, so that queries for it are not forwarded. */
+function addAddress(names: Map<string, string[]>, name: string, address: string | undefined): void {
+  const addresses = names.get(name) ?? [];
+  names.set(name, addresses);
+  if (address !== undefined && !addresses.includes(address)) {
     addresses.push(address);
   }
 }

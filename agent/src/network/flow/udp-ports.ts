@@ -7,6 +7,7 @@ import { containsIp, isDeepEqual, parseIp, parsePrefix } from '@skep/kernel';
 import { ServingEndpoints } from '../nft/serving-endpoints.ts';
 import type { ActiveOverlay } from '../state/active-overlays.ts';
 import type { PlanInput } from '../state/plan-input.ts';
+import { poolsOf } from '../state/state.ts';
 import type { Flow } from './conntrack-message.ts';
 
 const UDP = 17;
@@ -41,7 +42,7 @@ export function planUdpPorts(input: PlanInput, overlays: readonly ActiveOverlay[
     add(port, binding);
   }
   const pools = [
-    ...input.localNetworks.flatMap((network) => [network, network.ipv6 ?? []].flat()),
+    ...input.localNetworks.flatMap((network) => poolsOf(network)),
     ...overlays.flatMap(({ subnets }) => subnets),
   ];
   return { bindings, subnets: pools.map(({ subnet }) => subnet) };

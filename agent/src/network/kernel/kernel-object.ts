@@ -52,6 +52,8 @@ export interface VethLink {
    * itself by a published port is bridged, not routed. True for all ports of ours.
    */
   readonly isHairpin?: boolean;
+  /** The bridge forwards no frames between isolated ports. Absent when false. */
+  readonly isIsolated?: boolean;
 }
 
 export interface DeviceAddress {

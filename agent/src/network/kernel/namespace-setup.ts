@@ -38,9 +38,21 @@ export function setNamespaceSysctls(): void {
 
 /** Sets parameters below /proc/sys/net of the namespace the calling thread is in; one that is missing is an error. */
 export function setSysctls(sysctls: readonly (readonly [path: string, value: string])[]): void {
+  if (sysctls.length === 0) {
+    return;
+  }
   const proc = freshProc();
   for (const [path, value] of sysctls) {
-    writeFileSync(`${proc}/sys/net/${path}`, value);
+    try {
+      writeFileSync(`${proc}/sys/net/${path}`, value);
+    } catch (cause) {
+      const { code = 'error' } = cause as NodeJS.ErrnoException;
+      throw new SwarmError(
+        'invalid_argument',
+        `cannot set sysctl net.${path.replaceAll('/', '.')}=${value} (${code}); check its name and value`,
+        { cause },
+      );
+    }
   }
 }
 

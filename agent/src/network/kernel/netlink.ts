@@ -23,6 +23,7 @@ const IFLA = {
   address: 1,
   name: 3,
   mtu: 4,
+  link: 5,
   master: 10,
   linkInfo: 18,
   afSpec: 26,
@@ -32,6 +33,9 @@ const IFLA = {
 const IFLA_INFO = { kind: 1, data: 2, slaveKind: 4, slaveData: 5 } as const;
 const VETH_INFO_PEER = 1;
 const IFLA_BRPORT_HAIRPIN = 4;
+const IFLA_BRPORT_ISOLATED = 33;
+const IFLA_MACVLAN_MODE = 1;
+const MACVLAN_MODE = { private: 1, vepa: 2, bridge: 4, passthru: 8 } as const;
 const IFLA_INET6_ADDR_GEN_MODE = 8;
 const ADDR_GEN_MODE_NONE = 1;
 const IFF_UP = 1;
@@ -88,6 +92,36 @@ export function addVeth(pair: {
   return { type: RTM_NEWLINK, flags: NLM_F_CREATE | NLM_F_EXCL, body, what: `make interface ${near.name}` };
 }
 
+/** Creates a macvlan interface in another namespace. Without `mtu` it inherits that of its parent. */
+export function addMacvlan(link: {
+  readonly name: string;
+  readonly macAddress: string;
+  readonly mtu: number | undefined;
+  readonly mode: keyof typeof MACVLAN_MODE;
+  readonly parentIndex: number;
+  readonly namespaceFd: number;
+}): NetlinkRequest {
+  const body = Buffer.concat([
+    linkHeader(),
+    text(IFLA.name, link.name),
+    uint32(IFLA.link, link.parentIndex),
+    uint32(IFLA.namespaceFd, link.namespaceFd),
+    ...(link.mode === 'passthru' ? [] : [attribute(IFLA.address, macBytes(link.macAddress))]),
+    ...(link.mtu === undefined ? [] : [uint32(IFLA.mtu, link.mtu)]),
+    nested(IFLA.linkInfo, [
+      text(IFLA_INFO.kind, 'macvlan'),
+      nested(IFLA_INFO.data, [uint32(IFLA_MACVLAN_MODE, MACVLAN_MODE[link.mode])]),
+    ]),
+  ]);
+  return { type: RTM_NEWLINK, flags: NLM_F_CREATE | NLM_F_EXCL, body, what: 'create a macvlan interface' };
+}
+
+export function renameLink(deviceIndex: number, name: string): NetlinkRequest {
+  const body = Buffer.concat([linkHeader(), text(IFLA.name, name)]);
+  body.writeInt32LE(deviceIndex, 4);
+  return { type: RTM_NEWLINK, flags: 0, body, what: `name an interface ${name}` };
+}
+
 /** Keeps the kernel from giving a link an IPv6 address of its own; before it comes up. */
 export function withoutOwnAddress(name: string): NetlinkRequest {
   const mode = uint8(IFLA_INET6_ADDR_GEN_MODE, ADDR_GEN_MODE_NONE);
@@ -99,14 +133,17 @@ export function withoutOwnAddress(name: string): NetlinkRequest {
   return { type: RTM_NEWLINK, flags: 0, body, what: `set up interface ${name}` };
 }
 
-/** Lets a bridge send frames back to the port that they came from. */
-export function withHairpin(name: string): NetlinkRequest {
+/** Lets a bridge send frames back to the port that they came from. Isolated ports exchange no frames. */
+export function withHairpin(name: string, isIsolated = false): NetlinkRequest {
   const body = Buffer.concat([
     linkHeader(),
     text(IFLA.name, name),
     nested(IFLA.linkInfo, [
       text(IFLA_INFO.slaveKind, 'bridge'),
-      nested(IFLA_INFO.slaveData, [uint8(IFLA_BRPORT_HAIRPIN, 1)]),
+      nested(IFLA_INFO.slaveData, [
+        uint8(IFLA_BRPORT_HAIRPIN, 1),
+        ...(isIsolated ? [uint8(IFLA_BRPORT_ISOLATED, 1)] : []),
+      ]),
     ]),
   ]);
   return { type: RTM_NEWLINK, flags: 0, body, what: `set up bridge port ${name}` };

@@ -29,7 +29,9 @@ const LinkEntry = z.looseObject({
   linkinfo: z
     .looseObject({
       info_kind: z.string().optional(),
-      info_slave_data: z.looseObject({ hairpin: z.boolean().optional() }).optional(),
+      info_slave_data: z
+        .looseObject({ hairpin: z.boolean().optional(), isolated: z.boolean().optional() })
+        .optional(),
       info_data: z
         .looseObject({ id: z.int().optional(), local: z.string().optional(), port: z.int().optional() })
         .optional(),
@@ -188,10 +190,11 @@ function tunnelOf(link: LinkEntry): Pick<VxlanLink, 'vni' | 'local' | 'port'> {
   return { vni: data?.id ?? 0, local: data?.local ?? '', port: data?.port ?? 0 };
 }
 
-function portOf(link: LinkEntry): Pick<VethLink, 'master' | 'isHairpin'> {
+function portOf(link: LinkEntry): Pick<VethLink, 'master' | 'isHairpin' | 'isIsolated'> {
+  const { hairpin = false, isolated = false } = link.linkinfo?.info_slave_data ?? {};
   return link.master === undefined
     ? {}
-    : { master: link.master, isHairpin: link.linkinfo?.info_slave_data?.hairpin ?? false };
+    : { master: link.master, isHairpin: hairpin, ...(isolated ? { isIsolated: true } : {}) };
 }
 
 /** IPv6 addresses of a bridge; link-local ones are the kernel's own affair, but for the one we give. */

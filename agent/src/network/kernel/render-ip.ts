@@ -1,6 +1,6 @@
 import { assertNever } from '@skep/kernel';
 
-import type { KernelObject, PolicyRule, Route, Sysctl } from './kernel-object.ts';
+import type { KernelObject, PolicyRule, Route, Sysctl, VethLink } from './kernel-object.ts';
 import type { KernelOp } from './reconcile.ts';
 
 /** Text for `ip -4 -batch`, `ip -6 -batch`, `bridge -batch` and /proc/sys; line n of a text belongs to op n of its list. */
@@ -104,12 +104,16 @@ function linkLines(op: KernelOp, object: Extract<KernelObject, { kind: 'link' }>
         ? [`link set dev ${object.name} ${group}`, ...up]
         : [
             `link set dev ${object.name} ${group} master ${object.master}`,
-            `link set dev ${object.name} type bridge_slave hairpin on`,
+            `link set dev ${object.name} type bridge_slave hairpin on${isolationOf(object)}`,
             ...up,
           ];
     default:
       return assertNever(object, 'link type');
   }
+}
+
+function isolationOf({ isIsolated }: VethLink): string {
+  return isIsolated === true ? ' isolated on' : '';
 }
 
 function routeLine(route: Route, isRemoval: boolean): string {

@@ -78,6 +78,8 @@ export interface BaseParameters {
   readonly nodeAddress?: string;
   /** Device group of the ingress network, by which the mesh comes; absent while this host is not on it. */
   readonly ingressGroup?: string;
+  /** Device groups of the bridges with `enable_icc=false`. */
+  readonly isolatedGroups: readonly string[];
 }
 
 type Chains = Readonly<Record<string, NftChain>>;
@@ -136,6 +138,8 @@ export function baseChains(family: IpFamily, base: BaseParameters): Chains {
           `iifname ${vxlan} oifname ${vxlan} drop`,
           'meta oifgroup @ingress_groups ip saddr @subnets jump forward_ingress',
         ),
+        // Port isolation stops bridged frames. This stops packets that are routed through the gateway.
+        ...base.isolatedGroups.map((group) => `meta iifgroup ${group} meta oifgroup ${group} drop`),
         'meta iifgroup . meta oifgroup @same_network accept',
         'meta iifgroup @internal drop',
         'meta oifgroup @internal drop',

@@ -14,6 +14,7 @@ import {
 } from '../state/naming.ts';
 import type { PlanInput } from '../state/plan-input.ts';
 import { startingEndpoints } from '../state/starting-endpoints.ts';
+import { poolsOf } from '../state/state.ts';
 import { ENTRY_ZONES_CHAIN, NO_TASKS_CHAIN, baseChains, baseSets, type BaseParameters } from './nft-base.ts';
 import type { NftChain, NftModel } from './render-nft.ts';
 import { ServingEndpoints } from './serving-endpoints.ts';
@@ -24,7 +25,7 @@ type Into = (set: string) => Elements;
 /** A family's table with the elements that `fill` puts in, and chains besides the fixed ones. */
 function tableOf(
   family: IpFamily,
-  { naming, host, cluster }: PlanInput,
+  { naming, host, cluster, localNetworks }: PlanInput,
   ingress: ActiveOverlay | undefined,
   fill: (into: Into, chains: Map<string, NftChain>) => void,
 ): NftModel {
@@ -38,6 +39,9 @@ function tableOf(
     isSourceChecked: host.allRpFilter < 2,
     shortcutPriority: host.hasShortcuts ? SHORTCUT_PRIORITY.nft : undefined,
     nodeAddress: cluster?.self.dataPathAddr,
+    isolatedGroups: localNetworks
+      .filter(({ isIsolated }) => isIsolated === true)
+      .map(({ groupIndex }) => hex(bridgeGroup(naming, groupIndex))),
     ingressGroup: ingress === undefined ? undefined : hex(ingress.group),
   });
   const chains = new Map<string, NftChain>(Object.entries(baseChains(family, base)));
@@ -56,7 +60,7 @@ export function planNft(input: PlanInput, overlays: readonly ActiveOverlay[], pr
   const ingress = overlays.find(({ network }) => network.isIngress);
   return tableOf(4, input, ingress, (into, chains) => {
     planLocal(4, input, into);
-    for (const { subnet, gateway } of input.localNetworks) {
+    for (const { subnet, gateway } of input.localNetworks.flatMap((network) => poolsOf(network, 4))) {
       into('gateways').set(subnet, gateway);
     }
     planOverlays(input, overlays, into);
@@ -91,7 +95,9 @@ function planLocal(family: IpFamily, input: PlanInput, into: Into): void {
       }
     }
   }
-  for (const port of input.containers.flatMap((container) => container.publications)) {
+  const publications = input.containers.flatMap((container) => container.publications);
+  // NAT cannot change the address family. A relay serves those ports.
+  for (const port of publications.filter(({ address }) => parseIp(address)?.family === family)) {
     const target = `${port.address} . ${String(port.containerPort)}`;
     const source = `${port.protocol} . ${String(port.hostPort)}`;
     if (port.hostAddress === (family === 4 ? '0.0.0.0' : '::')) {

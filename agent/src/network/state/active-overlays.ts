@@ -5,6 +5,8 @@ import { overlayGroup, vxlanName } from './naming.ts';
 import type { PlanInput } from './plan-input.ts';
 import type { ClusterNetworkState, LocalAttachment } from './state.ts';
 
+type Ipv4Attachment = LocalAttachment & { readonly address: string };
+
 /** A cluster network this host takes part in, with its numbers parsed. */
 export interface ActiveOverlay {
   readonly network: WireNetwork;
@@ -12,7 +14,7 @@ export interface ActiveOverlay {
   readonly group: number;
   readonly subnets: readonly { readonly subnet: string; readonly gateway: string }[];
   readonly endpoints: readonly WireEndpoint[];
-  readonly attachments: readonly LocalAttachment[];
+  readonly attachments: readonly Ipv4Attachment[];
 }
 
 /** Networks that are built here: those with a local container, and ingress, by which the mesh reaches every host. */
@@ -21,7 +23,9 @@ export function activeOverlays(input: PlanInput, problems: string[]): ActiveOver
     return [];
   }
   const attachments = groupBy(
-    input.containers.flatMap((container) => container.attachments),
+    input.containers
+      .flatMap((container) => container.attachments)
+      .filter((attachment): attachment is Ipv4Attachment => attachment.address !== undefined),
     (attachment) => attachment.networkId,
   );
   const endpoints = groupBy(input.cluster.endpoints, (endpoint) => endpoint.networkId);

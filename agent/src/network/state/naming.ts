@@ -1,4 +1,4 @@
-import { sha256Hex } from '@skep/kernel';
+import { parseIp, sha256Hex } from '@skep/kernel';
 
 /** Names and numbers of everything this host's networks make in the kernel; one value of it owns a disjoint set. */
 export interface Naming {
@@ -91,6 +91,11 @@ export function bridgeGroup(naming: Naming, groupIndex: number): number {
   return naming.groupBase + 0x1000000 + groupIndex;
 }
 
+/** Device group that marks the VLAN sub-interfaces this daemon created. No packet filter rule matches it. */
+export function vlanGroup(naming: Naming): number {
+  return naming.groupBase - 1;
+}
+
 /** Hardware address of a host's VXLAN devices: derived from its underlay address, so every host can tell it. */
 export function nodeMac(dataPathAddr: string): string {
   return `02:53:${addressHex(dataPathAddr)}`;
@@ -98,7 +103,9 @@ export function nodeMac(dataPathAddr: string): string {
 
 /** Hardware address of a container: derived from its address, as Docker does, so a reused address stays reachable. */
 export function containerMac(address: string): string {
-  return `02:42:${addressHex(address)}`;
+  return parseIp(address)?.family === 4
+    ? `02:42:${addressHex(address)}`
+    : `06${sha256Hex(new TextEncoder().encode(address)).slice(0, 10).replaceAll(/../g, ':$&')}`;
 }
 
 /** Mark of connections that came in by the node of this index (1 to {@link NODE_INDEX_MAX}). */

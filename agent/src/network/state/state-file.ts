@@ -6,45 +6,6 @@ import { WriteRetry, isDiskFull } from '@skep/oci';
 import { WireEndpoint, WireNetwork, WirePeer, WireService } from '@skep/wire';
 import { z } from 'zod';
 
-const Auxiliary = z.record(z.string(), z.string()).optional();
-
-const LocalNetworkRecord = z.strictObject({
-  id: z.string(),
-  name: z.string(),
-  bridgeName: z.string(),
-  groupIndex: z.int().nonnegative(),
-  subnet: z.string(),
-  gateway: z.string(),
-  range: z.string().optional(),
-  auxiliary: Auxiliary,
-  ipv6: z
-    .strictObject({
-      subnet: z.string(),
-      gateway: z.string(),
-      range: z.string().optional(),
-      auxiliary: Auxiliary,
-    })
-    .optional(),
-  isInternal: z.boolean(),
-  isMasqueraded: z.boolean(),
-  isDefault: z.boolean(),
-  mtu: z.int().optional(),
-  createdAtMs: z.int(),
-  labels: z.record(z.string(), z.string()),
-  options: z.record(z.string(), z.string()),
-  isAttachable: z.boolean(),
-});
-
-/** Networks of this host alone, with the ids of those that always exist. */
-export const LocalNetworksFile = z.strictObject({
-  v: z.literal(1),
-  networks: z.array(LocalNetworkRecord),
-  hostId: z.string(),
-  noneId: z.string(),
-  createdAtMs: z.int(),
-});
-export type LocalNetworksFile = z.infer<typeof LocalNetworksFile>;
-
 /** What the managers last said, so that names and routes are served before they speak again. */
 export const ClusterFile = z.strictObject({
   v: z.literal(1),

@@ -1,6 +1,8 @@
+import { defined, type IpFamily } from '@skep/kernel';
 import type { WireEndpoint, WireNetwork, WirePeer, WireService } from '@skep/wire';
 
 import type { Link } from '../../engine/api/link-text.ts';
+import { familyOf, type PoolSpec } from '../address/ipam-checks.ts';
 import type { AddressPool } from '../address/pools.ts';
 
 /**
@@ -37,9 +39,11 @@ export interface LocalAttachment {
   /** Name inside the container: `eth0`. */
   readonly interfaceName: string;
   readonly macAddress: string;
-  /** Plain IPv4 address. */
-  readonly address: string;
-  readonly prefixLength: number;
+  /** Plain IPv4 address. Absent on an IPv6-only network. */
+  readonly address?: string;
+  readonly prefixLength?: number;
+  /** Set when the interface is created. Paths are below /proc/sys/net, with `IFNAME` in place of the interface. */
+  readonly sysctls?: readonly (readonly [path: string, value: string])[];
   /** On networks with IPv6 only. */
   readonly ipv6?: { readonly address: string; readonly prefixLength: number };
   /** Further ones of the interface. */
@@ -56,7 +60,7 @@ export interface LocalPublication {
   /** `0.0.0.0` and `::`: every address of the host, of that family. */
   readonly hostAddress: string;
   readonly hostPort: number;
-  /** Where it leads: the container's address of the same family on the network of its default route. */
+  /** The container's address. If its family differs from that of `hostAddress`, a relay carries the traffic. */
   readonly address: string;
   readonly containerPort: number;
 }
@@ -76,11 +80,28 @@ export interface LocalContainer {
   readonly publications: readonly LocalPublication[];
 }
 
-/** A bridge network of this host, with its IPv4 addresses. */
-export interface LocalNetwork extends AddressPool {
+/** Ids and creation time of the networks `host` and `none`. */
+export interface PredefinedIds {
+  readonly hostId: string;
+  readonly noneId: string;
+  readonly createdAtMs: number;
+}
+
+export const MACVLAN_MODES = ['bridge', 'private', 'vepa', 'passthru'] as const;
+
+export interface MacvlanSettings {
+  readonly mode: (typeof MACVLAN_MODES)[number];
+  /** Without a parent, a bridge that has no host address connects the containers. */
+  readonly parent?: string;
+  /** In passthru mode: the parent's MAC address, which the container inherits. */
+  readonly macAddress?: string;
+}
+
+/** A network of this host. The inherited fields are its first IPv4 pool, if it has IPv4. */
+export interface LocalNetwork extends Partial<AddressPool> {
   readonly id: string;
   readonly name: string;
-  /** Name of the Linux bridge. */
+  /** Name of the Linux bridge, if it {@link hasBridge}. */
   readonly bridgeName: string;
   /** Small number, unique among the local networks of this host while the network lives. */
   readonly groupIndex: number;
@@ -95,4 +116,43 @@ export interface LocalNetwork extends AddressPool {
   readonly labels: Readonly<Record<string, string>>;
   readonly options: Readonly<Record<string, string>>;
   readonly isAttachable: boolean;
+  /** The bridge forwards nothing between containers (`enable_icc=false`). */
+  readonly isIsolated?: boolean;
+  readonly macvlan?: MacvlanSettings;
+  /** Pools after the first of each family. Only macvlan networks have them. */
+  readonly extraPools?: readonly AddressPool[];
+  /** The pools as the user wrote them. Tools such as Ansible compare them as text. */
+  readonly requestedPools?: readonly PoolSpec[];
+  readonly ipamOptions?: Readonly<Record<string, string>>;
+  /** Set on a template for other networks. It reserves no subnet, and containers cannot join it. */
+  readonly configOnly?: { readonly isIpv4: boolean; readonly isIpv6: boolean };
+  /** Name of the template that this network was created from. */
+  readonly configFrom?: string;
+}
+
+/** Returns the address pools of a network, optionally of one family. */
+export function poolsOf(network: LocalNetwork, family?: IpFamily): AddressPool[] {
+  const { subnet, gateway, range, auxiliary, ipv6, extraPools = [] } = network;
+  const extra = (wanted: IpFamily): AddressPool[] => extraPools.filter((pool) => familyOf(pool) === wanted);
+  return [
+    ...(family === 6 || subnet === undefined || gateway === undefined
+      ? []
+      : [defined<AddressPool>({ subnet, gateway, range, auxiliary }), ...extra(4)]),
+    ...(family === 4 || ipv6 === undefined ? [] : [ipv6, ...extra(6)]),
+  ];
+}
+
+/** Whether the network has a Linux bridge on the host. */
+export function hasBridge({ macvlan, configOnly }: LocalNetwork): boolean {
+  return macvlan?.parent === undefined && configOnly === undefined;
+}
+
+/** Returns the lowest group index that no network uses. */
+export function freeGroupIndex(networks: readonly LocalNetwork[]): number {
+  const taken = new Set(networks.map(({ groupIndex }) => groupIndex));
+  let index = 0;
+  while (taken.has(index)) {
+    index += 1;
+  }
+  return index;
 }

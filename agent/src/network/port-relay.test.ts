@@ -6,9 +6,9 @@ import { requireIp } from '@skep/kernel';
 import { afterEach, expect, test } from 'vitest';
 
 import { openSocket } from './kernel/libc.ts';
-import { LoopbackRelay } from './loopback-relay.ts';
+import { TcpRelay } from './port-relay.ts';
 
-let relay: LoopbackRelay | undefined;
+let relay: TcpRelay | undefined;
 let server: Server | undefined;
 
 afterEach(() => {
@@ -49,13 +49,13 @@ function ask(port: number, words: string): Promise<string> {
 test('carries both directions, also after the asker has said all', async () => {
   const port = await upperCaser();
   const { fd, port: published } = listen();
-  relay = new LoopbackRelay(fd, () => ({ address: '127.0.0.1', port }));
+  relay = new TcpRelay(fd, () => ({ address: '127.0.0.1', port }));
   const words = 'hello '.repeat(100_000);
   expect(await ask(published, words)).toBe(words.toUpperCase());
 });
 
 test('a target that is gone ends the connection', async () => {
   const { fd, port } = listen();
-  relay = new LoopbackRelay(fd, () => undefined);
+  relay = new TcpRelay(fd, () => undefined);
   await expect(ask(port, 'hello').catch(() => '')).resolves.toBe('');
 });

@@ -1,0 +1,140 @@
+import { createSocket, type RemoteInfo, type Socket as UdpSocket } from 'node:dgram';
+import { connect, createServer } from 'node:net';
+import type { Server, Socket } from 'node:net';
+
+/** Where a published port leads. */
+export interface RelayTarget {
+  readonly address: string;
+  readonly port: number;
+}
+
+/** Limit per port, so that one port cannot use up the file descriptors of this process. */
+const CONNECTIONS_MAX = 1024;
+const UDP_IDLE_MS = 90_000;
+/** Datagrams beyond this backlog of a socket are dropped. */
+const UDP_QUEUE_MAX = 64;
+
+/**
+ * Userland proxy for a published TCP port. It carries only what NAT cannot: connections to ::1, and connections whose
+ * address family the container does not have.
+ */
+export class TcpRelay {
+  readonly #server: Server;
+  readonly #sockets = new Set<Socket>();
+  readonly #target: () => RelayTarget | undefined;
+
+  /** @param fd a listening socket, which is closed with the relay. */
+  constructor(fd: number, target: () => RelayTarget | undefined) {
+    this.#target = target;
+    this.#server = createServer({ allowHalfOpen: true, noDelay: true, keepAlive: true }, (near) => {
+      this.#carry(near);
+    });
+    // A failed accept affects one connection. The port stays open.
+    this.#server.on('error', () => undefined);
+    this.#server.listen({ fd });
+    this.#server.unref();
+  }
+
+  close(): void {
+    this.#server.close();
+    for (const socket of this.#sockets) {
+      socket.destroy();
+    }
+  }
+
+  #carry(near: Socket): void {
+    const target = this.#target();
+    if (target === undefined || this.#sockets.size >= 2 * CONNECTIONS_MAX) {
+      near.destroy();
+      return;
+    }
+    const far = connect({ host: target.address, port: target.port, allowHalfOpen: true, noDelay: true });
+    for (const [one, other] of [
+      [near, far],
+      [far, near],
+    ] as const) {
+      this.#sockets.add(one);
+      one.pipe(other);
+      one.on('error', () => other.destroy());
+      one.once('close', () => {
+        this.#sockets.delete(one);
+        other.destroySoon();
+      });
+    }
+  }
+}
+
+interface UdpFlow {
+  readonly socket: UdpSocket;
+  readonly timer: NodeJS.Timeout;
+}
+
+/** Userland proxy for a published UDP port. Each client gets its own socket, which identifies the replies to it. */
+export class UdpRelay {
+  readonly #listener: UdpSocket;
+  /** Least recently used first. */
+  readonly #flows = new Map<string, UdpFlow>();
+
+  /** @param fd a socket bound to `hostAddress`, which is closed with the relay. */
+  constructor(fd: number, hostAddress: string, targetOf: () => RelayTarget | undefined) {
+    this.#listener = udpSocketFor(hostAddress);
+    this.#listener.on('message', (message, client) => {
+      const target = targetOf();
+      // Source port 0 is valid, but Node.js throws on a reply to it.
+      if (target !== undefined && client.port !== 0 && target.port !== 0) {
+        const key = `${client.address} ${client.port} ${target.address}`;
+        const flow = this.#flows.get(key) ?? this.#open(key, client, target);
+        this.#flows.delete(key);
+        this.#flows.set(key, flow);
+        flow.timer.refresh();
+        send(flow.socket, message, target);
+      }
+    });
+    this.#listener.bind({ fd });
+  }
+
+  close(): void {
+    this.#listener.close();
+    for (const key of this.#flows.keys()) {
+      this.#drop(key);
+    }
+  }
+
+  #open(key: string, client: RemoteInfo, target: RelayTarget): UdpFlow {
+    const [oldest] = this.#flows.keys();
+    if (oldest !== undefined && this.#flows.size >= CONNECTIONS_MAX) {
+      this.#drop(oldest);
+    }
+    const socket = udpSocketFor(target.address);
+    const timer = setTimeout(() => {
+      this.#drop(key);
+    }, UDP_IDLE_MS).unref();
+    socket.on('message', (message, sender) => {
+      if (sender.address === target.address && sender.port === target.port) {
+        timer.refresh();
+        send(this.#listener, message, client);
+      }
+    });
+    return { socket, timer };
+  }
+
+  #drop(key: string): void {
+    const flow = this.#flows.get(key);
+    this.#flows.delete(key);
+    clearTimeout(flow?.timer);
+    flow?.socket.close();
+  }
+}
+
+/** A socket error loses one datagram, which UDP allows. */
+function udpSocketFor(address: string): UdpSocket {
+  return createSocket(address.includes(':') ? 'udp6' : 'udp4')
+    .on('error', () => undefined)
+    .unref();
+}
+
+function send(socket: UdpSocket, message: Buffer, { address, port }: RelayTarget): void {
+  if (socket.getSendQueueCount() < UDP_QUEUE_MAX) {
+    socket.send(message, port, address);
+  }
+}
