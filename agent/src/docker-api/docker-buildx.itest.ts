@@ -1,5 +1,5 @@
-import { spawn } from 'node:child_process';
-import { mkdir, mkdtemp, readFile, writeFile } from 'node:fs/promises';
+import { execFileSync, spawn } from 'node:child_process';
+import { mkdir, mkdtemp, readFile, readdir, writeFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
@@ -117,6 +117,21 @@ describe.each(VERSIONS)('%s plugins', (_name, buildx, compose) => {
       timeoutMs: BUILD_TIMEOUT_MS,
     });
     expect(piped, piped.stderr).toMatchObject({ code: 0, stdout: expect.stringMatching(/^sha256:/) });
+  });
+
+  test('a small context archive on standard input builds', async () => {
+    await files({ Dockerfile: 'FROM scratch\nCOPY a /\n', a: 'from stdin' });
+    const input = execFileSync('tar', ['-cz', '-C', context, '.']);
+    const built = await host.docker(['build', '-o', '-', '-'], { input, timeoutMs: BUILD_TIMEOUT_MS });
+    expect(built, built.stderr).toMatchObject({ code: 0, stdout: expect.stringContaining('from stdin') });
+  });
+
+  test('unusual file names arrive unchanged', async () => {
+    const names = ['\uFEFFbom', 'new\nline', 'back\\slash', '%41+', 'x'.repeat(255)];
+    await files(Object.fromEntries(names.map((name) => [name, 'x'])));
+    await files({ Dockerfile: 'FROM scratch\nCOPY . /\n' });
+    await said('build', '-o', 'out', '.');
+    expect((await readdir(join(context, 'out'))).sort()).toEqual([...names, 'Dockerfile'].sort());
   });
 
   test('bake builds targets on each other', async () => {

@@ -249,6 +249,8 @@ export class Exchange {
       .map(([name, value]) => `${name}: ${String(value)}\r\n`)
       .join('');
     socket.write(`${start}${headers}\r\n`);
+    // Unread input would hide the client's end of stream and keep the socket open.
+    socket.once('finish', () => socket.resume());
     return socket;
   }
 

@@ -50,7 +50,7 @@ export class ClientSession {
   /** An archive that the client has at hand, such as its standard input. */
   upload(path: string, signal: AbortSignal): Readable {
     const metadata = { urlhost: ['buildkit-session'], urlpath: [path] };
-    return openTunnel(this.#client.open('/moby.upload.v1.Upload/Pull', { metadata, signal }));
+    return openTunnel(this.#client.open('/moby.upload.v1.Upload/Pull', { metadata, signal })).end();
   }
 
   /** Where the client wants a result: the index of its exporter tells which. */

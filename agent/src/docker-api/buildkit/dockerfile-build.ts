@@ -20,7 +20,7 @@ const HUB = { domain: 'docker.io', host: 'registry-1.docker.io' };
 const IGNORE = '.dockerignore';
 
 export interface DockerfileBuild {
-  readonly engine: Pick<EngineApi, 'builds'>;
+  readonly engine: Pick<EngineApi, 'builds' | 'info'>;
   readonly run: BuildRun;
   readonly request: FrontendSolve;
   readonly findSession: (id: string) => Promise<ClientSession>;
@@ -194,9 +194,9 @@ class ClientFiles {
     const step = run.board.begin(
       isMain ? '[internal] load build context' : `[internal] load build context ${directory}`,
     );
-    const archive = archiveOf(session.files(directory, choice, signal), (bytes) => {
-      step.transfer('transferring context:', bytes);
-    });
+    const { dataRoot } = await this.#build.engine.info();
+    const onBytes = (bytes: number): void => step.transfer('transferring context:', bytes);
+    const archive = archiveOf(session.files(directory, choice, signal), onBytes, dataRoot);
     archive.once('end', () => step.end());
     archive.once('error', (error) => step.end(errorMessage(error)));
     this.#open.push(archive);

@@ -212,6 +212,12 @@ describe('builds by BuildKit’s protocol', () => {
     expect(await stopped).toBe(true);
   });
 
+  test.each(['/grpc', '/session'])('%s closes when the client closes its sending side', async (path) => {
+    const socket = await upgraded(path, { 'x-docker-expose-session-uuid': randomUUID() });
+    await once(socket.end().resume(), 'close');
+    expect(socket.readableEnded).toBe(true);
+  });
+
   test('what is not served is refused in the way that clients go on from', async () => {
     const client = new GrpcClient(await upgraded('/grpc'));
     await expect(client.ask(`${CONTROLS}/ListenBuildHistory`, new Uint8Array())).rejects.toMatchObject({

@@ -1,3 +1,6 @@
+import { execFileSync } from 'node:child_process';
+import { randomBytes } from 'node:crypto';
+import { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 
 import { FILE_MODE, type FileStat, type ReceivedFile } from '@skep/buildkit';
@@ -35,14 +38,22 @@ test('times keep what a number can hold, and sockets are left out', () => {
   expect(tarEntryOf({ ...file, mode: FILE_MODE.socket })).toBeUndefined();
 });
 
-test('a file that changes while it is sent ends the archive with its name', async () => {
-  async function* files(): AsyncGenerator<ReceivedFile, void, undefined> {
-    yield {
-      stat: file,
-      content: (async function* () {
-        yield Buffer.from('more than three');
-      })(),
-    };
-  }
-  await expect(buffer(archiveOf(files()))).rejects.toThrow(/a changed while it was sent: it had 3 bytes/);
+test.each([
+  ['grows', 3, 700],
+  ['shrinks', 700, 3],
+  ['vanishes', 700, 0],
+  ['outgrows the memory buffer', 3, 18_500_000],
+  ['is large and shrinks', 20_000_000, 9_000_001],
+])('a file that %s after it was listed has the content that was sent', async (_name, size, sentBytes) => {
+  const sent = randomBytes(sentBytes);
+  const chunks = [0, 9e6, 18e6].map((start) => sent.subarray(start, start + 9e6));
+  const files: ReceivedFile[] = [
+    { stat: { ...file, size }, content: Readable.from(chunks) },
+    { stat: { ...file, path: 'next' }, content: Readable.from([Buffer.from('end')]) },
+  ];
+  let reported = 0;
+  const input = await buffer(archiveOf(Readable.from(files), (bytes) => (reported = bytes)));
+  const extracted = execFileSync('tar', ['-xO'], { input, maxBuffer: Infinity });
+  expect(extracted.equals(Buffer.concat([sent, Buffer.from('end')]))).toBe(true);
+  expect(reported).toBe(sentBytes + 3);
 });

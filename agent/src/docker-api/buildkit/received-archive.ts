@@ -1,8 +1,13 @@
+import { tmpdir } from 'node:os';
 import { Readable } from 'node:stream';
 
 import { FILE_MODE, hasMode, type FileStat, type ReceivedFile } from '@skep/buildkit';
-import { SwarmError } from '@skep/kernel';
 import { encodeTarHeader, tarEnd, tarPadding, type TarEntryInput, type TarEntryType } from '@skep/oci';
+
+import { ContentSpool } from './content-spool.ts';
+
+/** Small entries are joined, because each chunk costs a write and a progress message. */
+const BATCH_BYTES = 512 * 1024;
 
 const SPECIAL_BITS = [
   [FILE_MODE.setuid, 0o4000],
@@ -11,46 +16,63 @@ const SPECIAL_BITS = [
 ] as const;
 
 /**
- * What a client sends, as the archive that builds read: whoever unpacks it sees to it that nothing leads out of the
- * context. The files belong to root, as in every image. `onBytes` hears how much has come.
+ * Packs the files of a client as a tar archive, owned by root. The reader must confine the paths to the context.
+ * A file can grow, shrink or vanish after the client has listed it. As in Docker, the content that arrives is used, so
+ * each file is buffered (a large one in `spoolDirectory`) until its header can be written. `onBytes` reports progress.
  */
 export function archiveOf(
   files: AsyncIterable<ReceivedFile>,
   onBytes: (bytes: number) => void = () => undefined,
+  spoolDirectory: string = tmpdir(),
 ): Readable {
-  return Readable.from(pack(files, onBytes), { objectMode: false });
+  return Readable.from(pack(files, onBytes, spoolDirectory), { objectMode: false });
 }
 
 async function* pack(
   files: AsyncIterable<ReceivedFile>,
   onBytes: (bytes: number) => void,
+  spoolDirectory: string,
 ): AsyncGenerator<Uint8Array, void, undefined> {
-  let total = 0;
+  const batch: Uint8Array[] = [];
+  let batchBytes = 0;
+  let totalBytes = 0;
+  const add = (chunk: Uint8Array): void => {
+    batch.push(chunk);
+    batchBytes += chunk.length;
+  };
+  const flush = (): Uint8Array => {
+    const chunks = batch.splice(0);
+    batchBytes = 0;
+    onBytes(totalBytes);
+    return (chunks.length === 1 ? chunks[0] : undefined) ?? Buffer.concat(chunks);
+  };
+  const onOverflow = (bytes: number): void => onBytes(totalBytes + bytes);
   for await (const { stat, content } of files) {
     const entry = tarEntryOf(stat);
     if (entry === undefined) {
       continue;
     }
-    yield encodeTarHeader(entry);
-    if (content !== undefined) {
-      const sizeBytes = Number(stat.size);
-      let sent = 0;
-      for await (const chunk of content) {
-        sent += chunk.length;
-        total += chunk.length;
-        onBytes(total);
-        yield chunk;
+    const spool = new ContentSpool(spoolDirectory);
+    try {
+      const sizeBytes = content === undefined ? 0 : await spool.fill(stat.path, content, onOverflow);
+      totalBytes += sizeBytes;
+      add(encodeTarHeader({ ...entry, sizeBytes }));
+      for await (const chunk of spool.read()) {
+        add(chunk);
+        if (batchBytes >= BATCH_BYTES) {
+          yield flush();
+        }
       }
-      if (sent !== sizeBytes) {
-        throw new SwarmError(
-          'failed_precondition',
-          `${stat.path} changed while it was sent: it had ${String(sizeBytes)} bytes, and then ${String(sent)}`,
-        );
-      }
-      yield tarPadding(sizeBytes);
+      add(tarPadding(sizeBytes));
+    } finally {
+      await spool.close();
+    }
+    if (batchBytes >= BATCH_BYTES) {
+      yield flush();
     }
   }
-  yield tarEnd();
+  add(tarEnd());
+  yield flush();
 }
 
 /** Undefined for what no image can hold: a socket is nothing without who listens. */

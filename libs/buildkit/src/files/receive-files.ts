@@ -6,12 +6,14 @@ import { FILE_MODE, PACKET, SESSION, hasMode, type FileStat, type Packet } from 
 const ENTRIES_MAX = 5_000_000;
 /** Content that is asked for ahead: small files would otherwise each cost a round trip. */
 const AHEAD_BYTES = 4 * 1024 * 1024;
-const AHEAD_FILES = 256;
+const AHEAD_FILES = 1024;
+/** Limits the memory for files that were listed as small and have grown since. */
+const BUFFERED_BYTES_MAX = 256 * 1024 * 1024;
 
 /** A file, directory or link as it comes. The content must be read before the next one is asked for. */
 export interface ReceivedFile {
   readonly stat: FileStat;
-  /** Only of regular files that are no further name of an earlier one. */
+  /** Set for regular files other than hard links. Its length differs from `stat.size` if the file has changed. */
   readonly content?: AsyncIterable<Uint8Array>;
 }
 
@@ -34,33 +36,19 @@ export async function* receiveFiles(
 ): AsyncGenerator<ReceivedFile, void, undefined> {
   const incoming = call.messages[Symbol.asyncIterator]();
   const send = (packet: Partial<Packet>): Promise<void> => call.send(SESSION.packet.encode(packet));
-  const next = async (): Promise<Packet> => {
-    const message = await incoming.next();
-    if (message.done === true) {
-      throw new SwarmError('unavailable', 'the client stopped sending files');
-    }
-    const packet = SESSION.packet.decode(message.value);
-    if (packet.type === PACKET.error) {
-      const reason = Buffer.from(packet.data).toString('utf8').slice(0, 1000);
-      throw new SwarmError('failed_precondition', `the client could not send its files: ${reason}`);
-    }
-    return packet;
-  };
-
-  const stats: FileStat[] = [];
-  for (let packet = await next(); packet.stat !== null; packet = await next()) {
-    if (stats.length >= ENTRIES_MAX) {
-      throw new SwarmError('invalid_argument', `more than ${String(ENTRIES_MAX)} files are too many`);
-    }
-    stats.push(packet.stat);
-  }
-
+  const next = (): Promise<Packet> => readPacket(incoming);
+  const stats = await readListing(next);
   const arriving = new Map<number, Arriving>();
   const wanted = stats.flatMap((stat, id) => (isRegularFile(stat) && stat.linkname === '' ? [id] : []));
   let asked = 0;
   let aheadBytes = 0;
+  let bufferedBytes = 0;
   /** Asks for what comes next, as long as it is small; for the head in any case. */
   const askAhead = async (head: number): Promise<void> => {
+    // Refilling only a half-empty window sends the requests in batches.
+    if (arriving.size > AHEAD_FILES / 2) {
+      return;
+    }
     for (let id = wanted[asked]; id !== undefined; id = wanted[asked]) {
       const size = Number(stats[id]?.size ?? 0);
       if (id > head && (aheadBytes + size > AHEAD_BYTES || arriving.size >= AHEAD_FILES)) {
@@ -83,6 +71,13 @@ export async function* receiveFiles(
       file.isWhole = true;
     } else {
       file.chunks.push(data);
+      bufferedBytes += data.length;
+    }
+    if (bufferedBytes > BUFFERED_BYTES_MAX) {
+      throw new SwarmError(
+        'too_large',
+        `${stats[id]?.path ?? ''} grew by more than 250 MiB during the transfer: add it to .dockerignore, or retry`,
+      );
     }
   };
   async function* contentOf(id: number, file: Arriving): AsyncGenerator<Uint8Array, void, undefined> {
@@ -91,6 +86,7 @@ export async function* receiveFiles(
       if (chunk === undefined) {
         await take();
       } else {
+        bufferedBytes -= chunk.length;
         yield chunk;
       }
     }
@@ -114,4 +110,28 @@ export async function* receiveFiles(
     // What was on its way is of no use any more.
   }
   call.end();
+}
+
+async function readPacket(incoming: AsyncIterator<Buffer>): Promise<Packet> {
+  const message = await incoming.next();
+  if (message.done === true) {
+    throw new SwarmError('unavailable', 'the client stopped sending files');
+  }
+  const packet = SESSION.packet.decode(message.value);
+  if (packet.type === PACKET.error) {
+    const reason = Buffer.from(packet.data).toString('utf8').slice(0, 1000);
+    throw new SwarmError('failed_precondition', `the client could not send its files: ${reason}`);
+  }
+  return packet;
+}
+
+async function readListing(next: () => Promise<Packet>): Promise<FileStat[]> {
+  const stats: FileStat[] = [];
+  for (let packet = await next(); packet.stat !== null; packet = await next()) {
+    if (stats.length >= ENTRIES_MAX) {
+      throw new SwarmError('invalid_argument', `more than ${String(ENTRIES_MAX)} files are too many`);
+    }
+    stats.push(packet.stat);
+  }
+  return stats;
 }

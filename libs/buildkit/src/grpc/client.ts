@@ -1,6 +1,7 @@
 import { connect, constants, type ClientHttp2Session, type ClientHttp2Stream } from 'node:http2';
 import type { Duplex } from 'node:stream';
 
+import { destroyOnHalfClose } from './half-close.ts';
 import { readMessages, sendMessage, type MessageStream } from './message-stream.ts';
 import { writeMetadata, type GrpcMetadata } from './metadata.ts';
 import { GRPC, GrpcError, decodeStatusMessage } from './status.ts';
@@ -37,6 +38,7 @@ export class GrpcClient {
     });
     this.#session.once('connect', () => this.#session.setLocalWindowSize(WINDOW_BYTES));
     this.#session.on('error', () => this.#session.destroy());
+    destroyOnHalfClose(this.#session, connection);
     const ended = (): void => {
       connection.destroy();
       gone.abort(new GrpcError(GRPC.unavailable, 'the connection has ended'));

@@ -19,14 +19,14 @@ export function readMetadata(rawHeaders: readonly string[]): GrpcMetadata {
 /** The transfer of files marks values that had to be encoded, all of a key together. */
 const ENCODED = '-encoded';
 
-/** As headers. Those of a key are query-escaped, and marked, when one of them is not ASCII. */
+/** Converts to headers. All values of a key are query-escaped if one is not ASCII or has a space at either end. */
 export function writeMetadata(metadata: GrpcMetadata): Record<string, string[]> {
   return Object.fromEntries(
     Object.entries(metadata).flatMap(([key, values]): [string, string[]][] => {
       if (values.length === 0) {
         return [];
       }
-      if (values.every((value) => /^[\x20-\x7e]*$/.test(value))) {
+      if (values.every((value) => /^[\x20-\x7e]*$/.test(value) && value === value.trim())) {
         return [[key, [...values]]];
       }
       return [

@@ -3,6 +3,7 @@ import type { Duplex } from 'node:stream';
 
 import { errorMessage } from '@skep/kernel';
 
+import { destroyOnHalfClose } from './half-close.ts';
 import { readMessages, sendMessage, type MessageStream } from './message-stream.ts';
 import { readMetadata, type GrpcMetadata } from './metadata.ts';
 import { GRPC, GrpcError, encodeStatusMessage, isGrpcError } from './status.ts';
@@ -37,6 +38,7 @@ export function serveGrpc(
   const session = performServerHandshake(connection, { settings: { maxConcurrentStreams: CALLS_MAX } });
   // Clients say good-bye in a way that Node takes for an error, and then end the connection.
   session.on('error', () => session.destroy());
+  destroyOnHalfClose(session, connection);
   session.once('close', () => {
     connection.destroy();
     onEnd();

@@ -10,7 +10,8 @@ import {
 /** Extended headers larger than this are refused. */
 const EXTENDED_HEADER_BYTES_MAX = 1024 * 1024;
 
-const decoder = new TextDecoder();
+/** A byte order mark at the start of a file name is part of the name. */
+const decoder = new TextDecoder('utf-8', { ignoreBOM: true });
 
 /** Who takes what a {@link TarReader} finds. Called in the order of the archive. */
 export interface TarSink {

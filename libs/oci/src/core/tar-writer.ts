@@ -112,9 +112,14 @@ interface UstarFields {
 
 function encodeUstar({ path, letter, entry, link }: UstarFields): Uint8Array {
   const block = new Uint8Array(TAR_BLOCK_BYTES);
+  const ascii = (text: string, start: number): void => {
+    for (let index = 0; index < text.length; index += 1) {
+      block[start + index] = text.charCodeAt(index);
+    }
+  };
   const octal = (value: number, start: number, digits: number): void => {
     const fits = value >= 0 && value < 8 ** digits;
-    block.set(encoder.encode((fits ? Math.floor(value) : 0).toString(8).padStart(digits, '0')), start);
+    ascii((fits ? Math.floor(value) : 0).toString(8).padStart(digits, '0'), start);
   };
   block.set(path, 0);
   octal(entry.mode, 100, 7);
@@ -122,14 +127,17 @@ function encodeUstar({ path, letter, entry, link }: UstarFields): Uint8Array {
   octal(entry.gid, 116, 7);
   octal(entry.sizeBytes, 124, 11);
   octal(entry.modifiedAtMs / 1000, 136, 11);
-  block.set(encoder.encode('        '), 148);
-  block.set(encoder.encode(letter), 156);
+  ascii('        ', 148);
+  ascii(letter, 156);
   block.set(link, 157);
-  block.set(encoder.encode('ustar\u000000'), 257);
+  ascii('ustar\u000000', 257);
   octal(entry.deviceMajor, 329, 7);
   octal(entry.deviceMinor, 337, 7);
-  const checksum = block.reduce((sum, byte) => sum + byte, 0);
-  block.set(encoder.encode(`${checksum.toString(8).padStart(6, '0')}\u0000 `), 148);
+  let checksum = 0;
+  for (let index = 0; index < TAR_BLOCK_BYTES; index += 1) {
+    checksum += block[index] ?? 0;
+  }
+  ascii(`${checksum.toString(8).padStart(6, '0')}\u0000 `, 148);
   return block;
 }
 
