@@ -9,7 +9,7 @@ function attributes(text: string): Record<string, string> {
 }
 
 test.each([
-  ['name=app,push=true,unpack=false,store=1,rewrite-timestamp=true,source-date-epoch=1', undefined],
+  ['name=app,push=true,load=true,unpack=false,store=1,rewrite-timestamp=true,source-date-epoch=1', undefined],
   [
     'compression=zstd,compression-level=22,force-compression=',
     { compression: 'zstd', level: 22, isForced: true },

@@ -35,7 +35,7 @@ const IMAGE_RULES: ExporterRules = {
     // The builder applies these.
     ...['source-date-epoch', 'rewrite-timestamp'],
     // The client applies these.
-    ...['push', 'context'],
+    ...['push', 'load', 'context'],
     // These have no effect with Docker's image store either, and buildx sets some of them itself.
     ...[
       'unpack',
