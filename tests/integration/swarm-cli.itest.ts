@@ -273,6 +273,22 @@ describe('verbs', () => {
     expect((await swarm('image', 'push', '--all-nodes', registry)).stderr).toContain('use docker push');
   });
 
+  test('a service that was pinned before a push keeps its image, and runs on another node', async () => {
+    const image = fixture.image.replace('/skep/sample:', '/skep/pinned:');
+    const id = await fixture.dockerOk('h1', 'create', fixture.image, 'sleep', '600');
+    await fixture.dockerOk('h1', 'commit', id, image);
+    await fixture.dockerOk('h1', 'rm', id);
+    const flags = ['--replicas=0', '--constraint=node.hostname==h2', '--stop-signal=KILL'];
+    await fixture.dockerOk('h1', 'service', 'create', '--detach', '--name=pinned', ...flags, image);
+    const [pushed = ''] = /sha256:\w+/.exec(await fixture.dockerOk('h1', 'push', image)) ?? [];
+    expect(await fixture.dockerOk('h1', 'service', 'inspect', 'pinned')).not.toContain(pushed);
+    await fixture.dockerOk('h1', 'pull', image);
+    await expect(fixture.dockerOk('h1', 'rmi', image)).rejects.toThrow('service pinned needs');
+    await swarmOk('service', 'scale', 'pinned=1');
+    await fixture.dockerOk('h2', 'image', 'inspect', `${image}@${pushed}`);
+    await swarmOk('service', 'rm', 'pinned');
+  });
+
   test('version shows both sides', async () => {
     expect(await swarmOk('version')).toMatch(/^Client: (\S+)\nServer: \1 \(h1\)$/);
   });

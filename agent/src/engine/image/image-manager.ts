@@ -427,9 +427,14 @@ export class ImageManager implements ImageApi {
 
   #summary(image: StoredImage): ImageSummary {
     const { images } = this.#context;
+    const references = images.referencesOf(image.id);
+    // Managers assume that a registry has every digest name of an image that is in a registry.
+    const hasLocalDigest = references.some((name) => images.reference(name)?.isLocal === true);
     return toImageSummary(image, {
-      references: images.referencesOf(image.id),
-      isInRegistry: images.registryNamesOf(image.id).length > 0,
+      references,
+      isInRegistry: hasLocalDigest
+        ? images.canPullAgain(image.id)
+        : images.registryNamesOf(image.id).length > 0,
       layers: images.layers.chain(image.config.diffIds) ?? [],
       containers: this.#usersOf(image.id).length,
     });
