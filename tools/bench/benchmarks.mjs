@@ -21,6 +21,18 @@ const SINGLE = {
       folder,
     },
   },
+  build: {
+    entry: 'agent/src/engine/bench/build-bench.ts',
+    summary: 'Compare builds with BuildKit: cold, fully cached, after one changed file',
+    needsRoot: true,
+    options: {
+      json,
+      'no-peer': noPeer,
+      rounds: integer('rounds of each measurement', 7),
+      scale: integer('multiply the number of files in the context', 1, { max: 100 }),
+      folder,
+    },
+  },
   raft: {
     entry: 'libs/controlplane/src/driver/bench/raft-bench.ts',
     summary: 'Compare three Raft members with etcd: writes, linearizable reads, election time',

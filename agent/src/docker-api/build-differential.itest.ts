@@ -3,21 +3,20 @@ import { readFileSync } from 'node:fs';
 import { afterAll, beforeAll, describe, test } from 'vitest';
 import { parse } from 'yaml';
 
-import { findDebianClient } from '@skep/lab/clients';
-
+import { requireBuildx } from '../engine/testing/buildx.ts';
 import { CaseRunner, type BuildResult } from './testing/build-suite/case-runner.ts';
 import { isExclusive, readCaseGroups } from './testing/build-suite/cases.ts';
 import { comparable } from './testing/build-suite/comparison.ts';
 import { SwarmdFixture } from './testing/swarmd-fixture.ts';
 
+/** The gate sets SKEP_SOAK=0 and builds every second case, to limit its CPU time. Soak runs and direct runs of this file build all. */
+const STRIDE = process.env['SKEP_SOAK'] === '0' ? 2 : 1;
+
 let host: SwarmdFixture;
 let runner: CaseRunner;
 
 beforeAll(async () => {
-  const buildx = findDebianClient('buildx-of-today');
-  if (buildx === undefined) {
-    throw new Error("Debian's docker-buildx package could not be fetched");
-  }
+  const buildx = requireBuildx();
   host = await SwarmdFixture.start();
   runner = await CaseRunner.start({ kind: 'skep', socketPath: host.socketPath, pid: host.pid, buildx });
 });
@@ -32,7 +31,7 @@ describe.each(readCaseGroups().map((group) => [group.name, group] as const))(
   (_name, { cases, recordPath }) => {
     const records = parse(readFileSync(recordPath, 'utf8')) as Record<string, readonly BuildResult[]>;
 
-    for (const buildCase of cases) {
+    for (const buildCase of cases.filter((_, index) => index % STRIDE === 0)) {
       test(buildCase.name, { concurrent: !isExclusive(buildCase) }, async ({ expect }) => {
         const recorded = records[buildCase.name] ?? [];
         expect(recorded, "record Docker's results first").toHaveLength(buildCase.builds.length);

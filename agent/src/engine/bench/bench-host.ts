@@ -26,7 +26,7 @@ export interface EngineAnswer {
   readonly text: string;
 }
 
-/** One container engine in namespaces of its own, with a registry on 127.0.0.1:5000 beside it. */
+/** One container engine in namespaces of its own, with an optional registry on 127.0.0.1:5000 beside it. */
 export class BenchHost {
   readonly name: string;
   readonly #root: string;
@@ -41,7 +41,7 @@ export class BenchHost {
   }
 
   /** Starts Skep's engine as it is built. */
-  static async skep(root: string, registryConfig: string): Promise<BenchHost> {
+  static async skep(root: string, registryConfig?: string): Promise<BenchHost> {
     const host = new BenchHost('skep', root);
     await host.#start(
       [process.execPath, SWARMD, `--data-root=${root}/data`, `--run-root=${root}/run`].concat([
@@ -57,7 +57,7 @@ export class BenchHost {
   }
 
   /** Starts Docker's engine as the distribution brings it. */
-  static async docker(root: string, registryConfig: string): Promise<BenchHost> {
+  static async docker(root: string, registryConfig?: string): Promise<BenchHost> {
     const host = new BenchHost('docker', root);
     await host.#start(
       ['dockerd', '-H', `unix://${root}/run/docker.sock`, `--data-root=${root}/data`].concat([
@@ -73,7 +73,7 @@ export class BenchHost {
     return host;
   }
 
-  async #start(engine: readonly string[], registryConfig: string): Promise<void> {
+  async #start(engine: readonly string[], registryConfig?: string): Promise<void> {
     await mkdir(join(this.#root, 'run'), { recursive: true });
     // In memory, as /run is on every host.
     await this.run(['mount', '-t', 'tmpfs', 'tmpfs', join(this.#root, 'run')]);
@@ -92,12 +92,20 @@ export class BenchHost {
       }
       await delay(50);
     }
+    if (registryConfig === undefined) {
+      return;
+    }
     const registry = this.enter(['docker-registry', 'serve', registryConfig]);
     this.#children.push(spawn(registry[0] ?? '', registry.slice(1), { stdio: 'ignore' }));
     const probe = ['busybox', 'wget', '-q', '-O', '/dev/null', 'http://127.0.0.1:5000/v2/'];
     while ((await this.run(this.enter(probe))).code !== 0) {
       await delay(50);
     }
+  }
+
+  /** The value for DOCKER_HOST. */
+  get address(): string {
+    return `unix://${this.#socket}`;
   }
 
   /** A command line inside the engine's namespaces. */
@@ -107,7 +115,7 @@ export class BenchHost {
 
   /** Runs the docker CLI; the command must succeed. */
   async docker(...args: readonly string[]): Promise<string> {
-    const { code, output } = await this.run(['docker', '-H', `unix://${this.#socket}`, ...args]);
+    const { code, output } = await this.run(['docker', '-H', this.address, ...args]);
     if (code !== 0) {
       throw new Error(`${this.name}: docker ${args.join(' ')} ended with ${String(code)}: ${output}`);
     }
@@ -203,12 +211,20 @@ export class BenchHost {
     for (const hierarchy of ['', ...readdirSync('/sys/fs/cgroup')]) {
       const path = join('/sys/fs/cgroup', hierarchy, basename(this.#root));
       if (existsSync(path)) {
-        rmdirSync(path);
+        removeCgroup(path);
       }
     }
     await this.run(['umount', '--recursive', join(this.#root, 'run')]);
     await rm(this.#root, { recursive: true, force: true });
   }
+}
+
+/** Removes a cgroup and its children, such as the one that BuildKit leaves behind. */
+function removeCgroup(path: string): void {
+  for (const child of readdirSync(path, { withFileTypes: true }).filter((entry) => entry.isDirectory())) {
+    removeCgroup(join(path, child.name));
+  }
+  rmdirSync(path);
 }
 
 function textOf(path: string): string {

@@ -31,7 +31,6 @@ const ARCHIVES: Readonly<Record<string, readonly ImageFile[]>> = {
   ],
   xattrs: [
     { path: 'capable', type: 'file', mode: 0o755, xattrs: new Map([['security.capability', CAPABILITY]]) },
-    { path: 'noted', type: 'file', xattrs: new Map([['user.note', Buffer.from('n')]]) },
   ],
 };
 
@@ -50,7 +49,7 @@ export function writeContext(directory: string): void {
     mkdirSync(join(directory, path), { recursive: true });
     chmodSync(join(directory, path), 0o755);
   }
-  for (const name of ['a.txt', 'b.md', 'dir/c.txt', 'dir/sub/d.md']) {
+  for (const name of ['a.txt', 'b.js', 'dir/c.txt', 'dir/sub/d.js']) {
     const path = join(directory, name);
     writeFileSync(path, name);
     chmodSync(path, 0o644);

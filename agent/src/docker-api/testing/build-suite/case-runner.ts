@@ -175,11 +175,14 @@ export class CaseRunner {
   }
 }
 
-/** Returns steps such as `[stage 2/3] RUN`. BuildKit's status of FROM depends on timing, so FROM is left out. */
+/**
+ * Returns steps such as `[stage 2/3] RUN`. It leaves out FROM, whose status depends on timing, and the name `stage-0`,
+ * which BuildKit prints only for some Dockerfiles.
+ */
 function cachedSteps(output: string): readonly string[] {
   const steps = [...output.matchAll(/^(#\d+) (\[[^\]]*\d+\/\d+\] (?:RUN|COPY|ADD|WORKDIR))\b/gm)]
     .filter(([, id = '']) => output.includes(`\n${id} CACHED\n`))
-    .map((match) => (match[2] ?? '').replace(/(?<=[[ ]) +/g, ''));
+    .map((match) => (match[2] ?? '').replace(/(?<=[[ ]) +/g, '').replace('[stage-0 ', '['));
   return [...new Set(steps)].toSorted();
 }
 

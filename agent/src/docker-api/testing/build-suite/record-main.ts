@@ -5,8 +5,8 @@ import { isDeepStrictEqual } from 'node:util';
 import { Document, isMap, isScalar, parse, visit } from 'yaml';
 
 import { errorMessage } from '@skep/kernel';
-import { findDebianClient } from '@skep/lab/clients';
 
+import { requireBuildx } from '../../../engine/testing/buildx.ts';
 import { CaseRunner, type BuildResult } from './case-runner.ts';
 import { isExclusive, readCaseGroups, type BuildCase, type CaseGroup } from './cases.ts';
 import { comparable, isExpectedOutcome } from './comparison.ts';
@@ -58,17 +58,17 @@ async function recordGroup(runner: CaseRunner, group: CaseGroup, pattern: RegExp
       }
     },
   });
-  writeFileSync(recordPath, document.toString({ lineWidth: 0, flowCollectionPadding: false }));
+  writeFileSync(
+    recordPath,
+    document.toString({ lineWidth: 0, flowCollectionPadding: false, blockQuote: 'literal' }),
+  );
 }
 
 const [socketPath, pid, filter] = process.argv.slice(2);
 if (socketPath === undefined || !/^\d+$/.test(pid ?? '')) {
   throw new Error('usage: record-main.ts DOCKER_SOCKET DOCKERD_PID [CASE_PATTERN]');
 }
-const buildx = findDebianClient('buildx-of-today');
-if (buildx === undefined) {
-  throw new Error("Debian's docker-buildx package could not be fetched");
-}
+const buildx = requireBuildx();
 const docker = await CaseRunner.start({ kind: 'docker', socketPath, pid: Number(pid), buildx });
 try {
   for (const group of readCaseGroups()) {

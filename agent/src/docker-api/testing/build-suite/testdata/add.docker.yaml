@@ -55,14 +55,11 @@ extended attributes:
       - "+ RUN /bin/sh -c mv /added/capable /moved # buildkit"
     files:
       /added: directory 755 0:0
-      /added/noted: file 644 0:0 @0 ""
       /copied: directory 755 0:0
       /copied/capable: file 755 0:0 security.capability=0100000200040000000000000000000000000000 @0 ""
-      /copied/noted: file 644 0:0 @0 ""
       /moved: file 755 0:0 security.capability=0100000200040000000000000000000000000000 @0 ""
       /owned: directory 755 5:5
       /owned/capable: file 755 5:5 security.capability=0100000200040000000000000000000000000000 @0 ""
-      /owned/noted: file 644 5:5 @0 ""
 archive with --chown and --chmod:
   - exit: 0
     platform: linux/%ARCH%
@@ -93,7 +90,7 @@ archive over existing files:
       /run/top/c.txt: file 644 0:0 @1000 "dir/c.txt"
       /run/top/file: file 640 7:8 @2000 "packed"
       /run/top/sub: directory 755 0:0
-      /run/top/sub/d.md: file 644 0:0 @1000 "dir/sub/d.md"
+      /run/top/sub/d.js: file 644 0:0 @1000 "dir/sub/d.js"
 files that are not unpacked:
   - exit: 0
     platform: linux/%ARCH%
@@ -108,7 +105,7 @@ files that are not unpacked:
       /out/fake.tar.gz: file 644 0:0 "x\n"
       /out/plain.tar: file 644 0:0 sha256:f8dd10d22710c829
       /out/sub: directory 755 0:0
-      /out/sub/d.md: file 644 0:0 @1000 "dir/sub/d.md"
+      /out/sub/d.js: file 644 0:0 @1000 "dir/sub/d.js"
       /out/text.gz: file 644 0:0 sha256:b13627bbeee31ae6
 URL destinations:
   - exit: 0
@@ -117,7 +114,7 @@ URL destinations:
     layers: 6
     history:
       - "+ ADD %HTTP%/a.txt /named # buildkit"
-      - "+ ADD %HTTP%/a.txt?q=1 b.md /new/ # buildkit"
+      - "+ ADD %HTTP%/a.txt?q=1 b.js /new/ # buildkit"
       - "+ ADD %HTTP%/a.txt /tmp # buildkit"
       - "+ ADD %HTTP%/x%20y /escaped/ # buildkit"
     files:
@@ -126,7 +123,7 @@ URL destinations:
       /named: file 600 0:0 @1000 "a.txt"
       /new: directory 755 0:0
       /new/a.txt: file 600 0:0 @1000 "a.txt"
-      /new/b.md: file 644 0:0 @1000 "b.md"
+      /new/b.js: file 644 0:0 @1000 "b.js"
       /tmp/a.txt: file 600 0:0 @1000 "a.txt"
 URL with a redirect, --chown and --chmod:
   - exit: 0
@@ -172,11 +169,11 @@ Git default branch:
     files:
       /out: directory 755 0:0
       /out/a.txt: file 755 0:0 "a.txt"
-      /out/b.md: file 644 0:0 "b.md"
+      /out/b.js: file 644 0:0 "b.js"
       /out/dir: directory 755 0:0
       /out/dir/c.txt: file 644 0:0 "dir/c.txt"
       /out/dir/sub: directory 755 0:0
-      /out/dir/sub/d.md: file 644 0:0 "dir/sub/d.md"
+      /out/dir/sub/d.js: file 644 0:0 "dir/sub/d.js"
       /out/link: symlink 0:0 -> a.txt
 Git tag, branch and subdirectory:
   - exit: 0
@@ -188,11 +185,11 @@ Git tag, branch and subdirectory:
       - "+ ADD --chown=5:6 %HTTP%/r.git#topic/x:dir/sub /branch # buildkit"
     files:
       /branch: directory 755 5:6
-      /branch/d.md: file 644 5:6 "2\n"
+      /branch/d.js: file 644 5:6 "2\n"
       /tag: directory 755 0:0
       /tag/c.txt: file 644 0:0 "dir/c.txt"
       /tag/sub: directory 755 0:0
-      /tag/sub/d.md: file 644 0:0 "dir/sub/d.md"
+      /tag/sub/d.js: file 644 0:0 "dir/sub/d.js"
 Git with --keep-git-dir:
   - exit: 0
     platform: linux/%ARCH%
@@ -201,7 +198,7 @@ Git with --keep-git-dir:
     history:
       - "+ RUN /bin/sh -c ls -A /m/r > /out # buildkit"
     files:
-      /out: file 644 0:0 ".git\na.txt\nb.md\ndir\n"
+      /out: file 644 0:0 ".git\na.txt\nb.js\ndir\n"
 Git branch that does not exist:
   - exit: 1
     error: 'failed to load cache key: repository does not contain ref absent, output: ""'

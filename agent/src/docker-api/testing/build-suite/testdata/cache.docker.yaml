@@ -8,14 +8,14 @@ changed content:
     history:
       - "+ COPY a.txt / # buildkit"
       - "+ COPY dir /d # buildkit"
-      - "+ COPY b.md / # buildkit"
+      - "+ COPY b.js / # buildkit"
     files:
       /a.txt: file 644 0:0 @1000 "a.txt"
-      /b.md: file 644 0:0 @1000 "b.md"
+      /b.js: file 644 0:0 @1000 "b.js"
       /d: directory 755 0:0
       /d/c.txt: file 644 0:0 @1000 "dir/c.txt"
       /d/sub: directory 755 0:0
-      /d/sub/d.md: file 644 0:0 @1000 "dir/sub/d.md"
+      /d/sub/d.js: file 644 0:0 @1000 "dir/sub/d.js"
   - exit: 0
     cached:
       - "[2/4] COPY"
@@ -25,14 +25,14 @@ changed content:
     history:
       - "+ COPY a.txt / # buildkit"
       - "+ COPY dir /d # buildkit"
-      - "+ COPY b.md / # buildkit"
+      - "+ COPY b.js / # buildkit"
     files:
       /a.txt: file 644 0:0 @1000 "a.txt"
-      /b.md: file 644 0:0 @1000 "b.md"
+      /b.js: file 644 0:0 @1000 "b.js"
       /d: directory 755 0:0
       /d/c.txt: file 644 0:0 "12345678\n"
       /d/sub: directory 755 0:0
-      /d/sub/d.md: file 644 0:0 @1000 "dir/sub/d.md"
+      /d/sub/d.js: file 644 0:0 @1000 "dir/sub/d.js"
 changed mode:
   - exit: 0
     platform: linux/%ARCH%
@@ -41,14 +41,14 @@ changed mode:
     history:
       - "+ COPY a.txt / # buildkit"
       - "+ COPY dir /d # buildkit"
-      - "+ COPY b.md / # buildkit"
+      - "+ COPY b.js / # buildkit"
     files:
       /a.txt: file 644 0:0 @1000 "a.txt"
-      /b.md: file 644 0:0 @1000 "b.md"
+      /b.js: file 644 0:0 @1000 "b.js"
       /d: directory 755 0:0
       /d/c.txt: file 644 0:0 @1000 "dir/c.txt"
       /d/sub: directory 755 0:0
-      /d/sub/d.md: file 644 0:0 @1000 "dir/sub/d.md"
+      /d/sub/d.js: file 644 0:0 @1000 "dir/sub/d.js"
   - exit: 0
     cached:
       - "[2/4] COPY"
@@ -58,14 +58,14 @@ changed mode:
     history:
       - "+ COPY a.txt / # buildkit"
       - "+ COPY dir /d # buildkit"
-      - "+ COPY b.md / # buildkit"
+      - "+ COPY b.js / # buildkit"
     files:
       /a.txt: file 644 0:0 @1000 "a.txt"
-      /b.md: file 644 0:0 @1000 "b.md"
+      /b.js: file 644 0:0 @1000 "b.js"
       /d: directory 755 0:0
       /d/c.txt: file 755 0:0 @1000 "dir/c.txt"
       /d/sub: directory 755 0:0
-      /d/sub/d.md: file 644 0:0 @1000 "dir/sub/d.md"
+      /d/sub/d.js: file 644 0:0 @1000 "dir/sub/d.js"
 changed mtime and owner:
   - exit: 0
     platform: linux/%ARCH%
@@ -74,14 +74,14 @@ changed mtime and owner:
     history:
       - "+ COPY a.txt / # buildkit"
       - "+ COPY dir /d # buildkit"
-      - "+ COPY b.md / # buildkit"
+      - "+ COPY b.js / # buildkit"
     files:
       /a.txt: file 644 0:0 @1000 "a.txt"
-      /b.md: file 644 0:0 @1000 "b.md"
+      /b.js: file 644 0:0 @1000 "b.js"
       /d: directory 755 0:0
       /d/c.txt: file 644 0:0 @1000 "dir/c.txt"
       /d/sub: directory 755 0:0
-      /d/sub/d.md: file 644 0:0 @1000 "dir/sub/d.md"
+      /d/sub/d.js: file 644 0:0 @1000 "dir/sub/d.js"
   - exit: 0
     cached:
       - "[2/4] COPY"
@@ -93,14 +93,14 @@ changed mtime and owner:
     history:
       - "+ COPY a.txt / # buildkit"
       - "+ COPY dir /d # buildkit"
-      - "+ COPY b.md / # buildkit"
+      - "+ COPY b.js / # buildkit"
     files:
       /a.txt: file 644 0:0 @1000 "a.txt"
-      /b.md: file 644 0:0 @1000 "b.md"
+      /b.js: file 644 0:0 @1000 "b.js"
       /d: directory 755 0:0
       /d/c.txt: file 644 0:0 @1000 "dir/c.txt"
       /d/sub: directory 755 0:0
-      /d/sub/d.md: file 644 0:0 @1000 "dir/sub/d.md"
+      /d/sub/d.js: file 644 0:0 @1000 "dir/sub/d.js"
 unrelated and ignored files:
   - exit: 0
     platform: linux/%ARCH%
@@ -109,14 +109,14 @@ unrelated and ignored files:
     history:
       - "+ COPY a.txt / # buildkit"
       - "+ COPY dir /d # buildkit"
-      - "+ COPY b.md / # buildkit"
+      - "+ COPY b.js / # buildkit"
     files:
       /a.txt: file 644 0:0 @1000 "a.txt"
-      /b.md: file 644 0:0 @1000 "b.md"
+      /b.js: file 644 0:0 @1000 "b.js"
       /d: directory 755 0:0
       /d/c.txt: file 644 0:0 @1000 "dir/c.txt"
       /d/sub: directory 755 0:0
-      /d/sub/d.md: file 644 0:0 @1000 "dir/sub/d.md"
+      /d/sub/d.js: file 644 0:0 @1000 "dir/sub/d.js"
   - exit: 0
     cached:
       - "[2/4] COPY"
@@ -128,14 +128,14 @@ unrelated and ignored files:
     history:
       - "+ COPY a.txt / # buildkit"
       - "+ COPY dir /d # buildkit"
-      - "+ COPY b.md / # buildkit"
+      - "+ COPY b.js / # buildkit"
     files:
       /a.txt: file 644 0:0 @1000 "a.txt"
-      /b.md: file 644 0:0 @1000 "b.md"
+      /b.js: file 644 0:0 @1000 "b.js"
       /d: directory 755 0:0
       /d/c.txt: file 644 0:0 @1000 "dir/c.txt"
       /d/sub: directory 755 0:0
-      /d/sub/d.md: file 644 0:0 @1000 "dir/sub/d.md"
+      /d/sub/d.js: file 644 0:0 @1000 "dir/sub/d.js"
 renamed file:
   - exit: 0
     platform: linux/%ARCH%
@@ -144,14 +144,14 @@ renamed file:
     history:
       - "+ COPY a.txt / # buildkit"
       - "+ COPY dir /d # buildkit"
-      - "+ COPY b.md / # buildkit"
+      - "+ COPY b.js / # buildkit"
     files:
       /a.txt: file 644 0:0 @1000 "a.txt"
-      /b.md: file 644 0:0 @1000 "b.md"
+      /b.js: file 644 0:0 @1000 "b.js"
       /d: directory 755 0:0
       /d/c.txt: file 644 0:0 @1000 "dir/c.txt"
       /d/sub: directory 755 0:0
-      /d/sub/d.md: file 644 0:0 @1000 "dir/sub/d.md"
+      /d/sub/d.js: file 644 0:0 @1000 "dir/sub/d.js"
   - exit: 0
     cached:
       - "[2/4] COPY"
@@ -161,14 +161,14 @@ renamed file:
     history:
       - "+ COPY a.txt / # buildkit"
       - "+ COPY dir /d # buildkit"
-      - "+ COPY b.md / # buildkit"
+      - "+ COPY b.js / # buildkit"
     files:
       /a.txt: file 644 0:0 @1000 "a.txt"
-      /b.md: file 644 0:0 @1000 "b.md"
+      /b.js: file 644 0:0 @1000 "b.js"
       /d: directory 755 0:0
       /d/e.txt: file 644 0:0 @1000 "dir/c.txt"
       /d/sub: directory 755 0:0
-      /d/sub/d.md: file 644 0:0 @1000 "dir/sub/d.md"
+      /d/sub/d.js: file 644 0:0 @1000 "dir/sub/d.js"
 deleted file:
   - exit: 0
     platform: linux/%ARCH%
@@ -177,14 +177,14 @@ deleted file:
     history:
       - "+ COPY a.txt / # buildkit"
       - "+ COPY dir /d # buildkit"
-      - "+ COPY b.md / # buildkit"
+      - "+ COPY b.js / # buildkit"
     files:
       /a.txt: file 644 0:0 @1000 "a.txt"
-      /b.md: file 644 0:0 @1000 "b.md"
+      /b.js: file 644 0:0 @1000 "b.js"
       /d: directory 755 0:0
       /d/c.txt: file 644 0:0 @1000 "dir/c.txt"
       /d/sub: directory 755 0:0
-      /d/sub/d.md: file 644 0:0 @1000 "dir/sub/d.md"
+      /d/sub/d.js: file 644 0:0 @1000 "dir/sub/d.js"
   - exit: 0
     cached:
       - "[2/4] COPY"
@@ -194,10 +194,10 @@ deleted file:
     history:
       - "+ COPY a.txt / # buildkit"
       - "+ COPY dir /d # buildkit"
-      - "+ COPY b.md / # buildkit"
+      - "+ COPY b.js / # buildkit"
     files:
       /a.txt: file 644 0:0 @1000 "a.txt"
-      /b.md: file 644 0:0 @1000 "b.md"
+      /b.js: file 644 0:0 @1000 "b.js"
       /d: directory 755 0:0
       /d/c.txt: file 644 0:0 @1000 "dir/c.txt"
       /d/sub: directory 755 0:0
@@ -209,14 +209,14 @@ new empty directory:
     history:
       - "+ COPY a.txt / # buildkit"
       - "+ COPY dir /d # buildkit"
-      - "+ COPY b.md / # buildkit"
+      - "+ COPY b.js / # buildkit"
     files:
       /a.txt: file 644 0:0 @1000 "a.txt"
-      /b.md: file 644 0:0 @1000 "b.md"
+      /b.js: file 644 0:0 @1000 "b.js"
       /d: directory 755 0:0
       /d/c.txt: file 644 0:0 @1000 "dir/c.txt"
       /d/sub: directory 755 0:0
-      /d/sub/d.md: file 644 0:0 @1000 "dir/sub/d.md"
+      /d/sub/d.js: file 644 0:0 @1000 "dir/sub/d.js"
   - exit: 0
     cached:
       - "[2/4] COPY"
@@ -226,15 +226,15 @@ new empty directory:
     history:
       - "+ COPY a.txt / # buildkit"
       - "+ COPY dir /d # buildkit"
-      - "+ COPY b.md / # buildkit"
+      - "+ COPY b.js / # buildkit"
     files:
       /a.txt: file 644 0:0 @1000 "a.txt"
-      /b.md: file 644 0:0 @1000 "b.md"
+      /b.js: file 644 0:0 @1000 "b.js"
       /d: directory 755 0:0
       /d/c.txt: file 644 0:0 @1000 "dir/c.txt"
       /d/empty: directory 755 0:0
       /d/sub: directory 755 0:0
-      /d/sub/d.md: file 644 0:0 @1000 "dir/sub/d.md"
+      /d/sub/d.js: file 644 0:0 @1000 "dir/sub/d.js"
 changed symlink:
   - exit: 0
     platform: linux/%ARCH%
@@ -243,15 +243,15 @@ changed symlink:
     history:
       - "+ COPY a.txt / # buildkit"
       - "+ COPY dir /d # buildkit"
-      - "+ COPY b.md / # buildkit"
+      - "+ COPY b.js / # buildkit"
     files:
       /a.txt: file 644 0:0 @1000 "a.txt"
-      /b.md: file 644 0:0 @1000 "b.md"
+      /b.js: file 644 0:0 @1000 "b.js"
       /d: directory 755 0:0
       /d/c.txt: file 644 0:0 @1000 "dir/c.txt"
       /d/link: symlink 0:0 -> one
       /d/sub: directory 755 0:0
-      /d/sub/d.md: file 644 0:0 @1000 "dir/sub/d.md"
+      /d/sub/d.js: file 644 0:0 @1000 "dir/sub/d.js"
   - exit: 0
     cached:
       - "[2/4] COPY"
@@ -261,15 +261,15 @@ changed symlink:
     history:
       - "+ COPY a.txt / # buildkit"
       - "+ COPY dir /d # buildkit"
-      - "+ COPY b.md / # buildkit"
+      - "+ COPY b.js / # buildkit"
     files:
       /a.txt: file 644 0:0 @1000 "a.txt"
-      /b.md: file 644 0:0 @1000 "b.md"
+      /b.js: file 644 0:0 @1000 "b.js"
       /d: directory 755 0:0
       /d/c.txt: file 644 0:0 @1000 "dir/c.txt"
       /d/link: symlink 0:0 -> two
       /d/sub: directory 755 0:0
-      /d/sub/d.md: file 644 0:0 @1000 "dir/sub/d.md"
+      /d/sub/d.js: file 644 0:0 @1000 "dir/sub/d.js"
 --no-cache:
   - exit: 0
     platform: linux/%ARCH%
@@ -278,14 +278,14 @@ changed symlink:
     history:
       - "+ COPY a.txt / # buildkit"
       - "+ COPY dir /d # buildkit"
-      - "+ COPY b.md / # buildkit"
+      - "+ COPY b.js / # buildkit"
     files:
       /a.txt: file 644 0:0 @1000 "a.txt"
-      /b.md: file 644 0:0 @1000 "b.md"
+      /b.js: file 644 0:0 @1000 "b.js"
       /d: directory 755 0:0
       /d/c.txt: file 644 0:0 @1000 "dir/c.txt"
       /d/sub: directory 755 0:0
-      /d/sub/d.md: file 644 0:0 @1000 "dir/sub/d.md"
+      /d/sub/d.js: file 644 0:0 @1000 "dir/sub/d.js"
   - exit: 0
     cached: []
     platform: linux/%ARCH%
@@ -294,14 +294,14 @@ changed symlink:
     history:
       - "+ COPY a.txt / # buildkit"
       - "+ COPY dir /d # buildkit"
-      - "+ COPY b.md / # buildkit"
+      - "+ COPY b.js / # buildkit"
     files:
       /a.txt: file 644 0:0 @1000 "a.txt"
-      /b.md: file 644 0:0 @1000 "b.md"
+      /b.js: file 644 0:0 @1000 "b.js"
       /d: directory 755 0:0
       /d/c.txt: file 644 0:0 @1000 "dir/c.txt"
       /d/sub: directory 755 0:0
-      /d/sub/d.md: file 644 0:0 @1000 "dir/sub/d.md"
+      /d/sub/d.js: file 644 0:0 @1000 "dir/sub/d.js"
 context in another directory:
   - exit: 0
     platform: linux/%ARCH%
@@ -310,14 +310,14 @@ context in another directory:
     history:
       - "+ COPY a.txt / # buildkit"
       - "+ COPY dir /d # buildkit"
-      - "+ COPY b.md / # buildkit"
+      - "+ COPY b.js / # buildkit"
     files:
       /a.txt: file 644 0:0 @1000 "a.txt"
-      /b.md: file 644 0:0 @1000 "b.md"
+      /b.js: file 644 0:0 @1000 "b.js"
       /d: directory 755 0:0
       /d/c.txt: file 644 0:0 @1000 "dir/c.txt"
       /d/sub: directory 755 0:0
-      /d/sub/d.md: file 644 0:0 @1000 "dir/sub/d.md"
+      /d/sub/d.js: file 644 0:0 @1000 "dir/sub/d.js"
   - exit: 0
     cached:
       - "[2/4] COPY"
@@ -329,14 +329,14 @@ context in another directory:
     history:
       - "+ COPY a.txt / # buildkit"
       - "+ COPY dir /d # buildkit"
-      - "+ COPY b.md / # buildkit"
+      - "+ COPY b.js / # buildkit"
     files:
       /a.txt: file 644 0:0 @1000 "a.txt"
-      /b.md: file 644 0:0 @1000 "b.md"
+      /b.js: file 644 0:0 @1000 "b.js"
       /d: directory 755 0:0
       /d/c.txt: file 644 0:0 @1000 "dir/c.txt"
       /d/sub: directory 755 0:0
-      /d/sub/d.md: file 644 0:0 @1000 "dir/sub/d.md"
+      /d/sub/d.js: file 644 0:0 @1000 "dir/sub/d.js"
 no change:
   - exit: 0
     platform: linux/%ARCH%
@@ -401,10 +401,10 @@ new match of a wildcard:
     layers: 4
     history:
       - "+ COPY *.txt / # buildkit"
-      - "+ COPY *.md / # buildkit"
+      - "+ COPY *.js / # buildkit"
     files:
       /a.txt: file 644 0:0 @1000 "a.txt"
-      /b.md: file 644 0:0 @1000 "b.md"
+      /b.js: file 644 0:0 @1000 "b.js"
   - exit: 0
     cached:
       - "[2/3] COPY"
@@ -413,11 +413,11 @@ new match of a wildcard:
     layers: 4
     history:
       - "+ COPY *.txt / # buildkit"
-      - "+ COPY *.md / # buildkit"
+      - "+ COPY *.js / # buildkit"
     files:
       /a.txt: file 644 0:0 @1000 "a.txt"
-      /b.md: file 644 0:0 @1000 "b.md"
-      /new.md: file 644 0:0 ""
+      /b.js: file 644 0:0 @1000 "b.js"
+      /new.js: file 644 0:0 ""
 changed target of a source symlink:
   - exit: 0
     platform: linux/%ARCH%
@@ -596,7 +596,7 @@ changed secret:
       /out: file 400 0:0 "a.txt"
   - exit: 0
     cached:
-      - "[stage-0 2/2] RUN"
+      - "[2/2] RUN"
     platform: linux/%ARCH%
     config: {Env: [PATH=/bin], Cmd: [sh]}
     layers: 3
@@ -617,7 +617,7 @@ changed bind source:
       /c: file 644 0:0 "dir/c.txt"
   - exit: 0
     cached:
-      - "[stage-0 2/3] RUN"
+      - "[2/3] RUN"
     platform: linux/%ARCH%
     config: {Env: [PATH=/bin], Cmd: [sh]}
     layers: 4
@@ -694,10 +694,10 @@ changed stage with the same output:
     layers: 4
     history:
       - "+ COPY a.txt / # buildkit"
-      - "+ COPY b.md / # buildkit"
+      - "+ COPY b.js / # buildkit"
     files:
       /a.txt: file 644 0:0 @1000 "a.txt"
-      /b.md: file 644 0:0 @1000 "b.md"
+      /b.js: file 644 0:0 @1000 "b.js"
   - exit: 0
     cached:
       - "[one 2/2] COPY"
@@ -706,13 +706,13 @@ changed stage with the same output:
     layers: 4
     history:
       - "+ COPY a.txt / # buildkit"
-      - "+ COPY b.md / # buildkit"
+      - "+ COPY b.js / # buildkit"
     files:
       /a.txt: file 644 0:0 @1000 "a.txt"
-      /b.md: file 644 0:0 @1000 "b.md"
+      /b.js: file 644 0:0 @1000 "b.js"
 steps before a failure:
   - exit: 1
-    error: 'process "/bin/sh -c grep 2 /b.md" did not complete successfully: exit code: 1'
+    error: 'process "/bin/sh -c grep 2 /b.js" did not complete successfully: exit code: 1'
   - exit: 0
     cached:
       - "[2/4] COPY"
@@ -721,11 +721,11 @@ steps before a failure:
     layers: 5
     history:
       - "+ COPY a.txt / # buildkit"
-      - "+ COPY b.md / # buildkit"
-      - "+ RUN /bin/sh -c grep 2 /b.md # buildkit"
+      - "+ COPY b.js / # buildkit"
+      - "+ RUN /bin/sh -c grep 2 /b.js # buildkit"
     files:
       /a.txt: file 644 0:0 @1000 "a.txt"
-      /b.md: file 644 0:0 "2\n"
+      /b.js: file 644 0:0 "2\n"
 changed URL content:
   - exit: 0
     platform: linux/%ARCH%
@@ -755,7 +755,7 @@ new Git commit:
       /out: directory 755 0:0
       /out/c.txt: file 644 0:0 "dir/c.txt"
       /out/sub: directory 755 0:0
-      /out/sub/d.md: file 644 0:0 "dir/sub/d.md"
+      /out/sub/d.js: file 644 0:0 "dir/sub/d.js"
   - exit: 0
     cached: []
     platform: linux/%ARCH%
@@ -767,7 +767,7 @@ new Git commit:
       /out: directory 755 0:0
       /out/c.txt: file 644 0:0 "2\n"
       /out/sub: directory 755 0:0
-      /out/sub/d.md: file 644 0:0 "dir/sub/d.md"
+      /out/sub/d.js: file 644 0:0 "dir/sub/d.js"
 --cache-from an image that does not exist:
   - exit: 0
     platform: linux/%ARCH%
@@ -827,10 +827,10 @@ inline cache after a change:
     history:
       - "+ RUN /bin/sh -c touch /out # buildkit"
       - "+ COPY a.txt / # buildkit"
-      - "+ COPY b.md / # buildkit"
+      - "+ COPY b.js / # buildkit"
     files:
       /a.txt: file 644 0:0 @1000 "a.txt"
-      /b.md: file 644 0:0 @1000 "b.md"
+      /b.js: file 644 0:0 @1000 "b.js"
       /out: file 644 0:0 ""
   - exit: 0
     cached:
@@ -842,8 +842,8 @@ inline cache after a change:
     history:
       - "+ RUN /bin/sh -c touch /out # buildkit"
       - "+ COPY a.txt / # buildkit"
-      - "+ COPY b.md / # buildkit"
+      - "+ COPY b.js / # buildkit"
     files:
       /a.txt: file 644 0:0 @1000 "a.txt"
-      /b.md: file 644 0:0 "2\n"
+      /b.js: file 644 0:0 "2\n"
       /out: file 644 0:0 ""

@@ -11,7 +11,7 @@
       /out: directory 755 0:0
       /out/#c: file 644 0:0 ""
       /out/.dockerignore: file 644 0:0 "#c\n*.txt\n /dir/./sub/ \nx?\n"
-      /out/b.md: file 644 0:0 @1000 "b.md"
+      /out/b.js: file 644 0:0 @1000 "b.js"
       /out/dir: directory 755 0:0
       /out/dir/c.txt: file 644 0:0 @1000 "dir/c.txt"
       /out/x22: file 644 0:0 ""
@@ -27,7 +27,7 @@
       /out/a.txt: file 644 0:0 @1000 "a.txt"
       /out/dir: directory 755 0:0
       /out/dir/sub: directory 755 0:0
-      /out/dir/sub/d.md: file 644 0:0 @1000 "dir/sub/d.md"
+      /out/dir/sub/d.js: file 644 0:0 @1000 "dir/sub/d.js"
 .dockerignore with BOM and CRLF:
   - exit: 0
     platform: linux/%ARCH%
@@ -36,7 +36,7 @@
     history:
       - "+ RUN /bin/sh -c find /m | sort > /out # buildkit"
     files:
-      /out: file 644 0:0 "/m\n/m/.dockerignore\n/m/b.md\n"
+      /out: file 644 0:0 "/m\n/m/.dockerignore\n/m/b.js\n"
 ignore file of the Dockerfile:
   - exit: 0
     platform: linux/%ARCH%
@@ -48,7 +48,7 @@ ignore file of the Dockerfile:
       /out: directory 755 0:0
       /out/.dockerignore: file 644 0:0 "a.txt\n"
       /out/a.txt: file 644 0:0 @1000 "a.txt"
-      /out/b.md: file 644 0:0 @1000 "b.md"
+      /out/b.js: file 644 0:0 @1000 "b.js"
 ignored source:
   - exit: 1
     error: 'failed to compute cache key: failed to calculate checksum of ref: "/a.txt": not found'
@@ -63,7 +63,7 @@ ignored Dockerfile with a lower-case name:
       /out: directory 755 0:0
       /out/c.txt: file 644 0:0 @1000 "dir/c.txt"
       /out/sub: directory 755 0:0
-      /out/sub/d.md: file 644 0:0 @1000 "dir/sub/d.md"
+      /out/sub/d.js: file 644 0:0 @1000 "dir/sub/d.js"
 Dockerfile on standard input:
   - exit: 0
     platform: linux/%ARCH%
@@ -84,7 +84,7 @@ archive on standard input:
       /out: directory 755 0:0
       /out/c.txt: file 644 5:0 @1000 "dir/c.txt"
       /out/sub: directory 755 5:0
-      /out/sub/d.md: file 644 5:0 @1000 "dir/sub/d.md"
+      /out/sub/d.js: file 644 5:0 @1000 "dir/sub/d.js"
 archive at a URL:
   - exit: 0
     platform: linux/%ARCH%
@@ -96,7 +96,7 @@ archive at a URL:
       /out: directory 755 0:0
       /out/c.txt: file 644 0:0 @1000 "dir/c.txt"
       /out/sub: directory 755 0:0
-      /out/sub/d.md: file 644 0:0 @1000 "dir/sub/d.md"
+      /out/sub/d.js: file 644 0:0 @1000 "dir/sub/d.js"
 Git subdirectory:
   - exit: 0
     platform: linux/%ARCH%
@@ -109,7 +109,7 @@ Git subdirectory:
       /out/Dockerfile: file 644 0:0 "FROM %BASE%\nCOPY . /out\n"
       /out/c.txt: file 644 0:0 "dir/c.txt"
       /out/sub: directory 755 0:0
-      /out/sub/d.md: file 644 0:0 "dir/sub/d.md"
+      /out/sub/d.js: file 644 0:0 "dir/sub/d.js"
 named directory:
   - exit: 0
     platform: linux/%ARCH%
@@ -143,7 +143,7 @@ named directory replaces a stage:
       /out: directory 755 0:0
       /out/c.txt: file 644 0:0 @1000 "dir/c.txt"
       /out/sub: directory 755 0:0
-      /out/sub/d.md: file 644 0:0 @1000 "dir/sub/d.md"
+      /out/sub/d.js: file 644 0:0 @1000 "dir/sub/d.js"
 named directory as a base image:
   - exit: 0
     platform: linux/%ARCH%
@@ -156,7 +156,7 @@ named directory as a base image:
       /c.txt: file 644 0:0 @1000 "dir/c.txt"
       /%ID%: file 644 0:0 @1000 "a.txt"
       /sub: directory 755 0:0
-      /sub/d.md: file 644 0:0 @1000 "dir/sub/d.md"
+      /sub/d.js: file 644 0:0 @1000 "dir/sub/d.js"
 named Git repository:
   - exit: 0
     platform: linux/%ARCH%
@@ -168,4 +168,4 @@ named Git repository:
       /out: directory 755 0:0
       /out/c.txt: file 644 0:0 "dir/c.txt"
       /out/sub: directory 755 0:0
-      /out/sub/d.md: file 644 0:0 "dir/sub/d.md"
+      /out/sub/d.js: file 644 0:0 "dir/sub/d.js"

@@ -34,16 +34,16 @@ directory contents:
       /one/c.txt: file 644 0:0 @1000 "dir/c.txt"
       /one/empty: directory 755 0:0
       /one/sub: directory 711 0:0
-      /one/sub/d.md: file 644 0:0 @1000 "dir/sub/d.md"
+      /one/sub/d.js: file 644 0:0 @1000 "dir/sub/d.js"
       /two: directory 755 0:0
       /two/c.txt: file 644 0:0 @1000 "dir/c.txt"
       /two/empty: directory 755 0:0
       /two/sub: directory 711 0:0
-      /two/sub/d.md: file 644 0:0 @1000 "dir/sub/d.md"
+      /two/sub/d.js: file 644 0:0 @1000 "dir/sub/d.js"
       /var/lib/c.txt: file 644 0:0 @1000 "dir/c.txt"
       /var/lib/empty: directory 755 0:0
       /var/lib/sub: directory 711 0:0
-      /var/lib/sub/d.md: file 644 0:0 @1000 "dir/sub/d.md"
+      /var/lib/sub/d.js: file 644 0:0 @1000 "dir/sub/d.js"
 relative destinations:
   - exit: 0
     platform: linux/%ARCH%
@@ -53,37 +53,37 @@ relative destinations:
       - + WORKDIR /w/x
       - "+ COPY a.txt . # buildkit"
       - "+ COPY a.txt .. # buildkit"
-      - "+ COPY b.md ../../../y/ # buildkit"
+      - "+ COPY b.js ../../../y/ # buildkit"
     files:
       /w: directory 755 0:0
       /w/a.txt: file 644 0:0 @1000 "a.txt"
       /w/x: directory 755 0:0
       /w/x/a.txt: file 644 0:0 @1000 "a.txt"
       /y: directory 755 0:0
-      /y/b.md: file 644 0:0 @1000 "b.md"
+      /y/b.js: file 644 0:0 @1000 "b.js"
 several sources:
   - exit: 0
     platform: linux/%ARCH%
     config: {Env: [PATH=/bin], Cmd: [sh]}
     layers: 3
     history:
-      - "+ COPY a.txt dir b.md /out/ # buildkit"
+      - "+ COPY a.txt dir b.js /out/ # buildkit"
     files:
       /out: directory 755 0:0
       /out/a.txt: file 644 0:0 @1000 "a.txt"
-      /out/b.md: file 644 0:0 @1000 "b.md"
+      /out/b.js: file 644 0:0 @1000 "b.js"
       /out/c.txt: file 644 0:0 @1000 "dir/c.txt"
       /out/sub: directory 755 0:0
-      /out/sub/d.md: file 644 0:0 @1000 "dir/sub/d.md"
+      /out/sub/d.js: file 644 0:0 @1000 "dir/sub/d.js"
 several sources without a trailing slash:
   - exit: 0
     platform: linux/%ARCH%
     config: {Env: [PATH=/bin], Cmd: [sh]}
     layers: 3
     history:
-      - "+ COPY a.txt b.md /out # buildkit"
+      - "+ COPY a.txt b.js /out # buildkit"
     files:
-      /out: file 644 0:0 @1000 "b.md"
+      /out: file 644 0:0 @1000 "b.js"
 wildcards:
   - exit: 0
     platform: linux/%ARCH%
@@ -91,21 +91,21 @@ wildcards:
     layers: 8
     history:
       - "+ COPY *.txt /star/ # buildkit"
-      - "+ COPY ?.m[a-d] /class/ # buildkit"
+      - "+ COPY ?.j[r-t] /class/ # buildkit"
       - "+ COPY [^a].* /negated/ # buildkit"
       - "+ COPY d*/* /nested/ # buildkit"
       - "+ COPY **/*.txt /double/ # buildkit"
       - "+ COPY a* /single # buildkit"
     files:
       /class: directory 755 0:0
-      /class/b.md: file 644 0:0 @1000 "b.md"
+      /class/b.js: file 644 0:0 @1000 "b.js"
       /double: directory 755 0:0
       /double/c.txt: file 644 0:0 @1000 "dir/c.txt"
       /negated: directory 755 0:0
-      /negated/b.md: file 644 0:0 @1000 "b.md"
+      /negated/b.js: file 644 0:0 @1000 "b.js"
       /nested: directory 755 0:0
       /nested/c.txt: file 644 0:0 @1000 "dir/c.txt"
-      /nested/d.md: file 644 0:0 @1000 "dir/sub/d.md"
+      /nested/d.js: file 644 0:0 @1000 "dir/sub/d.js"
       /single: file 644 0:0 @1000 "a.txt"
       /star: directory 755 0:0
       /star/.h.txt: file 644 0:0 "h\n"
@@ -141,11 +141,11 @@ sources are relative to the context:
     config: {Env: [PATH=/bin], Cmd: [sh]}
     layers: 3
     history:
-      - "+ COPY /a.txt ../b.md dir/../dir//c.txt /out/ # buildkit"
+      - "+ COPY /a.txt ../b.js dir/../dir//c.txt /out/ # buildkit"
     files:
       /out: directory 755 0:0
       /out/a.txt: file 644 0:0 @1000 "a.txt"
-      /out/b.md: file 644 0:0 @1000 "b.md"
+      /out/b.js: file 644 0:0 @1000 "b.js"
       /out/c.txt: file 644 0:0 @1000 "dir/c.txt"
 modes are kept and owners are reset:
   - exit: 0
@@ -157,11 +157,11 @@ modes are kept and owners are reset:
     files:
       /out: directory 755 0:0
       /out/a.txt: file 4755 0:0 @1000 "a.txt"
-      /out/b.md: file 400 0:0 @1000 "b.md"
+      /out/b.js: file 400 0:0 @1000 "b.js"
       /out/dir: directory 3775 0:0
       /out/dir/c.txt: file 644 0:0 @1000 "dir/c.txt"
       /out/dir/sub: directory 755 0:0
-      /out/dir/sub/d.md: file 644 0:0 @1000 "dir/sub/d.md"
+      /out/dir/sub/d.js: file 644 0:0 @1000 "dir/sub/d.js"
 symlinks inside a directory:
   - exit: 0
     platform: linux/%ARCH%
@@ -176,7 +176,7 @@ symlinks inside a directory:
       /out/dangling: symlink 0:0 -> none
       /out/relative: symlink 0:0 -> c.txt
       /out/sub: directory 755 0:0
-      /out/sub/d.md: file 644 0:0 @1000 "dir/sub/d.md"
+      /out/sub/d.js: file 644 0:0 @1000 "dir/sub/d.js"
 symlink as the source:
   - exit: 0
     platform: linux/%ARCH%
@@ -185,16 +185,16 @@ symlink as the source:
     history:
       - "+ COPY file absolute /out/ # buildkit"
       - "+ COPY folder /folder # buildkit"
-      - "+ COPY folder/sub/d.md /through # buildkit"
+      - "+ COPY folder/sub/d.js /through # buildkit"
     files:
       /folder: directory 755 0:0
       /folder/c.txt: file 644 0:0 @1000 "dir/c.txt"
       /folder/sub: directory 755 0:0
-      /folder/sub/d.md: file 644 0:0 @1000 "dir/sub/d.md"
+      /folder/sub/d.js: file 644 0:0 @1000 "dir/sub/d.js"
       /out: directory 755 0:0
-      /out/absolute: file 644 0:0 @1000 "b.md"
+      /out/absolute: file 644 0:0 @1000 "b.js"
       /out/file: file 644 0:0 @1000 "a.txt"
-      /through: file 644 0:0 @1000 "dir/sub/d.md"
+      /through: file 644 0:0 @1000 "dir/sub/d.js"
 symlink matched by a wildcard:
   - exit: 0
     platform: linux/%ARCH%
@@ -207,7 +207,7 @@ symlink matched by a wildcard:
       /out/c.txt: file 644 0:0 @1000 "dir/c.txt"
       /out/lfile: file 644 0:0 @1000 "a.txt"
       /out/sub: directory 755 0:0
-      /out/sub/d.md: file 644 0:0 @1000 "dir/sub/d.md"
+      /out/sub/d.js: file 644 0:0 @1000 "dir/sub/d.js"
 destination through a symlink:
   - exit: 0
     platform: linux/%ARCH%
@@ -215,15 +215,15 @@ destination through a symlink:
     layers: 5
     history:
       - "+ COPY a.txt /var/run # buildkit"
-      - "+ COPY b.md /var/run/new/ # buildkit"
+      - "+ COPY b.js /var/run/new/ # buildkit"
       - "+ COPY dir /var/run # buildkit"
     files:
       /run/a.txt: file 644 0:0 @1000 "a.txt"
       /run/c.txt: file 644 0:0 @1000 "dir/c.txt"
       /run/new: directory 755 0:0
-      /run/new/b.md: file 644 0:0 @1000 "b.md"
+      /run/new/b.js: file 644 0:0 @1000 "b.js"
       /run/sub: directory 755 0:0
-      /run/sub/d.md: file 644 0:0 @1000 "dir/sub/d.md"
+      /run/sub/d.js: file 644 0:0 @1000 "dir/sub/d.js"
 destination is a symlink to a file:
   - exit: 0
     platform: linux/%ARCH%
@@ -232,11 +232,11 @@ destination is a symlink to a file:
     history:
       - "+ COPY links / # buildkit"
       - "+ COPY a.txt /live # buildkit"
-      - "+ COPY b.md /dangling # buildkit"
+      - "+ COPY b.js /dangling # buildkit"
     files:
       /dangling: symlink 0:0 -> /tmp/%ID%
       /live: symlink 0:0 -> var/lib/old
-      /tmp/%ID%: file 644 0:0 @1000 "b.md"
+      /tmp/%ID%: file 644 0:0 @1000 "b.js"
       /var/lib/old: file 644 0:0 @1000 "a.txt"
 --chown forms:
   - exit: 0
@@ -270,7 +270,7 @@ destination is a symlink to a file:
       /home/c.txt: file 644 5:6 @1000 "dir/c.txt"
       /home/link: symlink 5:6 -> c.txt
       /home/sub: directory 755 5:6
-      /home/sub/d.md: file 644 5:6 @1000 "dir/sub/d.md"
+      /home/sub/d.js: file 644 5:6 @1000 "dir/sub/d.js"
       /var/new: directory 755 5:6
       /var/new/deep: directory 755 5:6
       /var/new/deep/a.txt: file 644 5:6 @1000 "a.txt"
@@ -279,7 +279,7 @@ destination is a symlink to a file:
       /x/y/c.txt: file 644 5:6 @1000 "dir/c.txt"
       /x/y/link: symlink 5:6 -> c.txt
       /x/y/sub: directory 755 5:6
-      /x/y/sub/d.md: file 644 5:6 @1000 "dir/sub/d.md"
+      /x/y/sub/d.js: file 644 5:6 @1000 "dir/sub/d.js"
 --chmod and parent directories:
   - exit: 0
     platform: linux/%ARCH%
@@ -292,7 +292,7 @@ destination is a symlink to a file:
     files:
       /home/c.txt: file 700 0:0 @1000 "dir/c.txt"
       /home/sub: directory 700 0:0
-      /home/sub/d.md: file 700 0:0 @1000 "dir/sub/d.md"
+      /home/sub/d.js: file 700 0:0 @1000 "dir/sub/d.js"
       /new: directory 755 0:0
       /new/deep: directory 755 0:0
       /new/deep/a.txt: file 600 0:0 @1000 "a.txt"
@@ -300,7 +300,7 @@ destination is a symlink to a file:
       /x/y: directory 755 0:0
       /x/y/c.txt: file 750 0:0 @1000 "dir/c.txt"
       /x/y/sub: directory 750 0:0
-      /x/y/sub/d.md: file 750 0:0 @1000 "dir/sub/d.md"
+      /x/y/sub/d.js: file 750 0:0 @1000 "dir/sub/d.js"
 --chmod with special bits:
   - exit: 0
     platform: linux/%ARCH%
@@ -308,10 +308,10 @@ destination is a symlink to a file:
     layers: 4
     history:
       - "+ COPY --chown=5 --chmod=4755 a.txt / # buildkit"
-      - "+ COPY --chmod=0 b.md / # buildkit"
+      - "+ COPY --chmod=0 b.js / # buildkit"
     files:
       /a.txt: file 4755 5:5 @1000 "a.txt"
-      /b.md: file 0 0:0 @1000 "b.md"
+      /b.js: file 0 0:0 @1000 "b.js"
 --link:
   - exit: 0
     platform: linux/%ARCH%
@@ -321,16 +321,16 @@ destination is a symlink to a file:
       - + WORKDIR /w
       - "+ COPY dir out # buildkit"
       - "+ COPY --chown=5:6 --chmod=600 a.txt /new/ # buildkit"
-      - "+ COPY b.md /var/run/ # buildkit"
+      - "+ COPY b.js /var/run/ # buildkit"
     files:
       /new: directory 755 5:6
       /new/a.txt: file 600 5:6 @1000 "a.txt"
-      /run/b.md: file 644 0:0 @1000 "b.md"
+      /run/b.js: file 644 0:0 @1000 "b.js"
       /w: directory 755 0:0
       /w/out: directory 755 0:0
       /w/out/c.txt: file 644 0:0 @1000 "dir/c.txt"
       /w/out/sub: directory 755 0:0
-      /w/out/sub/d.md: file 644 0:0 @1000 "dir/sub/d.md"
+      /w/out/sub/d.js: file 644 0:0 @1000 "dir/sub/d.js"
 hard links:
   - exit: 0
     platform: linux/%ARCH%
@@ -343,7 +343,7 @@ hard links:
       /out/c.txt: file 644 0:0 @1000 "dir/c.txt"
       /out/hard: hard link to /out/c.txt
       /out/sub: directory 755 0:0
-      /out/sub/d.md: file 644 0:0 @1000 "dir/sub/d.md"
+      /out/sub/d.js: file 644 0:0 @1000 "dir/sub/d.js"
 named pipe:
   - exit: 0
     platform: linux/%ARCH%
@@ -356,7 +356,7 @@ named pipe:
       /out/c.txt: file 644 0:0 @1000 "dir/c.txt"
       /out/pipe: fifo 644 0:0
       /out/sub: directory 755 0:0
-      /out/sub/d.md: file 644 0:0 @1000 "dir/sub/d.md"
+      /out/sub/d.js: file 644 0:0 @1000 "dir/sub/d.js"
 merge into existing directories:
   - exit: 0
     platform: linux/%ARCH%
@@ -369,7 +369,7 @@ merge into existing directories:
       /out: directory 755 5:5
       /out/c.txt: file 644 0:0 "n\n"
       /out/sub: directory 700 0:0
-      /out/sub/d.md: file 644 5:5 @1000 "dir/sub/d.md"
+      /out/sub/d.js: file 644 5:5 @1000 "dir/sub/d.js"
 archives stay packed:
   - exit: 0
     platform: linux/%ARCH%

@@ -83,7 +83,7 @@ shebang:
       - "+ RUN /bin/sh -c /dev/pipes/EOF # buildkit"
     files:
       /out: file 644 0:0 "$PATH\n"
-shebang with tabs as another user:
+indented shebang is a comment:
   - exit: 0
     platform: linux/%ARCH%
     config: {User: app, Env: [PATH=/bin], Cmd: [sh]}
@@ -96,6 +96,16 @@ shebang with tabs as another user:
          # buildkit
     files:
       /tmp/out: file 644 1000:1001 "/bin/sh\n"
+shebang as another user:
+  - exit: 0
+    platform: linux/%ARCH%
+    config: {User: app, Env: [PATH=/bin], Cmd: [sh]}
+    layers: 3
+    history:
+      - USER app
+      - "+ RUN /bin/sh -c /dev/pipes/SCRIPT # buildkit"
+    files:
+      /tmp/out: file 644 1000:1001 "/dev/pipes/SCRIPT\n"
 file descriptor:
   - exit: 0
     platform: linux/%ARCH%

@@ -9,7 +9,7 @@ bind of the context:
       - + WORKDIR /w
       - "+ RUN /bin/sh -c find . | sort > /out; touch x || echo read-only >> /out # buildkit"
     files:
-      /out: file 644 0:0 ".\n./a.txt\n./b.md\n./dir\n./dir/c.txt\n./dir/sub\n./dir/sub/d.md\nread-only\n"
+      /out: file 644 0:0 ".\n./a.txt\n./b.js\n./dir\n./dir/c.txt\n./dir/sub\n./dir/sub/d.js\nread-only\n"
       /w: directory 755 0:0
 bind of a file leaves no mount point:
   - exit: 0
@@ -36,10 +36,10 @@ writes to a bind are discarded:
     config: {Env: [PATH=/bin], Cmd: [sh]}
     layers: 4
     history:
-      - "+ RUN /bin/sh -c echo x > /m/a.txt && rm /m/b.md # buildkit"
-      - "+ RUN /bin/sh -c cat /m/a.txt /m/b.md > /out # buildkit"
+      - "+ RUN /bin/sh -c echo x > /m/a.txt && rm /m/b.js # buildkit"
+      - "+ RUN /bin/sh -c cat /m/a.txt /m/b.js > /out # buildkit"
     files:
-      /out: file 644 0:0 "a.txtb.md"
+      /out: file 644 0:0 "a.txtb.js"
 bind from a stage and an image:
   - exit: 0
     platform: linux/%ARCH%

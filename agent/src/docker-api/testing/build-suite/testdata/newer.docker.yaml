@@ -16,10 +16,10 @@ COPY --exclude:
     layers: 4
     history:
       - "+ COPY . /out/ # buildkit"
-      - "+ RUN /bin/sh -c rm /out/a.txt /out/dir/sub/d.md # buildkit"
+      - "+ RUN /bin/sh -c rm /out/a.txt /out/dir/sub/d.js # buildkit"
     files:
       /out: directory 755 0:0
-      /out/b.md: file 644 0:0 @1000 "b.md"
+      /out/b.js: file 644 0:0 @1000 "b.js"
       /out/dir: directory 755 0:0
       /out/dir/c.txt: file 644 0:0 @1000 "dir/c.txt"
       /out/dir/sub: directory 755 0:0
@@ -42,22 +42,22 @@ COPY --parents:
       - "+ COPY a.txt /plain/ # buildkit"
       - "+ COPY dir/sub /plain/dir/sub # buildkit"
       - "+ COPY dir/sub /pivot/sub # buildkit"
-      - "+ COPY b.md /deep/ # buildkit"
+      - "+ COPY b.js /deep/ # buildkit"
       - "+ COPY dir/sub /deep/dir/sub # buildkit"
     files:
       /deep: directory 755 0:0
-      /deep/b.md: file 644 0:0 @1000 "b.md"
+      /deep/b.js: file 644 0:0 @1000 "b.js"
       /deep/dir: directory 755 0:0
       /deep/dir/sub: directory 755 0:0
-      /deep/dir/sub/d.md: file 644 0:0 @1000 "dir/sub/d.md"
+      /deep/dir/sub/d.js: file 644 0:0 @1000 "dir/sub/d.js"
       /pivot: directory 755 0:0
       /pivot/sub: directory 755 0:0
-      /pivot/sub/d.md: file 644 0:0 @1000 "dir/sub/d.md"
+      /pivot/sub/d.js: file 644 0:0 @1000 "dir/sub/d.js"
       /plain: directory 755 0:0
       /plain/a.txt: file 644 0:0 @1000 "a.txt"
       /plain/dir: directory 755 0:0
       /plain/dir/sub: directory 755 0:0
-      /plain/dir/sub/d.md: file 644 0:0 @1000 "dir/sub/d.md"
+      /plain/dir/sub/d.js: file 644 0:0 @1000 "dir/sub/d.js"
 symbolic --chmod:
   - exit: 0
     platform: linux/%ARCH%
@@ -73,7 +73,7 @@ symbolic --chmod:
       /2: file 660 0:0 @1000 "a.txt"
       /home/c.txt: file 600 0:0 @1000 "dir/c.txt"
       /home/sub: directory 700 0:0
-      /home/sub/d.md: file 600 0:0 @1000 "dir/sub/d.md"
+      /home/sub/d.js: file 600 0:0 @1000 "dir/sub/d.js"
 variable in --chmod:
   - exit: 0
     platform: linux/%ARCH%

@@ -81,12 +81,12 @@ the image keeps its hosts and resolv.conf:
     layers: 5
     history:
       - "+ COPY a.txt /etc/hosts # buildkit"
-      - "+ COPY b.md /etc/resolv.conf # buildkit"
+      - "+ COPY b.js /etc/resolv.conf # buildkit"
       - "+ RUN /bin/sh -c grep -q localhost /etc/hosts && touch /etc/new # buildkit"
     files:
       /etc/hosts: file 644 0:0 @1000 "a.txt"
       /etc/new: file 644 0:0 ""
-      /etc/resolv.conf: file 644 0:0 @1000 "b.md"
+      /etc/resolv.conf: file 644 0:0 @1000 "b.js"
 background process:
   - exit: 0
     platform: linux/%ARCH%
@@ -148,7 +148,7 @@ renames:
       /e: directory 755 0:0
       /e/c.txt: file 644 0:0 @1000 "dir/c.txt"
       /e/sub: directory 755 0:0
-      /e/sub/d.md: file 644 0:0 @1000 "dir/sub/d.md"
+      /e/sub/d.js: file 644 0:0 @1000 "dir/sub/d.js"
       /var/new: file 644 0:0 @0 "old"
       /var/lib/old: deleted
 changed file types:
@@ -171,12 +171,12 @@ metadata changes:
     layers: 4
     history:
       - "+ COPY dir /d # buildkit"
-      - "+ RUN /bin/sh -c chmod 600 /d/c.txt; chown 5:6 /d/sub; ln /var/lib/old /hard; touch -d @5000 /d/sub/d.md # buildkit"
+      - "+ RUN /bin/sh -c chmod 600 /d/c.txt; chown 5:6 /d/sub; ln /var/lib/old /hard; touch -d @5000 /d/sub/d.js # buildkit"
     files:
       /d: directory 755 0:0
       /d/c.txt: file 600 0:0 @1000 "dir/c.txt"
       /d/sub: directory 755 5:6
-      /d/sub/d.md: file 644 0:0 @5000 "dir/sub/d.md"
+      /d/sub/d.js: file 644 0:0 @5000 "dir/sub/d.js"
       /hard: file 644 0:0 @0 "old"
       /var/lib/old: hard link to /hard
 deleted working directory:

@@ -19,7 +19,7 @@ COPY --from a name, an index and an image:
       /name: directory 755 0:0
       /name/c.txt: file 644 5:6 @1000 "dir/c.txt"
       /name/sub: directory 755 5:6
-      /name/sub/d.md: file 644 5:6 @1000 "dir/sub/d.md"
+      /name/sub/d.js: file 644 5:6 @1000 "dir/sub/d.js"
 COPY --from sees deletions and links:
   - exit: 0
     platform: linux/%ARCH%
@@ -35,7 +35,7 @@ COPY --from sees deletions and links:
 inherited configuration:
   - exit: 0
     platform: linux/%ARCH%
-    config: {ExposedPorts: {1/tcp: {}, 2/tcp: {}}, Env: [PATH=/bin, A=1], Cmd: [x, c], Volumes: {/v: {}}, WorkingDir: /w, Labels: {a: "1", b: "2"}, ArgsEscaped: true, Healthcheck: {Test: [CMD-SHELL, h]}, Shell: [x]}
+    config: {ExposedPorts: {1/tcp: {}}, Env: [PATH=/bin, A=1], Cmd: [x, c], Volumes: {/v: {}}, WorkingDir: /w, Labels: {a: "1"}, ArgsEscaped: true, Healthcheck: {Test: [CMD-SHELL, h]}, Shell: [x]}
     layers: 4
     history:
       - ENV A=1
@@ -50,6 +50,17 @@ inherited configuration:
     files:
       /w: directory 755 0:0
       /w/1: file 644 0:0 @0 "old"
+sibling stages do not share labels and ports:
+  - exit: 0
+    platform: linux/%ARCH%
+    config: {ExposedPorts: {1/tcp: {}}, Env: [PATH=/bin], Cmd: [sh], Labels: {a: "1"}}
+    layers: 3
+    history:
+      - LABEL a=1
+      - EXPOSE map[1/tcp:{}]
+      - "+ COPY /var/lib/old / # buildkit"
+    files:
+      /old: file 644 0:0 @0 "old"
 unused stages are skipped:
   - exit: 0
     platform: linux/%ARCH%
@@ -73,9 +84,9 @@ stage selected by an argument:
     config: {Env: [PATH=/bin], Cmd: [sh]}
     layers: 3
     history:
-      - "+ COPY b.md / # buildkit"
+      - "+ COPY b.js / # buildkit"
     files:
-      /b.md: file 644 0:0 @1000 "b.md"
+      /b.js: file 644 0:0 @1000 "b.js"
 stage with the name of its image:
   - exit: 0
     platform: linux/%ARCH%
@@ -91,9 +102,9 @@ duplicate stage name:
     config: {Env: [PATH=/bin], Cmd: [sh]}
     layers: 3
     history:
-      - "+ COPY b.md / # buildkit"
+      - "+ COPY b.js / # buildkit"
     files:
-      /b.md: file 644 0:0 @1000 "b.md"
+      /b.js: file 644 0:0 @1000 "b.js"
 RUN on scratch leaves no files:
   - exit: 0
     platform: linux/%ARCH%
