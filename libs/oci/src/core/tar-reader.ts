@@ -1,4 +1,5 @@
 import { SwarmError } from '@skep/kernel';
+import { decodeFileName } from './file-name.ts';
 import {
   TAR_BLOCK_BYTES,
   TYPE_LETTERS,
@@ -174,7 +175,7 @@ export class TarReader {
     const pax = (key: string): Uint8Array | undefined => this.#pax.get(key) ?? this.#globalPax.get(key);
     const text = (key: string): string | undefined => {
       const value = pax(key);
-      return value === undefined ? undefined : decoder.decode(value);
+      return value === undefined ? undefined : decodeFileName(value);
     };
     const number = (key: string, fallback: number): number => {
       const value = text(key);
@@ -276,7 +277,7 @@ function checkChecksum(block: Uint8Array): void {
 function readText(block: Uint8Array, start: number, length: number): string {
   const field = block.subarray(start, start + length);
   const end = field.indexOf(0);
-  return decoder.decode(end === -1 ? field : field.subarray(0, end));
+  return decodeFileName(end === -1 ? field : field.subarray(0, end));
 }
 
 function readPath(block: Uint8Array): string {

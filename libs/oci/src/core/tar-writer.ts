@@ -1,3 +1,4 @@
+import { encodeFileName } from './file-name.ts';
 import { TAR_BLOCK_BYTES, TYPE_LETTERS, XATTR_RECORD_PREFIX, type TarEntry } from './tar-entry.ts';
 
 const encoder = new TextEncoder();
@@ -14,8 +15,8 @@ export type TarEntryInput = Pick<TarEntry, 'path' | 'type'> & Partial<TarEntry>;
  */
 export function encodeTarHeader(input: TarEntryInput): Uint8Array {
   const entry = withDefaults(input);
-  const path = encoder.encode(entry.path);
-  const link = encoder.encode(entry.linkPath);
+  const path = encodeFileName(entry.path);
+  const link = encodeFileName(entry.linkPath);
   const records = paxRecords(entry, path, link);
   const header = encodeUstar({
     path: path.subarray(0, 100),

@@ -23,6 +23,7 @@ import type { TarEntry } from '../core/tar-entry.ts';
 import type { TarSink } from '../core/tar-reader.ts';
 import { S_IFBLK, S_IFCHR, S_IFIFO, makeNode, setXattr } from './native.ts';
 import { noSpace } from './no-space.ts';
+import { rawPath } from './raw-path.ts';
 
 const OPAQUE_XATTR = 'trusted.overlay.opaque';
 const CAPABILITY_XATTR = 'security.capability';
@@ -151,7 +152,7 @@ export class ArchiveExtractor implements TarSink {
   /** Sets the times of directories, which writing into them has changed. Call after the last entry. */
   finish(): void {
     for (const [path, modifiedAtMs] of [...this.#directoryTimes].reverse()) {
-      lutimesSync(this.#absolute(path), modifiedAtMs / 1000, modifiedAtMs / 1000);
+      lutimesSync(rawPath(this.#absolute(path)), modifiedAtMs / 1000, modifiedAtMs / 1000);
     }
   }
 
@@ -220,7 +221,7 @@ export class ArchiveExtractor implements TarSink {
     switch (entry.type) {
       case 'directory':
         if (!isKept) {
-          mkdirSync(absolute, 0o700);
+          mkdirSync(rawPath(absolute), 0o700);
         }
         this.#finishDirectory(entry, path);
         if (isOverWhiteout) {
@@ -228,13 +229,13 @@ export class ArchiveExtractor implements TarSink {
         }
         return;
       case 'file':
-        this.#current = { entry, path, fd: openSync(absolute, 'wx', 0o600) };
+        this.#current = { entry, path, fd: openSync(rawPath(absolute), 'wx', 0o600) };
         return;
       case 'link':
         this.#makeHardLink(entry, path);
         return;
       case 'symlink':
-        symlinkSync(entry.linkPath, absolute);
+        symlinkSync(rawPath(entry.linkPath), rawPath(absolute));
         this.#finishSpecial(entry, path);
         return;
       case 'character-device':
@@ -266,7 +267,7 @@ export class ArchiveExtractor implements TarSink {
     if (existing.isDirectory() && willBeDirectory) {
       return true;
     }
-    rmSync(this.#absolute(path), { recursive: true, force: true });
+    rmSync(rawPath(this.#absolute(path)), { recursive: true, force: true });
     this.#knownDirectories.clear();
     this.#knownDirectories.add('');
     for (const known of this.#directoryTimes.keys()) {
@@ -282,32 +283,32 @@ export class ArchiveExtractor implements TarSink {
     if (!target.ok) {
       throw target.error;
     }
-    linkSync(this.#absolute(target.value), this.#absolute(path));
+    linkSync(rawPath(this.#absolute(target.value)), rawPath(this.#absolute(path)));
   }
 
   #makeSpecial(entry: TarEntry, path: string, fileType: number): void {
     const absolute = this.#absolute(path);
     makeNode(absolute, fileType | 0o600, { major: entry.deviceMajor, minor: entry.deviceMinor });
     const { uid, gid } = this.#owner(entry);
-    lchownSync(absolute, uid, gid);
-    chmodSync(absolute, entry.mode);
+    lchownSync(rawPath(absolute), uid, gid);
+    chmodSync(rawPath(absolute), entry.mode);
     this.#setXattrs(path, entry);
-    lutimesSync(absolute, entry.modifiedAtMs / 1000, entry.modifiedAtMs / 1000);
+    lutimesSync(rawPath(absolute), entry.modifiedAtMs / 1000, entry.modifiedAtMs / 1000);
   }
 
   #finishSpecial(entry: TarEntry, path: string): void {
     const absolute = this.#absolute(path);
     const { uid, gid } = this.#owner(entry);
-    lchownSync(absolute, uid, gid);
+    lchownSync(rawPath(absolute), uid, gid);
     this.#setXattrs(path, entry);
-    lutimesSync(absolute, entry.modifiedAtMs / 1000, entry.modifiedAtMs / 1000);
+    lutimesSync(rawPath(absolute), entry.modifiedAtMs / 1000, entry.modifiedAtMs / 1000);
   }
 
   #finishDirectory(entry: TarEntry, path: string): void {
     const absolute = this.#absolute(path);
     const { uid, gid } = this.#owner(entry);
-    lchownSync(absolute, uid, gid);
-    chmodSync(absolute, entry.mode);
+    lchownSync(rawPath(absolute), uid, gid);
+    chmodSync(rawPath(absolute), entry.mode);
     this.#setXattrs(path, entry);
     this.#implied.delete(path);
     this.#knownDirectories.add(path);
@@ -358,12 +359,12 @@ export class ArchiveExtractor implements TarSink {
   #giveToRoot(path: string): void {
     const { idMap } = this.#options;
     if (idMap !== undefined) {
-      lchownSync(this.#absolute(path), toHostId(idMap.uids, 0) ?? 0, toHostId(idMap.gids, 0) ?? 0);
+      lchownSync(rawPath(this.#absolute(path)), toHostId(idMap.uids, 0) ?? 0, toHostId(idMap.gids, 0) ?? 0);
     }
   }
 
   #find(path: string): Stats | undefined {
-    return lstatSync(this.#absolute(path), { throwIfNoEntry: false });
+    return lstatSync(rawPath(this.#absolute(path)), { throwIfNoEntry: false });
   }
 
   #ensureParent(path: string): void {
@@ -382,10 +383,10 @@ export class ArchiveExtractor implements TarSink {
     const isWhiteout = this.#whiteouts.delete(path);
     if (existing === undefined || isWhiteout) {
       if (isWhiteout) {
-        rmSync(this.#absolute(path));
+        rmSync(rawPath(this.#absolute(path)));
       }
-      mkdirSync(this.#absolute(path), 0o755);
-      chmodSync(this.#absolute(path), 0o755);
+      mkdirSync(rawPath(this.#absolute(path)), 0o755);
+      chmodSync(rawPath(this.#absolute(path)), 0o755);
       this.#giveToRoot(path);
       this.#implied.add(path);
       if (isWhiteout) {

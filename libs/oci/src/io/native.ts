@@ -1,5 +1,6 @@
 import koffi from 'koffi';
 import { SwarmError, errorMessage } from '@skep/kernel';
+import { rawPath, type RawPath } from './raw-path.ts';
 
 /**
  * The few system calls that Node does not offer. All of them are synchronous and act on the calling thread, which is
@@ -35,6 +36,10 @@ export function lastErrno(): string {
   return name ?? `errno ${String(code)}`;
 }
 
+function cPath(path: string): RawPath {
+  return path.isWellFormed() ? path : rawPath(`${path}\0`);
+}
+
 function check(result: number, call: string, path: string): void {
   if (result < 0) {
     const code = lastErrno();
@@ -44,7 +49,7 @@ function check(result: number, call: string, path: string): void {
 
 /** mknod(2): makes a device node or fifo. `mode` includes the file type. */
 export function makeNode(path: string, mode: number, device: { major: number; minor: number }): void {
-  check(nativeMknod(path, mode, encodeDevice(device)) as number, 'mknod', path);
+  check(nativeMknod(cPath(path), mode, encodeDevice(device)) as number, 'mknod', path);
 }
 
 /** The number Linux gives a device (glibc's makedev). */
@@ -64,13 +69,13 @@ export function decodeDevice(device: number): { major: number; minor: number } {
 
 /** lsetxattr(2). */
 export function setXattr(path: string, name: string, value: Uint8Array): void {
-  check(nativeLsetxattr(path, name, value, value.length, 0) as number, `setting ${name}`, path);
+  check(nativeLsetxattr(cPath(path), name, value, value.length, 0) as number, `setting ${name}`, path);
 }
 
 /** lgetxattr(2): the value, or undefined when there is none. */
 export function getXattr(path: string, name: string): Buffer | undefined {
   const value = Buffer.alloc(256);
-  let length = Number(nativeLgetxattr(path, name, value, value.length));
+  let length = Number(nativeLgetxattr(cPath(path), name, value, value.length));
   if (length >= 0) {
     return value.subarray(0, length);
   }
@@ -78,14 +83,18 @@ export function getXattr(path: string, name: string): Buffer | undefined {
     return undefined;
   }
   const large = Buffer.alloc(XATTR_BYTES_MAX);
-  length = Number(nativeLgetxattr(path, name, large, large.length));
+  length = Number(nativeLgetxattr(cPath(path), name, large, large.length));
   return length < 0 ? undefined : Buffer.from(large.subarray(0, length));
 }
 
 /** llistxattr(2): names, or an empty list where the file system has none. */
 export function listXattrs(path: string): string[] {
+  // Most files have none, so the size is requested first.
+  if (Number(nativeLlistxattr(cPath(path), null, 0)) <= 0) {
+    return [];
+  }
   const list = Buffer.alloc(XATTR_BYTES_MAX);
-  const length = Number(nativeLlistxattr(path, list, list.length));
+  const length = Number(nativeLlistxattr(cPath(path), list, list.length));
   return length <= 0
     ? []
     : list

@@ -1,10 +1,11 @@
-import { closeSync, lstatSync, openSync, readSync, readdirSync, readlinkSync, type Stats } from 'node:fs';
+import { closeSync, lstatSync, openSync, readSync, type Stats } from 'node:fs';
 import { opaqueName, whiteoutName } from '../core/layer-entry.ts';
 import { capabilityToContainer } from '../core/file-capability.ts';
 import { toContainerOwner, toHostId, type IdMap } from '../core/id-map.ts';
 import type { TarEntryType } from '../core/tar-entry.ts';
 import { encodeTarHeader, tarEnd, tarPadding, type TarEntryInput } from '../core/tar-writer.ts';
 import { decodeDevice, getXattr, listXattrs } from './native.ts';
+import { rawPath, readLink, readNames } from './raw-path.ts';
 
 const CAPABILITY_XATTR = 'security.capability';
 const READ_BYTES = 256 * 1024;
@@ -22,6 +23,12 @@ export interface PackOptions {
   readonly skipEmpty?: readonly string[];
   /** Owners go into the archive as the container with this map sees them. */
   readonly idMap?: IdMap;
+  /** Later modification times are replaced by this one. */
+  readonly latestTimeMs?: number | undefined;
+  /** Leave out `user.*` attributes, as Docker's builders do. */
+  readonly skipsUserXattrs?: boolean;
+  /** Called with the size of each regular file. */
+  readonly onFile?: (sizeBytes: number) => void;
 }
 
 /**
@@ -41,7 +48,7 @@ function* packEntry(
   name: string,
 ): Generator<Uint8Array> {
   const absolute = `${options.root}/${path}`;
-  const stats = lstatSync(absolute);
+  const stats = lstatSync(rawPath(absolute));
   const type = typeOf(stats);
   if (type === undefined) {
     return;
@@ -50,13 +57,16 @@ function* packEntry(
     yield encodeTarHeader({ path: whiteoutName(name), type: 'file' });
     return;
   }
-  const base = asInside(baseEntry(absolute, stats, type, name), options.idMap);
+  const modifiedAtMs = Math.min(Math.floor(stats.mtimeMs / 1000) * 1000, options.latestTimeMs ?? Infinity);
+  const xattrs = readXattrs(absolute, options.skipsUserXattrs);
+  const base = asInside({ ...baseEntry(absolute, stats, type, name), modifiedAtMs, xattrs }, options.idMap);
   const firstName = stats.nlink > 1 && type === 'file' ? rememberLink(links, stats, name) : undefined;
   if (firstName !== undefined) {
     yield encodeTarHeader({ ...base, type: 'link', linkPath: firstName, sizeBytes: 0 });
     return;
   }
   if (type === 'file') {
+    options.onFile?.(stats.size);
     yield* packFile(absolute, stats.size, base);
     return;
   }
@@ -79,7 +89,7 @@ function* packChildren(
   if (isOpaque && name !== '') {
     yield encodeTarHeader({ path: opaqueName(name), type: 'file' });
   }
-  for (const child of readdirSync(absolute).sort()) {
+  for (const child of readNames(absolute)) {
     const childPath = path === '' ? child : `${path}/${child}`;
     if (options.skipEmpty?.includes(`/${childPath}`) === true && isEmpty(`${options.root}/${childPath}`)) {
       continue;
@@ -89,20 +99,13 @@ function* packChildren(
 }
 
 function isEmpty(absolute: string): boolean {
-  const stats = lstatSync(absolute);
-  return stats.isDirectory() ? readdirSync(absolute).length === 0 : stats.isFile() && stats.size === 0;
+  const stats = lstatSync(rawPath(absolute));
+  return stats.isDirectory() ? readNames(absolute).length === 0 : stats.isFile() && stats.size === 0;
 }
 
 function baseEntry(absolute: string, stats: Stats, type: TarEntryType, name: string): TarEntryInput {
   const isDevice = type === 'character-device' || type === 'block-device';
   const { major, minor } = isDevice ? decodeDevice(stats.rdev) : { major: 0, minor: 0 };
-  const xattrs = new Map<string, Uint8Array>();
-  for (const key of listXattrs(absolute)) {
-    const value = key.startsWith('user.') || key === CAPABILITY_XATTR ? getXattr(absolute, key) : undefined;
-    if (value !== undefined) {
-      xattrs.set(key, value);
-    }
-  }
   return {
     path: name,
     type,
@@ -110,12 +113,25 @@ function baseEntry(absolute: string, stats: Stats, type: TarEntryType, name: str
     uid: stats.uid,
     gid: stats.gid,
     sizeBytes: type === 'file' ? stats.size : 0,
-    modifiedAtMs: Math.floor(stats.mtimeMs / 1000) * 1000,
-    linkPath: type === 'symlink' ? readlinkSync(absolute) : '',
+    linkPath: type === 'symlink' ? readLink(absolute) : '',
     deviceMajor: major,
     deviceMinor: minor,
-    xattrs,
   };
+}
+
+/** The extended attributes of a file that belong in an image. */
+export function readXattrs(absolute: string, skipsUser = false): ReadonlyMap<string, Buffer> {
+  const xattrs = new Map<string, Buffer>();
+  for (const key of listXattrs(absolute).sort()) {
+    const value =
+      (key.startsWith('user.') && !skipsUser) || key === CAPABILITY_XATTR
+        ? getXattr(absolute, key)
+        : undefined;
+    if (value !== undefined) {
+      xattrs.set(key, value);
+    }
+  }
+  return xattrs;
 }
 
 function asInside(entry: TarEntryInput, map: IdMap | undefined): TarEntryInput {
@@ -143,7 +159,7 @@ function rememberLink(links: Map<string, string>, stats: Stats, name: string): s
 
 /** A file may grow or shrink while it is read: the archive gets exactly the size its header says. */
 function* packFile(absolute: string, sizeBytes: number, entry: TarEntryInput): Generator<Uint8Array> {
-  const fd = openSync(absolute, 'r');
+  const fd = openSync(rawPath(absolute), 'r');
   try {
     yield encodeTarHeader(entry);
     let left = sizeBytes;

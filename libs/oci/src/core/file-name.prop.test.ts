@@ -1,0 +1,13 @@
+import fc from 'fast-check';
+import { expect, test } from 'vitest';
+
+import { decodeFileName, encodeFileName } from './file-name.ts';
+
+test('any bytes survive in a path whose other names are text', () => {
+  fc.assert(
+    fc.property(fc.uint8Array(), (bytes) => {
+      const path = encodeFileName(`é💾/${decodeFileName(bytes)}`);
+      expect([...path]).toEqual([...new TextEncoder().encode('é💾/'), ...bytes]);
+    }),
+  );
+});

@@ -1,0 +1,19 @@
+import { readdirSync, readlinkSync } from 'node:fs';
+
+import { decodeFileName, encodeFileName } from '../core/file-name.ts';
+
+export type RawPath = string | Buffer;
+
+/** The form of a path for system calls, which keeps names that are not UTF-8. */
+export function rawPath(path: string): RawPath {
+  return path.isWellFormed() ? path : Buffer.from(encodeFileName(path));
+}
+
+/** The sorted names in a directory. */
+export function readNames(directory: string): string[] {
+  return readdirSync(rawPath(directory), 'buffer').map(decodeFileName).sort();
+}
+
+export function readLink(path: string): string {
+  return decodeFileName(readlinkSync(rawPath(path), 'buffer'));
+}
