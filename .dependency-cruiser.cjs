@@ -42,7 +42,17 @@ const mayImport = {
  * beside them, where the whole is put together.
  */
 const rooms = {
-  'agent/src/engine': ['api', 'runtime', 'state', 'spec', 'container', 'image', 'exec', 'build'],
+  'agent/src/engine': [
+    'api',
+    'runtime',
+    'state',
+    'spec',
+    'dockerfile',
+    'container',
+    'image',
+    'exec',
+    'build',
+  ],
   'agent/src/network': ['address', 'state', 'dns', 'kernel', 'nft', 'flow'],
 };
 const folderOf = (name) => (name === 'agent' ? name : `libs/${name}`);

@@ -36,7 +36,6 @@ const textMatching: readonly Syntax[] = [
 
 /** Parsers for the output of programs and libraries that offer no codes. */
 const textParsers = [
-  'agent/src/engine/build/builder-output.ts',
   'agent/src/engine/container/runtime-errors.ts',
   'apps/console/features/shell/crash.tsx',
   'apps/manager/src/common/body.ts',

@@ -39,7 +39,7 @@ const PROGRAMS = {
       swarmd: 'src/main.ts',
       'archive-worker': '../libs/oci/src/io/archive-worker.ts',
       'sync-worker': 'src/volume/sync/sync-worker.ts',
-      'mount-guard': 'src/engine/build/mount-guard.ts',
+      'build-worker': 'src/engine/build/files/build-worker.ts',
     },
   },
   manager: {

@@ -6,7 +6,6 @@ import { basename } from 'node:path';
 
 /** Programs that swarmd drives, with the Debian package that brings each. */
 const RUNTIME = {
-  buildah: 'buildah',
   crun: 'crun',
   conmon: 'conmon',
   nft: 'nftables',

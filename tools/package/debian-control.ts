@@ -20,14 +20,9 @@ const DEPENDS: readonly string[] = [
   'procps',
 ];
 
-/**
- * Without these everything runs but what they are for: the profile of AppArmor, builds, stacks and builds from git, `--init`. From
- * 1.35 on buildah makes no network without netavark, and does not always ask for it itself.
- */
+/** Only single features need these, such as AppArmor profiles, and stacks and builds from git. */
 const RECOMMENDS: readonly string[] = [
   'apparmor',
-  'buildah',
-  'buildah (<< 1.35) | netavark',
   'catatonit | tini',
   'ca-certificates',
   'git',

@@ -15,7 +15,7 @@ import { SwarmdFixture, hasDockerCli, type CliResult } from './testing/swarmd-fi
 const BUILD_TIMEOUT_MS = 120_000;
 const CLI = fileURLToPath(new URL('../../../apps/cli/dist/swarm.mjs', import.meta.url));
 
-/** `docker build` by the unmodified docker CLI, against the real builder. Needs root, buildah and git. */
+/** `docker build` by the unmodified docker CLI, against the real builder. Needs root and git. */
 describe.skipIf(!hasDockerCli())('docker build', () => {
   let host: SwarmdFixture;
   let context: string;
@@ -54,7 +54,7 @@ describe.skipIf(!hasDockerCli())('docker build', () => {
 
   function leftBehind(): string[] {
     const builds = join(host.root, 'data/engine/builds/work');
-    const processes = processesWith('buildah', host.root);
+    const processes = processesWith(`${host.root}/run/engine/files/build-`);
     return [...(existsSync(builds) ? readdirSync(builds) : []), ...processes];
   }
 
@@ -127,7 +127,7 @@ describe.skipIf(!hasDockerCli())('docker build', () => {
       Shell: ['/bin/sh', '-ec'],
       User: '7',
     });
-    expect(image.Config.Labels).not.toHaveProperty('io.buildah.version');
+    expect(Object.keys(image.Config.Labels)).toEqual(['origin', 'origin2']);
     await files({ Dockerfile: 'FROM app:1\nRUN test -e /triggered' });
     await rm(join(context, '.dockerignore'));
     await built('-t', 'child');
@@ -292,7 +292,7 @@ describe.skipIf(!hasDockerCli())('docker build', () => {
     test('an image of which no step can be told says so, and the build goes on', async () => {
       await files({ Dockerfile: `FROM busybox\nRUN ${uuid} > /one\nRUN true` });
       const output = await built('-t', 'other', '--cache-from', 'busybox');
-      expect(output).toContain('WARNING: --cache-from busybox is not used: it is not built on an image');
+      expect(output).toContain('WARNING: --cache-from busybox is not used: it has no cache metadata');
       expect(output).toContain('Successfully tagged other:latest');
     });
   });
@@ -301,7 +301,7 @@ describe.skipIf(!hasDockerCli())('docker build', () => {
     await files({ Dockerfile: 'FROM busybox\nRUN echo before; echo oops >&2; exit 7' });
     const failed = await build();
     expect(failed.code).toBe(7);
-    expect(failed.stdout + failed.stderr).toContain('oops');
+    expect(failed.stdout + failed.stderr).toContain('\x1b[91moops\n\x1b[0m');
     expect(failed.stderr).toContain(
       "The command '/bin/sh -c echo before; echo oops >&2; exit 7' returned a non-zero code: 7",
     );

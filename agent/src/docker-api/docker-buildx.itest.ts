@@ -186,10 +186,12 @@ describe.each(VERSIONS)('%s plugins', (_name, buildx, compose) => {
     let told = '';
     client.stderr.setEncoding('utf8').on('data', (text: string) => (told += text));
     await expect.poll(() => told, { timeout: 30_000 }).toMatch(/begun$/m);
+    const runtimes = (): string[] => processesWith(`${host.root}/run/engine/files/build-`);
+    expect(runtimes()).not.toEqual([]);
     const ended = new Promise((resolve) => client.once('close', resolve));
     client.kill('SIGINT');
     await ended;
-    await expect.poll(() => processesWith('buildah', host.root), { timeout: 10_000 }).toEqual([]);
+    await expect.poll(runtimes, { timeout: 10_000 }).toEqual([]);
   });
 
   test('the cache can be seen and pruned; the builder says what it is', async () => {

@@ -25,7 +25,6 @@ import type { ExecApi } from './api/exec-api.ts';
 import type { SharedImages } from './api/shared-images.ts';
 import type { ImageApi } from './api/image-api.ts';
 import type { NetworkProvider } from './api/network-provider.ts';
-import { BuilderStorage } from './build/builder-storage.ts';
 import { ImageBuilds } from './build/image-builds.ts';
 import { publishContainerEvent } from './container/container-creator.ts';
 import { mountSecretsRoot, unmountSecretsRoot } from './container/container-files.ts';
@@ -150,11 +149,10 @@ export class Engine implements EngineApi {
       pause: (id) => containers.pause(id),
       unpause: (id) => containers.unpause(id),
     });
-    const { builds: root, buildRuns: runRoot } = context.paths;
     this.builds = new ImageBuilds({
       context,
       images: this.images,
-      storage: new BuilderStorage({ root, runRoot }, context.programs.buildah),
+      registries,
       cacheBytesMax: options.buildCacheBytesMax ?? BUILD_CACHE_BYTES_DEFAULT,
     });
     this.containers = containers;
@@ -256,7 +254,7 @@ export class Engine implements EngineApi {
       appArmor: openAppArmor(log),
     };
     const engine = new Engine(context, options, await ensureEngineId(db));
-    engine.builds.clean();
+    await engine.builds.open();
     await recover(context, engine.#lifecycle);
     await engine.freezer.recover();
     context.exits.start();

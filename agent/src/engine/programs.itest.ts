@@ -1,10 +1,10 @@
-import { createReadStream, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { chmod, mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 
-import { buildArchive, buildImage, buildTar, type IdMap } from '@skep/oci';
+import { buildArchive, buildImage, type IdMap } from '@skep/oci';
 import { pino } from 'pino';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 
@@ -155,39 +155,17 @@ test('--init runs the init program of the host, which an image need not have', a
   expect(spec).toContain('/bin/sh -c cat /proc/1/cmdline');
 });
 
-test('an older builder than the Dockerfile has in mind', async () => {
-  await play(
-    'buildah',
-    'buildah version 1.23.1 (image-spec 1.0.1, runtime-spec 1.0.2-dev)',
-    `case "$*" in *--identity-label*) echo 'Error: unknown flag: --identity-label' >&2; exit 125;; esac
-exec /usr/bin/buildah "$@"`,
-  );
-  const { engine, root } = (fixture = await EngineFixture.create());
-  await fixture.loadBusybox();
-  const build = async (content: string): Promise<string> => {
-    const path = join(root, 'context.tar');
-    await writeFile(path, buildTar([{ path: 'Dockerfile', type: 'file', content }]));
-    const source = { kind: 'archive', archive: createReadStream(path) } as const;
-    return (await engine.builds.build({ source, networkMode: 'none' })).imageId;
-  };
-  const imageId = await build('FROM busybox\nCOPY --link Dockerfile /made\nRUN test -e /made');
-  expect(await engine.images.has(imageId)).toBe(true);
-  await expect(build('FROM busybox\nCOPY <<EOF /file\nFROM nowhere\nEOF')).rejects.toThrow(
-    'dockerfile parse error on line 2: documents (<<EOF) need buildah 1.27 or later, and this host has 1.23.1',
-  );
-});
-
 test('what is missing or too old is said once, when the engine opens', async () => {
   await play('conmon', 'conmon version 2.0.20', 'exit 1');
   await play('nft', 'nftables v0.9.8 (E.D.S.)', 'exit 1');
-  await writeFile(join(programs, 'buildah'), '#!/bin/sh\necho "libgpgme.so.11: cannot open" >&2; exit 127');
-  await chmod(join(programs, 'buildah'), 0o755);
+  await writeFile(join(programs, 'runc'), '#!/bin/sh\necho "libseccomp.so.2: cannot open" >&2; exit 127');
+  await chmod(join(programs, 'runc'), 0o755);
   const lines: string[] = [];
   const log = pino({ level: 'warn' }, { write: (line: string) => void lines.push(line) });
   fixture = await EngineFixture.create({ log });
   expect(lines.map((line) => (JSON.parse(line) as { fault?: string }).fault)).toEqual([
+    `${programs}/runc cannot be run (libseccomp.so.2: cannot open): apt install --reinstall runc`,
     'conmon 2.0.20 is too old, so containers do not start: install conmon 2.0.23 or later',
-    `${programs}/buildah cannot be run (libgpgme.so.11: cannot open): apt install --reinstall buildah`,
     'nft 0.9.8 is too old, so containers get no network: install nftables 1.0.2 or later',
   ]);
 });

@@ -26,13 +26,20 @@ export {
   type Platform,
 } from './core/platform.ts';
 export {
+  EMPTY_IMAGE_CONFIG,
   parseImageConfig,
   renderImageConfig,
   type ImageConfig,
   type ImageHealthcheckConfig,
   type ImageHistory,
 } from './core/image-config.ts';
-export { parseProxy, proxiesOf, withoutCredentials, type ProxySettings } from './core/proxy-choice.ts';
+export {
+  parseProxy,
+  proxiesOf,
+  proxyFor,
+  withoutCredentials,
+  type ProxySettings,
+} from './core/proxy-choice.ts';
 export { cleanEntryPath } from './core/layer-entry.ts';
 export {
   OVERFLOW_ID,
@@ -67,7 +74,7 @@ export type { PushFormat } from './core/push-format.ts';
 export { pushImage } from './io/push-image.ts';
 export { saveImages, type SavedImage } from './io/save-images.ts';
 export { loadImages, type LoadedImage } from './io/load-images.ts';
-export { describeLayer, storeImage } from './io/store-image.ts';
+export { describeLayer, registerImage } from './io/store-image.ts';
 export {
   buildArchive,
   buildImage,
@@ -78,5 +85,6 @@ export {
 } from './io/image-builder.ts';
 export { startRegistry, type RegistryProcess, type RegistryProcessOptions } from './io/registry-process.ts';
 export { buildBusyboxImage, type BusyboxRecipe } from './io/busybox-image.ts';
-export { isDiskFull } from './io/no-space.ts';
+export { isDiskFull, moveAside } from './io/no-space.ts';
 export { WriteRetry } from './io/write-retry.ts';
+export { decompress } from './io/decompress.ts';

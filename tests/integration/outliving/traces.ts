@@ -31,7 +31,7 @@ export async function observeTraces(host: Host): Promise<Traces> {
   const processes = (await must(host.enter(['ps', '-eo', 'comm=,args=']))).split('\n');
   return {
     mounts,
-    processes: processes.filter((line) => /^(conmon|crun|runc|socat|buildah)\b/.test(line)),
+    processes: processes.filter((line) => /^(conmon|crun|runc|socat)\b/.test(line)),
     links: links.map(({ ifname }) => ifname).filter((name) => /^sk[vp]/.test(name)),
     cgroups: cgroupsBelow(cgroup),
     files: filesOf(dataRoot, runRoot),

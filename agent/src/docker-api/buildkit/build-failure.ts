@@ -41,9 +41,12 @@ export function returnedError(status: RpcStatus): GrpcError {
 
 function wordsOf(error: unknown): string {
   if (isSwarmError(error)) {
-    const { exitCode, command } = error.details;
+    const { exitCode, command, missingPath } = error.details;
+    if (typeof missingPath === 'string') {
+      return `failed to compute cache key: ${JSON.stringify(missingPath)}: not found`;
+    }
     if (typeof exitCode === 'number' && typeof command === 'string') {
-      return `process "${command}" did not complete successfully: exit code: ${String(exitCode)}`;
+      return `process ${JSON.stringify(command)} did not complete successfully: exit code: ${String(exitCode)}`;
     }
   }
   return errorMessage(error);

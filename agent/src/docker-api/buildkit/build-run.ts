@@ -7,6 +7,7 @@ import { ProgressBoard } from './progress-board.ts';
 
 /** One build as its client drives it: from `Solve` over what the client does meanwhile to the answer. */
 export class BuildRun {
+  readonly request: SolveRequest;
   readonly ref: string;
   readonly sessionId: string;
   readonly board: ProgressBoard;
@@ -20,9 +21,10 @@ export class BuildRun {
   readonly #returned: Promise<string | undefined>;
   #settle: { resolve(imageId: string | undefined): void; reject(error: unknown): void } | undefined;
 
-  constructor({ ref, session }: Pick<SolveRequest, 'ref' | 'session'>) {
-    this.ref = ref;
-    this.sessionId = session;
+  constructor(request: SolveRequest) {
+    this.request = request;
+    this.ref = request.ref;
+    this.sessionId = request.session;
     this.signal = this.#end.signal;
     this.board = new ProgressBoard({ nowMs: Date.now, newId: () => newHexId(randomBytes) });
     this.#returned = new Promise((resolve, reject) => {

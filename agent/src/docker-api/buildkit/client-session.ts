@@ -69,7 +69,15 @@ export class ClientSession {
   /** Opens connections to the client's ssh-agent; undefined: it has none of this name. */
   async sshAgent(id: string): Promise<(() => Duplex) | undefined> {
     const request = SESSION.idRequest.encode({ id });
-    const answer = await this.#askFor('/moby.sshforward.v1.SSH/CheckAgent', request);
+    const answer = await this.#askFor('/moby.sshforward.v1.SSH/CheckAgent', request).catch(
+      (error: unknown) => {
+        // Clients report a missing agent without a specific code.
+        if (isGrpcError(error, GRPC.unknown)) {
+          return undefined;
+        }
+        throw error;
+      },
+    );
     return answer === undefined
       ? undefined
       : () =>

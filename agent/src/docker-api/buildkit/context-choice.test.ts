@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 
-import { followPaths, ignoreLines } from './context-choice.ts';
+import { ignoreLines } from '../../engine/dockerfile/ignore-patterns.ts';
+import { followPaths } from './context-choice.ts';
 
 test('lines of an ignore file become patterns', () => {
   const text =

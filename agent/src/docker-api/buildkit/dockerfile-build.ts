@@ -3,17 +3,24 @@ import type { Readable } from 'node:stream';
 import type { FrontendSolve } from '@skep/buildkit';
 import { SwarmError, defined, errorMessage } from '@skep/kernel';
 
-import type { BuildNeeds, BuildRequest, BuildSource, NamedContext } from '../../engine/api/build-api.ts';
+import type { BuildSource, NamedContext } from '../../engine/api/build-api.ts';
 import type { EngineApi } from '../../engine/api/engine-api.ts';
-import type { TransferProgress } from '../../engine/api/image-api.ts';
+import { ignoreLines } from '../../engine/dockerfile/ignore-patterns.ts';
+import { decodeBuildFile } from '../../engine/dockerfile/parse-dockerfile.ts';
 import { toGrpcError, type FailedFile } from './build-failure.ts';
 import type { BuildRun } from './build-run.ts';
 import type { ClientSession } from './client-session.ts';
-import { readFrontendOptions, type ContextPlace, type FrontendOptions } from './frontend-options.ts';
-import { followPaths, ignoreLines } from './context-choice.ts';
+import {
+  readFrontendOptions,
+  solveSettings,
+  type ContextPlace,
+  type FrontendOptions,
+} from './frontend-options.ts';
+import { followPaths } from './context-choice.ts';
 import { imageOfDefinition } from './linked-results.ts';
 import type { BoardStep } from './progress-board.ts';
 import { archiveOf } from './received-archive.ts';
+import { StepDisplay } from './step-display.ts';
 
 const DOCKERFILE_BYTES_MAX = 1024 * 1024;
 const HUB = { domain: 'docker.io', host: 'registry-1.docker.io' };
@@ -48,19 +55,17 @@ async function buildWith(
   if (found !== undefined) {
     seen.file = { name: options.filename, text: found.text };
   }
-  const needs = found === undefined ? undefined : engine.builds.needs(found.text, options.request);
-  const contexts = Object.entries(options.contexts).filter(
-    ([name]) => needs?.contextNames.includes(name) !== false,
-  );
+  const contexts = Object.entries(options.contexts);
   const session = await files.session();
-  const steps = new StepsOfBuild(run);
-  const read = defined({ dockerfileText: found?.text, isFiltered: options.context.kind === 'local' });
+  const steps = new StepDisplay(run.board);
+  const read = defined({ dockerfileText: found?.text, isFiltered: true });
   try {
     const { imageId, isNew } = await engine.builds.build({
       ...options.request,
       ...read,
+      ...solveSettings(run.request, options.request),
       dockerfile: options.filename,
-      source: await files.source(options.context, { needs, ignored: found?.ignored }),
+      source: await files.source(options.context, found?.ignored),
       contexts: Object.fromEntries(
         await Promise.all(contexts.map(async ([name, place]) => [name, await files.named(place)] as const)),
       ),
@@ -80,8 +85,7 @@ async function buildWith(
     }
     return imageId;
   } catch (error) {
-    // The client looks for these words to tell a step that was stopped from one that failed.
-    steps.end(signal.aborted ? 'context canceled' : errorMessage(error));
+    steps.end(error);
     throw error;
   } finally {
     files.close();
@@ -132,10 +136,7 @@ class ClientFiles {
   }
 
   /** The context, as far as the Dockerfile asks for it. */
-  async source(
-    place: ContextPlace,
-    wanted: { readonly needs: BuildNeeds | undefined; readonly ignored: string | undefined },
-  ): Promise<BuildSource> {
+  async source(place: ContextPlace, ignored: string | undefined): Promise<BuildSource> {
     if (place.kind !== 'local') {
       const other = await this.named(place);
       if (other.kind === 'image') {
@@ -143,12 +144,17 @@ class ClientFiles {
       }
       return other;
     }
-    const { contextPaths } = wanted.needs ?? {};
-    if (contextPaths?.length === 0) {
-      return { kind: 'archive', archive: archiveOf(nothing()) };
-    }
-    const ignored = wanted.ignored ?? (await this.#ignoreFile(place.name));
-    return this.#archive(place.name, { paths: followPaths(contextPaths), excluded: ignoreLines(ignored) });
+    return this.#directory(place.name, ignored);
+  }
+
+  #directory(name: string, ignored?: string): BuildSource {
+    return {
+      kind: 'client',
+      open: async (paths) => {
+        const excluded = ignoreLines(ignored ?? (await this.#ignoreFile(name)));
+        return this.#archive(name, { paths: followPaths(paths), excluded });
+      },
+    };
   }
 
   /** A context that has a name. */
@@ -156,7 +162,7 @@ class ClientFiles {
     const { request, signal } = this.#build;
     switch (place.kind) {
       case 'local':
-        return this.#archive(place.name, { excluded: ignoreLines(await this.#ignoreFile(place.name)) });
+        return this.#directory(place.name);
       case 'upload': {
         const archive = (await this.session()).upload(place.path, signal);
         this.#open.push(archive);
@@ -187,7 +193,7 @@ class ClientFiles {
   async #archive(
     directory: string,
     choice: { readonly paths?: readonly string[]; readonly excluded: readonly string[] },
-  ): Promise<BuildSource> {
+  ): Promise<Readable> {
     const session = await this.session(directory);
     const { run, signal } = this.#build;
     const isMain = directory === 'context';
@@ -200,7 +206,7 @@ class ClientFiles {
     archive.once('end', () => step.end());
     archive.once('error', (error) => step.end(errorMessage(error)));
     this.#open.push(archive);
-    return { kind: 'archive', archive };
+    return archive;
   }
 
   async #ignoreFile(directory: string): Promise<string> {
@@ -234,52 +240,10 @@ class ClientFiles {
         chunks.push(chunk);
       }
       if (content !== undefined) {
-        texts.set(stat.path, new TextDecoder().decode(Buffer.concat(chunks)));
+        texts.set(stat.path, decodeBuildFile(Buffer.concat(chunks)));
       }
     }
     step.transfer('transferring:', bytes, bytes);
     return texts;
-  }
-}
-
-async function* nothing(): AsyncGenerator<never, void, undefined> {
-  // A build that copies nothing is sent nothing.
-}
-
-/** The steps of a builder, one after the other, and the transfers before the first of them. */
-class StepsOfBuild {
-  readonly #run: BuildRun;
-  #step: BoardStep | undefined;
-
-  constructor(run: BuildRun) {
-    this.#run = run;
-  }
-
-  take(event: Parameters<NonNullable<BuildRequest['onEvent']>>[0]): void {
-    if (event.kind === 'step') {
-      this.end();
-      this.#step = this.#run.board.begin(event.name);
-      return;
-    }
-    const step = (this.#step ??= this.#run.board.begin('[internal] prepare the build'));
-    if (event.kind === 'cached') {
-      step.markCached();
-    } else if (event.kind === 'warning') {
-      step.warn(event.text);
-    } else {
-      step.log(event.stream, event.text);
-    }
-  }
-
-  transfer({ id, status, currentBytes, totalBytes }: TransferProgress): void {
-    this.#step ??= this.#run.board.begin('[internal] pull base images');
-    if (id !== '' && currentBytes !== undefined) {
-      this.#step.transfer(`${id} ${status.toLowerCase()}`, currentBytes, totalBytes);
-    }
-  }
-
-  end(error?: string): void {
-    this.#step?.end(error);
-    this.#step = undefined;
   }
 }

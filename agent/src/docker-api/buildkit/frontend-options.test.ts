@@ -35,7 +35,8 @@ describe('options of dockerfile.v0', () => {
       'local-sessionid:lib-1': 'other',
     });
     expect(request).toEqual({
-      buildArgs: { A: '1=2', EMPTY: '' },
+      buildArgs: { A: '1=2', EMPTY: '', BUILDKIT_INLINE_CACHE: '1' },
+      noCacheStages: [],
       labels: { 'a.b': 'c' },
       target: 'final',
       platform: 'linux/amd64',

@@ -1,6 +1,8 @@
+import type { SolveRequest } from '@skep/buildkit';
 import { SwarmError, defined } from '@skep/kernel';
 
 import type { BuildRequest, BuildResources } from '../../engine/api/build-api.ts';
+import { exportersOf } from './image-exports.ts';
 
 /** Where a directory of the build comes from. */
 export type ContextPlace =
@@ -30,6 +32,7 @@ export interface FrontendOptions {
     | 'target'
     | 'platform'
     | 'noCache'
+    | 'noCacheStages'
     | 'pull'
     | 'extraHosts'
     | 'networkMode'
@@ -58,20 +61,32 @@ export function readFrontendOptions(options: Readonly<Record<string, string>>): 
     ),
     sessions: Object.fromEntries(prefixed(options, 'local-sessionid:')),
     request: defined({
-      buildArgs: Object.fromEntries(
-        // These steer BuildKit itself.
-        [...prefixed(options, 'build-arg:')].filter(([name]) => !name.startsWith('BUILDKIT_')),
-      ),
+      buildArgs: Object.fromEntries(prefixed(options, 'build-arg:')),
       labels: Object.fromEntries(prefixed(options, 'label:')),
       target: text('target'),
       platform: text('platform'),
-      noCache: options['no-cache'] !== undefined,
+      noCache: options['no-cache'] === '',
+      noCacheStages: listOf(options['no-cache']),
       pull: options['image-resolve-mode'] === 'pull',
       extraHosts: listOf(options['add-hosts']).map((entry) => entry.replace('=', ':')),
       networkMode: text('force-network-mode'),
       cacheFrom: cacheSources(text('cache-imports')),
       resources: resourcesOf(options),
     }),
+  };
+}
+
+/** The settings that clients send with the Solve request instead of the frontend's options. */
+export function solveSettings(
+  solve: SolveRequest,
+  { buildArgs }: FrontendOptions['request'],
+): Pick<BuildRequest, 'buildArgs' | 'allowsHostNetwork' | 'rewritesTimestamps'> {
+  const attributes = new Map(exportersOf(solve).flatMap(({ attrs }) => Object.entries(attrs)));
+  const epoch = attributes.get('source-date-epoch');
+  return {
+    buildArgs: { ...buildArgs, ...(epoch === undefined ? {} : { SOURCE_DATE_EPOCH: epoch }) },
+    allowsHostNetwork: solve.entitlements.includes('network.host'),
+    rewritesTimestamps: /^(?:1|t|true|)$/i.test(attributes.get('rewrite-timestamp') ?? 'false'),
   };
 }
 

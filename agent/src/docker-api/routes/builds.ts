@@ -51,12 +51,19 @@ async function build(
   const session = await sessionOf(builds, exchange);
   const request = { ...readRequest(exchange), ...offersOf(session, exchange) };
   const isQuiet = exchange.flag('q');
+  // Docker shows stderr in red. The swarm CLI sends no User-Agent and prints the text as it is.
+  const isColoured = exchange.header('user-agent') !== undefined;
   const progress = new ProgressStream(exchange);
   await progress.run(async () => {
     const { imageId, tags } = await engine.builds.build({
       ...request,
       onAccepted: progress.open,
-      onOutput: (text) => (isQuiet ? undefined : progress.writeAll({ stream: text })),
+      onOutput: (text, stream) =>
+        isQuiet
+          ? undefined
+          : progress.writeAll({
+              stream: isColoured && stream === 'stderr' ? `\x1b[91m${text}\x1b[0m` : text,
+            }),
       ...(isQuiet ? {} : { onProgress: progress.onProgress }),
       signal: exchange.signal,
     });
@@ -166,7 +173,9 @@ function readRequest(exchange: Exchange): BuildRequest {
 
 function sourceOf(exchange: Exchange): BuildSource {
   const remote = exchange.text('remote');
-  return remote === undefined ? { kind: 'archive', archive: exchange.body } : { kind: 'git', url: remote };
+  return remote === undefined
+    ? { kind: 'archive', archive: exchange.body }
+    : { kind: placeOf(remote).kind === 'url' ? 'url' : 'git', url: remote };
 }
 
 function resourcesOf(exchange: Exchange): BuildResources {

@@ -6,7 +6,6 @@ import { SwarmError } from '@skep/kernel';
 import type {
   BuildApi,
   BuildCacheRecord,
-  BuildNeeds,
   BuildRequest,
   BuildResult,
   CachePruneOptions,
@@ -38,17 +37,15 @@ export class FakeBuilds implements BuildApi {
     this.requests.push(request);
     if (request.source.kind === 'archive') {
       await text(request.source.archive);
+    } else if (request.source.kind === 'client') {
+      await text(await request.source.open(['/']));
     }
     await this.onBuild(request);
-    await request.onOutput?.('Step 1/1 : FROM scratch\n');
+    await request.onOutput?.('Step 1/1 : FROM scratch\n', 'stdout');
     if (request.target === 'broken') {
       throw new SwarmError('failed_precondition', 'it broke', { details: { exitCode: 7 } });
     }
     return { imageId: this.imageId, isNew: true, tags: request.tags ?? [] };
-  }
-
-  needs(): BuildNeeds {
-    return { secretIds: [], sshIds: [], contextPaths: undefined, contextNames: [] };
   }
 
   openFiles(): Promise<ImageFiles> {

@@ -6,6 +6,8 @@ import type { RegistryCredentials, TransferProgress } from './image-api.ts';
 export type BuildSource =
   /** A tar archive, plain or packed with gzip, zstd, bzip2 or xz. */
   | { readonly kind: 'archive'; readonly archive: Readable }
+  /** A directory of the client. `open` is called at most once, with the paths and patterns that the build reads. */
+  | { readonly kind: 'client'; readonly open: (paths: readonly string[]) => Promise<Readable> }
   /** `https://host/repository.git#branch:directory`. */
   | { readonly kind: 'git'; readonly url: string }
   /** What is at an address (http, https): an archive as above, or a Dockerfile alone. */
@@ -36,7 +38,13 @@ export interface BuildRequest {
   readonly labels?: Readonly<Record<string, string>>;
   readonly target?: string;
   readonly noCache?: boolean;
-  /** Images whose steps count as done, when they are in the store. */
+  /** Stages that are built without the cache. */
+  readonly noCacheStages?: readonly string[];
+  /** Clamp the times of files in new layers to `SOURCE_DATE_EPOCH`. */
+  readonly rewritesTimestamps?: boolean;
+  /** Permits `RUN --network=host`. */
+  readonly allowsHostNetwork?: boolean;
+  /** Local or remote images whose steps count as cached. */
   readonly cacheFrom?: readonly string[];
   /** Fetch base images even when they are there. */
   readonly pull?: boolean;
@@ -52,31 +60,26 @@ export interface BuildRequest {
   ) => RegistryCredentials | undefined | Promise<RegistryCredentials | undefined>;
   /** Called once the Dockerfile is read: what fails from then on is the failure of a step. */
   readonly onAccepted?: () => void;
-  /** The build waits while the promise it answers is open. */
-  readonly onOutput?: (text: string) => void | Promise<void>;
-  /** The same, step by step. */
+  /** The output of Docker's classic builder, which runs one stage at a time. A returned promise pauses the build. */
+  readonly onOutput?: (text: string, stream: 'stdout' | 'stderr') => void | Promise<void>;
+  /** The progress of each step. Steps of different stages overlap. */
   readonly onEvent?: (event: BuildEvent) => void | Promise<void>;
   readonly onProgress?: (progress: TransferProgress) => void;
   readonly signal?: AbortSignal;
 }
 
 export type BuildEvent =
-  /** A step begins; the one before it is over. `[stage 2/4] RUN make`, with the names that the user knows. */
-  | { readonly kind: 'step'; readonly name: string }
-  /** The step under way is taken from the cache. */
-  | { readonly kind: 'cached' }
-  | { readonly kind: 'output'; readonly stream: 'stdout' | 'stderr'; readonly text: string }
+  /** A step starts, with a name such as `[stage 2/4] RUN make`. Its later events have the same number. */
+  | { readonly kind: 'step'; readonly step: number; readonly name: string }
+  | { readonly kind: 'cached'; readonly step: number }
+  | {
+      readonly kind: 'output';
+      readonly step: number;
+      readonly stream: 'stdout' | 'stderr';
+      readonly text: string;
+    }
+  | { readonly kind: 'done'; readonly step: number; readonly error?: unknown }
   | { readonly kind: 'warning'; readonly text: string };
-
-/** What a build will ask for, as its Dockerfile says, up to the target. */
-export interface BuildNeeds {
-  readonly secretIds: readonly string[];
-  readonly sshIds: readonly string[];
-  /** What is copied out of the context, as written; undefined: it cannot be told, so all of it. Empty: nothing. */
-  readonly contextPaths: readonly string[] | undefined;
-  /** Names that a context of this name would answer. */
-  readonly contextNames: readonly string[];
-}
 
 /** Limits of the processes of RUN instructions. */
 export interface BuildResources {
@@ -141,8 +144,6 @@ export interface BuildApi {
    * last line of what failed in the Dockerfile.
    */
   build(request: BuildRequest): Promise<BuildResult>;
-  /** @throws SwarmError `invalid_argument` for what is no Dockerfile. */
-  needs(dockerfile: string, options: Pick<BuildRequest, 'buildArgs' | 'target' | 'platform'>): BuildNeeds;
   openFiles(imageId: string): Promise<ImageFiles>;
   cache(): Promise<readonly BuildCacheRecord[]>;
   pruneCache(

@@ -1,69 +1,79 @@
-import { createHash } from 'node:crypto';
-import { mkdir, symlink, writeFile } from 'node:fs/promises';
-import { join } from 'node:path';
+import { SwarmError, defined, errorMessage, isSwarmError, unwrap } from '@skep/kernel';
+import {
+  RegistryClient,
+  formatPlatform,
+  formatReference,
+  parseReference,
+  platformDistance,
+  platformFromNodeArch,
+  pullImage,
+  type ImageReference,
+  type Platform,
+  type StoredImage,
+} from '@skep/oci';
 
-import { MEDIA_TYPES, type ImageStore, type StoredImage } from '@skep/oci';
+import type { Build } from './build.ts';
+import { layersOf } from './snapshot.ts';
 
-/**
- * Writes an image of the store as a directory that the builder reads (containers/image's `dir` transport). The blobs are
- * links: nothing is copied. The manifest says Docker's form, because a reader of OCI's would drop what only Docker's
- * configuration has: HEALTHCHECK, ONBUILD, SHELL.
- */
-export async function writeImageDirectory(
-  store: ImageStore,
-  image: StoredImage,
-  directory: string,
-): Promise<void> {
-  const { layers } = image.manifest;
-  const size = (await store.content.size(image.id)) ?? 0;
-  await writeDirectory(store, { config: { digest: image.id, size }, layers }, directory);
-  await symlink(store.content.blobPath(image.id), join(directory, hexOf(image.id)));
+/** Finds an image for a platform in the store, or pulls it. The image is pinned until the build ends. */
+export async function resolveBaseImage(
+  build: Build,
+  name: string,
+  platform: Platform | undefined,
+): Promise<StoredImage> {
+  const { context, request, progress, workspace } = build;
+  const local = context.images.find(name);
+  const isId = local?.id.startsWith(`sha256:${name.replace(/^sha256:/, '')}`) === true;
+  const isUsable = local !== undefined && (isId || (request.pull !== true && isFor(platform, local)));
+  const image = isUsable ? local : await pull(build, name, platform);
+  workspace.pin(image.id);
+  workspace.pinLayers(layersOf(image));
+  const expected = platform ?? platformFromNodeArch(process.arch);
+  if (!isFor(expected, image)) {
+    await progress.warn(
+      `base image ${name} is for ${image.config.os}/${image.config.architecture}, but the build expects ${formatPlatform(expected)}`,
+    );
+  }
+  return image;
 }
 
-/** As {@link writeImageDirectory}, for a configuration that is not in the store, over layers that are. */
-export async function writeStepDirectory(
-  store: ImageStore,
-  step: { readonly config: string; readonly layers: StoredImage['manifest']['layers'] },
-  directory: string,
-): Promise<void> {
-  const digest = imageIdOf(step.config);
-  const size = Buffer.byteLength(step.config);
-  await writeDirectory(store, { config: { digest, size }, layers: step.layers }, directory);
-  await writeFile(join(directory, hexOf(digest)), step.config);
+function isFor(platform: Platform | undefined, { config }: StoredImage): boolean {
+  return platform === undefined || platformDistance(platform, config) !== undefined;
 }
 
-/** The id of the image that has this configuration. */
-export function imageIdOf(config: string): string {
-  return `sha256:${createHash('sha256').update(config).digest('hex')}`;
+async function pull(build: Build, name: string, platform: Platform | undefined): Promise<StoredImage> {
+  const reference = unwrap(parseReference(name));
+  const shown = formatReference(reference);
+  try {
+    return await build.progress.internal(`[internal] load metadata for ${shown}`, () =>
+      download(build, reference, platform),
+    );
+  } catch (cause: unknown) {
+    const which = platform === undefined ? '' : ` (${formatPlatform(platform)})`;
+    throw new SwarmError(
+      isSwarmError(cause) ? cause.code : 'unavailable',
+      `failed to resolve source metadata for ${shown}${which}: ${errorMessage(cause)}`,
+      { cause },
+    );
+  }
 }
 
-function hexOf(digest: string): string {
-  return digest.slice(digest.indexOf(':') + 1);
-}
-
-async function writeDirectory(
-  store: ImageStore,
-  image: {
-    readonly config: { readonly digest: string; readonly size: number };
-    readonly layers: StoredImage['manifest']['layers'];
-  },
-  directory: string,
-): Promise<void> {
-  await mkdir(directory, { recursive: true, mode: 0o700 });
-  await writeFile(join(directory, 'version'), 'Directory Transport Version: 1.1\n');
-  const manifest = {
-    schemaVersion: 2,
-    mediaType: MEDIA_TYPES.dockerManifest,
-    config: { mediaType: MEDIA_TYPES.dockerConfig, ...image.config },
-    layers: image.layers.map(({ digest, size }) => ({
-      // The reader looks at the bytes to find out how they are packed.
-      mediaType: MEDIA_TYPES.dockerLayerGzip,
-      digest,
-      size,
-    })),
-  };
-  await writeFile(join(directory, 'manifest.json'), JSON.stringify(manifest));
-  for (const digest of new Set(image.layers.map((layer) => layer.digest))) {
-    await symlink(store.content.blobPath(digest), join(directory, hexOf(digest)));
+async function download(
+  { context, images, registries, request, signal }: Build,
+  reference: ImageReference,
+  platform: Platform | undefined,
+): Promise<StoredImage> {
+  const credentials = await request.credentials?.(reference.domain);
+  const options = defined({ credentials, signal, onProgress: request.onProgress });
+  if (platform === undefined || platformDistance(platformFromNodeArch(process.arch), platform) === 0) {
+    return context.images.get((await images.pull(formatReference(reference), options)).imageId);
+  }
+  // An image for another CPU gets no name: containers on this host use the image that has it.
+  const client = new RegistryClient(reference, registries, credentials ?? {});
+  try {
+    const store = context.images;
+    return (await pullImage({ ...options, reference, platform, client, store, names: () => [] })).image;
+  } finally {
+    await client.close();
   }
 }

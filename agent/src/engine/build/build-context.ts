@@ -1,149 +1,114 @@
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
 import { createReadStream } from 'node:fs';
-import { mkdir, open, readFile, realpath, rm, stat, writeFile } from 'node:fs/promises';
-import { join } from 'node:path';
+import { readFile, rm, stat } from 'node:fs/promises';
 import type { Readable } from 'node:stream';
+import { buffer } from 'node:stream/consumers';
 
 import { SwarmError, unwrap } from '@skep/kernel';
-import { detectCompression, type ArchivePool } from '@skep/oci';
+import { decompressArchive, hasArchiveHeader } from '@skep/oci';
 
-import type { BuildRequest, BuildSource } from '../api/build-api.ts';
-import { fetchGitSource, parseGitUrl } from './git-source.ts';
+import type { BuildSource } from '../api/build-api.ts';
+import { ignoreLines } from '../dockerfile/ignore-patterns.ts';
+import { decodeBuildFile } from '../dockerfile/parse-dockerfile.ts';
+import type { Build } from './build.ts';
+import { checkOut } from './remote-inputs.ts';
 import { fetchSource, parseSourceUrl } from './url-source.ts';
 
 const CONTEXT_BYTES_MAX = 256 * 1024 ** 3;
-const DOWNLOAD_BYTES_MAX = 16 * 1024 ** 3;
 const DOCKERFILE_BYTES_MAX = 1024 * 1024;
-const TAR_MAGIC_OFFSET = 257;
-const TAR_HEADER_BYTES = 512;
 const DEFAULT_NAMES: readonly string[] = ['Dockerfile', 'dockerfile'];
 
-/** Programs that unpack what Node does not, with the first bytes of their archives. */
-const UNPACKERS: readonly { readonly program: string; readonly magic: Buffer }[] = [
-  { program: 'bzip2', magic: Buffer.from('BZh') },
-  { program: 'xz', magic: Buffer.from([0xfd, 0x37, 0x7a, 0x58, 0x5a, 0x00]) },
-];
-
-export interface BuildContext {
-  readonly directory: string;
-  readonly dockerfile: string;
-  /** A file with the patterns of what COPY must not see. */
-  readonly ignoreFile: string;
-}
-
-interface SourcePlace {
-  /** A new directory is made there. */
-  readonly root: string;
-  readonly pool: ArchivePool;
-  readonly signal: AbortSignal | undefined;
-}
-
-/** Brings the files of a build into `work` and finds the Dockerfile among them. Nothing in them can point outside. */
-export async function openBuildContext(request: {
-  readonly build: Pick<BuildRequest, 'source' | 'dockerfile' | 'dockerfileText' | 'isFiltered' | 'signal'>;
-  readonly work: string;
-  readonly pool: ArchivePool;
-}): Promise<BuildContext> {
-  const { build, work, pool } = request;
-  const place = { root: join(work, 'context'), pool, signal: build.signal };
-  const { directory, text } = await openSource(build.source, place);
-  const given = build.dockerfileText ?? text;
+/** Reads the Dockerfile. The directory is undefined if the client sends its files on demand. */
+export async function openMainContext(
+  build: Build,
+): Promise<{ readonly dockerfile: string; readonly directory: string | undefined }> {
+  const { source, dockerfileText, dockerfile: name = 'Dockerfile', isFiltered = false } = build.request;
+  if (source.kind === 'client' && dockerfileText !== undefined) {
+    return { dockerfile: checkedText(dockerfileText, name), directory: undefined };
+  }
+  const { directory, text } = await openSource(build, source, ['/']);
   const dockerfile =
-    given === undefined
-      ? await readDockerfile(pool, directory, build.dockerfile)
-      : readableText(given, build.dockerfile ?? 'Dockerfile');
-  const ignoreFile = join(work, 'ignore');
-  // A copy, so that the builder neither follows a link nor finds the file of another convention.
-  await writeFile(ignoreFile, build.isFiltered === true ? '' : await readIgnoreFile(pool, directory));
-  return { directory, dockerfile, ignoreFile };
+    dockerfileText ??
+    text ??
+    (await readFirst(build, directory, name === 'Dockerfile' ? DEFAULT_NAMES : [name]));
+  if (dockerfile === undefined) {
+    throw new SwarmError('invalid_argument', `Cannot locate specified Dockerfile: ${name.slice(0, 200)}`);
+  }
+  const ignored = isFiltered
+    ? undefined
+    : await readFirst(build, directory, [`${name}.dockerignore`, '.dockerignore']);
+  if (ignored !== undefined) {
+    await build.files.run('filter', { root: directory, patterns: ignoreLines(ignored) }, build.signal);
+  }
+  return { dockerfile: checkedText(dockerfile, name), directory };
 }
 
-/** Brings the files of a source into a new directory; `text` is what came, when it was one file and no archive. */
+/** Fetches a context, or at least `paths` of it. `text` is the content of a URL that is not an archive. */
 export async function openSource(
+  build: Build,
   source: BuildSource,
-  { root, pool, signal }: SourcePlace,
+  paths: readonly string[],
 ): Promise<{ readonly directory: string; readonly text?: string }> {
-  await mkdir(root, { mode: 0o755 });
-  if (source.kind === 'git') {
-    const repository = unwrap(parseGitUrl(source.url));
-    return { directory: await insideOf(root, await fetchGitSource(repository, root, signal)) };
-  }
-  if (source.kind === 'url') {
-    const path = `${root}.download`;
-    await fetchSource(unwrap(parseSourceUrl(source.url)), { path, bytesMax: DOWNLOAD_BYTES_MAX, signal });
-    if (!(await isArchive(path))) {
-      return { directory: root, text: await readShortText(path) };
+  const { request, workspace, signal } = build;
+  switch (source.kind) {
+    case 'git': {
+      // Docker's classic builder always keeps the repository.
+      const wanted =
+        request.buildArgs?.['BUILDKIT_CONTEXT_KEEP_GIT_DIR'] ?? String(request.isFiltered !== true);
+      return checkOut(build, { url: source.url, keepsGitDir: /^(?:1|t|true)$/i.test(wanted), checksum: '' });
     }
-    const archive = createReadStream(path);
-    await unpackContext(archive, { root, pool, signal });
-    await rm(path);
-    return { directory: root };
+    case 'client':
+      return { directory: await unpackContext(build, await source.open(paths)) };
+    case 'archive':
+      return { directory: await unpackContext(build, source.archive) };
+    case 'url': {
+      const path = workspace.newPath();
+      await fetchSource(unwrap(parseSourceUrl(source.url)), {
+        path,
+        signal,
+        proxies: build.registries.proxies,
+      });
+      if (!hasArchiveHeader(await buffer(createReadStream(path, { end: 511 })))) {
+        return { directory: workspace.newDirectory(), text: await readShortText(path) };
+      }
+      const directory = await unpackContext(build, createReadStream(path));
+      await rm(path);
+      return { directory };
+    }
   }
-  await unpackContext(source.archive, { root, pool, signal });
-  return { directory: root };
 }
 
-async function unpackContext(archive: Readable, { root, pool, signal }: SourcePlace): Promise<void> {
-  await pool.unpack(
-    {
-      kind: 'unpack',
-      root,
-      directory: '',
-      asLayer: false,
-      owner: { uid: 0, gid: 0 },
-      bytesMax: CONTEXT_BYTES_MAX,
-    },
-    { input: await unpacked(archive), signal },
+async function unpackContext(
+  { context, request, workspace, signal }: Build,
+  archive: Readable,
+): Promise<string> {
+  const root = workspace.newDirectory();
+  // BuildKit keeps the owners in an archive, and the classic builder does not.
+  const owner = request.isFiltered === true ? {} : { owner: { uid: 0, gid: 0 } };
+  await context.pool.unpack(
+    { kind: 'unpack', root, directory: '', asLayer: false, ...owner, bytesMax: CONTEXT_BYTES_MAX },
+    { input: await decompressArchive(archive), signal },
   );
-}
-
-/** What archives begin with; plain ones say it further on. */
-async function isArchive(path: string): Promise<boolean> {
-  const file = await open(path);
-  try {
-    const first = Buffer.alloc(TAR_HEADER_BYTES);
-    await file.read(first, 0, first.length, 0);
-    return (
-      detectCompression(first) !== 'none' ||
-      UNPACKERS.some(({ magic }) => first.subarray(0, magic.length).equals(magic)) ||
-      first.subarray(TAR_MAGIC_OFFSET).toString('latin1').startsWith('ustar')
-    );
-  } finally {
-    await file.close();
-  }
+  return root;
 }
 
 async function readShortText(path: string): Promise<string> {
   if ((await stat(path)).size > DOCKERFILE_BYTES_MAX) {
-    throw new SwarmError('too_large', 'what is at the address is neither an archive nor a Dockerfile');
+    throw new SwarmError('too_large', 'the file at the URL is neither an archive nor a Dockerfile');
   }
-  return readFile(path, 'utf8');
+  return decodeBuildFile(await readFile(path));
 }
 
-async function insideOf(root: string, directory: string): Promise<string> {
-  const [outer, inner] = await Promise.all([realpath(root), realpath(directory)]).catch((cause: unknown) => {
-    throw new SwarmError('invalid_argument', 'the git repository has no such directory', { cause });
-  });
-  if (inner !== outer && !inner.startsWith(`${outer}/`)) {
-    throw new SwarmError('invalid_argument', 'the directory in the git repository leads out of it');
-  }
-  return inner;
-}
-
-async function readDockerfile(pool: ArchivePool, root: string, wanted: string | undefined): Promise<string> {
-  const names = wanted === undefined || wanted === 'Dockerfile' ? DEFAULT_NAMES : [wanted];
-  const found = await pool.read({ kind: 'read', root, paths: names, bytesMax: DOCKERFILE_BYTES_MAX });
+async function readFirst(
+  { context }: Build,
+  root: string,
+  paths: readonly string[],
+): Promise<string | undefined> {
+  const found = await context.pool.read({ kind: 'read', root, paths, bytesMax: DOCKERFILE_BYTES_MAX });
   const bytes = found.find((each) => each !== undefined);
-  const name = names[0] ?? '';
-  if (bytes === undefined) {
-    throw new SwarmError('invalid_argument', `Cannot locate specified Dockerfile: ${name.slice(0, 200)}`);
-  }
-  return readableText(new TextDecoder().decode(bytes), name);
+  return bytes && decodeBuildFile(bytes);
 }
 
-function readableText(bytes: string, name: string): string {
-  const text = bytes.replace(/^\uFEFF/, '');
+function checkedText(text: string, name: string): string {
   if (text.trim() === '') {
     throw new SwarmError('invalid_argument', `the Dockerfile (${name.slice(0, 200)}) cannot be empty`);
   }
@@ -151,48 +116,4 @@ function readableText(bytes: string, name: string): string {
     throw new SwarmError('too_large', `the Dockerfile (${name.slice(0, 200)}) is longer than 1 MiB`);
   }
   return text;
-}
-
-async function readIgnoreFile(pool: ArchivePool, root: string): Promise<Uint8Array> {
-  const paths = ['.dockerignore'];
-  const [bytes] = await pool.read({ kind: 'read', root, paths, bytesMax: DOCKERFILE_BYTES_MAX });
-  return bytes ?? Buffer.alloc(0);
-}
-
-/** The archive as the unpacking thread can read it. */
-async function unpacked(archive: Readable): Promise<Readable> {
-  const first = await firstBytes(archive);
-  const unpacker = UNPACKERS.find(({ magic }) => first.subarray(0, magic.length).equals(magic));
-  if (unpacker === undefined) {
-    return archive;
-  }
-  const child = spawn('setpriv', ['--pdeathsig', 'KILL', '--', unpacker.program, '-dc'], {
-    stdio: ['pipe', 'pipe', 'ignore'],
-  });
-  child.once('error', (error) => child.stdout.destroy(error));
-  child.once('close', (code) => {
-    if (code !== 0) {
-      child.stdout.destroy(
-        new SwarmError('invalid_argument', `the context could not be unpacked with ${unpacker.program}`),
-      );
-    }
-  });
-  // What is left when the reader has had enough is not an error of its own.
-  child.stdin.on('error', () => archive.unpipe());
-  archive.pipe(child.stdin);
-  return child.stdout;
-}
-
-async function firstBytes(archive: Readable): Promise<Buffer> {
-  for (;;) {
-    const chunk = archive.read() as Buffer | null;
-    if (chunk !== null) {
-      archive.unshift(chunk);
-      return chunk;
-    }
-    if (archive.readableEnded || archive.destroyed) {
-      return Buffer.alloc(0);
-    }
-    await Promise.race([once(archive, 'readable'), once(archive, 'end'), once(archive, 'close')]);
-  }
 }

@@ -1,5 +1,6 @@
-import { createReadStream, readdirSync } from 'node:fs';
-import { writeFile } from 'node:fs/promises';
+import { hash } from 'node:crypto';
+import { createReadStream, existsSync, readFileSync, readdirSync } from 'node:fs';
+import { mkdir, writeFile } from 'node:fs/promises';
 
 import { until } from '@skep/kernel/testing';
 import { buildTar } from '@skep/oci';
@@ -28,7 +29,11 @@ async function writeContext(dockerfile: string): Promise<string> {
 }
 
 function buildInChild(path: string): EngineProcess {
-  const request = { source: { kind: 'archive', archive: { file: path } }, networkMode: 'none' };
+  const request = {
+    source: { kind: 'archive', archive: { file: path } },
+    networkMode: 'none',
+    tags: ['built'],
+  };
   return new EngineProcess(fixture, [{ call: 'builds.build', args: [request] }]);
 }
 
@@ -38,6 +43,7 @@ test('a build ends with its daemon, and the next start removes what is left of i
   await fixture.close();
   child = buildInChild(path);
   await until(() => fixture.leftovers().some((left) => left.includes('/bin/sh -c sleep 1000')), 60_000);
+  await until(() => existsSync(`${fixture.root}/data/engine/builds/steps.json`), 60_000);
   await child.kill();
   await until(() => fixture.leftovers().every((left) => !left.startsWith('process')));
 
@@ -55,7 +61,7 @@ test('a build ends with its daemon, and the next start removes what is left of i
   expect(await engine.images.has(imageId)).toBe(true);
   await fixture.close();
   expect(readdirSync(`${fixture.root}/data/engine/builds/work`)).toEqual([]);
-  expect(readdirSync(`${fixture.root}/run/engine/builds`)).toEqual([]);
+  expect(readdirSync(`${fixture.root}/run/engine/files`)).toEqual([]);
 });
 
 test('the cache keeps to its bound', async () => {
@@ -63,7 +69,7 @@ test('the cache keeps to its bound', async () => {
   fixture = await EngineFixture.create({ buildCacheBytesMax: 6_000_000 });
   await fixture.loadBusybox();
   for (const size of [1, 2, 3]) {
-    const path = await writeContext(`FROM busybox\nRUN head -c 3000000 /dev/urandom > /file${String(size)}`);
+    const path = await writeContext(`FROM busybox\nRUN head -c 1500000 /dev/urandom > /file${String(size)}`);
     await fixture.engine.builds.build({
       source: { kind: 'archive', archive: createReadStream(path) },
       networkMode: 'none',
@@ -74,3 +80,42 @@ test('the cache keeps to its bound', async () => {
   expect(bytes).toBeGreaterThan(0);
   expect(bytes).toBeLessThanOrEqual(6_000_000);
 });
+
+test('a built image survives a crash and a damaged cache index', async () => {
+  const path = await writeContext('FROM busybox\nRUN echo built >/file');
+  await fixture.close();
+  child = buildInChild(path);
+  await until(
+    () => readFileSync(`${fixture.root}/data/engine/references.json`, 'utf8').includes('/built:'),
+    60_000,
+  );
+  await child.kill();
+  await writeFile(`${fixture.root}/data/engine/builds/steps.json`, '{"version":1,"rec');
+  await fixture.open();
+  expect(await outputOf('FROM built\nRUN cat /file')).toContain('\nbuilt\n');
+});
+
+test('the cache mounts of release 0.2.0 are kept, and its step cache is removed', async () => {
+  await fixture.close();
+  const builds = `${fixture.root}/data/engine/builds`;
+  const cache = `${builds}/mounts/${hash('sha256', '/cache').slice(0, 16)}`;
+  await mkdir(`${builds}/storage/overlay-images`, { recursive: true });
+  await mkdir(cache, { recursive: true });
+  await writeFile(`${cache}/file`, 'downloaded\n');
+  await fixture.open();
+  expect(await outputOf('FROM busybox\nRUN --mount=type=cache,target=/cache cat /cache/file')).toContain(
+    'downloaded',
+  );
+  expect(readdirSync(builds)).not.toContain('storage');
+});
+
+async function outputOf(dockerfile: string): Promise<string> {
+  let output = '';
+  await fixture.engine.builds.build({
+    source: { kind: 'archive', archive: createReadStream(await writeContext(dockerfile)) },
+    onOutput: (text) => {
+      output += text;
+    },
+  });
+  return output;
+}

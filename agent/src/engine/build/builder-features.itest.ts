@@ -1,8 +1,8 @@
 import { execFileSync } from 'node:child_process';
 import { readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { createServer as createHttpServer } from 'node:http';
-import { connect, createServer, type AddressInfo } from 'node:net';
-import { Readable, type Duplex } from 'node:stream';
+import { connect, type AddressInfo } from 'node:net';
+import { PassThrough, Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import { gzipSync } from 'node:zlib';
 
@@ -27,7 +27,7 @@ describe('the builder', () => {
     const root = fixture.root;
     await fixture.close();
     expect(readdirSync(`${root}/data/engine/builds/work`)).toEqual([]);
-    expect(readdirSync(`${root}/run/engine/builds`)).toEqual([]);
+    expect(readdirSync(`${root}/run/engine/files`)).toEqual([]);
     expect(await fixture.destroy()).toEqual([]);
   });
 
@@ -87,7 +87,7 @@ describe('the builder', () => {
         'SHELL ["/bin/sh", "-ec"]',
         'RUN --mount=type=secret,id=token --mount=type=secret,id=key.p12,target=/key,mode=0444,uid=7 \\',
         '  stat -c "%a %u %s" /run/secrets/token /key',
-        'RUN --mount=type=secret,id=token,env=TOKEN printf "[%s]" "$TOKEN"; ls /run/secrets',
+        'RUN --mount=type=secret,id=token,env=TOKEN printf "[%s]" "$TOKEN"; test ! -e /run/secrets',
         'RUN --mount=type=secret,id=token,env=TOKEN ["sh", "-c", "echo $0 $TOKEN", "list"]',
         'USER 7',
         'RUN --mount=type=secret,id=token,env=TOKEN,target=/t test -n "$TOKEN" && ! cat /t && id -u',
@@ -114,31 +114,71 @@ describe('the builder', () => {
     expect(error.message).toContain('--secret id=x,src=FILE');
   });
 
-  test('an ssh-agent is asked by a connection of its own each time', async () => {
-    let opened = 0;
-    const agent = createServer((socket) => socket.on('error', () => undefined));
-    await new Promise<void>((resolve) => agent.listen(0, '127.0.0.1', resolve));
-    const { port } = agent.address() as AddressInfo;
-    const sshAgents: Readonly<Record<string, () => Duplex>> = {
-      default: () => {
-        opened += 1;
-        return connect(port, '127.0.0.1');
+  test('the SSH socket leads to the agent, and only its step has it', async () => {
+    const seen: string[] = [];
+    await build(
+      [
+        'FROM busybox',
+        'RUN --mount=type=ssh test -S $SSH_AUTH_SOCK && echo $SSH_AUTH_SOCK',
+        'RUN test -z "$SSH_AUTH_SOCK"',
+      ],
+      {
+        sshAgent: () => Promise.resolve(() => new PassThrough()),
+        // busybox cannot connect to a Unix socket, so the test does it while the build waits.
+        onEvent: async (event) => {
+          if (event.kind === 'output') {
+            const files = readdirSync(`${fixture.root}/run/engine/files`, { withFileTypes: true });
+            const socket = files
+              .flatMap(({ parentPath, name }) =>
+                readdirSync(`${parentPath}/${name}`, { withFileTypes: true }),
+              )
+              .find((each) => each.isSocket())!;
+            seen.push(
+              event.text,
+              String(await buffer(connect(`${socket.parentPath}/${socket.name}`).end('echo'))),
+            );
+          }
+        },
       },
+    );
+    expect(seen).toEqual(['/run/buildkit/ssh_agent.0\n', 'echo']);
+  });
+
+  test('file names that are not UTF-8 survive a copy, a save and a load', async () => {
+    const { images } = fixture.engine;
+    const name = '"$(printf "caf\\351")"';
+    const lines = [
+      'FROM busybox',
+      `RUN mkdir -p /d/${name} && echo kept >/d/${name}/${name}`,
+      'FROM busybox',
+    ];
+    await build([...lines, 'COPY --from=0 /d /e'], { tags: ['latin1'] });
+    const saved = await buffer(await images.save(['latin1']));
+    await images.remove('latin1');
+    await fixture.engine.builds.pruneCache({ all: true });
+    await images.load(Readable.from([saved]));
+    expect((await build(['FROM latin1', `RUN cat /e/${name}/${name}`])).output).toBe('kept\n');
+  });
+
+  test('independent stages run in parallel, and a failure stops the others', async () => {
+    const run = 'RUN --mount=type=cache,id=parallel,target=/c';
+    const error = await failure([
+      ...['FROM busybox AS slow', `${run} touch /c/started; sleep 1000`],
+      ...['FROM busybox AS broken', `${run} until test -e /c/started; do sleep 0.02; done; exit 3`],
+      ...['FROM scratch', 'COPY --from=slow /bin /a', 'COPY --from=broken /bin /b'],
+    ]);
+    expect(error.details).toMatchObject({ exitCode: 3, lines: [4, 4] });
+    await fixture.engine.builds.pruneCache({ all: true });
+    expect(await fixture.remaining()).toEqual([]);
+  });
+
+  test('concurrent builds of one Dockerfile give one image, even if the cache is pruned meanwhile', async () => {
+    const lines = ['FROM busybox', 'RUN cat /proc/sys/kernel/random/uuid >/id', 'RUN cat /id'];
+    const onEvent = async ({ kind }: BuildEvent): Promise<void> => {
+      await (kind === 'output' ? fixture.engine.builds.pruneCache({ all: true }) : undefined);
     };
-    try {
-      const { output } = await build(
-        [
-          'FROM busybox',
-          'RUN --mount=type=ssh test -S $SSH_AUTH_SOCK && ls $SSH_AUTH_SOCK',
-          'RUN test -z "$SSH_AUTH_SOCK"',
-        ],
-        { sshAgent: (id) => Promise.resolve(sshAgents[id]) },
-      );
-      expect(output).toContain('/run/buildkit/ssh_agent.0');
-      expect(opened).toBe(1);
-    } finally {
-      await new Promise((resolve) => agent.close(resolve));
-    }
+    const [first, second] = await Promise.all([build(lines, { onEvent }), build(lines, { onEvent })]);
+    expect(second.imageId).toBe(first.imageId);
   });
 
   test('contexts take the place of images and stages, and none leads out of itself', async () => {
@@ -163,7 +203,11 @@ describe('the builder', () => {
       { contexts },
     );
     expect(output).toBe('from filesfrom filesfrom stagein a baseimage\nyes\n');
-    expect(events).toContainEqual({ kind: 'step', name: '[stage-2 2/5] COPY --from=files dir/ /copied/' });
+    expect(events).toContainEqual({
+      kind: 'step',
+      step: expect.any(Number),
+      name: '[stage-2 2/5] COPY --from=files dir/ /copied/',
+    });
   });
 
   test('an address gives an archive or a Dockerfile', async () => {
@@ -199,7 +243,9 @@ describe('the builder', () => {
     try {
       expect(await outputOf(`${address}/Dockerfile`)).toContain('from an address\n');
       expect(await outputOf(`${address}/context.tar.gz`)).toContain('2 /copied\n');
-      await expect(outputOf(`${address}/nosuch?key=1`)).rejects.toThrow('/nosuch answered 404');
+      await expect(outputOf(`${address}/nosuch?key=1`)).rejects.toThrow(
+        '/nosuch: invalid response status 404',
+      );
     } finally {
       await new Promise((resolve) => server.close(resolve));
     }
@@ -326,7 +372,7 @@ describe('the builder', () => {
     ];
     const { output } = await build(lines, { isFiltered: true }, files);
     expect(output).toBe('./p/.b/package.json\n./p/a/package.json\n./x/y/f\n640\n');
-    const missing = ['FROM busybox', 'COPY --parents nosuch/* /to/'];
+    const missing = ['FROM busybox', 'COPY --parents nosuch/f /to/'];
     expect(await failure(missing, { isFiltered: true }, files)).toMatchObject({ details: { lines: [2, 2] } });
   });
 
@@ -339,9 +385,9 @@ describe('the builder', () => {
       'RUN --mount=from=made,source=/f,target=/f cat /f',
     ];
     const cachedIn = ({ events }: Told): number => events.filter(({ kind }) => kind === 'cached').length;
-    expect((await build(lines, {}, { f: 'old' })).output).toBe('old\nold\n');
-    expect(cachedIn(await build(lines, {}, { f: 'old' }))).toBe(3);
-    expect((await build(lines, {}, { f: 'new' })).output).toBe('new\nnew\n');
+    expect((await build(lines, {}, { f: 'old\n' })).output).toBe('old\nold\n');
+    expect(cachedIn(await build(lines, {}, { f: 'old\n' }))).toBe(3);
+    expect((await build(lines, {}, { f: 'new\n' })).output).toBe('new\nnew\n');
   });
 
   test('builds at the same time do not meet, and one that is cancelled ends alone', async () => {

@@ -1,5 +1,5 @@
 import { spawn } from 'node:child_process';
-import { join } from 'node:path';
+import { readFile } from 'node:fs/promises';
 import { unescape as percentDecode } from 'node:querystring';
 
 import { SwarmError, fail, ok, type Result } from '@skep/kernel';
@@ -41,28 +41,29 @@ function protocolOf(text: string): string {
   return URL.canParse(text) ? new URL(text).protocol : '';
 }
 
-/** Fetches one commit of a repository into `directory`, with its submodules. Answers the directory that is the context. */
+/** Fetches one commit of a repository into `directory`, with its submodules, and returns the commit's id. */
 export async function fetchGitSource(
   source: GitSource,
   directory: string,
   signal: AbortSignal | undefined,
+  extraEnvironment: Readonly<Record<string, string>> = {},
 ): Promise<string> {
-  const { reference } = source;
   const { repository, environment } = splitCredentials(source.repository);
+  const run = (...args: readonly string[]): Promise<void> =>
+    git(['-C', directory, ...args], signal, { ...extraEnvironment, ...environment });
   await git(['init', '--quiet', directory], signal);
-  const here = ['-C', directory];
-  await git(
-    [...here, 'fetch', '--quiet', '--depth', '1', '--', repository, reference || 'HEAD'],
-    signal,
-    environment,
-  );
-  await git([...here, '-c', 'advice.detachedHead=false', 'checkout', '--quiet', 'FETCH_HEAD'], signal);
-  await git(
-    [...here, 'submodule', '--quiet', 'update', '--init', '--recursive', '--depth', '1'],
-    signal,
-    environment,
-  );
-  return source.directory === '' ? directory : join(directory, source.directory);
+  // Relative URLs of submodules refer to this remote.
+  await run('remote', 'add', '--', 'origin', repository);
+  await run('fetch', '--quiet', '--depth', '1', '--', repository, source.reference || 'HEAD');
+  await run('-c', 'advice.detachedHead=false', 'checkout', '--quiet', 'FETCH_HEAD');
+  await run('submodule', '--quiet', 'update', '--init', '--recursive', '--depth', '1');
+  // `git describe` needs the tag that was requested.
+  const fetched = await readFile(`${directory}/.git/FETCH_HEAD`, 'utf8');
+  const [, object = '', tag] = /^(\w+)\t\ttag '(.+?)' of /.exec(fetched) ?? [];
+  if (tag !== undefined) {
+    await run('update-ref', `refs/tags/${tag}`, object);
+  }
+  return (await readFile(`${directory}/.git/HEAD`, 'utf8')).trim();
 }
 
 /** Moves the credentials of an HTTP URL to the environment, because every user of the host can read git's arguments. */

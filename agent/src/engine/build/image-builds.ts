@@ -1,194 +1,224 @@
 import { randomBytes } from 'node:crypto';
-import { setTimeout as delay } from 'node:timers/promises';
+import { setMaxListeners } from 'node:events';
+import { existsSync } from 'node:fs';
+import { mkdir, readdir, rm } from 'node:fs/promises';
+import { join } from 'node:path';
 
-import { SwarmError, defined, newHexId, unwrap } from '@skep/kernel';
-import { familiarReference, parseReference, type ImageReference } from '@skep/oci';
+import { SwarmError, newHexId } from '@skep/kernel';
+import {
+  familiarReference,
+  formatReference,
+  limitConcurrency,
+  parseReference,
+  type ImageReference,
+} from '@skep/oci';
 
 import type {
   BuildApi,
   BuildCacheRecord,
-  BuildNeeds,
   BuildRequest,
   BuildResult,
   CachePruneOptions,
   ImageFiles,
 } from '../api/build-api.ts';
-import type { ImageApi } from '../api/image-api.ts';
 import { removeCgroups } from '../runtime/cgroup-host.ts';
-import type { EngineContext } from '../state/engine-context.ts';
 import { KeyedMutex } from '../state/keyed-mutex.ts';
-import { needsOf } from './build-needs.ts';
-import { buildCgroups, buildImage, platformArguments } from './build-run.ts';
-import type { BuilderStorage } from './builder-storage.ts';
-import { cacheRecords, planCachePrune } from './cache-records.ts';
-import { parseDockerfile } from './dockerfile.ts';
+import { buildImage } from './build-image.ts';
+import type { Build, Builder } from './build.ts';
+import { CacheMounts } from './cache/cache-mounts.ts';
+import { planCachePrune } from './cache/plan-prune.ts';
+import { StepCache } from './cache/step-cache.ts';
+import { FilePool } from './files/file-pool.ts';
 import { ImageViews } from './image-files.ts';
+import { BuildProgress } from './progress.ts';
+import { removeRunDirectories } from './run/run-directory.ts';
+import { buildCgroups } from './run/run-spec.ts';
+import { removeBuildCgroup } from './run/run-step.ts';
+import { Workspace, removeWorkspaces } from './workspace.ts';
 
-/** After a build has filled the cache, it is cut down to this share of its bound, so that not each build has to. */
+/** A full cache is reduced to this share of its limits, so that not every build has to prune it. */
 const KEPT_SHARE = 0.8;
-const CGROUP_ATTEMPTS_MAX = 100;
-const CGROUP_RETRY_MS = 20;
+const CACHE_RECORDS_MAX = 5000;
+/** The entries of the builds directory. Any other is the step cache of release 0.2.0 or earlier. */
+const ENTRIES = { work: 'work', mounts: 'mounts', steps: 'steps.json' };
 
-export interface ImageBuildsOptions {
-  readonly context: EngineContext;
-  readonly images: ImageApi;
-  readonly storage: BuilderStorage;
+export interface ImageBuildsOptions extends Pick<Builder, 'context' | 'images' | 'registries'> {
   readonly cacheBytesMax: number;
 }
 
-/** Builds of one engine, each by a builder of its own on a storage that they share. */
+/** Runs the builds of an engine and maintains their cache. */
 export class ImageBuilds implements BuildApi {
-  readonly #options: ImageBuildsOptions;
-  readonly #active = new Set<string>();
-  readonly #turns = new KeyedMutex();
-  /** Builds wait for upkeep, and upkeep takes place only while there is none. */
-  #upkeep: Promise<unknown> = Promise.resolve();
+  readonly #builder: Builder;
+  readonly #cacheBytesMax: number;
+  readonly #work: string;
   readonly #views: ImageViews;
+  readonly #active = new Map<Build, Promise<unknown>>();
+  /** Serializes cleanup and pruning. Builds do not wait for it. */
+  readonly #maintain = limitConcurrency(1);
+  #recovered: Promise<void> = Promise.resolve();
 
-  constructor(options: ImageBuildsOptions) {
-    this.#options = options;
-    this.#views = new ImageViews(options.context);
+  constructor({ cacheBytesMax, ...options }: ImageBuildsOptions) {
+    const { context } = options;
+    this.#cacheBytesMax = cacheBytesMax;
+    this.#work = join(context.paths.builds, ENTRIES.work);
+    this.#views = new ImageViews(context);
+    this.#builder = {
+      ...options,
+      files: new FilePool(this.#work),
+      steps: new StepCache(join(context.paths.builds, ENTRIES.steps), context),
+      cacheMounts: new CacheMounts(join(context.paths.builds, ENTRIES.mounts)),
+      locks: new KeyedMutex(),
+    };
   }
 
-  /** Removes what builds left that were cut off; builds wait until it is done. */
-  clean(): void {
-    const { storage, context } = this.#options;
-    this.#upkeep = Promise.all([storage.clean(), this.#views.clean(), this.#removeCgroups()]).catch(
-      (err: unknown) => {
-        context.log.warn({ err }, 'leftovers of builds stay');
-      },
-    );
+  /** Loads the cache, and starts to remove what interrupted builds left. */
+  async open(): Promise<void> {
+    const { context, steps } = this.#builder;
+    const { builds } = context.paths;
+    await steps.load();
+    this.#recovered = this.#inBackground(async () => {
+      await this.#views.clean();
+      await removeBuildCgroup(context, buildCgroups(context));
+      await removeRunDirectories(context.paths);
+      if (existsSync(builds)) {
+        await mkdir(this.#work, { recursive: true, mode: 0o700 });
+        await removeWorkspaces(this.#work);
+        for (const name of (await readdir(builds)).filter((each) => !Object.values(ENTRIES).includes(each))) {
+          await rm(join(builds, name), { recursive: true, force: true });
+        }
+      }
+    });
   }
 
   async close(): Promise<void> {
-    await this.#upkeep;
-    await this.#views.close();
-  }
-
-  needs(dockerfile: string, options: Pick<BuildRequest, 'buildArgs' | 'target' | 'platform'>): BuildNeeds {
-    const args = { ...platformArguments(options.platform), ...options.buildArgs };
-    const parsed = unwrap(parseDockerfile(dockerfile, defined({ args, target: options.target })));
-    return needsOf(parsed, (base) => this.#options.context.images.find(base)?.config.onBuild);
+    const { steps, files } = this.#builder;
+    this.#active.forEach((_result, { fail }) =>
+      fail(new SwarmError('unavailable', 'the engine is shutting down')),
+    );
+    await Promise.allSettled(this.#active.values());
+    await this.#maintain(() => Promise.all([steps.flush(), files.close(), this.#views.close()]));
   }
 
   async openFiles(imageId: string): Promise<ImageFiles> {
-    await this.#upkeep;
-    return this.#views.open(imageId, newHexId(randomBytes).slice(0, 16));
+    await this.#recovered;
+    return this.#views.open(imageId, newName());
   }
 
   async build(request: BuildRequest): Promise<BuildResult> {
-    const { storage } = this.#options;
     const tags = (request.tags ?? []).map(parseTag);
-    const id = newHexId(randomBytes);
-    await this.#upkeep;
-    this.#active.add(id);
-    let isWhole = false;
+    await this.#recovered;
+    const failure = new AbortController();
+    const build: Build = {
+      ...this.#builder,
+      request,
+      workspace: new Workspace(join(this.#work, newName()), this.#builder.context.images),
+      progress: new BuildProgress(request),
+      signal: AbortSignal.any([failure.signal, request.signal ?? failure.signal]),
+      fail: (error) => failure.abort(error),
+      usedSteps: new Set(),
+      usedMounts: new Map(),
+    };
+    setMaxListeners(0, build.signal);
+    const result = this.#run(build, tags);
+    this.#active.set(build, result);
+    return result;
+  }
+
+  async #run(build: Build, tags: readonly ImageReference[]): Promise<BuildResult> {
+    const { context, request, workspace } = build;
     try {
-      await storage.prepare(id);
-      const { image, isNew } = await buildImage(
-        { ...this.#options, turns: this.#turns },
-        { id, request, tags },
-      );
-      isWhole = true;
+      const { image, isNew } = await buildImage(build);
+      for (const tag of tags) {
+        await context.images.tag(image.id, formatReference(tag));
+        const attributes = { name: familiarReference(tag) };
+        context.events.publish({ kind: 'image', action: 'tag', actorId: image.id, attributes });
+      }
       return { imageId: image.id, isNew, tags: tags.map(familiarReference) };
     } catch (cause: unknown) {
-      // Whatever was under way said it in its own words.
       throw request.signal?.aborted === true
         ? new SwarmError('cancelled', 'the build was cancelled', { cause })
         : cause;
     } finally {
-      this.#active.delete(id);
-      await storage.release(id);
-      this.#afterBuild(isWhole);
-    }
-  }
-
-  async cache(): Promise<readonly BuildCacheRecord[]> {
-    const { storage, context } = this.#options;
-    const images = await storage.images();
-    const descriptions = await Promise.all(
-      images.map(async (image) => [image.id, await storage.describe(image.id)] as const),
-    );
-    const steps = cacheRecords({
-      images,
-      layers: await storage.layers(),
-      usage: await storage.usage(),
-      storedDiffIds: context.images.list().map((image) => image.config.diffIds),
-      descriptions: new Map(descriptions),
-      hasActiveBuilds: this.#active.size > 0,
-    });
-    return [...steps, ...(await storage.mounts.records(this.#active.size > 0))];
-  }
-
-  async pruneCache(
-    options: CachePruneOptions = {},
-  ): Promise<{ readonly ids: readonly string[]; readonly reclaimedBytes: number }> {
-    const work = this.#upkeep.then(() => this.#prune(options));
-    this.#upkeep = work.catch(() => undefined);
-    const removed = await work;
-    return {
-      ids: removed.map((record) => record.id),
-      reclaimedBytes: removed.reduce((sum, record) => sum + record.sizeBytes, 0),
-    };
-  }
-
-  async #prune({ all, keepBytes, isPrunable }: CachePruneOptions): Promise<readonly BuildCacheRecord[]> {
-    const { storage } = this.#options;
-    const records = await this.cache();
-    const chosen = planCachePrune(records, {
-      all: all ?? false,
-      keepBytes: keepBytes ?? 0,
-      isPrunable: isPrunable ?? (() => true),
-    });
-    if (chosen.length === 0 || this.#active.size > 0) {
-      return [];
-    }
-    const [steps, mounts] = (['step', 'mount'] as const).map((kind) =>
-      chosen.filter((record) => record.kind === kind).map((record) => record.id),
-    );
-    await storage.mounts.remove(mounts ?? []);
-    if (steps?.length === records.filter((record) => record.kind === 'step').length) {
-      await storage.reset();
-    } else if (steps !== undefined && steps.length > 0) {
-      await storage.removeImages(steps);
-    }
-    return chosen;
-  }
-
-  /** With no build under way: removes what a broken one left in the storage, and keeps the cache within its bound. */
-  #afterBuild(isWhole: boolean): void {
-    const { storage, context, cacheBytesMax } = this.#options;
-    if (this.#active.size > 0) {
-      return;
-    }
-    this.#upkeep = this.#upkeep
-      .then(async () => {
-        await this.#removeCgroups();
-        if (!isWhole) {
-          await storage.removeWorkingContainers();
+      // The sender of a context that no step has read must not keep waiting.
+      Object.values(request.contexts ?? {}).forEach(
+        (each) => each.kind === 'archive' && each.archive.destroy(),
+      );
+      const released = workspace.release();
+      await Promise.allSettled([released]);
+      this.#active.delete(build);
+      void this.#inBackground(async () => {
+        await released;
+        if (this.#active.size === 0) {
+          removeCgroups(context.cgroups, buildCgroups(context));
         }
-        const bytes = (await this.cache()).reduce((sum, record) => sum + record.sizeBytes, 0);
-        if (bytes > cacheBytesMax) {
-          await this.#prune({ all: true, keepBytes: Math.max(1, Math.floor(cacheBytesMax * KEPT_SHARE)) });
-        }
-      })
-      .catch((err: unknown) => {
-        context.log.warn({ err }, 'upkeep of the build cache failed');
+        await workspace.removeFiles();
+        await build.cacheMounts.recordUse(build.usedMounts, Date.now());
+        await this.#enforceLimits();
       });
+    }
   }
 
-  /** No build is under way: what is still there ends, and its cgroups go. */
-  async #removeCgroups(): Promise<void> {
-    const { context } = this.#options;
-    const parent = buildCgroups(context);
-    for (let attempt = 0; attempt < CGROUP_ATTEMPTS_MAX; attempt += 1) {
-      if (removeCgroups(context.cgroups, parent)) {
-        return;
-      }
-      await delay(CGROUP_RETRY_MS);
-    }
-    context.log.warn({ cgroup: parent }, 'cgroups of a build stay');
+  cache(): Promise<readonly BuildCacheRecord[]> {
+    return this.#maintain(() => this.#records());
   }
+
+  async pruneCache({
+    all = false,
+    keepBytes = 0,
+    isPrunable = () => true,
+  }: CachePruneOptions = {}): ReturnType<BuildApi['pruneCache']> {
+    const removed = await this.#maintain(async () =>
+      this.#remove(planCachePrune(await this.#records(), { all, keepBytes, isPrunable })),
+    );
+    return { ids: removed.map(({ id }) => id), reclaimedBytes: sizeOf(removed) };
+  }
+
+  readonly #isInUse = (id: string): boolean =>
+    [...this.#active.keys()].some(({ usedSteps, usedMounts }) => usedSteps.has(id) || usedMounts.has(id));
+
+  async #records(): Promise<readonly BuildCacheRecord[]> {
+    const { steps, cacheMounts } = this.#builder;
+    return [...steps.records(this.#isInUse), ...(await cacheMounts.records(this.#isInUse))];
+  }
+
+  async #remove(records: readonly BuildCacheRecord[]): Promise<readonly BuildCacheRecord[]> {
+    const { steps, cacheMounts } = this.#builder;
+    const removed = records.filter(({ kind }) => kind === 'step');
+    await steps.remove(removed.map(({ id }) => id));
+    for (const record of records.filter(({ kind }) => kind === 'mount')) {
+      if (await cacheMounts.remove(record.id, join(this.#work, newName()), this.#isInUse)) {
+        removed.push(record);
+      }
+    }
+    return removed;
+  }
+
+  async #enforceLimits(): Promise<void> {
+    const records = await this.#records();
+    const oldest = (keepBytes: number): readonly BuildCacheRecord[] =>
+      planCachePrune(records, { all: true, keepBytes, isPrunable: () => true });
+    if (sizeOf(records) > this.#cacheBytesMax) {
+      await this.#remove(oldest(this.#cacheBytesMax * KEPT_SHARE));
+    } else if (records.length > CACHE_RECORDS_MAX) {
+      await this.#remove(oldest(0).slice(0, records.length - CACHE_RECORDS_MAX * KEPT_SHARE));
+    } else {
+      await this.#builder.steps.collectReplaced();
+    }
+  }
+
+  #inBackground(work: () => Promise<void>): Promise<void> {
+    return this.#maintain(work).catch((err: unknown) => {
+      this.#builder.context.log.warn({ err }, 'cleanup after a build failed');
+    });
+  }
+}
+
+function newName(): string {
+  return newHexId(randomBytes).slice(0, 16);
+}
+
+function sizeOf(records: readonly BuildCacheRecord[]): number {
+  return records.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
 }
 
 function parseTag(text: string): ImageReference {

@@ -1,4 +1,4 @@
-import { mkdirSync, readFileSync, readdirSync, statSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, readdirSync, rmdirSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 
@@ -89,19 +89,47 @@ describe('isolation from the host', () => {
     expect(
       await build(['FROM busybox', `ONBUILD RUN --mount=source=link,target=/m,rw ${WRITE}`], ['trigger']),
     ).toBe('');
-    expect(await build(['FROM trigger'])).toMatch(/cannot have a source|no such file/);
+    expect(await build(['FROM trigger'])).toMatch(NOT_FOUND);
   });
 
-  test('a link in the place of the lock file of a cache creates nothing on the host', async () => {
-    const cache = '--mount=type=cache,target=/c';
-    const plant = `RUN ${cache} ln -sf ${outside}/lock /c/buildah-cache-lockfile`;
-    expect(await build(['FROM busybox', plant, `RUN ${cache},sharing=locked echo done`])).toBe('done\n');
+  test('a link in a cache does not lead to the host', async () => {
+    const cache = '--mount=type=cache,target=/m';
+    const lines = [`RUN ${cache} ln -s ${outside} /m/link`, `RUN ${cache},source=link ${WRITE}`];
+    expect(await build(['FROM busybox', ...lines])).toContain("can't open '/m/marker'");
   });
+
+  test.each([
+    'COPY <<E /link/marker\nimage\nE',
+    'COPY --chown=7 <<marker /link/\nimage\nmarker',
+    'WORKDIR /link\nRUN echo image >marker',
+  ])('a link in the destination resolves inside the image: %j', async (instruction) => {
+    expect(await build([...stage(), instruction, `RUN cat ${outside}/marker`])).toBe('image\n');
+  });
+
+  test.each(['link/marker', 'link/*', '--parents link/marker', '--from=stage /link/marker'])(
+    'COPY %s does not read from the host',
+    async (source) => {
+      expect(await build([...stage(), 'FROM busybox', `COPY ${source} /copied/`])).toMatch(NOT_FOUND);
+    },
+  );
+
+  test('the cleanup of mount points does not follow a link that the step created', async () => {
+    mkdirSync(join(outside, 'empty'));
+    const run = `RUN --mount=type=tmpfs,target=/new/empty mv /new /moved && ln -s ${outside} /new`;
+    expect(await build(['FROM busybox', run])).toBe('');
+    expect(readdirSync(outside)).toContain('empty');
+    rmdirSync(join(outside, 'empty'));
+  });
+
+  test.each(['--network=host', '--security=insecure'])(
+    'a Dockerfile cannot grant itself %s',
+    async (flag) => {
+      expect(await build(['FROM busybox', `RUN ${flag} true`])).toContain('is not allowed');
+    },
+  );
 
   test('a stage whose /dev is a link gets no devices on the host', async () => {
-    expect(await build(['FROM links-as-mount-points', 'RUN true'])).toMatch(
-      /\/dev is a symbolic link|\/dev: no such file/,
-    );
+    expect(await build(['FROM links-as-mount-points', 'RUN true'])).toMatch(/\/dev is a symbolic link/);
   });
 
   test.each(['crun', 'runc'])(

@@ -1,10 +1,15 @@
 import { createWriteStream } from 'node:fs';
+import http, { type IncomingMessage } from 'node:http';
+import https from 'node:https';
 import { pipeline } from 'node:stream/promises';
 
-import { SwarmError, errorMessage, fail, formatBytes, ok, type Result } from '@skep/kernel';
+import { SwarmError, VERSION, errorMessage, fail, formatBytes, ok, unwrap, type Result } from '@skep/kernel';
+import { parseProxy, proxyFor, type ProxySettings } from '@skep/oci';
 
 /** Nothing has come for this long: the server has gone. */
 const SILENCE_MS = 60_000;
+const REDIRECTS_MAX = 10;
+const BYTES_MAX = 64 * 1024 ** 3;
 
 /** Takes the address of an archive or a Dockerfile; repositories have their own way. */
 export function parseSourceUrl(text: string): Result<URL> {
@@ -17,51 +22,74 @@ export function parseSourceUrl(text: string): Result<URL> {
       );
 }
 
-/** Fetches what is at an address into a file: no more than `bytesMax`, from a server that is never silent for long. */
+/** Downloads a URL to a file. The modification time is 0 if the server reports none. */
 export async function fetchSource(
   url: URL,
-  to: { readonly path: string; readonly bytesMax: number; readonly signal: AbortSignal | undefined },
-): Promise<void> {
+  to: { readonly path: string; readonly signal: AbortSignal; readonly proxies: ProxySettings | undefined },
+): Promise<{ readonly modifiedAtMs: number }> {
   const silence = new AbortController();
   const timer = setTimeout(() => {
     silence.abort(new Error(`nothing came for ${String(SILENCE_MS / 1000)} seconds`));
   }, SILENCE_MS);
-  const signal = AbortSignal.any([silence.signal, ...(to.signal === undefined ? [] : [to.signal])]);
+  const signal = AbortSignal.any([silence.signal, to.signal]);
   // Without the question mark: what follows it may be a key.
   const shown = `${url.origin}${url.pathname}`;
   try {
-    const response = await fetch(url, { signal });
-    if (!response.ok || response.body === null) {
-      await response.body?.cancel();
-      throw new SwarmError('failed_precondition', `${shown} answered ${String(response.status)}`);
-    }
+    const response = await get(url, { signal, proxies: to.proxies ?? {} });
     const bounded = async function* (chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
       let bytes = 0;
       for await (const chunk of chunks) {
         timer.refresh();
         bytes += chunk.length;
-        if (bytes > to.bytesMax) {
-          throw new SwarmError('too_large', `${shown} has more than ${formatBytes(to.bytesMax)}`);
+        if (bytes > BYTES_MAX) {
+          throw new SwarmError('too_large', `${shown} has more than ${formatBytes(BYTES_MAX)}`);
         }
         yield chunk;
       }
     };
-    await pipeline(response.body, bounded, createWriteStream(to.path, { mode: 0o600 }), { signal });
+    await pipeline(response, bounded, createWriteStream(to.path, { mode: 0o600 }), { signal });
+    return { modifiedAtMs: Date.parse(response.headers['last-modified'] ?? '') || 0 };
   } catch (cause: unknown) {
-    if (to.signal?.aborted === true) {
+    if (to.signal.aborted) {
       throw new SwarmError('cancelled', 'the build was cancelled', { cause });
     }
     if (cause instanceof SwarmError) {
       throw cause;
     }
-    const reason: unknown = silence.signal.aborted ? silence.signal.reason : causeOf(cause);
+    const reason: unknown = silence.signal.aborted ? silence.signal.reason : cause;
     throw new SwarmError('unavailable', `${shown} cannot be fetched: ${errorMessage(reason)}`, { cause });
   } finally {
     clearTimeout(timer);
   }
 }
 
-/** What fetch says itself is no more than that it failed. */
-function causeOf(error: unknown): unknown {
-  return error instanceof Error && error.cause !== undefined ? error.cause : error;
+/** Follows redirects. Unlike `fetch`, it accepts credentials in the URL and never decompresses the body. */
+async function get(
+  url: URL,
+  options: { readonly signal: AbortSignal; readonly proxies: ProxySettings },
+  redirects = 0,
+): Promise<IncomingMessage> {
+  const client = url.protocol === 'https:' ? https : http;
+  const address = proxyFor(url, options.proxies);
+  const proxy = address === undefined ? undefined : unwrap(parseProxy(address)).href;
+  const agent = new client.Agent({ proxyEnv: { HTTP_PROXY: proxy, HTTPS_PROXY: proxy } });
+  const headers = { 'user-agent': `skep/${VERSION}`, accept: '*/*' };
+  const response = await new Promise<IncomingMessage>((resolve, reject) => {
+    client.get(url, { agent, headers, signal: options.signal }, resolve).on('error', reject);
+  });
+  const {
+    statusCode = 0,
+    headers: { location },
+  } = response;
+  if (statusCode < 300) {
+    return response;
+  }
+  response.destroy();
+  if (statusCode < 400 && location !== undefined && redirects < REDIRECTS_MAX) {
+    return get(new URL(location, url), options, redirects + 1);
+  }
+  throw new SwarmError(
+    'failed_precondition',
+    `${url.origin}${url.pathname}: invalid response status ${statusCode}`,
+  );
 }

@@ -113,7 +113,7 @@ function withDomain(
       );
 }
 
-function readOptional(path: string): string {
+export function readOptional(path: string): string {
   return existsSync(path) ? readFileSync(path, 'utf8') : '';
 }
 

@@ -4,6 +4,7 @@ import { SwarmError, defined, unwrap } from '@skep/kernel';
 import { isErrno } from '@skep/oci';
 
 import type { ContainerConfig, GpuRequest } from '../api/container-config.ts';
+import type { OciRuntime } from '../runtime/conmon.ts';
 import type { OciMount, OciSpec } from '../runtime/oci-types.ts';
 import { readInRoot } from '../runtime/system-calls.ts';
 import { chooseGpus, partsOf, type GpuParts } from '../spec/cdi.ts';
@@ -13,7 +14,7 @@ import type { GrantedDevice } from '../spec/oci-resources.ts';
 import { buildOciSpec } from '../spec/oci-spec.ts';
 import type { ContainerRecord } from '../state/container-record.ts';
 import { cgroupsPathOf, runtimeOf, type EngineContext } from '../state/engine-context.ts';
-import { resolveUser } from '../state/user-lookup.ts';
+import { resolveUser, type UserDatabase } from '../state/user-lookup.ts';
 import { networkFileMounts } from './container-files.ts';
 import { linkedEnvironment } from './container-links.ts';
 import { chooseNamespaces, prepareShm, type MadeNamespaces } from './container-namespaces.ts';
@@ -38,10 +39,7 @@ export function makeSpec(
 ): OciSpec {
   const { config, effective } = record;
   const paths = context.paths.container(record.id);
-  const user = resolveUser(effective.user, config.security?.groupAdd ?? [], {
-    passwd: readInRoot(made.rootfs, '/etc/passwd', PASSWD_BYTES_MAX),
-    group: readInRoot(made.rootfs, '/etc/group', PASSWD_BYTES_MAX),
-  });
+  const user = resolveUser(effective.user, config.security?.groupAdd ?? [], readUserDatabase(made.rootfs));
   if (!user.ok) {
     throw user.error;
   }
@@ -84,7 +82,18 @@ export function makeSpec(
   if (!spec.ok) {
     throw spec.error;
   }
-  return withCompiledSeccomp(context, record, withoutKnownMap(context, record, spec.value));
+  return withCompiledSeccomp(
+    context,
+    runtimeOf(context, record),
+    withoutKnownMap(context, record, spec.value),
+  );
+}
+
+export function readUserDatabase(rootfs: string): UserDatabase {
+  return {
+    passwd: readInRoot(rootfs, '/etc/passwd', PASSWD_BYTES_MAX),
+    group: readInRoot(rootfs, '/etc/group', PASSWD_BYTES_MAX),
+  };
 }
 
 /** A privileged container has all of the host, but where it asks for one under the name of another. */
@@ -107,9 +116,12 @@ function withoutKnownMap(context: EngineContext, record: ContainerRecord, spec: 
 }
 
 /** Who takes it is given the compiled filter; other runtimes compile the profile themselves. */
-function withCompiledSeccomp(context: EngineContext, record: ContainerRecord, spec: OciSpec): OciSpec {
+export function withCompiledSeccomp(
+  context: EngineContext,
+  { name, abilities }: OciRuntime,
+  spec: OciSpec,
+): OciSpec {
   const { seccomp, ...linux } = spec.linux;
-  const { name, abilities } = runtimeOf(context, record);
   if (seccomp !== undefined && !abilities.hasSeccomp) {
     throw new SwarmError('failed_precondition', unfiltered(`${name} was built without seccomp`, name));
   }

@@ -64,14 +64,14 @@ async function hasUsualEtc(layers: readonly string[]): Promise<boolean> {
  * Covers what the init layer cannot: a container that an earlier version created, and a link that `docker cp` wrote.
  * @throws SwarmError `failed_precondition` if a mount point of the runtime is a symbolic link.
  */
-export function requireMountPoints(rootfs: string): void {
+export function requireMountPoints(rootfs: string, remedy = 'recreate the container'): void {
   const link = MOUNT_POINTS.find(
     (name) => lstatSync(join(rootfs, name), { throwIfNoEntry: false })?.isSymbolicLink() === true,
   );
   if (link !== undefined) {
     throw new SwarmError(
       'failed_precondition',
-      `/${link} is a symbolic link in this container, but must be a directory: recreate the container`,
+      `/${link} is a symbolic link in this container, but must be a directory: ${remedy}`,
     );
   }
 }

@@ -74,7 +74,7 @@ export function mountChanges(paths: EnginePaths, record: ContainerRecord): strin
   return merged;
 }
 
-function mountOverlay({ lower, upper, work, merged, isPassing }: Overlay): void {
+export function mountOverlay({ lower, upper, work, merged, isPassing }: Overlay): void {
   const data = `upperdir=${upper},workdir=${work},`;
   // The kernel's mark that such a mount was there: it mounts over none.
   rmSync(join(work, 'work', 'incompat'), { recursive: true, force: true });

@@ -16,30 +16,6 @@ import {
 import type { ImportOptions } from '../api/image-api.ts';
 import { applyChanges } from './dockerfile-changes.ts';
 
-/** An image that is nothing yet. */
-export const EMPTY_CONFIG: ImageConfig = {
-  created: '',
-  author: '',
-  comment: '',
-  architecture: 'amd64',
-  os: 'linux',
-  variant: '',
-  user: '',
-  exposedPorts: [],
-  env: [],
-  entrypoint: [],
-  cmd: [],
-  volumes: [],
-  workingDir: '',
-  labels: {},
-  stopSignal: '',
-  healthcheck: undefined,
-  shell: [],
-  onBuild: [],
-  diffIds: [],
-  history: [],
-};
-
 /** Makes an image out of a base and one more layer, which comes as a tar. */
 export async function addImageLayer(
   images: ImageStore,

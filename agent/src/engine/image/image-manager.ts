@@ -3,6 +3,7 @@ import type { Readable } from 'node:stream';
 
 import { SwarmError, defined, unwrap } from '@skep/kernel';
 import {
+  EMPTY_IMAGE_CONFIG,
   RegistryClient,
   RegistryPauses,
   decompressArchive,
@@ -48,7 +49,7 @@ import { isAlive } from '../state/container-record.ts';
 import type { EngineContext } from '../state/engine-context.ts';
 import { commitConfig } from './commit-config.ts';
 import type { ImageExchange } from './image-exchange.ts';
-import { EMPTY_CONFIG, addImageLayer } from './image-layer.ts';
+import { addImageLayer } from './image-layer.ts';
 import { planRemoval } from './image-removal.ts';
 import { toImageDetails, toImageSummary } from './image-views.ts';
 import { platformsOf, registryVolumes } from './remote-config.ts';
@@ -360,7 +361,7 @@ export class ImageManager implements ImageApi {
 
   async importRootfs(tar: Readable, options: ImportOptions = {}): Promise<string> {
     const { os, architecture, variant = '' } = choosePlatform(options.platform);
-    const base: ImageConfig = { ...EMPTY_CONFIG, os, architecture, variant };
+    const base: ImageConfig = { ...EMPTY_IMAGE_CONFIG, os, architecture, variant };
     const image = await addImageLayer(this.#context.images, {
       tar: await decompressArchive(tar),
       base,

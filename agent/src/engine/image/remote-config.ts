@@ -12,25 +12,40 @@ import {
   type RegistryClient,
 } from '@skep/oci';
 
-/** The `VOLUME` paths of an image in a registry, for the platform of this host. No layer is downloaded. */
+type ConfigReader = Pick<RegistryClient, 'getManifest' | 'getDocument'>;
+
+/** The `VOLUME` paths of an image in a registry, for the platform of this host. */
 export async function registryVolumes(
-  client: Pick<RegistryClient, 'getManifest' | 'getDocument'>,
-  { digest, tag = 'latest' }: Pick<ImageReference, 'digest' | 'tag'>,
+  client: ConfigReader,
+  reference: Pick<ImageReference, 'digest' | 'tag'>,
   signal?: AbortSignal,
 ): Promise<readonly string[]> {
+  const { configBytes } = await readRemoteImage(
+    client,
+    reference,
+    platformFromNodeArch(process.arch),
+    signal,
+  );
+  return unwrap(parseImageConfig(configBytes)).volumes;
+}
+
+/** The manifest and configuration of an image in a registry. No layer is downloaded. */
+export async function readRemoteImage(
+  client: ConfigReader,
+  { digest, tag = 'latest' }: Pick<ImageReference, 'digest' | 'tag'>,
+  platform: Platform,
+  signal?: AbortSignal,
+): Promise<{ readonly manifest: ImageManifest; readonly configBytes: Buffer }> {
   const read = async (name: string): Promise<ImageManifest | ImageIndex> => {
     const { bytes, mediaType } = await client.getManifest(name, signal);
     return unwrap(parseManifest(bytes, mediaType));
   };
   const top = await read(digest ?? tag);
-  const manifest =
-    top.kind === 'index'
-      ? await read(unwrap(choosePlatform(top, platformFromNodeArch(process.arch))).digest)
-      : top;
+  const manifest = top.kind === 'index' ? await read(unwrap(choosePlatform(top, platform)).digest) : top;
   if (manifest.kind === 'index') {
     throw new SwarmError('unimplemented', 'nested image indexes are not supported');
   }
-  return unwrap(parseImageConfig(await client.getDocument(manifest.config.digest, signal))).volumes;
+  return { manifest, configBytes: await client.getDocument(manifest.config.digest, signal) };
 }
 
 /** What an index names; an image of one platform only says it in its configuration. What is no image has none. */

@@ -4,16 +4,9 @@ import { join } from 'node:path';
 
 import type { HostPrograms, ProgramFacts, ProgramName } from './program-rules.ts';
 
-const NAMES: readonly ProgramName[] = ['crun', 'runc', 'conmon', 'buildah', 'nft'];
+const NAMES: readonly ProgramName[] = ['crun', 'runc', 'conmon', 'nft'];
 /** Looked at after those of PATH, which may be short where a service manager has started us. */
 const USUAL_DIRECTORIES: readonly string[] = ['/usr/bin', '/usr/sbin', '/usr/local/bin', '/usr/local/sbin'];
-/** Where buildah looks for netavark. */
-const HELPER_DIRECTORIES: readonly string[] = [
-  '/usr/local/libexec/podman',
-  '/usr/local/lib/podman',
-  '/usr/libexec/podman',
-  '/usr/lib/podman',
-];
 const ANSWER_TIMEOUT_MS = 10_000;
 
 /** Finds the programs that the agent relies on and asks each for its version, all at once. */
@@ -27,10 +20,7 @@ export async function observePrograms(searchPath: string = process.env['PATH'] ?
     return path === undefined ? [] : [{ name, path }];
   });
   const asked = await Promise.all(found.map(async ({ name, path }) => [name, await ask(path)] as const));
-  return {
-    programs: Object.fromEntries(asked),
-    hasNetavark: HELPER_DIRECTORIES.some((directory) => existsSync(join(directory, 'netavark'))),
-  };
+  return { programs: Object.fromEntries(asked) };
 }
 
 function ask(path: string): Promise<ProgramFacts> {

@@ -17,7 +17,6 @@ const GOOD: HostPrograms['programs'] = {
   crun: facts(CRUN),
   runc: facts(RUNC),
   conmon: facts('conmon version 2.1.6\ncommit: unknown'),
-  buildah: facts('buildah version 1.28.2 (image-spec 1.1.0-rc2, runtime-spec 1.0.2-dev)'),
   nft: facts('nftables v1.0.6 (Lester Gooch #5)'),
 };
 
@@ -27,7 +26,6 @@ test.each<[string, string, boolean | undefined]>([
   ['crun version 1.8.1', '1.10', false],
   ['crun version 0.17', '0.18', false],
   ['runc version 1.0.0~rc93+ds1', '1.1', false],
-  ['buildah version 1.39.3 (image-spec 1.1.0, runtime-spec 1.2.0)', '1.35', true],
   ['nftables v0.9.8 (E.D.S.)', '1.0.2', false],
   ['crun version UNKNOWN', '1.0', undefined],
   ['', '1.0', undefined],
@@ -40,7 +38,6 @@ test('versions are shown as the programs write them', () => {
     '1.8.1',
     '1.1.5+ds1',
     '2.1.6',
-    '1.28.2',
     '1.0.6',
   ]);
   expect(versionText(facts('crun version UNKNOWN\n'))).toBe('crun version UNKNOWN');
@@ -77,30 +74,16 @@ describe('a runtime is trusted with what its version can do', () => {
 });
 
 describe('one sentence says what does not work and how to get it:', () => {
-  test.each<[string, Partial<HostPrograms['programs']>, boolean, readonly string[]]>([
-    ['nothing where all is well', {}, false, []],
+  test.each<[string, Partial<HostPrograms['programs']>, readonly string[]]>([
+    ['nothing where all is well', {}, []],
     [
-      'an old builder',
-      { buildah: facts('buildah version 1.19.6 (image-spec 1.0.1-dev)') },
-      true,
-      ['buildah 1.19.6 is too old, so images cannot be built: install buildah 1.23 or later'],
-    ],
-    [
-      'a new builder with netavark',
-      { buildah: facts('buildah version 1.39.3 (image-spec 1.1.0)') },
-      true,
-      [],
-    ],
-    [
-      'a new builder without it',
-      { buildah: facts('buildah version 1.39.3 (image-spec 1.1.0)') },
-      false,
-      ['buildah 1.39.3 needs netavark to build images, whatever network they use: apt install netavark'],
+      'an old program',
+      { conmon: facts('conmon version 2.0.20') },
+      ['conmon 2.0.20 is too old, so containers do not start: install conmon 2.0.23 or later'],
     ],
     [
       'a runtime without seccomp',
       { crun: facts('crun version 1.8\n+CAP') },
-      true,
       [
         '/usr/bin/program cannot filter system calls, so it runs only containers with ' +
           '--security-opt seccomp=unconfined: apt install crun',
@@ -109,17 +92,15 @@ describe('one sentence says what does not work and how to get it:', () => {
     [
       'a broken program',
       { conmon: { path: '/usr/bin/conmon', said: '', failure: 'libglib-2.0.so.0: cannot open' } },
-      true,
       ['/usr/bin/conmon cannot be run (libglib-2.0.so.0: cannot open): apt install --reinstall conmon'],
     ],
-  ])('%s', (_name, change, hasNetavark, faults) => {
-    expect(programFaults({ programs: { ...GOOD, ...change }, hasNetavark })).toEqual(faults);
+  ])('%s', (_name, change, faults) => {
+    expect(programFaults({ programs: { ...GOOD, ...change } })).toEqual(faults);
   });
 
   test('what is not there at all', () => {
     const { crun } = GOOD;
-    expect(programFaults({ programs: crun === undefined ? {} : { crun }, hasNetavark: true })).toEqual([
-      'buildah is not installed, so images cannot be built: apt install buildah',
+    expect(programFaults({ programs: crun === undefined ? {} : { crun } })).toEqual([
       'nft is not installed, so containers get no network: apt install nftables',
     ]);
   });

@@ -7,12 +7,11 @@ export interface ProgramFacts {
   readonly failure?: string;
 }
 
-export type ProgramName = 'crun' | 'runc' | 'conmon' | 'buildah' | 'nft';
+export type ProgramName = 'crun' | 'runc' | 'conmon' | 'nft';
 
 /** The programs that the agent relies on, as far as they are there. */
 export interface HostPrograms {
   readonly programs: Readonly<Partial<Record<ProgramName, ProgramFacts>>>;
-  readonly hasNetavark: boolean;
 }
 
 /** What an OCI runtime of one version can do. What cannot be read out of its words it is not trusted with. */
@@ -32,23 +31,13 @@ const OLDEST: readonly (readonly [ProgramName, string, string])[] = [
   ['crun', '0.17', 'containers may not start'],
   ['runc', '1.0.0', 'containers may not start'],
   ['conmon', '2.0.23', 'containers do not start'],
-  ['buildah', '1.23', 'images cannot be built'],
   ['nft', '1.0.2', 'containers get no network'],
 ];
-
-const LOST: Readonly<Record<'buildah' | 'nft', string>> = {
-  buildah: 'images cannot be built',
-  nft: 'containers get no network',
-};
-
-/** Ends a sentence that begins with who needs it. */
-export const NETAVARK_REMEDY = 'netavark to build images, whatever network they use: apt install netavark';
 
 const PACKAGES: Readonly<Record<ProgramName, string>> = {
   crun: 'crun',
   runc: 'runc',
   conmon: 'conmon',
-  buildah: 'buildah',
   nft: 'nftables',
 };
 
@@ -93,12 +82,10 @@ export function abilitiesOf(name: 'crun' | 'runc', facts: ProgramFacts): Runtime
 
 /** One sentence for each thing that is missing or too old: what does not work, and how to get it. */
 export function programFaults(host: HostPrograms): readonly string[] {
-  const { programs, hasNetavark } = host;
+  const { programs } = host;
   const faults: string[] = [];
-  for (const name of ['buildah', 'nft'] as const) {
-    if (programs[name] === undefined) {
-      faults.push(`${name} is not installed, so ${LOST[name]}: apt install ${PACKAGES[name]}`);
-    }
+  if (programs.nft === undefined) {
+    faults.push('nft is not installed, so containers get no network: apt install nftables');
   }
   for (const [name, oldest, loss] of OLDEST) {
     const facts = programs[name];
@@ -119,10 +106,6 @@ export function programFaults(host: HostPrograms): readonly string[] {
           `apt install ${name}`,
       );
     }
-  }
-  // Since then it looks for netavark even where it makes no network, and few are built to make do with CNI plugins.
-  if (programs.buildah !== undefined && isAtLeast(programs.buildah, '1.35') === true && !hasNetavark) {
-    faults.push(`buildah ${versionText(programs.buildah)} needs ${NETAVARK_REMEDY}`);
   }
   return faults;
 }

@@ -35,13 +35,9 @@ export class EnginePaths {
     return `${this.dataRoot}/scratch`;
   }
 
-  /** The builder's storage and the files of builds under way. */
+  /** The index of the build cache, cache mounts, and the files of running builds. */
   get builds(): string {
     return `${this.dataRoot}/builds`;
-  }
-
-  get buildRuns(): string {
-    return `${this.runRoot}/builds`;
   }
 
   get exits(): string {

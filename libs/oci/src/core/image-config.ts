@@ -93,10 +93,36 @@ export interface ImageConfig {
   readonly healthcheck: ImageHealthcheckConfig | undefined;
   readonly shell: readonly string[];
   readonly onBuild: readonly string[];
+  /** Builders set it together with the command. It has an effect only on Windows. */
+  readonly argsEscaped?: true;
   /** Digests of the unpacked layers, lowest first. */
   readonly diffIds: readonly Digest[];
   readonly history: readonly ImageHistory[];
 }
+
+/** The configuration of an image without layers or settings. */
+export const EMPTY_IMAGE_CONFIG: ImageConfig = {
+  created: '',
+  author: '',
+  comment: '',
+  architecture: 'amd64',
+  os: 'linux',
+  variant: '',
+  user: '',
+  exposedPorts: [],
+  env: [],
+  entrypoint: [],
+  cmd: [],
+  volumes: [],
+  workingDir: '',
+  labels: {},
+  stopSignal: '',
+  healthcheck: undefined,
+  shell: [],
+  onBuild: [],
+  diffIds: [],
+  history: [],
+};
 
 /** Parses an image configuration blob. Unknown members are ignored, null means absent, as with Docker. */
 export function parseImageConfig(bytes: Uint8Array): Result<ImageConfig> {
@@ -138,6 +164,7 @@ function toImageConfig(data: z.infer<typeof imageConfigSchema>): ImageConfig {
     healthcheck: toHealthcheck(config.Healthcheck),
     shell: list(config.Shell),
     onBuild: list(config.OnBuild),
+    ...(config.ArgsEscaped === true ? { argsEscaped: true } : {}),
     diffIds: list(data.rootfs.diff_ids),
     history: (data.history ?? []).map((entry) => ({
       created: text(entry.created),
@@ -176,7 +203,7 @@ function toHealthcheck(
 }
 
 /** An image configuration as JSON, ready to be stored as a blob. The reverse of {@link parseImageConfig}. */
-export function renderImageConfig(config: ImageConfig): string {
+export function renderImageConfig(config: ImageConfig, extensions: object = {}): string {
   const empty = (keys: readonly string[]): Record<string, object> | undefined =>
     keys.length === 0 ? undefined : Object.fromEntries(keys.map((key) => [key, {}]));
   const some = (items: readonly string[]): readonly string[] | undefined =>
@@ -202,6 +229,7 @@ export function renderImageConfig(config: ImageConfig): string {
       Healthcheck: renderHealthcheck(config.healthcheck),
       Shell: some(config.shell),
       OnBuild: some(config.onBuild),
+      ArgsEscaped: config.argsEscaped,
     },
     rootfs: { type: 'layers', diff_ids: config.diffIds },
     history: config.history.map((entry) => ({
@@ -211,6 +239,7 @@ export function renderImageConfig(config: ImageConfig): string {
       comment: filled(entry.comment),
       empty_layer: entry.isEmptyLayer ? true : undefined,
     })),
+    ...extensions,
   });
 }
 

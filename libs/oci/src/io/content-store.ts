@@ -164,6 +164,13 @@ export class ContentStore {
     }
   }
 
+  /** Moves a file whose digest the caller has computed into the store. Like {@link ingest}, it does not sync. */
+  async adopt(path: string, blob: { readonly digest: Digest; readonly size: number }): Promise<void> {
+    if ((await this.size(blob.digest)) !== blob.size) {
+      await rename(path, this.blobPath(blob.digest));
+    }
+  }
+
   /** Reads a whole blob and tells whether it is what its digest says; false when it is not there. */
   async verify(digest: Digest): Promise<boolean> {
     if ((await this.size(digest)) === undefined) {

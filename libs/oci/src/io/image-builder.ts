@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { gzipSync } from 'node:zlib';
 import type { Digest } from '../core/digest.ts';
-import { renderImageConfig, type ImageConfig } from '../core/image-config.ts';
+import { EMPTY_IMAGE_CONFIG, renderImageConfig, type ImageConfig } from '../core/image-config.ts';
 import { MEDIA_TYPES } from '../core/media-types.ts';
 import { encodeTarHeader, tarEnd, tarPadding, type TarEntryInput } from '../core/tar-writer.ts';
 
@@ -43,7 +43,7 @@ export function buildImage(recipe: ImageRecipe): BuiltImage {
   });
   const config = Buffer.from(
     renderImageConfig({
-      ...EMPTY_CONFIG,
+      ...EMPTY_IMAGE_CONFIG,
       created,
       ...recipe.config,
       diffIds: layers.map((layer) => layer.diffId),
@@ -117,29 +117,6 @@ export function buildArchive(image: BuiltImage, references: readonly string[]): 
     })),
   ]);
 }
-
-const EMPTY_CONFIG: ImageConfig = {
-  created: EPOCH,
-  author: '',
-  comment: '',
-  architecture: 'amd64',
-  os: 'linux',
-  variant: '',
-  user: '',
-  exposedPorts: [],
-  env: ['PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin'],
-  entrypoint: [],
-  cmd: [],
-  volumes: [],
-  workingDir: '',
-  labels: {},
-  stopSignal: '',
-  healthcheck: undefined,
-  shell: [],
-  onBuild: [],
-  diffIds: [],
-  history: [],
-};
 
 function tagOf(name: string): string {
   return name.slice(name.lastIndexOf(':') + 1);

@@ -76,6 +76,7 @@ export class ImageStore {
   readonly #references = new Map<string, ReferenceTarget>();
   /** Images and layers in work that must not be collected, with a count of who needs them. */
   readonly #pins = new Map<Digest, number>();
+  #cached: () => readonly Digest[] = () => [];
   #saving: Promise<void> = Promise.resolve();
   readonly #retry = new WriteRetry();
 
@@ -184,6 +185,7 @@ export class ImageStore {
     readonly manifestDigest: Digest;
     readonly references: readonly ImageName[];
   }): Promise<StoredImage> {
+    await this.layers.flush();
     const stored = await this.#read(image.manifestDigest, Date.now());
     this.#images.set(stored.id, stored);
     for (const { name, ...target } of image.references) {
@@ -277,6 +279,11 @@ export class ImageStore {
     };
   }
 
+  /** Keeps the blobs and layers of the build cache. Unlike a pin, this does not mark their images as in use. */
+  retainCache(cached: () => readonly Digest[]): void {
+    this.#cached = cached;
+  }
+
   /** Whether something is being made of an image. */
   isPinned(image: StoredImage): boolean {
     const top = chainIds(image.config.diffIds).at(-1);
@@ -306,8 +313,8 @@ export class ImageStore {
   }
 
   #needed(): { readonly blobs: ReadonlySet<Digest>; readonly chains: ReadonlySet<Digest> } {
-    const blobs = new Set<Digest>(this.#pins.keys());
-    const chains = new Set<Digest>(this.#pins.keys());
+    const blobs = new Set<Digest>([...this.#pins.keys(), ...this.#cached()]);
+    const chains = new Set<Digest>(blobs);
     for (const image of this.#images.values()) {
       blobs.add(image.id).add(image.manifestDigest);
       for (const layer of image.manifest.layers) {

@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { rmSync } from 'node:fs';
+import { renameSync, rmSync } from 'node:fs';
 import { mkdir, open, readFile, readdir, rename, rm, type FileHandle } from 'node:fs/promises';
 import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
@@ -77,6 +77,9 @@ export class LayerStore {
   /** Only processors take part in it, and each thread costs the start of one. */
   readonly #limitUnpacking = limitConcurrency(availableParallelism());
   readonly #unpacking = new Map<string, Promise<void>>();
+  /** Adopted layers that have no record yet. */
+  readonly #unrecorded = new Set<UnpackedLayer>();
+  #flushing: Promise<unknown> = Promise.resolve();
   #temporaryCount = 0;
 
   private constructor(parts: {
@@ -174,6 +177,41 @@ export class LayerStore {
     }
   }
 
+  /**
+   * Moves the upper directory of an unmounted overlay into the store, as the top layer of `diffIds`. The layer can be
+   * used at once, but survives a crash only after {@link flush}.
+   */
+  async adopt(directory: string, diffIds: readonly Digest[], sizeBytes: number): Promise<void> {
+    const [chainId = '', parent] = chainIds(diffIds).toReversed();
+    while (this.#unpacking.has(chainId)) {
+      await this.#unpacking.get(chainId)?.catch(() => undefined);
+    }
+    let layer = this.#layers.get(chainId);
+    if (layer === undefined) {
+      layer = { id: this.#newLayerId(chainId), chainId, diffId: diffIds.at(-1) ?? '', parent, sizeBytes };
+      rmSync(this.directory(layer), { recursive: true, force: true });
+      renameSync(directory, this.directory(layer));
+      this.#layers.set(chainId, layer);
+    }
+    // Also for a known layer, because its blob may be new.
+    this.#unrecorded.add({ ...layer });
+  }
+
+  /** Makes the adopted layers and their blobs durable, with one sync for all of them. */
+  flush(): Promise<void> {
+    const next = this.#flushing.then(async () => {
+      const layers = [...this.#unrecorded];
+      if (layers.length > 0) {
+        await this.disk.sync();
+        const present = layers.filter(({ chainId }) => this.#layers.has(chainId));
+        await Promise.all(present.map((layer) => this.#writeRecord(layer)));
+        layers.forEach((layer) => this.#unrecorded.delete(layer));
+      }
+    });
+    this.#flushing = next.catch(() => undefined);
+    return next;
+  }
+
   /** Removes a layer. The caller has made sure that no image and no container needs it. */
   async remove(chainId: Digest): Promise<void> {
     const layer = this.#layers.get(chainId);
@@ -201,7 +239,8 @@ export class LayerStore {
   }): Promise<UnpackedLayer> {
     const { chainId } = work;
     const running = this.#unpacking.get(chainId);
-    if (running === undefined) {
+    // A build may have added the layer while its archive was downloaded.
+    if (running === undefined && !this.#layers.has(chainId)) {
       const promise = this.#unpackNew(work)
         .catch((error: unknown) => {
           throw describeDiskError(error, `layer ${work.diffId}`);
@@ -295,9 +334,13 @@ export class LayerStore {
     await rm(target, { recursive: true, force: true });
     await rename(incoming, target);
     await syncDirectory(join(this.#root, 'l'));
-    const record = { ...layer, parent: layer.parent ?? null };
-    await writeFileAtomically(this.#recordPath(layer.chainId), JSON.stringify(record));
+    await this.#writeRecord(layer);
     this.#layers.set(layer.chainId, layer);
+  }
+
+  #writeRecord(layer: UnpackedLayer): Promise<void> {
+    const record = { ...layer, parent: layer.parent ?? null };
+    return writeFileAtomically(this.#recordPath(layer.chainId), JSON.stringify(record));
   }
 
   #newLayerId(chainId: Digest): string {

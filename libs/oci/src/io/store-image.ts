@@ -19,8 +19,6 @@ export interface ImageFiles {
   readonly layerPaths: readonly string[];
   /** Full references to point at the image. */
   readonly references: readonly string[];
-  /** Take layers that an image in the store has under the same blob as there, and leave their files alone. */
-  readonly reuseLayers?: boolean;
   readonly onLayer?: (diffId: Digest, currentBytes: number) => void;
 }
 
@@ -49,14 +47,9 @@ export async function storeImage(store: ImageStore, found: ImageFiles): Promise<
   };
   try {
     const layers: LayerDescriptor[] = [];
-    for (const [index, path] of found.layerPaths.entries()) {
-      const known = found.reuseLayers === true ? knownLayer(store, chains[index] ?? '') : undefined;
-      if (known !== undefined) {
-        hold(known.digest);
-      }
-      layers.push(known ?? (await ingestLayer(store, path, hold)));
+    for (const path of found.layerPaths) {
+      layers.push(await ingestLayer(store, path, hold));
     }
-    const imageId = await store.content.putDocument(found.configBytes, hold);
     await store.layers.unpackAll(
       diffIds,
       layers.map(({ digest }, index) => () => {
@@ -69,17 +62,7 @@ export async function storeImage(store: ImageStore, found: ImageFiles): Promise<
         });
       }),
     );
-    const manifestDigest = await store.content.putDocument(
-      JSON.stringify({
-        schemaVersion: 2,
-        mediaType: MEDIA_TYPES.ociManifest,
-        config: { mediaType: MEDIA_TYPES.ociConfig, digest: imageId, size: found.configBytes.length },
-        layers,
-      }),
-      hold,
-    );
-    const references = found.references.map((name) => ({ name, digest: manifestDigest }));
-    return await store.add({ manifestDigest, references });
+    return await registerImage(store, { ...found, layers }, hold);
   } finally {
     for (const release of pins) {
       release();
@@ -87,19 +70,28 @@ export async function storeImage(store: ImageStore, found: ImageFiles): Promise<
   }
 }
 
-/** The blob of a layer that is unpacked and belongs to an image of the store. */
-function knownLayer(store: ImageStore, chainId: Digest): LayerDescriptor | undefined {
-  if (store.layers.get(chainId) === undefined) {
-    return undefined;
-  }
-  for (const { config, manifest } of store.list()) {
-    const layer = manifest.layers[chainIds(config.diffIds).indexOf(chainId)];
-    if (layer !== undefined) {
-      const { digest, size } = layer;
-      return { mediaType: OCI_LAYER_TYPES[layerCompression(layer)], digest, size };
-    }
-  }
-  return undefined;
+/** Writes the configuration and manifest of an image whose layers are in the store, and adds the image. */
+export async function registerImage(
+  store: ImageStore,
+  image: Pick<ImageFiles, 'configBytes' | 'references'> & { readonly layers: readonly LayerDescriptor[] },
+  hold: HoldBlob,
+): Promise<StoredImage> {
+  const imageId = await store.content.putDocument(image.configBytes, hold);
+  const manifestDigest = await store.content.putDocument(
+    JSON.stringify({
+      schemaVersion: 2,
+      mediaType: MEDIA_TYPES.ociManifest,
+      config: { mediaType: MEDIA_TYPES.ociConfig, digest: imageId, size: image.configBytes.length },
+      layers: image.layers.map((layer) => ({
+        mediaType: OCI_LAYER_TYPES[layerCompression(layer)],
+        digest: layer.digest,
+        size: layer.size,
+      })),
+    }),
+    hold,
+  );
+  const references = image.references.map((name) => ({ name, digest: manifestDigest }));
+  return store.add({ manifestDigest, references });
 }
 
 async function ingestLayer(store: ImageStore, path: string, hold: HoldBlob): Promise<LayerDescriptor> {

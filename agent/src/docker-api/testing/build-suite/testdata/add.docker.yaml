@@ -64,14 +64,15 @@ archive with --chown and --chmod:
   - exit: 0
     platform: linux/%ARCH%
     config: {Env: [PATH=/bin], Cmd: [sh]}
-    layers: 3
+    layers: 4
     history:
-      - "+ ADD --chown=1:2 --chmod=777 plain.tar /new/out/ # buildkit"
+      - "+ ADD plain.tar /new/out/ # buildkit"
+      - "+ RUN /bin/sh -c chown -R 1:2 /new # buildkit"
     files:
       /new: directory 755 1:2
       /new/out: directory 755 1:2
-      /new/out/top: directory 750 5:6
-      /new/out/top/file: file 640 7:8 @2000 "packed"
+      /new/out/top: directory 750 1:2
+      /new/out/top/file: file 640 1:2 @2000 "packed"
 archive over existing files:
   - exit: 0
     platform: linux/%ARCH%

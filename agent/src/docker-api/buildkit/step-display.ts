@@ -1,0 +1,59 @@
+import { isSwarmError } from '@skep/kernel';
+
+import type { BuildEvent } from '../../engine/api/build-api.ts';
+import type { TransferProgress } from '../../engine/api/image-api.ts';
+import { toGrpcError } from './build-failure.ts';
+import type { BoardStep, ProgressBoard } from './progress-board.ts';
+
+/** Shows the events of the builder on a client's progress board. */
+export class StepDisplay {
+  readonly #board: ProgressBoard;
+  readonly #running = new Map<number, BoardStep>();
+  #latest: BoardStep | undefined;
+
+  constructor(board: ProgressBoard) {
+    this.#board = board;
+  }
+
+  take(event: BuildEvent): void {
+    switch (event.kind) {
+      case 'step':
+        this.#latest = this.#board.begin(event.name);
+        this.#running.set(event.step, this.#latest);
+        return;
+      case 'cached':
+        return this.#running.get(event.step)?.markCached();
+      case 'output':
+        return this.#running.get(event.step)?.log(event.stream, event.text);
+      case 'done':
+        this.#running.get(event.step)?.end(describe(event.error));
+        this.#running.delete(event.step);
+        return;
+      case 'warning': {
+        const step = this.#board.begin('[internal] warning');
+        step.warn(event.text);
+        step.end();
+      }
+    }
+  }
+
+  /** Base images are pulled one at a time, so a transfer belongs to the latest step. */
+  transfer({ id, status, currentBytes, totalBytes }: TransferProgress): void {
+    if (id !== '' && currentBytes !== undefined) {
+      this.#latest?.transfer(`${id} ${status.toLowerCase()}`, currentBytes, totalBytes);
+    }
+  }
+
+  end(error?: unknown): void {
+    this.#running.forEach((step) => step.end(describe(error)));
+    this.#running.clear();
+  }
+}
+
+function describe(error: unknown): string | undefined {
+  if (error === undefined) {
+    return undefined;
+  }
+  // Clients show a step with exactly this message as cancelled instead of failed.
+  return isSwarmError(error, 'cancelled') ? 'context canceled' : toGrpcError(error).message;
+}

@@ -1,0 +1,58 @@
+import { assert, unwrap } from '@skep/kernel';
+import { parsePlatform, platformFromNodeArch, type StoredImage } from '@skep/oci';
+
+import { contextPaths } from '../dockerfile/build-plan.ts';
+import { parseDockerfile } from '../dockerfile/parse-dockerfile.ts';
+import { contextName, findTarget, planBuild } from '../dockerfile/planner.ts';
+import { resolveBaseImage } from './base-images.ts';
+import { openMainContext, openSource } from './build-context.ts';
+import { memoized, type Build } from './build.ts';
+import { CacheImport } from './cache/cache-import.ts';
+import { cacheKey } from './cache/cache-key.ts';
+import { exportImage, type ExportedImage } from './export-image.ts';
+import { Solver } from './solver.ts';
+
+/** Parses, plans, solves and exports one build. */
+export async function buildImage(build: Build): Promise<ExportedImage> {
+  const { request, progress } = build;
+  const { target = '', platform: platformText = '', buildArgs = {}, cacheFrom = [] } = request;
+  const hostPlatform = platformFromNodeArch(process.arch);
+  const platform = platformText === '' ? undefined : unwrap(parsePlatform(platformText));
+  const main = await openMainContext(build);
+  const dockerfile = parseDockerfile(main.dockerfile);
+  findTarget(dockerfile, target);
+  request.onAccepted?.();
+
+  const contexts = new Map(
+    Object.entries(request.contexts ?? {}).map(([name, each]) => [contextName(name), each]),
+  );
+  const bases = new Map<string, Promise<StoredImage>>();
+  const plan = await planBuild(dockerfile, {
+    ...{ target, hostPlatform, platform },
+    buildArgs: new Map(Object.entries(buildArgs)),
+    allowsHostNetwork: request.allowsHostNetwork === true || request.networkMode === 'host',
+    contexts: new Map(
+      [...contexts].map(([name, each]) => [name, each.kind === 'image' ? each.reference : undefined]),
+    ),
+    resolveImage: (name, wanted) =>
+      memoized(bases, cacheKey(name, wanted), () => resolveBaseImage(build, name, wanted)),
+  });
+
+  const imported = new CacheImport(build);
+  for (const name of new Set(request.noCache === true ? [] : cacheFrom)) {
+    await imported.add(name, platform ?? hostPlatform);
+  }
+  const directories = new Map(main.directory === undefined ? [] : [['', Promise.resolve(main.directory)]]);
+  const context = (name: string): Promise<string> =>
+    memoized(directories, name, async () => {
+      const source = name === '' ? request.source : contexts.get(name);
+      assert(source !== undefined && source.kind !== 'image', 'a plan reads only contexts with files');
+      return (await openSource(build, source, contextPaths(plan, name))).directory;
+    });
+  const images = new Map((await Promise.all(bases.values())).map((image) => [image.id, image]));
+  const snapshot = await new Solver(build, plan, { context, images, imported }).solve();
+  if (plan.unusedArgs.length > 0) {
+    await progress.line(`[Warning] One or more build-args [${plan.unusedArgs.join(' ')}] were not consumed`);
+  }
+  return exportImage(build, plan, snapshot);
+}

@@ -1,0 +1,82 @@
+// Worker thread for the file operations of builds. Calls are synchronous, because only this thread is confined.
+import { closeSync, openSync, rmdirSync, unlinkSync } from 'node:fs';
+
+import { SwarmError, assert, errorMessage, isSwarmError } from '@skep/kernel';
+import { ConfinedWorker, confineTo, rawPath, readNames } from '@skep/oci/confined';
+
+import { IgnorePatterns } from '../../dockerfile/ignore-patterns.ts';
+import { copyFiles } from './copy-files.ts';
+import { digestFiles } from './digest-files.ts';
+import type { FileJob } from './file-job.ts';
+import { packLayer } from './pack-layer.ts';
+import { statOf } from './root-path.ts';
+import { matchPaths } from './select-files.ts';
+
+const STEPS_PER_ABORT_CHECK = 256;
+
+const worker = new ConfinedWorker();
+worker.serve((job) =>
+  perform(job as FileJob).catch((cause: unknown) => {
+    throw isSwarmError(cause) ? cause : new SwarmError('failed_precondition', errorMessage(cause), { cause });
+  }),
+);
+
+async function perform(job: FileJob): Promise<unknown> {
+  if (job.kind === 'copy') {
+    const inSandbox = (path: string): string => {
+      assert(path.startsWith(`${job.sandbox}/`), 'a copy must stay in the directory of builds');
+      return path.slice(job.sandbox.length);
+    };
+    confineTo(job.sandbox);
+    return finish(
+      copyFiles({ ...job, root: inSandbox(job.root) }, { ...job.to, root: inSandbox(job.to.root) }),
+    );
+  }
+  if (job.kind === 'pack') {
+    const fd = openSync(job.archive, 'wx', 0o600);
+    try {
+      confineTo(job.root);
+      return await finish(packLayer(fd, job.latestTimeMs));
+    } finally {
+      closeSync(fd);
+    }
+  }
+  confineTo(job.root);
+  switch (job.kind) {
+    case 'match':
+      return matchPaths({ ...job, root: '' });
+    case 'digest':
+      return finish(digestFiles({ ...job, root: '' }));
+    case 'filter':
+      removeExcluded('', new IgnorePatterns(job.patterns));
+      return null;
+  }
+}
+
+async function finish<T>(steps: Generator<undefined, T>): Promise<T> {
+  for (let count = 1; ; count += 1) {
+    const step = steps.next();
+    if (step.done === true) {
+      return step.value;
+    }
+    if (count % STEPS_PER_ABORT_CHECK === 0) {
+      // Thrown inside the generator, so that it closes its files.
+      await worker.checkAborted().catch((error: unknown) => steps.throw(error));
+    }
+  }
+}
+
+/** Returns whether the directory is empty afterwards. */
+function removeExcluded(directory: string, patterns: IgnorePatterns): boolean {
+  let isEmpty = true;
+  for (const name of readNames(`${directory}/`)) {
+    const path = `${directory}/${name}`;
+    const isDirectory = statOf(path)?.isDirectory() === true;
+    if ((!isDirectory || removeExcluded(path, patterns)) && patterns.excludes(path.slice(1))) {
+      (isDirectory ? rmdirSync : unlinkSync)(rawPath(path));
+    } else {
+      isEmpty = false;
+    }
+  }
+  return isEmpty;
+}

@@ -1,0 +1,126 @@
+import {
+  chmodSync,
+  constants,
+  copyFileSync,
+  lchownSync,
+  linkSync,
+  lstatSync,
+  lutimesSync,
+  mkdirSync,
+  symlinkSync,
+  unlinkSync,
+  type Stats,
+} from 'node:fs';
+
+import { SwarmError } from '@skep/kernel';
+import { decodeDevice, makeNode, rawPath, readLink, readXattrs, setXattr } from '@skep/oci/confined';
+
+import { parseModeChange, type ModeChange } from '../../dockerfile/file-mode.ts';
+import type { CopyTarget, SelectedFiles } from './file-job.ts';
+import { makeDirectories, parentOf, resolveInRoot, statOf } from './root-path.ts';
+import { selectFiles, type FileEntry } from './select-files.ts';
+
+/** Copies files as COPY does: a directory's content is merged into the destination. Yields after each file. */
+export function* copyFiles(files: SelectedFiles, to: CopyTarget): Generator<undefined, null> {
+  const { root, destination, owner } = to;
+  const copier = new Copier(to);
+  for (const match of selectFiles(files)) {
+    makeDirectories(root, parentOf(destination), owner);
+    const target = resolveInRoot(root, destination);
+    const existing = statOf(target);
+    if (!match.stats.isDirectory()) {
+      makeDirectories(root, parentOf(target).slice(root.length), owner);
+      copier.copy(match, existing?.isDirectory() === true ? `${target}/${match.name}` : target);
+      continue;
+    }
+    copier.checkReplacement(match.stats, existing, target);
+    makeDirectories(root, destination, owner);
+    const directories = new Map([[target, match.stats]]);
+    for (const entry of match.children) {
+      copier.copy(entry, `${target}/${entry.name}`);
+      if (entry.stats.isDirectory()) {
+        directories.set(`${target}/${entry.name}`, entry.stats);
+      }
+      yield;
+    }
+    directories.forEach(copyTime);
+  }
+  return null;
+}
+
+function copyTime({ mtimeMs }: Stats, target: string): void {
+  lutimesSync(rawPath(target), mtimeMs / 1000, mtimeMs / 1000);
+}
+
+class Copier {
+  readonly #to: CopyTarget;
+  readonly #changeMode: ModeChange;
+  /** The first copy of each file that has several hard links, by inode. */
+  readonly #copies = new Map<string, string>();
+
+  constructor(to: CopyTarget) {
+    this.#to = to;
+    this.#changeMode = to.chmod === '' ? (mode) => mode & 0o7777 : parseModeChange(to.chmod);
+  }
+
+  /** A symbolic link counts as a file here, so no file is ever written through one. */
+  checkReplacement(source: Stats, existing: Stats | undefined, target: string): void {
+    if (existing !== undefined && existing.isDirectory() !== source.isDirectory()) {
+      const shown = target.slice(this.#to.root.length);
+      throw new SwarmError(
+        'failed_precondition',
+        source.isDirectory()
+          ? `cannot copy to non-directory: ${shown}`
+          : `cannot replace to directory ${shown} with file`,
+      );
+    }
+  }
+
+  copy(entry: FileEntry, target: string): void {
+    const { stats } = entry;
+    const existing = statOf(target);
+    this.checkReplacement(stats, existing, target);
+    if (existing?.isDirectory() === false) {
+      unlinkSync(rawPath(target));
+      this.#copies.forEach((path, inode) => path === target && this.#copies.delete(inode));
+    }
+    if (existing?.isDirectory() !== true) {
+      this.#create(entry, target);
+    }
+    // In this order, because a change of the owner clears setuid bits and capabilities.
+    const { uid, gid } = this.#to.owner ?? stats;
+    lchownSync(rawPath(target), uid, gid);
+    if (!stats.isSymbolicLink()) {
+      chmodSync(rawPath(target), this.#changeMode(stats.mode, stats.isDirectory()));
+    }
+    readXattrs(entry.path).forEach((value, name) => setXattr(target, name, value));
+    copyTime(stats, target);
+  }
+
+  #create({ path, stats }: FileEntry, target: string): void {
+    if (stats.isDirectory()) {
+      mkdirSync(rawPath(target));
+    } else if (stats.isSymbolicLink()) {
+      symlinkSync(rawPath(readLink(path)), rawPath(target));
+    } else if (!stats.isFile()) {
+      // No archive can hold a socket, so it becomes an empty file.
+      makeNode(target, stats.isSocket() ? 0o600 : stats.mode, decodeDevice(stats.rdev));
+    } else if (stats.nlink === 1 || !this.#link(path, target)) {
+      copyFileSync(rawPath(path), rawPath(target), constants.COPYFILE_EXCL | constants.COPYFILE_FICLONE);
+    }
+  }
+
+  /** Links to an earlier copy of the same file, or returns false. */
+  #link(path: string, target: string): boolean {
+    // Inode numbers of an overlay can exceed the precision of a number.
+    const { dev, ino } = lstatSync(rawPath(path), { bigint: true });
+    const inode = [dev, ino].join(':');
+    const first = this.#copies.get(inode);
+    if (first === undefined) {
+      this.#copies.set(inode, target);
+    } else {
+      linkSync(rawPath(first), rawPath(target));
+    }
+    return first !== undefined;
+  }
+}

@@ -1,0 +1,149 @@
+import { hash } from 'node:crypto';
+import { chmodSync, chownSync, writeFileSync } from 'node:fs';
+
+import { SwarmError, present } from '@skep/kernel';
+
+import type { FileAccess, Mount } from '../../dockerfile/build-plan.ts';
+import type { OciMount } from '../../runtime/oci-types.ts';
+import type { Build } from '../build.ts';
+import { cacheKey } from '../cache/cache-key.ts';
+import { resolveInRoot } from '../files/root-path.ts';
+import type { OpenedInput } from '../step-inputs.ts';
+import { forwardSshAgent } from './ssh-socket.ts';
+
+const SECRET_BYTES_MAX = 1024 * 1024;
+const ROOT = { uid: 0, gid: 0 };
+
+type Credential = Extract<Mount, { type: 'secret' | 'ssh' }>;
+
+/** Prepares the mounts of one RUN step. No source path leads through a directory that a running step can change. */
+export class RunMounts {
+  readonly mounts: OciMount[] = [];
+  /** Secrets that are passed as environment variables. */
+  readonly env: string[] = [];
+  /** The caches that the step needs for itself. */
+  readonly locks: string[] = [];
+  readonly #build: Build;
+  readonly #directory: string;
+  readonly #inputs: readonly OpenedInput[];
+
+  /** `directory` must be in memory. */
+  constructor(build: Build, directory: string, inputs: readonly OpenedInput[]) {
+    this.#build = build;
+    this.#directory = directory;
+    this.#inputs = inputs;
+  }
+
+  async add(mount: Mount): Promise<void> {
+    switch (mount.type) {
+      case 'bind': {
+        const { root, lower, selection } = present(this.#inputs[mount.input], 'the input of a mount');
+        const tree = mount.isReadOnly ? root : this.#build.workspace.mountWritable(lower).merged;
+        this.#bind(resolveInRoot(tree, selection.path), mount.target, mount.isReadOnly);
+        return;
+      }
+      case 'tmpfs': {
+        const size = mount.sizeBytes > 0 ? [`size=${mount.sizeBytes}`] : [];
+        const options = ['nosuid', mount.isReadOnly ? 'ro' : 'rw', ...size];
+        this.mounts.push({ destination: mount.target, type: 'tmpfs', source: 'tmpfs', options });
+        return;
+      }
+      case 'script':
+        this.addFile(mount.target, mount.content, { ...ROOT, mode: 0o755 });
+        return;
+      case 'cache':
+        return this.#addCache(mount);
+      case 'secret':
+        return this.#addSecret(mount);
+      case 'ssh':
+        return this.#addAgent(mount);
+    }
+  }
+
+  addFile(target: string, content: string | Uint8Array, access: FileAccess, isReadOnly = true): void {
+    const path = this.#newPath();
+    writeFileSync(path, content);
+    setAccess(path, access);
+    this.#bind(path, target, isReadOnly);
+  }
+
+  async #addCache(mount: Extract<Mount, { type: 'cache' }>): Promise<void> {
+    const { cacheMounts, usedMounts, workspace, files, signal } = this.#build;
+    const seed = this.#inputs[mount.input ?? -1];
+    const { id: name, target, uid, gid, mode } = mount;
+    // As in Docker, another owner, mode or initial content gives another cache.
+    const isPlain = seed === undefined && uid === 0 && gid === 0 && mode === 0o755;
+    const content = seed && (await files.run('digest', seed, signal));
+    const id = (isPlain ? hash('sha256', name) : cacheKey(name, uid, gid, mode, content)).slice(0, 16);
+    usedMounts.set(id, `cached mount ${target} with id ${JSON.stringify(name)}`);
+    const directory = await cacheMounts.open(id, async () => {
+      const root = workspace.newDirectory();
+      if (seed !== undefined) {
+        await files.run(
+          'copy',
+          { ...seed, to: { root, destination: '/', owner: undefined, chmod: '' } },
+          signal,
+        );
+      }
+      setAccess(root, mount);
+      return root;
+    });
+    this.locks.push(...(mount.sharing === 'shared' ? [] : [id]));
+    this.#bind(directory, target, mount.isReadOnly);
+  }
+
+  async #addSecret(mount: Credential): Promise<void> {
+    const { id, env, target } = mount;
+    const value = await this.#build.request.secret?.(id);
+    if (value === undefined) {
+      rejectIfRequired(mount, `secret ${id}: not found. Pass it with --secret id=${id},src=FILE`);
+      return;
+    }
+    if (value.length > SECRET_BYTES_MAX) {
+      throw new SwarmError('too_large', `the secret ${JSON.stringify(id)} is longer than 1 MiB`);
+    }
+    if (env !== '') {
+      this.env.push(`${env}=${Buffer.from(value).toString()}`);
+    }
+    if (target !== '') {
+      this.addFile(target, value, mount);
+    }
+  }
+
+  async #addAgent(mount: Credential): Promise<void> {
+    const { id, target } = mount;
+    const connect = await this.#build.request.sshAgent?.(id);
+    if (connect === undefined) {
+      rejectIfRequired(mount, `no SSH key "${id}" forwarded from the client. Pass it with --ssh ${id}`);
+      return;
+    }
+    const path = this.#newPath();
+    this.#build.workspace.defer(await forwardSshAgent(path, connect));
+    setAccess(path, mount);
+    this.#bind(path, target, false);
+  }
+
+  #newPath(): string {
+    return `${this.#directory}/${this.mounts.length}`;
+  }
+
+  #bind(source: string, destination: string, isReadOnly: boolean): void {
+    this.mounts.push({
+      destination,
+      type: 'bind',
+      source,
+      options: ['bind', 'rprivate', isReadOnly ? 'ro' : 'rw'],
+    });
+  }
+}
+
+function setAccess(path: string, { uid, gid, mode }: FileAccess): void {
+  chownSync(path, uid, gid);
+  chmodSync(path, mode);
+}
+
+function rejectIfRequired({ isRequired }: Credential, message: string): void {
+  if (isRequired) {
+    throw new SwarmError('failed_precondition', message);
+  }
+}

@@ -1,0 +1,77 @@
+import { readFileSync } from 'node:fs';
+
+import { defined, unwrap } from '@skep/kernel';
+
+import type { BuildResources } from '../../api/build-api.ts';
+import { prepareProfile } from '../../container/container-profile.ts';
+import type { RunOperation } from '../../dockerfile/build-plan.ts';
+import type { OciMount, OciSpec } from '../../runtime/oci-types.ts';
+import { buildOciSpec } from '../../spec/oci-spec.ts';
+import type { EngineContext } from '../../state/engine-context.ts';
+import type { ResolvedUser } from '../../state/user-lookup.ts';
+
+const PRIVATE = { kind: 'private' } as const;
+const INHERITED = { kind: 'host' } as const;
+
+export interface RunContainer {
+  readonly id: string;
+  readonly rootfs: string;
+  readonly operation: RunOperation;
+  readonly env: readonly string[];
+  readonly user: ResolvedUser;
+  readonly mounts: readonly OciMount[];
+  /** Otherwise the container uses the network namespace in which the runtime starts. */
+  readonly isIsolated: boolean;
+  readonly resources: BuildResources;
+}
+
+/** The parent of the cgroups of RUN steps. */
+export function buildCgroups({ cgroupParent }: Pick<EngineContext, 'cgroupParent'>): string {
+  return `${cgroupParent}/build`;
+}
+
+/** A RUN step has the capabilities, seccomp filter and AppArmor profile of a container without options. */
+export function runSpec(context: EngineContext, container: RunContainer): OciSpec {
+  const { id, env, user, operation } = container;
+  const {
+    cpuPeriodUs: cpuPeriodMicros,
+    cpuQuotaUs: cpuQuotaMicros,
+    shmBytes,
+    ...limits
+  } = container.resources;
+  const resources = defined({
+    ...limits,
+    cpuPeriodMicros,
+    cpuQuotaMicros,
+    shmBytes: shmBytes === 0 ? undefined : shmBytes,
+  });
+  const spec = unwrap(
+    buildOciSpec({
+      config: { image: '', resources },
+      effective: {
+        ...operation,
+        ...{ cmd: operation.args, entrypoint: [], stopSignal: '', labels: {}, exposedPorts: [] },
+        healthcheck: undefined,
+      },
+      containerId: id,
+      rootfsPath: container.rootfs,
+      cgroupsPath: `${buildCgroups(context)}/${id}`,
+      user,
+      namespaces: {
+        ...{ pid: PRIVATE, ipc: PRIVATE, uts: PRIVATE, user: INHERITED },
+        network: container.isIsolated ? PRIVATE : INHERITED,
+        cgroup: context.cgroups.version === 2 ? PRIVATE : INHERITED,
+      },
+      binds: container.mounts,
+      ...{ shmSource: undefined, devices: [], disks: [], initPath: undefined },
+      availableCapabilities: context.availableCapabilities,
+      ownOomScoreAdj: Number(readFileSync('/proc/self/oom_score_adj', 'utf8')),
+      architecture: context.architecture,
+      cgroupVersion: context.cgroups.version,
+      seccompIsAvailable: context.seccompIsAvailable,
+      appArmorProfile: prepareProfile(context),
+    }),
+  );
+  // Unlike a container, a step has no HOSTNAME variable.
+  return { ...spec, process: { ...spec.process, env } };
+}

@@ -1,0 +1,112 @@
+import { randomBytes } from 'node:crypto';
+import { writeFileSync } from 'node:fs';
+import { setTimeout as delay } from 'node:timers/promises';
+
+import { SwarmError, newHexId, present, unwrap } from '@skep/kernel';
+
+import { renderHosts } from '../../container/container-files.ts';
+import { readUserDatabase, withCompiledSeccomp } from '../../container/container-spec.ts';
+import { requireMountPoints } from '../../container/init-layer.ts';
+import { proxyEnvironment } from '../../dockerfile/build-arguments.ts';
+import type { RunOperation } from '../../dockerfile/build-plan.ts';
+import { removeCgroups } from '../../runtime/cgroup-host.ts';
+import { mergeEnvironment } from '../../state/effective-config.ts';
+import type { EngineContext } from '../../state/engine-context.ts';
+import { resolveUser } from '../../state/user-lookup.ts';
+import { withLocks, type Build } from '../build.ts';
+import { makeDirectories } from '../files/root-path.ts';
+import type { StepProgress } from '../progress.ts';
+import type { OpenedInput } from '../step-inputs.ts';
+import { prepareMountStubs, removeMountStubs } from './mount-stubs.ts';
+import { newRunDirectory } from './run-directory.ts';
+import { RunMounts } from './run-mounts.ts';
+import { runRuntimeProcess } from './run-process.ts';
+import { buildCgroups, runSpec } from './run-spec.ts';
+import type { RunNetwork, StageNetwork } from './stage-network.ts';
+
+const CGROUP_ATTEMPTS_MAX = 100;
+const CGROUP_RETRY_MS = 20;
+
+export interface RunEnvironment {
+  readonly inputs: readonly OpenedInput[];
+  readonly network: StageNetwork;
+  readonly output: StepProgress['output'];
+}
+
+/** Executes RUN in the mounted file system `rootfs`. @throws SwarmError with `details.exitCode` if the command fails. */
+export async function runCommand(
+  build: Build,
+  operation: RunOperation,
+  rootfs: string,
+  { inputs, network: stageNetwork, output }: RunEnvironment,
+): Promise<void> {
+  const { context, request, signal } = build;
+  requireMountPoints(rootfs, 'use another base image');
+  const user = unwrap(resolveUser(operation.user, [], readUserDatabase(rootfs)));
+  makeDirectories(rootfs, operation.workingDir, user);
+  const network = await stageNetwork.open(operation.network);
+  const bundle = newRunDirectory(build);
+  const prepared = new RunMounts(build, bundle, inputs);
+  addNetworkFiles(build, prepared, operation, network);
+  for (const mount of operation.mounts) {
+    await prepared.add(mount);
+  }
+  const { mounts } = prepared;
+  const proxies = proxyEnvironment(request.buildArgs ?? {});
+  const env = mergeEnvironment([`HOME=${user.home}`], [...operation.env, ...proxies, ...prepared.env]);
+  const id = newHexId(randomBytes);
+  const runtime = present(context.runtimes.get(context.defaultRuntime), 'the default runtime');
+  const spec = runSpec(context, {
+    ...{ id, rootfs, operation, env, user, mounts },
+    isIsolated: network.isIsolated === true,
+    resources: request.resources ?? {},
+  });
+  writeFileSync(`${bundle}/config.json`, JSON.stringify(withCompiledSeccomp(context, runtime, spec)));
+  const targets = mounts.map(({ destination }) => destination).filter((path) => !path.startsWith('/dev/'));
+  const stubs = prepareMountStubs(rootfs, targets);
+  // The sealed copy of the runtime is a link into this process, which the new PID namespace cannot see.
+  const program = context.programs[runtime.name === 'runc' ? 'runc' : 'crun']?.path ?? runtime.name;
+  const argv = [program, '--root', `${bundle}/state`, 'run', '--bundle', bundle, id];
+  const exitCode = await withLocks(build, prepared.locks, async () => {
+    try {
+      return await runRuntimeProcess({ argv, networkPath: network.namespacePath, user, output, signal });
+    } finally {
+      await removeBuildCgroup(context, `${buildCgroups(context)}/${id}`);
+    }
+  });
+  if (exitCode !== 0) {
+    const command = operation.args.join(' ');
+    throw new SwarmError(
+      'failed_precondition',
+      `The command '${command}' returned a non-zero code: ${exitCode}`,
+      {
+        details: { exitCode, command },
+      },
+    );
+  }
+  removeMountStubs(rootfs, stubs);
+}
+
+/** The files are writable, as in Docker's classic builder. Changes do not reach the image. */
+function addNetworkFiles(
+  { request }: Build,
+  mounts: RunMounts,
+  { hostname }: RunOperation,
+  network: RunNetwork,
+): void {
+  const access = { uid: 0, gid: 0, mode: 0o644 };
+  const own = [{ address: '127.0.0.1', names: [hostname] }];
+  mounts.addFile('/etc/hosts', renderHosts(own, request.extraHosts ?? [], network.gateway), access, false);
+  mounts.addFile('/etc/resolv.conf', network.resolvConf, access, false);
+}
+
+/** Kills the processes in a cgroup and removes it. A runtime that was killed leaves its cgroup behind. */
+export async function removeBuildCgroup({ cgroups, log }: EngineContext, cgroup: string): Promise<void> {
+  for (let attempt = 0; attempt < CGROUP_ATTEMPTS_MAX; attempt += 1) {
+    if (removeCgroups(cgroups, cgroup)) {
+      return;
+    }
+    await delay(CGROUP_RETRY_MS);
+  }
+  log.warn({ cgroup }, 'cannot remove the cgroup of a build');
+}

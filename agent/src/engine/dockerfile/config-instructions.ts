@@ -1,0 +1,151 @@
+import { posix } from 'node:path';
+
+import { unwrap } from '@skep/kernel';
+import type { ImageConfig } from '@skep/oci';
+
+import { parseSignal } from '../state/signals.ts';
+import { invalid } from './errors.ts';
+import { expandWord, type Variables } from './expand-word.ts';
+import { splitAssignment } from './flags.ts';
+import { parseHealthcheck } from './healthcheck.ts';
+import { formatHealthcheck, quotedList } from './history-format.ts';
+import type { Instruction } from './instruction.ts';
+import { withHeredocs } from './syntax.ts';
+
+/** What the instructions of a stage have set so far. */
+export interface ConfigState {
+  readonly config: ImageConfig;
+  /** The values of ENV and ARG. */
+  readonly variables: Variables;
+  /** ENTRYPOINT resets the CMD of the base image, but not that of its own stage. */
+  readonly hasOwnCmd: boolean;
+}
+
+interface Change {
+  readonly config: Partial<ImageConfig>;
+  /** The arguments as `docker history` shows them. */
+  readonly history: string | undefined;
+  readonly variables?: readonly Pair[];
+}
+
+type Pair = readonly [string, string];
+type Expand = (word: string) => string;
+type Handler = (instruction: Instruction, state: ConfigState, expand: Expand) => Change;
+
+const HANDLERS: Readonly<Record<string, Handler>> = {
+  CMD: (instruction, { config }) => {
+    const cmd = commandLine(instruction, config);
+    return { config: { cmd, argsEscaped: true }, history: quotedList(cmd) };
+  },
+  ENTRYPOINT: (instruction, { config, hasOwnCmd }) => {
+    const entrypoint = commandLine(instruction, config);
+    return { config: { entrypoint, cmd: hasOwnCmd ? config.cmd : [] }, history: quotedList(entrypoint) };
+  },
+  ENV: ({ args }, { config }, expand) => {
+    const variables = expandPairs(args, expand);
+    const env = formatPairs(new Map([...variablesOf(config.env), ...variables]));
+    return { config: { env }, variables, history: formatPairs(variables).join(' ') };
+  },
+  EXPOSE: ({ args }, { config }, expand) => {
+    const ports = new Set<string>();
+    for (const text of new Set(args.flatMap((word) => expand(word).match(/\S+/g) ?? []))) {
+      parsePorts(text).forEach((port) => ports.add(port));
+    }
+    const listed = [...ports].sort().map((port) => `${port}:{}`);
+    return {
+      config: { exposedPorts: [...new Set([...config.exposedPorts, ...ports])] },
+      history: `map[${listed.join(' ')}]`,
+    };
+  },
+  HEALTHCHECK: ({ rest, flags }) => {
+    const healthcheck = parseHealthcheck(rest, flags);
+    return { config: { healthcheck }, history: formatHealthcheck(healthcheck) };
+  },
+  LABEL: ({ args }, { config }, expand) => {
+    const pairs = expandPairs(args, expand);
+    const labels = { ...config.labels, ...Object.fromEntries(pairs) };
+    return { config: { labels }, history: formatPairs(pairs).join(' ') };
+  },
+  MAINTAINER: ({ rest }) => ({ config: { author: rest }, history: rest }),
+  ONBUILD: ({ rest, heredocs }, { config }) => ({
+    config: { onBuild: [...config.onBuild, withHeredocs(rest, heredocs)] },
+    history: undefined,
+  }),
+  SHELL: ({ args }) => ({ config: { shell: args }, history: `[${args.join(' ')}]` }),
+  STOPSIGNAL: ({ rest }, _state, expand) => {
+    const stopSignal = expand(rest);
+    unwrap(parseSignal(stopSignal));
+    return { config: { stopSignal }, history: stopSignal };
+  },
+  USER: ({ rest }, _state, expand) => ({ config: { user: expand(rest) }, history: expand(rest) }),
+  VOLUME: ({ args }, { config }, expand) => {
+    const paths = args.map(expand);
+    if (paths.includes('')) {
+      throw invalid('VOLUME specified can not be an empty string');
+    }
+    return {
+      config: { volumes: [...new Set([...config.volumes, ...paths])] },
+      history: `[${paths.join(' ')}]`,
+    };
+  },
+  WORKDIR: ({ rest }, { config }, expand) => {
+    const path = expand(rest);
+    const workingDir = path.startsWith('/') ? path : posix.resolve('/', config.workingDir, path);
+    return { config: { workingDir }, history: workingDir };
+  },
+};
+
+/** Applies an instruction other than FROM, ARG, RUN, COPY and ADD. @throws SwarmError `invalid_argument` */
+export function applyToConfig(
+  state: ConfigState,
+  instruction: Instruction,
+): { readonly state: ConfigState; readonly createdBy: string | undefined } {
+  const { keyword, escape } = instruction;
+  const change = HANDLERS[keyword]?.(instruction, state, (word) => expandWord(word, state.variables, escape));
+  if (change === undefined) {
+    throw invalid(`${keyword} is not allowed here`);
+  }
+  return {
+    state: {
+      config: { ...state.config, ...change.config },
+      variables: new Map([...state.variables, ...(change.variables ?? [])]),
+      hasOwnCmd: state.hasOwnCmd || keyword === 'CMD',
+    },
+    createdBy: change.history === undefined ? undefined : `${keyword} ${change.history}`,
+  };
+}
+
+/** The arguments of the exec form, or the image's shell followed by the text of the shell form. */
+export function commandLine(
+  { args, isExecForm }: Pick<Instruction, 'args' | 'isExecForm'>,
+  { shell }: ImageConfig,
+): readonly string[] {
+  return isExecForm ? args : [...(shell.length > 0 ? shell : ['/bin/sh', '-c']), ...args];
+}
+
+export function variablesOf(env: readonly string[]): Variables {
+  return new Map(env.map(splitAssignment).map(([name, value = '']) => [name, value]));
+}
+
+export function formatPairs(pairs: Iterable<Pair>): string[] {
+  return [...pairs].map(([name, value]) => `${name}=${value}`);
+}
+
+function expandPairs(args: readonly string[], expand: Expand): readonly Pair[] {
+  return args.map(splitAssignment).map(([name, value = '']) => [expand(name), expand(value)]);
+}
+
+/** `80`, `53/udp` or `8000-8010`. A host address and port in front have no effect, as in Docker. */
+function parsePorts(text: string): readonly string[] {
+  const [range = '', written = ''] = text.slice(text.lastIndexOf(':') + 1).split('/');
+  const [, first, last = first] = /^(\d{1,5})(?:-(\d{1,5}))?$/.exec(range) ?? [];
+  const count = Number(last) - Number(first) + 1;
+  if (!(count > 0) || Number(last) > 65_535) {
+    throw invalid(`invalid containerPort: ${range}`);
+  }
+  const protocol = written.toLowerCase() || 'tcp';
+  if (!['tcp', 'udp', 'sctp'].includes(protocol)) {
+    throw invalid(`invalid proto: ${protocol}`);
+  }
+  return Array.from({ length: count }, (_, offset) => `${Number(first) + offset}/${protocol}`);
+}

@@ -1,0 +1,93 @@
+import { declareArguments } from './build-arguments.ts';
+import type { Step } from './build-plan.ts';
+import { applyToConfig, type ConfigState } from './config-instructions.ts';
+import { atLines, invalid } from './errors.ts';
+import { expandWord, type Variables } from './expand-word.ts';
+import { parseInstruction, type Instruction } from './instruction.ts';
+import type { StageDefinition } from './parse-dockerfile.ts';
+import { planCopy, withoutCredentials } from './plan-copy.ts';
+import { planRun } from './plan-run.ts';
+import type { PlannedStep, StepScope } from './step-scope.ts';
+import { splitStatements } from './syntax.ts';
+
+/** What a stage passes on to the stages that are based on it. */
+export type StageState = ConfigState & Pick<StepScope, 'argNames'>;
+
+type StageScope = Pick<StepScope, 'buildArgs' | 'allowsHostNetwork' | 'resolve'> & {
+  readonly globals: Variables;
+};
+
+/** The history is stored in the image's configuration, which registries limit to 4 MiB. */
+const HISTORY_LENGTH_MAX = 3 * 1024 * 1024;
+const TITLE_VALUE_LENGTH_MAX = 200;
+
+/** Plans the ONBUILD triggers of the base, and then the instructions of the stage. */
+export async function planSteps(
+  { from, instructions }: StageDefinition,
+  base: StageState,
+  scope: StageScope,
+): Promise<{ readonly steps: readonly Step[]; readonly state: StageState }> {
+  const triggers = await atLines(from.lines, () =>
+    base.config.onBuild
+      .flatMap(splitStatements)
+      .map((each) => ({ ...parseInstruction(each), lines: from.lines, text: `ONBUILD ${each.text}` })),
+  );
+  let state: StageState = {
+    ...base,
+    config: { ...base.config, onBuild: [] },
+    hasOwnCmd: false,
+    argNames: [],
+  };
+  const steps: Step[] = [];
+  let historyLength = 0;
+  for (const instruction of [...triggers, ...instructions]) {
+    const { text, lines } = instruction;
+    const planned = await atLines(lines, () => planInstruction(instruction, state, scope));
+    steps.push({ ...planned.step, text, lines, title: titleOf(instruction, state.variables) });
+    state = planned.state;
+    historyLength += planned.step.createdBy?.length ?? 0;
+    if (historyLength > HISTORY_LENGTH_MAX) {
+      throw invalid('the instructions of a stage expand to more than 3 MiB: move large values into files');
+    }
+  }
+  return { steps, state };
+}
+
+async function planInstruction(
+  instruction: Instruction,
+  state: StageState,
+  scope: StageScope,
+): Promise<{ readonly step: PlannedStep; readonly state: StageState }> {
+  const { keyword, escape } = instruction;
+  if (['RUN', 'COPY', 'ADD'].includes(keyword)) {
+    const expand = (word: string): string => expandWord(word, state.variables, escape);
+    const plan = keyword === 'RUN' ? planRun : planCopy;
+    return { state, step: await plan(instruction, { ...scope, ...state, expand }) };
+  }
+  if (keyword === 'ARG') {
+    const { variables, names, createdBy } = declareArguments(instruction, { ...scope, ...state });
+    const argNames = [...state.argNames, ...names];
+    return { state: { ...state, variables, argNames }, step: { createdBy, inputs: [] } };
+  }
+  const applied = applyToConfig(state, instruction);
+  const { workingDir: path, user: chown } = applied.state.config;
+  const step = { createdBy: applied.createdBy, inputs: [] };
+  return {
+    state: { ...state, ...applied.state },
+    step:
+      keyword === 'WORKDIR' && path !== '/' ? { ...step, operation: { kind: 'mkdir', path, chown } } : step,
+  };
+}
+
+function titleOf({ text, keyword, rest, heredocs }: Instruction, variables: Variables): string {
+  const expanded = text
+    .replace(/^\S+/, (word) => word.toUpperCase())
+    .replaceAll(/'[^']*'|\\.|\$(\w+)|\$\{(\w+)\}/g, (match, bare?: string, braced?: string) => {
+      const value = variables.get(bare ?? braced ?? '');
+      return value === undefined || value.length > TITLE_VALUE_LENGTH_MAX ? match : value;
+    });
+  const [script] = heredocs;
+  const [first = '', ...others] = script?.content.trim().split(/\r?\n/) ?? [];
+  const isScript = keyword === 'RUN' && script?.marker === rest;
+  return withoutCredentials(isScript ? `${expanded} (${first}${others.length > 0 ? '...' : ''})` : expanded);
+}

@@ -1,0 +1,69 @@
+import { invalid } from './errors.ts';
+
+/** Matches one item, or as `'any'` every sequence of items. */
+export type Token = 'any' | ((item: string) => boolean);
+
+/**
+ * Returns every index at which a match that starts at `start` can end, in ascending order. It does not backtrack, so
+ * no pattern takes more than `tokens * items` steps.
+ */
+export function matchEnds(tokens: readonly Token[], items: readonly string[], start = 0): readonly number[] {
+  let ends = [start];
+  for (const token of tokens) {
+    const [first] = ends;
+    if (first === undefined) {
+      break;
+    }
+    ends =
+      token === 'any'
+        ? Array.from({ length: items.length - first + 1 }, (_, offset) => first + offset)
+        : ends.filter((at) => at < items.length && token(items[at] ?? '')).map((at) => at + 1);
+  }
+  return ends;
+}
+
+function tokenOf(text: string): Token {
+  if (text === '*') {
+    return 'any';
+  }
+  const literal = unescaped(text);
+  return (character) => text === '?' || character === literal;
+}
+
+function unescaped(text: string): string {
+  return text.replace(/^\\(?=.)/su, '');
+}
+
+/** The pattern of a variable modifier: `*`, `?` and backslash escapes. */
+export function modifierTokens(pattern: string): readonly Token[] {
+  return (pattern.match(/\\?./gsu) ?? []).map(tokenOf);
+}
+
+export function hasWildcard(path: string): boolean {
+  return /[*?[]/.test(path.replaceAll(/\\./gs, ''));
+}
+
+/** Matches one file name by the rules of Go's `filepath.Match`. */
+export function nameMatcher(pattern: string): (name: string) => boolean {
+  if (!/[*?[\\]/.test(pattern)) {
+    return (name) => name === pattern;
+  }
+  const tokens = (pattern.match(/\[(?:\\.|[^\]\\])+\]|\\?./gsu) ?? []).map((text) => {
+    if (text === '[') {
+      throw invalid(`syntax error in pattern "${pattern}": write [[] for a literal bracket`);
+    }
+    return text.startsWith('[') ? characterClass(text.slice(1, -1)) : tokenOf(text);
+  });
+  return (name) => {
+    const characters = Array.from(name);
+    return matchEnds(tokens, characters).at(-1) === characters.length;
+  };
+}
+
+function characterClass(body: string): Token {
+  const isNegated = body.startsWith('^');
+  const ranges = [...body.slice(isNegated ? 1 : 0).matchAll(/(\\?.)(?:-(\\?.))?/gsu)].map(
+    ([, low = '', high = low]) => [unescaped(low), unescaped(high)] as const,
+  );
+  return (character) => ranges.some(([low, high]) => low <= character && character <= high) !== isNegated;
+}
