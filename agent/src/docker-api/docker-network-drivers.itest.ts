@@ -79,6 +79,13 @@ describe.skipIf(!hasDockerCli() || !existsSync('/proc/net/if_inet6'))('network d
     await expect.poll(() => onLan(read(HOST, 8060)), POLL).toBe('q1');
   });
 
+  test('bridge.name cannot take over an interface that is not a bridge', async () => {
+    expect(await host.refused(`network create -o ${BRIDGE}.name=eth0 clash`)).toContain(
+      'eth0 is not a bridge',
+    );
+    expect(host.onHost('ip -4 addr show eth0')).toBe('');
+  });
+
   test('macvlan containers are on the LAN with their own addresses', async () => {
     const ipv4 = `--subnet 10.99.0.0/24 --gateway ${ROUTER} --ip-range 10.99.0.128/28 --aux-address nas=10.99.0.128`;
     const ipv6 = `--ipv6 --subnet 2001:db8:99::/64 --gateway ${ROUTER6} --ip-range 2001:db8:99::100/120`;

@@ -23,6 +23,7 @@ import {
   parseForeignSubnets,
   parseGateways,
   parseHostNetworks,
+  parseNonBridges,
   parseUnderlayMtu,
 } from './kernel/parse-ip.ts';
 import { findByReference, listViews, serviceViews } from './local-networks.ts';
@@ -175,7 +176,7 @@ export class NetworkManager implements NetworkApi {
   }
 
   async createLocalNetwork(spec: LocalNetworkSpec): Promise<NetworkDetails> {
-    if (spec.isIpv6 === true || spec.configFrom !== undefined) {
+    if (spec.isIpv6 === true || spec.configFrom !== undefined || Object.keys(spec.options ?? {}).length > 0) {
       this.#onLook(await observeKernel(this.#naming, new Map()));
     }
     if (this.listNetworks().some((network) => network.name === spec.name)) {
@@ -423,6 +424,7 @@ export class NetworkManager implements NetworkApi {
         ...existing.flatMap((network) => poolsOf(network)),
         ...(this.#host.cluster?.networks ?? []).flatMap(({ subnets }) => subnets),
       ].map(({ subnet }) => subnet),
+      nonBridges: parseNonBridges(this.#listing),
       hostSubnets: this.#foreignSubnets,
       ipv6Obstacle: ipv6Obstacle(),
       hostSeed: this.#predefined.hostId,

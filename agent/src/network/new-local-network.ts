@@ -21,6 +21,8 @@ export interface NewNetworkInput {
   readonly taken: readonly string[];
   /** Subnets of the host's interfaces. Only a macvlan network with a parent may overlap them. */
   readonly hostSubnets?: readonly string[];
+  /** Names of the host's interfaces that are not bridges. */
+  readonly nonBridges?: readonly string[];
   /** Why this host cannot do IPv6; undefined when it can. */
   readonly ipv6Obstacle: string | undefined;
   readonly hostSeed: string;
@@ -80,6 +82,12 @@ function driverFields(input: NewNetworkInput): Partial<LocalNetwork> {
   const name = options[BRIDGE_OPTION.name];
   if (name !== undefined && existing.some((other) => other.bridgeName === name)) {
     throw new SwarmError('name_conflict', `network ${spec.name}: bridge ${name} is already in use`);
+  }
+  if (name !== undefined && input.nonBridges?.includes(name) === true) {
+    throw new SwarmError(
+      'invalid_argument',
+      `network ${spec.name}: existing interface ${name} is not a bridge; choose another ${BRIDGE_OPTION.name}`,
+    );
   }
   return {
     ...allocatePools(input, false),

@@ -137,6 +137,13 @@ export function parseUnderlayMtu(addresses: string, address: string): number | u
   return link === undefined || link.flags.includes('LOOPBACK') ? undefined : Math.min(link.mtu, MTU_MAX);
 }
 
+/** Names of all devices that are not bridges. */
+export function parseNonBridges(addresses: string): string[] {
+  return parseArray(LinkEntry, addresses, 'ip address')
+    .filter(({ linkinfo }) => linkinfo?.info_kind !== 'bridge')
+    .map(({ ifname }) => ifname);
+}
+
 /** Names of all devices but ours and the loopback. */
 export function parseForeignDevices(naming: Naming, addresses: string): string[] {
   return parseArray(LinkEntry, addresses, 'ip address')
