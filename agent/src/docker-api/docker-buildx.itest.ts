@@ -96,6 +96,26 @@ describe.each(VERSIONS)('%s plugins', (_name, buildx, compose) => {
     expect(await readFile(join(context, 'iid'), 'utf8')).toBe(id);
   });
 
+  test('a later build sends only changed files, and sees every kind of change', async () => {
+    await files({ Dockerfile: 'FROM scratch\nCOPY src /', 'src/large': 'x'.repeat(2_000_000) });
+    const shell = (script: string): string =>
+      execFileSync('sh', ['-ec', script], { cwd: context }).toString();
+    const list = (folder: string): string =>
+      shell(`cd ${folder}; find . -mindepth 1 -printf '%p %y %m %l\\n' -type f -exec cksum {} ';' | sort`);
+    const buildAfter = async (change: string): Promise<string> => {
+      shell(`rm -rf out; cd src; ${change}`);
+      const log = await said('build', '--progress=plain', '--output=out', '.');
+      expect(list('out')).toBe(list('src'));
+      return log;
+    };
+    const sentLarge = /transferring context: 2\.0\dMB/;
+    const create = 'mkdir d gone; echo 1 | tee a d/f gone/f file mode pinned; ln a hard; ln -s d link';
+    expect(await buildAfter(`${create}; touch -d @1 pinned`)).toMatch(sentLarge);
+    const change = 'rm -r d gone file link; mkdir file link; echo 2 | tee a d link/f pinned; chmod 700 mode';
+    expect(await buildAfter(`${change}; touch -d @1 pinned`)).not.toMatch(sentLarge);
+    expect(await buildAfter('printf y 1<>large')).toMatch(sentLarge);
+  });
+
   test('a failed step shows its lines of the Dockerfile', async () => {
     await files({ Dockerfile: 'FROM busybox\n\nRUN echo before && \\\n  exit 7\n' });
     const { code, stderr } = await docker('build', '.');

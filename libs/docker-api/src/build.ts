@@ -40,10 +40,12 @@ export interface DockerBuildCache {
   readonly UsageCount: number;
 }
 
+export const BUILD_CACHE_TYPES = { step: 'regular', mount: 'exec.cachemount', context: 'source.local' };
+
 /** What the engine knows of one record of the build cache. */
 export interface BuildCacheFacts {
   readonly id: string;
-  readonly kind: 'step' | 'mount';
+  readonly kind: keyof typeof BUILD_CACHE_TYPES;
   readonly parent: string | undefined;
   readonly description: string;
   readonly isInUse: boolean;
@@ -60,7 +62,7 @@ export function buildCacheToDocker(record: BuildCacheFacts, hasParents: boolean)
     ID: record.id,
     Parent: hasParents ? undefined : (parent ?? ''),
     Parents: hasParents && parent !== undefined ? [parent] : undefined,
-    Type: record.kind === 'mount' ? 'exec.cachemount' : 'regular',
+    Type: BUILD_CACHE_TYPES[record.kind],
     Description: record.description,
     InUse: record.isInUse,
     Shared: record.isShared,

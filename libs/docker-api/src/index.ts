@@ -10,6 +10,7 @@ export {
 } from './api-version.ts';
 export { compact, orOmit, parseBody } from './body.ts';
 export {
+  BUILD_CACHE_TYPES,
   buildCacheToDocker,
   parseBuildUlimits,
   parseRegistryConfig,

@@ -1,4 +1,5 @@
 import { toTime, type PruneRequest, type UsageRecord } from '@skep/buildkit';
+import { BUILD_CACHE_TYPES } from '@skep/docker-api';
 import { SwarmError } from '@skep/kernel';
 
 import type { BuildCacheRecord, CachePruneOptions } from '../../engine/api/build-api.ts';
@@ -16,7 +17,7 @@ export function toUsageRecord(record: BuildCacheRecord): UsageRecord {
     lastUsedAt: toTime(record.lastUsedAtMs),
     usageCount: record.usageCount,
     description: record.description,
-    recordType: record.kind === 'mount' ? 'exec.cachemount' : 'regular',
+    recordType: BUILD_CACHE_TYPES[record.kind],
     shared: record.isShared,
     parents: record.parent === undefined ? [] : [record.parent],
   };

@@ -14,12 +14,17 @@ import {
 
 import type { RegistryCredentials } from '../../engine/api/image-api.ts';
 
+export const SHARED_KEY_HEADER = 'x-docker-expose-session-sharedkey';
+
 /** What the client of a build offers: its files, secrets, logins and keys. We call, it answers. */
 export class ClientSession {
   readonly id: string;
+  /** The same for all sessions of a client in one project directory. */
+  readonly sharedKey: string;
   readonly #client: GrpcClient;
 
-  constructor(id: string, connection: Duplex) {
+  constructor(id: string, connection: Duplex, sharedKey = '') {
+    this.sharedKey = sharedKey;
     this.id = id;
     this.#client = new GrpcClient(connection);
   }
@@ -38,13 +43,17 @@ export class ClientSession {
     directory: string,
     choice: { readonly paths?: readonly string[]; readonly excluded?: readonly string[] },
     signal: AbortSignal,
+    select?: Parameters<typeof receiveFiles>[1],
   ): AsyncGenerator<ReceivedFile, void, undefined> {
     const metadata: GrpcMetadata = {
       'dir-name': [directory],
       followpaths: choice.paths ?? [],
       'exclude-patterns': choice.excluded ?? [],
     };
-    return receiveFiles(this.#client.open('/moby.filesync.v1.FileSync/DiffCopy', { metadata, signal }));
+    return receiveFiles(
+      this.#client.open('/moby.filesync.v1.FileSync/DiffCopy', { metadata, signal }),
+      select,
+    );
   }
 
   /** An archive that the client has at hand, such as its standard input. */

@@ -16,7 +16,7 @@ import type { DockerApiContext } from '../context.ts';
 import { toGrpcError } from './build-failure.ts';
 import { BuildRun } from './build-run.ts';
 import { pruneOptions, toUsageRecord, usageFilter } from './cache-usage.ts';
-import { ClientSession } from './client-session.ts';
+import { ClientSession, SHARED_KEY_HEADER } from './client-session.ts';
 import { solveFrontend } from './frontend-service.ts';
 import type { BuildsUnderWay } from './gateway.ts';
 import { exportImage, exportersOf, wantsImage } from './image-exports.ts';
@@ -142,7 +142,7 @@ async function carrySession(builds: BuildsUnderWay, call: GrpcCall): Promise<voi
   if (id === '') {
     throw new GrpcError(GRPC.invalidArgument, 'the session has no id');
   }
-  await builds.keepSession(new ClientSession(id, openTunnel(call)));
+  await builds.keepSession(new ClientSession(id, openTunnel(call), call.metadata[SHARED_KEY_HEADER]?.[0]));
 }
 
 /** Of the host, as its containers reach it. */

@@ -1,6 +1,6 @@
 import type { Readable } from 'node:stream';
 
-import type { FrontendSolve } from '@skep/buildkit';
+import type { FileStat, FrontendSolve } from '@skep/buildkit';
 import { SwarmError, defined, errorMessage } from '@skep/kernel';
 
 import type { BuildSource, NamedContext } from '../../engine/api/build-api.ts';
@@ -19,7 +19,7 @@ import {
 import { followPaths } from './context-choice.ts';
 import { imageOfDefinition } from './linked-results.ts';
 import type { BoardStep } from './progress-board.ts';
-import { archiveOf } from './received-archive.ts';
+import { archiveOf, listedFile } from './received-archive.ts';
 import { StepDisplay } from './step-display.ts';
 
 const DOCKERFILE_BYTES_MAX = 1024 * 1024;
@@ -147,12 +147,15 @@ class ClientFiles {
     return this.#directory(place.name, ignored);
   }
 
-  #directory(name: string, ignored?: string): BuildSource {
+  async #directory(name: string, ignored?: string): Promise<BuildSource> {
     return {
       kind: 'client',
-      open: async (paths) => {
+      key: `${(await this.session(name)).sharedKey}:${name}`,
+      open: async (paths, select) => {
         const excluded = ignoreLines(ignored ?? (await this.#ignoreFile(name)));
-        return this.#archive(name, { paths: followPaths(paths), excluded });
+        return this.#archive(name, { paths: followPaths(paths), excluded }, (stats) =>
+          select(stats.map(listedFile)),
+        );
       },
     };
   }
@@ -193,6 +196,7 @@ class ClientFiles {
   async #archive(
     directory: string,
     choice: { readonly paths?: readonly string[]; readonly excluded: readonly string[] },
+    select: (listing: readonly FileStat[]) => ReadonlySet<string>,
   ): Promise<Readable> {
     const session = await this.session(directory);
     const { run, signal } = this.#build;
@@ -202,7 +206,7 @@ class ClientFiles {
     );
     const { dataRoot } = await this.#build.engine.info();
     const onBytes = (bytes: number): void => step.transfer('transferring context:', bytes);
-    const archive = archiveOf(session.files(directory, choice, signal), onBytes, dataRoot);
+    const archive = archiveOf(session.files(directory, choice, signal, select), onBytes, dataRoot);
     archive.once('end', () => step.end());
     archive.once('error', (error) => step.end(errorMessage(error)));
     this.#open.push(archive);

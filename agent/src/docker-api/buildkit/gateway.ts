@@ -7,7 +7,7 @@ import type { DockerApiContext } from '../context.ts';
 import type { Exchange } from '../exchange.ts';
 import type { Route } from '../router.ts';
 import type { BuildRun } from './build-run.ts';
-import { ClientSession } from './client-session.ts';
+import { ClientSession, SHARED_KEY_HEADER } from './client-session.ts';
 import { controlMethods } from './control-service.ts';
 import { frontendMethods } from './frontend-service.ts';
 import { Rendezvous } from './rendezvous.ts';
@@ -57,7 +57,9 @@ export function buildkitRoutes(context: DockerApiContext, builds: BuildsUnderWay
         if (id === undefined || id === '') {
           throw new SwarmError('invalid_argument', `the header ${SESSION_ID_HEADER} is missing`);
         }
-        await builds.keepSession(new ClientSession(id, await becomeHttp2(exchange)));
+        await builds.keepSession(
+          new ClientSession(id, await becomeHttp2(exchange), exchange.header(SHARED_KEY_HEADER)),
+        );
       },
     },
   ];

@@ -4,6 +4,7 @@ import { Readable } from 'node:stream';
 import { FILE_MODE, hasMode, type FileStat, type ReceivedFile } from '@skep/buildkit';
 import { encodeTarHeader, tarEnd, tarPadding, type TarEntryInput, type TarEntryType } from '@skep/oci';
 
+import type { ListedFile } from '../../engine/api/build-api.ts';
 import { ContentSpool } from './content-spool.ts';
 
 /** Small entries are joined, because each chunk costs a write and a progress message. */
@@ -73,6 +74,20 @@ async function* pack(
   }
   add(tarEnd());
   yield flush();
+}
+
+/** Tools that normalize times set whole seconds, so such a time does not prove that the content is unchanged. */
+export function listedFile(stat: FileStat): ListedFile {
+  const { path, mode, size, modTime, linkname, devmajor, devminor, xattrs } = stat;
+  const hasContent = typeOf(stat) === 'file';
+  const isReliable = !hasContent || BigInt(modTime) % 1_000_000_000n !== 0n;
+  const fields = [mode, size, modTime, devmajor, devminor, JSON.stringify([linkname, xattrs])];
+  return {
+    path,
+    hasContent,
+    sizeBytes: hasContent ? Number(size) : 0,
+    version: isReliable ? fields.join() : undefined,
+  };
 }
 
 /** Undefined for what no image can hold: a socket is nothing without who listens. */

@@ -38,7 +38,7 @@ export class FakeBuilds implements BuildApi {
     if (request.source.kind === 'archive') {
       await text(request.source.archive);
     } else if (request.source.kind === 'client') {
-      await text(await request.source.open(['/']));
+      await text(await request.source.open(['/'], (listing) => new Set(listing.map(({ path }) => path))));
     }
     await this.onBuild(request);
     await request.onOutput?.('Step 1/1 : FROM scratch\n', 'stdout');

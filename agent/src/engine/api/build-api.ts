@@ -2,12 +2,32 @@ import type { Duplex, Readable } from 'node:stream';
 
 import type { RegistryCredentials, TransferProgress } from './image-api.ts';
 
+export interface ListedFile {
+  readonly path: string;
+  /** Differs when the file has changed. Undefined if its metadata cannot show that. */
+  readonly version: string | undefined;
+  /** False for directories, links and special files. */
+  readonly hasContent: boolean;
+  readonly sizeBytes: number;
+}
+
+/** A directory whose files the client sends on demand. */
+export interface ClientDirectory {
+  readonly kind: 'client';
+  /** The same for later builds of this directory. */
+  readonly key: string;
+  /** Lists the files that match `paths`, and returns a tar archive of those that `select` chooses. */
+  readonly open: (
+    paths: readonly string[],
+    select: (listing: readonly ListedFile[]) => ReadonlySet<string>,
+  ) => Promise<Readable>;
+}
+
 /** Where the files of a build come from. */
 export type BuildSource =
   /** A tar archive, plain or packed with gzip, zstd, bzip2 or xz. */
   | { readonly kind: 'archive'; readonly archive: Readable }
-  /** A directory of the client. `open` is called at most once, with the paths and patterns that the build reads. */
-  | { readonly kind: 'client'; readonly open: (paths: readonly string[]) => Promise<Readable> }
+  | ClientDirectory
   /** `https://host/repository.git#branch:directory`. */
   | { readonly kind: 'git'; readonly url: string }
   /** What is at an address (http, https): an archive as above, or a Dockerfile alone. */
@@ -105,8 +125,8 @@ export interface BuildResult {
 /** The result of one step, kept so that the step need not be done again. */
 export interface BuildCacheRecord {
   readonly id: string;
-  /** Of a step, or the files that a `RUN --mount=type=cache` keeps. */
-  readonly kind: 'step' | 'mount';
+  /** The layer of a step, a cache mount, or the copy of a client's context. */
+  readonly kind: 'step' | 'mount' | 'context';
   readonly parent: string | undefined;
   /** The instruction that made it, or the place of the mount. */
   readonly description: string;

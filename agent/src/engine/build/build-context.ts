@@ -6,16 +6,27 @@ import { buffer } from 'node:stream/consumers';
 import { SwarmError, unwrap } from '@skep/kernel';
 import { decompressArchive, hasArchiveHeader } from '@skep/oci';
 
-import type { BuildSource } from '../api/build-api.ts';
+import type { BuildSource, ClientDirectory, ListedFile } from '../api/build-api.ts';
 import { ignoreLines } from '../dockerfile/ignore-patterns.ts';
 import { decodeBuildFile } from '../dockerfile/parse-dockerfile.ts';
 import type { Build } from './build.ts';
+import { cacheKey } from './cache/cache-key.ts';
+import { contextChanges } from './cache/context-changes.ts';
+import type { ContextCopy } from './cache/context-copies.ts';
 import { checkOut } from './remote-inputs.ts';
 import { fetchSource, parseSourceUrl } from './url-source.ts';
 
 const CONTEXT_BYTES_MAX = 256 * 1024 ** 3;
 const DOCKERFILE_BYTES_MAX = 1024 * 1024;
 const DEFAULT_NAMES: readonly string[] = ['Dockerfile', 'dockerfile'];
+
+export interface OpenedContext {
+  readonly directory: string;
+  /** The content of a URL that is not an archive. */
+  readonly text?: string;
+  /** Known content keys of inputs. */
+  readonly digests?: Map<string, string>;
+}
 
 /** Reads the Dockerfile. The directory is undefined if the client sends its files on demand. */
 export async function openMainContext(
@@ -42,12 +53,12 @@ export async function openMainContext(
   return { dockerfile: checkedText(dockerfile, name), directory };
 }
 
-/** Fetches a context, or at least `paths` of it. `text` is the content of a URL that is not an archive. */
+/** Fetches a context, or at least `paths` of it. */
 export async function openSource(
   build: Build,
   source: BuildSource,
   paths: readonly string[],
-): Promise<{ readonly directory: string; readonly text?: string }> {
+): Promise<OpenedContext> {
   const { request, workspace, signal } = build;
   switch (source.kind) {
     case 'git': {
@@ -57,7 +68,7 @@ export async function openSource(
       return checkOut(build, { url: source.url, keepsGitDir: /^(?:1|t|true)$/i.test(wanted), checksum: '' });
     }
     case 'client':
-      return { directory: await unpackContext(build, await source.open(paths)) };
+      return syncContext(build, source, paths);
     case 'archive':
       return { directory: await unpackContext(build, source.archive) };
     case 'url': {
@@ -77,11 +88,51 @@ export async function openSource(
   }
 }
 
+/** Updates the copy of a client's directory. A copy whose update fails is discarded. */
+async function syncContext(
+  build: Build,
+  source: ClientDirectory,
+  paths: readonly string[],
+): Promise<ContextCopy> {
+  const { contextCopies, files, request, workspace, signal } = build;
+  const key = cacheKey(source.key, paths.toSorted());
+  const copy = contextCopies.take(key, Date.now());
+  let listing: readonly ListedFile[] = [];
+  let changes = contextChanges(copy.versions, listing);
+  try {
+    // This waits for the first bytes, which follow the listing.
+    const archive = await decompressArchive(
+      await source.open(paths, (listed) => {
+        listing = listed;
+        const compared =
+          request.noCache === true ? listed.map((file) => ({ ...file, version: undefined })) : listed;
+        changes = contextChanges(copy.versions, compared);
+        return changes.wanted;
+      }),
+    );
+    if (changes.removed.length > 0) {
+      await files.run('remove', { root: copy.directory, paths: changes.removed }, signal);
+    }
+    await (changes.wanted.size > 0 ? unpackContext(build, archive, copy.directory) : buffer(archive));
+  } catch (error: unknown) {
+    contextCopies.discard(copy);
+    throw error;
+  }
+  const updated = {
+    ...copy,
+    versions: new Map(listing.map(({ path, version }) => [path, version])),
+    digests: changes.wanted.size + changes.removed.length > 0 ? new Map<string, string>() : copy.digests,
+    sizeBytes: listing.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0),
+  };
+  workspace.defer(() => contextCopies.keep(key, updated));
+  return updated;
+}
+
 async function unpackContext(
   { context, request, workspace, signal }: Build,
   archive: Readable,
+  root = workspace.newDirectory(),
 ): Promise<string> {
-  const root = workspace.newDirectory();
   // BuildKit keeps the owners in an archive, and the classic builder does not.
   const owner = request.isFiltered === true ? {} : { owner: { uid: 0, gid: 0 } };
   await context.pool.unpack(

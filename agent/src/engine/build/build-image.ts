@@ -5,7 +5,7 @@ import { contextPaths } from '../dockerfile/build-plan.ts';
 import { parseDockerfile } from '../dockerfile/parse-dockerfile.ts';
 import { contextName, findTarget, planBuild } from '../dockerfile/planner.ts';
 import { resolveBaseImage } from './base-images.ts';
-import { openMainContext, openSource } from './build-context.ts';
+import { openMainContext, openSource, type OpenedContext } from './build-context.ts';
 import { memoized, type Build } from './build.ts';
 import { CacheImport } from './cache/cache-import.ts';
 import { cacheKey } from './cache/cache-key.ts';
@@ -42,12 +42,13 @@ export async function buildImage(build: Build): Promise<ExportedImage> {
   for (const name of new Set(request.noCache === true ? [] : cacheFrom)) {
     await imported.add(name, platform ?? hostPlatform);
   }
-  const directories = new Map(main.directory === undefined ? [] : [['', Promise.resolve(main.directory)]]);
-  const context = (name: string): Promise<string> =>
+  const { directory } = main;
+  const directories = new Map(directory === undefined ? [] : [['', Promise.resolve({ directory })]]);
+  const context = (name: string): Promise<OpenedContext> =>
     memoized(directories, name, async () => {
       const source = name === '' ? request.source : contexts.get(name);
       assert(source !== undefined && source.kind !== 'image', 'a plan reads only contexts with files');
-      return (await openSource(build, source, contextPaths(plan, name))).directory;
+      return openSource(build, source, contextPaths(plan, name));
     });
   const images = new Map((await Promise.all(bases.values())).map((image) => [image.id, image]));
   const snapshot = await new Solver(build, plan, { context, images, imported }).solve();

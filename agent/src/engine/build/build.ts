@@ -5,6 +5,7 @@ import type { ImageApi } from '../api/image-api.ts';
 import type { EngineContext } from '../state/engine-context.ts';
 import type { KeyedMutex } from '../state/keyed-mutex.ts';
 import type { CacheMounts } from './cache/cache-mounts.ts';
+import type { ContextCopies } from './cache/context-copies.ts';
 import type { StepCache } from './cache/step-cache.ts';
 import type { FilePool } from './files/file-pool.ts';
 import type { BuildProgress } from './progress.ts';
@@ -18,6 +19,7 @@ export interface Builder {
   readonly files: FilePool;
   readonly steps: StepCache;
   readonly cacheMounts: CacheMounts;
+  readonly contextCopies: ContextCopies;
   readonly locks: KeyedMutex;
 }
 

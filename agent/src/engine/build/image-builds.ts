@@ -26,6 +26,7 @@ import { KeyedMutex } from '../state/keyed-mutex.ts';
 import { buildImage } from './build-image.ts';
 import type { Build, Builder } from './build.ts';
 import { CacheMounts } from './cache/cache-mounts.ts';
+import { ContextCopies } from './cache/context-copies.ts';
 import { planCachePrune } from './cache/plan-prune.ts';
 import { StepCache } from './cache/step-cache.ts';
 import { FilePool } from './files/file-pool.ts';
@@ -67,6 +68,7 @@ export class ImageBuilds implements BuildApi {
       files: new FilePool(this.#work),
       steps: new StepCache(join(context.paths.builds, ENTRIES.steps), context),
       cacheMounts: new CacheMounts(join(context.paths.builds, ENTRIES.mounts)),
+      contextCopies: new ContextCopies(this.#work),
       locks: new KeyedMutex(),
     };
   }
@@ -152,6 +154,7 @@ export class ImageBuilds implements BuildApi {
           removeCgroups(context.cgroups, buildCgroups(context));
         }
         await workspace.removeFiles();
+        await build.contextCopies.remove([]);
         await build.cacheMounts.recordUse(build.usedMounts, Date.now());
         await this.#enforceLimits();
       });
@@ -177,13 +180,18 @@ export class ImageBuilds implements BuildApi {
     [...this.#active.keys()].some(({ usedSteps, usedMounts }) => usedSteps.has(id) || usedMounts.has(id));
 
   async #records(): Promise<readonly BuildCacheRecord[]> {
-    const { steps, cacheMounts } = this.#builder;
-    return [...steps.records(this.#isInUse), ...(await cacheMounts.records(this.#isInUse))];
+    const { steps, cacheMounts, contextCopies } = this.#builder;
+    return [
+      ...steps.records(this.#isInUse),
+      ...contextCopies.records(),
+      ...(await cacheMounts.records(this.#isInUse)),
+    ];
   }
 
   async #remove(records: readonly BuildCacheRecord[]): Promise<readonly BuildCacheRecord[]> {
-    const { steps, cacheMounts } = this.#builder;
-    const removed = records.filter(({ kind }) => kind === 'step');
+    const { steps, cacheMounts, contextCopies } = this.#builder;
+    const removed = records.filter(({ kind }) => kind !== 'mount');
+    await contextCopies.remove(removed.map(({ id }) => id));
     await steps.remove(removed.map(({ id }) => id));
     for (const record of records.filter(({ kind }) => kind === 'mount')) {
       if (await cacheMounts.remove(record.id, join(this.#work, newName()), this.#isInUse)) {

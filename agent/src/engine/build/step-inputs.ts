@@ -2,6 +2,7 @@ import { chmodSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 import type { Input, Selection, Source } from '../dockerfile/build-plan.ts';
+import type { OpenedContext } from './build-context.ts';
 import { memoized, type Build } from './build.ts';
 import { cacheKey } from './cache/cache-key.ts';
 import type { SelectedFiles } from './files/file-job.ts';
@@ -10,7 +11,7 @@ import type { Snapshot } from './snapshot.ts';
 
 /** Provides the trees that inputs refer to. */
 export interface Trees {
-  readonly context: (name: string) => Promise<string>;
+  readonly context: (name: string) => Promise<OpenedContext>;
   readonly snapshot: (source: Source) => Promise<Snapshot>;
 }
 
@@ -60,15 +61,24 @@ export class StepInputs {
         case 'git':
           return cacheKey(input.keepsGitDir && input.url, input.exclude, (await this.#fetch(input)).digest);
         case 'files':
-          return this.#build.files.run('digest', await this.open(input), this.#build.signal);
+          return this.#digest(input);
       }
     });
+  }
+
+  async #digest(input: Extract<Input, { kind: 'files' }>): Promise<string> {
+    const { files, signal } = this.#build;
+    const { digests } = input.source.kind === 'context' ? await this.#trees.context(input.source.name) : {};
+    const key = cacheKey(input.selection);
+    const digest = digests?.get(key) ?? (await files.run('digest', await this.open(input), signal));
+    digests?.set(key, digest);
+    return digest;
   }
 
   async #openTree(source: Source): Promise<Tree> {
     const { workspace } = this.#build;
     if (source.kind === 'context') {
-      const root = await this.#trees.context(source.name);
+      const { directory: root } = await this.#trees.context(source.name);
       return { root, lower: [root] };
     }
     const lower = workspace.directoriesOf((await this.#trees.snapshot(source)).layers);

@@ -29,17 +29,21 @@ export function isRegularFile({ mode }: FileStat): boolean {
 
 /**
  * Receives a tree of files as BuildKit's clients send one: first what there is, then the content that is asked for.
+ * `select` limits the result to some paths.
  * @throws SwarmError what the sender says went wrong, and `invalid_argument` for a tree that is too large.
  */
 export async function* receiveFiles(
   call: MessageStream & { readonly end: () => void },
+  select?: (listing: readonly FileStat[]) => ReadonlySet<string>,
 ): AsyncGenerator<ReceivedFile, void, undefined> {
   const incoming = call.messages[Symbol.asyncIterator]();
   const send = (packet: Partial<Packet>): Promise<void> => call.send(SESSION.packet.encode(packet));
   const next = (): Promise<Packet> => readPacket(incoming);
   const stats = await readListing(next);
   const arriving = new Map<number, Arriving>();
-  const wanted = stats.flatMap((stat, id) => (isRegularFile(stat) && stat.linkname === '' ? [id] : []));
+  const paths = select?.(stats);
+  const selected = [...stats.entries()].filter(([, { path }]) => paths?.has(path) ?? true);
+  const wanted = selected.flatMap(([id, stat]) => (isRegularFile(stat) && stat.linkname === '' ? [id] : []));
   let asked = 0;
   let aheadBytes = 0;
   let bufferedBytes = 0;
@@ -94,7 +98,7 @@ export async function* receiveFiles(
     aheadBytes -= Number(stats[id]?.size ?? 0);
   }
 
-  for (const [id, stat] of stats.entries()) {
+  for (const [id, stat] of selected) {
     if (!isRegularFile(stat) || stat.linkname !== '') {
       yield { stat };
       continue;

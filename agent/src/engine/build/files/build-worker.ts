@@ -1,5 +1,5 @@
 // Worker thread for the file operations of builds. Calls are synchronous, because only this thread is confined.
-import { closeSync, openSync, rmdirSync, unlinkSync } from 'node:fs';
+import { closeSync, openSync, rmSync, rmdirSync, unlinkSync } from 'node:fs';
 
 import { SwarmError, assert, errorMessage, isSwarmError } from '@skep/kernel';
 import { ConfinedWorker, confineTo, rawPath, readNames } from '@skep/oci/confined';
@@ -47,6 +47,9 @@ async function perform(job: FileJob): Promise<unknown> {
       return matchPaths({ ...job, root: '' });
     case 'digest':
       return finish(digestFiles({ ...job, root: '' }));
+    case 'remove':
+      job.paths.toReversed().forEach((path) => rmSync(rawPath(`/${path}`), { recursive: true, force: true }));
+      return null;
     case 'filter':
       removeExcluded('', new IgnorePatterns(job.patterns));
       return null;

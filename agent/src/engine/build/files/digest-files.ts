@@ -1,10 +1,14 @@
 import { createHash } from 'node:crypto';
 import { closeSync, openSync, readSync } from 'node:fs';
 
-import { rawPath, readLink, readXattrs } from '@skep/oci/confined';
+import { getXattr, rawPath, readLink, readXattrs, setXattr } from '@skep/oci/confined';
 
 import type { SelectedFiles } from './file-job.ts';
 import { selectFiles, type FileEntry } from './select-files.ts';
+
+/** No archive or step can set a `trusted` attribute, and the files of a context are replaced but never modified. */
+const DIGEST_XATTR = 'trusted.skep.digest';
+const LARGE_BYTES = 64 * 1024;
 
 const buffer = Buffer.allocUnsafe(256 * 1024);
 
@@ -22,8 +26,25 @@ export function* digestFiles(files: SelectedFiles): Generator<undefined, string>
 }
 
 function describe({ path, name, stats }: FileEntry): string {
-  const content = stats.isFile() ? contentDigest(path) : stats.isSymbolicLink() ? readLink(path) : stats.rdev;
+  const content = stats.isFile()
+    ? fileDigest(path, stats.size)
+    : stats.isSymbolicLink()
+      ? readLink(path)
+      : stats.rdev;
   return JSON.stringify([name, stats.mode, stats.uid, stats.gid, content, [...readXattrs(path)]]);
+}
+
+function fileDigest(path: string, sizeBytes: number): string {
+  const stored = sizeBytes < LARGE_BYTES ? undefined : getXattr(path, DIGEST_XATTR)?.toString();
+  const digest = stored ?? contentDigest(path);
+  if (sizeBytes >= LARGE_BYTES && stored === undefined) {
+    try {
+      setXattr(path, DIGEST_XATTR, Buffer.from(digest));
+    } catch {
+      // Stages and images are mounted read-only.
+    }
+  }
+  return digest;
 }
 
 function contentDigest(path: string): string {

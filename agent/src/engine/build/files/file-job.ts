@@ -26,6 +26,7 @@ export interface FileJobs {
   copy: [SelectedFiles & { readonly to: CopyTarget }, null];
   /** Deletes the files that the patterns exclude. */
   filter: [{ readonly root: string; readonly patterns: readonly string[] }, null];
+  remove: [{ readonly root: string; readonly paths: readonly string[] }, null];
   /** Writes an overlay's upper directory to a layer archive. */
   pack: [
     { readonly root: string; readonly archive: string; readonly latestTimeMs?: number },
