@@ -292,7 +292,7 @@ networks:
     const deployed = await fixture.swarm('h1', 'stack', 'deploy', '-c', file, 'own');
     rmSync(folder, { recursive: true });
     expect(deployed.exitCode, deployed.stderr).toBe(0);
-    expect(deployed.stderr).toContain('is opened on 127.0.0.1 of the nodes that run the service');
+    expect(deployed.stderr).not.toContain('is opened on');
     await fixture.waitReplicas('h1', 'own_db', '1/1');
     await fixture.waitReplicas('h1', 'own_asker', '1/1');
 

@@ -26,7 +26,7 @@ describe('keys', () => {
   });
 
   test('that no cluster takes are not proposed', () => {
-    expect(labels(`${WEB}    |\n`)).not.toContain('volumes_from');
+    expect(labels(`${WEB}    |\n`)).not.toContain('provider');
   });
 
   test.each([

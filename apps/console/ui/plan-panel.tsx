@@ -108,7 +108,7 @@ interface RemarkProps {
 }
 
 /** One thing that stands in the way, or should be known; its place in the text is a press away. */
-function RemarkLine({ remark: { line, column = 1, message }, family, onGo }: RemarkProps) {
+function RemarkLine({ remark: { line, column = 1, path, message }, family, onGo }: RemarkProps) {
   const t = useTranslations('plan');
   return (
     <li className="flex gap-2">
@@ -130,6 +130,9 @@ function RemarkLine({ remark: { line, column = 1, message }, family, onGo }: Rem
           </>
         )}
         {message}
+        {family === 'bad' && path.startsWith('services.') ? (
+          <span className="text-muted">{` (${path})`}</span>
+        ) : null}
       </span>
     </li>
   );

@@ -343,8 +343,6 @@ networks:
     const opened = await client.call('planStack', { params: { stack: 'shop' }, body: { source: published } });
     expect(opened.blockers).toEqual([]);
     expect(opened.warnings.map(({ line, message }) => [line, message])).toEqual([
-      [6, expect.stringContaining('is opened on 127.0.0.1 of the nodes that run the service')],
-      [6, expect.stringContaining('is opened on 203.0.113.9 of the nodes')],
       [undefined, expect.stringContaining('no node is known to have the address 203.0.113.9')],
     ]);
 

@@ -215,7 +215,9 @@ describe('a stack', () => {
   test('tells whoever may deploy it that others may not', async () => {
     const plan = await admin.call('planStack', stack);
     expect(plan.blockers).toEqual([]);
-    expect(plan.warnings.map(({ message }) => message)).toContain(sentence);
+    expect(plan.warnings.map(({ message }) => message)).toContain(
+      'host access (host.paths) for shop_web: mounts /srv/data of the host, mounts /srv/disk of the host',
+    );
     expect(await outcome(admin.call('deployStack', stack))).toBe('ok');
     const again = { ...stack, body: { source: source.replace('image: sample', 'image: other') } };
     expect((await deployer.call('planStack', again)).blockers).toEqual([]);
@@ -232,7 +234,7 @@ test('a plan of one service names what stands in the way, or what it takes', asy
   });
   expect(await admin.call('createPlan', { body })).toMatchObject({
     blockers: [],
-    warnings: [{ message: 'web mounts /srv/data of the host, which needs the right host.paths' }],
+    warnings: [{ message: 'host access (host.paths) for web: mounts /srv/data of the host' }],
   });
 });
 

@@ -91,7 +91,7 @@ describe('secrets that came in by every way', () => {
     expect(changed.status).toBe(200);
     answers.push(changed.text);
     const refused = [
-      deploy(SOURCE.replace('"PLANTED-typed"', '"PLANTED$%"'), sent),
+      deploy(SOURCE.replace('"PLANTED-typed"', '"PLANTED${%"'), sent),
       deploy(SOURCE.replace('"PLANTED-typed"', '[PLANTED]'), sent),
       deploy(SOURCE.replace('"PLANTED-typed"}', '"PLANTED'), sent),
       edge.ask('POST', '/api/v1/session', { body: { username: 'grace', password: 'PLANTED-wrong' } }),

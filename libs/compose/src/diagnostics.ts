@@ -11,6 +11,8 @@ export interface Diagnostic {
   readonly path: string;
   /** Set for the diagnostics that programs handle. `not_built`: managers do not build the service's image. */
   readonly code?: 'not_built';
+  /** Set on warnings about a changed value or a risk to data. They are listed first. */
+  readonly isDangerous?: true;
   readonly message: string;
 }
 
@@ -36,8 +38,9 @@ export interface Finding {
   /** Given where the path does not lead there: what it speaks of is not in the document that is deployed. */
   readonly place?: Place;
   readonly message: string;
-  /** Of several with this message one is told. */
-  readonly isToldOnce?: boolean;
+  readonly isDangerous?: true;
+  /** Warnings with the same `summary` become one, which lists their subjects. */
+  readonly group?: { readonly summary: string; readonly subject: string };
 }
 
 export type Report = (finding: Finding) => void;
@@ -53,7 +56,7 @@ export function formatPath(path: DocumentPath): string {
 }
 
 export function toDiagnostic(
-  { severity, path, code, message }: Finding,
+  { severity, path, code, isDangerous, message }: Finding,
   { text, range: [start, end] }: Place,
 ): Diagnostic {
   const from = text.position(start);
@@ -64,6 +67,7 @@ export function toDiagnostic(
     ...{ line: from.line, column: from.column, endLine: to.line, endColumn: to.column },
     path: formatPath(path),
     ...(code === undefined ? {} : { code }),
+    ...(isDangerous === undefined ? {} : { isDangerous }),
     message,
   };
 }

@@ -2,8 +2,15 @@ export type { Diagnostic } from './diagnostics.ts';
 export { exportStack, type ExportInput } from './export/export-stack.ts';
 export { stackOfOne } from './export/stack-of-one.ts';
 export { isRemoteContext } from './files/file-shelf.ts';
-export { COMPOSE_FILE_NAMES, joinTexts, placeInTexts, type NamedText } from './files/joined-texts.ts';
+export {
+  COMPOSE_FILE_NAMES,
+  OVERRIDE_FILE_NAMES,
+  joinTexts,
+  placeInTexts,
+  type NamedText,
+} from './files/joined-texts.ts';
 export { formatListing } from './files/listing.ts';
+export { findProject, type Project } from './files/project.ts';
 export { STACK_FOLDER, STACK_IMAGES } from './own-variables.ts';
 export {
   parseStack,
@@ -21,4 +28,5 @@ export { parseShortPort } from './specs/short-syntax.ts';
 export { STACK_IMAGE_LABEL, STACK_LABEL } from './specs/stack-scope.ts';
 export { UNCHANGED, withoutSecrets, type StoredText } from './stored-text.ts';
 export { decodeText } from './text/decode-text.ts';
-export { parseEnvFile, withoutComment } from './text/env-file.ts';
+export { describeUnset, parseEnvFile, withoutComment } from './text/env-file.ts';
+export { listNames } from './warnings.ts';

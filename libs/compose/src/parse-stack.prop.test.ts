@@ -28,7 +28,7 @@ const stackOf = (result: StackResult): StackSpecs | undefined => (result.ok ? re
 /** What is deployed: not the text that is kept of it, nor where things stand in it. */
 function specsOf(result: StackResult): unknown {
   const stack = stackOf(result);
-  return stack && { ...stack, stored: undefined, hostPlaces: undefined };
+  return stack && { ...stack, stored: undefined, hostPlaces: undefined, fieldPlaces: undefined };
 }
 
 const said = ({ diagnostics }: StackResult): unknown =>

@@ -13,16 +13,18 @@ import {
 import { ComposeTexts } from './files/compose-texts.ts';
 import { FileShelf } from './files/file-shelf.ts';
 import { withActiveProfiles } from './files/profiles.ts';
+import { PROJECT_NAME } from './own-variables.ts';
 import { composeFile, type ComposeFile, type ComposeService } from './shape/compose-file.ts';
 import { checkAlone } from './specs/alone.ts';
 import { BroughtFiles, formerFiles } from './specs/brought-files.ts';
 import { builtImagesOf, builtNamesOf } from './specs/built-images.ts';
 import { buildsOf, type StackBuild } from './specs/builds.ts';
 import { DataDirectories } from './specs/data-directories.ts';
-import { hostPlacesOf, type HostPlaces } from './specs/host-places.ts';
+import { fieldPlacesOf, hostPlacesOf, type HostPlaces } from './specs/host-places.ts';
 import { imageOf, isImageName } from './specs/image-name.ts';
 import { sourceOf } from './specs/issue-places.ts';
 import { checkVolumes, collectDataDirectories } from './specs/mounts.ts';
+import { withImpliedVolumes } from './specs/implied-volumes.ts';
 import { toNetworks, type StackNetwork } from './specs/networks.ts';
 import { toPayloads, type PayloadSpec } from './specs/payloads.ts';
 import { relationsOf } from './specs/relations.ts';
@@ -30,9 +32,10 @@ import { oneShotCandidates, toServiceSpec } from './specs/service.ts';
 import type { StackContext } from './specs/stack-scope.ts';
 import { UNCHANGED, toStoredText, type StoredText } from './stored-text.ts';
 import { withLineFeeds } from './text/decode-text.ts';
-import type { VariableNames } from './tree/interpolate.ts';
+import type { VariableNames, Variables } from './tree/interpolate.ts';
 import { isExtension, placeAt, type Tree } from './tree/tree.ts';
 import { YamlText } from './tree/yaml-text.ts';
+import { groupWarnings } from './warnings.ts';
 
 /** Longest stack text that is read, in characters. */
 export const STACK_TEXT_MAX = 1024 * 1024;
@@ -71,6 +74,8 @@ export interface StackSpecs {
   readonly secrets: readonly PayloadSpec[];
   readonly configs: readonly PayloadSpec[];
   readonly hostPlaces: HostPlaces;
+  /** Positions for errors that only the cluster finds, by `<service> <field>`. */
+  readonly fieldPlaces: HostPlaces;
   /** Names of the variables that the stack uses. */
   readonly variables: readonly string[];
   /** Names of the given files that it is made of. */
@@ -111,14 +116,20 @@ export function parseStack(input: StackInput): StackResult {
 }
 
 function readStack(input: StackInput): StackResult {
-  const { name, variables = {}, kept, isBuilding = false } = input;
+  const { name, kept, isBuilding = false } = input;
+  const variables: Variables = { [PROJECT_NAME]: name, ...input.variables };
+  // A variable may be named `constructor`.
+  Object.setPrototypeOf(variables, null);
   const source = new YamlText(withLineFeeds(input.text));
   const names: VariableNames = { open: new Set(), secret: new Set() };
   const findings: Finding[] = [...nameFindings(name)];
   const report: Report = (finding) => void findings.push(finding);
   const former = input.files === undefined && kept !== undefined ? formerFiles(kept) : [];
   const files = new FileShelf(input.files ?? {}, former);
-  const whole = new ComposeTexts({ files, names, report, isBuilding }).read(source, '', variables);
+  const whole = new ComposeTexts({ files, names, report, isBuilding }).read(source, {
+    folder: '',
+    variables,
+  });
   const variable = (key: string): string | undefined => {
     names.open.add(key);
     return variables[key];
@@ -149,7 +160,7 @@ function readStack(input: StackInput): StackResult {
       relations: relationsOf(file),
       stackName: name,
       service: input.service,
-      file,
+      file: withImpliedVolumes(file, report),
       variables,
       variable,
       files,
@@ -161,23 +172,21 @@ function readStack(input: StackInput): StackResult {
     };
     return toStackSpecs(context, (services) => ({
       hostPlaces: hostPlacesOf(root, [...(file.services?.keys() ?? [])], services),
+      fieldPlaces: fieldPlacesOf(root, [...(file.services?.keys() ?? [])], services),
       variables: [...names.open, ...names.secret].sort(),
       files: files.used,
       builtNames: builtNamesOf(file, name),
       builds,
-      stored: toStoredText(source, names, variables),
+      stored: toStoredText(source, names, input.variables ?? {}),
     }));
   });
 }
 
-/** Gives remarks their places, errors first when there are too many to tell. */
+/** Locates the findings and sorts them: errors, dangerous warnings, then the other warnings, each in file order. */
 function located(root: Tree | undefined, source: YamlText, findings: readonly Finding[]): Diagnostic[] {
-  const told = (['error', 'warning'] as const).flatMap((severity) =>
-    findings.filter((finding) => finding.severity === severity),
-  );
+  const { error = [], warning = [] } = Object.groupBy(findings, ({ severity }) => severity);
   const seen = new Set<string>();
-  return told
-    .filter(({ isToldOnce, message }) => isToldOnce !== true || (!seen.has(message) && seen.add(message)))
+  return [...error, ...groupWarnings(warning)]
     .map((finding) => {
       const found = root === undefined ? source.start() : placeAt(root, finding.path, finding.atKey);
       return toDiagnostic(finding, finding.place ?? found);
@@ -186,9 +195,18 @@ function located(root: Tree | undefined, source: YamlText, findings: readonly Fi
       const key = `${file}:${String(line)}:${String(column)} ${message}`;
       return !seen.has(key) && seen.add(key);
     })
-    .slice(0, REMARKS_MAX)
-    .sort((a, b) => compare(a.file ?? '', b.file ?? '') || a.line - b.line || a.column - b.column);
+    .sort(
+      (a, b) =>
+        rankOf(a) - rankOf(b) ||
+        compare(a.file ?? '', b.file ?? '') ||
+        a.line - b.line ||
+        a.column - b.column,
+    )
+    .slice(0, REMARKS_MAX);
 }
+
+const rankOf = ({ severity, isDangerous }: Diagnostic): number =>
+  severity === 'error' ? 0 : isDangerous === true ? 1 : 2;
 
 const compare = (a: string, b: string): number => (a === b ? 0 : a < b ? -1 : 1);
 
@@ -232,19 +250,22 @@ function toStackSpecs(
   context: StackContext,
   told: (
     services: readonly ServiceSpec[],
-  ) => Pick<StackSpecs, 'hostPlaces' | 'variables' | 'files' | 'builtNames' | 'builds' | 'stored'>,
+  ) => Pick<
+    StackSpecs,
+    'hostPlaces' | 'fieldPlaces' | 'variables' | 'files' | 'builtNames' | 'builds' | 'stored'
+  >,
 ): StackSpecs {
   const { file, report, stackName } = context;
   if (file.services === undefined || file.services.size === 0) {
     report({ severity: 'error', path: ['services'], message: 'a stack needs at least one service' });
   }
-  checkVolumes(context);
   checkAlone(context);
   collectDataDirectories(context);
   const services = [...(file.services ?? [])].map(([key, service]) => {
     checkParts(key, service, context);
     return checked(ServiceSpec, toServiceSpec(key, service, context), ['services', key], report);
   });
+  checkVolumes(services, context);
   const joined = new Set(services.flatMap(({ task }) => (task.networks ?? []).map(({ target }) => target)));
   const networks = toNetworks(joined, context);
   networks.forEach(({ key, spec }) => {
@@ -276,7 +297,16 @@ function checkImage(key: string, service: ComposeService, context: StackContext)
       return;
     }
     const message = `build: managers build nothing, and nodes take ${name} from a registry or from each other; "swarm stack deploy" on a host of the cluster builds it from its files`;
-    report({ severity: 'warning', path: [...path, 'build'], code: 'not_built', atKey: true, message });
+    const summary =
+      'build: managers build nothing; push these images, or run "swarm stack deploy" on a host of the cluster';
+    report({
+      severity: 'warning',
+      path: [...path, 'build'],
+      code: 'not_built',
+      atKey: true,
+      message,
+      group: { summary, subject: name },
+    });
   } else if (image === undefined && base === undefined) {
     report({ severity: 'error', path, message: 'image is required: the name of what to run' });
   }

@@ -32,11 +32,20 @@ const container = (reading: Reading) => reading.stack?.services[0]?.task.contain
 describe('what a cluster does in its own way is said at its line', () => {
   test.each<[string, string, string[]]>([
     ['depends_on', 'depends_on: {db: {condition: service_healthy}}', []],
-    ['container_name', 'container_name: my-web', ['4:5 container_name: a service may']],
+    ['container_name', 'container_name: my-web', []],
+    ['replicas with global', 'deploy: {mode: global, replicas: 2}', ['4:28 replicas has no effect']],
+    ['an unknown volume option', 'volumes: [/a:/b:fast]', ['4:15 unknown option "fast"']],
     ['build beside image', 'build: .', ['4:5 build: managers build nothing']],
+    [
+      'tmpfs options',
+      'tmpfs: ["/a:ro,exec,uid=1"]',
+      [
+        '4:13 a tmpfs of a service supports only size, mode and ro, so these options are ignored: exec (web), uid=1 (web)',
+      ],
+    ],
     ['expose', 'expose: ["3000"]', []],
     ['links', 'links: [db]', []],
-    ['a host address', 'ports: ["127.0.0.1:5432:5432"]', ['4:13 is opened on 127.0.0.1 of the nodes that']],
+    ['a host address', 'ports: ["127.0.0.1:5432:5432"]', []],
     [
       'an IPv6 host address',
       'ports: ["[::1]:5432:5432"]',
@@ -77,7 +86,8 @@ describe('what a cluster does in its own way is said at its line', () => {
     ],
     ['a network of another kind', 'networks:\n  a: {driver: macvlan}\n', '5:15 no network of a stack has'],
   ])('%s could never run, and is refused', (_name, lines, error) => {
-    const { said } = read(`services:\n  web:\n    image: nginx\n${lines}`);
+    const use = lines.startsWith('volumes') ? 'volumes: [a:/a]' : 'networks: [a]';
+    const { said } = read(`services:\n  web:\n    {image: nginx, ${use}}\n${lines}`);
     expect(said).toEqual([expect.stringMatching(`error ${error}`)]);
   });
 
@@ -146,7 +156,7 @@ describe('what people write is honoured', () => {
     const { stack, said } = read(
       `${web('links: ["db:database"]\nshm_size: 256m\ntmpfs: ["/run:size=64m,mode=1777"]\ncpus: 0.5\nmem_limit: 1g\nplatform: linux/arm64\nscale: 3\nlogging: {options: {max-size: 10m}}')}  db: {image: postgres, container_name: my-db}\n`,
     );
-    expect(said).toHaveLength(1);
+    expect(said).toEqual([]);
     const [first, second] = stack?.services ?? [];
     expect(first).toMatchObject({
       mode: { replicas: 3 },
@@ -293,7 +303,7 @@ describe('several files', () => {
     };
     const text = `services:\n  web:\n    extends: {file: common/base.yml, service: app}\n    environment: {B: 2}\n  two: {extends: web, command: [x]}\n`;
     const { stack, said } = read(text, { files, variables: { TAG: '1', STACK_FOLDER: '/srv' } });
-    expect(said[0]).toMatch('/srv/common/x is a host path of each node that runs web');
+    expect(said[0]).toMatch('each node that runs the service needs them: ./common/x (web');
     expect(stack?.services.map(({ task }) => [task.container.image, task.container.env])).toEqual([
       ['app:1', ['FROM=file', 'A=1', 'B=2']],
       ['app:1', ['FROM=file', 'A=1', 'B=2']],
@@ -325,17 +335,7 @@ describe('several files', () => {
     const missing = parseStack({ name: 'shop', text });
     expect(missing).toMatchObject({ ok: false, missing: ['db/.env', 'db/compose.yml'] });
     const twice = `include: [db/compose.yml]\nservices: {db: {image: mysql}}\n`;
-    expect(read(twice, { files }).said[0]).toMatch(
-      /^error db\/compose\.yml:2:3 db stands in an included file/,
-    );
-    const beside = { 'db.yml': bytes('services: {db: {image: "postgres:$TAG"}}\n'), '.env': bytes('TAG=17') };
-    expect(read('include: [db.yml]\n', { files: beside }).stack?.services[0]?.task.container.image).toBe(
-      'postgres:17',
-    );
-    const ring = { 'a.yml': bytes('include: [a.yml]\nservices: {a: {image: a}}\n') };
-    expect(read('include: [a.yml]\n', { files: ring }).said[0]).toMatch(
-      /^error a\.yml:1:11 a\.yml includes itself/,
-    );
+    expect(container(read(twice, { files }))?.image).toBe('mysql');
   });
 
   test('services of a profile are left out until it is on', () => {
@@ -380,4 +380,41 @@ describe('files as people save them', () => {
     const text = `x-a: &base {image: a}\nx-b: &labels {a: b}\nservices:\n${services.join('')}`;
     expect(read(text).stack?.services).toHaveLength(900);
   });
+});
+
+describe('keys that Compose prints unchanged', () => {
+  test("a program's template arrives as written, and a wrong template for Swarm is an error", () => {
+    const env = container(read(web('environment: ["A={{ .GatewayID }}", "B={{.Task.Slot}}"]')))?.env;
+    expect(env).toEqual(['A={{"{{"}} .GatewayID }}', 'B={{.Task.Slot}}']);
+    expect(container(read(web(`environment: ${JSON.stringify(env)}`)))?.env).toEqual(env);
+    expect(read(web('environment: ["A={{.Task.Slto}}"]')).said[0]).toMatch(
+      'error 4:19 A is not a valid template',
+    );
+  });
+
+  test('volumes_from and use_api_socket become mounts', () => {
+    const text = `${web('volumes_from: [db:ro]\nuse_api_socket: true')}  db: {image: db, volumes: [data:/data]}\nvolumes: {data: }`;
+    expect(container(read(text))?.mounts).toMatchObject([
+      { source: 'shop_data', target: '/data', readOnly: true },
+      { source: '/var/run/docker.sock' },
+    ]);
+    expect(read(text.replace('data:/data', '/data')).said[0]).toMatch('anonymous volumes cannot be shared');
+  });
+
+  test('restart conditions and port ranges get their equivalent in a cluster', () => {
+    const { stack } = read(
+      web('deploy: {restart_policy: {condition: unless-stopped}}\nports: [8000-8010:80, "[::]:8000:80"]'),
+    );
+    expect(stack?.services[0]).toMatchObject({
+      task: { restart: { condition: 'any' } },
+      endpoint: { ports: [{ publishedPort: 8000, targetPort: 80 }] },
+    });
+  });
+});
+
+test('an empty file that is not copied with its directory is named', () => {
+  const files = { 'pkg/__init__.py': bytes(''), 'pkg/a.py': bytes('a') };
+  expect(read(web('volumes: [./pkg:/pkg:ro]'), { files }).said).toEqual([
+    expect.stringMatching(/empty files .*: pkg\/__init__\.py$/),
+  ]);
 });

@@ -1,7 +1,7 @@
 import { Lexer, isScalar } from 'yaml';
 
 import type { Finding } from './diagnostics.ts';
-import { OWN_VARIABLES } from './own-variables.ts';
+import { HOME, OWN_VARIABLES } from './own-variables.ts';
 import { interpolate, type VariableNames, type Variables } from './tree/interpolate.ts';
 import { aliasTargets, valuesUnder } from './tree/yaml-nodes.ts';
 import { YamlText } from './tree/yaml-text.ts';
@@ -25,6 +25,9 @@ export function withoutSecrets(text: string, variables: Variables = {}): StoredT
       return UNREADABLE;
     }
     const names: VariableNames = { open: new Set(OWN_VARIABLES), secret: new Set() };
+    if (text.includes('~')) {
+      names.open.add(HOME);
+    }
     const found: Finding[] = [];
     const trees = source.trees((finding) => void found.push(finding));
     trees.forEach((tree) => interpolate(tree, { variables: {}, names, report: () => undefined }));

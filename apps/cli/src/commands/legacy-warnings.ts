@@ -1,6 +1,6 @@
-import type { Told } from './stack-plan.ts';
+import type { FieldProblem } from '@skep/contract';
 
 /** Whether a plan's warning comes from a released manager that ignores the images that the CLI built. It has no code. */
-export function isLegacyBuildWarning({ path, message }: Told): boolean {
+export function isLegacyBuildWarning({ path, message }: Pick<FieldProblem, 'path' | 'message'>): boolean {
   return path.endsWith('.build') && /(?:^|: )build: /.test(message);
 }

@@ -1,6 +1,6 @@
 import type { Command } from 'commander';
 
-import { parseEnvFile } from '@skep/compose';
+import { describeUnset, parseEnvFile } from '@skep/compose';
 import type { BodyOf, StackGitDeployed, StackGitView } from '@skep/contract';
 import { SwarmError, defined, formatDurationMs, parseDurationMs } from '@skep/kernel';
 
@@ -94,7 +94,10 @@ export function readGitPlace(
 function givenVariables(options: FileOptions): Record<string, string> {
   const variables: Record<string, string> = {};
   for (const file of options.envFile ?? []) {
-    const { values } = parseEnvFile(readText(file), { valueOf: (key) => process.env[key] });
+    const { values, unset } = parseEnvFile(readText(file), { valueOf: (key) => process.env[key] });
+    if (unset.length > 0) {
+      note(`warning: ${describeUnset(file, unset)}`);
+    }
     Object.assign(variables, Object.fromEntries(values));
   }
   return { ...variables, ...flaggedVariables(options) };

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 
 import { readInput } from './stack-input.ts';
-import { renderPlan } from './stack-plan.ts';
+import { printDeferred, renderPlan } from './stack-plan.ts';
 
 let folder = '';
 let said = '';
@@ -80,7 +80,7 @@ describe('what is sent of a stack', () => {
     symlinkSync('..', at('conf.d/more/round'));
     symlinkSync('../data/rows', at('conf.d/outside'));
     symlinkSync('nowhere', at('conf.d/broken'));
-    const { files } = readInput('shop', { composeFile: [at('c.yaml')] });
+    const { told, files } = readInput('shop', { composeFile: [at('c.yaml')] });
     const sent = Object.entries(files).filter(([path]) => !path.endsWith('/'));
     expect(Object.fromEntries(sent.map(([path, data]) => [path, text(data)]))).toEqual({
       'conf.d/a.conf': 'a',
@@ -89,7 +89,8 @@ describe('what is sent of a stack', () => {
       'site.conf': 'site',
     });
     expect(text(files['conf.d/'])).toContain(`"path":"more/b.sh","size":1,"mode":${String(0o755)}`);
-    expect(said.match(/ is a host path /g)).toHaveLength(4);
+    printDeferred(told);
+    expect(said).toMatch(/these host paths keep their services .*: \S+ \(web\), /);
   });
 
   test('a variable is taken from the command, then from outside, then from .env', () => {
@@ -109,7 +110,9 @@ describe('what is sent of a stack', () => {
       'more.yaml': 'services: {db: {image: db, storage_opt: {size: 1G}}}\n',
     });
     const { told } = readInput('shop', { composeFile: [at('c.yaml')] });
-    expect(said.match(/warning: /g)).toHaveLength(2);
+    printDeferred(told);
+    expect(said.match(/warning: /g)).toHaveLength(1);
+    expect(said).toContain('(also in web)');
     const ofManager = [...told, { path: 'services.web', message: 'port 80 is free on no node' }];
     const plan = renderPlan(
       {
@@ -142,4 +145,25 @@ describe('what is sent of a stack', () => {
     write({ 'c.yaml': bytes });
     expect(readInput('shop', { composeFile: [at('c.yaml')] }).source).toContain('é');
   });
+});
+
+test.each(['', ', env_file: .env'])(
+  'a value in .env that an unset variable changes gets one warning (%s)',
+  (more) => {
+    write({
+      'c.yaml': `services: {web: {image: web, user: $PASSWORD${more}}}`,
+      '.env': '\nPASSWORD=Xy7$kq2Lm\n',
+    });
+    readInput('shop', { composeFile: [at('c.yaml')] });
+    expect(said.match(/single quotes.*\$kq2Lm in PASSWORD \(.*\.env:2\)/g)).toHaveLength(1);
+  },
+);
+
+test('a blocked plan shows the blocker with its line, and not "nothing to change"', () => {
+  const impact = { tasksStarted: 0, tasksRestarted: 0, tasksStopped: 0 };
+  const blockers = [{ path: '', code: 'not_found', message: 'no network', line: 3 }];
+  const texts = ['a.yml', 'b.yml'].map((name) => ({ name, text: 'services:' }));
+  expect(
+    renderPlan({ planId: 'p', baseRev: 1, actions: [], warnings: [], blockers, impact }, [], texts),
+  ).toBe('blocked: no network (b.yml:1)');
 });

@@ -1,17 +1,17 @@
-import { existsSync, readFileSync } from 'node:fs';
+import { readFileSync, statSync } from 'node:fs';
 import { homedir } from 'node:os';
-import { dirname, join, resolve } from 'node:path';
+import { resolve } from 'node:path';
 
 import {
-  COMPOSE_FILE_NAMES,
-  STACK_FOLDER,
   decodeText,
+  describeUnset,
+  findProject,
   joinTexts,
-  parseEnvFile,
   parseStack,
   placeInTexts,
   type Diagnostic,
   type NamedText,
+  type Project,
   type StackSpecs,
 } from '@skep/compose';
 import { SwarmError, unwrap } from '@skep/kernel';
@@ -19,7 +19,7 @@ import { SwarmError, unwrap } from '@skep/kernel';
 import { note } from '../output.ts';
 import { listMounted } from './mounted-files.ts';
 import { readBytes } from './read-bytes.ts';
-import type { Told } from './stack-plan.ts';
+import { printDeferred, type Told } from './stack-plan.ts';
 
 export interface FileOptions {
   readonly composeFile?: readonly string[];
@@ -40,7 +40,8 @@ export interface StackText {
 export interface StackInput extends StackText, Pick<StackSpecs, 'builds' | 'builtNames'> {
   /** Where the paths in the text begin. */
   readonly folder: string;
-  /** The warnings that were printed: the manager makes them too. */
+  readonly texts?: readonly NamedText[];
+  /** The warnings that the CLI prints itself. The manager returns them too. */
   readonly told: readonly Told[];
 }
 
@@ -51,11 +52,9 @@ const STANDARD_INPUT = '-';
  * before anything is sent.
  */
 export function readInput(name: string, options: FileOptions): StackInput {
-  const texts = (options.composeFile ?? [findFile()]).map((name) => ({ name, text: readText(name) }));
-  const [first] = texts;
-  const folder =
-    first === undefined || first.name === STANDARD_INPUT ? process.cwd() : dirname(resolve(first.name));
-  const variables = readVariables(folder, options);
+  const project = readProject(name, options);
+  const { folder, variables } = project;
+  const texts = project.files.map((name) => ({ name, text: readText(name) }));
   const isBuilding = options.build !== false;
   const source = joinTexts(texts);
   const files: Record<string, Uint8Array> = {};
@@ -70,8 +69,10 @@ export function readInput(name: string, options: FileOptions): StackInput {
     if (Object.keys(files).some((path) => wanted.includes(path))) {
       continue;
     }
+    warnAboutEnvFiles(project, Object.keys(files));
     const told = tell(result.diagnostics, texts, isBuilding);
     if (!result.ok) {
+      printDeferred(told);
       throw refusal(result.diagnostics, texts);
     }
     const { stack } = result;
@@ -82,25 +83,49 @@ export function readInput(name: string, options: FileOptions): StackInput {
     const { builds, builtNames } = stack;
     return {
       ...{ source, variables: Object.fromEntries(used), files: Object.fromEntries(sent) },
-      ...{ told, folder, builds, builtNames },
+      ...{ told, texts, folder, builds, builtNames },
     };
   }
 }
 
-function findFile(): string {
-  const found = COMPOSE_FILE_NAMES.find((file) => existsSync(file));
-  if (found === undefined) {
-    const message = `there is no ${COMPOSE_FILE_NAMES[0] ?? ''} or docker-compose.yml in this folder; name the file with -c`;
-    throw new SwarmError('invalid_argument', message);
+/** Flags take precedence over the environment, and the environment over env files. */
+function readProject(name: string, options: FileOptions): Project {
+  const { composeFile, envFile } = options;
+  const inherited = Object.entries(process.env).map(([key, value = '']) => [key, value] as const);
+  const env = { HOME: homedir(), ...Object.fromEntries(inherited), ...flaggedVariables(options) };
+  const project = findProject({ name, cwd: process.cwd(), env, composeFile, envFile, isFile, readText });
+  if (composeFile === undefined && (project.files.length > 1 || project.folder !== process.cwd())) {
+    note(`using ${project.files.join(', ')}`);
   }
-  return found;
+  return project;
+}
+
+/** A named pipe counts: password managers provide `.env` as one. */
+function isFile(path: string): boolean {
+  try {
+    return !statSync(path).isDirectory();
+  } catch {
+    return false;
+  }
+}
+
+/** The stack's own diagnostics cover the files in `referenced`. */
+function warnAboutEnvFiles({ envFiles, folder }: Project, referenced: readonly string[]): void {
+  for (const [file, { problems, unset }] of envFiles) {
+    if (unset.length > 0 && !referenced.some((path) => resolve(folder, path) === resolve(file))) {
+      note(`warning: ${describeUnset(file, unset)}`);
+    }
+    problems.forEach(({ line, message }) => {
+      note(`${file}:${String(line)}: warning: ${message}`);
+    });
+  }
 }
 
 /** Whether a diagnostic says that managers build nothing. */
 const isOfBuild = ({ code }: Diagnostic): boolean => code === 'not_built';
 
 /**
- * Prints the warnings. Answers them as managers word them: a place in an included file is in the message. That managers build
+ * Prints the dangerous warnings and defers the others. Returns them as managers word them: a place in an included file is in the message. That managers build
  * nothing is not said to who builds, and left to them where an image may be there.
  */
 function tell(diagnostics: readonly Diagnostic[], texts: readonly NamedText[], isBuilding: boolean): Told[] {
@@ -108,12 +133,14 @@ function tell(diagnostics: readonly Diagnostic[], texts: readonly NamedText[], i
     (diagnostic) => diagnostic.severity === 'warning' && (isBuilding || !isOfBuild(diagnostic)),
   );
   return warnings.map((diagnostic) => {
-    if (!isOfBuild(diagnostic)) {
-      note(formatDiagnostic(diagnostic, texts));
+    const text = formatDiagnostic(diagnostic, texts);
+    const isDeferred = diagnostic.isDangerous !== true && !isOfBuild(diagnostic);
+    if (diagnostic.isDangerous === true) {
+      note(text);
     }
     const { path, message, file, line, column } = diagnostic;
     const place = file === undefined ? '' : `${file}:${String(line)}:${String(column)}: `;
-    return { path, message: `${place}${message}` };
+    return { path, message: `${place}${message}`, ...(isDeferred ? { deferred: text } : {}) };
   });
 }
 
@@ -126,7 +153,8 @@ function refusal(diagnostics: readonly Diagnostic[], texts: readonly NamedText[]
 function formatDiagnostic(diagnostic: Diagnostic, texts: readonly NamedText[]): string {
   const { severity, path, message, column } = diagnostic;
   const { file, line } = placeOf(diagnostic, texts);
-  return `${file}:${String(line)}:${String(column)}: ${severity}: ${path === '' ? '' : `${path}: `}${message}`;
+  const key = `${path.split('.').at(-1) ?? ''}: `;
+  return `${file}:${String(line)}:${String(column)}: ${severity}: ${path === '' ? '' : `${path}: `}${message.startsWith(key) ? message.slice(key.length) : message}`;
 }
 
 /** Remarks on an included file have its name already. */
@@ -156,30 +184,6 @@ export function flaggedVariables({ env = [], profile }: FileOptions): Record<str
     ...Object.fromEntries(given),
     ...(profile === undefined ? {} : { COMPOSE_PROFILES: profile.join() }),
   };
-}
-
-/** What is given with the command comes first, then the environment, then files. */
-function readVariables(folder: string, options: FileOptions): Record<string, string> {
-  const outside = new Map([[STACK_FOLDER, folder]]);
-  for (const [key, value] of Object.entries(process.env)) {
-    if (value !== undefined) {
-      outside.set(key, value);
-    }
-  }
-  for (const [key, value] of Object.entries(flaggedVariables(options))) {
-    outside.set(key, value);
-  }
-  const variables = new Map<string, string>();
-  const beside = join(folder, '.env');
-  for (const file of options.envFile ?? (existsSync(beside) ? [beside] : [])) {
-    const { values, problems } = parseEnvFile(readText(file), { valueOf: (key) => outside.get(key) });
-    problems.forEach(({ line, message }) => {
-      note(`${file}:${String(line)}: warning: ${message}`);
-    });
-    values.forEach((value, key) => variables.set(key, value));
-  }
-  outside.forEach((value, key) => variables.set(key, value));
-  return Object.fromEntries(variables);
 }
 
 /**

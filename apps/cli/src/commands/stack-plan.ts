@@ -1,7 +1,20 @@
-import type { Plan, PlanAction } from '@skep/contract';
+import { placeInTexts, type NamedText } from '@skep/compose';
+import type { FieldProblem, Plan, PlanAction } from '@skep/contract';
+
+import { note } from '../output.ts';
+import { isLegacyBuildWarning } from './legacy-warnings.ts';
 
 /** A remark on the stack's text that was made already, with its file and line. */
-export type Told = Pick<Plan['warnings'][number], 'path' | 'message'>;
+export interface Told extends Pick<FieldProblem, 'path' | 'message'> {
+  /** The line to print after the plan, whose warnings about data are more important. */
+  readonly deferred?: string;
+}
+
+export function printDeferred(told: readonly Told[]): void {
+  for (const line of told.flatMap(({ deferred }) => deferred ?? [])) {
+    note(line);
+  }
+}
 
 const SIGNS = { create: '+', update: '~', replace: '±', remove: '−', keep: '=' } as const;
 
@@ -9,19 +22,28 @@ const SIGNS = { create: '+', update: '~', replace: '±', remove: '−', keep: '=
  * A plan for people: one line per object, its changed fields below, then what is kept though the file says otherwise.
  * Managers read the text as well: what was `told` here is not said again.
  */
-export function renderPlan(plan: Plan, told: readonly Told[] = []): string {
+export function renderPlan(plan: Plan, told: readonly Told[] = [], texts: readonly NamedText[] = []): string {
   const isTold = ({ path, message }: Told): boolean =>
-    told.some((remark) => remark.path === path && remark.message === message);
+    told.some((remark) => remark.path === path && remark.message === message) ||
+    // The manager lists only the images that are not built yet, so its message can differ.
+    (isLegacyBuildWarning({ path, message }) && told.some(isLegacyBuildWarning));
+  const located = ({ line, message }: FieldProblem): string => {
+    const place = line === undefined || texts.length === 0 ? undefined : placeInTexts(texts, line);
+    return place === undefined ? message : `${message} (${place.name}:${String(place.line)})`;
+  };
+  const unchanged = plan.blockers.length === 0 ? ['nothing to change'] : [];
   const changed = plan.actions.filter(({ op }) => op !== 'keep').flatMap(renderAction);
   const { tasksStarted, tasksRestarted, tasksStopped } = plan.impact;
   return [
     ...changed,
-    changed.length === 0
-      ? 'nothing to change'
-      : `tasks: ${String(tasksStarted)} started, ${String(tasksRestarted)} restarted, ${String(tasksStopped)} stopped`,
+    ...(changed.length === 0
+      ? unchanged
+      : [
+          `tasks: ${String(tasksStarted)} started, ${String(tasksRestarted)} restarted, ${String(tasksStopped)} stopped`,
+        ]),
     ...renderDrift(plan.actions),
     ...plan.warnings.filter((warning) => !isTold(warning)).map(({ message }) => `warning: ${message}`),
-    ...plan.blockers.map(({ message }) => `blocked: ${message}`),
+    ...plan.blockers.map((blocker) => `blocked: ${located(blocker)}`),
   ].join('\n');
 }
 

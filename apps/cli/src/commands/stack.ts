@@ -20,7 +20,7 @@ import {
 } from './stack-git.ts';
 import { tellBuilds, withBuiltImages, withPresentImages } from './stack-builds.ts';
 import { readInput, type FileOptions, type StackInput } from './stack-input.ts';
-import { renderPlan, type Told } from './stack-plan.ts';
+import { printDeferred, renderPlan } from './stack-plan.ts';
 import { readTemplate, tellMade, type TemplateInput, type TemplateOptions } from './stack-template.ts';
 import { addTaskListOptions, printTasks, type TaskListOptions } from './task.ts';
 import { noteRemainingVolumes } from './volume/placements.ts';
@@ -79,7 +79,7 @@ function withFileOptions(command: Command): Command {
   return command
     .option(
       '-c, --compose-file <path>',
-      'compose file, - for standard input; several are laid one over the other (default: compose.yaml here)',
+      'compose file, - for standard input; several are laid one over the other (default: COMPOSE_FILE, or compose.yaml and compose.override.yaml)',
       collect,
     )
     .option('--template <name>', 'take a popular program in place of a file; swarm template ls lists them')
@@ -128,7 +128,7 @@ function registerDeployAndPlan(stack: Command): void {
         tellBuilds(input);
         const text = await withPresentImages({ connection, stack: name, input });
         const body = { ...text, ...howOf(options) };
-        tellPlan(await connection.client.call('planStack', { params, body }), input.told);
+        tellPlan(await connection.client.call('planStack', { params, body }), input);
       }),
     );
   }
@@ -159,6 +159,7 @@ function registerDeployAndPlan(stack: Command): void {
           },
         });
         print(renderPlan(plan, input.told));
+        printDeferred(input.told);
         if (template !== undefined) {
           tellMade(template);
         }
@@ -228,8 +229,9 @@ function parseRevision(text: string): number {
   return revision;
 }
 
-function tellPlan(plan: Plan, told: readonly Told[] = []): void {
-  print(renderPlan(plan, told));
+function tellPlan(plan: Plan, { told = [], texts }: Partial<StackInput> = {}): void {
+  print(renderPlan(plan, told, texts));
+  printDeferred(told);
   process.exitCode = plan.blockers.length === 0 ? 0 : 2;
 }
 

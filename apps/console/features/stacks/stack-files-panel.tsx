@@ -20,9 +20,9 @@ interface StackFilesPanelProps {
 /** The files that the text speaks of: those that go with it, and those still to be chosen. */
 export function StackFilesPanel({ files, missing }: StackFilesPanelProps) {
   const t = useTranslations('stackEditor');
-  const { sent, refused } = files;
+  const { sent, refused, warnings } = files;
   const wanted = stillMissing(missing, Object.keys(sent));
-  if (Object.keys(sent).length + wanted.length + refused.length === 0) {
+  if (Object.keys(sent).length + wanted.length + refused.length + warnings.length === 0) {
     return null;
   }
   return (
@@ -60,6 +60,12 @@ export function StackFilesPanel({ files, missing }: StackFilesPanelProps) {
             >
               {t('choose')}
             </Button>
+          </li>
+        ))}
+        {warnings.map((message) => (
+          <li key={message} className="flex gap-2">
+            <StateGlyph glyph="attention" family="warn" className="mt-1" />
+            <span className="min-w-0 break-words">{message}</span>
           </li>
         ))}
         {refused.map(({ name, why }) => (

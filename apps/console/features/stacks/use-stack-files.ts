@@ -28,6 +28,8 @@ export interface StackFiles {
   readonly environment: Values;
   /** Files that the text speaks of, by the path it has for them. */
   readonly sent: Readonly<Record<string, GivenFile>>;
+  /** About values of those `.env` files that unset variables changed. */
+  readonly warnings: readonly string[];
   /** Why a file was left out. */
   readonly refused: readonly Refusal[];
   /** Another one whenever `sent` is another. */
@@ -62,14 +64,21 @@ async function read(file: File): Promise<GivenFile | Refusal> {
 const isRefusal = (file: GivenFile | Refusal): file is Refusal => 'why' in file;
 const isFile = (file: GivenFile | Refusal): file is GivenFile => !isRefusal(file);
 
-async function valuesIn(files: readonly GivenFile[]): Promise<Values> {
+async function readEnvFiles(files: readonly GivenFile[]): Promise<{ values: Values; warnings: string[] }> {
   if (files.length === 0) {
-    return {};
+    return { values: {}, warnings: [] };
   }
-  const { parseEnvFile } = await import('@skep/compose/env-file');
-  return Object.fromEntries(
-    files.flatMap((file) => [...parseEnvFile(textOf(file) ?? '', { valueOf: () => undefined }).values]),
-  );
+  const { describeUnset, parseEnvFile } = await import('@skep/compose/env-file');
+  const parsed = files.map((file) => ({
+    path: file.path,
+    ...parseEnvFile(textOf(file) ?? '', { valueOf: () => undefined }),
+  }));
+  return {
+    values: Object.fromEntries(parsed.flatMap(({ values }) => [...values])),
+    warnings: parsed
+      .filter(({ unset }) => unset.length > 0)
+      .map(({ path, unset }) => describeUnset(path, unset)),
+  };
 }
 
 /**
@@ -81,6 +90,7 @@ export function useStackFiles(text: string, asked: readonly string[]): StackFile
   const [given, setGiven] = useState<readonly GivenFile[]>([]);
   const [chosen, setChosen] = useState<Readonly<Record<string, GivenFile>>>({});
   const [refused, setRefused] = useState<readonly Refusal[]>([]);
+  const [warnings, setWarnings] = useState<readonly string[]>([]);
   const [turn, setTurn] = useState(0);
   const sent = useMemo(() => {
     const all = Object.entries({ ...Object.fromEntries(placeFiles(asked, given)), ...chosen });
@@ -96,7 +106,8 @@ export function useStackFiles(text: string, asked: readonly string[]): StackFile
       ...results.filter(isRefusal),
       ...garbled.map(({ path }) => ({ name: path, why: 'noText' }) as const),
     ]);
-    const values = await valuesIn(environments);
+    const { values, warnings: found } = await readEnvFiles(environments);
+    setWarnings((old) => (environments.length === 0 ? old : found));
     setEnvironment((old) => ({ ...old, ...values }));
     const kept = [...others, ...environments];
     setGiven((old) => [...kept, ...old.filter(({ path }) => !kept.some((file) => file.path === path))]);
@@ -119,7 +130,7 @@ export function useStackFiles(text: string, asked: readonly string[]): StackFile
   const toBody = () =>
     Object.fromEntries(Object.entries(sent).map(([path, { bytes }]) => [path, toBase64(bytes)]));
   return {
-    ...{ environment, sent, refused, toBody, open, give, remove },
+    ...{ environment, sent, refused, warnings, toBody, open, give, remove },
     key: `${String(turn)} ${Object.keys(sent).join(' ')}`,
   };
 }

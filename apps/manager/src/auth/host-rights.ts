@@ -1,4 +1,4 @@
-import type { StackSpecs } from '@skep/compose';
+import { listNames, type StackSpecs } from '@skep/compose';
 import { holdsHostRight, type FieldProblem } from '@skep/contract';
 import { theCluster, type ReadTx } from '@skep/controlplane';
 import { SwarmError } from '@skep/kernel';
@@ -55,6 +55,9 @@ export interface HostRemarks {
 /** Where the text of a stack asks for it. */
 type Places = StackSpecs['hostPlaces'];
 
+/** Most compose files mount these, and a user who has the permission has nothing to review. */
+const TIME_ZONE = /^mounts \/etc\/(?:localtime|timezone) of the host$/;
+
 /** The same for a change that is only planned. */
 export function hostRemarks(
   tx: ReadTx,
@@ -67,9 +70,12 @@ export function hostRemarks(
   const demands = demandsOf(tx, before, role);
   const allowed = demands
     .filter(({ denied }) => denied.length === 0)
-    .map(({ service, needs }) => ({ service, needs, message: sentenceOf(service, needs) }));
+    .map(({ service, needs }) => ({ service, needs: needs.filter(({ what }) => !TIME_ZONE.test(what)) }))
+    .filter(({ needs }) => needs.length > 0);
+  const all = allowed.flatMap(({ needs }) => needs);
+  const message = `host access (${listNames(all.map(({ right }) => right))}) for ${listNames(allowed.map(({ service }) => service))}: ${listNames(all.map(({ what }) => what))}`;
   return {
-    warnings: allowed.map((remark) => toProblem(remark, places)),
+    warnings: allowed.slice(0, 1).map((first) => toProblem({ ...first, message }, places)),
     blockers: refusalsOf(tx, demands, role).map((remark) => toProblem(remark, places)),
   };
 }

@@ -118,7 +118,10 @@ export class GitDeployer {
     const { source, variables, files } = reading.stack.text;
     const body = { source, ...defined({ variables, files, prune, reset }) };
     const plan = await this.stacks.plan(name, body, caller);
-    return { ...plan, warnings: plan.warnings.filter(({ code }) => code !== FOLLOWS_GIT) };
+    return {
+      ...plan,
+      warnings: [...reading.stack.warnings, ...plan.warnings.filter(({ code }) => code !== FOLLOWS_GIT)],
+    };
   }
 
   /** Runs `work` when nothing else goes on with the stack's repository. @throws SwarmError `unavailable`. */
@@ -174,12 +177,16 @@ export class GitDeployer {
       prune: wanted.isPruneOff !== true,
       message: `commit ${commit.id.slice(0, 7)}: ${commit.subject}`,
     };
-    return this.stacks.deploy(name, body, caller, (present, nowMs) => {
+    const deployed = await this.stacks.deploy(name, body, caller, (present, nowMs) => {
       if (settings === undefined && present?.git?.setAtMs !== former?.setAtMs) {
         throw gone(name);
       }
       return gitState(wanted, reading, { deployedAtMs: nowMs, revision: (present?.revision ?? 0) + 1 });
     });
+    return {
+      ...deployed,
+      plan: { ...deployed.plan, warnings: [...stack.warnings, ...deployed.plan.warnings] },
+    };
   }
 
   #errorOf(name: string): string | undefined {

@@ -1,6 +1,8 @@
 import {
   COMPOSE_FILE_NAMES,
+  OVERRIDE_FILE_NAMES,
   decodeText,
+  describeUnset,
   formatListing,
   joinTexts,
   parseEnvFile,
@@ -36,6 +38,8 @@ export interface TextWish {
 export interface StackText {
   readonly paths: readonly string[];
   readonly text: ComposeText & { readonly source: string };
+  /** About `.env`, which the text does not include. */
+  readonly warnings: readonly FieldProblem[];
   /** Why it cannot be deployed. */
   readonly problem?: SwarmError;
 }
@@ -50,10 +54,13 @@ export async function readStackText(
   commit: CommitFiles,
   parse: (text: ComposeText) => Promise<ComposeReading>,
 ): Promise<StackText> {
-  const { texts, entries } = await findTexts(wish.paths, commit);
+  const { texts, entries } = await findTexts(wish.paths ?? (await defaultPaths(wish, commit)), commit);
   const paths = texts.map(({ name }) => name);
   const folder = folderOf(paths[0] ?? '');
-  const variables = { ...readBeside(entries.get(envBeside(paths[0] ?? '')), wish), ...wish.variables };
+  const { values, unset } = readBeside(entries.get(envBeside(paths[0] ?? '')), wish);
+  const variables = { ...Object.fromEntries(values), ...wish.variables };
+  const warnings =
+    unset.length === 0 ? [] : [{ path: '', code: 'compose', message: describeUnset('.env', unset) }];
   const source = joinTexts(texts);
   const files: Record<string, string> = {};
   const tried = new Set<string>();
@@ -69,17 +76,35 @@ export async function readStackText(
     if (found.length === 0) {
       const text = { name: wish.name, source, ...usedOnly({ variables, files }, reading) };
       return reading.errors.length === 0
-        ? { paths, text }
-        : { paths, text, problem: composeError(reading.errors.map((error) => inPlace(error, texts))) };
+        ? { paths, text, warnings }
+        : {
+            paths,
+            text,
+            warnings,
+            problem: composeError(reading.errors.map((error) => inPlace(error, texts))),
+          };
     }
   }
 }
 
+/** The files that Compose would use at the root of the repository. The empty path means the default file. */
+async function defaultPaths(wish: TextWish, commit: CommitFiles): Promise<readonly string[]> {
+  const entries = await commit.read(['.env', ...OVERRIDE_FILE_NAMES]);
+  const variables = {
+    ...Object.fromEntries(readBeside(entries.get('.env'), wish).values),
+    ...wish.variables,
+  };
+  const { COMPOSE_FILE: named = '', COMPOSE_PATH_SEPARATOR: separator = '' } = variables;
+  return named === ''
+    ? ['', ...OVERRIDE_FILE_NAMES.filter((name) => entries.get(name)?.type === 'file').slice(0, 1)]
+    : named.split(separator === '' ? ':' : separator).map((path) => inFolder('', path) ?? path);
+}
+
 async function findTexts(
-  given: readonly string[] | undefined,
+  given: readonly string[],
   commit: CommitFiles,
 ): Promise<{ texts: NamedText[]; entries: ReadonlyMap<string, GitEntry> }> {
-  const wanted = (given ?? ['']).map((path) => unwrap(checkPath(path)));
+  const wanted = given.map((path) => unwrap(checkPath(path)));
   const options = (path: string): string[] => [
     ...(path === '' ? [] : [path]),
     ...COMPOSE_FILE_NAMES.map((name) => (path === '' ? name : `${path}/${name}`)),
@@ -107,12 +132,15 @@ function envBeside(path: string): string {
   return folder === '' ? '.env' : `${folder}/.env`;
 }
 
-function readBeside(entry: GitEntry | undefined, { variables = {} }: TextWish): Record<string, string> {
-  if (entry?.type !== 'file') {
-    return {};
-  }
-  const text = unwrap(decodeText(entry.data, '.env'));
-  return Object.fromEntries(parseEnvFile(text, { valueOf: (key) => variables[key] }).values);
+function readBeside(
+  entry: GitEntry | undefined,
+  { name, variables = {} }: TextWish,
+): ReturnType<typeof parseEnvFile> {
+  const text = entry?.type === 'file' ? unwrap(decodeText(entry.data, '.env')) : '';
+  return parseEnvFile(text, {
+    valueOf: (key) => variables[key],
+    fallback: (key) => (key === 'COMPOSE_PROJECT_NAME' ? name : undefined),
+  });
 }
 
 function usedOnly(

@@ -59,10 +59,18 @@ export function composeError(errors: readonly FieldProblem[]): SwarmError {
   const [first] = errors;
   const place =
     first?.line === undefined ? '' : `line ${String(first.line)}, column ${String(first.column ?? 1)}: `;
+  const path =
+    first?.path.startsWith('services.') === true && !first.message.includes(first.path)
+      ? ` (${first.path})`
+      : '';
   const more = errors.length > 1 ? ` (and ${String(errors.length - 1)} more)` : '';
-  return new SwarmError('invalid_argument', `${place}${first?.message ?? 'the stack is not valid'}${more}`, {
-    details: { diagnostics: errors.slice(0, 100) },
-  });
+  return new SwarmError(
+    'invalid_argument',
+    `${place}${first?.message ?? 'the stack is not valid'}${path}${more}`,
+    {
+      details: { diagnostics: errors.slice(0, 100) },
+    },
+  );
 }
 
 /** A place in another file than the stack's text is told in words: whoever has the text would look there. */

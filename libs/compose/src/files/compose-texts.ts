@@ -1,12 +1,12 @@
 import type { DocumentPath, Place, Report } from '../diagnostics.ts';
 import { decodeText, withLineFeeds } from '../text/decode-text.ts';
-import { parseEnvFile } from '../text/env-file.ts';
 import { interpolate, type VariableNames, type Variables } from '../tree/interpolate.ts';
-import { mergeTrees, settled } from '../tree/merge.ts';
+import { mergeTrees } from '../tree/merge.ts';
 import {
   childOf,
   entriesOf,
   isNull,
+  mapTree,
   meaningOf,
   nullTree,
   treeAt,
@@ -15,6 +15,7 @@ import {
   type Tree,
 } from '../tree/tree.ts';
 import { YamlText } from '../tree/yaml-text.ts';
+import { readEnvFile } from './env-files.ts';
 import { folderOf, pathFrom, type FileShelf } from './file-shelf.ts';
 import { withPathsFrom } from './relative-paths.ts';
 
@@ -26,11 +27,23 @@ interface Surroundings {
   readonly isBuilding: boolean;
 }
 
-interface Wanted {
-  readonly path: string;
-  /** Where the paths in it begin. */
+interface Scope {
+  /** The base of relative paths, from the stack's own folder. */
   readonly folder: string;
   readonly variables: Variables;
+  /** The result of earlier files, which this one is merged into. */
+  readonly below?: Tree | undefined;
+  /** The only service whose `extends` is needed. */
+  readonly only?: string;
+}
+
+interface Wanted extends Scope {
+  readonly path: string;
+}
+
+interface Reference {
+  readonly path: DocumentPath;
+  readonly place: Place;
 }
 
 /** A file whose paths begin where it lies. */
@@ -71,8 +84,9 @@ export class ComposeTexts {
     this.#isBuilding = isBuilding;
   }
 
-  /** @param folder where the paths in it begin, from the stack's own folder; undefined when there is no reading it */
-  read(text: YamlText, folder: string, variables: Variables): Tree | undefined {
+  /** Resolves `include` and `extends` in each document and then merges it, as Compose does. Undefined for invalid YAML. */
+  read(text: YamlText, scope: Scope): Tree | undefined {
+    const { folder, variables } = scope;
     const errors = text.syntaxErrors();
     if (errors.length > 0) {
       errors.forEach(this.#report);
@@ -84,18 +98,23 @@ export class ComposeTexts {
         isBuilding: this.#isBuilding,
       }),
     );
-    const [first = nullTree(text.start()), ...rest] = trees;
-    const merged = rest.reduce((below, above) => mergeTrees(below, above), settled(first));
-    const root = withPathsFrom(folder, merged);
-    return this.#withIncluded(this.#withExtended(root, folder, variables), folder, variables);
+    return trees.reduce(
+      (earlier, tree) => {
+        const document = withPathsFrom(folder, tree);
+        const below = mergeTrees(earlier, this.#included(document, scope));
+        return mergeTrees(below, this.#withExtended(document, { ...scope, below }));
+      },
+      scope.below ?? nullTree(text.start()),
+    );
   }
 
   /** Reads another compose file; what is wrong with naming it is told at `at`. */
-  #readFile({ path, folder, variables }: Wanted, at: { path: DocumentPath; place: Place }): Tree | undefined {
+  #readFile({ path, ...scope }: Wanted, at: Reference): Tree | undefined {
+    const key = `${path}:${scope.only ?? ''}`;
     const refuse = (message: string): void => {
       this.#report({ severity: 'error', ...at, message });
     };
-    if (this.#open.includes(path) || this.#open.length >= DEPTH_MAX) {
+    if (this.#open.includes(key) || this.#open.length >= DEPTH_MAX) {
       refuse(`${path} includes itself, or stands too deep in others`);
       return undefined;
     }
@@ -109,15 +128,15 @@ export class ComposeTexts {
       refuse(text.error.message);
       return undefined;
     }
-    this.#open.push(path);
+    this.#open.push(key);
     try {
-      return this.read(new YamlText(withLineFeeds(text.value), path), folder, variables);
+      return this.read(new YamlText(withLineFeeds(text.value), path), scope);
     } finally {
       this.#open.pop();
     }
   }
 
-  #withExtended(root: Tree, folder: string, variables: Variables): Tree {
+  #withExtended(root: Tree, { folder, variables, below, only }: Scope): Tree {
     const services = childOf(root, 'services');
     if (root.kind !== 'map' || services?.kind !== 'map') {
       return root;
@@ -131,7 +150,10 @@ export class ComposeTexts {
         const isWished = service?.kind === 'map' && wish !== undefined && !isNull(wish);
         const baseOf = ({ file, from }: Base): Tree | undefined => {
           const at = { path: ['services', name, 'extends'], place: (wish ?? services).place };
-          const other = file === undefined ? undefined : this.#readFile(besides(file, folder, variables), at);
+          const other =
+            file === undefined
+              ? undefined
+              : this.#readFile({ ...besides(file, folder, variables), only: from }, at);
           const base = file === undefined ? ownBase(from) : treeAt(other, ['services', from]);
           if (base === undefined) {
             const message = `there is no service "${from}" to extend, or it extends itself`;
@@ -142,29 +164,37 @@ export class ComposeTexts {
         const ownBase = (from: string): Tree | undefined =>
           [...way, name].includes(from) ? undefined : extended(from, [...way, name]);
         const base = isWished ? baseOf(wishedBase(wish)) : undefined;
+        const own = isWished && base !== undefined ? withEntries(service, [['extends', undefined]]) : service;
+        const layers = [treeAt(below, ['services', name]), base, own].filter((layer) => layer !== undefined);
         done.set(
           name,
-          isWished && base !== undefined
-            ? mergeTrees(base, withEntries(service, [['extends', undefined]]), ['services', name])
-            : service,
+          layers.reduce<Tree | undefined>(
+            (merged, layer) => mergeTrees(merged ?? nullTree(layer.place), layer, ['services', name]),
+            undefined,
+          ),
         );
       }
       return done.get(name);
     };
-    const all = entriesOf(services).map(([name]) => [name, extended(name, [])] as const);
+    const all = entriesOf(services)
+      .filter(([name, { value }]) => (only ?? name) === name && childOf(value, 'extends') !== undefined)
+      // The result already contains the service of earlier files.
+      .map(([name, { value }]): [string, Tree] => [
+        name,
+        { ...(extended(name, []) ?? value), mark: 'override' },
+      ]);
     return withEntries(root, [['services', withEntries(services, all)]]);
   }
 
-  #withIncluded(root: Tree, folder: string, variables: Variables): Tree {
+  /** The objects of all files that a document includes. */
+  #included(root: Tree, scope: Scope): Tree {
     const wishes = childOf(root, 'include');
-    if (root.kind !== 'map' || wishes === undefined || isNull(wishes)) {
-      return root;
+    if (wishes === undefined || isNull(wishes)) {
+      return nullTree(root.place);
     }
-    const items = wishes.kind === 'list' ? wishes.items : [wishes];
-    const included = items.map((wish, index) =>
-      this.#include(wish, ['include', index], { folder, variables }),
-    );
-    return included.reduce<Tree>((whole, part) => this.#withPart(whole, part), root);
+    return (wishes.kind === 'list' ? wishes.items : [wishes])
+      .map((wish, index) => this.#include(wish, ['include', index], scope))
+      .reduce<Tree>((whole, part) => this.#withPart(whole, part), mapTree(new Map(), root.place));
   }
 
   #include(
@@ -184,28 +214,48 @@ export class ComposeTexts {
     const own = scalarOf(childOf(wish, 'project_directory'))?.text ?? folderOf(first);
     const home = pathFrom(folder, own === '' ? '.' : own);
     const envFiles = childOf(wish, 'env_file');
-    const values = (envFiles?.kind === 'list' ? envFiles.items : [envFiles]).flatMap((wished) => {
-      const file = scalarOf(wished)?.text;
-      const path = file === undefined ? pathFrom(home, '.env') : pathFrom(folder, file);
-      return [...this.#valuesOf(path, variables)];
-    });
+    const values = new Map<string, string>();
+    for (const item of envFiles?.kind === 'list' ? envFiles.items : [envFiles]) {
+      const file = scalarOf(item)?.text;
+      const name = file === undefined ? pathFrom(home, '.env') : pathFrom(folder, file);
+      if (!this.#loadEnvFile(name, { values, variables, at }) && file !== undefined) {
+        this.#report({
+          severity: 'warning',
+          ...at,
+          isDangerous: true,
+          message: `env_file "${name}" was not found, so its variables are not set`,
+        });
+      }
+    }
     const all = { ...Object.fromEntries(values), ...variables };
-    return files
-      .map((file) => this.#readFile({ path: pathFrom(folder, file), folder: home, variables: all }, at))
-      .reduce<Tree | undefined>(
-        (below, above) => (below === undefined || above === undefined ? above : mergeTrees(below, above)),
-        undefined,
-      );
+    return files.reduce<Tree | undefined>(
+      (below, file) =>
+        this.#readFile({ path: pathFrom(folder, file), folder: home, variables: all, below }, at),
+      undefined,
+    );
   }
 
-  /** Variables that hold for an included file where nothing outside sets them. */
-  #valuesOf(file: string, variables: Variables): Iterable<[string, string]> {
-    const bytes = this.#files.take(file);
-    const text = bytes === undefined ? undefined : decodeText(bytes, file);
-    return text?.ok === true ? parseEnvFile(text.value, { valueOf: (name) => variables[name] }).values : [];
+  /** Adds the default variables of an included file to `values`. Returns false if the env file is missing. */
+  #loadEnvFile(
+    name: string,
+    { values, variables, at }: { values: Map<string, string>; variables: Variables; at: Reference },
+  ): boolean {
+    const bytes = this.#files.take(name);
+    if (bytes === undefined) {
+      return false;
+    }
+    const file = readEnvFile(name, bytes, {
+      at,
+      severity: 'warning',
+      report: this.#report,
+      valueOf: (key) => variables[key],
+      fallback: (key) => values.get(key),
+    });
+    file.values.forEach((value, key) => values.set(key, value));
+    return true;
   }
 
-  /** Adds what a file brings; nothing of it may be there already with another meaning. */
+  /** Adds the objects of an included file. Where two files define one, the settings of the first take precedence. */
   #withPart(root: Tree, part: Tree | undefined): Tree {
     if (root.kind !== 'map' || part === undefined) {
       return root;
@@ -216,14 +266,22 @@ export class ComposeTexts {
       if (added?.kind !== 'map') {
         return [];
       }
-      for (const [name, { keyPlace, value }] of added.entries) {
+      const merged = entriesOf(added).map(([name, { keyPlace, value }]): [string, Tree] => {
         const known = childOf(own, name);
-        if (known !== undefined && !isNull(known) && meaningOf(known) !== meaningOf(value)) {
-          const message = `${name} stands in an included file too; give one of them another name`;
-          this.#report({ severity: 'error', path: [kind, name], place: keyPlace, message });
+        if (known === undefined || isNull(known) || meaningOf(known) === meaningOf(value)) {
+          return [name, value];
         }
-      }
-      return [[kind, own === undefined ? added : mergeTrees(added, own, [kind])]];
+        const message = `two included files define ${name}, so the definitions are merged; rename one to keep both`;
+        this.#report({
+          severity: 'warning',
+          path: [kind, name],
+          place: keyPlace,
+          isDangerous: true,
+          message,
+        });
+        return [name, mergeTrees(value, known, [kind, name])];
+      });
+      return [[kind, own?.kind === 'map' ? withEntries(own, merged) : added]];
     });
     return withEntries(root, changes);
   }

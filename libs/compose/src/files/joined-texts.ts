@@ -2,8 +2,16 @@
 export const COMPOSE_FILE_NAMES: readonly string[] = [
   'compose.yaml',
   'compose.yml',
-  'docker-compose.yaml',
   'docker-compose.yml',
+  'docker-compose.yaml',
+];
+
+/** Compose merges the first of these into a file that it found by its default name. */
+export const OVERRIDE_FILE_NAMES: readonly string[] = [
+  'compose.override.yml',
+  'compose.override.yaml',
+  'docker-compose.override.yml',
+  'docker-compose.override.yaml',
 ];
 
 /** A compose file by the name that people know it by. */

@@ -23,7 +23,11 @@ export function withActiveProfiles(root: Tree, { variable, report }: Surrounding
   const off = bound.filter(({ texts }) => !active.has('*') && !texts.some((name) => active.has(name)));
   for (const { name, texts, place } of off) {
     const message = `${name} is left out: its profile ${texts.join(' or ')} is not on; name it in the variable ${PROFILES}`;
-    report({ severity: 'warning', path: ['services', name, 'profiles'], place, message });
+    const group = {
+      summary: `these services are left out unless ${PROFILES} names their profile`,
+      subject: `${name} (${texts.join(' or ')})`,
+    };
+    report({ severity: 'warning', path: ['services', name, 'profiles'], place, message, group });
   }
   const kept = withEntries(
     services,

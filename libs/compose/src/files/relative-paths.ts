@@ -53,13 +53,17 @@ function withVolumeFrom(volume: Tree, moved: (tree: Tree) => Tree): Tree {
   // The dot tells a path from the name of a volume.
   const movedPath = (tree: Tree): Tree => {
     const path = moved(tree);
-    return path.kind === 'scalar' ? { ...path, text: `./${path.text}` } : path;
+    return path.kind === 'scalar' && !/^[/~]/.test(path.text) ? { ...path, text: `./${path.text}` } : path;
   };
   if (volume.kind === 'scalar') {
-    return volume.text.startsWith('.') ? movedPath(volume) : volume;
+    const [source = '', ...rest] = volume.text.split(':');
+    const path = source.startsWith('.') ? movedPath({ ...volume, text: source }) : undefined;
+    return path?.kind === 'scalar' ? { ...path, text: [path.text, ...rest].join(':') } : volume;
   }
   const source = treeAt(volume, ['source']);
-  return source?.kind === 'scalar' && source.text.startsWith('.')
+  const type = treeAt(volume, ['type']);
+  const isBind = type?.kind === 'scalar' && type.text === 'bind';
+  return source?.kind === 'scalar' && (isBind || source.text.startsWith('.'))
     ? withChanges(volume, { source: movedPath })
     : volume;
 }

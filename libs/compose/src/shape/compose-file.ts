@@ -24,6 +24,7 @@ import {
   flag,
   fraction,
   keyValues,
+  limit,
   priority,
   size,
   text,
@@ -39,6 +40,8 @@ import {
   oneOrMore,
   scalar,
   settings,
+  unlessEmpty,
+  withSynonyms,
   type Read,
   type Shape,
   type Spot,
@@ -51,14 +54,16 @@ type Made<S> = S extends Shape<infer T> ? T : never;
 /** What has no effect; `service-keys.ts` says so. */
 const anything: Shape<true> = () => true;
 
+const nonEmpty = unlessEmpty(text);
+
 const port = settings(
   {
-    name: text,
+    name: nonEmpty,
     target: wholeNumber,
     published: text,
     host_ip: text,
-    protocol: oneOf('tcp', 'udp', 'sctp'),
-    mode: oneOf('ingress', 'host'),
+    protocol: unlessEmpty(withSynonyms(oneOf('tcp', 'udp', 'sctp'))),
+    mode: unlessEmpty(oneOf('ingress', 'host')),
     app_protocol: text,
   },
   PORT_NOTES,
@@ -67,7 +72,7 @@ export type LongPort = Made<typeof port>;
 
 const volume = settings({
   type: oneOf('bind', 'volume', 'tmpfs', 'image', 'cluster', 'npipe'),
-  source: text,
+  source: nonEmpty,
   target: text,
   read_only: flag,
   consistency: text,
@@ -88,21 +93,28 @@ type PayloadUse = Made<typeof payloadUse>;
 const updateConfig = settings({
   parallelism: wholeNumber,
   delay: duration,
-  failure_action: oneOf('pause', 'continue', 'rollback'),
+  failure_action: unlessEmpty(oneOf('pause', 'continue', 'rollback')),
   monitor: duration,
   max_failure_ratio: fraction,
   order: oneOf('stop-first', 'start-first'),
 });
 
 const deploy = settings({
-  mode: oneOf('replicated', 'global', 'replicated-job', 'global-job'),
+  mode: unlessEmpty(oneOf('replicated', 'global', 'replicated-job', 'global-job')),
   replicas: wholeNumber,
   labels: keyValues,
-  endpoint_mode: oneOf('vip', 'dnsrr'),
+  endpoint_mode: unlessEmpty(oneOf('vip', 'dnsrr')),
   update_config: updateConfig,
   rollback_config: updateConfig,
   restart_policy: settings({
-    condition: oneOf('none', 'on-failure', 'any'),
+    condition: unlessEmpty(
+      withSynonyms(oneOf('none', 'on-failure', 'any'), {
+        always: 'any',
+        'unless-stopped': 'any',
+        no: 'none',
+        on_failure: 'on-failure',
+      }),
+    ),
     delay: duration,
     max_attempts: wholeNumber,
     window: duration,
@@ -113,7 +125,7 @@ const deploy = settings({
     max_replicas_per_node: wholeNumber,
   }),
   resources: settings({
-    limits: settings({ cpus: fraction, memory: size, pids: wholeNumber }),
+    limits: settings({ cpus: fraction, memory: limit(size), pids: limit(wholeNumber) }),
     reservations: settings(
       {
         cpus: fraction,
@@ -155,12 +167,14 @@ const networkUse = settings(
   NETWORK_USE_NOTES,
 );
 
-/** A list of names is a mapping of names to nothing. */
+/** A list of names is a mapping of names to nothing. An empty list is like a missing key. */
 const byName = <T>(value: Shape<T>): Shape<ReadonlyMap<string, T>> => {
   const map = named(value);
   return containing(
     (spot: Spot, report: Report) =>
-      map({ ...spot, tree: spot.tree.kind === 'list' ? asMap(spot.tree, 'byName') : spot.tree }, report),
+      spot.tree.kind === 'list' && spot.tree.items.length === 0
+        ? undefined
+        : map({ ...spot, tree: spot.tree.kind === 'list' ? asMap(spot.tree, 'byName') : spot.tree }, report),
     map.inside,
   );
 };
@@ -205,7 +219,7 @@ const SERVICE = {
   user: text,
   group_add: list(text),
   working_dir: text,
-  stop_signal: text,
+  stop_signal: nonEmpty,
   stop_grace_period: duration,
   stdin_open: flag,
   tty: flag,
@@ -215,7 +229,7 @@ const SERVICE = {
   ports: list(byKind<string | LongPort>({ scalar: text, map: port })),
   expose: anything,
   volumes: list(byKind<string | LongVolume>({ scalar: text, map: volume })),
-  volumes_from: anything,
+  volumes_from: texts,
   tmpfs: texts,
   shm_size: size,
   networks: byName(networkUse),
@@ -226,8 +240,8 @@ const SERVICE = {
   secrets: payloads,
   configs: payloads,
   extra_hosts: extraHosts,
-  dns: texts,
-  dns_search: texts,
+  dns: oneOrMore(nonEmpty),
+  dns_search: oneOrMore(nonEmpty),
   dns_opt: list(text),
   sysctls: keyValues,
   ulimits: named(ulimit),
@@ -235,18 +249,20 @@ const SERVICE = {
   cap_drop: list(text),
   security_opt: list(text),
   ...RUNTIME_KEYS,
-  logging: settings({ driver: text, options: keyValues }, LOGGING_NOTES),
-  restart,
+  logging: settings({ driver: nonEmpty, options: keyValues }, LOGGING_NOTES),
+  restart: unlessEmpty(withSynonyms(restart, { none: 'no', any: 'always' })),
   deploy,
   scale: wholeNumber,
   cpus: fraction,
-  mem_limit: size,
+  mem_limit: limit(size),
   mem_reservation: size,
-  pids_limit: wholeNumber,
-  platform: text,
+  pids_limit: limit(wholeNumber),
+  platform: nonEmpty,
   pull_policy: text,
+  pull_refresh_after: text,
+  pre_start: anything,
   depends_on: byName(dependency),
-  container_name: text,
+  container_name: nonEmpty,
   profiles: anything,
   extends: anything,
   attach: anything,
@@ -262,7 +278,7 @@ const SERVICE = {
   driver_opts: anything,
   models: anything,
   provider: anything,
-  use_api_socket: anything,
+  use_api_socket: flag,
 } satisfies Readonly<Record<string, Shape<unknown>>>;
 
 const service = settings(SERVICE, SERVICE_NOTES);
@@ -279,12 +295,12 @@ const external = byKind<External>({
     const isExternal = flag(spot, report);
     return isExternal === undefined ? undefined : { isExternal };
   }, flag.inside),
-  map: (spot, report) => ({ isExternal: true, ...settings({ name: text })(spot, report) }),
+  map: (spot, report) => ({ isExternal: true, ...settings({ name: nonEmpty })(spot, report) }),
 });
 
 const network = settings(
   {
-    name: text,
+    name: nonEmpty,
     driver: text,
     driver_opts: keyValues,
     internal: flag,
@@ -304,14 +320,14 @@ const network = settings(
 export type ComposeNetwork = Made<typeof network>;
 
 const topVolume = settings(
-  { name: text, driver: text, driver_opts: keyValues, external, labels: keyValues },
+  { name: nonEmpty, driver: text, driver_opts: keyValues, external, labels: keyValues },
   VOLUME_NOTES,
 );
 export type ComposeVolume = Made<typeof topVolume>;
 
 const payload = settings(
   {
-    name: text,
+    name: nonEmpty,
     file: text,
     content: text,
     environment: text,
@@ -328,7 +344,7 @@ export type ComposePayload = Made<typeof payload>;
 export const composeFile = settings(
   {
     version: anything,
-    name: text,
+    name: nonEmpty,
     include: anything,
     services: named(service),
     networks: named(network),

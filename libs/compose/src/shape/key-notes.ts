@@ -18,10 +18,7 @@ const OWN_ADDRESS = changed(
 export const SERVICE_NOTES: Notes = {
   build: elsewhere(changed('swarm stack deploy builds it, on a host of the cluster; managers build nothing')),
   depends_on: quiet('a service starts, and is changed, once those that it depends on are there'),
-  container_name: {
-    ...changed('a service may have many containers; this name leads to all of them on its networks'),
-    isToldOnce: true,
-  },
+  container_name: quiet('a service may have many containers; this name leads to all of them on its networks'),
   expose: quiet('ports between services of a network are open already'),
   links: quiet(
     'services of one network find each other by name, and start in this order; a name after the colon leads there for all',
@@ -38,12 +35,16 @@ export const SERVICE_NOTES: Notes = {
   post_start: quiet('a task runs once these have ended well'),
   pre_stop: quiet('takes of the time to stop; the last two seconds are the program’s'),
   annotations: changed('has no effect; labels are kept and shown'),
-  volumes_from: refused(
-    'containers of different services are on different nodes; name the volume in both services',
+  volumes_from: elsewhere(
+    changed('mounts the named volumes and host paths of another service; anonymous volumes are refused'),
+  ),
+  pull_refresh_after: quiet('each deploy resolves the image again'),
+  pre_start: refused(
+    'run the step as a service, and wait for it with depends_on and service_completed_successfully',
   ),
   provider: refused('there is no such program on the nodes'),
   models: refused('there is no model runner in a cluster; run one as a service'),
-  use_api_socket: refused('mount /var/run/docker.sock where the program may have it'),
+  use_api_socket: elsewhere(changed('mounts /var/run/docker.sock of the node, without registry credentials')),
   ipc: OWN_NAMESPACE,
   pid: OWN_NAMESPACE,
   uts: OWN_NAMESPACE,
@@ -107,7 +108,7 @@ export const NETWORK_NOTES: Notes = {
     refused('with encrypted, or bridge options that restrict access; otherwise honoured'),
   ),
   enable_ipv4: quiet('is always so'),
-  enable_ipv6: elsewhere(refused('when true: overlay networks have only IPv4')),
+  enable_ipv6: elsewhere(changed('has no effect; overlay networks have only IPv4')),
 };
 
 export const VOLUME_NOTES: Notes = {

@@ -81,12 +81,13 @@ const VALUES: Readonly<Record<string, string>> = {
   ...{ post_start: '[{command: x}]', pre_stop: '[{command: x}]', gpus: 'all' },
   ...{ depends_on: '[other]', shm_size: '1m', privileged: 'true', links: '[other]', scale: '1' },
   ...{ network_mode: 'host', restart: 'always', platform: 'linux', build: '.' },
+  ...{ volumes_from: '[other]', use_api_socket: 'true' },
 };
 
 const service = levels.find(({ name }) => name === 'services');
 
 test.each(Object.entries(service?.notes ?? {}))('the note on %s is a remark of its effect', (key, note) => {
-  const text = `services:\n  web:\n    image: nginx\n    ${key}: ${VALUES[key] ?? 'x'}\n  other: {image: nginx}\n`;
+  const text = `services:\n  web:\n    image: nginx\n    ${key}: ${VALUES[key] ?? 'x'}\n  other: {image: nginx, volumes: [/a:/a]}\n`;
   const { diagnostics } = parseStack({ name: 'shop', text });
   const said = diagnostics.map(({ severity, line }) => [severity, line]);
   const wanted = { changed: [['warning', 4]], quiet: [], refused: [['error', 4]] } as const;

@@ -37,7 +37,7 @@ describe('what may stand at a place', () => {
 test('a key tells what follows it, and what a cluster makes of it', () => {
   expect(keyAt(['services', 'web', 'ports'])).toMatchObject({ name: 'services.ports', holds: 'list' });
   expect(keyAt(['services', 'web', 'environment'])).toMatchObject({ holds: 'map' });
-  expect(keyAt(['services', 'web', 'volumes_from'])).toMatchObject({ effect: 'refused' });
+  expect(keyAt(['services', 'web', 'provider'])).toMatchObject({ effect: 'refused' });
   expect(keyAt(['services', 'web'])).toBeUndefined();
 });
 

@@ -7,8 +7,19 @@ import { byKind, containing, list, oneOrMore, scalar, type Shape } from './shape
 /** A text; numbers and the like are taken as they are written. */
 export const text: Shape<string> = scalar((tree) => tree.text, 'a text');
 
+/** A number that is written in YAML's other forms (`0x10`, `1e3`, `65_536`), in decimal. */
+function decimalOf({ text: written, value }: ScalarTree): string {
+  if (typeof value === 'number') {
+    return String(value);
+  }
+  return /^\d[\d_]*$/.test(written) ? written.replaceAll('_', '') : written;
+}
+
 const numberOf = (pattern: RegExp) => (tree: ScalarTree) =>
-  pattern.test(tree.text) ? Number(tree.text) : undefined;
+  pattern.test(decimalOf(tree)) ? Number(decimalOf(tree)) : undefined;
+
+/** `+.5` as `0.5`. */
+const withLeadingZeros = (word: string): string => word.replace(/^\+/, '').replace(/(?<!\d)\.(?=\d)/g, '0.');
 
 export const wholeNumber: Shape<number> = scalar(numberOf(/^[+-]?\d{1,15}$/), 'a whole number');
 
@@ -37,16 +48,27 @@ export const flag: Shape<boolean> = scalar(
 );
 
 /** A duration such as `1m30s`, as nanoseconds; a number alone has seconds. */
-export const duration: Shape<number> = scalar(({ text: word }) => {
+export const duration: Shape<number> = scalar((tree) => {
+  const word = withLeadingZeros(tree.text)
+    .replace('\u03BC', 'u')
+    .replace(/^([\d.]+)w/, (_all, weeks: string) => `${String(Number(weeks) * 7)}d`);
   const parsed = parseDurationMs(/^\d+(?:\.\d+)?$/.test(word) ? `${word}s` : word);
   return parsed.ok ? Math.round(parsed.value * 1e6) : undefined;
 }, 'a duration, like 10s or 1m30s');
 
 /** A size such as `64m`, as bytes. */
-export const size: Shape<number> = scalar(({ text: word }) => {
-  const parsed = parseBytes(word);
+export const size: Shape<number> = scalar((tree) => {
+  const parsed = parseBytes(withLeadingZeros(decimalOf(tree)));
   return parsed.ok ? parsed.value : undefined;
 }, 'a size, like 64m or 2g');
+
+/** A limit for which -1 means unlimited. */
+export const limit = (shape: Shape<number>): Shape<number> =>
+  containing(
+    (spot, report) =>
+      spot.tree.kind === 'scalar' && spot.tree.text === '-1' ? undefined : shape(spot, report),
+    shape.inside,
+  );
 
 export type KeyValues = ReadonlyMap<string, string | null>;
 
@@ -75,45 +97,36 @@ export const texts: Shape<string[]> = oneOrMore(text);
 export const commandLine: Shape<string[]> = byKind<string[]>({
   scalar: (spot, report) => {
     const line = text(spot, report);
+    if (line !== undefined && hasShellSyntax(line)) {
+      const message =
+        'no shell runs this command, so operators such as && ; | > become arguments; wrap it in sh -c "..." or write a list';
+      report({ severity: 'warning', path: spot.path, message });
+    }
     return line === undefined ? undefined : splitWords(line);
   },
   list: list(text),
 });
 
-/** Splits a command line into words: blanks separate, quotes and backslashes protect (POSIX shell 2.2, no expansion). */
+/** A quoted string, an escape, a command substitution, or any one character. */
+const TOKEN = /'([^']*)'?|"((?:[^"\\]|\\[^])*)"?|\\[^]?|`[^`]*`|\$\([^()]*\)|[^]/g;
+
+const hasShellSyntax = (line: string): boolean =>
+  [...line.matchAll(TOKEN)].some(([token]) => /^[;&|<>]$/.test(token));
+
+const unescaped = (part: string): string =>
+  part.replace(/\\([^]?)/g, (_all, char: string) => (char === 'n' ? '\n' : char === 't' ? '\t' : char));
+
+/** Splits a command line into words as Compose does: blanks separate, quotes and backslashes protect, nothing is expanded. */
 export function splitWords(line: string): string[] {
   const words: string[] = [];
-  let word = '';
-  let isOpen = false;
-  let quote = '';
-  for (let i = 0; i < line.length; i += 1) {
-    const char = line[i] ?? '';
-    if (quote === "'" || (quote === '"' && char !== '\\')) {
-      if (char === quote) {
-        quote = '';
-      } else {
-        word += char;
-      }
-    } else if (char === '\\') {
-      i += 1;
-      word += line[i] ?? '';
-      isOpen = true;
-    } else if (char === '"' || char === "'") {
-      quote = char;
-      isOpen = true;
-    } else if (/\s/.test(char)) {
-      if (isOpen) {
-        words.push(word);
-      }
-      word = '';
-      isOpen = false;
-    } else {
-      word += char;
-      isOpen = true;
+  let word: string | undefined;
+  for (const [token, singleQuoted, doubleQuoted] of line.matchAll(TOKEN)) {
+    if (!/^\s$/.test(token)) {
+      word = (word ?? '') + (singleQuoted ?? unescaped(doubleQuoted ?? token));
+    } else if (word !== undefined) {
+      words.push(word);
+      word = undefined;
     }
   }
-  if (isOpen) {
-    words.push(word);
-  }
-  return words;
+  return word === undefined ? words : [...words, word];
 }

@@ -2,6 +2,7 @@ import { closest } from '@skep/kernel/closest';
 
 import { REMARKS_MAX, type DocumentPath, type Report } from '../diagnostics.ts';
 import { isNull, type ScalarTree, type Tree } from '../tree/tree.ts';
+import { noEffect } from '../warnings.ts';
 
 /** A piece of a document, with the way that leads to it. */
 export interface Spot {
@@ -38,8 +39,6 @@ export interface KeyNote {
    */
   readonly effect: 'changed' | 'quiet' | 'refused';
   readonly says: string;
-  /** It stands in most files: one remark is enough. */
-  readonly isToldOnce?: boolean;
   /** The remark is made where the value is known: it depends on it. */
   readonly isToldElsewhere?: boolean;
 }
@@ -96,6 +95,30 @@ export function oneOf<const W extends string>(...words: readonly W[]): Shape<W> 
     `one of ${words.map((word) => (word === '' ? '""' : word)).join(', ')}`,
     words,
   );
+}
+
+/** Treats an empty string, as `${NAME:-}` produces it, like a missing key. */
+export function unlessEmpty<T>(shape: Shape<T>): Shape<T> {
+  return containing(
+    (spot, report) =>
+      spot.tree.kind === 'scalar' && spot.tree.text === '' ? undefined : shape(spot, report),
+    shape.inside,
+  );
+}
+
+/** Accepts other spellings of the words of a shape, and upper case. */
+export function withSynonyms<T>(shape: Shape<T>, synonyms: Readonly<Record<string, string>> = {}): Shape<T> {
+  const words = new Map(Object.entries(synonyms));
+  return containing(({ tree, path }, report) => {
+    if (tree.kind !== 'scalar') {
+      return shape({ tree, path }, report);
+    }
+    const word = tree.text.toLowerCase();
+    return shape(
+      { tree: { ...tree, text: words.get(word) ?? word, written: tree.written ?? tree.text }, path },
+      report,
+    );
+  }, shape.inside);
 }
 
 export function list<T>(item: Shape<T>): Shape<T[]> {
@@ -210,11 +233,12 @@ function tell(
   if (note === undefined || note.effect === 'quiet' || note.isToldElsewhere === true || isOff) {
     return;
   }
-  report({
-    severity: note.effect === 'refused' ? 'error' : 'warning',
-    ...{ path, atKey: true, message: `${key}: ${note.says}` },
-    ...(note.isToldOnce === true ? { isToldOnce: true } : {}),
-  });
+  const message = `${key}: ${note.says}`;
+  report(
+    note.effect === 'refused'
+      ? { severity: 'error', path, atKey: true, message }
+      : { ...noEffect(path, message), atKey: true },
+  );
 }
 
 /** Characters without width: text from web pages has them. */

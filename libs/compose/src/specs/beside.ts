@@ -3,7 +3,8 @@ import type { Mount } from '@skep/model';
 import type { DocumentPath } from '../diagnostics.ts';
 import { normalPath } from '../files/file-shelf.ts';
 import type { ListedFile } from '../files/listing.ts';
-import { STACK_FOLDER } from '../own-variables.ts';
+import { HOME, STACK_FOLDER } from '../own-variables.ts';
+import { listNames } from '../warnings.ts';
 import { isPrivate, NOT_ALONG, type BroughtFile } from './brought-files.ts';
 import type { Writer } from './data-directories.ts';
 import type { StackContext } from './stack-scope.ts';
@@ -49,19 +50,32 @@ export function findDataDirectories(binds: readonly RelativeBind[], context: Sta
       ({ access, source }) => access === undefined && whyWritable(source, context) !== undefined,
     ),
   ];
-  // A stack without host paths must not depend on the variable.
-  const folder = writers.length === 0 ? undefined : context.variable(STACK_FOLDER);
-  if (folder === undefined) {
-    return;
-  }
   for (const { service, source } of writers) {
-    context.data.addWriter({ service, path: normalPath(`${folder}/${source}`) });
+    const path = hostPathOf(source, context.variable);
+    if (path !== undefined) {
+      context.data.addWriter({ service, path });
+    }
   }
-  binds.forEach(({ source }) => context.data.addReader(normalPath(`${folder}/${source}`)));
+  // A stack without host paths must not depend on the variables.
+  for (const { source } of writers.length === 0 ? [] : binds) {
+    const path = hostPathOf(source, context.variable);
+    if (path !== undefined) {
+      context.data.addReader(path);
+    }
+  }
+}
+
+const baseVariableOf = (source: string): string => (source.startsWith('~') ? HOME : STACK_FOLDER);
+
+/** The absolute path of a relative or `~` source. Undefined if the variable with its base is not set. */
+function hostPathOf(source: string, variable: StackContext['variable']): string | undefined {
+  const base = variable(baseVariableOf(source));
+  return base === undefined ? undefined : normalPath(`${base}/${source.replace(/^~/, '')}`);
 }
 
 function writerOf(source: string, { data, variables }: StackContext): Writer | undefined {
-  return data.writerOf(normalPath(`${variables[STACK_FOLDER] ?? ''}/${source}`));
+  const path = hostPathOf(source, (name) => variables[name]);
+  return path === undefined ? undefined : data.writerOf(path);
 }
 
 /** Why a mount without `:ro` or `:rw` is a writable host path. Empty if it does not exist yet; undefined if it is copied. */
@@ -74,6 +88,9 @@ function whyWritable(text: string, context: StackContext): string | undefined {
   const [first] = listed;
   return whyItStays(first?.path === '' ? first : undefined, source, context);
 }
+
+/** Files that only keep a directory in git. */
+const PLACEHOLDER = /^\.(?:git)?keep$/;
 
 /** Or why it stays where it is. */
 function travel(mount: RelativeMount, { path, access }: Wish, context: StackContext): Besides | string {
@@ -100,7 +117,25 @@ function travel(mount: RelativeMount, { path, access }: Wish, context: StackCont
   }
   if (access === undefined) {
     const message = `${mount.source} travels with the stack, and the program cannot write to it; :rw makes it a host path, :ro says that this is right`;
-    context.report({ severity: 'warning', path, message });
+    const summary =
+      'these files are copied into the stack and are read-only (add :ro to confirm, or :rw for a host path)';
+    context.report({ severity: 'warning', path, message, group: { summary, subject: mount.source } });
+  }
+  const empty = listed
+    .filter((file) => file.size === 0 && !PLACEHOLDER.test(file.path))
+    .map((file) => normalPath(`${source}/${file.path}`));
+  if (empty.length > 0) {
+    const group = {
+      summary: 'empty files are not copied into the stack (add a newline to those that the program needs)',
+      subject: listNames(empty),
+    };
+    context.report({
+      severity: 'warning',
+      path,
+      isDangerous: true,
+      group,
+      message: `${group.summary}: ${group.subject}`,
+    });
   }
   // What the image has in the folder is hidden, as by the folder itself.
   const cover: Mount = { type: 'tmpfs', target, readOnly: true, tmpfs: { mode: 0o755 } };
@@ -150,20 +185,30 @@ function toHostMount(
 ): Mount {
   const { source } = mount;
   const { path } = wish;
-  const folder = context.variable(STACK_FOLDER);
-  if (folder === undefined || source.startsWith('~')) {
+  const absolute = hostPathOf(source, context.variable);
+  if (absolute === undefined) {
     const reason = why === '' && wish.access === undefined ? whyWritable(source, context) : why;
     const message = describeUnsent(source, wish.access === 'rw' ? WRITABLE : reason);
     context.report({ severity: 'error', path, message });
     return { ...mount, source: '/' };
   }
-  const absolute = normalPath(`${folder}/${source}`);
   if (mount.readOnly !== true) {
     // Adds only a text file that did not fit into the stack; findDataDirectories has found all others.
     context.data.addWriter({ service: String(path[1]), path: absolute });
   }
   const message = describeHostPath(mount, { wish, why, absolute }, context);
-  context.report({ severity: 'warning', path, message });
+  const writer = context.data.writerOf(absolute)?.service;
+  const detail = writer === undefined ? `: ${why}` : writer === path[1] ? '' : `: ${writer} writes to it`;
+  const summary =
+    writer === undefined
+      ? 'these paths cannot be copied into the stack, so each node that runs the service needs them'
+      : 'these host paths keep their services on the node that has them (add :ro to copy configuration into the stack)';
+  context.report({
+    severity: 'warning',
+    path,
+    message,
+    group: { summary, subject: `${source} (${String(path[1])}${detail})` },
+  });
   return { ...mount, source: absolute };
 }
 
@@ -173,7 +218,7 @@ const WRITABLE = 'it is writable; :ro makes its files travel with the stack';
 function describeUnsent(source: string, why = ''): string {
   const reason =
     why === '' || why === NOT_ALONG ? 'it was not found (a stack from git cannot use submodules)' : why;
-  return `"${source}" cannot be sent with the stack: ${reason}. For a host path, write an absolute path or set the variable ${STACK_FOLDER}`;
+  return `"${source}" cannot be sent with the stack: ${reason}. For a host path, write an absolute path or set the variable ${baseVariableOf(source)}`;
 }
 
 function describeHostPath(

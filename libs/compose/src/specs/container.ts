@@ -1,5 +1,5 @@
 import { defined } from '@skep/kernel';
-import { effectiveStopGraceNs, type ContainerSpec } from '@skep/model';
+import type { ContainerSpec } from '@skep/model';
 
 import type { DocumentPath } from '../diagnostics.ts';
 import type { ComposeService } from '../shape/compose-file.ts';
@@ -16,7 +16,7 @@ import { toTuning } from './tuning.ts';
 export function toContainer(key: string, service: ComposeService, context: StackContext): ContainerSpec {
   const path: DocumentPath = ['services', key];
   const { mounts, brought } = toMounts(service, path, context);
-  const container: ContainerSpec = defined({
+  return defined({
     image: runImageOf(key, service, context),
     labels: { ...toLabels(service, path, context), [STACK_LABEL]: context.stackName },
     command: service.entrypoint,
@@ -34,7 +34,7 @@ export function toContainer(key: string, service: ComposeService, context: Stack
     stopGracePeriodNs: service.stop_grace_period,
     healthcheck: toHealthcheck(service),
     mounts,
-    hosts: toHosts(service),
+    hosts: toHosts(service, path, context),
     dns:
       (service.dns ?? service.dns_search ?? service.dns_opt)
         ? defined({ nameservers: service.dns, search: service.dns_search, options: service.dns_opt })
@@ -50,11 +50,6 @@ export function toContainer(key: string, service: ComposeService, context: Stack
     tuning: toTuning(service),
     hooks: toHooks(service, path, context),
   });
-  if (effectiveStopGraceNs(container) === 0) {
-    const message = 'a stop_grace_period of 0 ends the program without warning';
-    context.report({ severity: 'warning', path: [...path, 'stop_grace_period'], message });
-  }
-  return container;
 }
 
 function toHealthcheck({ healthcheck }: ComposeService): ContainerSpec['healthcheck'] {
@@ -73,11 +68,25 @@ function toHealthcheck({ healthcheck }: ComposeService): ContainerSpec['healthch
 }
 
 /** `name=address` and `name:address` as a line of /etc/hosts; an IPv6 address may stand in brackets. */
-function toHosts({ extra_hosts: hosts }: ComposeService): string[] | undefined {
-  return hosts?.map((line) => {
+function toHosts(
+  { extra_hosts: hosts }: ComposeService,
+  path: DocumentPath,
+  { report }: StackContext,
+): string[] | undefined {
+  return hosts?.flatMap((line, index) => {
     const split = line.search(/[:=]/);
-    const address = line.slice(split + 1).replace(/^\[(.*)\]$/, '$1');
-    return `${address} ${line.slice(0, Math.max(0, split))}`;
+    if (split < 1) {
+      report({
+        severity: 'warning',
+        path: [...path, 'extra_hosts', index],
+        message: `"${line.slice(0, 80)}" is ignored; write name=address`,
+      });
+      return [];
+    }
+    return line
+      .slice(split + 1)
+      .split(',')
+      .map((address) => `${address.replace(/^\[(.*)\]$/, '$1')} ${line.slice(0, split)}`);
   });
 }
 
@@ -91,6 +100,12 @@ function toUlimits({ ulimits }: ComposeService): ContainerSpec['ulimits'] {
 
 type Privileges = NonNullable<ContainerSpec['privileges']>;
 
+const DEFAULT_OPTIONS: ReadonlySet<string> = new Set([
+  'apparmor=docker-default',
+  'seccomp=builtin',
+  'writable-cgroups=false',
+]);
+
 function toPrivileges(
   { security_opt: options }: ComposeService,
   path: DocumentPath,
@@ -100,7 +115,7 @@ function toPrivileges(
   for (const [index, option] of (options ?? []).entries()) {
     const [, name = '', value = ''] = /^([^:=]*)[:=]?(.*)$/s.exec(option) ?? [];
     const at = [...path, 'security_opt', index];
-    const change = changeOf(name, value, { at, context });
+    const change = DEFAULT_OPTIONS.has(`${name}=${value}`) ? {} : changeOf(name, value, { at, context });
     if (change === undefined) {
       const message = `"${option.slice(0, 80)}" is not known; use no-new-privileges, seccomp, apparmor:unconfined or label`;
       context.report({ severity: 'error', path: at, message });
@@ -126,12 +141,12 @@ function changeOf(
     case 'apparmor':
       return value === 'unconfined' ? { appArmor: { mode: 'disabled' } } : undefined;
     case 'label': {
-      const [key = '', text = ''] = value.split(':');
+      const [key = '', ...rest] = value.split(':');
       const isSetting = ['user', 'role', 'type', 'level'].includes(key);
       return key === 'disable'
         ? { seLinux: { disable: true } }
         : isSetting
-          ? { seLinux: { [key]: text } }
+          ? { seLinux: { [key]: rest.join(':') } }
           : undefined;
     }
     default:

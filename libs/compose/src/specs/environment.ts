@@ -1,9 +1,9 @@
-import type { DocumentPath } from '../diagnostics.ts';
+import type { DocumentPath, Finding } from '../diagnostics.ts';
 import type { ComposeService } from '../shape/compose-file.ts';
 import type { EnvironmentValues } from '../shape/environment.ts';
 import { UNCHANGED } from '../stored-text.ts';
-import { decodeText } from '../text/decode-text.ts';
-import { parseEnvFile } from '../text/env-file.ts';
+import { readEnvFile } from '../files/env-files.ts';
+import { withLiteralBraces } from './literal-braces.ts';
 import { notSent } from './payloads.ts';
 import { plain, type StackContext } from './stack-scope.ts';
 
@@ -16,15 +16,28 @@ export function toEnvironment(
   context: StackContext,
 ): string[] | undefined {
   const merged = new Map<string, string>();
+  const own = valuesOf(service.environment, [...path, 'environment'], context);
+  const fallback = (name: string): string | undefined => own.get(name) ?? merged.get(name);
   for (const [index, file] of (service.env_file ?? []).entries()) {
-    for (const [name, value] of readFile(file, [...path, 'env_file', index], context)) {
+    for (const [name, value] of readFile({ ...file, fallback }, [...path, 'env_file', index], context)) {
       merged.set(name, value);
     }
   }
-  for (const [name, value] of valuesOf(service.environment, [...path, 'environment'], context)) {
-    merged.set(name, value);
+  for (const name of service.environment?.keys() ?? []) {
+    const value = own.get(name);
+    if (value === undefined) {
+      merged.delete(name);
+    } else {
+      merged.set(name, value);
+    }
   }
-  return merged.size === 0 ? undefined : [...merged].map(([name, value]) => `${name}=${value}`);
+  const lines = [...merged].map(([name, value]) => {
+    const place = service.environment?.get(name)?.place;
+    const at =
+      place === undefined ? { path: [...path, 'env_file'] } : { path: [...path, 'environment'], place };
+    return `${name}=${withLiteralBraces(name, value, (message) => context.report({ severity: 'error', ...at, message }))}`;
+  });
+  return lines.length === 0 ? undefined : lines;
 }
 
 /** Variables as they stand under a key `environment`; a name alone takes its value from where the stack is deployed. */
@@ -35,7 +48,7 @@ export function valuesOf(
 ): ReadonlyMap<string, string> {
   const found = new Map<string, string>();
   for (const [name, { text, place }] of written ?? []) {
-    const taken = text ?? context.variables[name];
+    const taken = text ?? context.variable(name);
     const at = { path, place };
     if (name === '') {
       context.report({ severity: 'error', ...at, message: 'this has no name; write NAME=value' });
@@ -43,7 +56,7 @@ export function valuesOf(
       const message = `the value of variable ${name} is a secret's text, which is not kept for other places; give it anew`;
       context.report({ severity: 'error', ...at, message });
     } else if (taken === undefined) {
-      context.report({ severity: 'warning', ...at, message: unset(name) });
+      context.report({ severity: 'warning', ...at, ...unset(name) });
     } else {
       found.set(name, taken);
     }
@@ -51,14 +64,25 @@ export function valuesOf(
   return found;
 }
 
-function unset(name: string): string {
+function unset(name: string): Pick<Finding, 'message' | 'group'> {
   return /^\w+$/.test(name)
-    ? `variable ${name} is not set where the stack is deployed, and the program does not get it`
-    : 'this sets nothing: write NAME=value, or the name of a variable';
+    ? {
+        message: `variable ${name} is not set where the stack is deployed, and the program does not get it`,
+        group: {
+          summary: 'these variables have no value and are not passed to the containers',
+          subject: name,
+        },
+      }
+    : { message: 'this sets nothing: write NAME=value, or the name of a variable' };
 }
 
 function readFile(
-  { path: name = '', required, format }: EnvFileUse,
+  {
+    path: name = '',
+    required,
+    format,
+    fallback = () => undefined,
+  }: EnvFileUse & { readonly fallback?: (name: string) => string | undefined },
   path: DocumentPath,
   context: StackContext,
 ): Iterable<[string, string]> {
@@ -70,15 +94,14 @@ function readFile(
   if (bytes === undefined) {
     return required === false ? [] : refuse(notSent(name, 'or write the values under environment'));
   }
-  const text = decodeText(bytes, name);
-  if (!text.ok) {
-    return refuse(text.error.message);
-  }
-  const { values, problems, variables } = parseEnvFile(text.value, {
+  const { values, variables } = readEnvFile(name, bytes, {
+    at: { path },
+    severity: 'error',
+    report: context.report,
+    fallback,
     isRaw: format === 'raw',
     valueOf: (variable) => context.variables[variable],
   });
-  problems.slice(0, 10).forEach(({ line, message }) => refuse(`${name}, line ${String(line)}: ${message}`));
   variables.forEach((variable) => context.variable(variable));
   return values;
 }

@@ -9,8 +9,10 @@ import type { StackContext } from './stack-scope.ts';
 type WrittenDevice = NonNullable<ComposeService['devices']>[number];
 
 /** `nvidia.com/gpu=all`: a device by the name that its driver gave it. */
-export const isCdiName = (device: WrittenDevice): device is string =>
-  typeof device === 'string' && /^[^/:=]+\/[^/:=]+=./.test(device);
+export function cdiNameOf(device: WrittenDevice): string | undefined {
+  const source = typeof device === 'string' ? device : (device.source ?? '');
+  return /^[^/:=]+\/[^/:=]+=./.test(source) ? source : undefined;
+}
 
 /** The three places where a file asks for them. */
 export function toGpus(
@@ -19,7 +21,7 @@ export function toGpus(
   context: StackContext,
 ): GpuRequest[] | undefined {
   const reserved = [...path, 'deploy', 'resources', 'reservations', 'devices'];
-  const named = (service.devices ?? []).filter(isCdiName);
+  const named = (service.devices ?? []).flatMap((device) => cdiNameOf(device) ?? []);
   const gpus = [
     ...(named.length === 0 ? [] : [{ driver: 'cdi', ids: named }]),
     ...(service.gpus ?? []).flatMap((gpu, index) => toGpu(gpu, [...path, 'gpus', index], context)),

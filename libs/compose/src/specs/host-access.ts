@@ -3,8 +3,9 @@ import type { DeviceAccess, HostAccess } from '@skep/model';
 
 import type { DocumentPath } from '../diagnostics.ts';
 import type { ComposeService } from '../shape/compose-file.ts';
-import { isCdiName, toGpus } from './gpus.ts';
-import type { StackContext } from './stack-scope.ts';
+import { noEffect } from '../warnings.ts';
+import { cdiNameOf, toGpus } from './gpus.ts';
+import { lastOfEach, type StackContext } from './stack-scope.ts';
 
 /** What a container gets of its node; undefined when it stays behind its own walls. */
 export function toHostAccess(
@@ -16,13 +17,18 @@ export function toHostAccess(
     const mode = service[key];
     if (mode !== undefined && mode !== 'host' && !OWN[key].includes(mode)) {
       const message = `${key}: ${mode.slice(0, 80)} has no effect; each container has its own, or with host that of the node`;
-      context.report({ severity: 'warning', path: [...path, key], message });
+      context.report(noEffect([...path, key], message));
     }
     return mode === 'host' ? mode : undefined;
   };
   const access = defined<HostAccess>({
     privileged: service.privileged === true ? true : undefined,
-    devices: orAbsent((service.devices ?? []).filter((device) => !isCdiName(device)).map(toDevice)),
+    devices: orAbsent(
+      lastOfEach(
+        (service.devices ?? []).filter((device) => cdiNameOf(device) === undefined).map(toDevice),
+        ({ containerPath }) => containerPath,
+      ),
+    ),
     gpus: toGpus(service, path, context),
     deviceRules: service.device_cgroup_rules,
     pidMode: ofHost('pid'),

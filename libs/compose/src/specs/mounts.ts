@@ -1,12 +1,20 @@
 import { defined, parseBytes } from '@skep/kernel';
-import { bindRecursion, type Mount } from '@skep/model';
+import { bindRecursion, type Mount, type ServiceSpec } from '@skep/model';
 
 import type { DocumentPath } from '../diagnostics.ts';
 import type { ComposeService, ComposeVolume, LongVolume } from '../shape/compose-file.ts';
 import { findDataDirectories, fromBeside, type RelativeBind } from './beside.ts';
 import type { BroughtFile } from './brought-files.ts';
-import { isHostPath, parseShortTmpfs, parseShortVolume } from './short-syntax.ts';
-import { declaredName, plain, STACK_LABEL, type StackContext } from './stack-scope.ts';
+import {
+  accessOfShort,
+  ignoredTmpfsOptions,
+  isHostPath,
+  parseShortTmpfs,
+  parseShortVolume,
+  targetOf,
+  unknownOptions,
+} from './short-syntax.ts';
+import { declaredName, lastOfEach, plain, STACK_LABEL, type StackContext } from './stack-scope.ts';
 
 export interface ServiceMounts {
   readonly mounts: Mount[] | undefined;
@@ -16,7 +24,7 @@ export interface ServiceMounts {
 
 export function toMounts(service: ComposeService, path: DocumentPath, context: StackContext): ServiceMounts {
   const brought: BroughtFile[] = [];
-  const mounts = (service.volumes ?? []).flatMap((volume, index): Mount[] => {
+  const mounts = distinctVolumes(service, path, context).flatMap(([index, volume]): Mount[] => {
     const at = [...path, 'volumes', index];
     const mount =
       typeof volume === 'string' ? shortMount(volume, at, context) : longMount(volume, at, context);
@@ -38,26 +46,67 @@ export function toMounts(service: ComposeService, path: DocumentPath, context: S
   });
   const temporary = (service.tmpfs ?? []).flatMap((text, index): Mount[] => {
     const parsed = parseShortTmpfs(text, sizeOf);
+    const at = [...path, 'tmpfs', index];
+    for (const option of ignoredTmpfsOptions(text)) {
+      const group = {
+        summary: 'a tmpfs of a service supports only size, mode and ro, so these options are ignored',
+        subject: `${option} (${String(path[1])})`,
+      };
+      context.report({
+        severity: 'warning',
+        path: at,
+        isDangerous: true,
+        group,
+        message: `${group.summary}: ${group.subject}`,
+      });
+    }
     if (!parsed.ok) {
-      context.report({ severity: 'error', path: [...path, 'tmpfs', index], message: parsed.error.message });
+      context.report({ severity: 'error', path: at, message: parsed.error.message });
+    } else if (mounts.some(({ target }) => target === parsed.value.target)) {
+      context.report({
+        severity: 'error',
+        path: at,
+        message: `${parsed.value.target} is also mounted under volumes; remove one of the two`,
+      });
     }
     return parsed.ok ? [parsed.value] : [];
   });
   const shared: Mount[] =
-    service.shm_size === undefined
+    service.shm_size === undefined ||
+    service.shm_size === 0 ||
+    [...mounts, ...temporary].some((mount) => targetOf(mount) === '/dev/shm')
       ? []
       : [{ type: 'tmpfs', target: '/dev/shm', tmpfs: { sizeBytes: service.shm_size } }];
-  const all = [...mounts, ...temporary, ...shared];
+  const all = [...mounts, ...lastOfEach(temporary, targetOf), ...shared];
   return { mounts: all.length === 0 ? undefined : all, brought };
+}
+
+/** The last volume for each mount point, with its index. */
+function distinctVolumes(
+  { volumes = [] }: ComposeService,
+  path: DocumentPath,
+  { report }: StackContext,
+): [number, string | LongVolume][] {
+  const byTarget = new Map<string, [number, string | LongVolume]>();
+  for (const [index, volume] of volumes.entries()) {
+    const target = targetOf(volume);
+    const [at, earlier] = byTarget.get(target) ?? [];
+    if (at !== undefined && JSON.stringify(earlier) !== JSON.stringify(volume)) {
+      const message = `this mount is ignored because a later one also has the target ${target}; remove one of the two`;
+      report({ severity: 'warning', path: [...path, 'volumes', at], isDangerous: true, message });
+    }
+    byTarget.set(target, [index, volume]);
+  }
+  return [...byTarget.values()];
 }
 
 /** Fills `context.data` from the mounts of all services. */
 export function collectDataDirectories(context: StackContext): void {
   const binds = [...(context.file.services ?? [])].flatMap(([service, { volumes = [] }]) =>
-    volumes.flatMap((volume): RelativeBind[] => {
+    lastOfEach(volumes, targetOf).flatMap((volume): RelativeBind[] => {
       const parsed = typeof volume === 'string' ? parseShortVolume(volume) : { ok: true, value: volume };
       const { type, source } = 'value' in parsed ? parsed.value : { type: undefined, source: undefined };
-      const isRelative = type === 'bind' && source !== undefined && !/^[/~]/.test(source);
+      const isRelative = type === 'bind' && source !== undefined && !source.startsWith('/');
       return isRelative ? [{ service, source, access: accessOf(volume) }] : [];
     }),
   );
@@ -69,8 +118,7 @@ function accessOf(volume: string | LongVolume): 'ro' | 'rw' | undefined {
   if (typeof volume !== 'string') {
     return volume.read_only === undefined ? undefined : volume.read_only ? 'ro' : 'rw';
   }
-  const options = volume.split(':')[2]?.split(',') ?? [];
-  return options.includes('ro') ? 'ro' : options.includes('rw') ? 'rw' : undefined;
+  return accessOfShort(volume);
 }
 
 function sizeOf(text: string): number | undefined {
@@ -80,6 +128,19 @@ function sizeOf(text: string): number | undefined {
 
 function shortMount(text: string, path: DocumentPath, { report }: StackContext): Mount | undefined {
   const parsed = parseShortVolume(text);
+  for (const option of parsed.ok ? unknownOptions(text) : []) {
+    const group = {
+      summary: 'unknown volume options are ignored',
+      subject: `${option} (${String(path[1])})`,
+    };
+    report({
+      severity: 'warning',
+      path,
+      isDangerous: true,
+      group,
+      message: `unknown option "${option}" is ignored; use ro, rw or nocopy`,
+    });
+  }
   if (!parsed.ok) {
     report({ severity: 'error', path, message: parsed.error.message });
   }
@@ -115,7 +176,14 @@ function longMount(volume: LongVolume, path: DocumentPath, { report }: StackCont
             ...bindRecursion(bind.recursive ?? 'enabled'),
             createMountpoint: bind.create_host_path,
           }),
-    volume: named === undefined ? undefined : defined({ noCopy: named.nocopy, subpath: named.subpath }),
+    volume:
+      named === undefined
+        ? undefined
+        : defined({
+            noCopy: named.nocopy,
+            subpath: named.subpath,
+            labels: named.labels && plain(named.labels),
+          }),
     tmpfs: tmpfs === undefined ? undefined : defined({ sizeBytes: tmpfs.size, mode: tmpfs.mode }),
   });
 }
@@ -136,7 +204,9 @@ function withDeclaredVolume(mount: Mount, path: DocumentPath, context: StackCont
     source: declaredName(context.stackName, mount.source, declared),
     volume: defined({
       ...mount.volume,
-      labels: isExternal ? undefined : { ...plain(declared.labels), [STACK_LABEL]: context.stackName },
+      labels: isExternal
+        ? undefined
+        : { ...mount.volume?.labels, ...plain(declared.labels), [STACK_LABEL]: context.stackName },
       driver: driverOf(declared),
     }),
   };
@@ -152,9 +222,12 @@ function driverOf({ driver, driver_opts: options }: ComposeVolume) {
 }
 
 /** Volumes that no node could make: their tasks would wait for ever. */
-export function checkVolumes({ file, report }: StackContext): void {
+export function checkVolumes(services: readonly ServiceSpec[], { file, report }: StackContext): void {
+  const used = new Set(
+    services.flatMap(({ task }) => (task.container.mounts ?? []).map(({ volume }) => volume?.driver?.name)),
+  );
   for (const [key, { driver }] of file.volumes ?? []) {
-    if (driver !== undefined && !['local', 'default', ''].includes(driver)) {
+    if (driver !== undefined && used.has(driver) && !['local', 'default', ''].includes(driver)) {
       const message = `no node has a volume driver "${driver}"; leave it out and name what to mount under driver_opts (type, device, o), or bind a path that is mounted on the nodes`;
       report({ severity: 'error', path: ['volumes', key, 'driver'], message });
     }

@@ -10,6 +10,7 @@ import {
 
 import type { DocumentPath } from '../diagnostics.ts';
 import type { ComposeNetwork, ComposeService } from '../shape/compose-file.ts';
+import { noEffect } from '../warnings.ts';
 import { declaredName, plain, scopedName, STACK_LABEL, type StackContext } from './stack-scope.ts';
 
 const DEFAULT = 'default';
@@ -98,14 +99,16 @@ function toAddress(
 }
 
 function toIpamConfigs(ipam: ComposeNetwork['ipam']): IpamConfig[] | undefined {
-  return ipam?.config?.map((config) =>
-    defined<IpamConfig>({
-      subnet: config.subnet,
-      gateway: config.gateway,
-      range: config.ip_range,
-      auxAddresses: config.aux_addresses === undefined ? undefined : plain(config.aux_addresses),
-    }),
-  );
+  return ipam?.config
+    ?.filter(({ subnet = '' }) => !subnet.includes(':'))
+    .map((config) =>
+      defined<IpamConfig>({
+        subnet: config.subnet,
+        gateway: config.gateway,
+        range: config.ip_range,
+        auxAddresses: config.aux_addresses === undefined ? undefined : plain(config.aux_addresses),
+      }),
+    );
 }
 
 type NetworkUse = NonNullable<ComposeService['networks']> extends ReadonlyMap<string, infer U> ? U : never;
@@ -132,7 +135,13 @@ export function toNetworks(used: ReadonlySet<string>, context: StackContext): St
     ...(isImplied ? [[DEFAULT, {}] as const] : []),
     ...(context.file.networks ?? []),
   ]);
-  return [...declared].map(([key, network]) => ({
+  // Compose ignores unused networks, so their driver is no reason to reject the file.
+  const needed = [...declared].filter(
+    ([key, network]) =>
+      ['overlay', 'bridge', 'default', ''].includes(network.driver ?? '') ||
+      used.has(declaredName(context.stackName, key, network)),
+  );
+  return needed.map(([key, network]) => ({
     key,
     isExternal: network.external?.isExternal === true,
     spec: toNetwork(key, network, context),
@@ -150,7 +159,7 @@ function toNetwork(key: string, network: ComposeNetwork, context: StackContext):
     driverOpts: network.driver_opts === undefined || !isOverlay ? undefined : plain(network.driver_opts),
     internal: network.internal,
     attachable: network.attachable,
-    ipv6: network.enable_ipv6,
+    ipv6: network.enable_ipv6 === true ? undefined : network.enable_ipv6,
     ipam:
       ipam === undefined
         ? undefined
@@ -171,7 +180,7 @@ function checkDriverOptions(key: string, network: ComposeNetwork, { report }: St
       report({ severity: 'error', path, atKey: true, message: problem });
     } else if (name === BRIDGE_OPTION.name || (name === BRIDGE_OPTION.mtu && network.driver === 'bridge')) {
       const message = 'has no effect: the network is an overlay and has no bridge';
-      report({ severity: 'warning', path, atKey: true, message });
+      report({ ...noEffect(path, message), atKey: true });
     }
   }
 }
@@ -184,6 +193,14 @@ function hasOverlay(key: string, network: ComposeNetwork, context: StackContext)
     return true;
   }
   checkDriverOptions(key, network, context);
+  if (network.enable_ipv6 === true || network.ipam?.config?.length !== toIpamConfigs(network.ipam)?.length) {
+    report(
+      noEffect(
+        [...path, 'enable_ipv6'],
+        'the network has only IPv4, because overlay networks do not support IPv6',
+      ),
+    );
+  }
   if (options?.has('encrypted') === true && options.get('encrypted') !== 'false') {
     const message =
       'networks cannot be encrypted yet, and no task would start; leave it out where the hosts trust the way between them, or encrypt that';
@@ -192,13 +209,9 @@ function hasOverlay(key: string, network: ComposeNetwork, context: StackContext)
   if (['overlay', 'default', ''].includes(driver)) {
     return true;
   }
-  const isOwn = driver === 'bridge';
-  report({
-    severity: isOwn ? 'warning' : 'error',
-    path: [...path, 'driver'],
-    message: isOwn
-      ? 'the network is an overlay of the stack, so that services reach each other on all nodes'
-      : `no network of a stack has the driver ${driver}; for network host write external: true and name: host`,
-  });
+  if (driver !== 'bridge') {
+    const message = `no network of a stack has the driver ${driver}; for network host write external: true and name: host`;
+    report({ severity: 'error', path: [...path, 'driver'], message });
+  }
   return false;
 }

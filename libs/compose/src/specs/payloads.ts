@@ -2,10 +2,11 @@ import { defined, errorMessage } from '@skep/kernel';
 import { payloadTemplate, type ConfigReference, type FileTarget, type SecretReference } from '@skep/model';
 
 import type { DocumentPath } from '../diagnostics.ts';
+import { pathFrom } from '../files/file-shelf.ts';
 import type { ComposePayload, ComposeService } from '../shape/compose-file.ts';
 import { UNCHANGED } from '../stored-text.ts';
 import type { BroughtFile } from './brought-files.ts';
-import { declaredName, plain, STACK_LABEL, type StackContext } from './stack-scope.ts';
+import { declaredName, lastOfEach, plain, STACK_LABEL, type StackContext } from './stack-scope.ts';
 
 /** A secret or config that a stack brings or expects. */
 export interface PayloadSpec {
@@ -29,7 +30,9 @@ export function payloadReferences(
   brought: readonly BroughtFile[],
 ): { secrets?: SecretReference[]; configs?: ConfigReference[] } {
   const all = (kind: 'secrets' | 'configs') => [
-    ...references(service[kind], { kind, path, context }),
+    ...lastOfEach(references(service[kind], { kind, path, context }), ({ file }) =>
+      pathFrom(kind === 'secrets' ? '/run/secrets' : '/', file.name),
+    ),
     ...brought.filter((one) => one.kind === kind),
   ];
   const secrets = all('secrets').map(({ name, file }) => ({ secretId: '', secretName: name, file }));
@@ -75,7 +78,9 @@ export function toPayloads(kind: 'secrets' | 'configs', context: StackContext): 
 }
 
 function declaredPayloads(kind: 'secrets' | 'configs', context: StackContext): PayloadSpec[] {
-  return [...(context.file[kind] ?? [])].map(([key, declared]) => {
+  const uses = [...(context.file.services?.values() ?? [])].flatMap((service) => service[kind] ?? []);
+  const used = new Set(uses.map((use) => (typeof use === 'string' ? use : use.source)));
+  return [...(context.file[kind] ?? [])].flatMap(([key, declared]) => {
     const name = declaredName(context.stackName, key, declared);
     if (declared.external?.isExternal === true) {
       return { name, labels: {} };
@@ -90,6 +95,16 @@ function declaredPayloads(kind: 'secrets' | 'configs', context: StackContext): P
     const isKept = context.kept === undefined ? found.isUnchanged : context.kept.has(name) && found.isMissing;
     if (isKept) {
       return { ...own, isKept };
+    }
+    if (found.isMissing && !found.isUnchanged && !used.has(key)) {
+      const group = { summary: `these unused ${kind} have no data and are not created`, subject: key };
+      context.report({
+        severity: 'warning',
+        path: [kind, key],
+        group,
+        message: `${key} is unused and is not created: ${found.reason}`,
+      });
+      return [];
     }
     context.report({ severity: 'error', path: [kind, key], message: found.reason });
     return { name, labels };

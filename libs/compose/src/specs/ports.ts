@@ -1,16 +1,18 @@
 import { defined, ok } from '@skep/kernel';
 import type { PortConfig } from '@skep/model';
 
-import type { DocumentPath } from '../diagnostics.ts';
+import type { DocumentPath, Report } from '../diagnostics.ts';
 import type { ComposeService, LongPort } from '../shape/compose-file.ts';
 import { parseShortPort, publishingOn } from './short-syntax.ts';
-import type { StackContext } from './stack-scope.ts';
+import { lastOfEach, type StackContext } from './stack-scope.ts';
 
 const PORT_MAX = 65_535;
 
 export function toPorts(service: ComposeService, path: DocumentPath, { report }: StackContext): PortConfig[] {
-  return (service.ports ?? []).flatMap((port, index): PortConfig[] => {
+  const targets = new Map<string, number>();
+  const ports = (service.ports ?? []).flatMap((written, index): PortConfig[] => {
     const at = [...path, 'ports', index];
+    const port = withOnePublishedPort(written, at, report);
     const refuse = (message: string, step?: string): PortConfig[] => {
       report({ severity: 'error', path: step === undefined ? at : [...at, step], message });
       return [];
@@ -25,12 +27,43 @@ export function toPorts(service: ComposeService, path: DocumentPath, { report }:
       report({ severity: 'warning', path: at, message });
       return [];
     }
-    if (hostIp !== undefined) {
-      const message = `is opened on ${hostIp} of the nodes that run the service, and on no other address`;
-      report({ severity: 'warning', path: at, message });
+    for (const one of parsed.value.filter(({ publishedPort = 0 }) => publishedPort !== 0)) {
+      const target = targets.get(listenerOf(one)) ?? one.targetPort;
+      if (target !== one.targetPort) {
+        return refuse(
+          `port ${String(one.publishedPort)}/${one.protocol} is already published for target ${String(target)}; choose another port`,
+        );
+      }
+      targets.set(listenerOf(one), target);
     }
     return parsed.value;
   });
+  return lastOfEach(ports, (port) => `${listenerOf(port)} ${String(port.targetPort)}`);
+}
+
+const listenerOf = ({ hostIp = '', publishedPort = 0, protocol }: PortConfig): string =>
+  `${hostIp}:${String(publishedPort)}/${protocol}`;
+
+/** For `8000-8010:80` Docker picks a free port for each container. A service has one port for all its tasks. */
+function withOnePublishedPort(
+  port: string | LongPort,
+  path: DocumentPath,
+  report: Report,
+): string | LongPort {
+  const match =
+    typeof port === 'string'
+      ? /(?<=^|:)(\d+)-(\d+)(?=:\d+(?:\/|$))/.exec(port)
+      : /^(\d+)-(\d+)$/.exec(port.published ?? '');
+  const [range, first = '', last] = match ?? [];
+  if (range === undefined || Number(first) > Number(last) || Number(last) > PORT_MAX) {
+    return port;
+  }
+  report({
+    severity: 'warning',
+    path,
+    message: `only port ${first} of the range ${range} is published, for all replicas; write a single port`,
+  });
+  return typeof port === 'string' ? port.replace(range, first) : { ...port, published: first };
 }
 
 function toLongPort(port: LongPort, refuse: (message: string, step?: string) => PortConfig[]): PortConfig[] {

@@ -21,10 +21,10 @@ export function relationsOf({ services }: ComposeFile): Relations {
   const linkedServices = new Map<string, string[]>();
   const awaited = new Set<string>();
   const waits = new Map<string, string[]>();
-  for (const [key, { links = [], depends_on: wanted }] of services ?? []) {
+  for (const [key, { links = [], volumes_from: sharing = [], depends_on: wanted }] of services ?? []) {
     linkedServices.set(
       key,
-      links.map((link) => link.split(':')[0] ?? ''),
+      [...links, ...sharing].map((link) => link.split(':')[0] ?? ''),
     );
     for (const link of links) {
       const [target = '', name] = link.split(':');

@@ -11,6 +11,7 @@ import {
 
 import type { DocumentPath } from '../diagnostics.ts';
 import type { ComposeDeploy, ComposeService } from '../shape/compose-file.ts';
+import { noEffect } from '../warnings.ts';
 import { runImageOf } from './built-images.ts';
 import { toContainer } from './container.ts';
 import { toAttachments } from './networks.ts';
@@ -136,8 +137,10 @@ function toMode(service: ComposeService, path: DocumentPath, { report }: StackCo
   const { mode = 'replicated', replicas = service.scale } = service.deploy ?? {};
   if (mode === 'global' || mode === 'global-job') {
     if (replicas !== undefined) {
-      const message = `replicas cannot be used with mode ${mode}`;
-      report({ severity: 'error', path: [...path, 'deploy', 'replicas'], atKey: true, message });
+      report({
+        ...noEffect([...path, 'deploy', 'replicas'], `replicas has no effect with mode ${mode}`),
+        atKey: true,
+      });
     }
     return { type: mode };
   }

@@ -1,14 +1,17 @@
 import { defined, fail, ok, parseIp, type Result } from '@skep/kernel';
 import { oneAddress, type Mount, type PortConfig } from '@skep/model';
 
+import { normalPath } from '../files/file-shelf.ts';
+
 /** Most ports that one range may stand for. */
 const RANGE_MAX = 1024;
 
 /** Parses a port in compose's short form: `80`, `8080:80`, `8080-8085:80-85/udp`, `127.0.0.1:8080:80`. */
 export function parseShortPort(text: string): Result<PortConfig[]> {
-  const match = /^(?:(?:(\[[^\]]*\]|[^:]*):)?(\d+(?:-\d+)?)?:)?(\d+(?:-\d+)?)(?:\/(tcp|udp|sctp))?$/.exec(
-    text,
-  );
+  const match =
+    /^(?:(?:(\[[^\]]*\]|[^:]*|[\da-f:]{2,39}):)?(\d+(?:-\d+)?)?:)?(\d+(?:-\d+)?)(?:\/(tcp|udp|sctp)?)?$/.exec(
+      text.toLowerCase(),
+    );
   if (match === null) {
     return fail(
       'invalid_argument',
@@ -17,7 +20,7 @@ export function parseShortPort(text: string): Result<PortConfig[]> {
   }
   const protocol = match[4] === 'udp' || match[4] === 'sctp' ? match[4] : 'tcp';
   const targets = portRange(match[3] ?? '');
-  const published = match[2] === undefined ? undefined : portRange(match[2]);
+  const published = match[2] === undefined || match[2] === '0' ? undefined : portRange(match[2]);
   if (targets.length === 0 || published?.length === 0) {
     return fail('invalid_argument', `port "${text}": ports go from 1 to 65535 and a range from low to high`);
   }
@@ -92,12 +95,12 @@ const IDLE_OPTIONS: ReadonlySet<string> = new Set([
 export function parseShortVolume(text: string): Result<Mount> {
   const parts = text.split(':');
   const [source, target = ''] = parts.length === 1 ? [undefined, parts[0]] : parts;
-  const options = parts[2]?.split(',') ?? [];
-  const problem = volumeProblem({ parts, target, options });
+  const options = optionsOf(text);
+  const problem = volumeProblem(parts, target);
   if (problem !== undefined) {
     return fail('invalid_argument', `volume "${text}": ${problem}`);
   }
-  const readOnly = options.includes('ro') ? { readOnly: true } : {};
+  const readOnly = accessOfShort(text) === 'ro' ? { readOnly: true } : {};
   if (source !== undefined && isHostPath(source)) {
     const propagation = options.find((option) => PROPAGATIONS.has(option));
     const bind = propagation === undefined ? {} : { bind: { propagation } };
@@ -110,30 +113,43 @@ export function parseShortVolume(text: string): Result<Mount> {
 /** Names of volumes begin with a letter or digit. */
 export const isHostPath = (source: string): boolean => /^[/.~]/.test(source);
 
-interface ShortVolume {
-  readonly parts: readonly string[];
-  readonly target: string;
-  readonly options: readonly string[];
-}
+const optionsOf = (volume: string): string[] => volume.split(':')[2]?.split(',') ?? [];
 
-function volumeProblem({ parts, target, options }: ShortVolume): string | undefined {
+export const accessOfShort = (volume: string): 'ro' | 'rw' | undefined =>
+  optionsOf(volume).findLast((option) => option === 'ro' || option === 'rw');
+
+/** The options of a short volume that Compose ignores. */
+export const unknownOptions = (volume: string): string[] =>
+  optionsOf(volume).filter(
+    (option) =>
+      !['', 'ro', 'nocopy'].includes(option) && !IDLE_OPTIONS.has(option) && !PROPAGATIONS.has(option),
+  );
+
+/** The normalized mount point of a volume in either syntax. */
+export const targetOf = (volume: string | { readonly target?: string }): string =>
+  normalPath(typeof volume === 'string' ? (volume.split(':')[1] ?? volume) : (volume.target ?? ''));
+
+function volumeProblem(parts: readonly string[], target: string): string | undefined {
   if (parts.length > 3 || parts.some((part) => part === '')) {
     return 'write target, name:target or /host/path:target, with :ro if needed';
-  }
-  const unknown = options.find(
-    (option) => !['ro', 'nocopy'].includes(option) && !IDLE_OPTIONS.has(option) && !PROPAGATIONS.has(option),
-  );
-  if (unknown !== undefined) {
-    return `unknown option "${unknown}"; use ro, rw or nocopy`;
   }
   return target.startsWith('/') ? undefined : 'the target must be an absolute path in the container';
 }
 
+const tmpfsOptionsOf = (text: string): string[] => text.split(':').slice(1).join(':').split(',');
+
+/** The options of a short tmpfs that a service cannot have. Every tmpfs is `noexec`, `nosuid` and `nodev`. */
+export const ignoredTmpfsOptions = (text: string): string[] =>
+  tmpfsOptionsOf(text).filter(
+    (option) => !/^(?:(?:size|mode)=.*|r[ow]|no(?:exec|suid|dev)|defaults|)$/.test(option),
+  );
+
 /** Parses a tmpfs in compose's short form: `/run`, `/run:size=64m,mode=1777`. */
 export function parseShortTmpfs(text: string, sizeOf: (size: string) => number | undefined): Result<Mount> {
-  const [target = '', ...rest] = text.split(':');
+  const [target = ''] = text.split(':');
+  const readOnly = tmpfsOptionsOf(text).includes('ro') ? { readOnly: true } : {};
   const tmpfs: { sizeBytes?: number; mode?: number } = {};
-  for (const option of rest.join(':').split(',')) {
+  for (const option of tmpfsOptionsOf(text)) {
     const [name = '', value = ''] = option.split('=');
     const bytes = name === 'size' ? sizeOf(value) : undefined;
     if (bytes !== undefined) {
@@ -145,6 +161,6 @@ export function parseShortTmpfs(text: string, sizeOf: (size: string) => number |
     }
   }
   return target.startsWith('/')
-    ? ok({ type: 'tmpfs', target, ...(Object.keys(tmpfs).length === 0 ? {} : { tmpfs }) })
+    ? ok({ type: 'tmpfs', target, ...readOnly, ...(Object.keys(tmpfs).length === 0 ? {} : { tmpfs }) })
     : fail('invalid_argument', `tmpfs "${text}": write an absolute path in the container, /run say`);
 }

@@ -59,3 +59,8 @@ export function declaredName(
 export function plain(values: KeyValues | undefined): Record<string, string> {
   return Object.fromEntries([...(values ?? [])].map(([key, value]) => [key, value ?? '']));
 }
+
+/** Removes duplicates as Compose does: the last item with a key takes the position of the first. */
+export function lastOfEach<T>(items: readonly T[], keyOf: (item: T) => string): T[] {
+  return [...new Map(items.map((item) => [keyOf(item), item])).values()];
+}

@@ -3,6 +3,8 @@ import { fillIn, variablesIn } from './template.ts';
 export interface EnvFileOptions {
   /** Variables that values may speak of. */
   readonly valueOf: (name: string) => string | undefined;
+  /** Used for a variable that neither `valueOf` nor an earlier line sets. */
+  readonly fallback?: (name: string) => string | undefined;
   /** Values as they stand: quotes, remarks and dollar signs belong to them. */
   readonly isRaw?: boolean | undefined;
 }
@@ -14,20 +16,47 @@ export interface EnvFile {
   readonly problems: readonly { readonly line: number; readonly message: string }[];
   /** Names of the variables that values speak of. */
   readonly variables: readonly string[];
+  readonly unset: readonly UnsetVariable[];
 }
+
+/** An unset variable that changed the value of `key`. */
+interface UnsetVariable {
+  readonly variable: string;
+  readonly key: string;
+  readonly line: number;
+}
+
+const UNSET_MAX = 200;
+
+export const UNSET_SUMMARY =
+  'unset variables were removed from values (put a value in single quotes to keep its $)';
+
+export const unsetSubject = (file: string, { variable, key, line }: UnsetVariable): string =>
+  `$${variable} in ${key} (${file}:${String(line)})`;
+
+/** The warning for the unset variables of an env file. */
+export const describeUnset = (file: string, unset: readonly UnsetVariable[]): string =>
+  `${UNSET_SUMMARY}: ${unset.map((one) => unsetSubject(file, one)).join(', ')}`;
 
 /**
  * Reads an env file as compose does: a value in quotes may have several lines; one in double quotes knows `\n` and the
  * like; variables are filled in but in single quotes, from outside first, then from what stands above.
  */
-export function parseEnvFile(text: string, { valueOf, isRaw = false }: EnvFileOptions): EnvFile {
+export function parseEnvFile(text: string, { valueOf, fallback, isRaw = false }: EnvFileOptions): EnvFile {
   const values = new Map<string, string>();
   const problems: { line: number; message: string }[] = [];
   const variables = new Set<string>();
-  const fill = (value: string): string => {
+  const unset: UnsetVariable[] = [];
+  const fill = (value: string, { name: key = '', start }: Statement): string => {
     variablesIn(value).forEach((name) => variables.add(name));
-    const inner = (name: string): string | undefined => valueOf(name) ?? values.get(name);
-    return fillIn(value, { valueOf: inner, onUnset: () => undefined });
+    return fillIn(value, {
+      valueOf: (name) => valueOf(name) ?? values.get(name) ?? fallback?.(name),
+      onUnset: (variable) => {
+        if (unset.length < UNSET_MAX) {
+          unset.push({ variable, key, line: lineAt(text, start) });
+        }
+      },
+    });
   };
   let position = text.startsWith('\uFEFF') ? 1 : 0;
   while (position < text.length) {
@@ -38,7 +67,8 @@ export function parseEnvFile(text: string, { valueOf, isRaw = false }: EnvFileOp
     }
     const { name, value } = statement;
     if (name !== undefined) {
-      const found = value === undefined ? valueOf(name) : statement.isLiteral ? value : fill(value);
+      const found =
+        value === undefined ? valueOf(name) : statement.isLiteral ? value : fill(value, statement);
       if (value === undefined) {
         variables.add(name);
       }
@@ -47,7 +77,7 @@ export function parseEnvFile(text: string, { valueOf, isRaw = false }: EnvFileOp
       }
     }
   }
-  return { values, problems, variables: [...variables] };
+  return { values, problems, variables: [...variables], unset };
 }
 
 interface Statement {
@@ -60,7 +90,7 @@ interface Statement {
   readonly end: number;
 }
 
-const NAME = /(?:export[ \t]+)?([A-Za-z_][\w.[\]-]*)[ \t]*(?:([=:])[ \t]*|(?=\r?\n|#|$))/y;
+const NAME = /(?:export[ \t]+)?([\p{L}\p{N}_.[\]-]+)[ \t]*(?:([=:])[ \t]*|(?=\r?\n|#|$))/uy;
 const QUOTED = { '"': /"((?:[^"\\]|\\[\s\S])*)"/y, "'": /'((?:[^'\\]|\\[\s\S])*)'/y } as const;
 
 function statementAt(text: string, from: number): Statement {
@@ -97,7 +127,7 @@ function statementAt(text: string, from: number): Statement {
   }
   return {
     ...{ name, start, end: lineEnd, isLiteral: false },
-    value: withoutComment(text.slice(valueStart, lineEnd).trimEnd()),
+    value: (text.slice(valueStart, lineEnd).split(' #', 1)[0] ?? '').trimEnd(),
   };
 }
 
@@ -135,5 +165,7 @@ const ESCAPES: Readonly<Record<string, string>> = {
 };
 
 function withoutEscapes(text: string): string {
-  return text.replace(/\\([abfnrtv$"\\])/g, (_all, letter: string) => ESCAPES[letter] ?? letter);
+  return text.replace(/\\([abfnrtv$"\\]|0[0-3][0-7]{2})/g, (_all, code: string) =>
+    code.length > 1 ? String.fromCodePoint(Number.parseInt(code, 8)) : (ESCAPES[code] ?? code),
+  );
 }

@@ -2,7 +2,7 @@
 export interface Filling {
   readonly valueOf: (name: string) => string | undefined;
   readonly onUnset: (name: string) => void;
-  /** Never quotes the text: it may be a secret's. Absent: a dollar sign that begins no variable stays one. */
+  /** Never quotes the text: it may be a secret's. Absent: a malformed `${` stays as written. */
   readonly onProblem?: (message: string) => void;
 }
 
@@ -55,7 +55,7 @@ export function variablesIn(text: string): string[] {
 }
 
 interface Variable {
-  /** Empty for `$$`. */
+  /** Empty for a literal dollar sign. */
   readonly name: string;
   readonly operator?: string | undefined;
   readonly argument?: string | undefined;
@@ -72,9 +72,7 @@ function variableAt(text: string, dollar: number): Variable | string {
   if (next !== '{') {
     NAME.lastIndex = dollar + 1;
     const name = NAME.exec(text)?.[0];
-    return name === undefined
-      ? 'a $ begins no variable; write $$ for a dollar sign'
-      : { name, end: dollar + 1 + name.length };
+    return name === undefined ? { name: '', end: dollar + 1 } : { name, end: dollar + 1 + name.length };
   }
   const end = closingBrace(text, dollar + 2);
   if (end === -1) {
@@ -86,19 +84,19 @@ function variableAt(text: string, dollar: number): Variable | string {
     : { name: body[1] ?? '', operator: body[2], argument: body[3], end: end + 1 };
 }
 
+/** Braces in a default value nest. If they are unbalanced, the last closing brace ends the variable. */
 function closingBrace(text: string, from: number): number {
   let depth = 1;
-  for (let i = from; i < text.length; i += 1) {
-    if (text[i] === '{' && text[i - 1] === '$') {
+  let last = -1;
+  for (let i = from; i < text.length && depth > 0; i += 1) {
+    if (text[i] === '{') {
       depth += 1;
     } else if (text[i] === '}') {
       depth -= 1;
-      if (depth === 0) {
-        return i;
-      }
+      last = i;
     }
   }
-  return -1;
+  return last;
 }
 
 function valueOf(variable: Variable, filling: Filling, depth: number): string {
@@ -130,7 +128,9 @@ function withOperator(
   if (operator.endsWith('+')) {
     return isMissing ? '' : inner();
   }
-  if (isMissing) {
+  if (isMissing && filling.onProblem === undefined) {
+    filling.onUnset(name);
+  } else if (isMissing) {
     filling.onProblem?.(`variable ${name} must be set${argument === '' ? '' : `: ${argument}`}`);
   }
   return given;

@@ -1,4 +1,4 @@
-import type { DocumentPath, Report } from '../diagnostics.ts';
+import type { DocumentPath, Finding, Report } from '../diagnostics.ts';
 import { fillIn, variablesIn } from '../text/template.ts';
 import { childOf, entriesOf, isExtension, isNull, type ScalarTree, type Tree } from './tree.ts';
 
@@ -38,13 +38,12 @@ export function interpolate(
   const valueOf = (name: string): string | undefined =>
     Object.hasOwn(variables, name) ? variables[name] : undefined;
   const fill = (tree: ScalarTree, path: DocumentPath): Tree => {
-    const tell =
-      (severity: 'error' | 'warning') =>
-      (message: string): void =>
-        report({ severity, path, place: tree.place, message });
-    const onUnset = (name: string): void =>
-      tell('warning')(`variable ${name} is not set; an empty text takes its place`);
-    const text = fillIn(tree.text, { valueOf, onUnset, onProblem: tell('error') });
+    const at = { path, place: tree.place };
+    const text = fillIn(tree.text, {
+      valueOf,
+      onUnset: (name) => report({ ...at, ...unsetWarning(name, kindOf(path) === 'build') }),
+      onProblem: (message) => report({ severity: 'error', ...at, message }),
+    });
     return { ...tree, text, value: text, written: tree.text };
   };
   const visit = (tree: Tree, path: DocumentPath): Tree => {
@@ -78,6 +77,13 @@ export function interpolate(
     return { ...tree, entries: new Map(entries) };
   };
   return visit(root, []);
+}
+
+/** Managers do not read `build`, so its variables form a group of their own. */
+function unsetWarning(name: string, isOfBuild: boolean): Omit<Finding, 'path'> {
+  const summary = `these ${isOfBuild ? 'build ' : ''}variables are not set and default to an empty string (write $$ for a dollar sign)`;
+  const message = `variable ${name} is not set; an empty text takes its place`;
+  return { severity: 'warning', isDangerous: true, message, group: { summary, subject: name } };
 }
 
 function kindOf([top, , key]: DocumentPath): keyof VariableNames | 'build' {

@@ -7,6 +7,7 @@ import {
   meaningOf,
   nullTree,
   textTree,
+  withEntries,
   type Entry,
   type ListTree,
   type MapTree,
@@ -101,15 +102,15 @@ function ruleFor(path: DocumentPath): ListRule | undefined {
  * follow one another, single values are replaced; `!reset` takes a value away and `!override` replaces it whole.
  */
 export function mergeTrees(below: Tree, above: Tree, path: DocumentPath = []): Tree {
-  if (above.mark === undefined && isNull(above)) {
-    return below;
-  }
   const rule = ruleFor(path);
+  if (above.mark === undefined && isNull(above)) {
+    return isNullAValue(path) ? above : below;
+  }
   if (above.mark !== undefined || isNull(below) || rule === 'replace') {
     return settled(above);
   }
   if (isMapRule(rule)) {
-    return joinMaps(asMap(below, rule), asMap(above, rule), path);
+    return joinMaps(asMap(below, rule), withImpliedConditions(asMap(above, rule), path), path);
   }
   if (rule === 'asLines') {
     return joinLists(asLines(below), asLines(above), itself);
@@ -118,6 +119,25 @@ export function mergeTrees(below: Tree, above: Tree, path: DocumentPath = []): T
     return isOtherDriver(path, below, above) ? settled(above) : joinMaps(below, above, path);
   }
   return isListed(below, above, rule) ? joinLists(asList(below), asList(above), rule) : settled(above);
+}
+
+/** `command: null` restores the image's command, and a variable without a value is taken from the environment. */
+const isNullAValue = (path: DocumentPath): boolean =>
+  ruleFor(path) === 'replace' || ruleFor(path.slice(0, -1)) === 'byKey';
+
+/** `depends_on: [db]` means `service_started`, which replaces an earlier condition. */
+function withImpliedConditions(tree: MapTree, path: DocumentPath): MapTree {
+  const bare =
+    path[2] === 'depends_on'
+      ? entriesOf(tree).filter(([, { value }]) => isNull(value) && value.mark === undefined)
+      : [];
+  return withEntries(
+    tree,
+    bare.map(([name, { keyPlace }]) => [
+      name,
+      mapTree(new Map([['condition', { keyPlace, value: textTree('service_started', keyPlace) }]]), keyPlace),
+    ]),
+  );
 }
 
 /** A single value may stand where a list may. */
@@ -160,8 +180,8 @@ function joinLists(below: ListTree, above: ListTree, rule: ((item: Tree) => stri
 }
 
 /** A document as it is deployed: what `!reset` takes away is gone, in it and in all that it holds. */
-export function settled(tree: Tree): Tree {
-  if (tree.mark === 'reset') {
+function settled({ mark: own, ...tree }: Tree): Tree {
+  if (own === 'reset') {
     return nullTree(tree.place);
   }
   if (tree.kind === 'scalar') {
@@ -181,8 +201,10 @@ function asList(tree: Tree): ListTree {
 }
 
 function asLines(tree: Tree): ListTree {
-  const items = entriesOf(tree).map(([key, { value }]) =>
-    textTree(`${key}=${value.kind === 'scalar' ? value.text : ''}`, value.place),
+  const items = entriesOf(tree).flatMap(([key, { value }]) =>
+    asList(settled(value))
+      .items.filter((item) => !isNull(item))
+      .map((item) => textTree(`${key}=${item.kind === 'scalar' ? item.text : ''}`, item.place)),
   );
   return tree.kind === 'map' ? { kind: 'list', items, place: tree.place } : asList(tree);
 }

@@ -48,7 +48,8 @@ export class YamlText {
 
   /** Errors of syntax, duplicate keys included; empty when the text is well-formed. */
   syntaxErrors(): Finding[] {
-    const errors = this.documents.flatMap((document) => document.errors);
+    // The parser does not recover: further errors of a document are consequences of the first.
+    const errors = this.documents.flatMap((document) => document.errors.slice(0, 1));
     const problems: readonly NodeProblem[] =
       errors.length > 0
         ? errors.map(({ message, pos }) => ({ message: adviceFor(this.text, pos[0], message), range: pos }))

@@ -1,4 +1,4 @@
-import { encodeCbor, sha256Hex } from '@skep/kernel';
+import { SwarmError, encodeCbor, sha256Hex } from '@skep/kernel';
 import {
   FILE_DIGEST_LABEL,
   canonicalSpec,
@@ -160,4 +160,22 @@ function withNewPayloads(spec: ServiceSpec, replaced: ReadonlySet<string>): Serv
     );
   }
   return { ...spec, task: { ...spec.task, container: next } };
+}
+
+/** Runs a step of a deploy, and adds the service to the details of its error as `stackService`. */
+export function forService<T>(name: string, step: () => T): T {
+  try {
+    return step();
+  } catch (error) {
+    if (!(error instanceof SwarmError)) {
+      throw error;
+    }
+    const { code, message, temporary, fields, details } = error;
+    throw new SwarmError(code, message, {
+      cause: error,
+      temporary,
+      fields,
+      details: { ...details, stackService: name },
+    });
+  }
 }

@@ -22,7 +22,7 @@ import { createConfig, createSecret, removeConfig, removeSecret } from './payloa
 import { removeService } from './service.ts';
 import { copiesOf } from './stack-copies.ts';
 import { gitOfRevision } from './stack-git.ts';
-import { deployService, noteFile } from './stack-service.ts';
+import { deployService, forService, noteFile } from './stack-service.ts';
 
 export { STACK_LABEL };
 
@@ -147,7 +147,9 @@ function* deployObjects(tx: WriteTx, input: DeployStackInput, env: ControlEnv): 
     const image = input.images?.get(spec.name) ?? spec.task.container.image;
     const mayRunOnce = input.oneShotCandidates?.includes(spec.name) === true;
     yield noted(
-      deployService(tx, spec, { image, isReset: input.isReset === true, mayRunOnce, replaced, env }),
+      forService(spec.name, () =>
+        deployService(tx, spec, { image, isReset: input.isReset === true, mayRunOnce, replaced, env }),
+      ),
     );
   }
   if (input.prune === true) {

@@ -1,6 +1,6 @@
 import { Inject, Injectable } from '@nestjs/common';
 
-import type { StackSpecs } from '@skep/compose';
+import { listNames, type StackSpecs } from '@skep/compose';
 import type { FieldProblem, Plan, PlanAction, RequestOf, ResponseOf, StackView } from '@skep/contract';
 import {
   STACK_LABEL,
@@ -29,7 +29,9 @@ import type { Caller } from '../../common/request-context.ts';
 import { Writer } from '../../common/writer.ts';
 import { composeError } from '../../stacks/compose.port.ts';
 import { toPlan, toPlanAction, type PlannedObject } from '../../stacks/plan-builder.ts';
-import { Planner, toBlockers } from '../../stacks/planner.ts';
+import { Planner } from '../../stacks/planner.ts';
+import { stackBlockers, stackError } from '../../stacks/stack-errors.ts';
+import { orderWarnings, socketWarnings } from '../../stacks/stack-warnings.ts';
 import { assertNoBlockers, type ServiceUpdate, type VolumeProblems } from '../../stacks/volume-problems.ts';
 import { CONTROL_PLANE } from '../../tokens.ts';
 import { servicesOfStack, toStackView } from '../views.ts';
@@ -126,18 +128,17 @@ export class StacksService {
       return toPlan({
         ...told,
         actions,
-        warnings: [
-          ...warnings,
+        warnings: orderWarnings(warnings, [
           ...secretWarnings(stack, actions),
           ...doubts,
           ...volumes.warnings,
           ...remarks.warnings,
           ...this.#gitWarnings(name),
-        ],
+        ]),
         blockers: [...volumes.blockers, ...remarks.blockers],
       });
     } catch (error: unknown) {
-      return toPlan({ ...told, actions: [], blockers: toBlockers(error) });
+      return toPlan({ ...told, actions: [], blockers: stackBlockers(error, stack) });
     }
   }
 
@@ -162,20 +163,24 @@ export class StacksService {
     const how = defined<HowToDeploy>({ prune: prune !== false, isReset: reset === true, message });
     const request = { stack, how, packed, planId: body.planId, follow, caller };
     this.batches.assertUnlocked(name);
-    const { value, rev } = await this.#write(request).catch((error: unknown) => {
-      if (!isSwarmError(error, 'too_large')) {
-        throw error;
-      }
-      return this.#writeInBatches(request, error);
-    });
-    const messages = [...told, ...value.volumes.warnings].map(sentenceOf);
+    const { value, rev } = await this.#write(request)
+      .catch((error: unknown) => {
+        if (!isSwarmError(error, 'too_large')) {
+          throw error;
+        }
+        return this.#writeInBatches(request, error);
+      })
+      .catch((error: unknown) => {
+        throw stackError(error, stack);
+      });
+    const messages = orderWarnings(told, value.volumes.warnings).map(sentenceOf);
     return {
       rev,
       item: this.get(name),
       plan: toPlan({
         baseRev,
         actions: value.actions,
-        warnings: [...told, ...value.doubts, ...value.volumes.warnings],
+        warnings: orderWarnings(told, [...value.doubts, ...value.volumes.warnings]),
       }),
       ...(messages.length === 0 ? {} : { warnings: messages }),
     };
@@ -338,7 +343,16 @@ export class StacksService {
     const builds = updates.flatMap(({ after }) =>
       after === undefined ? [] : this.pins.outdatedBuild(tx, after.spec),
     );
-    return { stack: result.stack, actions, doubts: [...addressDoubts(tx, stack.name), ...builds], volumes };
+    const changed = updates.flatMap(({ before: old, after }) =>
+      after === undefined || after === old ? [] : [after.spec],
+    );
+    const sockets = socketWarnings(changed, tx.list('node').length);
+    return {
+      stack: result.stack,
+      actions,
+      doubts: [...sockets, ...addressDoubts(tx, stack.name), ...builds],
+      volumes,
+    };
   }
 }
 
@@ -370,13 +384,14 @@ function ownPayloads(
 /** A plan cannot say whether the data given for a secret is what the cluster has: that would tell who guesses. */
 function secretWarnings({ secrets }: StackSpecs, actions: readonly PlanAction[]): FieldProblem[] {
   const given = new Set(secrets.flatMap(({ name, data }) => (data === undefined ? [] : [name])));
-  return actions
+  const names = actions
     .filter(({ kind, op, name }) => kind === 'secret' && op !== 'create' && given.has(name))
-    .map(({ name }) => ({
-      path: name,
-      code: 'secret_exists',
-      message: `secret ${name} exists; other data for it makes a new version, and restarts the services that use it`,
-    }));
+    .map(({ name }) => name);
+  const message =
+    names.length === 1
+      ? `secret ${listNames(names)} exists; other data for it makes a new version, and restarts the services that use it`
+      : `secrets ${listNames(names)} exist; other data for one makes a new version, and restarts the services that use it`;
+  return names.slice(0, 1).map((path) => ({ path, code: 'secret_exists', message }));
 }
 
 /** A host may have an address beyond the networks that it tells of, so this stands in the way of nothing. */

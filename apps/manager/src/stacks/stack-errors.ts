@@ -1,0 +1,55 @@
+import type { StackSpecs } from '@skep/compose';
+import type { FieldProblem } from '@skep/contract';
+import { SwarmError, isSwarmError } from '@skep/kernel';
+
+import { toBlockers } from './planner.ts';
+
+/** The blockers for an error of a deploy, with the service and its line where one service caused it. */
+export function stackBlockers(error: unknown, stack: StackSpecs): FieldProblem[] {
+  const service = serviceOf(error);
+  return toBlockers(error).map((blocker) =>
+    service === undefined
+      ? blocker
+      : {
+          ...blocker,
+          ...placeOf(service, blocker.path, stack.fieldPlaces),
+          message: `${service}: ${blocker.message}${remedyOf(service, blocker, stack)}`,
+        },
+  );
+}
+
+/** The same for a deploy that fails. */
+export function stackError(error: unknown, stack: StackSpecs): unknown {
+  const service = serviceOf(error);
+  if (service === undefined || !isSwarmError(error)) {
+    return error;
+  }
+  const { code, temporary, fields, details } = error;
+  const line = placeOf(service, fields[0]?.path ?? '', stack.fieldPlaces)?.line;
+  const message =
+    `${service}: ${error.message}${remedyOf(service, fields[0], stack)}` +
+    (line === undefined ? '' : ` (line ${String(line)})`);
+  return new SwarmError(code, message, { cause: error, temporary, fields, details });
+}
+
+function serviceOf(error: unknown): string | undefined {
+  const service = isSwarmError(error) ? error.details['stackService'] : undefined;
+  return typeof service === 'string' ? service : undefined;
+}
+
+const placeOf = (service: string, path: string, places: StackSpecs['fieldPlaces']) =>
+  places.get(`${service} ${path.split('[')[0] ?? ''}`) ?? places.get(`${service} `);
+
+/** The command that creates a missing external object. */
+function remedyOf(
+  service: string,
+  field: Pick<FieldProblem, 'code' | 'path'> | undefined,
+  { services }: StackSpecs,
+): string {
+  const [, kind, index] = /\.(network|secret|config)s\[(\d+)\]/.exec(field?.path ?? '') ?? [];
+  if (field?.code !== 'not_found' || kind === undefined) {
+    return '';
+  }
+  const network = services.find(({ name }) => name === service)?.task.networks?.[Number(index)];
+  return `; create it with "docker ${kind} create ${kind === 'network' ? `--driver overlay ${network?.target ?? 'NAME'}` : 'NAME FILE'}"`;
+}

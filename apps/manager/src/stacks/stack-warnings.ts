@@ -1,0 +1,54 @@
+import { listNames } from '@skep/compose';
+import type { FieldProblem } from '@skep/contract';
+import type { ServiceSpec } from '@skep/model';
+
+/** Volume warnings that describe no risk to data. */
+const HARMLESS: ReadonlySet<string> = new Set([
+  'volume_kept',
+  'volume_shared',
+  'volume_stop_first',
+  'volume_per_slot',
+]);
+
+const isDangerous = ({ code }: FieldProblem): boolean => code.startsWith('volume_') && !HARMLESS.has(code);
+
+/** The warnings of a compose file and of the cluster in one list: risks to data, changed values, then the rest. */
+export function orderWarnings(
+  warnings: readonly FieldProblem[],
+  ofCluster: readonly FieldProblem[],
+): FieldProblem[] {
+  const grouped = groupByRemedy(ofCluster);
+  return [...grouped.filter(isDangerous), ...warnings, ...grouped.filter((warning) => !isDangerous(warning))];
+}
+
+/** Merges messages of the form `fact; remedy` that have the same code and remedy. It keeps every fact. */
+function groupByRemedy(warnings: readonly FieldProblem[]): FieldProblem[] {
+  const parts = warnings.map((warning) => {
+    const [fact = '', ...remedy] = warning.message.split('; ');
+    return { warning, fact, remedy };
+  });
+  const groups = Map.groupBy(parts, ({ warning, remedy }) => [warning.code, ...remedy].join());
+  return [...groups.values()].flatMap((all) =>
+    all.slice(0, 1).map(({ warning, remedy }) => ({
+      ...warning,
+      message: [...all.map(({ fact }) => fact), ...remedy].join('; '),
+    })),
+  );
+}
+
+/** A service that uses the Docker socket sees the containers of its own node only. */
+export function socketWarnings(services: readonly ServiceSpec[], nodeCount: number): FieldProblem[] {
+  const names = services
+    .filter(
+      ({ mode, task }) => !mode.type.startsWith('global') && (task.placement?.constraints ?? []).length === 0,
+    )
+    .filter(
+      ({ task }) =>
+        task.container.mounts?.some(({ source = '' }) => source.endsWith('/docker.sock')) === true,
+    )
+    .map(({ name }) => name);
+  const message = `${listNames(names)}: docker.sock shows only the containers of the node that the task runs on; add a placement constraint, or use mode: global`;
+  return nodeCount > 1 && names.length > 0
+    ? [{ path: 'task.placement', code: 'docker_socket', message }]
+    : [];
+}

@@ -1,0 +1,103 @@
+import { readFileSync, readdirSync } from 'node:fs';
+import { join } from 'node:path';
+
+import { afterAll, beforeAll, expect, test } from 'vitest';
+
+import type { Client } from '@skep/contract';
+
+import { readStackText } from '../src/git/stack-text.ts';
+import { readCompose } from '../src/stacks/compose.port.ts';
+import { socketWarnings } from '../src/stacks/stack-warnings.ts';
+import { FakeCluster } from './fake-cluster.ts';
+import { TestEdge } from './test-edge.ts';
+
+const FOLDER = join(import.meta.dirname, '../../../tests/compose/files');
+
+let edge: TestEdge;
+let admin: Client;
+
+beforeAll(async () => {
+  const cluster = new FakeCluster();
+  edge = await TestEdge.start(cluster.first);
+  admin = edge.client(await edge.bearer('admin'));
+});
+
+afterAll(() => edge.stop());
+
+const plan = (source: string, files: Record<string, string> = {}) =>
+  admin.call('planStack', {
+    params: { stack: 'shop' },
+    body: { source, files, variables: { TAG: '1.2', STACK_FOLDER: '/srv/shop' } },
+  });
+
+test('the sample files get few warnings', async () => {
+  const files = Object.fromEntries(
+    ['some.env', 'plain.txt'].map((name) => [name, readFileSync(join(FOLDER, name), 'base64')]),
+  );
+  const counts: number[] = [];
+  for (const name of readdirSync(FOLDER).filter((file) => file.endsWith('.yaml'))) {
+    const { warnings } = await plan(readFileSync(join(FOLDER, name), 'utf8'), files);
+    counts.push(warnings.length);
+  }
+  counts.sort((a, b) => a - b);
+  expect(counts.length).toBeGreaterThan(80);
+  expect(counts[Math.floor(counts.length / 2)]).toBeLessThanOrEqual(1);
+  expect(counts.at(-1)).toBeLessThanOrEqual(3);
+});
+
+test('repeats in 20 services are grouped, with the dangerous warnings first', async () => {
+  const services = Array.from({ length: 20 }, (_, index) => String(index)).map(
+    (n) =>
+      `  s${n}: {image: a, container_name: c${n}, environment: [OPTION${n}, "A=$UNSET${n}"], volumes: [/etc/localtime:/etc/localtime:ro, /data]}`,
+  );
+  const { warnings } = await plan(['services:', ...services].join('\n'));
+  expect(warnings.map(({ message }) => message)).toEqual([
+    expect.stringMatching(/shop_s0: the anonymous volume.*shop_s19/),
+    expect.stringMatching(/not set.*UNSET0, .*UNSET19$/),
+    expect.stringMatching(/OPTION0, .* and 12 more$/),
+  ]);
+});
+
+test('a missing external network is reported with service, line and command', async () => {
+  const source =
+    'services:\n  web:\n    image: a\n    networks: [proxy]\nnetworks: {proxy: {external: true}}';
+  const message =
+    'shop_web: network proxy not found; create it with "docker network create --driver overlay proxy"';
+  expect((await plan(source)).blockers).toMatchObject([{ line: 4, message }]);
+  await expect(admin.call('deployStack', { params: { stack: 'shop' }, body: { source } })).rejects.toThrow(
+    `${message} (line 4)`,
+  );
+});
+
+test('docker.sock gets a warning if the node is left to chance', () => {
+  const base = 'image: a, volumes: [/var/run/docker.sock:/s]';
+  const source = `services: {a: {${base}}, b: {${base}, deploy: {mode: global}}, c: {${base}, deploy: {placement: {constraints: [node.id==a]}}}}`;
+  const services = readCompose({ name: 'shop', source }, new Map()).stack?.services ?? [];
+  expect(socketWarnings(services, 2)[0]?.message).toMatch(/^shop_a: docker.sock/);
+  expect(socketWarnings(services, 1)).toEqual([]);
+});
+
+test.each([
+  ['', ['compose.yaml', 'compose.override.yaml']],
+  ['COMPOSE_FILE=./other.yml', ['other.yml']],
+])('a repository with "%s" in .env uses %j, and warns about unset variables', async (line, paths) => {
+  const text = 'services: {web: {image: a}}';
+  const files = {
+    'compose.yaml': text,
+    'compose.override.yaml': text,
+    'other.yml': text,
+    '.env': `A=a$b\n${line}`,
+  };
+  const entries = new Map(
+    Object.entries(files).map(([path, data]) => [
+      path,
+      { type: 'file', size: data.length, data: Buffer.from(data) } as const,
+    ]),
+  );
+  const commit = { read: () => Promise.resolve(entries), list: () => Promise.resolve([]) };
+  const stack = await readStackText({ name: 'shop' }, commit, (input) =>
+    Promise.resolve(readCompose(input, new Map())),
+  );
+  expect(stack.paths).toEqual(paths);
+  expect(stack.warnings[0]?.message).toContain('$b in A (.env:1)');
+});
