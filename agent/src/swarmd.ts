@@ -124,15 +124,15 @@ export class Swarmd {
     this.#store = new WorkerStore(paths.workerDatabase, this.#log);
     const membership = this.#newMembership({ engine, networks, store: this.#store });
     this.#membership = membership;
-    const swarm = connectSwarm(paths.managerSocket);
-    this.#swarm = swarm;
+    this.#swarm = connectSwarm(paths.managerSocket);
     this.#docker = new DockerApiServer({
       engine,
       networks,
       findClusterNetwork: (reference) => attachments.find(reference),
-      swarm,
+      swarm: this.#swarm,
       node: membership,
       log: this.#log.child({ component: 'docker-api' }),
+      buildHistoryDirectory: join(dataRoot, 'build-history'),
       versions: { product: PRODUCT_VERSION },
       labels: this.#config.labels,
       proxies: this.#config.proxies,
@@ -156,7 +156,7 @@ export class Swarmd {
       events: engine.events,
       log: this.#log.child({ component: 'swarm-events' }),
     });
-    this.#upgradeManager(swarm, membership);
+    this.#upgradeManager(this.#swarm, membership);
     if (service.isThere) {
       this.#watchdog = this.#newWatchdog(engine, membership);
       this.#watchdog.start();

@@ -24,6 +24,8 @@ export interface DockerApiContext {
   readonly swarm: SwarmApi;
   readonly node: NodeControl;
   readonly log: Logger;
+  /** Stores the records of `docker buildx history`. */
+  readonly buildHistoryDirectory: string;
   readonly versions: ProductVersions;
   /** Labels that the administrator gave this host's engine. */
   readonly labels: Readonly<Record<string, string>>;

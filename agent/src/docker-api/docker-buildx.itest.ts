@@ -18,7 +18,7 @@ const VERSIONS = hasDockerCli()
     ] as const)
   : [];
 
-describe.each(VERSIONS)('%s plugins', (_name, buildx, compose) => {
+describe.each(VERSIONS)('%s plugins', (version, buildx, compose) => {
   let host: SwarmdFixture;
   let context: string;
 
@@ -153,6 +153,21 @@ describe.each(VERSIONS)('%s plugins', (_name, buildx, compose) => {
     await said('build', '-o', 'out', '.');
     expect((await readdir(join(context, 'out'))).sort()).toEqual([...names, 'Dockerfile'].sort());
   });
+
+  // buildx 0.13 has no history command.
+  if (version === 'today’s') {
+    test('buildx history lists, inspects, replays and removes a build', async () => {
+      await files({ Dockerfile: 'FROM busybox\nARG N\nRUN echo sum=$((N + 1)) && exit 3\n' });
+      await docker('build', '--build-arg', 'N=41', '.');
+      const history = (...args: string[]): Promise<string> => said('buildx', 'history', ...args);
+      const record = JSON.parse(await history('inspect', '--format', 'json')) as { Ref: string };
+      expect(record).toMatchObject({ Status: 'failed', BuildArgs: [{ Name: 'N', Value: '41' }] });
+      expect(await history('ls', '--filter', 'status=error')).toContain(record.Ref);
+      expect(await history('logs', record.Ref)).toContain('sum=42');
+      await history('rm', record.Ref);
+      expect(await history('ls')).not.toContain(record.Ref);
+    });
+  }
 
   test('bake builds targets on each other', async () => {
     await files({

@@ -43,6 +43,7 @@ const DEFAULT_SOCKET_MODE = 0o660;
 /** The Docker Engine API on a unix socket: `docker -H unix://<path>` speaks to it. */
 export class DockerApiServer {
   readonly #context: DockerApiContext;
+  readonly #builds: BuildsUnderWay;
   readonly #router: Router;
   readonly #server: Server;
   /** Open connections, hijacked ones among them, which the HTTP server no longer knows. */
@@ -50,7 +51,8 @@ export class DockerApiServer {
 
   constructor(context: DockerApiContext) {
     this.#context = context;
-    const builds = new BuildsUnderWay();
+    const builds = new BuildsUnderWay(context);
+    this.#builds = builds;
     this.#router = new Router([
       ...systemRoutes(context),
       ...unsupportedRoutes(),
@@ -130,6 +132,7 @@ export class DockerApiServer {
       socket.destroy();
     }
     await closed;
+    await this.#builds.history.flush();
   }
 
   #takesOver(method: string, url: string): boolean {

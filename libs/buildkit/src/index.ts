@@ -1,5 +1,6 @@
 export { openTunnel } from './grpc/byte-tunnel.ts';
 export { GrpcClient, type CallOptions, type GrpcRequest } from './grpc/client.ts';
+export { FrameReader, frameMessage } from './grpc/frames.ts';
 export type { MessageStream } from './grpc/message-stream.ts';
 export type { GrpcMetadata } from './grpc/metadata.ts';
 export { serveGrpc, type GrpcCall, type GrpcMethod, type GrpcServing } from './grpc/server.ts';
@@ -21,6 +22,13 @@ export {
   type VertexStatus,
 } from './messages/control.ts';
 export { FRONTEND, type BuildResultRef, type FrontendSolve, type RpcStatus } from './messages/frontend.ts';
+export {
+  HISTORY,
+  HISTORY_EVENT,
+  type HistoryEvent,
+  type HistoryRecord,
+  type StepCounts,
+} from './messages/history.ts';
 export { FILE_MODE, SESSION, SESSION_ID_HEADER, hasMode, type FileStat } from './messages/session.ts';
 export { receiveFiles, type ReceivedFile } from './files/receive-files.ts';
 export { sendFiles } from './files/send-files.ts';

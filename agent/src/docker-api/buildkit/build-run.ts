@@ -3,6 +3,7 @@ import { randomBytes } from 'node:crypto';
 import type { SolveRequest } from '@skep/buildkit';
 import { newHexId } from '@skep/kernel';
 
+import { BuildLog } from './build-log.ts';
 import { ProgressBoard } from './progress-board.ts';
 
 /** One build as its client drives it: from `Solve` over what the client does meanwhile to the answer. */
@@ -11,6 +12,9 @@ export class BuildRun {
   readonly ref: string;
   readonly sessionId: string;
   readonly board: ProgressBoard;
+  readonly log = new BuildLog();
+  /** The first Status call reads the board. Later calls read the history. */
+  isBoardTaken = false;
   /** Fires when the build is given up, or over. */
   readonly signal: AbortSignal;
   /** Images that the client was told of: it hands back the id of the one that it wants. */
@@ -26,7 +30,11 @@ export class BuildRun {
     this.ref = request.ref;
     this.sessionId = request.session;
     this.signal = this.#end.signal;
-    this.board = new ProgressBoard({ nowMs: Date.now, newId: () => newHexId(randomBytes) });
+    this.board = new ProgressBoard({
+      nowMs: Date.now,
+      newId: () => newHexId(randomBytes),
+      onMessage: (message) => this.log.append(message),
+    });
     this.#returned = new Promise((resolve, reject) => {
       this.#settle = { resolve, reject };
     });

@@ -26,6 +26,8 @@ test.each([
     ['id==abc', 'id==def'],
     ['abc', 'def'],
   ],
+  [['id~=^(x|d)e'], ['def']],
+  [['description~="^RUN m{1,2}",shared'], ['abc']],
   [['description!=RUN make'], []],
 ])('the filters %o leave %o', (filters, ids) => {
   const matches = usageFilter(filters);
@@ -46,9 +48,31 @@ test('a prune spares what is young, what does not match, and as much as is to st
   const { all, keepBytes, isPrunable } = pruneOptions(
     { ...request, maxUsedSpace: 0, minFreeSpace: 0 },
     14_999,
+    { cacheBytes: 100, freeBytes: 50 },
   );
   expect({ all, keepBytes }).toEqual({ all: true, keepBytes: 7 });
   expect(isPrunable?.(step)).toBe(false);
   expect(isPrunable?.({ ...step, lastUsedAtMs: 9_999 })).toBe(true);
   expect(isPrunable?.({ ...mount, lastUsedAtMs: 0 })).toBe(false);
+});
+
+test.each([
+  [{}, 0],
+  [{ reservedSpace: 10, maxUsedSpace: 60 }, 60],
+  [{ minFreeSpace: 20 }, 130],
+  [{ minFreeSpace: 80 }, 70],
+  [{ minFreeSpace: 80, maxUsedSpace: 60 }, 60],
+  [{ minFreeSpace: 900, reservedSpace: 10 }, 10],
+])('with 100 bytes of cache and 50 free, a prune with %o keeps up to %i', (limits, keepBytes) => {
+  const request = {
+    filter: [],
+    all: false,
+    keepDuration: 0,
+    reservedSpace: 0,
+    maxUsedSpace: 0,
+    minFreeSpace: 0,
+  };
+  expect(pruneOptions({ ...request, ...limits }, 0, { cacheBytes: 100, freeBytes: 50 })).toMatchObject({
+    keepBytes,
+  });
 });

@@ -1,5 +1,5 @@
 import { toTime, type PruneRequest, type UsageRecord } from '@skep/buildkit';
-import { BUILD_CACHE_TYPES } from '@skep/docker-api';
+import { BUILD_CACHE_TYPES, matchesPattern } from '@skep/docker-api';
 import { SwarmError } from '@skep/kernel';
 
 import type { BuildCacheRecord, CachePruneOptions } from '../../engine/api/build-api.ts';
@@ -40,12 +40,15 @@ const FIELDS: Readonly<Record<string, (record: UsageRecord) => string>> = {
 
 /** `type==regular,id~=abc`: all parts must hold; of several filters one is enough. @throws SwarmError for an unknown field. */
 export function usageFilter(filters: readonly string[]): Test {
-  const tests = filters.filter((filter) => filter !== '').map((filter) => filter.split(',').map(partOf));
+  const tests = filters
+    .filter((filter) => filter !== '')
+    .map((filter) => (filter.match(/(?:"[^"]*"|[^,])+/g) ?? [filter]).map(partOf));
   return (record) => tests.length === 0 || tests.some((parts) => parts.every((holds) => holds(record)));
 }
 
 function partOf(text: string): Test {
-  const [, name = '', operator, value = ''] = /^\s*(\w+)\s*(?:(==|!=|~=|=)\s*(.*?))?\s*$/.exec(text) ?? [];
+  const [, name = '', operator, written = ''] = /^\s*(\w+)\s*(?:(==|!=|~=|=)\s*(.*?))?\s*$/.exec(text) ?? [];
+  const value = written.replace(/^"(.*)"$/, '$1');
   const read = Object.hasOwn(FIELDS, name) ? FIELDS[name] : undefined;
   if (read === undefined) {
     throw new SwarmError(
@@ -59,20 +62,38 @@ function partOf(text: string): Test {
     case '!=':
       return (record) => read(record) !== value;
     case '~=':
-      return (record) => read(record).includes(value);
+      return (record) => matchesPattern(new Map([[name, [value]]]), name, [read(record)]);
     default:
       return (record) => read(record) === value;
   }
 }
 
-/** `docker buildx prune` in the engine's words. */
-export function pruneOptions(request: PruneRequest, nowMs: number): CachePruneOptions {
-  const matches = usageFilter(request.filter);
-  const keptMs = Number(request.keepDuration) / NS_PER_MS;
-  const keepBytes = [request.reservedSpace, request.maxUsedSpace].map(Number).find((bytes) => bytes > 0) ?? 0;
+/** Selects the records that match `filters` and have been unused for at least `ageNs`. */
+export function cacheFilter(
+  filters: readonly string[],
+  ageNs: string | number,
+  nowMs: number,
+): (record: BuildCacheRecord) => boolean {
+  const matches = usageFilter(filters);
+  const cutoffMs = Number(ageNs) > 0 ? nowMs - Number(ageNs) / NS_PER_MS : Infinity;
+  return (record) => record.lastUsedAtMs <= cutoffMs && matches(toUsageRecord(record));
+}
+
+/** Converts a Prune request. The stricter of `maxUsedSpace` and `minFreeSpace` applies, and `reservedSpace` overrides both. */
+export function pruneOptions(
+  request: PruneRequest,
+  nowMs: number,
+  disk: { readonly cacheBytes: number; readonly freeBytes: number },
+): CachePruneOptions {
+  const maxUsedBytes = Number(request.maxUsedSpace);
+  const minFreeBytes = Number(request.minFreeSpace);
+  const limits = [
+    ...(maxUsedBytes > 0 ? [maxUsedBytes] : []),
+    ...(minFreeBytes > 0 ? [disk.cacheBytes + disk.freeBytes - minFreeBytes] : []),
+  ];
   return {
     all: request.all,
-    keepBytes,
-    isPrunable: (record) => record.lastUsedAtMs <= nowMs - keptMs && matches(toUsageRecord(record)),
+    keepBytes: Math.max(0, Number(request.reservedSpace), limits.length === 0 ? 0 : Math.min(...limits)),
+    isPrunable: cacheFilter(request.filter, request.keepDuration, nowMs),
   };
 }

@@ -1,3 +1,5 @@
+import { statfs } from 'node:fs/promises';
+
 import {
   CONTROL,
   GRPC,
@@ -14,12 +16,15 @@ import { SwarmError, isSwarmError } from '@skep/kernel';
 
 import type { DockerApiContext } from '../context.ts';
 import { toGrpcError } from './build-failure.ts';
+import type { BuildOutcome } from './build-history.ts';
 import { BuildRun } from './build-run.ts';
-import { pruneOptions, toUsageRecord, usageFilter } from './cache-usage.ts';
+import { cacheFilter, pruneOptions, toUsageRecord } from './cache-usage.ts';
 import { ClientSession, SHARED_KEY_HEADER } from './client-session.ts';
 import { solveFrontend } from './frontend-service.ts';
 import type { BuildsUnderWay } from './gateway.ts';
+import { historyMethods, recordedError } from './history-service.ts';
 import { exportImage, exportersOf, wantsImage } from './image-exports.ts';
+import { checkSolveRequest, skippedCacheImports } from './solve-checks.ts';
 
 /** Clients replace `host-gateway` in `--add-host` by this. */
 const HOST_GATEWAY = 'org.mobyproject.buildkit.worker.moby.host-gateway-ip';
@@ -52,20 +57,19 @@ export function controlMethods(
     Solve: answering(CONTROL.solveRequest, CONTROL.solveResponse, async (request, call) => ({
       exporterResponse: await solve(context, builds, { request, call, scraps }),
     })),
-    Status: onRequest(CONTROL.statusRequest, async ({ ref }, { send, signal }) => {
-      const run = await builds.runs.find(ref, signal);
-      for await (const news of run.board.read(signal)) {
-        await send(CONTROL.statusResponse.encode(news));
-      }
-    }),
+    Status: onRequest(CONTROL.statusRequest, ({ ref }, call) => sendProgress(builds, ref, call)),
+    ...historyMethods(builds.history),
     Session: (call) => carrySession(builds, call),
-    DiskUsage: answering(CONTROL.usageFilter, CONTROL.usage, async ({ filter }) => {
-      const matches = usageFilter(filter);
-      return { records: (await engine.builds.cache()).map(toUsageRecord).filter(matches) };
+    DiskUsage: answering(CONTROL.usageFilter, CONTROL.usage, async ({ filter, ageLimit }) => {
+      const matches = cacheFilter(filter, ageLimit, Date.now());
+      return { records: (await engine.builds.cache()).filter(matches).map(toUsageRecord) };
     }),
     Prune: onRequest(CONTROL.pruneRequest, async (request, { send }) => {
       const before = new Map((await engine.builds.cache()).map((record) => [record.id, record]));
-      const { ids } = await engine.builds.pruneCache(pruneOptions(request, Date.now()));
+      const { bavail, bsize } = await statfs((await engine.info()).dataRoot);
+      const cacheBytes = [...before.values()].reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
+      const disk = { cacheBytes, freeBytes: bavail * bsize };
+      const { ids } = await engine.builds.pruneCache(pruneOptions(request, Date.now(), disk));
       for (const id of ids) {
         const record = before.get(id);
         if (record !== undefined) {
@@ -96,8 +100,6 @@ async function solve(
   if (request.ref === '') {
     throw new GrpcError(GRPC.invalidArgument, 'the build has no ref');
   }
-  refuseEntitlements(request);
-  const exporters = exportersOf(request);
   const run = new BuildRun(request);
   const giveUp = (): void => {
     run.end(new SwarmError('cancelled', 'the build was cancelled'));
@@ -105,7 +107,23 @@ async function solve(
   call.signal.addEventListener('abort', giveUp, { once: true });
   builds.runs.put(run.ref, run);
   let isKept = false;
+  let record: ((outcome: BuildOutcome) => void) | undefined;
   try {
+    // The run is registered first. Otherwise the other calls of a rejected build would wait for it until they time out.
+    checkSolveRequest(request);
+    const exporters = exportersOf(request);
+    if (!request.internal) {
+      const { ref, frontend, frontendAttrs } = request;
+      record = await builds.history.begin(
+        { ref, frontend, frontendAttrs, exporters: request.exporters },
+        run.log,
+      );
+    }
+    for (const message of skippedCacheImports(request)) {
+      const step = run.board.begin('importing cache');
+      step.warn(message);
+      step.end();
+    }
     if (request.frontend !== '') {
       const { frontend, frontendAttrs: options, frontendInputs: inputs } = request;
       const solved = { definition: null, frontend, options, inputs };
@@ -118,7 +136,12 @@ async function solve(
         ? {}
         : await exportImage({ engine: context.engine, run, imageId, exporters, session });
     isKept = wantsImage(exporters);
+    record?.({ exporterResponse: response });
     return response;
+  } catch (error) {
+    run.end(error);
+    record?.({ error: recordedError(error) });
+    throw error;
   } finally {
     if (!isKept) {
       run.newImages.forEach((imageId) => scraps.add(imageId));
@@ -129,10 +152,21 @@ async function solve(
   }
 }
 
-function refuseEntitlements({ entitlements }: SolveRequest): void {
-  const refused = entitlements.filter((name) => name !== 'network.host');
-  if (refused.length > 0) {
-    throw new SwarmError('unimplemented', `${refused.join(', ')} cannot be allowed to a build here`);
+async function sendProgress(
+  { runs, history }: BuildsUnderWay,
+  ref: string,
+  { send, signal }: GrpcCall,
+): Promise<void> {
+  const run = (await history.has(ref)) ? runs.peek(ref) : await runs.find(ref, signal);
+  if (run === undefined || run.isBoardTaken) {
+    for await (const message of history.logs(ref, signal)) {
+      await send(message);
+    }
+    return;
+  }
+  run.isBoardTaken = true;
+  for await (const update of run.board.read(signal)) {
+    await send(CONTROL.statusResponse.encode(update));
   }
 }
 

@@ -17,6 +17,7 @@ import type { BuildRun } from './build-run.ts';
 import { buildDockerfile } from './dockerfile-build.ts';
 import type { BuildsUnderWay } from './gateway.ts';
 import { imageDefinition } from './linked-results.ts';
+import { checkSourcePolicies } from './solve-checks.ts';
 
 const BUILD_ID = 'buildkit-controlapi-buildid';
 
@@ -31,7 +32,7 @@ const FRONTEND_ABILITIES = [
   'frontend.inputs',
   'frontend.caps',
 ];
-const STEP_ABILITIES = ['source.image', 'exporter.multiple'];
+const STEP_ABILITIES = ['source.image', 'exporter.multiple', 'gc.freespacefilter'];
 
 /** What a client asks while it drives a build: `moby.buildkit.v1.frontend.LLBBridge`. */
 export function frontendMethods(
@@ -78,6 +79,8 @@ export async function solveFrontend(
   build: { readonly run: BuildRun; readonly request: FrontendSolve; readonly signal: AbortSignal },
 ): Promise<string | undefined> {
   const { run, request, signal } = build;
+  run.signal.throwIfAborted();
+  checkSourcePolicies(request.sourcePolicies);
   if (request.frontend === '' && isEmpty(request.definition)) {
     return undefined;
   }

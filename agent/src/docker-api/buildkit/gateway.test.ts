@@ -12,6 +12,8 @@ import {
   GRPC,
   GrpcClient,
   GrpcError,
+  HISTORY,
+  HISTORY_EVENT,
   SESSION,
   answering,
   sendFiles,
@@ -218,9 +220,48 @@ describe('builds by BuildKit’s protocol', () => {
     expect(socket.readableEnded).toBe(true);
   });
 
+  test.each([
+    [{ entitlements: ['device'] }, '--allow device'],
+    [{ cache: { exports: [{ type: 's3', attrs: {} }], imports: [] } }, '--cache-to type=s3'],
+    [{ definition: { def: [Buffer.from('x')], metadata: {} } }, 'Definition'],
+    [{ sourcePolicy: { rules: [Buffer.from('x')] } }, 'SourcePolicy'],
+    [{ sourcePolicySession: 'id' }, 'SourcePolicySession'],
+    [{ enableSessionExporter: true }, 'EnableSessionExporter'],
+    [{ compatibilityVersion: 10 }, 'CompatibilityVersion'],
+  ])('both Solve calls reject %j by name', async (fields, name) => {
+    const client = new GrpcClient(await upgraded('/grpc'));
+    const solve = CONTROL.solveRequest.encode({ ref: 'r', ...fields });
+    await expect(client.ask(`${CONTROLS}/Solve`, solve)).rejects.toThrow(name);
+    const metadata = { 'buildkit-controlapi-buildid': ['r'] };
+    await expect(client.ask(`${BRIDGE}/Solve`, new Uint8Array(), { metadata })).rejects.toThrow(name);
+  });
+
+  test('DiskUsage leaves out records that were used within the age limit', async () => {
+    const client = new GrpcClient(await upgraded('/grpc'));
+    const count = async (ageLimit: number): Promise<number> =>
+      CONTROL.usage.decode(
+        await client.ask(`${CONTROLS}/DiskUsage`, CONTROL.usageFilter.encode({ ageLimit })),
+      ).records.length;
+    expect([await count(1e9), await count(9e18)]).toEqual([1, 0]);
+  });
+
+  test('a history listener gets the existing records and then the changes', async () => {
+    const client = new GrpcClient(await upgraded('/grpc'));
+    const session = await openSession();
+    await build(client, { session });
+    const call = client.open(`${CONTROLS}/ListenBuildHistory`);
+    await call.send(HISTORY.request.encode({}));
+    const messages = call.messages[Symbol.asyncIterator]();
+    const next = async (): Promise<unknown> => HISTORY.event.decode((await messages.next()).value as Buffer);
+    expect(await next()).toMatchObject({ type: HISTORY_EVENT.completed, record: { error: null } });
+    await expect(build(client, { session, options: { target: 'broken' } })).rejects.toThrow('it broke');
+    expect(await next()).toMatchObject({ type: HISTORY_EVENT.started });
+    expect(await next()).toMatchObject({ record: { error: { message: 'it broke' } } });
+  });
+
   test('what is not served is refused in the way that clients go on from', async () => {
     const client = new GrpcClient(await upgraded('/grpc'));
-    await expect(client.ask(`${CONTROLS}/ListenBuildHistory`, new Uint8Array())).rejects.toMatchObject({
+    await expect(client.ask(`${CONTROLS}/NoSuchMethod`, new Uint8Array())).rejects.toMatchObject({
       code: GRPC.unimplemented,
     });
     const workers = CONTROL.workers.decode(await client.ask(`${CONTROLS}/ListWorkers`, new Uint8Array()));

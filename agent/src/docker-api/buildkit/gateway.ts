@@ -6,6 +6,7 @@ import { SwarmError } from '@skep/kernel';
 import type { DockerApiContext } from '../context.ts';
 import type { Exchange } from '../exchange.ts';
 import type { Route } from '../router.ts';
+import { BuildHistory } from './build-history.ts';
 import type { BuildRun } from './build-run.ts';
 import { ClientSession, SHARED_KEY_HEADER } from './client-session.ts';
 import { controlMethods } from './control-service.ts';
@@ -16,6 +17,11 @@ import { Rendezvous } from './rendezvous.ts';
 export class BuildsUnderWay {
   readonly runs = new Rendezvous<BuildRun>('the build');
   readonly sessions = new Rendezvous<ClientSession>('the session');
+  readonly history: BuildHistory;
+
+  constructor({ buildHistoryDirectory, log }: DockerApiContext) {
+    this.history = new BuildHistory(buildHistoryDirectory, log);
+  }
 
   /** Settles when the client has closed it. */
   async keepSession(session: ClientSession): Promise<void> {
@@ -46,7 +52,12 @@ export function buildkitRoutes(context: DockerApiContext, builds: BuildsUnderWay
           ...controlMethods(context, builds, scraps),
           ...frontendMethods(context, builds),
         ]);
-        serveGrpc(await becomeHttp2(exchange), methods, () => void removeScraps(context, scraps));
+        serveGrpc(
+          await becomeHttp2(exchange),
+          methods,
+          () => void removeScraps(context, scraps),
+          clockHeader,
+        );
       },
     },
     {
@@ -63,6 +74,11 @@ export function buildkitRoutes(context: DockerApiContext, builds: BuildsUnderWay
       },
     },
   ];
+}
+
+/** buildx computes the duration of a running build from this header, and crashes without it. */
+function clockHeader(): Record<string, string> {
+  return { 'buildkit-current-timestamp': new Date().toISOString() };
 }
 
 async function removeScraps({ engine, log }: DockerApiContext, scraps: ReadonlySet<string>): Promise<void> {

@@ -7,6 +7,8 @@ export interface BoardPorts {
   readonly nowMs: () => number;
   /** 64 hexadecimal digits, never the same: clients merge steps that share them. */
   readonly newId: () => string;
+  /** Receives every message, even when no client reads the board. */
+  readonly onMessage?: (message: Partial<StatusResponse>) => void;
 }
 
 /** A step as it goes on. After `end` nothing more is told of it. */
@@ -109,6 +111,7 @@ export class ProgressBoard {
   }
 
   #tell(message: Partial<StatusResponse>): void {
+    this.#ports.onMessage?.(message);
     const isMere = message.vertexes === undefined;
     if (isMere && !this.#isRead && this.#waiting.length > WAITING_MAX) {
       return;

@@ -23,6 +23,11 @@ export class Rendezvous<T> {
     }
   }
 
+  /** Returns the entry without waiting for it. */
+  peek(name: string): T | undefined {
+    return this.#here.get(name);
+  }
+
   /** Forgets a thing, unless another has taken its name. */
   remove(name: string, thing: T): void {
     if (this.#here.get(name) === thing) {

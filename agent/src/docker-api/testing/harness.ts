@@ -49,6 +49,7 @@ export class Harness {
       swarm: this.swarm,
       node: this.node,
       log: pino({ level: 'silent' }),
+      buildHistoryDirectory: join(directory, 'build-history'),
       versions: { product: '0.1.0' },
       labels: { rack: '7', gpu: '' },
       proxies: { https: 'http://me:secret@proxy:3128', none: 'registry.lan' },

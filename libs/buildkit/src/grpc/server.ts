@@ -34,6 +34,7 @@ export function serveGrpc(
   connection: Duplex,
   methods: ReadonlyMap<string, GrpcMethod>,
   onEnd: () => void = () => undefined,
+  responseHeaders: () => Readonly<Record<string, string>> = () => ({}),
 ): GrpcServing {
   const session = performServerHandshake(connection, { settings: { maxConcurrentStreams: CALLS_MAX } });
   // Clients say good-bye in a way that Node takes for an error, and then end the connection.
@@ -45,7 +46,7 @@ export function serveGrpc(
   });
   session.on('stream', (stream, headers, _flags, rawHeaders) => {
     const method = methods.get(headers[':path'] ?? '');
-    void serveCall(stream, method, readMetadata(rawHeaders));
+    void serveCall(stream, method, readMetadata(rawHeaders), responseHeaders());
   });
   return {
     close: () => {
@@ -58,13 +59,17 @@ async function serveCall(
   stream: ServerHttp2Stream,
   method: GrpcMethod | undefined,
   metadata: GrpcMetadata,
+  headers: Readonly<Record<string, string>>,
 ): Promise<void> {
   const gone = new AbortController();
   stream.on('error', () => undefined);
   stream.once('close', () => {
     gone.abort(new GrpcError(GRPC.cancelled, 'the client gave the call up'));
   });
-  stream.respond({ ':status': 200, 'content-type': 'application/grpc' }, { waitForTrailers: true });
+  stream.respond(
+    { ...headers, ':status': 200, 'content-type': 'application/grpc' },
+    { waitForTrailers: true },
+  );
   let failure: GrpcError | undefined;
   stream.once('wantTrailers', () => {
     if (!stream.destroyed) {

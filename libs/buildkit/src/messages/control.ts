@@ -17,6 +17,9 @@ message Info { Version buildkit = 1; }
 message OpMetadata {}
 message Definition { repeated bytes def = 1; map<string, OpMetadata> metadata = 2; }
 message Exporter { string type = 1; map<string, string> attrs = 2; }
+message CacheEntry { string type = 1; map<string, string> attrs = 2; }
+message CacheOptions { repeated CacheEntry exports = 4; repeated CacheEntry imports = 5; }
+message SourcePolicy { repeated bytes rules = 2; }
 message SolveRequest {
   string ref = 1;
   Definition definition = 2;
@@ -25,10 +28,15 @@ message SolveRequest {
   string session = 5;
   string frontend = 6;
   map<string, string> frontendAttrs = 7;
+  CacheOptions cache = 8;
   repeated string entitlements = 9;
   map<string, Definition> frontendInputs = 10;
   bool internal = 11;
+  SourcePolicy sourcePolicy = 12;
   repeated Exporter exporters = 13;
+  bool enableSessionExporter = 14;
+  string sourcePolicySession = 15;
+  int64 compatibilityVersion = 16;
 }
 message SolveResponse { map<string, string> exporterResponse = 1; }
 
@@ -61,7 +69,7 @@ message StatusResponse {
   repeated VertexWarning warnings = 4;
 }
 
-message UsageFilter { repeated string filter = 1; }
+message UsageFilter { repeated string filter = 1; int64 ageLimit = 2; }
 message PruneRequest {
   repeated string filter = 1;
   bool all = 2;
@@ -133,6 +141,18 @@ export interface SolveRequest {
   readonly frontendInputs: Readonly<Record<string, Definition>>;
   readonly internal: boolean;
   readonly exporters: readonly Exporter[];
+  readonly cache: { readonly exports: readonly CacheEntry[]; readonly imports: readonly CacheEntry[] } | null;
+  readonly sourcePolicy: SourcePolicy | null;
+  readonly sourcePolicySession: string;
+  readonly enableSessionExporter: boolean;
+  readonly compatibilityVersion: string | number;
+}
+export interface CacheEntry {
+  readonly type: string;
+  readonly attrs: Readonly<Record<string, string>>;
+}
+export interface SourcePolicy {
+  readonly rules: readonly Uint8Array[];
 }
 export interface SolveResponse {
   readonly exporterResponse: Readonly<Record<string, string>>;
@@ -181,8 +201,11 @@ export interface StatusResponse {
 }
 export interface UsageFilter {
   readonly filter: readonly string[];
+  /** Minimum time since the last use, in nanoseconds. */
+  readonly ageLimit: string | number;
 }
-export interface PruneRequest extends UsageFilter {
+export interface PruneRequest {
+  readonly filter: readonly string[];
   readonly all: boolean;
   /** Nanoseconds. */
   readonly keepDuration: string | number;

@@ -1,5 +1,5 @@
 import { codecsOf } from './codec.ts';
-import type { Definition } from './control.ts';
+import type { Definition, SourcePolicy } from './control.ts';
 
 /** What of `moby.buildkit.v1.frontend`, and of the steps that its results are told as, is needed. */
 const SCHEMA = `
@@ -10,11 +10,13 @@ message Pong { repeated Capability frontend = 1; repeated Capability steps = 2; 
 
 message OpMetadata {}
 message Definition { repeated bytes def = 1; map<string, OpMetadata> metadata = 2; }
+message SourcePolicy { repeated bytes rules = 2; }
 message FrontendSolve {
   Definition definition = 1;
   string frontend = 2;
   map<string, string> options = 3;
   map<string, Definition> inputs = 13;
+  repeated SourcePolicy sourcePolicies = 15;
 }
 message Ref { string id = 1; Definition def = 2; }
 message Result { Ref ref = 3; map<string, bytes> metadata = 10; }
@@ -43,6 +45,7 @@ export interface FrontendSolve {
   readonly frontend: string;
   readonly options: Readonly<Record<string, string>>;
   readonly inputs: Readonly<Record<string, Definition>>;
+  readonly sourcePolicies?: readonly SourcePolicy[];
 }
 /** What a build has made. Without `ref` nothing. */
 export interface BuildResultRef {
