@@ -24,7 +24,7 @@ import { solveFrontend } from './frontend-service.ts';
 import type { BuildsUnderWay } from './gateway.ts';
 import { historyMethods, recordedError } from './history-service.ts';
 import { exportImage, exportersOf, wantsImage } from './image-exports.ts';
-import { checkSolveRequest, skippedCacheImports } from './solve-checks.ts';
+import { checkSolveRequest, solveWarnings } from './solve-checks.ts';
 
 /** Clients replace `host-gateway` in `--add-host` by this. */
 const HOST_GATEWAY = 'org.mobyproject.buildkit.worker.moby.host-gateway-ip';
@@ -119,8 +119,8 @@ async function solve(
         run.log,
       );
     }
-    for (const message of skippedCacheImports(request)) {
-      const step = run.board.begin('importing cache');
+    for (const message of solveWarnings(request)) {
+      const step = run.board.begin('[internal] check build options');
       step.warn(message);
       step.end();
     }

@@ -17,6 +17,7 @@ import type { BuildRun } from './build-run.ts';
 import { buildDockerfile } from './dockerfile-build.ts';
 import type { BuildsUnderWay } from './gateway.ts';
 import { imageDefinition } from './linked-results.ts';
+import { POLICY_LOOKUP_CAPABILITIES, isRemoteSource, remoteFileError } from './policy-lookup.ts';
 import { checkSourcePolicies } from './solve-checks.ts';
 
 const BUILD_ID = 'buildkit-controlapi-buildid';
@@ -31,8 +32,14 @@ const FRONTEND_ABILITIES = [
   'gateway.evaluate',
   'frontend.inputs',
   'frontend.caps',
+  'statfile',
 ];
-const STEP_ABILITIES = ['source.image', 'exporter.multiple', 'gc.freespacefilter'];
+const STEP_ABILITIES = [
+  'source.image',
+  'exporter.multiple',
+  'gc.freespacefilter',
+  ...POLICY_LOOKUP_CAPABILITIES,
+];
 
 /** What a client asks while it drives a build: `moby.buildkit.v1.frontend.LLBBridge`. */
 export function frontendMethods(
@@ -50,6 +57,9 @@ export function frontendMethods(
     })),
     Solve: answering(FRONTEND.solve, FRONTEND.answer, async (request, call) => {
       const run = await runOf(call);
+      if (isRemoteSource(request)) {
+        return { result: { ref: { id: 'remote-source', def: request.definition } } };
+      }
       const signal = AbortSignal.any([run.signal, call.signal]);
       const imageId = await solveFrontend(context, builds, { run, request, signal });
       return imageId === undefined ? { result: {} } : { result: await resultOf(context, run, imageId) };
@@ -63,6 +73,14 @@ export function frontendMethods(
         run.fail(returnedError(error));
       }
       return {};
+    }),
+    StatFile: answering(FRONTEND.statFile, CONTROL.empty, async ({ path }, call) => {
+      const error = remoteFileError(path);
+      if (error.code !== GRPC.notFound) {
+        // bake ignores this response and would only report a missing definition.
+        (await runOf(call)).fail(error);
+      }
+      throw error;
     }),
     Evaluate: answering(CONTROL.empty, FRONTEND.answer, () => ({})),
   };

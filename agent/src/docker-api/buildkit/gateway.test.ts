@@ -24,6 +24,7 @@ import {
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 
 import { Harness } from '../testing/harness.ts';
+import { solveWarnings } from './solve-checks.ts';
 
 /** One that the engine of the harness has. */
 const IMAGE_ID = 'sha256:1';
@@ -225,7 +226,6 @@ describe('builds by BuildKit’s protocol', () => {
     [{ cache: { exports: [{ type: 's3', attrs: {} }], imports: [] } }, '--cache-to type=s3'],
     [{ definition: { def: [Buffer.from('x')], metadata: {} } }, 'Definition'],
     [{ sourcePolicy: { rules: [Buffer.from('x')] } }, 'SourcePolicy'],
-    [{ sourcePolicySession: 'id' }, 'SourcePolicySession'],
     [{ enableSessionExporter: true }, 'EnableSessionExporter'],
     [{ compatibilityVersion: 10 }, 'CompatibilityVersion'],
   ])('both Solve calls reject %j by name', async (fields, name) => {
@@ -234,6 +234,33 @@ describe('builds by BuildKit’s protocol', () => {
     await expect(client.ask(`${CONTROLS}/Solve`, solve)).rejects.toThrow(name);
     const metadata = { 'buildkit-controlapi-buildid': ['r'] };
     await expect(client.ask(`${BRIDGE}/Solve`, new Uint8Array(), { metadata })).rejects.toThrow(name);
+  });
+
+  test.each([
+    [{ sourcePolicySession: 'id' }, /not enforced/],
+    [{ sourcePolicySession: 'id', frontendAttrs: { context: 'http://buildkit-session/1' } }, /^$/],
+    [{ cache: { exports: [], imports: [{ type: 'gha', attrs: {} }] } }, /type=gha/],
+  ])('the warnings for %j match %s', (fields, warning) => {
+    expect(solveWarnings(CONTROL.solveRequest.decode(CONTROL.solveRequest.encode(fields))).join()).toMatch(
+      warning,
+    );
+  });
+
+  test('a remote source offers no policy file, and reading a bake file from it fails', async () => {
+    const client = new GrpcClient(await upgraded('/grpc'));
+    const solved = client.ask(`${CONTROLS}/Solve`, CONTROL.solveRequest.encode({ ref: 'r', internal: true }));
+    const ask = (method: string, message: Uint8Array): Promise<Uint8Array> =>
+      client.ask(`${BRIDGE}/${method}`, message, { metadata: { 'buildkit-controlapi-buildid': ['r'] } });
+    const def = [
+      FRONTEND.step.encode({ source: { identifier: 'git://git.test/app' } }),
+      FRONTEND.step.encode({}),
+    ];
+    await ask('Solve', FRONTEND.solve.encode({ definition: { def, metadata: {} } }));
+    const stat = (path: string): Promise<unknown> => ask('StatFile', FRONTEND.statFile.encode({ path }));
+    await expect(stat('Dockerfile.rego')).rejects.toMatchObject({ code: GRPC.notFound });
+    await Promise.all(
+      [solved, stat('docker-bake.hcl')].map((call) => expect(call).rejects.toThrow('use a local copy')),
+    );
   });
 
   test('DiskUsage leaves out records that were used within the age limit', async () => {

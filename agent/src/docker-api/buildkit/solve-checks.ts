@@ -15,9 +15,6 @@ export function checkSolveRequest(request: SolveRequest): void {
     throw unsupported('an LLB definition (Definition)', 'build from a Dockerfile');
   }
   checkSourcePolicies(request.sourcePolicy === null ? [] : [request.sourcePolicy]);
-  if (request.sourcePolicySession !== '') {
-    throw unsupported('a build policy (SourcePolicySession)', 'build with --policy disabled=true');
-  }
   if (request.enableSessionExporter) {
     throw unsupported('EnableSessionExporter', 'list the outputs in Exporters');
   }
@@ -32,11 +29,16 @@ export function checkSourcePolicies(policies: FrontendSolve['sourcePolicies'] = 
   }
 }
 
-/** Returns a message for each cache that cannot be imported. As in BuildKit, the build continues without it. */
-export function skippedCacheImports({ cache }: SolveRequest): string[] {
-  return (cache?.imports ?? [])
+/** Returns a warning for each optional feature that the build continues without, as it would on an older BuildKit. */
+export function solveWarnings({ cache, sourcePolicySession, frontendAttrs }: SolveRequest): string[] {
+  const warnings = (cache?.imports ?? [])
     .filter(({ type }) => type !== 'registry')
     .map(({ type }) => `--cache-from type=${type} is not supported and was skipped: use type=registry`);
+  // For a context that is not a local directory, buildx names a session even if there is no policy.
+  if (sourcePolicySession !== '' && frontendAttrs['context'] === undefined) {
+    warnings.push('build policies are not enforced: use --policy strict=true to fail the build instead');
+  }
+  return warnings;
 }
 
 function unsupported(what: string, remedy: string): SwarmError {

@@ -22,6 +22,8 @@ message Ref { string id = 1; Definition def = 2; }
 message Result { Ref ref = 3; map<string, bytes> metadata = 10; }
 message FrontendAnswer { Result result = 3; }
 
+message StatFile { string path = 2; }
+
 message Detail { string type_url = 1; bytes value = 2; }
 message Status { int32 code = 1; string message = 2; repeated Detail details = 3; }
 message Return { Result result = 1; Status error = 2; }
@@ -80,6 +82,7 @@ export const FRONTEND = {
   solve: codec<FrontendSolve>('FrontendSolve'),
   answer: codec<FrontendAnswer>('FrontendAnswer'),
   return: codec<Return>('Return'),
+  statFile: codec<{ readonly path: string }>('StatFile'),
   status: codec<RpcStatus>('Status'),
   step: codec<Step>('Step'),
 };
