@@ -93,6 +93,7 @@ function toMount(mount: Mount, context: TemplateContext): MountConfig {
         target,
         sizeBytes: mount.tmpfs?.sizeBytes,
         mode: mount.tmpfs?.mode,
+        options: mount.tmpfs?.options,
         readOnly: mount.readOnly,
       });
   }

@@ -38,10 +38,8 @@ describe('what a cluster does in its own way is said at its line', () => {
     ['build beside image', 'build: .', ['4:5 build: managers build nothing']],
     [
       'tmpfs options',
-      'tmpfs: ["/a:ro,exec,uid=1"]',
-      [
-        '4:13 a tmpfs of a service supports only size, mode and ro, so these options are ignored: exec (web), uid=1 (web)',
-      ],
+      'tmpfs: ["/a:ro,exec,bind,dev"]',
+      ['4:13 these tmpfs options are not supported and are ignored: bind (web), dev (web)'],
     ],
     ['expose', 'expose: ["3000"]', []],
     ['links', 'links: [db]', []],

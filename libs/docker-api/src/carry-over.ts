@@ -1,5 +1,5 @@
 import { defined } from '@skep/kernel';
-import type { ContainerSpec, ServiceSpec } from '@skep/model';
+import type { ContainerSpec, Mount, ServiceSpec } from '@skep/model';
 
 import { withKeptAddresses } from './kept-addresses.ts';
 
@@ -16,6 +16,7 @@ export function withUnspoken(update: ServiceSpec, stored: ServiceSpec): ServiceS
     domainname,
     hostAccess,
     hooks,
+    mounts: update.task.container.mounts?.map((mount) => withTmpfsOptions(mount, stored)),
     tuning: tuningOf(update.task.container.tuning, tuning),
   });
   return withKeptAddresses({ ...update, task: { ...update.task, container } }, stored);
@@ -26,4 +27,11 @@ function tuningOf(said: Tuning, stored: Tuning): Tuning {
   const { oomScoreAdj: _spoken, ...unspoken } = stored ?? {};
   const tuning = { ...unspoken, ...said };
   return Object.keys(tuning).length === 0 ? undefined : tuning;
+}
+
+function withTmpfsOptions(mount: Mount, { task }: ServiceSpec): Mount {
+  const options = task.container.mounts?.find(({ target }) => target === mount.target)?.tmpfs?.options;
+  return mount.type === 'tmpfs' && options !== undefined
+    ? { ...mount, tmpfs: { options, ...mount.tmpfs } }
+    : mount;
 }

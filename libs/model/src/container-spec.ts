@@ -7,6 +7,14 @@ import { DurationNs, Int64, Labels, Uint64 } from './meta.ts';
 
 const AbsolutePath = z.string().regex(/^\//, 'must be an absolute path').max(4096);
 
+/** An option of tmpfs(5). Flags that change the kind of mount, such as `bind`, and `dev` are not allowed. */
+export const TmpfsOption = z
+  .string()
+  .regex(
+    /^(?:exec|suid|noswap|(?:no|nodir|rel|strict)atime|(?:uid|gid)=\d{1,10}|nr_(?:inodes|blocks)=\d{1,15}[kmg]?|size=\d{1,3}%)$/,
+    'must be a tmpfs option, such as exec or uid=1000',
+  );
+
 export const Mount = z
   .strictObject({
     type: z.enum(['bind', 'volume', 'tmpfs']),
@@ -38,7 +46,11 @@ export const Mount = z
       })
       .optional(),
     tmpfs: z
-      .strictObject({ sizeBytes: Uint64.optional(), mode: z.int().nonnegative().optional() })
+      .strictObject({
+        sizeBytes: Uint64.optional(),
+        mode: z.int().nonnegative().optional(),
+        options: z.array(TmpfsOption).max(32).optional(),
+      })
       .optional(),
   })
   .refine((mount) => mount.type !== 'bind' || (mount.source !== undefined && mount.source.startsWith('/')), {
@@ -148,3 +160,6 @@ export const ContainerSpec = z.strictObject({
   hooks: ContainerHooks.optional(),
 });
 export type ContainerSpec = z.infer<typeof ContainerSpec>;
+
+export const hasTmpfsOptions = ({ mounts = [] }: ContainerSpec): boolean =>
+  mounts.some(({ tmpfs }) => tmpfs?.options !== undefined);

@@ -29,6 +29,8 @@ export {
 } from './constraint.ts';
 export { ContainerHook, ContainerHooks } from './container-hooks.ts';
 export {
+  TmpfsOption,
+  hasTmpfsOptions,
   ConfigReference,
   ContainerSpec,
   FileTarget,

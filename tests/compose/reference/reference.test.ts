@@ -12,7 +12,6 @@ const REJECTED: Readonly<Record<string, string>> = {
   'volumes: ["data:a"]': 'absolute path',
   'volumes: ["/a:ro"]': 'absolute path',
   'volumes: [{type: image, source: "assets:1", target: /a, image: {subpath: www}}]': 'made of images',
-  'tmpfs: ["/run:size=50%"]': 'size=64m',
   'volumes_from: ["container:other"]': 'not a service',
   'network_mode: "service:db"': 'another node',
   'pre_start: [{command: [a]}]': 'run the step as a service',

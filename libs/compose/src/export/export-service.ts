@@ -49,7 +49,7 @@ export function exportService(key: string, spec: ServiceSpec, books: Books): obj
     healthcheck: exportHealthcheck(container.healthcheck),
     ports: exportPorts(spec),
     ...exportNetworks(key, spec.task, books),
-    volumes: container.mounts?.map((mount) => exportMount(mount, books.volumes)),
+    ...exportMounts(container.mounts, books.volumes),
     secrets: container.secrets?.map(({ secretName, file }) =>
       exportReference(books.secrets.keyOf(secretName), file, ''),
     ),
@@ -134,6 +134,29 @@ function exportNetworks(key: string, { networks = [] }: TaskSpec, books: Books):
       }),
     ),
   };
+}
+
+/** Only the short syntax has tmpfs options. The tmpfs mounts after such a mount use it too, which keeps their order. */
+function exportMounts(mounts: readonly Mount[] | undefined, volumes: VolumeBook): object {
+  const first = mounts?.findIndex(({ tmpfs }) => tmpfs?.options !== undefined) ?? -1;
+  const { long, short } = Object.groupBy(mounts ?? [], ({ type }, index) =>
+    type === 'tmpfs' && first >= 0 && index >= first ? 'short' : 'long',
+  );
+  return { volumes: long?.map((mount) => exportMount(mount, volumes)), tmpfs: short?.map(exportShortTmpfs) };
+}
+
+function exportShortTmpfs({
+  target,
+  readOnly,
+  tmpfs: { sizeBytes, mode, options = [] } = {},
+}: Mount): string {
+  const all = [
+    readOnly === true ? 'ro' : 'rw',
+    ...(sizeBytes === undefined ? [] : [`size=${String(sizeBytes)}`]),
+    ...(mode === undefined ? [] : [`mode=${mode.toString(8).padStart(3, '0')}`]),
+    ...options,
+  ];
+  return `${target}:${all.join()}`;
 }
 
 function exportMount(mount: Mount, volumes: VolumeBook): object {

@@ -49,7 +49,7 @@ export function toMounts(service: ComposeService, path: DocumentPath, context: S
     const at = [...path, 'tmpfs', index];
     for (const option of ignoredTmpfsOptions(text)) {
       const group = {
-        summary: 'a tmpfs of a service supports only size, mode and ro, so these options are ignored',
+        summary: 'these tmpfs options are not supported and are ignored',
         subject: `${option} (${String(path[1])})`,
       };
       context.report({

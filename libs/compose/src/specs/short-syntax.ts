@@ -1,5 +1,5 @@
 import { defined, fail, ok, parseIp, type Result } from '@skep/kernel';
-import { oneAddress, type Mount, type PortConfig } from '@skep/model';
+import { TmpfsOption, oneAddress, type Mount, type PortConfig } from '@skep/model';
 
 import { normalPath } from '../files/file-shelf.ts';
 
@@ -138,22 +138,27 @@ function volumeProblem(parts: readonly string[], target: string): string | undef
 
 const tmpfsOptionsOf = (text: string): string[] => text.split(':').slice(1).join(':').split(',');
 
-/** The options of a short tmpfs that a service cannot have. Every tmpfs is `noexec`, `nosuid` and `nodev`. */
+const isTmpfsOption = (option: string): boolean => TmpfsOption.safeParse(option).success;
+
+/** The options of a short tmpfs that a service cannot have. Every tmpfs is `noexec`, `nosuid` and `nodev` by default. */
 export const ignoredTmpfsOptions = (text: string): string[] =>
   tmpfsOptionsOf(text).filter(
-    (option) => !/^(?:(?:size|mode)=.*|r[ow]|no(?:exec|suid|dev)|defaults|)$/.test(option),
+    (option) =>
+      !isTmpfsOption(option) && !/^(?:(?:size|mode)=.*|r[ow]|no(?:exec|suid|dev)|defaults|)$/.test(option),
   );
 
 /** Parses a tmpfs in compose's short form: `/run`, `/run:size=64m,mode=1777`. */
 export function parseShortTmpfs(text: string, sizeOf: (size: string) => number | undefined): Result<Mount> {
   const [target = ''] = text.split(':');
   const readOnly = tmpfsOptionsOf(text).includes('ro') ? { readOnly: true } : {};
-  const tmpfs: { sizeBytes?: number; mode?: number } = {};
+  const tmpfs: NonNullable<Mount['tmpfs']> = {};
   for (const option of tmpfsOptionsOf(text)) {
     const [name = '', value = ''] = option.split('=');
     const bytes = name === 'size' ? sizeOf(value) : undefined;
     if (bytes !== undefined) {
       tmpfs.sizeBytes = bytes;
+    } else if (isTmpfsOption(option)) {
+      (tmpfs.options ??= []).push(option);
     } else if (name === 'mode' && /^[0-7]{3,5}$/.test(value)) {
       tmpfs.mode = Number.parseInt(value, 8);
     } else if (name === 'size' || name === 'mode') {

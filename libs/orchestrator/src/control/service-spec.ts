@@ -1,5 +1,6 @@
 import { SwarmError } from '@skep/kernel';
 import {
+  hasTmpfsOptions,
   addressesMeet,
   isPredefinedNetwork,
   meshLabelProblem,
@@ -17,7 +18,7 @@ import { needsIngress } from '../allocator/ports.ts';
 import { assertContainer } from './container-checks.ts';
 import { invalidField } from './env.ts';
 import { assertAddresses } from './fixed-addresses.ts';
-import { ADDRESSES_LEVEL, assertManagerLevel } from './manager-level.ts';
+import { ADDRESSES_LEVEL, VOLUMES_LEVEL, assertManagerLevel } from './manager-level.ts';
 import { formerNameOf } from './payload-versions.ts';
 import { resolveNetwork } from './resolve.ts';
 
@@ -34,6 +35,9 @@ export function resolveServiceSpec(tx: ReadTx, spec: ServiceSpec, ownId?: string
   assertPorts(spec);
   if (spec.endpoint?.ports?.some(({ hostIp }) => hostIp !== undefined) === true) {
     assertManagerLevel(tx, ADDRESSES_LEVEL, 'ports on one address of a node');
+  }
+  if (hasTmpfsOptions(spec.task.container)) {
+    assertManagerLevel(tx, VOLUMES_LEVEL, 'tmpfs options');
   }
   assertMeshLabels(spec);
   assertPortsFree(tx, spec, ownId);

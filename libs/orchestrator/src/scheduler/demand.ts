@@ -1,4 +1,5 @@
 import {
+  hasTmpfsOptions,
   constraintsOf,
   type ConstraintSubject,
   type GenericResource,
@@ -92,10 +93,23 @@ export function demandOf(service: Service, task: Pick<Task, 'spec'>): Demand {
     platforms: placement.platforms ?? [],
     hostPorts: fixedHostPorts(ports),
     hostAddresses: hostAddressesOf(service.spec),
-    sessionLevel: ports.some(({ hostIp }) => hostIp !== undefined) ? HOST_ADDRESS_LEVEL : 0,
+    sessionLevel: sessionLevelFor(
+      task,
+      ports.some(({ hostIp }) => hostIp !== undefined),
+    ),
     maxReplicasPerNode: placement.maxReplicasPerNode ?? 0,
     volumeDrivers: (task.spec.container.mounts ?? []).flatMap((mount) => mount.volume?.driver?.name ?? []),
     logDriver: task.spec.logDriver?.name,
     spread: (placement.preferences ?? []).map((preference) => preference.spread),
   };
+}
+
+/** The session level from which agents accept tmpfs options. */
+const TMPFS_OPTIONS_LEVEL = 9;
+
+function sessionLevelFor({ spec }: Pick<Task, 'spec'>, hasHostAddress: boolean): number {
+  if (hasTmpfsOptions(spec.container)) {
+    return TMPFS_OPTIONS_LEVEL;
+  }
+  return hasHostAddress ? HOST_ADDRESS_LEVEL : 0;
 }

@@ -66,3 +66,11 @@ test('an agent that would not understand the address gets no such task', () => {
       'no suitable node (a newer version of Skep needed on 2 nodes; host-mode port already in use on 1 node)',
   });
 });
+
+test('an agent that would reject tmpfs options gets no such task', () => {
+  const mounts = [{ type: 'tmpfs' as const, target: '/a', tmpfs: { options: ['exec'] } }];
+  const spec = { ...aSpec('web'), task: { container: { image: 'web', mounts } } };
+  const demand = demandOf({ id: 'web', spec } as Service, { spec: spec.task });
+  const { placed } = scheduleGroup(world(8, 9), demand, ['web.1', 'web.2'], 0);
+  expect(placed.map(({ nodeId }) => nodeId)).toEqual(['h2', 'h2']);
+});
