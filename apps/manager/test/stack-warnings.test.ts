@@ -101,3 +101,8 @@ test.each([
   expect(stack.paths).toEqual(paths);
   expect(stack.warnings[0]?.message).toContain('$b in A (.env:1)');
 });
+
+test('a missing external secret is reported with the command that creates it', async () => {
+  const { blockers } = await plan('services: {a: {image: a, secrets: [p]}}\nsecrets: {p: {external: true}}');
+  expect(blockers[0]?.message).toMatch(/^shop_a: secret not found: p; .*docker secret create/);
+});

@@ -46,7 +46,7 @@ function remedyOf(
   field: Pick<FieldProblem, 'code' | 'path'> | undefined,
   { services }: StackSpecs,
 ): string {
-  const [, kind, index] = /\.(network|secret|config)s\[(\d+)\]/.exec(field?.path ?? '') ?? [];
+  const [, kind, index] = /\.(network|secret|config)s(?:\[(\d+)\]|$)/.exec(field?.path ?? '') ?? [];
   if (field?.code !== 'not_found' || kind === undefined) {
     return '';
   }
