@@ -35,6 +35,7 @@ const TESTS = {
   faketime: 'faketime',
   tinyproxy: 'tinyproxy-bin',
   runc: 'runc',
+  'qemu-aarch64': 'qemu-user',
   sshd: 'openssh-server',
   'systemd-socket-activate': 'systemd',
   pgbouncer: 'pgbouncer',

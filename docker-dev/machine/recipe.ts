@@ -10,7 +10,7 @@ export type MachineArchitecture = keyof typeof KERNELS;
 const PACKAGES: readonly string[] = [
   ...['systemd-sysv', 'udev', 'kmod', 'e2fsprogs', 'openssh-server', 'ca-certificates', 'zstd'],
   ...['bzip2', 'xz-utils'],
-  ...['crun', 'conmon', 'nftables', 'iproute2', 'procps', 'apparmor', 'git', 'catatonit'],
+  ...['crun', 'conmon', 'nftables', 'iproute2', 'procps', 'apparmor', 'git'],
 ];
 
 /** Drivers that a machine of qemu can need; the others are half of the disk. */

@@ -23,7 +23,6 @@ const DEPENDS: readonly string[] = [
 /** Only single features need these, such as AppArmor profiles, and stacks and builds from git. */
 const RECOMMENDS: readonly string[] = [
   'apparmor',
-  'catatonit | tini',
   'ca-certificates',
   'git',
   'openssh-client',

@@ -9,7 +9,6 @@ import { pino } from 'pino';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 
 import { EngineFixture } from './testing/engine-fixture.ts';
-import { elfHeader } from './testing/isolation-probe.ts';
 
 /*
  * Goal: other versions of the programs than this host's do no harm. Method: small scripts, found first on PATH, say that
@@ -52,20 +51,6 @@ async function play(name: string, version: string, script: string): Promise<void
   const path = join(programs, name);
   await writeFile(path, `#!/bin/sh\nif [ "$1" = --version ]; then echo '${version}'; exit; fi\n${script}\n`);
   await chmod(path, 0o755);
-}
-
-/** A static program (x86-64) that becomes what its arguments after `--` say. */
-function passingProgram(): Buffer {
-  const address = 0x400000;
-  const code = Buffer.from([
-    ...[0x48, 0x8b, 0x04, 0x24], // mov rax, [rsp]: the number of arguments
-    ...[0x48, 0x8d, 0x54, 0xc4, 0x10], // lea rdx, [rsp + rax * 8 + 16]: the environment
-    ...[0x48, 0x8d, 0x74, 0x24, 0x18], // lea rsi, [rsp + 24]: the arguments from the third on
-    ...[0x48, 0x8b, 0x3e], // mov rdi, [rsi]
-    ...[0xb8, 59, 0, 0, 0, 0x0f, 0x05], // execve
-    ...[0xbf, 127, 0, 0, 0, 0xb8, 60, 0, 0, 0, 0x0f, 0x05], // exit(127)
-  ]);
-  return Buffer.concat([elfHeader(address, 120, 4096), code]);
 }
 
 test('a runtime that knows no compiled filter is given the profile, and read-only stays read-only', async () => {
@@ -143,16 +128,32 @@ test('what a runtime warns of is no output of the container, and what it fails o
   );
 });
 
-test('--init runs the init program of the host, which an image need not have', async () => {
-  fixture = await EngineFixture.create();
+test.each([
+  ['crun', {}],
+  ['runc', {}],
+  ['crun', { idMap }],
+  ['runc', { idMap }],
+])('--init needs no program of the host or the image: %s %j', async (runtime, options) => {
+  const { engine } = (fixture = await EngineFixture.create(options));
   await fixture.loadBusybox();
-  const wanted = { ...none, init: true, cmd: ['/bin/sh', '-c', 'cat /proc/1/cmdline | tr "\\0" " "'] };
-  await writeFile(join(programs, 'docker-init'), passingProgram());
-  await chmod(join(programs, 'docker-init'), 0o755);
-  const id = await fixture.start(wanted);
-  expect(await fixture.engine.containers.wait(id)).toMatchObject({ exitCode: 0 });
-  const spec = readFileSync(join(fixture.root, 'data/engine/containers', id, 'container.log'), 'utf8');
-  expect(spec).toContain('/bin/sh -c cat /proc/1/cmdline');
+  const path = join(fixture.root, 'data/engine/docker-init');
+  await writeFile(path, 'damaged');
+  const id = await fixture.start({
+    ...sleeper,
+    runtime,
+    init: true,
+    user: 'nobody',
+    tty: true,
+    readOnlyRootfs: true,
+  });
+  const script = 'until pidof sleep >/dev/null; do usleep 10000; done; cat /proc/$(pidof sleep)/stat';
+  const stat = await engine.execs.run(id, { cmd: ['sh', '-c', script] });
+  const [pid, , , parent, group, , , foregroundGroup] = stat.output.toString().split(' ');
+  expect([parent, group, foregroundGroup]).toEqual(['1', pid, pid]);
+  const { output } = await engine.execs.run(id, { cmd: ['cat', '/proc/1/exe'] });
+  expect(output).toEqual(readFileSync(path));
+  await engine.containers.stop(id, { timeoutSeconds: 60 });
+  expect(await engine.containers.wait(id)).toMatchObject({ exitCode: 143 });
 });
 
 test('what is missing or too old is said once, when the engine opens', async () => {

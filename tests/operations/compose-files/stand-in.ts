@@ -28,8 +28,6 @@ export const ULIMITS: Readonly<Record<string, string>> = {
 /** Paths below these are made by the test, on file systems of the lab's hosts alone. */
 export const HOST_FOLDERS = ['/srv', '/mnt'];
 
-const INIT_PROGRAMS = ['/usr/bin/catatonit', '/usr/bin/tini-static'];
-
 /** UDP has no answer to look for, and a service with many ports shows with some of them that they are open. */
 const PORTS_MAX = 6;
 
@@ -143,8 +141,6 @@ export function standIns(stack: StackSpecs, image: string, { hasPath, limitMax }
       entrypoint: ['/bin/sh', '-c', programOf(spec, stack), 'stand-in', ...command],
       healthcheck:
         test === undefined || test === 'NONE' ? undefined : { test: ['CMD', 'true'], timeout: '30s' },
-      // It takes a program that not every machine has.
-      init: container.init === true && !INIT_PROGRAMS.some(hasPath) ? false : undefined,
       // The image knows no group but root's.
       group_add: groups && new Override(groups.map((_, index) => 2000 + index)),
       volumes:

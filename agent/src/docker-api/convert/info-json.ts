@@ -72,7 +72,7 @@ export function infoToDocker(parts: InfoParts): Readonly<Record<string, unknown>
     Swarm: parts.swarm,
     LiveRestoreEnabled: true,
     Isolation: '',
-    InitBinary: '',
+    InitBinary: 'docker-init',
     ContainerdCommit: { ID: '' },
     RuncCommit: { ID: host.runtimes['runc']?.version ?? '' },
     InitCommit: { ID: '' },

@@ -35,7 +35,7 @@ import { checkLinks } from './container-links.ts';
 import { observeHostLimits } from './host-limits.ts';
 import { withInitLayer } from './init-layer.ts';
 import { profileWish } from './container-profile.ts';
-import { findInitProgram } from './init-program.ts';
+import { ensureInitProgram } from './init-program.ts';
 import { checkLimits, checkLogging } from './limit-checks.ts';
 import { uniteAttachments } from './network-references.ts';
 import { checkUserMode } from './user-mode.ts';
@@ -173,7 +173,7 @@ function checkConfig(
   unwrap(checkLogging(config.logging));
   checkBehaviour(config);
   if (config.init === true) {
-    findInitProgram();
+    ensureInitProgram(context);
   }
   unwrap(checkUserMode(config, context.userNamespaces.remapping !== undefined));
   const cgroup = unwrap(chooseCgroupMode(config.namespaces?.cgroup, context.cgroups.version));

@@ -1,7 +1,19 @@
-import { closeSync, existsSync, openSync, readSync } from 'node:fs';
+import {
+  chmodSync,
+  closeSync,
+  existsSync,
+  openSync,
+  readFileSync,
+  readSync,
+  renameSync,
+  writeFileSync,
+} from 'node:fs';
 import { join } from 'node:path';
 
 import { SwarmError } from '@skep/kernel';
+
+import { buildInit } from '../init/init-source.ts';
+import type { EngineContext } from '../state/engine-context.ts';
 
 /** Programs that forward signals and reap children, as their packages call them; best first. */
 const NAMES: readonly string[] = ['docker-init', 'catatonit', 'tini-static', 'tini'];
@@ -19,9 +31,27 @@ const DIRECTORIES: readonly string[] = [
 const HEADER_BYTES = 4096;
 const PT_INTERP = 3;
 
+/** Returns the host path of the program for `--init`. Writes Skep's own if the file is missing, damaged or outdated. */
+export function ensureInitProgram({
+  paths,
+  architecture,
+}: Pick<EngineContext, 'paths' | 'architecture'>): string {
+  const program = buildInit(architecture);
+  if (program === undefined) {
+    return findInitProgram();
+  }
+  const path = paths.initProgram;
+  if (!existsSync(path) || !readFileSync(path).equals(program)) {
+    // Running containers keep the file that they execute.
+    writeFileSync(`${path}.new`, program);
+    chmodSync(`${path}.new`, 0o555);
+    renameSync(`${path}.new`, path);
+  }
+  return path;
+}
+
 /**
- * The program that becomes process 1 of a container with `--init`. It comes from the host and has to run in any image,
- * so that one which needs libraries is of no use.
+ * Finds an init program of the host, for architectures that Skep has none for. It must be static to run in any image.
  * @throws SwarmError `failed_precondition` with the package that brings one.
  */
 export function findInitProgram(searchPath: string = process.env['PATH'] ?? ''): string {

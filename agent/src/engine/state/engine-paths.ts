@@ -31,6 +31,11 @@ export class EnginePaths {
     return `${this.dataRoot}/init`;
   }
 
+  /** Not under the run root, which is often mounted `noexec`. */
+  get initProgram(): string {
+    return `${this.dataRoot}/docker-init`;
+  }
+
   get scratch(): string {
     return `${this.dataRoot}/scratch`;
   }

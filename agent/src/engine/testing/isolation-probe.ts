@@ -134,7 +134,7 @@ function assemble(at: { tableAddress: number; resultAddress: number; count: numb
 }
 
 /** One loadable segment that may be read, written and run. */
-export function elfHeader(base: number, entry: number, memoryBytes: number): Buffer {
+function elfHeader(base: number, entry: number, memoryBytes: number): Buffer {
   const out = Buffer.alloc(64 + 56);
   out.set([0x7f, 0x45, 0x4c, 0x46, 2, 1, 1], 0);
   out.writeUInt16LE(2, 16);
