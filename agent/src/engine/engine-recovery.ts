@@ -4,6 +4,7 @@ import { join } from 'node:path';
 
 import type { ContainerLifecycle } from './container/container-lifecycle.ts';
 import { teardown } from './container/container-teardown.ts';
+import { unmountImages } from './container/image-mounts.ts';
 import { uniteAttachments } from './container/network-references.ts';
 import { leaveRootTo } from './container/own-roots.ts';
 import { startsWithEngine } from './container/restart-decision.ts';
@@ -209,6 +210,7 @@ async function removeLeftovers(context: EngineContext): Promise<void> {
     const { shm, userNamespace, bundle } = paths.container(id);
     unmount(shm);
     unmount(userNamespace);
+    unmountImages(bundle);
     await rm(bundle, { recursive: true, force: true });
   }
   for (const id of await unowned(paths.containers)) {

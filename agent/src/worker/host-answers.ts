@@ -270,7 +270,8 @@ function toHostContainer(
       protocol,
     })),
     mounts: container.mounts.map(({ type, name: volume, source, destination, isReadOnly }) => ({
-      type,
+      // Released managers and REST clients do not know the type `image`.
+      type: type === 'image' ? 'bind' : type,
       source: volume ?? source,
       target: destination,
       isReadOnly,

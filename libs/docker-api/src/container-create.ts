@@ -114,6 +114,9 @@ const RestartPolicy = z.object({
 /** `HostConfig` of a container. */
 export const DockerHostConfig = z.object({
   ...resourcesShape,
+  KernelMemoryTCP: Int64.optional(),
+  IOMaximumIOps: Int64.optional(),
+  IOMaximumBandwidth: Int64.optional(),
   Binds: Strings.optional(),
   ContainerIDFile: z.string().optional(),
   LogConfig: z.object({ Type: z.string().optional(), Config: StringMap.optional() }).optional(),

@@ -30,6 +30,7 @@ export const DockerMount = z.object({
       DriverConfig: z.object({ Name: z.string().optional(), Options: StringMap.optional() }).optional(),
     })
     .optional(),
+  ImageOptions: z.object({ Subpath: z.string().optional() }).optional(),
   TmpfsOptions: z
     .object({
       SizeBytes: z.number().optional(),

@@ -88,3 +88,4 @@ export { buildBusyboxImage, type BusyboxRecipe } from './io/busybox-image.ts';
 export { isDiskFull, moveAside } from './io/no-space.ts';
 export { WriteRetry } from './io/write-retry.ts';
 export { decompress } from './io/decompress.ts';
+export { getXattr } from './io/native.ts';

@@ -21,7 +21,8 @@ export function configToDocker(details: ContainerDetails): DockerContainerConfig
     User: effective.user,
     Env: effective.env,
     Cmd: effective.cmd.length === 0 ? null : effective.cmd,
-    Entrypoint: effective.entrypoint.length === 0 ? null : effective.entrypoint,
+    Entrypoint:
+      effective.entrypoint.length === 0 && config.entrypoint?.length !== 0 ? null : effective.entrypoint,
     WorkingDir: effective.workingDir,
     Labels: effective.labels,
     Image: config.image,

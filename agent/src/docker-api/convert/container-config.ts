@@ -57,8 +57,9 @@ export function containerConfigOf(
     name: options.name === undefined ? undefined : checkContainerName(options.name),
     platform: options.platform,
     cmd: body.Cmd,
-    // Docker's clients take an entrypoint away by [""].
-    entrypoint: body.Entrypoint?.length === 1 && body.Entrypoint[0] === '' ? [] : body.Entrypoint,
+    entrypoint: body.Entrypoint,
+    shell: body.Shell,
+    consoleSize: consoleSizeOf(host),
     env: body.Env,
     labels: body.Labels,
     user: orOmit(body.User),
@@ -92,11 +93,22 @@ export function containerConfigOf(
   });
 }
 
+function consoleSizeOf({
+  ConsoleSize: [height = 0, width = 0] = [],
+}: DockerHostConfig): ContainerConfig['consoleSize'] {
+  return [height, width].every((size) => size > 0 && size <= 65_535) ? { height, width } : undefined;
+}
+
 function refuseUnsupported(host: DockerHostConfig): void {
   if ((host.BlkioWeightDevice ?? []).length > 0) {
     throw new SwarmError('unimplemented', 'HostConfig.BlkioWeightDevice is not supported');
   }
-  for (const field of ['CpuRealtimePeriod', 'CpuRealtimeRuntime'] as const) {
+  for (const field of [
+    'CpuRealtimePeriod',
+    'CpuRealtimeRuntime',
+    'IOMaximumIOps',
+    'IOMaximumBandwidth',
+  ] as const) {
     if ((host[field] ?? 0) !== 0) {
       throw new SwarmError('unimplemented', `HostConfig.${field} is not supported`);
     }
@@ -125,7 +137,11 @@ export function healthcheckOf(check: NonNullable<DockerContainerCreate['Healthch
   };
   for (const [field, value] of Object.entries(times)) {
     if (value !== undefined && (value < 0 || (field.endsWith('Ms') && value < 1))) {
-      throw new SwarmError('invalid_argument', `Healthcheck: ${field} cannot be less than 1ms`);
+      const name = `${field.charAt(0).toUpperCase()}${field.slice(1).replace(/Ms$/, '')}`;
+      throw new SwarmError(
+        'invalid_argument',
+        `${name} in Healthcheck cannot be ${field === 'retries' ? 'negative' : 'less than 1ms'}`,
+      );
     }
   }
   return defined({ test: check.Test ?? [], ...times });

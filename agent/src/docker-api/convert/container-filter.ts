@@ -37,6 +37,8 @@ const HEALTHS = ['none', 'starting', 'healthy', 'unhealthy'];
 export interface ContainerSelection {
   readonly filters: Filters;
   readonly all: boolean;
+  /** The images that the `ancestor` filter resolves to. */
+  readonly imageIds: ReadonlySet<string>;
   /** Only the newest ones, stopped ones among them; 0: no limit. */
   readonly limit: number;
 }
@@ -66,11 +68,7 @@ export function checkContainerFilters(filters: Filters): void {
 
 /** Filters that ask for stopped containers, whatever `all` says. */
 function wantsStopped({ filters, all, limit }: ContainerSelection): boolean {
-  return (
-    all ||
-    limit > 0 ||
-    ['status', 'exited', 'before', 'since'].some((key) => (filters.get(key) ?? []).length > 0)
-  );
+  return all || limit > 0 || (filters.get('status') ?? []).length > 0;
 }
 
 /** Applies the selection; newest first, as Docker lists. */
@@ -88,6 +86,7 @@ export function selectContainers(
       (includeStopped || isUp(container)) &&
       (before === undefined || container.createdAtMs < before.createdAtMs) &&
       (since === undefined || container.createdAtMs > since.createdAtMs) &&
+      (selection.imageIds.has(container.imageId) || matchesAncestor(container, filters)) &&
       matchesContainer(container, filters),
   );
   return selection.limit > 0 ? selected.slice(0, selection.limit) : selected;
@@ -122,7 +121,6 @@ function matchesContainer(container: ContainerSummary, filters: Filters): boolea
     matchesExactly(filters, 'status', container.state.status) &&
     matchesExactly(filters, 'health', container.state.health?.status ?? 'none') &&
     matchesExited(container, filters) &&
-    matchesAncestor(container, filters) &&
     matchesNetwork(container, filters) &&
     matchesVolume(container, filters) &&
     matchesPorts(container, filters) &&

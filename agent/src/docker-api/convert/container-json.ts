@@ -85,7 +85,10 @@ export function containerSummaryToDocker(summary: ContainerSummary, nowMs: numbe
     Labels: summary.labels,
     State: summary.state.status,
     Status: statusSentence(summary.state, nowMs),
-    HostConfig: { NetworkMode: summary.networkMode },
+    HostConfig: {
+      NetworkMode: summary.networkMode,
+      ...(summary.annotations && { Annotations: summary.annotations }),
+    },
     NetworkSettings: { Networks: networksToDocker(asItIsNow(summary)) },
     Mounts: summary.mounts.map(mountPointToDocker),
   });

@@ -115,8 +115,9 @@ describe('create bodies', () => {
     });
   });
 
-  test('an entrypoint of one empty word takes the image’s away', () => {
-    expect(configOf({ Entrypoint: [''] }).entrypoint).toEqual([]);
+  test('a blank entrypoint stays distinct from an empty one', () => {
+    expect(configOf({ Entrypoint: [''] }).entrypoint).toEqual(['']);
+    expect(configOf({ Entrypoint: [] }).entrypoint).toEqual([]);
     expect(configOf({}).entrypoint).toBeUndefined();
   });
 
@@ -254,7 +255,7 @@ describe('mounts', () => {
   });
 
   test('types that are known and not supported say so', () => {
-    expect(() => mountOf({ Type: 'image', Source: 'a', Target: '/x' })).toThrow(/not supported/);
+    expect(() => mountOf({ Type: 'npipe', Source: 'a', Target: '/x' })).toThrow(/not supported/);
     expect(() => mountOf({ Type: 'floppy', Target: '/x' })).toThrow(
       'invalid mount config for type "floppy": mount type unknown',
     );

@@ -1,3 +1,5 @@
+import { isIP } from 'node:net';
+
 import type { DockerContainerCreate, DockerHostConfig } from '@skep/docker-api';
 import { SwarmError } from '@skep/kernel';
 
@@ -19,6 +21,8 @@ export function checkCreate(body: DockerContainerCreate): void {
     environmentFault(body.Env ?? []) ??
     modeFault(host) ??
     macFault(body) ??
+    conflictFault(body) ??
+    optionFault(host) ??
     hostsFault(host.ExtraHosts ?? []);
   if (fault !== undefined) {
     throw new SwarmError('invalid_argument', fault);
@@ -57,5 +61,60 @@ function macFault(body: DockerContainerCreate): string | undefined {
 
 function hostsFault(extraHosts: readonly string[]): string | undefined {
   const bad = extraHosts.find((entry) => !/^[^:=]+[:=]./.test(entry));
-  return bad === undefined ? undefined : `bad format for add-host: "${bad}"`;
+  if (bad !== undefined) {
+    return `bad format for add-host: "${bad}"`;
+  }
+  const address = extraHosts
+    .map((entry) => entry.replace(/^[^:=]+[:=]\[?|\]$/g, ''))
+    .find((text) => text !== 'host-gateway' && isIP(text) === 0);
+  return address === undefined ? undefined : `invalid IP address in add-host: "${address}"`;
+}
+
+const JOINED_NETWORK_CONFLICTS = [
+  ['Links', "container type network can't be used with links. This would result in undefined behavior"],
+  ['Dns', 'dns and the network mode'],
+  ['ExtraHosts', 'custom host-to-IP mapping and the network mode'],
+  ['PublishAllPorts', 'port publishing and the container type network mode'],
+] as const;
+
+function conflictFault({ Hostname, HostConfig: host = {} }: DockerContainerCreate): string | undefined {
+  if (Hostname && host.UTSMode === 'host') {
+    return 'conflicting options: hostname and the UTS mode';
+  }
+  const found = JOINED_NETWORK_CONFLICTS.find(([field]) => host[field] !== undefined);
+  return found && host.NetworkMode?.startsWith('container:') ? `conflicting options: ${found[1]}` : undefined;
+}
+
+function optionFault({
+  Annotations = {},
+  VolumeDriver = 'local',
+  LogConfig,
+}: DockerHostConfig): string | undefined {
+  if ('' in Annotations) {
+    return 'invalid Annotations: the empty string is not permitted as an annotation key';
+  }
+  if (VolumeDriver !== 'local') {
+    return `HostConfig.VolumeDriver: plugin "${VolumeDriver}" not found; use local`;
+  }
+  const { mode = '', 'max-buffer-size': buffer } = LogConfig?.Config ?? {};
+  if (!['', 'blocking', 'non-blocking'].includes(mode)) {
+    return `logger: logging mode not supported: ${mode}`;
+  }
+  return buffer !== undefined && mode !== 'non-blocking'
+    ? "logger: max-buffer-size option is only supported with 'mode=non-blocking'"
+    : undefined;
+}
+
+/** Names the settings that are discarded, because a container works without them. */
+export function discardWarnings({ KernelMemoryTCP, LogConfig }: DockerHostConfig = {}): string[] {
+  const { mode, compress = '' } = LogConfig?.Config ?? {};
+  return [
+    ...(KernelMemoryTCP === undefined ? [] : ['KernelMemoryTCP is not supported. Limitation discarded.']),
+    ...(mode === 'non-blocking'
+      ? ['Log options mode and max-buffer-size are discarded: logs are written directly to disk.']
+      : []),
+    ...(/^(1|t|true)$/i.test(compress)
+      ? ['Log option compress is discarded: rotated logs are not compressed.']
+      : []),
+  ];
 }

@@ -1,3 +1,5 @@
+import { posix } from 'node:path';
+
 import {
   isAtLeast,
   submountsOf,
@@ -144,11 +146,10 @@ export function mountOf(mount: DockerMount): MountConfig {
   const target = mount.Target ?? '';
   const invalid = (reason: string): SwarmError =>
     new SwarmError('invalid_argument', `invalid mount config for type "${mount.Type ?? ''}": ${reason}`);
-  if (target === '') {
-    throw invalid('field Target must not be empty');
-  }
-  if (!target.startsWith('/')) {
-    throw invalid(`invalid mount path: '${target}' mount path must be absolute`);
+  checkOptionsMatchType(mount);
+  const fault = targetFault(target) ?? subpathFault(mount);
+  if (fault !== undefined) {
+    throw invalid(fault);
   }
   switch (mount.Type) {
     case 'bind':
@@ -161,11 +162,12 @@ export function mountOf(mount: DockerMount): MountConfig {
       }
       return tmpfsOf(mount, target);
     case 'image':
+      return imageOf(mount, target, invalid);
     case 'npipe':
     case 'cluster':
       throw new SwarmError(
         'unimplemented',
-        `mounts of type "${mount.Type}" are not supported; use bind, volume or tmpfs`,
+        `mounts of type "${mount.Type}" are not supported; use bind, volume, tmpfs or image`,
       );
     default:
       throw new SwarmError(
@@ -173,6 +175,41 @@ export function mountOf(mount: DockerMount): MountConfig {
         `invalid mount config for type "${mount.Type ?? ''}": mount type unknown`,
       );
   }
+}
+
+function checkOptionsMatchType(mount: DockerMount): void {
+  for (const field of ['BindOptions', 'VolumeOptions', 'TmpfsOptions', 'ImageOptions'] as const) {
+    const type = mount.Type ?? '';
+    if (Object.keys(mount[field] ?? {}).length > 0 && field.toLowerCase() !== `${type}options`) {
+      throw new SwarmError('invalid_argument', `${field} must not be specified on mount type "${type}"`);
+    }
+  }
+}
+
+function targetFault(target: string): string | undefined {
+  if (target === '') {
+    return 'field Target must not be empty';
+  }
+  if (!target.startsWith('/')) {
+    return `invalid mount path: '${target}' mount path must be absolute`;
+  }
+  return posix.normalize(target) === '/' ? "invalid specification: destination can't be '/'" : undefined;
+}
+
+function subpathFault({ Source, VolumeOptions, ImageOptions }: DockerMount): string | undefined {
+  if (VolumeOptions?.Subpath && !Source) {
+    return 'must not set Subpath when using anonymous volumes';
+  }
+  const subpath = posix.normalize(VolumeOptions?.Subpath ?? ImageOptions?.Subpath ?? '.');
+  return subpath.split('/')[0] === '..' ? 'subpath must be a relative path within the volume' : undefined;
+}
+
+function imageOf(mount: DockerMount, target: string, invalid: (reason: string) => SwarmError): MountConfig {
+  if (!mount.Source) {
+    throw invalid('field Source must not be empty');
+  }
+  const subpath = mount.ImageOptions?.Subpath;
+  return { type: 'image', source: mount.Source, target, ...(subpath ? { subpath } : {}) };
 }
 
 function bindOf(mount: DockerMount, target: string, invalid: (reason: string) => SwarmError): MountConfig {

@@ -7,6 +7,7 @@ import { SwarmError, defined, isSwarmError } from '@skep/kernel';
 import type { ContainerStats, LogOptions, PathStat } from '../../engine/api/container-api.ts';
 import type { AttachedStreams } from '../../engine/api/engine-api.ts';
 import type { DockerApiContext } from '../context.ts';
+import { logDetails } from '../convert/log-details.ts';
 import { emptyStatsToDocker, statsToDocker, type DockerStats } from '../convert/stats-json.ts';
 import { parseDetachKeys } from '../detach-keys.ts';
 import { RAW_STREAM, type Exchange } from '../exchange.ts';
@@ -92,7 +93,8 @@ function logOptions(exchange: Exchange): LogOptions {
 
 async function logs({ engine }: DockerApiContext, exchange: Exchange): Promise<void> {
   const options = logOptions(exchange);
-  const { id, config } = await engine.containers.inspect(exchange.param('name'));
+  const container = await engine.containers.inspect(exchange.param('name'));
+  const { id, config } = container;
   if (config.logging?.driver === 'none') {
     throw new SwarmError('unimplemented', 'configured logging driver does not support reading');
   }
@@ -103,7 +105,7 @@ async function logs({ engine }: DockerApiContext, exchange: Exchange): Promise<v
   await copyLogs(start, engine.containers.logs(id, { ...options, onOpen: start }), {
     hasTerminal,
     timestamps: exchange.flag('timestamps'),
-    details: exchange.flag('details'),
+    details: exchange.flag('details') ? `${logDetails(container)} ` : '',
   });
   start().end();
 }
@@ -111,7 +113,8 @@ async function logs({ engine }: DockerApiContext, exchange: Exchange): Promise<v
 interface LogFormat {
   readonly hasTerminal: boolean;
   readonly timestamps: boolean;
-  readonly details: boolean;
+  /** Precedes each line, after the timestamp. */
+  readonly details: string;
 }
 
 type LogRecords = ReturnType<DockerApiContext['engine']['containers']['logs']>;
@@ -120,7 +123,7 @@ type LogRecords = ReturnType<DockerApiContext['engine']['containers']['logs']>;
 async function copyLogs(output: () => Writable, records: LogRecords, format: LogFormat): Promise<void> {
   try {
     for await (const record of records) {
-      const prefix = `${format.timestamps ? `${record.timestamp} ` : ''}${format.details ? ' ' : ''}`;
+      const prefix = `${format.timestamps ? `${record.timestamp} ` : ''}${format.details}`;
       const line =
         prefix === '' || record.isContinuation === true
           ? record.data
@@ -171,7 +174,7 @@ async function attach(context: DockerApiContext, exchange: Exchange): Promise<vo
       stderr: wants('stderr'),
       signal: exchange.signal,
     });
-    await copyLogs(() => socket, records, { hasTerminal, timestamps: false, details: false });
+    await copyLogs(() => socket, records, { hasTerminal, timestamps: false, details: '' });
   }
   if (streams === undefined) {
     socket.end();
@@ -311,7 +314,9 @@ const GO_TYPES: Readonly<Record<number, number>> = {
 
 /** st_mode in the bits of Go's `os.FileMode`, which the client expects. */
 export function goFileMode(mode: number): number {
-  return (mode & 0o777) + (GO_TYPES[mode & S_IFMT] ?? 0);
+  // Setuid and setgid are bits 23 and 22, and the sticky bit is 20.
+  const special = ((mode & 0o6000) << 12) | ((mode & 0o1000) << 11);
+  return (mode & 0o777) + special + (GO_TYPES[mode & S_IFMT] ?? 0);
 }
 
 function setPathStat(exchange: Exchange, stat: PathStat): void {

@@ -16,6 +16,7 @@ import type { DockerApiContext } from '../context.ts';
 import { containerConfigOf } from '../convert/container-config.ts';
 import { checkContainerFilters, selectContainers } from '../convert/container-filter.ts';
 import { containerSummaryToDocker, containerToDocker } from '../convert/container-json.ts';
+import { discardWarnings } from '../convert/create-checks.ts';
 import { containerUpdateOf } from '../convert/resource-config.ts';
 import type { Exchange } from '../exchange.ts';
 import type { Route } from '../router.ts';
@@ -58,6 +59,9 @@ function stateRoutes({ engine: { containers } }: DockerApiContext): Route[] {
       method: 'POST',
       path: '/containers/{name}/start',
       handle: async (exchange) => {
+        if (exchange.text('checkpoint') !== undefined || exchange.text('checkpoint-dir') !== undefined) {
+          throw new SwarmError('unimplemented', 'checkpoint and checkpoint-dir are not supported');
+        }
         const isStarted = await containers.start(exchange.param('name'));
         exchange.sendEmpty(isStarted ? 204 : 304);
       },
@@ -120,6 +124,7 @@ async function list({ engine }: DockerApiContext, exchange: Exchange): Promise<v
   const summaries = await engine.containers.list({ all: true, withSizes: exchange.flag('size') });
   const selected = selectContainers(summaries, {
     filters,
+    imageIds: await descendantImages(engine.images, filters.get('ancestor') ?? []),
     all: exchange.flag('all'),
     limit: Math.max(0, exchange.integer('limit') ?? 0),
   });
@@ -128,6 +133,26 @@ async function list({ engine }: DockerApiContext, exchange: Exchange): Promise<v
     200,
     selected.map((summary) => containerSummaryToDocker(summary, nowMs)),
   );
+}
+
+/** The IDs of the named images and of the images that add layers to them. */
+async function descendantImages(
+  images: DockerApiContext['engine']['images'],
+  references: readonly string[],
+): Promise<ReadonlySet<string>> {
+  const ids = new Set<string>();
+  const all = references.length === 0 ? [] : await images.list({ all: true });
+  for (const reference of references) {
+    if (await images.has(reference)) {
+      const ancestor = await images.inspect(reference);
+      const top = ancestor.chain.at(-1)?.chainId;
+      const descendants = all.filter(({ chain }) =>
+        chain.slice(0, -1).some(({ chainId }) => chainId === top),
+      );
+      [ancestor, ...descendants].forEach(({ id }) => ids.add(id));
+    }
+  }
+  return ids;
 }
 
 /** How long what was made for a start waits for it, while the client that is to ask for it stays connected. */
@@ -148,7 +173,10 @@ async function create(context: DockerApiContext, exchange: Exchange): Promise<vo
   const created = await containers.create(
     await addVolumesFrom(context.engine, config, body.HostConfig?.VolumesFrom ?? []),
   );
-  exchange.sendJson(201, { Id: created.id, Warnings: [...created.warnings, ...portWarnings(body)] });
+  exchange.sendJson(201, {
+    Id: created.id,
+    Warnings: [...created.warnings, ...portWarnings(body), ...discardWarnings(body.HostConfig)],
+  });
   if (isStartedNext(config)) {
     // A fault is told at the start, which comes upon it once more.
     containers.makeReady(created.id, exchange.connectionEnds(READY_MS)).catch(() => undefined);
@@ -182,6 +210,11 @@ async function wait({ engine }: DockerApiContext, exchange: Exchange): Promise<v
   const condition = exchange.text('condition') ?? 'not-running';
   if (!WAIT_CONDITIONS.includes(condition)) {
     throw new SwarmError('invalid_argument', `invalid condition: "${condition}"`);
+  }
+  const recent = engine.containers.recentExit(exchange.param('name'));
+  if (recent !== undefined) {
+    exchange.sendJson(200, { StatusCode: recent.exitCode });
+    return;
   }
   const id = engine.containers.resolve(exchange.param('name'));
   const pending = engine.containers.wait(id, condition as WaitCondition, exchange.signal);

@@ -1,3 +1,5 @@
+import type { Readable } from 'node:stream';
+
 import {
   DockerExecCreate,
   DockerExecStart,
@@ -8,7 +10,7 @@ import {
 } from '@skep/docker-api';
 import { SwarmError, defined, errorMessage } from '@skep/kernel';
 
-import type { ExecDetails } from '../../engine/api/exec-api.ts';
+import type { ExecConfig, ExecDetails, StartedExec } from '../../engine/api/exec-api.ts';
 import type { DockerApiContext } from '../context.ts';
 import { parseDetachKeys } from '../detach-keys.ts';
 import type { Exchange } from '../exchange.ts';
@@ -35,7 +37,7 @@ export function execRoutes(context: DockerApiContext): Route[] {
       handle: async (exchange) => {
         const { rows, columns } = sizeParameters(exchange);
         await execs.resize(exchange.param('id'), rows, columns);
-        exchange.sendEmpty(201);
+        exchange.sendEmpty(200);
       },
     },
     {
@@ -51,6 +53,23 @@ export function execRoutes(context: DockerApiContext): Route[] {
 /** Engines before API 1.48 said 126 of every program that could not be run, also of one that is not there. */
 function exitCodeOf(exec: ExecDetails, version: ApiVersion): number | null {
   return exec.hasFailedToStart === true && !isAtLeast(version, 48) ? 126 : (exec.exitCode ?? null);
+}
+
+function encodeDetachKeys(keys: string | undefined): string {
+  return keys === undefined ? '' : Buffer.from(parseDetachKeys(keys)).toString('base64');
+}
+
+/** Discards the output that the client did not attach to. */
+function attachedOnly(started: StartedExec, { attachStdout, attachStderr }: ExecConfig): StartedExec {
+  const select = (stream: Readable, isAttached = false): Readable =>
+    isAttached ? stream : stream.filter(() => false);
+  return {
+    stdin: started.stdin,
+    stdout: select(started.stdout, attachStdout),
+    stderr: started.stderr && select(started.stderr, attachStderr),
+    exitCode: started.exitCode,
+    detach: () => started.detach(),
+  };
 }
 
 function execToDocker(exec: ExecDetails, version: ApiVersion): Readonly<Record<string, unknown>> {
@@ -71,7 +90,7 @@ function execToDocker(exec: ExecDetails, version: ApiVersion): Readonly<Record<s
     OpenStdout: exec.config.attachStdout ?? false,
     CanRemove: !exec.isRunning && exec.exitCode !== undefined,
     ContainerID: exec.containerId,
-    DetachKeys: '',
+    DetachKeys: encodeDetachKeys(exec.config.detachKeys),
     Pid: exec.pid,
   };
 }
@@ -99,6 +118,9 @@ async function create({ engine }: DockerApiContext, exchange: Exchange): Promise
       ...(body.DetachKeys ? { detachKeys: body.DetachKeys } : {}),
     }),
   );
+  if (body.Tty === true && body.ConsoleSize !== undefined) {
+    await engine.execs.resize(id, ...body.ConsoleSize);
+  }
   exchange.sendJson(201, { Id: id });
 }
 
@@ -129,7 +151,7 @@ async function start({ engine }: DockerApiContext, exchange: Exchange): Promise<
   const detachKeys =
     config.attachStdin === true && hasTerminal ? parseDetachKeys(config.detachKeys) : undefined;
   const { exitCode } = started;
-  const { isDetached } = await pipeStreams(socket, started, {
+  const { isDetached } = await pipeStreams(socket, attachedOnly(started, config), {
     hasTerminal,
     isFramed,
     detachKeys,

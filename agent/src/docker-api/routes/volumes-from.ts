@@ -1,4 +1,6 @@
-import { SwarmError, isSwarmError } from '@skep/kernel';
+import { posix } from 'node:path';
+
+import { SwarmError, defined, isSwarmError } from '@skep/kernel';
 
 import type { MountPoint } from '../../engine/api/container-api.ts';
 import type { ContainerConfig, MountConfig } from '../../engine/api/container-config.ts';
@@ -26,23 +28,35 @@ export async function addVolumesFrom(
         : error;
     });
     for (const mount of source.mounts) {
-      mounts.set(mount.destination, mountLike(mount, mode === 'ro'));
+      const original = source.config.mounts?.find(
+        ({ target }) => posix.resolve(target) === mount.destination,
+      );
+      mounts.set(mount.destination, mountLike(mount, original, mode === 'ro'));
     }
   }
   for (const mount of config.mounts ?? []) {
-    mounts.set(mount.target, mount);
+    mounts.set(posix.resolve(mount.target), mount);
   }
   return { ...config, mounts: [...mounts.values()] };
 }
 
-function mountLike(mount: MountPoint, isReadOnly: boolean): MountConfig {
+/** Keeps the options of the original, such as its subpath. A `VOLUME` of an image has no original. */
+function mountLike(mount: MountPoint, original: MountConfig | undefined, isReadOnly: boolean): MountConfig {
   const base = { target: mount.destination, ...(isReadOnly || mount.isReadOnly ? { readOnly: true } : {}) };
-  switch (mount.type) {
+  switch (original?.type) {
+    case undefined:
     case 'volume':
-      return { type: 'volume', ...base, source: mount.name ?? mount.source };
+      return defined({
+        type: 'volume',
+        ...base,
+        source: mount.name ?? mount.source,
+        subpath: original?.subpath,
+        noCopy: original?.noCopy,
+      });
+    case 'image':
+      return { ...original, source: mount.source };
     case 'bind':
-      return { type: 'bind', ...base, source: mount.source };
     case 'tmpfs':
-      return { type: 'tmpfs', ...base };
+      return { ...original, ...base };
   }
 }

@@ -90,7 +90,7 @@ async function prune(context: DockerApiContext, exchange: Exchange): Promise<voi
     },
   });
   exchange.sendJson(200, {
-    VolumesDeleted: pruned.names.length === 0 ? null : pruned.names,
+    VolumesDeleted: pruned.names,
     SpaceReclaimed: pruned.reclaimedBytes,
   });
 }

@@ -227,6 +227,10 @@ export class FakeContainers implements ContainerApi {
     });
   }
 
+  recentExit(): undefined {
+    return undefined;
+  }
+
   resolve(ref: string): string {
     return this.#get(ref).id;
   }

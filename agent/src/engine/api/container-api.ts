@@ -70,6 +70,7 @@ export interface ContainerSummary {
   readonly state: ContainerState;
   readonly labels: Readonly<Record<string, string>>;
   readonly networkMode: string;
+  readonly annotations?: Readonly<Record<string, string>>;
   /** The networks it is to be on, each once; absent: that of its mode. */
   readonly attachments?: readonly NetworkAttachment[];
   readonly interfaces: readonly AttachedInterface[];
@@ -84,7 +85,7 @@ export interface ContainerSummary {
 
 /** A mount as it came true. */
 export interface MountPoint {
-  readonly type: 'bind' | 'volume' | 'tmpfs';
+  readonly type: 'bind' | 'volume' | 'tmpfs' | 'image';
   readonly name?: string;
   readonly source: string;
   readonly destination: string;
@@ -290,6 +291,8 @@ export interface ContainerApi {
 
   /** The id behind a reference. */
   resolve(ref: string): string;
+  /** The exit status of a container that was auto-removed in the last seconds, unless `ref` names an existing one. */
+  recentExit(ref: string): ExitStatus | undefined;
   inspect(ref: string, options?: { readonly withSizes?: boolean }): Promise<ContainerDetails>;
   list(options?: ContainerListOptions): Promise<readonly ContainerSummary[]>;
 

@@ -11,7 +11,7 @@ export interface ContainerConfig {
   readonly name?: string;
   readonly platform?: string;
   readonly cmd?: readonly string[];
-  /** An empty list takes the image's entrypoint away. */
+  /** `[]` removes the image's entrypoint, and `['']` also its command. */
   readonly entrypoint?: readonly string[];
   /** `KEY=value`; `KEY` alone: there is no such variable, whatever image and engine say. */
   readonly env?: readonly string[];
@@ -23,6 +23,10 @@ export interface ContainerConfig {
   readonly hostname?: string;
   readonly domainname?: string;
   readonly tty?: boolean;
+  /** The initial size of the terminal. */
+  readonly consoleSize?: { readonly height: number; readonly width: number };
+  /** Runs `CMD-SHELL` health checks. */
+  readonly shell?: readonly string[];
   /** Keep standard input open, so that an attach can write to it. */
   readonly openStdin?: boolean;
   /** Close standard input when the first attached client has ended its side. */
@@ -69,7 +73,17 @@ export interface HealthcheckConfig {
   readonly retries?: number;
 }
 
-export type MountConfig = BindMountConfig | VolumeMountConfig | TmpfsMountConfig;
+export type MountConfig = BindMountConfig | VolumeMountConfig | TmpfsMountConfig | ImageMountConfig;
+
+/** The files of a local image. They are always read-only. */
+export interface ImageMountConfig {
+  readonly type: 'image';
+  /** Reference or ID. */
+  readonly source: string;
+  readonly target: string;
+  readonly readOnly?: true;
+  readonly subpath?: string;
+}
 
 export interface BindMountConfig {
   readonly type: 'bind';

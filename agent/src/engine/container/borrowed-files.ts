@@ -1,5 +1,9 @@
 import type { Readable } from 'node:stream';
 
+import { unwrap } from '@skep/kernel';
+
+import { mountWordsOf, readInRoot } from '../runtime/system-calls.ts';
+import { resolveUser, type ResolvedUser } from '../state/user-lookup.ts';
 import type { ContainerEntry } from '../state/container-record.ts';
 import type { EngineContext } from '../state/engine-context.ts';
 import type { ArchiveRoot } from './container-archive.ts';
@@ -7,6 +11,8 @@ import type { ContainerLifecycle } from './container-lifecycle.ts';
 import { unmake } from './made-ahead.ts';
 import { giveRootBack, lendRoot, rootOfProcess } from './own-roots.ts';
 import { openMountOfPath } from './stopped-mounts.ts';
+
+const PASSWD_BYTES_MAX = 1024 * 1024;
 
 interface Loan {
   readonly at: ArchiveRoot;
@@ -47,6 +53,15 @@ export class BorrowedFiles {
     }
   }
 
+  /** Resolves the container's user with its own /etc/passwd and /etc/group. */
+  findUser(entry: ContainerEntry): Promise<ResolvedUser> {
+    return this.use({ entry }, ({ root }) => {
+      const passwd = readInRoot(root, '/etc/passwd', PASSWD_BYTES_MAX);
+      const group = readInRoot(root, '/etc/group', PASSWD_BYTES_MAX);
+      return Promise.resolve(unwrap(resolveUser(entry.record.effective.user, [], { passwd, group })));
+    });
+  }
+
   #borrow(entry: ContainerEntry, path: string | undefined): Promise<Loan> {
     return this.#lifecycle.exclusive(entry, async () => {
       // What it has mounted over its files would hide them.
@@ -55,7 +70,9 @@ export class BorrowedFiles {
       const owners = { containerName: name, ...(idMap === undefined ? {} : { idMap }) };
       const running = rootOfProcess(entry.record);
       if (running !== undefined && path !== undefined) {
-        return { at: { ...owners, root: running }, release: () => undefined };
+        const isReadOnlyAt = (resolved: string): boolean =>
+          mountWordsOf(`${running}${resolved}`).includes('ro');
+        return { at: { ...owners, root: running, isReadOnlyAt }, release: () => undefined };
       }
       const rootfs = lendRoot(this.#context, entry.record);
       const release = once(() => void this.#giveBack(entry));

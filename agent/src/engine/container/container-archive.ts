@@ -19,6 +19,8 @@ export interface ArchiveRoot {
   /** Where in the container the root is, when it is a volume and not the whole. */
   readonly mountedAt?: string;
   readonly isReadOnly?: boolean;
+  /** Whether a resolved path of the running container is on a read-only mount. */
+  readonly isReadOnlyAt?: (path: string) => boolean;
 }
 
 /** Looks at a path; a symbolic link at the end is shown as itself. */
@@ -71,6 +73,9 @@ export async function putArchive(
     directory === '' ? [] : await pool.stat({ kind: 'stat', root: at.root, paths: [directory] });
   if (target === undefined || (target.mode & S_IFMT) !== S_IFDIR) {
     throw new SwarmError('invalid_argument', 'extraction point is not a directory');
+  }
+  if (at.mountedAt === undefined && at.isReadOnlyAt?.(directory) === true) {
+    throw new SwarmError('permission_denied', `${directory} is on a read-only mount of the container`);
   }
   await pool.unpack(
     {

@@ -33,6 +33,7 @@ import { hostRoot } from '../state/user-namespaces.ts';
 import { storeFiles } from './container-files.ts';
 import { checkLinks } from './container-links.ts';
 import { observeHostLimits } from './host-limits.ts';
+import { resolveImageMount } from './image-mounts.ts';
 import { withInitLayer } from './init-layer.ts';
 import { profileWish } from './container-profile.ts';
 import { ensureInitProgram } from './init-program.ts';
@@ -56,7 +57,10 @@ export async function createContainer(
   const id = newHexId(randomBytes);
   const name = chooseName(context, given.name);
   const effective = unwrap(mergeConfig(given, image.config, { containerId: id, hostname: hostname() }));
-  const release = context.images.pin(chainIds(image.config.diffIds));
+  const mounted = (given.mounts ?? []).flatMap((mount) =>
+    mount.type === 'image' ? [context.images.get(mount.source)] : [],
+  );
+  const release = context.images.pin([image, ...mounted].flatMap(({ config }) => chainIds(config.diffIds)));
   const paths = context.paths.container(id);
   try {
     const layers = context.images
@@ -137,7 +141,10 @@ export function publishContainerEvent(
 
 function chooseName(context: EngineContext, given: string | undefined): string {
   if (given !== undefined && given !== '') {
-    return unwrap(parseContainerName(given));
+    const name = unwrap(parseContainerName(given));
+    // Fail before any volume is created.
+    context.containers.checkName(name);
+    return name;
   }
   for (let attempt = 0; attempt < NAME_ATTEMPTS_MAX; attempt += 1) {
     const name = inventName(randomBytes);
@@ -326,6 +333,8 @@ function resolveMount(
       return Promise.resolve(
         resolveBind({ ...mount, source: bindSourceOf(mount.source, context.apiSocket) }, destination),
       );
+    case 'image':
+      return Promise.resolve(resolveImageMount(context, mount, destination));
     case 'tmpfs':
       return Promise.resolve({
         type: 'tmpfs',

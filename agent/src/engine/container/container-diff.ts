@@ -1,5 +1,7 @@
-import { lstat, readdir } from 'node:fs/promises';
+import { lstat, readdir, realpath } from 'node:fs/promises';
 import { join } from 'node:path';
+
+import { getXattr } from '@skep/oci';
 
 import type { FilesystemChange } from '../api/container-api.ts';
 
@@ -13,54 +15,47 @@ export function mountPointPaths(mountTargets: readonly string[]): readonly strin
   return [...ENGINE_FILES, ...mountTargets];
 }
 
-/**
- * What a container has changed against its image: a walk over the upper layer, with the lower ones to compare. Empty
- * mount points are no changes, nor is a directory that was copied up for nothing else.
- */
-export async function listChanges(
-  upper: string,
-  lower: readonly string[],
-  mountTargets: readonly string[],
-): Promise<FilesystemChange[]> {
+/** Compares a container's upper layer with its image. As in Docker, a mount point that the image lacks is a change. */
+export async function listChanges(upper: string, lower: readonly string[]): Promise<FilesystemChange[]> {
   const changes: FilesystemChange[] = [];
-  const ignored = new Set(mountPointPaths(mountTargets));
-  const walk = async (relative: string): Promise<void> => {
-    const entries = (await readdir(join(upper, relative), { withFileTypes: true })).sort((a, b) =>
-      a.name < b.name ? -1 : 1,
-    );
-    for (const entry of entries) {
-      const path = `${relative}/${entry.name}`;
+  const walk = async (relative: string, isParentOpaque: boolean): Promise<void> => {
+    const directory = join(upper, relative);
+    // A directory that was removed and created again hides the image's files without whiteouts.
+    const isOpaque = isParentOpaque || isOpaqueDirectory(directory);
+    const layers = isOpaque ? [upper, ...lower] : [upper];
+    const names = await Promise.all(layers.map((layer) => namesIn(layer, relative)));
+    for (const name of [...new Set(names.flat())].sort()) {
+      const path = `${relative}/${name}`;
       if (changes.length >= CHANGES_MAX) {
         return;
       }
-      if (ignored.has(path) && (await isEmpty(join(upper, path)))) {
-        continue;
-      }
+      const stats = await lstat(join(upper, path)).catch(() => undefined);
       const isBelow = await existsBelow(lower, path);
-      if (entry.isCharacterDevice() && (await lstat(join(upper, path))).rdev === 0) {
+      if (stats === undefined || (stats.isCharacterDevice() && stats.rdev === 0)) {
         if (isBelow) {
           changes.push({ path, kind: 'deleted' });
         }
-        continue;
-      }
-      const index = changes.length;
-      changes.push({ path, kind: isBelow ? 'modified' : 'added' });
-      if (entry.isDirectory()) {
-        await walk(path);
-        const holdsMountPoints = [...ignored].some((target) => target.startsWith(`${path}/`));
-        if (changes.length === index + 1 && holdsMountPoints) {
-          changes.pop();
+      } else if (!ENGINE_FILES.includes(path) || stats.size > 0) {
+        changes.push({ path, kind: isBelow ? 'modified' : 'added' });
+        if (stats.isDirectory()) {
+          await walk(path, isOpaque);
         }
       }
     }
   };
-  await walk('');
-  return changes;
+  await walk('', false);
+  // The runtime may have copied /etc up only to create the engine's files.
+  return changes.filter(({ path }, index) => path !== '/etc' || changes[index + 1]?.path.startsWith('/etc/'));
 }
 
-async function isEmpty(path: string): Promise<boolean> {
-  const stats = await lstat(path);
-  return stats.isDirectory() ? (await readdir(path)).length === 0 : stats.isFile() && stats.size === 0;
+function isOpaqueDirectory(path: string): boolean {
+  return getXattr(path, 'trusted.overlay.opaque')?.toString() === 'y';
+}
+
+/** Lists a directory of a layer, without following the layer's symbolic links. */
+async function namesIn(layer: string, relative: string): Promise<string[]> {
+  const path = join(await realpath(layer), relative);
+  return (await realpath(path).catch(() => undefined)) === path ? readdir(path).catch(() => []) : [];
 }
 
 /** Whether layers, uppermost first, together have something at a path; a whiteout hides what is below it. */

@@ -18,7 +18,7 @@ import { toHostOwner, type IdMap } from '@skep/oci';
 import type { InjectedFile } from '../api/container-config.ts';
 import type { HostsEntry, PreparedNetwork } from '../api/network-provider.ts';
 import type { OciMount } from '../runtime/oci-types.ts';
-import { MS_NODEV, MS_NOSUID, mount, unmount } from '../runtime/system-calls.ts';
+import { MS_NODEV, MS_NOSUID, mount, unmount, mountWordsOf } from '../runtime/system-calls.ts';
 import type { ContainerRecord, InjectedFileRecord } from '../state/container-record.ts';
 import type { ContainerPaths } from '../state/engine-paths.ts';
 import { hostRoot } from '../state/user-namespaces.ts';
@@ -118,8 +118,8 @@ export function readOptional(path: string): string {
 }
 
 /** The bind mounts of the three files, unless the user mounts something there. */
-export function networkFileMounts(paths: ContainerPaths): OciMount[] {
-  const options = ['rbind', 'rprivate'];
+export function networkFileMounts(paths: ContainerPaths, isReadOnly = false): OciMount[] {
+  const options = ['rbind', 'rprivate', ...(isReadOnly ? ['ro', ...mountWordsOf(paths.root)] : [])];
   return [
     { destination: '/etc/resolv.conf', type: 'bind', source: paths.resolvConf, options },
     { destination: '/etc/hostname', type: 'bind', source: paths.hostname, options },

@@ -32,7 +32,7 @@ import { readUsage } from '../runtime/container-usage.ts';
 import { updateContainer } from '../runtime/oci-runtime.ts';
 import { buildResources } from '../spec/oci-resources.ts';
 import { parseContainerName } from '../state/container-names.ts';
-import { isAlive, type ContainerEntry, type ContainerRecord } from '../state/container-record.ts';
+import { isAlive, type ContainerEntry } from '../state/container-record.ts';
 import { closesLinesAtExit } from '../runtime/program-rules.ts';
 import { cgroupsPathOf, runtimeOf, type EngineContext } from '../state/engine-context.ts';
 import { Attachments } from './attachments.ts';
@@ -49,7 +49,7 @@ import { readStats } from './container-stats.ts';
 import { profileWish } from './container-profile.ts';
 import { toDetails, toSummary } from './container-views.ts';
 import { observeHostLimits } from './host-limits.ts';
-import { checkLimits, checkUpdate, type AcceptedLimits, type HostLimits } from './limit-checks.ts';
+import { acceptUpdate, liftPidsLimit } from './container-update.ts';
 import { publishNetworkEvents } from './network-events.ts';
 import { settledReference, uniteAttachments } from './network-references.ts';
 import { cgroupPids, readProcessTable } from './process-table.ts';
@@ -155,6 +155,9 @@ export class ContainerManager implements ContainerApi {
           path,
           content: JSON.stringify(limits),
         });
+        if (update.resources.pidsLimit === 0) {
+          liftPidsLimit(this.#context, record);
+        }
       }
       const config: ContainerConfig = {
         ...entry.record.config,
@@ -196,6 +199,10 @@ export class ContainerManager implements ContainerApi {
 
   resolve(ref: string): string {
     return this.#resolve(ref).record.id;
+  }
+
+  recentExit(ref: string): ExitStatus | undefined {
+    return this.#context.containers.lookUp(ref) ? undefined : this.#lifecycle.waiters.recall(ref);
   }
 
   async inspect(ref: string, options: { readonly withSizes?: boolean } = {}): Promise<ContainerDetails> {
@@ -298,8 +305,7 @@ export class ContainerManager implements ContainerApi {
 
   async diff(ref: string): Promise<readonly FilesystemChange[]> {
     const { record } = this.#resolve(ref);
-    const targets = record.mounts.map((mount) => mount.destination);
-    return listChanges(this.#context.paths.container(record.id).upper, record.lower, targets);
+    return listChanges(this.#context.paths.container(record.id).upper, record.lower);
   }
 
   async statPath(ref: string, path: string): Promise<PathStat> {
@@ -325,8 +331,11 @@ export class ContainerManager implements ContainerApi {
     options: { readonly noOverwriteDirNonDir?: boolean; readonly copyUidGid?: boolean } = {},
   ): Promise<void> {
     const { noOverwriteDirNonDir = false } = options;
-    await this.#files.use({ entry: this.#resolve(ref), path }, (at) =>
-      putArchive(this.#context.pool, at, { path, tar, noOverwriteDirNonDir }),
+    const entry = this.#resolve(ref);
+    const { user } = entry.record.effective;
+    const owner = options.copyUidGid === true && user !== '' ? await this.#files.findUser(entry) : undefined;
+    await this.#files.use({ entry, path }, (at) =>
+      putArchive(this.#context.pool, at, { path, tar, noOverwriteDirNonDir, ...(owner && { owner }) }),
     );
     publishContainerEvent(this.#context, this.#resolve(ref), 'extract-to-dir', { path });
   }
@@ -479,19 +488,4 @@ export class ContainerManager implements ContainerApi {
       this.#tellNetworkChange(id, network.prepared.interfaces, prepared.interfaces);
     });
   }
-}
-
-/** The limits after an update, when they fit together and this host. @throws SwarmError that names the container. */
-function acceptUpdate(record: ContainerRecord, update: ContainerUpdate, host: HostLimits): AcceptedLimits {
-  const current = record.config.resources ?? {};
-  const fitting = checkUpdate(current, update.resources ?? {});
-  if (!fitting.ok) {
-    const { code, message, details } = fitting.error;
-    throw new SwarmError(code, `Cannot update container ${record.id}: ${message}`, { details });
-  }
-  const accepted = checkLimits({ ...current, ...update.resources }, host);
-  if (!accepted.ok) {
-    throw accepted.error;
-  }
-  return accepted.value;
 }

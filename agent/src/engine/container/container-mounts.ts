@@ -10,6 +10,7 @@ import { runtimeOf, type EngineContext } from '../state/engine-context.ts';
 import { bindOptions } from './bind-options.ts';
 import { injectedFileMounts } from './container-files.ts';
 import { acquireVolume, publishVolumeEvent } from './container-volumes.ts';
+import { mountImage } from './image-mounts.ts';
 
 /** Volumes and bind mounts, made ready, as the runtime is to mount them; secrets and configs too. */
 export async function prepareMounts(
@@ -21,6 +22,14 @@ export async function prepareMounts(
   for (const mount of record.mounts) {
     if (mount.type === 'volume') {
       binds.push(await prepareVolume(context, record, mount, rootfs));
+    } else if (mount.type === 'image') {
+      const source = mountImage(context, record, mount, context.paths.container(record.id).bundle);
+      binds.push({
+        destination: mount.destination,
+        type: 'bind',
+        source,
+        options: ['bind', 'ro', 'private'],
+      });
     } else if (mount.type === 'bind') {
       if (!existsSync(mount.source)) {
         throw new SwarmError('invalid_argument', `bind source path does not exist: ${mount.source}`, {

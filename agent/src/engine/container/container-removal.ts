@@ -26,7 +26,9 @@ export class ContainerRemoval {
 
   /** Keeps the image layers of a container from being collected as long as it exists. */
   hold(entry: ContainerEntry): void {
-    this.#pins.set(entry.record.id, this.#context.images.pin(entry.record.chainIds));
+    const { id, chainIds, mounts } = entry.record;
+    const mounted = mounts.flatMap(({ layers }) => layers?.chainIds ?? []);
+    this.#pins.set(id, this.#context.images.pin([...chainIds, ...mounted]));
   }
 
   /** Removes a container that does not run; answers when that lasts. */
@@ -51,6 +53,7 @@ export class ContainerRemoval {
     await giveBack(this.#context, entry);
     tellNetworks(this.#context.events, entry.record, 'disconnect');
     const containerId = entry.record.id;
+    this.#waiters.remember(entry.record, exitStatusOf(entry));
     const written = this.#context.containers.remove(entry).catch((err: unknown) => {
       this.#context.log.warn({ err, containerId }, 'a removed container is removed again at the next start');
     });

@@ -1,4 +1,5 @@
 import { readFileSync } from 'node:fs';
+import { release } from 'node:os';
 
 import { SwarmError, defined, unwrap } from '@skep/kernel';
 import { isErrno } from '@skep/oci';
@@ -61,7 +62,7 @@ export function makeSpec(
       namespaces: chooseNamespaces(context, record, made),
       idMap: record.idMap,
       binds: [
-        ...withoutTaken(networkFileMounts(paths), made.binds),
+        ...withoutTaken(networkFileMounts(paths, config.readOnlyRootfs), made.binds),
         ...initMounts,
         ...gpus.mounts,
         ...made.binds,
@@ -73,6 +74,7 @@ export function makeSpec(
       availableCapabilities: context.availableCapabilities,
       ownOomScoreAdj: Number(readFileSync('/proc/self/oom_score_adj', 'utf8')),
       architecture: context.architecture,
+      kernelRelease: release(),
       cgroupVersion: context.cgroups.version,
       seccompIsAvailable: context.seccompIsAvailable,
       appArmorProfile: prepareProfile(context, config.security),

@@ -21,6 +21,7 @@ import { requireMountPoints } from './init-layer.ts';
 import { leaveRootTo } from './own-roots.ts';
 import { mountRootfs } from './rootfs.ts';
 import { translateRuntimeError } from './runtime-errors.ts';
+import { unmountImages } from './image-mounts.ts';
 
 /** A container whose process has been made and waits for `start`. */
 export interface CreatedProcess {
@@ -63,6 +64,7 @@ export async function createProcess(context: EngineContext, entry: ContainerEntr
     const [, pid] = await bothEnded(connected, waiting.create());
     leaveRootTo(pid, context, record);
     unmount(paths.userNamespace);
+    unmountImages(paths.bundle);
     requireFilter(spec, { pid, runtime: record.runtime });
     if (record.idMap !== undefined && record.config.tty !== true) {
       giveStdio(pid, toHostOwner(record.idMap, spec.process.user));

@@ -10,6 +10,7 @@ import { cgroupsPathOf, type EngineContext } from '../state/engine-context.ts';
 import { networkRequest } from './container-namespaces.ts';
 import { releaseVolumes } from './container-volumes.ts';
 import { letRootGo } from './own-roots.ts';
+import { unmountImages } from './image-mounts.ts';
 
 /**
  * Unmakes what `createProcess` made: processes, cgroup, mounts, network, bundle. Idempotent; goes on after a
@@ -66,6 +67,7 @@ export async function removeBundle(context: EngineContext, entry: ContainerEntry
   await attemptsOf(context, entry)('bundle', () => {
     unmount(paths.shm);
     unmount(paths.userNamespace);
+    unmountImages(paths.bundle);
     rmSync(paths.bundle, { recursive: true, force: true });
   });
 }

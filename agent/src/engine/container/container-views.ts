@@ -49,6 +49,7 @@ export function toSummary(entry: ContainerEntry): ContainerSummary {
     labels: record.effective.labels,
     networkMode: record.config.network?.mode ?? 'bridge',
     attachments,
+    annotations: record.config.annotations,
     interfaces: prepared?.interfaces ?? [],
     ports: published,
     exposedPorts: record.effective.exposedPorts.filter((port) => !isPublished(port)),

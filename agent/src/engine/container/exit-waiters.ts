@@ -11,9 +11,34 @@ interface Waiter {
   readonly reject: (error: unknown) => void;
 }
 
+const RECENT_EXIT_MS = 10_000;
+const RECENT_EXITS_MAX = 1000;
+
+interface RecentExit {
+  readonly id: string;
+  readonly name: string;
+  readonly status: ExitStatus;
+  readonly expiresAtMs: number;
+}
+
 /** People and parts that wait for containers to end or to be removed. */
 export class ExitWaiters {
   readonly #waiters = new Map<string, Set<Waiter>>();
+  readonly #recent: RecentExit[] = [];
+
+  /** Keeps the status of an auto-removed container for clients that start it first and wait afterwards. */
+  remember({ id, name }: Pick<RecentExit, 'id' | 'name'>, status: ExitStatus): void {
+    this.#recent.unshift({ id, name, status, expiresAtMs: performance.now() + RECENT_EXIT_MS });
+    this.#recent.splice(RECENT_EXITS_MAX);
+  }
+
+  /** Finds a remembered status by name, ID or short ID. */
+  recall(ref: string): ExitStatus | undefined {
+    const found = this.#recent.find(
+      ({ id, name }) => name === ref || (ref.length >= 12 && id.startsWith(ref)),
+    );
+    return found !== undefined && performance.now() < found.expiresAtMs ? found.status : undefined;
+  }
 
   /** Settles at the next of `moments` of this container. */
   wait(containerId: string, moments: readonly Moment[], signal?: AbortSignal): Promise<ExitStatus> {

@@ -110,7 +110,11 @@ export class HealthMonitor {
     const startedAtMs = Date.now();
     const [kind, ...rest] = check.test;
     const cmd =
-      kind === 'CMD-SHELL' ? [...DEFAULT_SHELL, rest.join(' ')] : kind === 'CMD' ? rest : check.test;
+      kind === 'CMD-SHELL'
+        ? [...(entry.record.config.shell ?? DEFAULT_SHELL), rest.join(' ')]
+        : kind === 'CMD'
+          ? rest
+          : check.test;
     try {
       const result = await this.#options.execs.run(
         entry.record.id,

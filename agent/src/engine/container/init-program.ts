@@ -56,7 +56,7 @@ export function ensureInitProgram({
  */
 export function findInitProgram(searchPath: string = process.env['PATH'] ?? ''): string {
   const directories = [...searchPath.split(':').filter((path) => path.startsWith('/')), ...DIRECTORIES];
-  const found = NAMES.flatMap((name) => directories.map((directory) => join(directory, name))).filter(
+  const found = directories.flatMap((directory) => NAMES.map((name) => join(directory, name))).filter(
     (path) => existsSync(path),
   );
   const program = found.find((path) => isStaticProgram(readHeader(path)));

@@ -33,27 +33,38 @@ export function mountRootfs(
   record: ContainerRecord,
   { isPassing = false }: { readonly isPassing?: boolean } = {},
 ): string {
-  const { root, upper, work, merged, mapped } = paths.container(record.id);
+  const { root, upper, work, merged } = paths.container(record.id);
   if (isMounted(merged)) {
     return merged;
   }
-  const lower = layersOf(record, root);
-  if (record.idMap === undefined) {
+  withMappedLayers({ paths, userNamespaces }, record, layersOf(record, root), (lower) => {
     mountOverlay({ lower, upper, work, merged, isPassing });
-    return merged;
+  });
+  return merged;
+}
+
+/** Calls `use` with paths that show the layers with the owners of the container's user namespace. */
+export function withMappedLayers(
+  { paths, userNamespaces }: Pick<EngineContext, 'paths' | 'userNamespaces'>,
+  { id, idMap }: Pick<ContainerRecord, 'id' | 'idMap'>,
+  lower: readonly string[],
+  use: (lower: readonly string[]) => void,
+): void {
+  if (idMap === undefined) {
+    use(lower);
+    return;
   }
   // A mapped directory on the way must have owners that the map knows: the directories above these two need not.
   const trees = [
     ...new Set(lower.map((path) => (isInitLayer(path, paths.initLayer) ? path : dirname(path)))),
   ];
-  userNamespaces.mounted(record.idMap, { sources: trees, target: mapped }, (targets) => {
+  userNamespaces.mounted(idMap, { sources: trees, target: paths.container(id).mapped }, (targets) => {
     const below = lower.map((path) => {
       const index = trees.findIndex((tree) => path === tree || dirname(path) === tree);
       return join(targets[index] ?? '', relative(trees[index] ?? '', path));
     });
-    mountOverlay({ lower: below, upper, work, merged, isPassing });
+    use(below);
   });
-  return merged;
 }
 
 function layersOf({ lower }: ContainerRecord, root: string): readonly string[] {

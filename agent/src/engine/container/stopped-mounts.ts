@@ -1,9 +1,12 @@
-import { statSync } from 'node:fs';
+import { mkdtempSync, rmSync, statSync } from 'node:fs';
 import { posix } from 'node:path';
+
+import { SwarmError } from '@skep/kernel';
 
 import type { ContainerRecord, ResolvedMount } from '../state/container-record.ts';
 import type { EngineContext } from '../state/engine-context.ts';
 import { acquireVolume } from './container-volumes.ts';
+import { mountImage, unmountImages } from './image-mounts.ts';
 
 /** The volume or bound directory that a path of a container lies in; the innermost when they lie in each other. */
 export function mountOfPath(mounts: readonly ResolvedMount[], path: string): ResolvedMount | undefined {
@@ -46,6 +49,9 @@ export async function openMountOfPath(
       ? { root: mount.source, destination, isReadOnly, release: () => Promise.resolve() }
       : undefined;
   }
+  if (mount.type === 'image') {
+    return openImageMount(context, record, mount);
+  }
   const name = mount.name ?? '';
   const holder = `files of ${record.id}`;
   const release = async (): Promise<void> => {
@@ -58,6 +64,33 @@ export async function openMountOfPath(
     return { root, destination, isReadOnly, release };
   } catch (error: unknown) {
     await release();
+    throw error;
+  }
+}
+
+function openImageMount(context: EngineContext, record: ContainerRecord, mount: ResolvedMount): OpenedMount {
+  // Recovery removes bundles that belong to no container.
+  const bundle = mkdtempSync(`${context.paths.bundles}/files-`);
+  const remove = (): void => {
+    unmountImages(bundle);
+    rmSync(bundle, { recursive: true, force: true });
+  };
+  try {
+    const root = mountImage(context, record, mount, bundle);
+    if (!statSync(root).isDirectory()) {
+      throw new SwarmError(
+        'failed_precondition',
+        `${mount.destination} is a mounted file: start the container to copy it`,
+      );
+    }
+    return {
+      root,
+      destination: mount.destination,
+      isReadOnly: true,
+      release: () => Promise.resolve().then(remove),
+    };
+  } catch (error: unknown) {
+    remove();
     throw error;
   }
 }

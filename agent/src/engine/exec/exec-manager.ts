@@ -282,6 +282,8 @@ export class ExecManager implements ExecApi {
         },
         availableCapabilities: this.#context.availableCapabilities,
         consoleSize: size,
+        groupAdd: container.record.config.security?.groupAdd,
+        keepsHome: container.record.effective.env.some((entry) => entry.startsWith('HOME=')),
       }),
     );
     if (!built.ok) {

@@ -5,12 +5,16 @@ import type { OciProcess } from '../runtime/oci-types.ts';
 import { ALL_CAPABILITIES } from '../spec/capabilities.ts';
 import { processUser } from '../spec/oci-spec.ts';
 import { mergeEnvironment } from '../state/effective-config.ts';
-import { resolveUser, type UserDatabase } from '../state/user-lookup.ts';
+import { resolveUser, type ResolvedUser, type UserDatabase } from '../state/user-lookup.ts';
 
 export interface ExecProcessInput {
   readonly config: ExecConfig;
   /** The container's own process, as its runtime configuration has it. */
   readonly container: OciProcess;
+  /** The container's `--group-add`, which applies to every user. */
+  readonly groupAdd?: readonly string[];
+  /** The container or its image sets HOME. */
+  readonly keepsHome?: boolean;
   readonly users: UserDatabase;
   readonly availableCapabilities: readonly string[];
   readonly consoleSize?: { readonly rows: number; readonly columns: number };
@@ -22,7 +26,7 @@ export function buildExecProcess(input: ExecProcessInput): Result<OciProcess> {
   if (config.cmd.length === 0 || config.cmd[0] === '') {
     return fail('invalid_argument', 'No exec command specified');
   }
-  const user = given(config.user) ? resolveUser(config.user, [], input.users) : undefined;
+  const user = execUser(input);
   if (user?.ok === false) {
     return user;
   }
@@ -47,18 +51,22 @@ export function buildExecProcess(input: ExecProcessInput): Result<OciProcess> {
   );
 }
 
+function execUser({ config, groupAdd = [], users }: ExecProcessInput): Result<ResolvedUser> | undefined {
+  return given(config.user) ? resolveUser(config.user, groupAdd, users) : undefined;
+}
+
 function given(text: string | undefined): text is string {
   return text !== undefined && text !== '';
 }
 
 function execEnvironment(
-  { config, container }: ExecProcessInput,
+  { config, container, keepsHome = false }: ExecProcessInput,
   home: string | undefined,
 ): readonly string[] {
   const needsTerm = config.tty === true && !container.env.some((entry) => entry.startsWith('TERM='));
   return mergeEnvironment(container.env, [
     ...(needsTerm ? ['TERM=xterm'] : []),
-    ...(home === undefined ? [] : [`HOME=${home}`]),
+    ...(home === undefined || keepsHome ? [] : [`HOME=${home}`]),
     ...(config.env ?? []),
   ]);
 }

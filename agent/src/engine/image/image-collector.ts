@@ -2,6 +2,7 @@ import { statfs } from 'node:fs/promises';
 
 import type { EngineContext } from '../state/engine-context.ts';
 import { nextToCollect, usedPercent, type CollectableImage, type Watermarks } from './next-to-collect.ts';
+import { imageIdsOf } from '../state/container-record.ts';
 
 /** Those of these images that the cluster can do without here; undefined when nobody answers. */
 type SpareImages = (imageIds: readonly string[]) => Promise<ReadonlySet<string> | undefined>;
@@ -79,7 +80,7 @@ export class ImageCollector {
   }
 
   #candidates(spare: ReadonlySet<string> | undefined): CollectableImage[] {
-    const used = new Set(this.#context.containers.list().map(({ record }) => record.imageId));
+    const used = new Set(this.#context.containers.list().flatMap(({ record }) => imageIdsOf(record)));
     return this.#context.images.list().map((image) => ({
       id: image.id,
       isInUse: used.has(image.id) || this.#context.images.isPinned(image),
@@ -98,7 +99,7 @@ export class ImageCollector {
   #noteUse(): void {
     const nowMs = Date.now();
     for (const { record } of this.#context.containers.list()) {
-      this.#usedAtMs.set(record.imageId, nowMs);
+      imageIdsOf(record).forEach((id) => this.#usedAtMs.set(id, nowMs));
     }
     for (const imageId of this.#usedAtMs.keys()) {
       if (this.#context.images.find(imageId) === undefined) {

@@ -45,7 +45,7 @@ import type {
 import type { ResolvedImage } from '../api/shared-images.ts';
 import { publishContainerEvent } from '../container/container-creator.ts';
 import { mountPointPaths } from '../container/container-diff.ts';
-import { isAlive } from '../state/container-record.ts';
+import { imageIdsOf, isAlive } from '../state/container-record.ts';
 import type { EngineContext } from '../state/engine-context.ts';
 import { commitConfig } from './commit-config.ts';
 import type { ImageExchange } from './image-exchange.ts';
@@ -444,7 +444,7 @@ export class ImageManager implements ImageApi {
   #usersOf(imageId: string): readonly { id: string; isAlive: boolean }[] {
     return this.#context.containers
       .list()
-      .filter(({ record }) => record.imageId === imageId)
+      .filter(({ record }) => imageIdsOf(record).includes(imageId))
       .map(({ record }) => ({ id: record.id, isAlive: isAlive(record.state.status) }));
   }
 

@@ -9,6 +9,7 @@ import { mergeEnvironment } from '../state/effective-config.ts';
 import type { ResolvedUser } from '../state/user-lookup.ts';
 import { chooseCapabilities } from './capabilities.ts';
 import { buildResources, buildRlimits, type GrantedDevice, type ThrottledDisk } from './oci-resources.ts';
+import { applicableRules } from './seccomp-conditions.ts';
 
 const SHM_BYTES_DEFAULT = 64 * 1024 * 1024;
 
@@ -74,6 +75,8 @@ export interface OciSpecInput {
   readonly ownOomScoreAdj: number;
   /** Go's name: `amd64`. */
   readonly architecture: string;
+  /** For the `minKernel` conditions of a custom seccomp profile. */
+  readonly kernelRelease?: string;
   readonly cgroupVersion: 1 | 2;
   readonly seccompIsAvailable: boolean;
   readonly appArmorProfile?: string | undefined;
@@ -117,6 +120,7 @@ export function buildOciSpec(input: OciSpecInput): Result<OciSpec> {
         ...idMappings(input.idMap),
         resources: resources.value,
         sysctl: sysctls(input),
+        rootfsPropagation: rootPropagation(input.binds),
         devices: input.devices.length === 0 ? undefined : input.devices.map(({ device }) => device),
         seccomp,
         ...hiddenPaths(config.security ?? {}, isPrivileged || security.value.systemPathsAreOpen),
@@ -226,7 +230,13 @@ function chooseSeccomp(
     return undefined;
   }
   if (security.seccomp !== 'default') {
-    return security.seccomp;
+    const { architecture, kernelRelease = '0.0' } = input;
+    const syscalls = applicableRules(security.seccomp.syscalls, {
+      capabilities,
+      architecture,
+      kernelRelease,
+    });
+    return { ...security.seccomp, syscalls };
   }
   return isPrivileged ? undefined : defaultSeccomp(input.architecture, capabilities);
 }
@@ -256,6 +266,7 @@ function buildProcess(input: OciSpecInput, security: SecurityOptions): Result<Oc
   return ok(
     defined<OciProcess>({
       terminal,
+      ...consoleSizeOf(config),
       user: processUser(user),
       args: input.initPath === undefined ? command : [input.initPath, '--', ...command],
       env: processEnvironment(effective.env, {
@@ -275,6 +286,32 @@ function buildProcess(input: OciSpecInput, security: SecurityOptions): Result<Oc
       oomScoreAdj: oomScoreAdjOf(limits.oomScoreAdj ?? 0, input.ownOomScoreAdj),
     }),
   );
+}
+
+function consoleSizeOf({ tty, consoleSize }: ContainerConfig): Pick<OciProcess, 'consoleSize'> {
+  return tty === true && consoleSize !== undefined ? { consoleSize } : {};
+}
+
+/** A mount can propagate only as far as the container's root does. */
+function rootPropagation(binds: readonly OciMount[]): string | undefined {
+  const options = new Set(binds.flatMap((mount) => mount.options));
+  if (options.has('shared') || options.has('rshared')) {
+    return 'shared';
+  }
+  return options.has('slave') || options.has('rslave') ? 'rslave' : undefined;
+}
+
+function cgroupAccess({ options = [], privileged = false }: SecurityConfig = {}): string {
+  const option = options.findLast((text) => text.startsWith('writable-cgroups'));
+  const isWritable = option === undefined ? privileged : /^writable-cgroups([=:](1|t|true))?$/i.test(option);
+  return isWritable ? 'rw' : 'ro';
+}
+
+/** runc before 1.2 ignores the spec's `domainname`, and a user namespace cannot write the sysctl. */
+function domainSysctl({ config, namespaces, idMap }: OciSpecInput): Readonly<Record<string, string>> {
+  return config.domainname && namespaces.uts.kind === 'private' && idMap === undefined
+    ? { 'kernel.domainname': config.domainname }
+    : {};
 }
 
 /** Only where it would be another: a host may forbid to write it at all. */
@@ -332,7 +369,7 @@ function buildMounts(input: OciSpecInput): OciMount[] {
       destination: '/sys/fs/cgroup',
       type: 'cgroup',
       source: 'cgroup',
-      options: ['nosuid', 'noexec', 'nodev', writability],
+      options: ['nosuid', 'noexec', 'nodev', cgroupAccess(config.security)],
     },
     ...(hasQueues ? [QUEUES] : []),
     ...(config.namespaces?.ipc === 'none' ? [] : [shmMount(input.shmSource, shmBytes)]),
@@ -410,8 +447,9 @@ function namespaceList(input: OciSpecInput): { type: string; path?: string }[] {
 
 /** Unprivileged users may ping and listen on low ports inside their own network, as with Docker. */
 function sysctls(input: OciSpecInput): Readonly<Record<string, string>> | undefined {
-  const own = input.config.network?.sysctls ?? {};
-  if (input.namespaces.network.kind === 'host') {
+  const { sysctls: given, mode = '' } = input.config.network ?? {};
+  const own = { ...domainSysctl(input), ...given };
+  if (input.namespaces.network.kind === 'host' || mode.startsWith('container:')) {
     return Object.keys(own).length === 0 ? undefined : own;
   }
   // Groups outside of the first range do not follow it on the host, and the kernel wants one range there.

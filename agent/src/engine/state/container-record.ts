@@ -61,6 +61,8 @@ export interface ResolvedMount extends MountPoint {
   readonly isRecursive?: boolean;
   readonly submounts?: BindMountConfig['submounts'];
   readonly isUnlisted?: boolean;
+  /** The layers of an image mount, whose `source` is the image ID. As in {@link ContainerRecord}. */
+  readonly layers?: Pick<ContainerRecord, 'lower' | 'chainIds'>;
 }
 
 /** A secret or config; its content is in a ramfs only. */
@@ -105,6 +107,11 @@ export interface ContainerEntry {
 /** The names of the volumes that a container mounts. */
 export function volumeNamesOf({ mounts }: Pick<ContainerRecord, 'mounts'>): string[] {
   return mounts.flatMap(({ type, name }) => (type === 'volume' && name !== undefined ? [name] : []));
+}
+
+/** The IDs of the images that a container runs or mounts. */
+export function imageIdsOf({ imageId, mounts }: ContainerRecord): string[] {
+  return [imageId, ...mounts.filter(({ type }) => type === 'image').map(({ source }) => source)];
 }
 
 export const INITIAL_STATE: RunState = {

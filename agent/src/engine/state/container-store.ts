@@ -78,7 +78,7 @@ export class ContainerStore {
 
   /** Adds a container; `name_conflict` in Docker's words when the name is taken. */
   async add(record: ContainerRecord): Promise<ContainerEntry> {
-    this.#checkName(record.name);
+    this.checkName(record.name);
     const entry = { record, health: undefined };
     this.#entries.set(record.id, entry);
     this.#idsByName.set(record.name, record.id);
@@ -96,7 +96,7 @@ export class ContainerStore {
   }
 
   async rename(entry: ContainerEntry, name: string): Promise<void> {
-    this.#checkName(name);
+    this.checkName(name);
     this.#idsByName.delete(entry.record.name);
     this.#idsByName.set(name, entry.record.id);
     await this.update(entry, { name });
@@ -127,7 +127,7 @@ export class ContainerStore {
     }
   }
 
-  #checkName(name: string): void {
+  checkName(name: string): void {
     const holder = this.#idsByName.get(name);
     if (holder !== undefined) {
       throw new SwarmError(

@@ -33,7 +33,7 @@ export function mergeConfig(
   }
   const command = mergeCommand(config, image);
   if (command.entrypoint.length + command.cmd.length === 0) {
-    return fail('invalid_argument', 'No command specified');
+    return fail('invalid_argument', 'no command specified');
   }
   const workingDir = normalizeDirectory(orElse(config.workingDir, image.workingDir));
   if (workingDir !== '' && !workingDir.startsWith('/')) {
@@ -88,11 +88,13 @@ function mergeCommand(
   config: ContainerConfig,
   image: ImageConfig,
 ): { entrypoint: readonly string[]; cmd: readonly string[] } {
-  if (config.entrypoint !== undefined) {
-    return { entrypoint: config.entrypoint, cmd: config.cmd ?? [] };
+  const { entrypoint } = config;
+  if (entrypoint !== undefined && entrypoint.length > 0) {
+    const isBlank = entrypoint.length === 1 && entrypoint[0] === '';
+    return { entrypoint: isBlank ? [] : entrypoint, cmd: config.cmd ?? [] };
   }
   const cmd = config.cmd === undefined || config.cmd.length === 0 ? image.cmd : config.cmd;
-  return { entrypoint: image.entrypoint, cmd };
+  return { entrypoint: entrypoint ?? image.entrypoint, cmd };
 }
 
 /** Later entries win; `KEY` without a value removes. The order of first appearance is kept. */

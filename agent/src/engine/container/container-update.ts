@@ -1,0 +1,43 @@
+import { existsSync, writeFileSync } from 'node:fs';
+
+import { SwarmError } from '@skep/kernel';
+
+import type { ContainerUpdate } from '../api/container-config.ts';
+import type { ContainerRecord } from '../state/container-record.ts';
+import { cgroupDirectories } from '../runtime/cgroup-host.ts';
+import { cgroupsPathOf, type EngineContext } from '../state/engine-context.ts';
+import { conflict } from './container-control.ts';
+import { checkLimits, checkUpdate, type AcceptedLimits, type HostLimits } from './limit-checks.ts';
+
+/** The limits after an update, when they fit together and this host. @throws SwarmError that names the container. */
+export function acceptUpdate(
+  record: ContainerRecord,
+  update: ContainerUpdate,
+  host: HostLimits,
+): AcceptedLimits {
+  if (record.config.autoRemove === true && (update.restartPolicy?.name ?? 'no') !== 'no') {
+    throw conflict(
+      `Cannot update container ${record.id}: Restart policy cannot be updated because AutoRemove is enabled for the container`,
+    );
+  }
+  const current = record.config.resources ?? {};
+  const fitting = checkUpdate(current, update.resources ?? {});
+  if (!fitting.ok) {
+    const { code, message, details } = fitting.error;
+    throw new SwarmError(code, `Cannot update container ${record.id}: ${message}`, { details });
+  }
+  const accepted = checkLimits({ ...current, ...update.resources }, host);
+  if (!accepted.ok) {
+    throw accepted.error;
+  }
+  return accepted.value;
+}
+
+/** Removes the PID limit of a running container. crun 1.8 cannot do that with cgroup v1. */
+export function liftPidsLimit(context: EngineContext, record: ContainerRecord): void {
+  for (const directory of cgroupDirectories(context.cgroups, cgroupsPathOf(context, record))) {
+    if (existsSync(`${directory}/pids.max`)) {
+      writeFileSync(`${directory}/pids.max`, 'max');
+    }
+  }
+}
