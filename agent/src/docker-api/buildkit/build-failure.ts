@@ -52,7 +52,7 @@ function wordsOf(error: unknown): string {
   return errorMessage(error);
 }
 
-function linesOf(value: unknown): readonly [number, number] | undefined {
+export function linesOf(value: unknown): readonly [number, number] | undefined {
   if (!Array.isArray(value)) {
     return undefined;
   }

@@ -127,7 +127,14 @@ async function solve(
     if (request.frontend !== '') {
       const { frontend, frontendAttrs: options, frontendInputs: inputs } = request;
       const solved = { definition: null, frontend, options, inputs };
-      run.succeed(await solveFrontend(context, builds, { run, request: solved, signal: run.signal }));
+      const result = await solveFrontend(context, builds, { run, request: solved, signal: run.signal });
+      if (typeof result === 'object') {
+        throw new SwarmError(
+          'unimplemented',
+          'requestid needs the gateway API: use docker buildx build --call',
+        );
+      }
+      run.succeed(result);
     }
     const imageId = await run.result();
     const session = (): Promise<ClientSession> => builds.sessions.find(run.sessionId, run.signal);

@@ -3,10 +3,11 @@ import type { Readable } from 'node:stream';
 import type { FileStat, FrontendSolve } from '@skep/buildkit';
 import { SwarmError, defined, errorMessage } from '@skep/kernel';
 
-import type { BuildSource, NamedContext } from '../../engine/api/build-api.ts';
+import type { BuildRequest, BuildSource, NamedContext } from '../../engine/api/build-api.ts';
 import type { EngineApi } from '../../engine/api/engine-api.ts';
 import { ignoreLines } from '../../engine/dockerfile/ignore-patterns.ts';
 import { decodeBuildFile } from '../../engine/dockerfile/parse-dockerfile.ts';
+import { showWarnings, toCallResult, type CallResult } from './build-calls.ts';
 import { toGrpcError, type FailedFile } from './build-failure.ts';
 import type { BuildRun } from './build-run.ts';
 import type { ClientSession } from './client-session.ts';
@@ -35,7 +36,7 @@ export interface DockerfileBuild {
 }
 
 /** Builds what a client asks of the frontend `dockerfile.v0`, with what the client has. @throws GrpcError */
-export async function buildDockerfile(build: DockerfileBuild): Promise<string> {
+export async function buildDockerfile(build: DockerfileBuild): Promise<string | CallResult> {
   const seen: { file?: FailedFile } = {};
   try {
     return await buildWith(build, readFrontendOptions(build.request.options), seen);
@@ -48,7 +49,7 @@ async function buildWith(
   build: DockerfileBuild,
   options: FrontendOptions,
   seen: { file?: FailedFile },
-): Promise<string> {
+): Promise<string | CallResult> {
   const { engine, run, signal } = build;
   const files = new ClientFiles(build, options);
   const found = await files.dockerfile();
@@ -60,7 +61,7 @@ async function buildWith(
   const steps = new StepDisplay(run.board);
   const read = defined({ dockerfileText: found?.text, isFiltered: true });
   try {
-    const { imageId, isNew } = await engine.builds.build({
+    const request: BuildRequest = {
       ...options.request,
       ...read,
       ...solveSettings(run.request, options.request),
@@ -77,8 +78,13 @@ async function buildWith(
         return run.board.settled();
       },
       onProgress: (progress) => steps.transfer(progress),
+      onWarnings: (warnings, text) => showWarnings(run.board, warnings, { name: options.filename, text }),
       signal,
-    });
+    };
+    if (options.call !== undefined) {
+      return toCallResult(await engine.builds.inspect(request, options.call), options.filename);
+    }
+    const { imageId, isNew } = await engine.builds.build(request);
     steps.end();
     if (isNew) {
       run.newImages.add(imageId);
@@ -148,11 +154,15 @@ class ClientFiles {
   }
 
   async #directory(name: string, ignored?: string): Promise<BuildSource> {
+    let file: Promise<string> | undefined;
+    const ignorePatterns = async (): Promise<string[]> =>
+      ignoreLines(ignored ?? (await (file ??= this.#ignoreFile(name))));
     return {
       kind: 'client',
+      ignorePatterns,
       key: `${(await this.session(name)).sharedKey}:${name}`,
       open: async (paths, select) => {
-        const excluded = ignoreLines(ignored ?? (await this.#ignoreFile(name)));
+        const excluded = await ignorePatterns();
         return this.#archive(name, { paths: followPaths(paths), excluded }, (stats) =>
           select(stats.map(listedFile)),
         );

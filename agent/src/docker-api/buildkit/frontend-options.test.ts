@@ -69,7 +69,7 @@ describe('options of dockerfile.v0', () => {
   });
 
   test.each([
-    [{ requestid: 'frontend.lint' }, /no questions about a Dockerfile/],
+    [{ requestid: 'frontend.other' }, /--call=other is not supported/],
     [{ platform: 'linux/amd64,linux/arm64' }, /one platform at a time/],
     [{ 'context:x': 'oci-layout://x' }, /docker load/],
     [{ memory: 'much' }, /memory: "much" is not a whole number/],

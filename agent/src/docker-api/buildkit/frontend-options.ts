@@ -2,6 +2,8 @@ import type { SolveRequest } from '@skep/buildkit';
 import { SwarmError, defined } from '@skep/kernel';
 
 import type { BuildRequest, BuildResources } from '../../engine/api/build-api.ts';
+import type { BuildCall } from '../../engine/api/build-report.ts';
+import { parseCall } from './build-calls.ts';
 import { exportersOf } from './image-exports.ts';
 
 /** Where a directory of the build comes from. */
@@ -17,6 +19,7 @@ export type ContextPlace =
 
 /** What a client wants built, in the engine's words. */
 export interface FrontendOptions {
+  readonly call: BuildCall | undefined;
   /** Path of the Dockerfile in its directory. */
   readonly filename: string;
   /** The client's name for the Dockerfile's directory; undefined: it lies in the context. */
@@ -52,6 +55,7 @@ export function readFrontendOptions(options: Readonly<Record<string, string>>): 
   const remote = text('context');
   const isRemote = remote !== undefined;
   return {
+    call: parseCall(text('requestid')),
     filename: text('filename') ?? 'Dockerfile',
     dockerfileDirectory: text('dockerfilekey') ?? (isRemote ? undefined : DOCKERFILE),
     context: isRemote ? placeOf(remote) : { kind: 'local', name: text('contextkey') ?? CONTEXT },
@@ -92,9 +96,6 @@ export function solveSettings(
 
 function refuseUnsupported(options: Readonly<Record<string, string>>): void {
   const refuse = (what: string): SwarmError => new SwarmError('unimplemented', what);
-  if (options['requestid'] !== undefined) {
-    throw refuse('this builder builds only: it answers no questions about a Dockerfile (--check, --call)');
-  }
   if (options['platform']?.includes(',') === true) {
     throw refuse('this builder makes an image for one platform at a time: build once for each --platform');
   }

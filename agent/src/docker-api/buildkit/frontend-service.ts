@@ -12,6 +12,7 @@ import {
 import { SwarmError } from '@skep/kernel';
 
 import type { DockerApiContext } from '../context.ts';
+import type { CallResult } from './build-calls.ts';
 import { returnedError, toGrpcError } from './build-failure.ts';
 import type { BuildRun } from './build-run.ts';
 import { buildDockerfile } from './dockerfile-build.ts';
@@ -61,8 +62,11 @@ export function frontendMethods(
         return { result: { ref: { id: 'remote-source', def: request.definition } } };
       }
       const signal = AbortSignal.any([run.signal, call.signal]);
-      const imageId = await solveFrontend(context, builds, { run, request, signal });
-      return imageId === undefined ? { result: {} } : { result: await resultOf(context, run, imageId) };
+      const solved = await solveFrontend(context, builds, { run, request, signal });
+      return {
+        result:
+          typeof solved === 'string' ? await resultOf(context, run, solved) : { metadata: solved ?? {} },
+      };
     }),
     Return: answering(FRONTEND.return, FRONTEND.answer, async ({ result, error }, call) => {
       const run = await runOf(call);
@@ -90,12 +94,12 @@ export function frontendMethods(
   ]);
 }
 
-/** Answers the id of the image that was made; undefined when nothing was asked for. @throws GrpcError */
+/** Returns the image id, the result of `--call`, or undefined for an empty request. @throws GrpcError */
 export async function solveFrontend(
   { engine }: DockerApiContext,
   builds: BuildsUnderWay,
   build: { readonly run: BuildRun; readonly request: FrontendSolve; readonly signal: AbortSignal },
-): Promise<string | undefined> {
+): Promise<string | CallResult | undefined> {
   const { run, request, signal } = build;
   run.signal.throwIfAborted();
   checkSourcePolicies(request.sourcePolicies);

@@ -14,7 +14,7 @@ export interface BoardPorts {
 /** A step as it goes on. After `end` nothing more is told of it. */
 export interface BoardStep {
   log(stream: 'stdout' | 'stderr', text: string): void;
-  warn(text: string): void;
+  warn(text: string, details?: Partial<StatusResponse['warnings'][number]>): void;
   /** How far a part of it is; without a total nobody knows how much there is. */
   transfer(name: string, currentBytes: number, totalBytes?: number): void;
   markCached(): void;
@@ -48,8 +48,8 @@ export class ProgressBoard {
           logs: [{ vertex: digest, timestamp: now(), stream: stream === 'stdout' ? 1 : 2, msg }],
         });
       },
-      warn: (text) => {
-        this.#tell({ warnings: [{ vertex: digest, level: 1, short: Buffer.from(text) }] });
+      warn: (text, details) => {
+        this.#tell({ warnings: [{ ...details, vertex: digest, level: 1, short: Buffer.from(text) }] });
       },
       transfer: (id, current, total = 0) => {
         const started = transfers.get(id)?.started ?? now();

@@ -48,6 +48,10 @@ export class FakeBuilds implements BuildApi {
     return { imageId: this.imageId, isNew: true, tags: request.tags ?? [] };
   }
 
+  inspect(): Promise<never> {
+    return Promise.reject(new Error('the fake builder does not parse Dockerfiles'));
+  }
+
   openFiles(): Promise<ImageFiles> {
     return Promise.resolve({
       directory: '/nonexistent',

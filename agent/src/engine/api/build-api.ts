@@ -1,5 +1,6 @@
 import type { Duplex, Readable } from 'node:stream';
 
+import type { BuildCall, BuildReport, CheckWarning } from './build-report.ts';
 import type { RegistryCredentials, TransferProgress } from './image-api.ts';
 
 export interface ListedFile {
@@ -16,6 +17,8 @@ export interface ClientDirectory {
   readonly kind: 'client';
   /** The same for later builds of this directory. */
   readonly key: string;
+  /** The patterns of its ignore file, for the build checks. */
+  readonly ignorePatterns?: () => Promise<readonly string[]>;
   /** Lists the files that match `paths`, and returns a tar archive of those that `select` chooses. */
   readonly open: (
     paths: readonly string[],
@@ -84,6 +87,8 @@ export interface BuildRequest {
   readonly onOutput?: (text: string, stream: 'stdout' | 'stderr') => void | Promise<void>;
   /** The progress of each step. Steps of different stages overlap. */
   readonly onEvent?: (event: BuildEvent) => void | Promise<void>;
+  /** Enables the build checks, and receives their result before the first step. */
+  readonly onWarnings?: (warnings: readonly CheckWarning[], dockerfileText: string) => void;
   readonly onProgress?: (progress: TransferProgress) => void;
   readonly signal?: AbortSignal;
 }
@@ -164,6 +169,8 @@ export interface BuildApi {
    * last line of what failed in the Dockerfile.
    */
   build(request: BuildRequest): Promise<BuildResult>;
+  /** Checks or describes the Dockerfile without running a step. */
+  inspect(request: BuildRequest, call: BuildCall): Promise<BuildReport>;
   openFiles(imageId: string): Promise<ImageFiles>;
   cache(): Promise<readonly BuildCacheRecord[]>;
   pruneCache(

@@ -29,7 +29,8 @@ export async function resolveBaseImage(
   workspace.pin(image.id);
   workspace.pinLayers(layersOf(image));
   const expected = platform ?? platformFromNodeArch(process.arch);
-  if (!isFor(expected, image)) {
+  // The build checks report this as InvalidBaseImagePlatform.
+  if (request.onWarnings === undefined && !isFor(expected, image)) {
     await progress.warn(
       `base image ${name} is for ${image.config.os}/${image.config.architecture}, but the build expects ${formatPlatform(expected)}`,
     );

@@ -3,21 +3,23 @@ import { parsePlatform, platformFromNodeArch, type StoredImage } from '@skep/oci
 
 import { contextPaths } from '../dockerfile/build-plan.ts';
 import { parseDockerfile } from '../dockerfile/parse-dockerfile.ts';
-import { contextName, findTarget, planBuild } from '../dockerfile/planner.ts';
+import { contextName, findTarget, type PlanOptions } from '../dockerfile/planner.ts';
 import { resolveBaseImage } from './base-images.ts';
 import { openMainContext, openSource, type OpenedContext } from './build-context.ts';
 import { memoized, type Build } from './build.ts';
 import { CacheImport } from './cache/cache-import.ts';
 import { cacheKey } from './cache/cache-key.ts';
 import { exportImage, type ExportedImage } from './export-image.ts';
+import { planWithChecks } from './inspect-build.ts';
 import { Solver } from './solver.ts';
 
 /** Parses, plans, solves and exports one build. */
 export async function buildImage(build: Build): Promise<ExportedImage> {
   const { request, progress } = build;
-  const { target = '', platform: platformText = '', buildArgs = {}, cacheFrom = [] } = request;
-  const hostPlatform = platformFromNodeArch(process.arch);
-  const platform = platformText === '' ? undefined : unwrap(parsePlatform(platformText));
+  const { cacheFrom = [] } = request;
+  const bases = new Map<string, Promise<StoredImage>>();
+  const options = planOptions(build, bases);
+  const { target, platform, hostPlatform } = options;
   const main = await openMainContext(build);
   const dockerfile = parseDockerfile(main.dockerfile);
   findTarget(dockerfile, target);
@@ -26,17 +28,7 @@ export async function buildImage(build: Build): Promise<ExportedImage> {
   const contexts = new Map(
     Object.entries(request.contexts ?? {}).map(([name, each]) => [contextName(name), each]),
   );
-  const bases = new Map<string, Promise<StoredImage>>();
-  const plan = await planBuild(dockerfile, {
-    ...{ target, hostPlatform, platform },
-    buildArgs: new Map(Object.entries(buildArgs)),
-    allowsHostNetwork: request.allowsHostNetwork === true || request.networkMode === 'host',
-    contexts: new Map(
-      [...contexts].map(([name, each]) => [name, each.kind === 'image' ? each.reference : undefined]),
-    ),
-    resolveImage: (name, wanted) =>
-      memoized(bases, cacheKey(name, wanted), () => resolveBaseImage(build, name, wanted)),
-  });
+  const plan = await planWithChecks(build, main.dockerfile, dockerfile, options);
 
   const imported = new CacheImport(build);
   for (const name of new Set(request.noCache === true ? [] : cacheFrom)) {
@@ -56,4 +48,25 @@ export async function buildImage(build: Build): Promise<ExportedImage> {
     await progress.line(`[Warning] One or more build-args [${plan.unusedArgs.join(' ')}] were not consumed`);
   }
   return exportImage(build, plan, snapshot);
+}
+
+/** The planner's options for a build. `bases` collects the images that it resolves. */
+export function planOptions(build: Build, bases = new Map<string, Promise<StoredImage>>()): PlanOptions {
+  const { request } = build;
+  const { target = '', platform: platformText = '', buildArgs = {} } = request;
+  const hostPlatform = platformFromNodeArch(process.arch);
+  const platform = platformText === '' ? undefined : unwrap(parsePlatform(platformText));
+  return {
+    ...{ target, hostPlatform, platform },
+    buildArgs: new Map(Object.entries(buildArgs)),
+    allowsHostNetwork: request.allowsHostNetwork === true || request.networkMode === 'host',
+    contexts: new Map(
+      Object.entries(request.contexts ?? {}).map(([name, each]) => [
+        contextName(name),
+        each.kind === 'image' ? each.reference : undefined,
+      ]),
+    ),
+    resolveImage: (name, wanted) =>
+      memoized(bases, cacheKey(name, wanted), () => resolveBaseImage(build, name, wanted)),
+  };
 }

@@ -21,9 +21,10 @@ import type {
   CachePruneOptions,
   ImageFiles,
 } from '../api/build-api.ts';
+import type { BuildCall, BuildReport } from '../api/build-report.ts';
 import { removeCgroups } from '../runtime/cgroup-host.ts';
 import { KeyedMutex } from '../state/keyed-mutex.ts';
-import { buildImage } from './build-image.ts';
+import { buildImage, planOptions } from './build-image.ts';
 import type { Build, Builder } from './build.ts';
 import { CacheMounts } from './cache/cache-mounts.ts';
 import { ContextCopies } from './cache/context-copies.ts';
@@ -31,6 +32,7 @@ import { planCachePrune } from './cache/plan-prune.ts';
 import { StepCache } from './cache/step-cache.ts';
 import { FilePool } from './files/file-pool.ts';
 import { ImageViews } from './image-files.ts';
+import { inspectBuild } from './inspect-build.ts';
 import { BuildProgress } from './progress.ts';
 import { removeRunDirectories } from './run/run-directory.ts';
 import { buildCgroups } from './run/run-spec.ts';
@@ -108,6 +110,23 @@ export class ImageBuilds implements BuildApi {
 
   async build(request: BuildRequest): Promise<BuildResult> {
     const tags = (request.tags ?? []).map(parseTag);
+    const { context } = this.#builder;
+    return this.#start(request, async (build) => {
+      const { image, isNew } = await buildImage(build);
+      for (const tag of tags) {
+        await context.images.tag(image.id, formatReference(tag));
+        const attributes = { name: familiarReference(tag) };
+        context.events.publish({ kind: 'image', action: 'tag', actorId: image.id, attributes });
+      }
+      return { imageId: image.id, isNew, tags: tags.map(familiarReference) };
+    });
+  }
+
+  inspect(request: BuildRequest, call: BuildCall): Promise<BuildReport> {
+    return this.#start(request, (build) => inspectBuild(build, call, planOptions(build)));
+  }
+
+  async #start<T>(request: BuildRequest, work: (build: Build) => Promise<T>): Promise<T> {
     await this.#recovered;
     const failure = new AbortController();
     const build: Build = {
@@ -121,21 +140,15 @@ export class ImageBuilds implements BuildApi {
       usedMounts: new Map(),
     };
     setMaxListeners(0, build.signal);
-    const result = this.#run(build, tags);
+    const result = this.#run(build, work);
     this.#active.set(build, result);
     return result;
   }
 
-  async #run(build: Build, tags: readonly ImageReference[]): Promise<BuildResult> {
+  async #run<T>(build: Build, work: (build: Build) => Promise<T>): Promise<T> {
     const { context, request, workspace } = build;
     try {
-      const { image, isNew } = await buildImage(build);
-      for (const tag of tags) {
-        await context.images.tag(image.id, formatReference(tag));
-        const attributes = { name: familiarReference(tag) };
-        context.events.publish({ kind: 'image', action: 'tag', actorId: image.id, attributes });
-      }
-      return { imageId: image.id, isNew, tags: tags.map(familiarReference) };
+      return await work(build);
     } catch (cause: unknown) {
       throw request.signal?.aborted === true
         ? new SwarmError('cancelled', 'the build was cancelled', { cause })

@@ -6,7 +6,7 @@ import { splitAssignment } from './flags.ts';
 import type { Instruction } from './instruction.ts';
 import type { Dockerfile } from './parse-dockerfile.ts';
 
-const PROXY = /^(?:http|https|ftp|no|all)_proxy$/i;
+export const PROXY = /^(?:http|https|ftp|no|all)_proxy$/i;
 
 /** A platform as Docker writes it, without the variant that every CPU of the architecture has. */
 export function shortPlatform(platform: Platform): Platform {

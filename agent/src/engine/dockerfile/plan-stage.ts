@@ -13,8 +13,10 @@ import { splitStatements } from './syntax.ts';
 /** What a stage passes on to the stages that are based on it. */
 export type StageState = ConfigState & Pick<StepScope, 'argNames'>;
 
-type StageScope = Pick<StepScope, 'buildArgs' | 'allowsHostNetwork' | 'resolve'> & {
+export type StageScope = Pick<StepScope, 'buildArgs' | 'allowsHostNetwork' | 'resolve'> & {
   readonly globals: Variables;
+  /** Receives each instruction with the state before it. */
+  readonly onInstruction?: (instruction: Instruction, state: StageState) => void;
 };
 
 /** The history is stored in the image's configuration, which registries limit to 4 MiB. */
@@ -42,6 +44,7 @@ export async function planSteps(
   let historyLength = 0;
   for (const instruction of [...triggers, ...instructions]) {
     const { text, lines } = instruction;
+    scope.onInstruction?.(instruction, state);
     const planned = await atLines(lines, () => planInstruction(instruction, state, scope));
     steps.push({ ...planned.step, text, lines, title: titleOf(instruction, state.variables) });
     state = planned.state;

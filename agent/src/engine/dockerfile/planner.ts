@@ -22,10 +22,11 @@ import { atLines, invalid } from './errors.ts';
 import { expandWord, type Variables } from './expand-word.ts';
 import { flagValue, suggestion } from './flags.ts';
 import type { Dockerfile, StageDefinition } from './parse-dockerfile.ts';
-import { planSteps, type StageState } from './plan-stage.ts';
+import { planSteps, type StageScope, type StageState } from './plan-stage.ts';
 
-export interface PlanOptions {
+export interface PlanOptions extends Pick<StageScope, 'onInstruction'> {
   readonly target: string;
+  readonly plansAllStages?: boolean;
   readonly buildArgs: Variables;
   readonly hostPlatform: Platform;
   /** Undefined if the user chose none. */
@@ -63,8 +64,8 @@ export function findTarget({ stages }: Dockerfile, target: string): StageDefinit
   return stage;
 }
 
-/** Plans the target stage and the stages that it depends on. Images of other stages are not resolved. */
-export async function planBuild(dockerfile: Dockerfile, options: PlanOptions): Promise<BuildPlan> {
+/** The predefined arguments and those declared before the first FROM. */
+export async function globalVariables(dockerfile: Dockerfile, options: PlanOptions): Promise<Variables> {
   const { buildArgs, hostPlatform, platform } = options;
   const definition = findTarget(dockerfile, options.target);
   const predefined = [
@@ -77,8 +78,18 @@ export async function planBuild(dockerfile: Dockerfile, options: PlanOptions): P
     const scope = { variables: globals, globals, buildArgs };
     globals = (await atLines(instruction.lines, () => declareArguments(instruction, scope))).variables;
   }
+  return globals;
+}
+
+/** Plans the target stage and the stages that it depends on. Images of other stages are not resolved. */
+export async function planBuild(dockerfile: Dockerfile, options: PlanOptions): Promise<BuildPlan> {
+  const { buildArgs, platform } = options;
+  const globals = await globalVariables(dockerfile, options);
   const planner = new Planner(dockerfile, options, globals);
-  const { stage } = await planner.stage(definition);
+  const { stage } = await planner.stage(findTarget(dockerfile, options.target));
+  for (const other of options.plansAllStages === true ? dockerfile.stages : []) {
+    await planner.stage(other);
+  }
   const planned = [...planner.planned.values()];
   const used = [...globals.keys(), ...planned.flatMap(({ state }) => state.argNames)];
   return {

@@ -24,7 +24,7 @@ export interface Statement {
   readonly escape: string;
 }
 
-const DIRECTIVE = /^\s*#\s*(syntax|escape|check)\s*=\s*(\S.*)$/i;
+export const DIRECTIVE = /^\s*#\s*(syntax|escape|check)\s*=\s*(\S.*)$/i;
 const LINE_LENGTH_MAX = 65_535;
 const STATEMENTS_MAX = 10_000;
 

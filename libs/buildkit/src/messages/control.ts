@@ -61,7 +61,18 @@ message VertexStatus {
   Time completed = 8;
 }
 message VertexLog { string vertex = 1; Time timestamp = 2; int64 stream = 3; bytes msg = 4; }
-message VertexWarning { string vertex = 1; int64 level = 2; bytes short = 3; }
+message SourceInfo { string filename = 1; bytes data = 2; }
+message Position { int32 line = 1; }
+message Range { Position start = 1; Position end = 2; }
+message VertexWarning {
+  string vertex = 1;
+  int64 level = 2;
+  bytes short = 3;
+  repeated bytes detail = 4;
+  string url = 5;
+  SourceInfo info = 6;
+  repeated Range ranges = 7;
+}
 message StatusResponse {
   repeated Vertex vertexes = 1;
   repeated VertexStatus statuses = 2;
@@ -192,6 +203,10 @@ export interface VertexWarning {
   readonly vertex: string;
   readonly level: string | number;
   readonly short: Uint8Array;
+  readonly detail?: readonly Uint8Array[];
+  readonly url?: string;
+  readonly info?: { readonly filename: string; readonly data: Uint8Array } | null;
+  readonly ranges?: readonly Readonly<Record<'start' | 'end', { readonly line: number }>>[];
 }
 export interface StatusResponse {
   readonly vertexes: readonly Vertex[];

@@ -1,0 +1,81 @@
+import type { BuildPlan } from '../build-plan.ts';
+import { expandWord, type Variables } from '../expand-word.ts';
+import { flagValue, splitAssignment } from '../flags.ts';
+import type { Instruction } from '../instruction.ts';
+import type { Dockerfile } from '../parse-dockerfile.ts';
+import type { StageState } from '../plan-stage.ts';
+import { globalVariables, planBuild, type PlanOptions } from '../planner.ts';
+
+/** A Dockerfile with the state that the planner computed for it. */
+export interface Analysis extends Dockerfile {
+  readonly options: PlanOptions;
+  readonly globals: Variables;
+  /** The global arguments without `--build-arg`. Undefined if one is required, as in `${NAME:?}`. */
+  readonly defaults: Variables | undefined;
+  /** The state before each instruction that the planner reached. */
+  readonly states: ReadonlyMap<Instruction, StageState>;
+  /** Absent if planning failed with `error`. */
+  readonly plan?: BuildPlan;
+  readonly error?: unknown;
+}
+
+/** Plans a build. An error in a stage is returned, because the warnings often explain it. */
+export async function analyze(dockerfile: Dockerfile, options: PlanOptions): Promise<Analysis> {
+  const states = new Map<Instruction, StageState>();
+  const globals = await globalVariables(dockerfile, options);
+  const defaults = await globalVariables(dockerfile, { ...options, buildArgs: new Map() }).catch(
+    () => undefined,
+  );
+  const analysis = { ...dockerfile, options, globals, defaults, states };
+  try {
+    const onInstruction = states.set.bind(states);
+    return { ...analysis, plan: await planBuild(dockerfile, { ...options, onInstruction }) };
+  } catch (error: unknown) {
+    return { ...analysis, error };
+  }
+}
+
+/** Expands a word and lists the variables that it reads. The value is undefined if the word is invalid. */
+export function traceWord(
+  word: string,
+  variables: Variables,
+  escape: string,
+): { readonly value?: string; readonly names: readonly string[] } {
+  const names: string[] = [];
+  const get = (name: string): string | undefined => {
+    names.push(name);
+    return variables.get(name);
+  };
+  try {
+    return { value: expandWord(word, Object.assign(new Map<string, string>(), { get }), escape), names };
+  } catch {
+    return { names };
+  }
+}
+
+/** The unset variables of a word, except those that it tests for, as in `${NAME:-default}`. */
+export function unsetNames(word: string, variables: Variables, escape: string): readonly string[] {
+  const tested = new Set(word.match(/(?<=\$\{)\w+(?=:?[-+])/g));
+  return [...new Set(traceWord(word, variables, escape).names)].filter(
+    (name) => /^[a-z_]/i.test(name) && !variables.has(name) && !tested.has(name),
+  );
+}
+
+/** The base and the platform of a FROM instruction, as written. */
+export function fromWords({ args, flags }: Instruction): readonly [base: string, platform: string] {
+  return [args[0] ?? '', flagValue(flags, 'platform')];
+}
+
+/** The names that an ARG or ENV instruction declares. */
+export function declaredNames({ args }: Instruction): readonly string[] {
+  return args.map((word) => splitAssignment(word)[0]);
+}
+
+/** The text of the comments directly above an instruction. An empty line or comment ends them. */
+export function commentsAbove(source: readonly string[], { lines }: Instruction): readonly string[] {
+  let start = lines[0] - 1;
+  while (/^\s*#\s*\S/.test(source[start - 1] ?? '')) {
+    start -= 1;
+  }
+  return source.slice(start, lines[0] - 1).map((line) => line.trim().slice(1).trim());
+}
