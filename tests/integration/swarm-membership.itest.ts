@@ -68,6 +68,46 @@ describe('docker swarm init', () => {
     await expectClean('h1');
   });
 
+  test('applies settings that only the API has', async () => {
+    const { dockerSocket } = fixture.lab.host('h1').paths;
+    const curl = [
+      'curl',
+      '-sS',
+      '--fail-with-body',
+      '--unix-socket',
+      dockerSocket,
+      '-H',
+      'Content-Type: application/json',
+    ];
+    const post = (path: string, body: object): Promise<string> =>
+      must([...curl, '-d', JSON.stringify(body), `http://localhost${path}`], { timeoutMs: 60_000 });
+    const cluster = (field: string): Promise<string> =>
+      on('h1', 'info', '--format', `{{json .Swarm.Cluster.${field}}}`);
+    await post('/swarm/init', {
+      AdvertiseAddr: 'eth0',
+      Spec: { Labels: { a: '1', b: '2' }, CAConfig: { ForceRotate: 6 } },
+    });
+
+    const profile = {
+      defaultAction: 'SCMP_ACT_ALLOW',
+      syscalls: [{ names: ['mkdir', 'mkdirat'], action: 'SCMP_ACT_ERRNO' }],
+    };
+    const Privileges = { Seccomp: { Mode: 'custom', Profile: btoa(JSON.stringify(profile)) } };
+    await post('/services/create', {
+      Name: 'confined',
+      TaskTemplate: { ContainerSpec: { Image: fixture.image, Command: ['mkdir', '/new'], Privileges } },
+    });
+    const logs = async (): Promise<string> =>
+      (await fixture.docker('h1', 'service', 'logs', 'confined')).stderr;
+    await waitUntil('mkdir is denied', async () => (await logs()).includes('not permitted'), soon);
+
+    await post(`/swarm/update?version=${await cluster('Version.Index')}`, { Labels: { b: '2' } });
+    await on('h1', 'swarm', 'update', '--max-snapshots', '3');
+    expect(JSON.parse(await cluster('Spec'))).toMatchObject({ CAConfig: { ForceRotate: 6 } });
+    expect(await cluster('Spec.Labels')).toBe('{"b":"2"}');
+    await on('h1', 'swarm', 'leave', '--force');
+  });
+
   test('refuses what it cannot do, and leaves no swarm behind', async () => {
     const flags = ['--advertise-addr', 'eth0', '--external-ca', 'protocol=cfssl,url=https://ca.example'];
     expect(await refused('h1', 'swarm', 'init', ...flags)).toContain('external certificate authorities');

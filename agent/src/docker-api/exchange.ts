@@ -33,6 +33,8 @@ export class Exchange {
   readonly query: URLSearchParams;
   /** Fires when the client has gone, or the answer is complete. */
   readonly signal: AbortSignal;
+  /** Receives the JSON body before the route does, and throws to reject it. */
+  checkJson: ((json: unknown) => void) | undefined;
   readonly #response: ServerResponse;
   readonly #upgrade: ExchangeInit['upgrade'];
   #isHijacked = false;
@@ -131,11 +133,14 @@ export class Exchange {
         `unsupported Content-Type header (${type}): must be 'application/json'`,
       );
     }
+    let json: unknown;
     try {
-      return parseExactJson(bytes.toString('utf8'));
+      json = parseExactJson(bytes.toString('utf8'));
     } catch (error) {
       throw new SwarmError('invalid_argument', `invalid JSON: ${jsonFault(error)}`, { cause: error });
     }
+    this.checkJson?.(json);
+    return json;
   }
 
   /** As {@link json}, and an empty body is an error. */

@@ -124,6 +124,9 @@ test('the cache is listed and pruned', async () => {
   expect((await prune({})).json).toEqual({ CachesDeleted: ['cd'.repeat(32)], SpaceReclaimed: 12 });
   expect(harness.engine.builds.prunes[0]).toMatchObject({ all: true, keepBytes: 9 });
   expect((await prune({ until: { '1970-01-01T00:00:01Z': true } })).json.CachesDeleted).toBeNull();
+  expect((await prune({ type: ['regular'], private: [] })).json.CachesDeleted).toHaveLength(1);
+  await harness.call('POST', '/build/prune?reserved-space=0&max-used-space=7');
+  expect(harness.engine.builds.prunes.at(-1)?.keepBytes).toBe(7);
   expect((await prune({ id: { ef: true } })).json.CachesDeleted).toBeNull();
   expect((await harness.call('POST', '/v1.48/build/prune?min-free-space=0')).status).toBe(200);
   expect((await harness.call('POST', '/v1.48/build/prune?min-free-space=1')).status).toBe(501);

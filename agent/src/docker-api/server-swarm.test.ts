@@ -114,7 +114,7 @@ describe('membership', () => {
     });
     expect([answer.status, answer.json.message]).toEqual([
       501,
-      'external certificate authorities are not supported: leave --external-ca out, and the swarm makes its own CA',
+      'Spec.CAConfig.ExternalCAs is not supported: the swarm cannot use external certificate authorities; omit --external-ca',
     ]);
     expect(harness.node.lastInit).toBeUndefined();
   });

@@ -9,7 +9,7 @@ import { SwarmError, defined, errorMessage } from '@skep/kernel';
 import { BuildsUnderWay, buildkitRoutes } from './buildkit/gateway.ts';
 import type { DockerApiContext } from './context.ts';
 import { Exchange } from './exchange.ts';
-import { Router } from './router.ts';
+import { Router, type Route } from './router.ts';
 import { buildRoutes } from './routes/builds.ts';
 import { containerStreamRoutes } from './routes/container-streams.ts';
 import { containerRoutes } from './routes/containers.ts';
@@ -24,8 +24,8 @@ import { serviceRoutes } from './routes/services.ts';
 import { swarmRoutes } from './routes/swarm.ts';
 import { systemRoutes } from './routes/system.ts';
 import { taskRoutes } from './routes/tasks.ts';
-import { unsupportedRoutes } from './routes/unsupported.ts';
 import { volumeRoutes } from './routes/volumes.ts';
+import { unservedRoutes, withRejections } from './support/enforce.ts';
 import { takeoverRequests } from './takeover-request.ts';
 
 /** How the socket is made: group, permission bits, and who makes it. */
@@ -40,6 +40,29 @@ const UNWANTED_BODY_BYTES_MAX = 256 * 1024;
 const UNWANTED_BODY_MS_MAX = 2000;
 const DEFAULT_SOCKET_MODE = 0o660;
 
+/** Every route of the API, in the order of matching. */
+export function apiRoutes(context: DockerApiContext, builds: BuildsUnderWay): Route[] {
+  return [
+    ...systemRoutes(context),
+    ...unservedRoutes(),
+    ...buildRoutes(context, builds),
+    ...buildkitRoutes(context, builds),
+    ...containerRoutes(context),
+    ...containerStreamRoutes(context),
+    ...execRoutes(context),
+    ...imageSearchRoutes(context),
+    ...imageTransferRoutes(context),
+    ...imageRoutes(context),
+    ...volumeRoutes(context),
+    ...networkRoutes(context),
+    ...swarmRoutes(context),
+    ...nodeRoutes(context),
+    ...serviceRoutes(context),
+    ...taskRoutes(context),
+    ...payloadRoutes(context),
+  ].map(withRejections);
+}
+
 /** The Docker Engine API on a unix socket: `docker -H unix://<path>` speaks to it. */
 export class DockerApiServer {
   readonly #context: DockerApiContext;
@@ -51,27 +74,8 @@ export class DockerApiServer {
 
   constructor(context: DockerApiContext) {
     this.#context = context;
-    const builds = new BuildsUnderWay(context);
-    this.#builds = builds;
-    this.#router = new Router([
-      ...systemRoutes(context),
-      ...unsupportedRoutes(),
-      ...buildRoutes(context, builds),
-      ...buildkitRoutes(context, builds),
-      ...containerRoutes(context),
-      ...containerStreamRoutes(context),
-      ...execRoutes(context),
-      ...imageSearchRoutes(context),
-      ...imageTransferRoutes(context),
-      ...imageRoutes(context),
-      ...volumeRoutes(context),
-      ...networkRoutes(context),
-      ...swarmRoutes(context),
-      ...nodeRoutes(context),
-      ...serviceRoutes(context),
-      ...taskRoutes(context),
-      ...payloadRoutes(context),
-    ]);
+    this.#builds = new BuildsUnderWay(context);
+    this.#router = new Router(apiRoutes(context, this.#builds));
     // Streams last as long as the client wants them; only headers must come in time.
     this.#server = createServer({
       requestTimeout: 0,

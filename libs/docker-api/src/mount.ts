@@ -77,12 +77,6 @@ export function mountFromDocker(mount: DockerMount): Mount {
         )
       : new SwarmError('invalid_argument', `invalid MountType: "${type}"`);
   }
-  if (mount.TmpfsOptions?.Options !== undefined && mount.TmpfsOptions.Options.length > 0) {
-    throw new SwarmError(
-      'unimplemented',
-      'tmpfs options other than size and mode are not supported in services',
-    );
-  }
   return compact<Mount>({
     type,
     source: orOmit(mount.Source),

@@ -33,9 +33,6 @@ describe('secrets and configs', () => {
   });
 
   test('unknown drivers are refused by name, and templates are those of Go', () => {
-    expect(() => payloadFromDocker({ Name: 'n', Driver: { Name: 'vault' } }, 'secret')).toThrow(
-      /secret drivers/,
-    );
     expect(() => payloadFromDocker({ Name: 'n', Templating: { Name: 'jinja' } }, 'config')).toThrow(
       /config template driver "jinja" is unknown; use golang/,
     );

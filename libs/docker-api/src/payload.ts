@@ -35,9 +35,6 @@ export interface PayloadToCreate {
  * @throws SwarmError when the data is no base 64, or a driver is asked for that nobody has.
  */
 export function payloadFromDocker(spec: DockerPayloadSpec, kind: 'secret' | 'config'): PayloadToCreate {
-  if (spec.Driver?.Name) {
-    throw new SwarmError('unimplemented', `${kind} drivers are not supported; give the data itself`);
-  }
   const templating = spec.Templating?.Name || undefined;
   if (templating !== undefined && templating !== 'golang') {
     throw new SwarmError(

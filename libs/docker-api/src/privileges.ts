@@ -1,4 +1,3 @@
-import { SwarmError } from '@skep/kernel';
 import type { ContainerSpec } from '@skep/model';
 import { z } from 'zod';
 
@@ -31,14 +30,7 @@ export const DockerPrivileges = z.object({
 });
 export type DockerPrivileges = z.infer<typeof DockerPrivileges>;
 
-/** @throws SwarmError `unimplemented` for Windows credential specs. */
 export function privilegesFromDocker(privileges: DockerPrivileges): Privileges {
-  if (privileges.CredentialSpec !== undefined && privileges.CredentialSpec !== null) {
-    throw new SwarmError(
-      'unimplemented',
-      'Privileges.CredentialSpec (Windows credential specs) is not supported',
-    );
-  }
   const selinux = privileges.SELinuxContext;
   return compact<Privileges>({
     noNewPrivileges: orOmit(privileges.NoNewPrivileges),

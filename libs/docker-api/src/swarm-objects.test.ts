@@ -198,14 +198,6 @@ describe('the cluster', () => {
     ).toBe(0);
   });
 
-  test('what is not supported is refused by name', () => {
-    const spec = defaultClusterSpec();
-    expect(() => mergeSwarmSpec(spec, { CAConfig: { SigningCAKey: 'x' } })).toThrow(/CA certificate and key/);
-    expect(() => mergeSwarmSpec(spec, { TaskDefaults: { LogDriver: { Name: 'gelf' } } })).toThrow(
-      /log driver/,
-    );
-  });
-
   test('is shown without secrets', () => {
     const shown = clusterToDocker({
       ...meta,

@@ -109,12 +109,8 @@ export function swarmSpecToDocker(spec: ClusterSpec, caForceRotate?: number): Do
   };
 }
 
-/**
- * The cluster's settings after an init with `given`: what is absent or zero in it stays at its default.
- * @throws SwarmError `unimplemented` for external certificate authorities, own CA keys and a default log driver.
- */
+/** The cluster's settings after an init with `given`: what is absent or zero in it stays at its default. */
 export function mergeSwarmSpec(current: ClusterSpec, given: DockerSwarmSpec): ClusterSpec {
-  refuseUnsupported(given);
   return compact<ClusterSpec>({
     name: given.Name ?? current.name,
     labels: given.Labels ?? current.labels,
@@ -134,7 +130,7 @@ export function mergeSwarmSpec(current: ClusterSpec, given: DockerSwarmSpec): Cl
 /**
  * The cluster's settings after an update, which names all of them: labels and auto-lock that are absent are taken away.
  * Numbers that must not be zero stay as they are.
- * @throws SwarmError as {@link mergeSwarmSpec}, and for a rotation of the CA.
+ * @throws SwarmError `unimplemented` for a rotation of the CA.
  */
 export function updateSwarmSpec(
   current: ClusterSpec,
@@ -169,25 +165,6 @@ function mergeRaft(
     electionTick: update.ElectionTick ?? current.electionTick,
     heartbeatTick: update.HeartbeatTick ?? current.heartbeatTick,
   };
-}
-
-function refuseUnsupported(update: DockerSwarmSpec): void {
-  const ca = update.CAConfig ?? {};
-  if (ca.ExternalCAs !== undefined && ca.ExternalCAs.length > 0) {
-    throw new SwarmError(
-      'unimplemented',
-      'external certificate authorities are not supported: leave --external-ca out, and the swarm makes its own CA',
-    );
-  }
-  if (ca.SigningCACert !== undefined || ca.SigningCAKey !== undefined) {
-    throw new SwarmError('unimplemented', 'bringing your own CA certificate and key is not supported');
-  }
-  if (update.TaskDefaults?.LogDriver?.Name) {
-    throw new SwarmError(
-      'unimplemented',
-      'a default log driver of the swarm is not supported; set one per service',
-    );
-  }
 }
 
 export function clusterToDocker(cluster: ClusterFacts): DockerClusterInfo {

@@ -1,5 +1,5 @@
 import { toTime, type PruneRequest, type UsageRecord } from '@skep/buildkit';
-import { BUILD_CACHE_TYPES, matchesPattern } from '@skep/docker-api';
+import { BUILD_CACHE_TYPES, matchesPattern, type Filters } from '@skep/docker-api';
 import { SwarmError } from '@skep/kernel';
 
 import type { BuildCacheRecord, CachePruneOptions } from '../../engine/api/build-api.ts';
@@ -44,6 +44,16 @@ export function usageFilter(filters: readonly string[]): Test {
     .filter((filter) => filter !== '')
     .map((filter) => (filter.match(/(?:"[^"]*"|[^,])+/g) ?? [filter]).map(partOf));
   return (record) => tests.length === 0 || tests.some((parts) => parts.every((holds) => holds(record)));
+}
+
+/** Whether a record matches the attribute filters of `POST /build/prune`. A filter without a value means true. */
+export function matchesCacheFilters(record: BuildCacheRecord, filters: Filters): boolean {
+  const usage = toUsageRecord(record);
+  return ['parent', 'type', 'description', 'inuse', 'shared', 'private'].every((name) => {
+    const values = filters.get(name);
+    const actual = FIELDS[name]?.(usage) ?? '';
+    return values === undefined || (values.join('') === '' ? actual === 'true' : values.includes(actual));
+  });
 }
 
 function partOf(text: string): Test {

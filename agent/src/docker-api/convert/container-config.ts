@@ -47,7 +47,7 @@ export function containerConfigOf(
   options: ContainerCreateOptions,
 ): ContainerConfig {
   const host = body.HostConfig ?? {};
-  refuseUnsupported(host);
+  checkIsolation(host);
   checkCreate(body);
   if (orOmit(body.Image) === undefined) {
     throw new SwarmError('invalid_argument', 'no image specified: Image must be given');
@@ -99,23 +99,7 @@ function consoleSizeOf({
   return [height, width].every((size) => size > 0 && size <= 65_535) ? { height, width } : undefined;
 }
 
-function refuseUnsupported(host: DockerHostConfig): void {
-  if ((host.BlkioWeightDevice ?? []).length > 0) {
-    throw new SwarmError('unimplemented', 'HostConfig.BlkioWeightDevice is not supported');
-  }
-  for (const field of [
-    'CpuRealtimePeriod',
-    'CpuRealtimeRuntime',
-    'IOMaximumIOps',
-    'IOMaximumBandwidth',
-  ] as const) {
-    if ((host[field] ?? 0) !== 0) {
-      throw new SwarmError('unimplemented', `HostConfig.${field} is not supported`);
-    }
-  }
-  if (Object.keys(host.StorageOpt ?? {}).length > 0) {
-    throw new SwarmError('unimplemented', 'HostConfig.StorageOpt is not supported by the overlay2 storage');
-  }
+function checkIsolation(host: DockerHostConfig): void {
   if (host.Isolation !== undefined && host.Isolation !== '' && host.Isolation !== 'default') {
     throw new SwarmError(
       'invalid_argument',

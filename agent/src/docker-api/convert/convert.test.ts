@@ -149,7 +149,6 @@ describe('create bodies', () => {
       { HostConfig: { DeviceRequests: [{ Count: -1, Capabilities: [['tpu']] }] } },
       'could not select device driver "" with capabilities: [[tpu]]',
     ],
-    [{ HostConfig: { StorageOpt: { size: '1g' } } }, /StorageOpt/],
     [{ Healthcheck: { Test: ['CMD', 'x'], Interval: 5 } }, /less than 1ms/],
     [{ Env: ['A=1', '=x'] }, 'invalid environment variable: =x'],
     [{ HostConfig: { PidMode: 'shared' } }, 'invalid PID mode: shared'],

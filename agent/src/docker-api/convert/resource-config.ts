@@ -113,11 +113,6 @@ export function restartPolicyOf(policy: DockerHostConfig['RestartPolicy']): Rest
 
 /** In an update a limit of pids of 0 or -1 takes the limit away. */
 export function containerUpdateOf(body: DockerContainerUpdate): ContainerUpdate {
-  for (const field of ['CpuRealtimePeriod', 'CpuRealtimeRuntime'] as const) {
-    if ((body[field] ?? 0) !== 0) {
-      throw new SwarmError('unimplemented', `${field} is not supported`);
-    }
-  }
   // As in Docker, a container stays in its cgroup.
   const { cgroupParent: _parent, ...resources } = resourcesOf(body);
   const restartPolicy = body.RestartPolicy?.Name ? restartPolicyOf(body.RestartPolicy) : undefined;

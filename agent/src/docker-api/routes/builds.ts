@@ -9,6 +9,7 @@ import {
 import { SwarmError, defined } from '@skep/kernel';
 
 import type { BuildRequest, BuildResources, BuildSource, NamedContext } from '../../engine/api/build-api.ts';
+import { matchesCacheFilters } from '../buildkit/cache-usage.ts';
 import type { ClientSession } from '../buildkit/client-session.ts';
 import { placeOf, type ContextPlace } from '../buildkit/frontend-options.ts';
 import type { BuildsUnderWay } from '../buildkit/gateway.ts';
@@ -26,6 +27,7 @@ const CACHE_FILTERS = [
   'id',
   'inuse',
   'label',
+  'label!',
   'parent',
   'private',
   'shared',
@@ -193,25 +195,23 @@ function resourcesOf(exchange: Exchange): BuildResources {
 }
 
 async function prune({ engine }: DockerApiContext, exchange: Exchange): Promise<void> {
-  // Clients send 0 when the flag is not given.
-  if ((exchange.integer('min-free-space') ?? 0) > 0) {
-    throw new SwarmError('unimplemented', 'min-free-space is not supported: use max-used-space');
-  }
   const filters = parseFilters(exchange.text('filters'));
   checkFilters(filters, CACHE_FILTERS);
   const until = filters.get('until') ?? filters.get('unused-for');
   const cutoffMs = pruneCutoff(new Map(until === undefined ? [] : [['until', until]]), ['until'], Date.now());
   const ids = filters.get('id') ?? [];
-  const keepBytes =
-    exchange.integer('reserved-space') ??
-    exchange.integer('keep-storage') ??
-    exchange.integer('max-used-space') ??
-    0;
+  // Clients send 0 for the limits that are not given.
+  const limits = ['reserved-space', 'keep-storage', 'max-used-space'].map(
+    (name) => exchange.integer(name) ?? 0,
+  );
+  const keepBytes = limits.find((bytes) => bytes > 0) ?? 0;
   const pruned = await engine.builds.pruneCache({
     all: exchange.flag('all'),
     keepBytes,
     isPrunable: (record) =>
-      record.lastUsedAtMs < cutoffMs && (ids.length === 0 || ids.some((id) => record.id.startsWith(id))),
+      record.lastUsedAtMs < cutoffMs &&
+      matchesCacheFilters(record, filters) &&
+      (ids.length === 0 || ids.some((id) => record.id.startsWith(id))),
   });
   exchange.sendJson(200, {
     CachesDeleted: pruned.ids.length === 0 ? null : pruned.ids,

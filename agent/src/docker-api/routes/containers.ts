@@ -59,9 +59,6 @@ function stateRoutes({ engine: { containers } }: DockerApiContext): Route[] {
       method: 'POST',
       path: '/containers/{name}/start',
       handle: async (exchange) => {
-        if (exchange.text('checkpoint') !== undefined || exchange.text('checkpoint-dir') !== undefined) {
-          throw new SwarmError('unimplemented', 'checkpoint and checkpoint-dir are not supported');
-        }
         const isStarted = await containers.start(exchange.param('name'));
         exchange.sendEmpty(isStarted ? 204 : 304);
       },

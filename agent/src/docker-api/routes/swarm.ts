@@ -11,7 +11,6 @@ import {
   updateSwarmSpec,
 } from '@skep/docker-api';
 import { SwarmError, defined, isDeepEqual, replacingPatch } from '@skep/kernel';
-import { defaultClusterSpec } from '@skep/model';
 
 import type { SwarmInitOptions, SwarmJoinOptions } from '../../supervise/node-control.ts';
 import type { DockerApiContext } from '../context.ts';
@@ -109,8 +108,6 @@ async function init(context: DockerApiContext, exchange: Exchange): Promise<void
     ...body.Spec,
     ...(body.AutoLockManagers === true ? { EncryptionConfig: { AutoLockManagers: true } } : {}),
   };
-  // What no swarm can have is refused before there is one.
-  mergeSwarmSpec(defaultClusterSpec(), spec);
   const nodeId = await context.node.init({
     ...addressesOf(body),
     ...(body.DataPathPort ? { dataPathPort: body.DataPathPort } : {}),

@@ -32,6 +32,7 @@ export function systemRoutes(context: DockerApiContext): Route[] {
     { method: 'GET', path: '/_ping', handle: (exchange) => ping(context, exchange) },
     { method: 'GET', path: '/version', handle: (exchange) => version(context, exchange) },
     { method: 'GET', path: '/info', handle: (exchange) => info(context, exchange) },
+    { method: 'GET', path: '/plugins', handle: (exchange) => exchange.sendJson(200, []) },
     { method: 'GET', path: '/events', handle: (exchange) => events(context, exchange) },
     {
       method: 'GET',

@@ -10,7 +10,6 @@ import {
   parseBody,
   parseFilters,
 } from '@skep/docker-api';
-import { SwarmError } from '@skep/kernel';
 
 import type { DockerApiContext } from '../context.ts';
 import { volumeLabels, volumeToDocker } from '../convert/volume-json.ts';
@@ -63,9 +62,6 @@ async function list({ engine }: DockerApiContext, exchange: Exchange): Promise<v
 
 async function create({ engine }: DockerApiContext, exchange: Exchange): Promise<void> {
   const body = parseBody(DockerVolumeCreate, (await exchange.json()) ?? {});
-  if (body.ClusterVolumeSpec !== undefined) {
-    throw new SwarmError('unimplemented', 'cluster volumes (CSI) are not supported');
-  }
   const volume = await engine.volumes.create({
     ...(body.Name ? { name: body.Name } : {}),
     ...(body.Driver ? { driver: body.Driver } : {}),

@@ -182,11 +182,15 @@ export class FakeImages implements ImageApi {
     return Readable.from([Buffer.from(`tar of ${refs.join(' ')}`)]);
   }
 
-  async load(tar: Readable): Promise<readonly { imageId: string; tags: readonly string[] }[]> {
+  async load(
+    tar: Readable,
+    options: Pick<PullOptions, 'onProgress'> = {},
+  ): Promise<readonly { imageId: string; tags: readonly string[] }[]> {
     const chunks: Buffer[] = [];
     for await (const chunk of tar as AsyncIterable<Buffer>) {
       chunks.push(chunk);
     }
+    options.onProgress?.({ id: '0123456789ab', status: 'Loading layer' });
     this.tags.add('loaded:latest');
     return [{ imageId: `sha256:${'1'.repeat(64)}`, tags: ['loaded:latest'] }];
   }

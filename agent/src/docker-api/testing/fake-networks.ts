@@ -98,6 +98,10 @@ export class FakeNetworks implements NetworkApi {
     return [...this.views.values()];
   }
 
+  listServices(): [] {
+    return [];
+  }
+
   stats(): NetworkStats {
     return {
       containers: 0,

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 
 import { pino } from 'pino';
 
+import type { DockerApiContext } from '../context.ts';
 import { DockerApiServer } from '../server.ts';
 import { FakeEngine } from './fake-engine.ts';
 import { FakeNetworks } from './fake-networks.ts';
@@ -23,6 +24,8 @@ export interface Answer {
 
 export interface CallOptions {
   readonly body?: unknown;
+  /** The response may never end: return its status and headers without the body. */
+  readonly isEndless?: boolean;
   /** Sent as it is. */
   readonly raw?: string | Buffer;
   readonly headers?: Readonly<Record<string, string>>;
@@ -34,6 +37,7 @@ export class Harness {
   readonly networks = new FakeNetworks();
   readonly swarm: FakeSwarm;
   readonly node: FakeNode;
+  readonly context: DockerApiContext;
   readonly socketPath: string;
   readonly #directory: string;
   readonly #server: DockerApiServer;
@@ -43,7 +47,7 @@ export class Harness {
     this.socketPath = join(directory, 'docker.sock');
     this.swarm = new FakeSwarm(certificatePem);
     this.node = new FakeNode([...this.swarm.nodes.keys()][0] ?? '');
-    this.#server = new DockerApiServer({
+    this.context = {
       engine: this.engine,
       networks: this.networks,
       swarm: this.swarm,
@@ -53,7 +57,8 @@ export class Harness {
       versions: { product: '0.1.0' },
       labels: { rack: '7', gpu: '' },
       proxies: { https: 'http://me:secret@proxy:3128', none: 'registry.lan' },
-    });
+    };
+    this.#server = new DockerApiServer(this.context);
   }
 
   static async start(certificatePem?: string): Promise<Harness> {
@@ -92,7 +97,7 @@ export class Harness {
         (incoming) => {
           const chunks: Buffer[] = [];
           incoming.on('data', (chunk: Buffer) => chunks.push(chunk));
-          incoming.on('end', () => {
+          const finish = (): void => {
             const bytes = Buffer.concat(chunks);
             const text = bytes.toString('utf8');
             resolve({
@@ -102,8 +107,12 @@ export class Harness {
               text,
               json: parse(text),
             });
-          });
+          };
+          incoming.on('end', finish);
           incoming.on('error', reject);
+          if (options.isEndless === true) {
+            finish();
+          }
         },
       );
       outgoing.on('error', reject);

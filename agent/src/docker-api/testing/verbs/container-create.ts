@@ -120,12 +120,18 @@ export const CREATE_SCENARIOS: readonly Scenario[] = [
       { labels: ['capability'], skep: [400, 'invalid capability: "BAD"'], reason: WORDING },
       {
         labels: ['IOPS limit of Windows'],
-        skep: [501, 'HostConfig.IOMaximumIOps is not supported'],
+        skep: [
+          501,
+          'HostConfig.IOMaximumIOps is not supported: it needs Windows; use a rate limit for the device',
+        ],
         reason: 'Unsupported features get status 501.',
       },
       {
         labels: ['bandwidth limit of Windows'],
-        skep: [501, 'HostConfig.IOMaximumBandwidth is not supported'],
+        skep: [
+          501,
+          'HostConfig.IOMaximumBandwidth is not supported: it needs Windows; use a rate limit for the device',
+        ],
         reason: 'Unsupported features get status 501.',
       },
     ],
@@ -193,7 +199,7 @@ export const CREATE_SCENARIOS: readonly Scenario[] = [
       { labels: ['user'], skep: [400], reason: CLIENT_ERROR },
       {
         labels: ['checkpoint'],
-        skep: [501, 'checkpoint and checkpoint-dir are not supported'],
+        skep: [501, 'checkpoint is not supported: start the container without a checkpoint'],
         reason: 'Unsupported features get status 501.',
       },
     ],
