@@ -84,19 +84,17 @@ async function pull(images: ImageApi, exchange: Exchange, requested: ImageRefere
 }
 
 async function importRootfs(images: ImageApi, exchange: Exchange): Promise<void> {
-  if (exchange.text('fromSrc') !== '-') {
-    throw new SwarmError(
-      'unimplemented',
-      'fromSrc: importing from a URL is not supported; download the archive and give it on standard input',
-    );
-  }
-  const message = exchange.text('message') ?? 'Imported from -';
+  const url = importUrl(exchange.text('fromSrc') ?? '');
+  // The image's comment must not contain the credentials or the query.
+  const source = url === undefined ? '-' : `${url.origin}${url.pathname}`;
+  const message = exchange.text('message') ?? `Imported from ${source}`;
   const platform = exchange.text('platform');
   const progress = new ProgressStream(exchange);
   await progress.run(async () => {
     const id = await images.importRootfs(
-      exchange.body,
+      url ?? exchange.body,
       defined({
+        signal: exchange.signal,
         reference: targetName(exchange),
         message,
         platform,
@@ -105,6 +103,21 @@ async function importRootfs(images: ImageApi, exchange: Exchange): Promise<void>
     );
     progress.write({ status: id });
   });
+}
+
+/** Returns undefined for `-`, which is the request body. As in Docker, the default scheme is http. */
+function importUrl(source: string): URL | undefined {
+  if (source === '-') {
+    return undefined;
+  }
+  const url = URL.parse(/^[./]|:\/\//.test(source) ? source : `http://${source}`);
+  if (url === null || !['http:', 'https:'].includes(url.protocol)) {
+    throw new SwarmError(
+      'invalid_argument',
+      'fromSrc: invalid source: use an http or https URL, or "-" for the request body',
+    );
+  }
+  return url;
 }
 
 async function load({ engine }: DockerApiContext, exchange: Exchange): Promise<void> {

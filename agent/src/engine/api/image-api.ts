@@ -115,6 +115,8 @@ export interface ImageRemoval {
 }
 
 export interface ImportOptions {
+  /** Cancels the download of a URL. */
+  readonly signal?: AbortSignal;
   readonly reference?: string;
   readonly message?: string;
   /** Dockerfile instructions: `CMD ["sh"]`. */
@@ -201,7 +203,7 @@ export interface ImageApi {
     options?: { readonly onProgress?: ProgressListener; readonly platform?: string },
   ): Promise<readonly { readonly imageId: string; readonly tags: readonly string[] }[]>;
   /** A root file system in a tar becomes an image with one layer (`docker import`). */
-  importRootfs(tar: Readable, options?: ImportOptions): Promise<string>;
+  importRootfs(tar: Readable | URL, options?: ImportOptions): Promise<string>;
   /** A container's changes become an image (`docker commit`). Answers the image id. */
   commit(containerRef: string, options?: CommitOptions): Promise<string>;
 }

@@ -14,7 +14,7 @@ import { cacheKey } from './cache/cache-key.ts';
 import { contextChanges } from './cache/context-changes.ts';
 import type { ContextCopy } from './cache/context-copies.ts';
 import { checkOut } from './remote-inputs.ts';
-import { fetchSource, parseSourceUrl } from './url-source.ts';
+import { fetchSource, parseSourceUrl } from '../image/url-source.ts';
 
 const CONTEXT_BYTES_MAX = 256 * 1024 ** 3;
 const DOCKERFILE_BYTES_MAX = 1024 * 1024;

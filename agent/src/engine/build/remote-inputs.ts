@@ -13,7 +13,7 @@ import { resolveInRoot, statOf } from './files/root-path.ts';
 import { fetchGitSource, parseGitUrl } from './git-source.ts';
 import { newRunDirectory } from './run/run-directory.ts';
 import { forwardSshAgent } from './run/ssh-socket.ts';
-import { fetchSource, parseSourceUrl } from './url-source.ts';
+import { fetchSource, parseSourceUrl } from '../image/url-source.ts';
 
 export interface FetchedInput {
   readonly directory: string;

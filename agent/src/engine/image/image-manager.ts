@@ -52,6 +52,7 @@ import type { ImageExchange } from './image-exchange.ts';
 import { addImageLayer } from './image-layer.ts';
 import { planRemoval } from './image-removal.ts';
 import { toImageDetails, toImageSummary } from './image-views.ts';
+import { withDownload } from './import-source.ts';
 import { platformsOf, registryVolumes } from './remote-config.ts';
 
 const SAVED_IMAGES_MAX = 10_000;
@@ -359,8 +360,16 @@ export class ImageManager implements ImageApi {
     });
   }
 
-  async importRootfs(tar: Readable, options: ImportOptions = {}): Promise<string> {
+  async importRootfs(tar: Readable | URL, options: ImportOptions = {}): Promise<string> {
     const { os, architecture, variant = '' } = choosePlatform(options.platform);
+    if (tar instanceof URL) {
+      const download = {
+        ...options,
+        scratch: this.#context.paths.scratch,
+        proxies: this.#registries.proxies,
+      };
+      return withDownload(tar, download, (content) => this.importRootfs(content, options));
+    }
     const base: ImageConfig = { ...EMPTY_IMAGE_CONFIG, os, architecture, variant };
     const image = await addImageLayer(this.#context.images, {
       tar: await decompressArchive(tar),

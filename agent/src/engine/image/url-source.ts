@@ -16,10 +16,7 @@ export function parseSourceUrl(text: string): Result<URL> {
   const url = URL.canParse(text) ? new URL(text) : undefined;
   return url !== undefined && ['http:', 'https:'].includes(url.protocol)
     ? ok(url)
-    : fail(
-        'invalid_argument',
-        `the address of a context begins with http:// or https://: ${text.slice(0, 200)}`,
-      );
+    : fail('invalid_argument', `the URL must start with http:// or https://: ${text.slice(0, 200)}`);
 }
 
 /** Downloads a URL to a file. The modification time is 0 if the server reports none. */
@@ -51,7 +48,7 @@ export async function fetchSource(
     return { modifiedAtMs: Date.parse(response.headers['last-modified'] ?? '') || 0 };
   } catch (cause: unknown) {
     if (to.signal.aborted) {
-      throw new SwarmError('cancelled', 'the build was cancelled', { cause });
+      throw new SwarmError('cancelled', 'the download was cancelled', { cause });
     }
     if (cause instanceof SwarmError) {
       throw cause;
