@@ -1,10 +1,12 @@
 import type { BuildPlan } from '../build-plan.ts';
 import { expandWord, type Variables } from '../expand-word.ts';
-import { flagValue, splitAssignment } from '../flags.ts';
+import { flagValue, splitAssignment, suggestion } from '../flags.ts';
 import type { Instruction } from '../instruction.ts';
 import type { Dockerfile } from '../parse-dockerfile.ts';
 import type { StageState } from '../plan-stage.ts';
 import { globalVariables, planBuild, type PlanOptions } from '../planner.ts';
+
+const HINT_CANDIDATES_MAX = 50;
 
 /** A Dockerfile with the state that the planner computed for it. */
 export interface Analysis extends Dockerfile {
@@ -78,4 +80,9 @@ export function commentsAbove(source: readonly string[], { lines }: Instruction)
     start -= 1;
   }
   return source.slice(start, lines[0] - 1).map((line) => line.trim().slice(1).trim());
+}
+
+/** Suggests a similar name among the latest ones. The limit keeps a Dockerfile with many typos fast. */
+export function typoHint(name: string, known: Iterable<string>): string {
+  return suggestion(name, [...known].slice(-HINT_CANDIDATES_MAX));
 }

@@ -1,10 +1,9 @@
 import { parsePlatform, parseReference } from '@skep/oci';
 
-import { suggestion } from '../flags.ts';
 import type { Instruction } from '../instruction.ts';
 import type { StageDefinition } from '../parse-dockerfile.ts';
 import { splitFirst } from '../syntax.ts';
-import { declaredNames, fromWords, traceWord, unsetNames, type Analysis } from './analysis.ts';
+import { declaredNames, fromWords, traceWord, typoHint, unsetNames, type Analysis } from './analysis.ts';
 import type { Findings } from './rules.ts';
 
 /** The checks that need no base image. They also cover the stages that a build skips. */
@@ -78,7 +77,7 @@ function* baseArguments(
     yield [
       'UndefinedArgInFrom',
       from,
-      `No ARG before the first FROM declares '${name}'${suggestion(name, [...declared])}`,
+      `No ARG before the first FROM declares '${name}'${typoHint(name, declared)}`,
     ];
   }
   const [base] = words;

@@ -2,14 +2,14 @@ import { formatPlatform, parsePlatform } from '@skep/oci';
 
 import { PROXY } from '../build-arguments.ts';
 import { MAIN_CONTEXT } from '../build-plan.ts';
-import { splitAssignment, suggestion } from '../flags.ts';
+import { splitAssignment } from '../flags.ts';
 import type { IgnorePatterns } from '../ignore-patterns.ts';
 import type { Instruction } from '../instruction.ts';
 import type { StageDefinition } from '../parse-dockerfile.ts';
 import type { StageState } from '../plan-stage.ts';
 import { contextName } from '../planner.ts';
 import { splitWords } from '../syntax.ts';
-import { declaredNames, fromWords, traceWord, unsetNames, type Analysis } from './analysis.ts';
+import { declaredNames, fromWords, traceWord, typoHint, unsetNames, type Analysis } from './analysis.ts';
 import type { Findings } from './rules.ts';
 
 const EXPANDED = /^(?:ADD|ARG|COPY|ENV|EXPOSE|LABEL|STOPSIGNAL|USER|VOLUME|WORKDIR)$/;
@@ -68,11 +68,7 @@ function* undefinedVariables(
     }
   }
   for (const name of names) {
-    yield [
-      'UndefinedVar',
-      at,
-      `'$${name}' is not defined in this stage${suggestion(name, [...variables.keys()])}`,
-    ];
+    yield ['UndefinedVar', at, `'$${name}' is not defined in this stage${typoHint(name, variables.keys())}`];
   }
 }
 
