@@ -27,7 +27,7 @@ export const IMAGES: readonly Entry[] = [
   ),
   served(
     'POST /images/create',
-    query('fromImage repo tag message changes platform', honoured('fromSrc', '`-` only; a URL is rejected')),
+    query('fromImage repo tag message changes platform', honoured('fromSrc', '`-` or an HTTP(S) URL')),
     AUTH,
   ),
   served('GET /images/{name*}/json', query('manifests platform')),
