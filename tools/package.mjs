@@ -1,5 +1,5 @@
 // npm run package: makes what is installed on hosts, into packages/. Needs neither root nor a network once npm's packages
-// are there; those of the other architecture are fetched by npm.
+// and Debian's tini are there; those of the other architecture are fetched.
 import { spawnSync } from 'node:child_process';
 import {
   chmodSync,
@@ -18,6 +18,7 @@ import { basename, dirname, join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 import { gzipSync } from 'node:zlib';
 
+import { fetchTini } from '../docker-dev/clients/debian-clients.ts';
 import { bundle } from './bundle.mjs';
 import { ARCHITECTURES, architectureOf } from './package/architecture.ts';
 import { conffiles, controlFile, md5Line } from './package/debian-control.ts';
@@ -141,7 +142,7 @@ function copy(from, to) {
 }
 
 /** The programs and what they read, as in the repository. */
-async function stageProgram(root, version) {
+async function stageProgram(root, { version, architecture }) {
   const used = [];
   for (const name of PROGRAMS) {
     used.push(...(await bundle(name, { root, version })));
@@ -156,7 +157,23 @@ async function stageProgram(root, version) {
   const folders = [...packageFolders(used), ...console_].filter((folder) =>
     existsSync(join(folder, 'package.json')),
   );
-  writeFileSync(join(root, 'THIRD-PARTY-LICENSES'), licenseText(folders.map(describePackage)));
+  const init = stageInit(root, architecture);
+  writeFileSync(join(root, 'THIRD-PARTY-LICENSES'), licenseText([...folders.map(describePackage), init]));
+}
+
+/** Adds the program for `--init`, and returns its license. */
+function stageInit(root, { npm, debian }) {
+  const [program, copyright] = ['usr/bin/tini-static', 'usr/share/doc/tini/copyright'];
+  const hasFiles = (folder) => [program, copyright].every((path) => existsSync(join(folder, path)));
+  const from = npm === process.arch && hasFiles('/') ? '/' : fetchTini(debian);
+  if (!hasFiles(from)) {
+    throw new Obstacle(
+      `Cannot download Debian's tini for ${debian}. Build on such a host, after apt install tini.`,
+    );
+  }
+  copy(join(from, program), join(root, `agent/dist/tini-${npm}`));
+  const text = readFileSync(join(from, copyright), 'utf8');
+  return { name: 'tini', version: 'from Debian', license: 'MIT; linked with glibc, LGPL-2.1-or-later', text };
 }
 
 const lockedPackages = () => JSON.parse(readFileSync(join(ROOT, 'package-lock.json'), 'utf8')).packages;
@@ -431,7 +448,7 @@ async function main() {
   try {
     const made = [];
     const program = join(work, 'program');
-    await stageProgram(program, facts.version);
+    await stageProgram(program, facts);
     if (facts.kinds.some((kind) => kind !== 'npm')) {
       const tree = join(work, 'host');
       stageHost(tree, program, facts, join(work, 'fetched'));

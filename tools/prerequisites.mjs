@@ -8,6 +8,7 @@ import { basename } from 'node:path';
 const RUNTIME = {
   crun: 'crun',
   conmon: 'conmon',
+  'tini-static': 'tini',
   nft: 'nftables',
   ip: 'iproute2',
   // The very file that the sample image is made of.
@@ -35,7 +36,6 @@ const TESTS = {
   faketime: 'faketime',
   tinyproxy: 'tinyproxy-bin',
   runc: 'runc',
-  'qemu-aarch64': 'qemu-user',
   sshd: 'openssh-server',
   'systemd-socket-activate': 'systemd',
   pgbouncer: 'pgbouncer',

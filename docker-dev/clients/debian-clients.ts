@@ -62,7 +62,7 @@ type ClientName = keyof typeof CLIENTS;
 export function findDebianClient(name: ClientName): string | undefined {
   const client: DebianClient = CLIENTS[name];
   const program = join(CACHE, name, client.program);
-  fetchMissing([name]);
+  fetchMissing([[name, client]]);
   return hasVersion(program, client.version) ? program : undefined;
 }
 
@@ -70,13 +70,27 @@ export function findDebianClient(name: ClientName): string | undefined {
 export function provideClients(): readonly string[] {
   const hasOwnDocker = hasVersion('docker', CLIENTS.docker.version);
   const names = (Object.keys(CLIENTS) as ClientName[]).filter((name) => name !== 'docker' || !hasOwnDocker);
-  fetchMissing(names);
+  fetchMissing(names.map((name) => [name, CLIENTS[name]]));
   return names.filter((name) => findDebianClient(name) === undefined);
 }
 
 /** The docker CLI of today: the machine's own unless that is older. */
 export function findDocker(): string | undefined {
   return hasVersion('docker', CLIENTS.docker.version) ? 'docker' : findDebianClient('docker');
+}
+
+/** Unpacks Debian's tini package for an architecture and returns its folder, which is missing if the download failed. */
+export function fetchTini(architecture: string): string {
+  const name = `tini-${architecture}`;
+  fetchMissing(
+    [[name, { suite: 'bookworm', package: 'tini', program: 'usr/bin/tini-static' }]],
+    [
+      `APT::Architecture=${architecture}`,
+      `APT::Architectures=${architecture}`,
+      'Dir::State::status=/dev/null',
+    ],
+  );
+  return join(CACHE, name);
 }
 
 function hasVersion(program: string, version: RegExp): boolean {
@@ -87,8 +101,11 @@ function hasVersion(program: string, version: RegExp): boolean {
 }
 
 /** Downloads the package lists once, and then the clients that are not in the cache. */
-function fetchMissing(names: readonly ClientName[]): void {
-  const missing = names.filter((name) => !existsSync(join(CACHE, name, CLIENTS[name].program)));
+function fetchMissing(
+  wanted: readonly (readonly [name: string, Omit<DebianClient, 'version'>])[],
+  settings: readonly string[] = [],
+): void {
+  const missing = wanted.filter(([name, { program }]) => !existsSync(join(CACHE, name, program)));
   if (missing.length === 0) {
     return;
   }
@@ -97,7 +114,7 @@ function fetchMissing(names: readonly ClientName[]): void {
   try {
     mkdirSync(join(folder, 'lists', 'partial'), { recursive: true });
     mkdirSync(join(folder, 'cache', 'archives', 'partial'), { recursive: true });
-    const suites = [...new Set(missing.map((name) => CLIENTS[name].suite))];
+    const suites = [...new Set(missing.map(([, { suite }]) => suite))];
     const sources = debianMirrors().flatMap((uri) =>
       suites.map((suite) => `deb [signed-by=${KEYRING}] ${uri} ${suite} main\n`),
     );
@@ -112,16 +129,17 @@ function fetchMissing(names: readonly ClientName[]): void {
       'Acquire::GzipIndexes=false',
       'Acquire::Languages=none',
       'APT::Sandbox::User=root',
+      ...settings,
     ].flatMap((option) => ['-o', option]);
     const apt = (cwd: string, ...action: readonly string[]): void => {
       const stdio: StdioOptions = ['ignore', 'ignore', 'inherit'];
       spawnSync('apt-get', ['-qq', ...options, ...action], { cwd, stdio, timeout: FETCH_TIMEOUT_MS });
     };
     apt(folder, 'update');
-    for (const name of missing) {
+    for (const [name, client] of missing) {
       const download = join(folder, name);
       mkdirSync(download);
-      apt(download, 'download', `${CLIENTS[name].package}/${CLIENTS[name].suite}`);
+      apt(download, 'download', `${client.package}/${client.suite}`);
       unpack(download, join(CACHE, name));
     }
   } finally {

@@ -8,7 +8,7 @@ const KEYRING = '/usr/share/keyrings/debian-archive-keyring.gpg';
 const PACKAGES: readonly string[] = [
   ...['systemd-sysv', 'udev', 'kmod', 'linux-image-cloud-amd64'],
   ...['crun', 'runc', 'conmon', 'nftables', 'iproute2', 'busybox-static', 'libseccomp2', 'libatomic1'],
-  ...['apparmor', 'git', 'socat', 'util-linux', 'mount', 'tar', 'procps'],
+  ...['apparmor', 'tini', 'git', 'socat', 'util-linux', 'mount', 'tar', 'procps'],
   ...['docker-registry', 'docker.io', 'skopeo', 'nfs-kernel-server', 'bzip2', 'xz-utils'],
 ];
 

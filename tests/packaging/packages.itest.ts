@@ -34,6 +34,7 @@ function expectSwarm(said: ReadonlyMap<string, string>): void {
   expect(said.get('swarm')).toBe(VERSION);
   expect(said.get('swarmd')).toBe(`swarmd ${VERSION}`);
   expect(said.get('service')).toMatch(/ 2\/2 /);
+  expect(said.get('init')).toContain(`/agent/dist/tini-${process.arch} `);
   expect(said.get('health')).toContain(`"build":"${VERSION}"`);
   expect(said.get('health')).toContain('"db":"ok"');
   expect(said.get('console')).toBe('<title>Skep');

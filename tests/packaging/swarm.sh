@@ -38,9 +38,10 @@ run_swarm() {
     curl --silent --show-error --unix-socket /run/skep/docker.sock --request POST \
       --header 'content-type: application/x-tar' --data-binary @- \
       'http://localhost/images/create?fromSrc=-&repo=sample' >/run/import
-  timeout 120 swarm service create --name web --replicas 2 sample:latest /bin/sleep 1000 >/run/create 2>&1 ||
+  timeout 120 swarm service create --name web --replicas 2 --init sample:latest /bin/sleep 1000 >/run/create 2>&1 ||
     cat /run/import /run/create
   echo "service: $(swarm service ls | grep web)"
+  echo "init: $(grep -o '[^ ]* /sbin/docker-init' "/proc/$(pgrep -x docker-init | head -1)/mountinfo")"
   wait_for has_database
   echo "health: $(health)"
   echo "console: $(curl --silent --insecure https://10.9.9.1:8377/ | grep -o '<title>[^<]*' | head -1)"

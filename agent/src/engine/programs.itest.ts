@@ -133,11 +133,9 @@ test.each([
   ['runc', {}],
   ['crun', { idMap }],
   ['runc', { idMap }],
-])('--init needs no program of the host or the image: %s %j', async (runtime, options) => {
+])('--init forwards signals and needs nothing from the image: %s %j', async (runtime, options) => {
   const { engine } = (fixture = await EngineFixture.create(options));
   await fixture.loadBusybox();
-  const path = join(fixture.root, 'data/engine/docker-init');
-  await writeFile(path, 'damaged');
   const id = await fixture.start({
     ...sleeper,
     runtime,
@@ -150,8 +148,6 @@ test.each([
   const stat = await engine.execs.run(id, { cmd: ['sh', '-c', script] });
   const [pid, , , parent, group, , , foregroundGroup] = stat.output.toString().split(' ');
   expect([parent, group, foregroundGroup]).toEqual(['1', pid, pid]);
-  const { output } = await engine.execs.run(id, { cmd: ['cat', '/proc/1/exe'] });
-  expect(output).toEqual(readFileSync(path));
   await engine.containers.stop(id, { timeoutSeconds: 60 });
   expect(await engine.containers.wait(id)).toMatchObject({ exitCode: 143 });
 });

@@ -36,7 +36,7 @@ import { observeHostLimits } from './host-limits.ts';
 import { resolveImageMount } from './image-mounts.ts';
 import { withInitLayer } from './init-layer.ts';
 import { profileWish } from './container-profile.ts';
-import { ensureInitProgram } from './init-program.ts';
+import { findInitProgram } from './init-program.ts';
 import { checkLimits, checkLogging } from './limit-checks.ts';
 import { uniteAttachments } from './network-references.ts';
 import { checkUserMode } from './user-mode.ts';
@@ -180,7 +180,7 @@ function checkConfig(
   unwrap(checkLogging(config.logging));
   checkBehaviour(config);
   if (config.init === true) {
-    ensureInitProgram(context);
+    findInitProgram();
   }
   unwrap(checkUserMode(config, context.userNamespaces.remapping !== undefined));
   const cgroup = unwrap(chooseCgroupMode(config.namespaces?.cgroup, context.cgroups.version));

@@ -20,7 +20,7 @@ import { networkFileMounts } from './container-files.ts';
 import { linkedEnvironment } from './container-links.ts';
 import { chooseNamespaces, prepareShm, type MadeNamespaces } from './container-namespaces.ts';
 import { prepareProfile } from './container-profile.ts';
-import { ensureInitProgram } from './init-program.ts';
+import { findInitProgram } from './init-program.ts';
 
 const PASSWD_BYTES_MAX = 1024 * 1024;
 /** crun(1): a base64 BPF program that is used in place of the profile. */
@@ -44,7 +44,7 @@ export function makeSpec(
   if (!user.ok) {
     throw user.error;
   }
-  const initProgram = config.init === true ? ensureInitProgram(context) : undefined;
+  const initProgram = config.init === true ? findInitProgram() : undefined;
   const initMounts: OciMount[] =
     initProgram === undefined
       ? []

@@ -1,22 +1,12 @@
-import {
-  chmodSync,
-  closeSync,
-  existsSync,
-  openSync,
-  readFileSync,
-  readSync,
-  renameSync,
-  writeFileSync,
-} from 'node:fs';
+import { closeSync, existsSync, openSync, readSync } from 'node:fs';
 import { join } from 'node:path';
 
 import { SwarmError } from '@skep/kernel';
 
-import { buildInit } from '../init/init-source.ts';
-import type { EngineContext } from '../state/engine-context.ts';
-
+/** Packages have a static tini next to the bundled agent. A checkout uses the one that `npm start` installs. */
+const SHIPPED = join(import.meta.dirname, `tini-${process.arch}`);
 /** Programs that forward signals and reap children, as their packages call them; best first. */
-const NAMES: readonly string[] = ['docker-init', 'catatonit', 'tini-static', 'tini'];
+const NAMES: readonly string[] = ['docker-init', 'tini-static', 'catatonit', 'tini'];
 /** Distributions put them where people look for programs, or where other engines do. */
 const DIRECTORIES: readonly string[] = [
   ...['/usr/bin', '/usr/sbin', '/usr/local/bin', '/usr/local/sbin', '/sbin'],
@@ -31,34 +21,14 @@ const DIRECTORIES: readonly string[] = [
 const HEADER_BYTES = 4096;
 const PT_INTERP = 3;
 
-/** Returns the host path of the program for `--init`. Writes Skep's own if the file is missing, damaged or outdated. */
-export function ensureInitProgram({
-  paths,
-  architecture,
-}: Pick<EngineContext, 'paths' | 'architecture'>): string {
-  const program = buildInit(architecture);
-  if (program === undefined) {
-    return findInitProgram();
-  }
-  const path = paths.initProgram;
-  if (!existsSync(path) || !readFileSync(path).equals(program)) {
-    // Running containers keep the file that they execute.
-    writeFileSync(`${path}.new`, program);
-    chmodSync(`${path}.new`, 0o555);
-    renameSync(`${path}.new`, path);
-  }
-  return path;
-}
-
 /**
- * Finds an init program of the host, for architectures that Skep has none for. It must be static to run in any image.
+ * Finds the program that becomes process 1 with `--init`. It must be static to run in any image.
  * @throws SwarmError `failed_precondition` with the package that brings one.
  */
 export function findInitProgram(searchPath: string = process.env['PATH'] ?? ''): string {
   const directories = [...searchPath.split(':').filter((path) => path.startsWith('/')), ...DIRECTORIES];
-  const found = directories.flatMap((directory) => NAMES.map((name) => join(directory, name))).filter(
-    (path) => existsSync(path),
-  );
+  const ofHost = directories.flatMap((directory) => NAMES.map((name) => join(directory, name)));
+  const found = [SHIPPED, ...ofHost].filter((path) => existsSync(path));
   const program = found.find((path) => isStaticProgram(readHeader(path)));
   if (program === undefined) {
     const [useless] = found;
@@ -66,7 +36,7 @@ export function findInitProgram(searchPath: string = process.env['PATH'] ?? ''):
       useless === undefined
         ? 'no init program is installed on this host'
         : `the init program ${useless} needs libraries that an image may not have`;
-    throw new SwarmError('failed_precondition', `--init: ${reason}: apt install catatonit`);
+    throw new SwarmError('failed_precondition', `--init: ${reason}: apt install tini`);
   }
   return program;
 }

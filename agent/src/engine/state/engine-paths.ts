@@ -31,11 +31,6 @@ export class EnginePaths {
     return `${this.dataRoot}/init`;
   }
 
-  /** Not under the run root, which is often mounted `noexec`. */
-  get initProgram(): string {
-    return `${this.dataRoot}/docker-init`;
-  }
-
   get scratch(): string {
     return `${this.dataRoot}/scratch`;
   }

@@ -33,7 +33,7 @@ const INSTALL: Readonly<Record<Installed, readonly InstallLine[]>> = {
   source: [
     {
       key: 'installPackages',
-      command: 'apt-get install -y busybox-static conmon crun git iproute2 nftables procps socat',
+      command: 'apt-get install -y busybox-static conmon crun git iproute2 nftables procps socat tini',
     },
     {
       key: 'installBuild',

@@ -86,6 +86,9 @@ export function updateCluster(tx: WriteTx, input: UpdateClusterInput): Cluster {
   if (volumeFailover === false && cluster.volumeFailover !== false) {
     assertManagerLevel(tx, VOLUMES_LEVEL, 'volumes without failover');
   }
+  if (input.caForceRotate !== undefined) {
+    assertManagerLevel(tx, VOLUMES_LEVEL, 'CA rotation counters');
+  }
   const { maskSensitiveValues } = input;
   if (maskSensitiveValues === true && cluster.maskSensitiveValues !== true) {
     assertManagerLevel(tx, MASKING_LEVEL, 'masked values');
