@@ -21,6 +21,8 @@ export class BuildRun {
   readonly images = new Set<string>();
   /** Those that were not there before. */
   readonly newImages = new Set<string>();
+  /** `SOURCE_DATE_EPOCH` of each result, by image id. */
+  readonly epochsMs = new Map<string, number | undefined>();
   readonly #end = new AbortController();
   readonly #returned: Promise<string | undefined>;
   #settle: { resolve(imageId: string | undefined): void; reject(error: unknown): void } | undefined;

@@ -59,6 +59,7 @@ async function buildWith(
   const contexts = Object.entries(options.contexts);
   const session = await files.session();
   const steps = new StepDisplay(run.board);
+  options.warnings.forEach((text) => steps.take({ kind: 'warning', text }));
   const read = defined({ dockerfileText: found?.text, isFiltered: true });
   try {
     const request: BuildRequest = {
@@ -84,8 +85,9 @@ async function buildWith(
     if (options.call !== undefined) {
       return toCallResult(await engine.builds.inspect(request, options.call), options.filename);
     }
-    const { imageId, isNew } = await engine.builds.build(request);
+    const { imageId, isNew, epochMs } = await engine.builds.build(request);
     steps.end();
+    run.epochsMs.set(imageId, epochMs);
     if (isNew) {
       run.newImages.add(imageId);
     }

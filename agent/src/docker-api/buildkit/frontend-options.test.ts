@@ -62,6 +62,18 @@ describe('options of dockerfile.v0', () => {
     expect(sessions).toEqual({ 'lib-1': 'other' });
   });
 
+  test('options without effect cause warnings', () => {
+    expect(readFrontendOptions({ 'cgroup-parent': '' }).warnings).toEqual([]);
+    const { warnings } = readFrontendOptions({ 'cgroup-parent': 'ci' });
+    expect(warnings.join()).toMatch(/--cgroup-parent is not used/);
+  });
+
+  test('hostname sets the host name of steps', () => {
+    expect(readFrontendOptions({ hostname: 'h' }).request.buildArgs).toEqual({
+      BUILDKIT_SANDBOX_HOSTNAME: 'h',
+    });
+  });
+
   test('a context that is elsewhere brings its Dockerfile along, unless the client has one', () => {
     const context = 'https://host/repository.git#main';
     expect(readFrontendOptions({ context }).dockerfileDirectory).toBeUndefined();

@@ -28,6 +28,8 @@ export interface FrontendOptions {
   readonly contexts: Readonly<Record<string, ContextPlace>>;
   /** Directory of the client -> session that it is to be had from. */
   readonly sessions: Readonly<Record<string, string>>;
+  /** One for each option that has no effect. */
+  readonly warnings: readonly string[];
   readonly request: Pick<
     BuildRequest,
     | 'buildArgs'
@@ -64,8 +66,15 @@ export function readFrontendOptions(options: Readonly<Record<string, string>>): 
       [...prefixed(options, 'context:')].map(([name, where]) => [name.replace(/::.*$/, ''), placeOf(where)]),
     ),
     sessions: Object.fromEntries(prefixed(options, 'local-sessionid:')),
+    warnings:
+      text('cgroup-parent') === undefined
+        ? []
+        : ['--cgroup-parent is not used: steps run below the cgroup that swarmd --cgroup-parent sets'],
     request: defined({
-      buildArgs: Object.fromEntries(prefixed(options, 'build-arg:')),
+      buildArgs: {
+        ...('hostname' in options ? { BUILDKIT_SANDBOX_HOSTNAME: options['hostname'] } : {}),
+        ...Object.fromEntries(prefixed(options, 'build-arg:')),
+      },
       labels: Object.fromEntries(prefixed(options, 'label:')),
       target: text('target'),
       platform: text('platform'),
@@ -131,7 +140,7 @@ export function placeOf(where: string): ContextPlace {
       'images of an OCI layout cannot be a build context here: load the image first (docker load)',
     );
   }
-  const isArchive = /^https?:\/\//.test(where) && !/\.git(#|$)/.test(where);
+  const isArchive = /^https?:\/\//.test(where) && !/^[^#?]*\.git(?:[#?]|$)/.test(where);
   return { kind: isArchive ? 'url' : 'git', url: where };
 }
 

@@ -64,6 +64,7 @@ async function exportOne(
     type: type === 'tar' ? 'tar' : 'local',
     call: (await session()).saveFiles(index, run.signal),
     signal: run.signal,
+    epochMs: run.epochsMs.get(imageId),
   });
   return {};
 }
@@ -72,15 +73,20 @@ async function exportOne(
 export async function saveFiles(
   engine: Pick<EngineApi, 'builds'>,
   imageId: string,
-  to: { readonly type: 'local' | 'tar'; readonly call: GrpcRequest; readonly signal: AbortSignal },
+  to: {
+    readonly type: 'local' | 'tar';
+    readonly call: GrpcRequest;
+    readonly signal: AbortSignal;
+    readonly epochMs?: number | undefined;
+  },
 ): Promise<void> {
-  const { type, call, signal } = to;
+  const { type, call, signal, epochMs } = to;
   const files = await engine.builds.openFiles(imageId);
   try {
     if (type === 'local') {
-      await sendFiles(call, files.directory);
+      await sendFiles(call, files.directory, epochMs);
     } else {
-      for await (const bytes of files.pack(signal) as AsyncIterable<Buffer>) {
+      for await (const bytes of files.pack(signal, epochMs) as AsyncIterable<Buffer>) {
         for (let start = 0; start < bytes.length; start += CHUNK_BYTES) {
           await call.send(CONTROL.bytes.encode({ data: bytes.subarray(start, start + CHUNK_BYTES) }));
         }

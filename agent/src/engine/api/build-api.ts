@@ -123,6 +123,8 @@ export interface BuildResult {
   readonly imageId: string;
   /** The image was not here before. */
   readonly isNew: boolean;
+  /** `SOURCE_DATE_EPOCH`. */
+  readonly epochMs?: number | undefined;
   /** Familiar names, as `docker build` prints them. */
   readonly tags: readonly string[];
 }
@@ -156,8 +158,8 @@ export interface CachePruneOptions {
 /** The files of an image as a container would see them, read-only, until `close`. */
 export interface ImageFiles {
   readonly directory: string;
-  /** All of them as a tar. */
-  pack(signal?: AbortSignal): Readable;
+  /** All of them as a tar. `fixedTimeMs` replaces all modification times. */
+  pack(signal?: AbortSignal, fixedTimeMs?: number): Readable;
   close(): Promise<void>;
 }
 

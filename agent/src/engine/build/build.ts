@@ -21,6 +21,8 @@ export interface Builder {
   readonly cacheMounts: CacheMounts;
   readonly contextCopies: ContextCopies;
   readonly locks: KeyedMutex;
+  /** Whether a running build uses this cache record. */
+  readonly isInUse: (id: string) => boolean;
 }
 
 /** One running build. */
@@ -34,6 +36,8 @@ export interface Build extends Builder {
   /** The ids of the cache records that it uses, and the descriptions of the cache mounts. */
   readonly usedSteps: Set<string>;
   readonly usedMounts: Map<string, string>;
+  /** The directories of the cache mounts that `--no-cache` has emptied, by id. */
+  readonly emptiedMounts: Map<string, Promise<string>>;
 }
 
 /** Runs `work` with locks that all builds share. Cancelling the build ends the wait. Sorting prevents a deadlock. */

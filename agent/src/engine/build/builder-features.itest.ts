@@ -76,6 +76,38 @@ describe('the builder', () => {
     return error;
   }
 
+  test('the classic API copies from a stage that was rebuilt without the cache', async () => {
+    const lines = [
+      'FROM busybox AS one',
+      'RUN cat /proc/sys/kernel/random/uuid | tee /id',
+      'FROM busybox',
+      'COPY --from=one /id /',
+      'RUN cat /id',
+    ];
+    const classic = { onOutput: () => undefined };
+    await build(lines, classic);
+    const { output } = await build(lines, { ...classic, target: 'one', noCache: true });
+    expect(output).toHaveLength(37);
+    expect((await build(lines, classic)).output).toBe(output);
+  });
+
+  test('a build without the cache does not empty a cache mount that is in use', async () => {
+    const run = (command: string): string[] => [
+      'FROM busybox',
+      `RUN --mount=type=cache,target=/busy ${command}`,
+    ];
+    let seen = '';
+    await build(run('echo kept > /busy/file; echo'), {
+      onEvent: async ({ kind }) => {
+        if (kind === 'output') {
+          seen = (await build(run('ls -a /busy'), { noCache: true })).output;
+        }
+      },
+    });
+    expect(seen).toBe('.\n..\n');
+    expect((await build(run('cat /busy/file'))).output).toBe('kept\n');
+  });
+
   test('secrets are there for their step alone, as files and as variables', async () => {
     const secrets: Readonly<Record<string, Buffer>> = {
       token: Buffer.from('s3cr3t\n'),

@@ -69,9 +69,9 @@ export async function resolveOwner(
     }
     return found.ok ? found.value : { uid: 0, gid: 0 };
   };
-  const [user = '', group = ''] = text.split(':');
+  const [user = '', group] = text.split(':');
   const { uid, gid } = await find(/^\d+$/.test(user) ? `${user}:${user}` : user);
-  return { uid, gid: group === '' ? gid : (await find(`0:${group}`)).gid };
+  return { uid, gid: group === undefined ? gid : (await find(`0:${group || '0'}`)).gid };
 }
 
 /** Decides by content, not by name: a compressed file that holds no tar archive is copied as it is. */

@@ -1,3 +1,5 @@
+import { chmodSync, chownSync } from 'node:fs';
+
 import { SwarmError } from '@skep/kernel';
 import { MEDIA_TYPES } from '@skep/oci';
 
@@ -36,6 +38,9 @@ export async function executeStep(
     makeDirectories(merged, operation.path, await resolveOwner(build, merged, operation.chown));
   }
   workspace.unmount(merged);
+  // The archive has no entry for the root, so other hosts would not see these changes.
+  chownSync(upper, 0, 0);
+  chmodSync(upper, 0o755);
   const { layer, contentBytes } = await archiveLayer(build, { root: upper }, below);
   await context.images.layers.adopt(upper, diffIdsOf([...below, layer]), contentBytes);
   return layer;

@@ -12,6 +12,7 @@ import { diffIdsOf, formatTime, type Snapshot } from './snapshot.ts';
 export interface ExportedImage {
   readonly image: StoredImage;
   readonly isNew: boolean;
+  readonly epochMs: number | undefined;
 }
 
 /** Adds the result of a build to the image store, unless the same image is already there. */
@@ -47,7 +48,8 @@ export async function exportImage(
   const known = context.images.find(`sha256:${hash('sha256', text)}`);
   const files = { configBytes: Buffer.from(text), layers, references: [] };
   const image = known ?? (await registerImage(context.images, files, (digest) => workspace.pin(digest)));
-  return { image, isNew: known === undefined };
+  workspace.pin(image.id);
+  return { image, isNew: known === undefined, epochMs };
 }
 
 /** The layers of the base image keep their digests. */

@@ -1,19 +1,41 @@
-import { expect, test } from 'vitest';
+import { once } from 'node:events';
+import { mkdtemp, rm } from 'node:fs/promises';
+import { createServer, type AddressInfo, type Socket } from 'node:net';
+import { tmpdir } from 'node:os';
 
-import { parseGitUrl } from './git-source.ts';
+import { expect, onTestFinished, test } from 'vitest';
 
-test.each([
-  ['https://host/a.git', { repository: 'https://host/a.git', reference: '', directory: '' }],
-  ['git://host/a#v1', { repository: 'git://host/a', reference: 'v1', directory: '' }],
-  ['git://host/a#:sub/dir', { repository: 'git://host/a', reference: '', directory: 'sub/dir' }],
-  ['git@host:a#main:/x', { repository: 'git@host:a', reference: 'main', directory: 'x' }],
-])('%s is taken apart', (text, expected) => {
-  expect(parseGitUrl(text)).toEqual({ ok: true, value: expected });
+import { fetchGitSource } from './git-source.ts';
+import { parseGitUrl } from './git-url.ts';
+
+async function startFetch(
+  protocol: string,
+  signal?: AbortSignal,
+): Promise<{ socket: Socket; failure: Promise<string> }> {
+  const directory = await mkdtemp(`${tmpdir()}/skep-git-`);
+  const server = createServer().listen(0, '127.0.0.1');
+  onTestFinished(async () => {
+    server.close();
+    await rm(directory, { recursive: true });
+  });
+  await once(server, 'listening');
+  const source = parseGitUrl(`${protocol}://127.0.0.1:${(server.address() as AddressInfo).port}/r.git`);
+  const failure = fetchGitSource(source, directory, signal).catch(String);
+  const [socket] = (await once(server, 'connection')) as [Socket];
+  await once(socket, 'data');
+  return { socket, failure };
+}
+
+test("cancelling a fetch also stops git's transport process", async () => {
+  const cancel = new AbortController();
+  const { socket, failure } = await startFetch('http', cancel.signal);
+  cancel.abort();
+  await once(socket, 'close');
+  expect(await failure).toContain('cancelled');
 });
 
-test.each(['file:///etc', 'ext::sh -c true', '/etc', 'git://host/a#--upload-pack=x', 'git://host/a#m:../x'])(
-  '%s is refused',
-  (text) => {
-    expect(parseGitUrl(text).ok).toBe(false);
-  },
-);
+test("a failure shows the cause, not only the last line of git's advice", async () => {
+  const { socket, failure } = await startFetch('git');
+  socket.end();
+  expect(await failure).toContain('Could not read from remote repository');
+});

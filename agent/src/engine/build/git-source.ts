@@ -2,44 +2,13 @@ import { spawn } from 'node:child_process';
 import { readFile } from 'node:fs/promises';
 import { unescape as percentDecode } from 'node:querystring';
 
-import { SwarmError, fail, ok, type Result } from '@skep/kernel';
+import { SwarmError } from '@skep/kernel';
+import { isErrno } from '@skep/oci';
 
-const PROTOCOLS: readonly string[] = ['http:', 'https:', 'git:', 'ssh:'];
-const KEPT_BYTES_MAX = 4096;
+import type { GitSource } from './git-url.ts';
 
-/** A git URL as `docker build` takes it. */
-export interface GitSource {
-  readonly repository: string;
-  /** Branch, tag or commit; empty: the default branch. */
-  readonly reference: string;
-  /** Directory below the root of the repository; empty: the root. */
-  readonly directory: string;
-}
-
-/** Takes `repository#reference:directory` apart. */
-export function parseGitUrl(text: string): Result<GitSource> {
-  const hash = text.indexOf('#');
-  const repository = hash === -1 ? text : text.slice(0, hash);
-  const [reference = '', directory = ''] = hash === -1 ? [] : text.slice(hash + 1).split(':', 2);
-  const isScp = /^git@[\w.-]+:[^\s]+$/.test(repository);
-  if (!isScp && !PROTOCOLS.includes(protocolOf(repository))) {
-    return fail(
-      'invalid_argument',
-      `the remote context must be a git repository (http, https, git or ssh), not ${text.slice(0, 200)}`,
-    );
-  }
-  if (reference.startsWith('-') || /[\s\0]/.test(reference)) {
-    return fail('invalid_argument', `invalid reference of a git repository: ${reference.slice(0, 100)}`);
-  }
-  if (directory.split('/').includes('..')) {
-    return fail('invalid_argument', `the directory ${directory.slice(0, 100)} is outside of the repository`);
-  }
-  return ok({ repository, reference, directory: directory.replace(/^\/+/, '') });
-}
-
-function protocolOf(text: string): string {
-  return URL.canParse(text) ? new URL(text).protocol : '';
-}
+const KEPT_BYTES_MAX = 1000;
+const STALL_SECONDS = 300;
 
 /** Fetches one commit of a repository into `directory`, with its submodules, and returns the commit's id. */
 export async function fetchGitSource(
@@ -54,14 +23,26 @@ export async function fetchGitSource(
   await git(['init', '--quiet', directory], signal);
   // Relative URLs of submodules refer to this remote.
   await run('remote', 'add', '--', 'origin', repository);
-  await run('fetch', '--quiet', '--depth', '1', '--', repository, source.reference || 'HEAD');
-  await run('-c', 'advice.detachedHead=false', 'checkout', '--quiet', 'FETCH_HEAD');
-  await run('submodule', '--quiet', 'update', '--init', '--recursive', '--depth', '1');
-  // `git describe` needs the tag that was requested.
+  let revision = 'FETCH_HEAD';
+  try {
+    await run('fetch', '--quiet', '--depth', '1', '--', repository, source.reference || 'HEAD');
+  } catch (error: unknown) {
+    if (!/^[0-9a-f]{40}$/.test(source.reference)) {
+      throw error;
+    }
+    // Some servers send a commit only as part of a branch or tag.
+    await run('fetch', '--quiet', '--tags', 'origin');
+    revision = source.reference;
+  }
+  await run('-c', 'advice.detachedHead=false', 'checkout', '--quiet', revision);
+  if (source.hasSubmodules !== false) {
+    await run('submodule', '--quiet', 'update', '--init', '--recursive', '--depth', '1');
+  }
+  // `git describe` needs the tag or branch that was requested.
   const fetched = await readFile(`${directory}/.git/FETCH_HEAD`, 'utf8');
-  const [, object = '', tag] = /^(\w+)\t\ttag '(.+?)' of /.exec(fetched) ?? [];
-  if (tag !== undefined) {
-    await run('update-ref', `refs/tags/${tag}`, object);
+  const [, object = '', kind, name] = /^(\w+)\t\t(tag|branch) '(.+?)' of /.exec(fetched) ?? [];
+  if (name !== undefined) {
+    await run('update-ref', `refs/${kind === 'tag' ? 'tags' : 'heads'}/${name}`, object);
   }
   return (await readFile(`${directory}/.git/HEAD`, 'utf8')).trim();
 }
@@ -89,6 +70,7 @@ function git(
   environment: Readonly<Record<string, string>> = {},
 ): Promise<void> {
   return new Promise((resolve, reject) => {
+    signal?.throwIfAborted();
     const child = spawn(
       'setpriv',
       ['--pdeathsig', 'KILL', '--', 'git', '-c', 'core.hooksPath=/dev/null', ...args],
@@ -100,32 +82,52 @@ function git(
           GIT_CONFIG_NOSYSTEM: '1',
           GIT_TERMINAL_PROMPT: '0',
           GIT_ALLOW_PROTOCOL: 'http:https:git:ssh',
-          GIT_SSH_COMMAND: 'ssh -o BatchMode=yes',
+          GIT_SSH_COMMAND: `ssh -o BatchMode=yes -o ConnectTimeout=60 -o ServerAliveInterval=${STALL_SECONDS / 3}`,
+          GIT_HTTP_LOW_SPEED_LIMIT: '1',
+          GIT_HTTP_LOW_SPEED_TIME: String(STALL_SECONDS),
           ...environment,
         },
-        ...(signal === undefined ? {} : { signal, killSignal: 'SIGKILL' as const }),
+        detached: true,
       },
     );
-    let said = '';
+    const kill = (): void => killGroup(child.pid);
+    signal?.addEventListener('abort', kill, { once: true });
+    let stderr = '';
     child.stderr.setEncoding('utf8').on('data', (text: string) => {
-      said = `${said}${text}`.slice(-KEPT_BYTES_MAX);
+      stderr = `${stderr}${text}`.slice(-KEPT_BYTES_MAX);
     });
-    child.once('error', (cause) => {
-      reject(
-        signal?.aborted === true
-          ? new SwarmError('cancelled', 'the build was cancelled')
-          : new SwarmError('failed_precondition', 'git is not installed on this host: apt install git', {
-              cause,
-            }),
-      );
-    });
-    child.once('close', (code) => {
-      if (code === 0) {
+    child.once('error', reject).once('close', (code) => {
+      signal?.removeEventListener('abort', kill);
+      if (signal?.aborted === true) {
+        reject(new SwarmError('cancelled', 'the build was cancelled'));
+      } else if (code === 0) {
         resolve();
       } else {
-        const last = said.trim().split('\n').at(-1) ?? '';
-        reject(new SwarmError('failed_precondition', `fetching the git repository failed: ${last}`));
+        reject(new SwarmError('failed_precondition', describeFailure(code, stderr)));
       }
     });
   });
+}
+
+/** Git's transport processes would outlive git itself. */
+function killGroup(pid: number | undefined): void {
+  try {
+    if (pid !== undefined) {
+      process.kill(-pid, 'SIGKILL');
+    }
+  } catch (error: unknown) {
+    if (!isErrno(error, 'ESRCH')) {
+      throw error;
+    }
+  }
+}
+
+function describeFailure(exitCode: number | null, stderr: string): string {
+  if (exitCode === 127) {
+    return 'git is not installed on this host: apt install git';
+  }
+  const reason = stderr.includes('Host key verification failed')
+    ? "the SSH server's key is unknown or has changed: add it to /etc/ssh/ssh_known_hosts on the host of swarmd"
+    : stderr.trim().replaceAll(/\s+/g, ' ');
+  return `fetching the git repository failed: ${reason}`;
 }

@@ -72,6 +72,7 @@ export class ImageBuilds implements BuildApi {
       cacheMounts: new CacheMounts(join(context.paths.builds, ENTRIES.mounts)),
       contextCopies: new ContextCopies(this.#work),
       locks: new KeyedMutex(),
+      isInUse: this.#isInUse,
     };
   }
 
@@ -112,13 +113,13 @@ export class ImageBuilds implements BuildApi {
     const tags = (request.tags ?? []).map(parseTag);
     const { context } = this.#builder;
     return this.#start(request, async (build) => {
-      const { image, isNew } = await buildImage(build);
+      const { image, isNew, epochMs } = await buildImage(build);
       for (const tag of tags) {
         await context.images.tag(image.id, formatReference(tag));
         const attributes = { name: familiarReference(tag) };
         context.events.publish({ kind: 'image', action: 'tag', actorId: image.id, attributes });
       }
-      return { imageId: image.id, isNew, tags: tags.map(familiarReference) };
+      return { imageId: image.id, isNew, epochMs, tags: tags.map(familiarReference) };
     });
   }
 
@@ -138,6 +139,7 @@ export class ImageBuilds implements BuildApi {
       fail: (error) => failure.abort(error),
       usedSteps: new Set(),
       usedMounts: new Map(),
+      emptiedMounts: new Map(),
     };
     setMaxListeners(0, build.signal);
     const result = this.#run(build, work);

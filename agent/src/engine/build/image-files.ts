@@ -54,8 +54,15 @@ export class ImageViews {
     return {
       directory,
       close,
-      pack: (signal) => {
-        const tar = pool.pack({ kind: 'pack', root: directory, path: '', name: '', asLayer: false });
+      pack: (signal, fixedTimeMs) => {
+        const tar = pool.pack({
+          kind: 'pack',
+          root: directory,
+          path: '',
+          name: '',
+          asLayer: false,
+          fixedTimeMs,
+        });
         const stop = (): void => {
           tar.destroy();
         };

@@ -9,8 +9,10 @@ import { proxyFor } from '@skep/oci';
 
 import type { Input } from '../dockerfile/build-plan.ts';
 import type { Build } from './build.ts';
+import { cacheKey } from './cache/cache-key.ts';
 import { resolveInRoot, statOf } from './files/root-path.ts';
-import { fetchGitSource, parseGitUrl } from './git-source.ts';
+import { fetchGitSource } from './git-source.ts';
+import { parseGitUrl } from './git-url.ts';
 import { newRunDirectory } from './run/run-directory.ts';
 import { forwardSshAgent } from './run/ssh-socket.ts';
 import { fetchSource, parseSourceUrl } from '../image/url-source.ts';
@@ -47,20 +49,25 @@ export async function checkOut(
   { url, keepsGitDir, checksum }: Omit<Extract<Input, { kind: 'git' }>, 'kind' | 'exclude'>,
 ): Promise<FetchedInput> {
   const { workspace, files, signal } = build;
-  const source = unwrap(parseGitUrl(url));
+  const source = parseGitUrl(url);
   const root = workspace.newDirectory();
   const commit = await fetchGitSource(source, root, signal, await gitEnvironment(build, source.repository));
-  if (!commit.startsWith(checksum)) {
-    throw new SwarmError('failed_precondition', `expected checksum to match ${checksum}, got ${commit}`);
+  const expected = [checksum, source.checksum ?? ''].find((prefix) => !commit.startsWith(prefix));
+  if (expected !== undefined) {
+    throw new SwarmError('failed_precondition', `expected checksum to match ${expected}, got ${commit}`);
   }
-  if (!keepsGitDir) {
+  const isKept = source.keepsGitDir ?? keepsGitDir;
+  if (!isKept) {
     await files.run('filter', { root, patterns: ['**/.git'] }, signal);
   }
   const directory = resolveInRoot(root, source.directory);
   if (statOf(directory)?.isDirectory() !== true) {
     throw new SwarmError('invalid_argument', `the git repository has no such directory: ${source.directory}`);
   }
-  return { directory, digest: `${commit}:${source.directory}` };
+  return {
+    directory,
+    digest: cacheKey(commit, source.directory, isKept && url, source.hasSubmodules ?? true),
+  };
 }
 
 /** Git uses the agent of `--ssh default`, and the secrets `GIT_AUTH_HEADER` and `GIT_AUTH_TOKEN`. */

@@ -150,7 +150,8 @@ export class Solver {
     const { output } = await progress();
     // Concurrent builds share one execution, so that they produce the same layer.
     return withLocks(this.#build, [contentKey], async () => {
-      const cached = this.#keys.isCacheable(stage) ? await this.#find(contentKey, parent) : undefined;
+      const noCache = !this.#keys.isCacheable(stage);
+      const cached = noCache ? undefined : await this.#find(contentKey, parent);
       if (cached !== undefined) {
         return { snapshot: this.#record(at, cached, definitionKey), isCached: true };
       }
@@ -159,7 +160,7 @@ export class Solver {
         inputs.push(await this.#inputs.open(input));
       }
       const layer = await this.#limit(() =>
-        executeStep(this.#build, operation, parent.layers, { inputs, network, output }),
+        executeStep(this.#build, operation, parent.layers, { inputs, network, output, noCache }),
       );
       const result = { contentKey, definitionKey, layer, createdAtMs: Date.now() };
       return { snapshot: this.#record(at, result, definitionKey), isCached: false };

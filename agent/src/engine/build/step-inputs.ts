@@ -59,7 +59,7 @@ export class StepInputs {
         case 'url':
           return cacheKey(input.name, input.checksum || (await this.#fetch(input)).digest);
         case 'git':
-          return cacheKey(input.keepsGitDir && input.url, input.exclude, (await this.#fetch(input)).digest);
+          return cacheKey(input.exclude, (await this.#fetch(input)).digest);
         case 'files':
           return this.#digest(input);
       }

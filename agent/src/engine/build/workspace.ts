@@ -1,4 +1,4 @@
-import { chmodSync, chownSync, mkdirSync, readFileSync, realpathSync, statSync } from 'node:fs';
+import { chmodSync, mkdirSync, readFileSync, realpathSync } from 'node:fs';
 import { readdir, rm } from 'node:fs/promises';
 
 import { SwarmError } from '@skep/kernel';
@@ -74,9 +74,6 @@ export class Workspace {
   mountWritable(lower: readonly string[]): { readonly merged: string; readonly upper: string } {
     const [merged, upper, work] = [this.newDirectory(), this.newDirectory(), this.newDirectory()];
     const [top = this.newDirectory(), ...below] = lower;
-    const { uid, gid, mode } = statSync(top);
-    chownSync(upper, uid, gid);
-    chmodSync(upper, mode);
     mountOverlay({ lower: [top, ...below], upper, work, merged, isPassing: true });
     this.#mounts.add(merged);
     return { merged, upper };
@@ -89,8 +86,8 @@ export class Workspace {
 
   /** Releases everything but the files. All cleanups run, even if one fails. */
   async release(): Promise<void> {
-    [...this.#mounts].reverse().forEach((target) => this.unmount(target));
-    await Promise.all(this.#cleanups.splice(0).map(async (cleanup) => cleanup()));
+    const unmounts = [...this.#mounts].reverse().map((target) => () => this.unmount(target));
+    await Promise.all([...unmounts, ...this.#cleanups.splice(0)].map(async (cleanup) => cleanup()));
   }
 
   /** Call after {@link release} has succeeded. */

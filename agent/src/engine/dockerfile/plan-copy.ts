@@ -10,7 +10,7 @@ import type { Instruction } from './instruction.ts';
 import type { PlannedStep, StepScope } from './step-scope.ts';
 import { hasWildcard } from './wildcards.ts';
 
-const GIT_URL = /^(?:git:\/\/|ssh:\/\/|git@[\w.-]+:|https?:\/\/[^#?]*\.git(?:[#?]|$))/;
+const GIT_URL = /^(?:git:\/\/|ssh:\/\/|\w[\w.-]*@[\w.-]+:|https?:\/\/[^#?]*\.git(?:[#?]|$))/;
 const CHECKSUM = /^(?:sha256:[0-9a-f]{64}|sha384:[0-9a-f]{96}|sha512:[0-9a-f]{128})$/;
 const UNPACKED: Readonly<Record<string, readonly Input['kind'][]>> = {
   '': ['files'],

@@ -35,7 +35,7 @@ export async function planRun(instruction: Instruction, scope: StepScope): Promi
       env: formatPairs(env),
       workingDir: posix.resolve('/', config.workingDir),
       user: config.user,
-      hostname: scope.buildArgs.get('BUILDKIT_SANDBOX_HOSTNAME') ?? 'buildkitsandbox',
+      hostname: (scope.buildArgs.get('BUILDKIT_SANDBOX_HOSTNAME') ?? '') || 'buildkitsandbox',
       network: flagValue(instruction.flags, 'network').replace('default', ''),
       mounts: script === undefined ? mounts : [...mounts, script],
     },

@@ -25,7 +25,7 @@ export interface ContextToSend {
 
 /** Whether this names a git repository rather than a directory: `https://host/a.git`, `git://host/a`, `git@host:a`. */
 export function isGitUrl(text: string): boolean {
-  return /^(https?:\/\/[^#]*\.git(#.*)?$|git:\/\/|ssh:\/\/|git@[\w.-]+:)/.test(text);
+  return /^(https?:\/\/[^#?]*\.git([#?].*)?$|git:\/\/|ssh:\/\/|git@[\w.-]+:)/.test(text);
 }
 
 /** Whether bytes begin an archive; anything else on standard input is a Dockerfile. */

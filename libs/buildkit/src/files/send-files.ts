@@ -37,6 +37,7 @@ export function toGoMode(mode: number): number {
 export async function sendFiles(
   call: MessageStream & { readonly end: () => void },
   directory: string,
+  fixedTimeMs?: number,
 ): Promise<void> {
   const send = (packet: Partial<Packet>): Promise<void> => call.send(SESSION.packet.encode(packet));
   const paths: string[] = [];
@@ -46,7 +47,8 @@ export async function sendFiles(
   try {
     for await (const stat of walk(directory, '')) {
       paths.push(isRegularFile(stat) ? stat.path : '');
-      await send({ type: PACKET.stat, stat });
+      const modTime = fixedTimeMs === undefined ? stat.modTime : String(BigInt(fixedTimeMs) * 1_000_000n);
+      await send({ type: PACKET.stat, stat: { ...stat, modTime } });
     }
     await send({ type: PACKET.stat });
   } catch (error) {

@@ -47,6 +47,8 @@ export interface PackJob {
   readonly asLayer: boolean;
   /** Absolute paths below the root that are left out when they are empty files or directories. */
   readonly skipEmpty?: readonly string[];
+  /** Replaces all modification times. */
+  readonly fixedTimeMs?: number | undefined;
   /** Owners go into the archive as the container with this map sees them. */
   readonly idMap?: IdMap;
 }

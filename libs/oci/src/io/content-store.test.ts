@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { readdirSync, truncateSync } from 'node:fs';
+import { readdirSync, truncateSync, writeFileSync } from 'node:fs';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -29,6 +29,14 @@ const ingesting = (): string[] => readdirSync(join(root, 'ingest'));
 function ingestCut(): Promise<void> {
   return store.ingest(BLOB, () => Promise.resolve(Readable.from([CONTENT.subarray(0, 5)])));
 }
+
+test('adopt replaces a blob that a power failure filled with zeros', async () => {
+  for (const content of [Buffer.alloc(BLOB.size), CONTENT]) {
+    writeFileSync(join(root, 'new'), content);
+    await store.adopt(join(root, 'new'), BLOB);
+  }
+  expect(await store.verify(BLOB.digest)).toBe(true);
+});
 
 test('a transfer that was cut is resumed where it stopped', async () => {
   await expect(ingestCut()).rejects.toMatchObject({ code: 'unavailable' });

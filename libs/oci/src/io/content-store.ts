@@ -166,7 +166,8 @@ export class ContentStore {
 
   /** Moves a file whose digest the caller has computed into the store. Like {@link ingest}, it does not sync. */
   async adopt(path: string, blob: { readonly digest: Digest; readonly size: number }): Promise<void> {
-    if ((await this.size(blob.digest)) !== blob.size) {
+    // A power failure can leave a blob with the right size and other content.
+    if (!(await this.verify(blob.digest))) {
       await rename(path, this.blobPath(blob.digest));
     }
   }

@@ -23,6 +23,8 @@ export interface PackOptions {
   readonly skipEmpty?: readonly string[];
   /** Owners go into the archive as the container with this map sees them. */
   readonly idMap?: IdMap;
+  /** Replaces all modification times. */
+  readonly fixedTimeMs?: number | undefined;
   /** Later modification times are replaced by this one. */
   readonly latestTimeMs?: number | undefined;
   /** Leave out `user.*` attributes, as Docker's builders do. */
@@ -57,7 +59,9 @@ function* packEntry(
     yield encodeTarHeader({ path: whiteoutName(name), type: 'file' });
     return;
   }
-  const modifiedAtMs = Math.min(Math.floor(stats.mtimeMs / 1000) * 1000, options.latestTimeMs ?? Infinity);
+  const modifiedAtMs =
+    options.fixedTimeMs ??
+    Math.min(Math.floor(stats.mtimeMs / 1000) * 1000, options.latestTimeMs ?? Infinity);
   const xattrs = readXattrs(absolute, options.skipsUserXattrs);
   const base = asInside({ ...baseEntry(absolute, stats, type, name), modifiedAtMs, xattrs }, options.idMap);
   const firstName = stats.nlink > 1 && type === 'file' ? rememberLink(links, stats, name) : undefined;

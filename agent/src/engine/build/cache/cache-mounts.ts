@@ -86,7 +86,10 @@ export class CacheMounts {
       if (isInUse(id)) {
         return false;
       }
-      moveAside(join(this.#directory, id), trash);
+      const path = join(this.#directory, id);
+      if (existsSync(path)) {
+        moveAside(path, trash);
+      }
       await rm(trash, { recursive: true, force: true });
       return true;
     });

@@ -49,7 +49,9 @@ export class StepKeys {
 
   /** Whether a hit for the definition key is enough. It is not if a stage that the step reads must run again. */
   trustsDefinition(stage: Stage, step: Step): boolean {
-    return this.isCacheable(stage) && !isAmong(this.#affected, sourcesOf([step]));
+    // The classic API builds all stages, and a step must get the files that they have now.
+    const isClassic = this.#request.onOutput !== undefined;
+    return !isClassic && this.isCacheable(stage) && !isAmong(this.#affected, sourcesOf([step]));
   }
 
   /** Builds the stages that the step reads. */

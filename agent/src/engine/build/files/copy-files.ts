@@ -23,8 +23,8 @@ import { selectFiles, type FileEntry } from './select-files.ts';
 /** Copies files as COPY does: a directory's content is merged into the destination. Yields after each file. */
 export function* copyFiles(files: SelectedFiles, to: CopyTarget): Generator<undefined, null> {
   const { root, destination, owner } = to;
-  const copier = new Copier(to);
   for (const match of selectFiles(files)) {
+    const copier = new Copier(to);
     makeDirectories(root, parentOf(destination), owner);
     const target = resolveInRoot(root, destination);
     const existing = statOf(target);
@@ -82,7 +82,6 @@ class Copier {
     this.checkReplacement(stats, existing, target);
     if (existing?.isDirectory() === false) {
       unlinkSync(rawPath(target));
-      this.#copies.forEach((path, inode) => path === target && this.#copies.delete(inode));
     }
     if (existing?.isDirectory() !== true) {
       this.#create(entry, target);
@@ -115,12 +114,11 @@ class Copier {
     // Inode numbers of an overlay can exceed the precision of a number.
     const { dev, ino } = lstatSync(rawPath(path), { bigint: true });
     const inode = [dev, ino].join(':');
-    const first = this.#copies.get(inode);
-    if (first === undefined) {
-      this.#copies.set(inode, target);
-    } else {
+    const first = this.#copies.get(inode) ?? target;
+    this.#copies.set(inode, first);
+    if (first !== target) {
       linkSync(rawPath(first), rawPath(target));
     }
-    return first !== undefined;
+    return first !== target;
   }
 }

@@ -5,7 +5,7 @@ import { SwarmError, present } from '@skep/kernel';
 
 import type { FileAccess, Mount } from '../../dockerfile/build-plan.ts';
 import type { OciMount } from '../../runtime/oci-types.ts';
-import type { Build } from '../build.ts';
+import { memoized, type Build } from '../build.ts';
 import { cacheKey } from '../cache/cache-key.ts';
 import { resolveInRoot } from '../files/root-path.ts';
 import type { OpenedInput } from '../step-inputs.ts';
@@ -34,11 +34,12 @@ export class RunMounts {
     this.#inputs = inputs;
   }
 
-  async add(mount: Mount): Promise<void> {
+  async add(mount: Mount, noCache: boolean): Promise<void> {
     switch (mount.type) {
       case 'bind': {
-        const { root, lower, selection } = present(this.#inputs[mount.input], 'the input of a mount');
-        const tree = mount.isReadOnly ? root : this.#build.workspace.mountWritable(lower).merged;
+        const { lower, selection } = present(this.#inputs[mount.input], 'the input of a mount');
+        // Also if it is read-only: crun creates nested mount points in the source, which later builds reuse.
+        const tree = this.#build.workspace.mountWritable(lower).merged;
         this.#bind(resolveInRoot(tree, selection.path), mount.target, mount.isReadOnly);
         return;
       }
@@ -52,7 +53,7 @@ export class RunMounts {
         this.addFile(mount.target, mount.content, { ...ROOT, mode: 0o755 });
         return;
       case 'cache':
-        return this.#addCache(mount);
+        return this.#addCache(mount, noCache);
       case 'secret':
         return this.#addSecret(mount);
       case 'ssh':
@@ -67,16 +68,15 @@ export class RunMounts {
     this.#bind(path, target, isReadOnly);
   }
 
-  async #addCache(mount: Extract<Mount, { type: 'cache' }>): Promise<void> {
-    const { cacheMounts, usedMounts, workspace, files, signal } = this.#build;
+  async #addCache(mount: Extract<Mount, { type: 'cache' }>, noCache: boolean): Promise<void> {
+    const { cacheMounts, usedMounts, emptiedMounts, isInUse, workspace, files, signal } = this.#build;
     const seed = this.#inputs[mount.input ?? -1];
     const { id: name, target, uid, gid, mode } = mount;
     // As in Docker, another owner, mode or initial content gives another cache.
     const isPlain = seed === undefined && uid === 0 && gid === 0 && mode === 0o755;
     const content = seed && (await files.run('digest', seed, signal));
     const id = (isPlain ? hash('sha256', name) : cacheKey(name, uid, gid, mode, content)).slice(0, 16);
-    usedMounts.set(id, `cached mount ${target} with id ${JSON.stringify(name)}`);
-    const directory = await cacheMounts.open(id, async () => {
+    const create = async (): Promise<string> => {
       const root = workspace.newDirectory();
       if (seed !== undefined) {
         await files.run(
@@ -87,7 +87,17 @@ export class RunMounts {
       }
       setAccess(root, mount);
       return root;
-    });
+    };
+    const open = (): Promise<string> => {
+      usedMounts.set(id, `cached mount ${target} with id ${JSON.stringify(name)}`);
+      return cacheMounts.open(id, create);
+    };
+    // A cache that is in use cannot be emptied, so this build gets a temporary one.
+    const empty = async (): Promise<string> =>
+      (await cacheMounts.remove(id, workspace.newPath(), isInUse)) ? open() : create();
+    const directory = await (noCache
+      ? memoized(emptiedMounts, id, empty)
+      : (emptiedMounts.get(id) ?? open()));
     this.locks.push(...(mount.sharing === 'shared' ? [] : [id]));
     this.#bind(directory, target, mount.isReadOnly);
   }

@@ -30,6 +30,7 @@ const CGROUP_RETRY_MS = 20;
 export interface RunEnvironment {
   readonly inputs: readonly OpenedInput[];
   readonly network: StageNetwork;
+  readonly noCache: boolean;
   readonly output: StepProgress['output'];
 }
 
@@ -38,7 +39,7 @@ export async function runCommand(
   build: Build,
   operation: RunOperation,
   rootfs: string,
-  { inputs, network: stageNetwork, output }: RunEnvironment,
+  { inputs, network: stageNetwork, output, noCache }: RunEnvironment,
 ): Promise<void> {
   const { context, request, signal } = build;
   requireMountPoints(rootfs, 'use another base image');
@@ -49,7 +50,7 @@ export async function runCommand(
   const prepared = new RunMounts(build, bundle, inputs);
   addNetworkFiles(build, prepared, operation, network);
   for (const mount of operation.mounts) {
-    await prepared.add(mount);
+    await prepared.add(mount, noCache);
   }
   const { mounts } = prepared;
   const proxies = proxyEnvironment(request.buildArgs ?? {});

@@ -203,3 +203,12 @@ Git with --keep-git-dir:
 Git branch that does not exist:
   - exit: 1
     error: 'failed to load cache key: repository does not contain ref absent, output: ""'
+Git commit that is not a branch tip, and a kept branch:
+  - exit: 0
+    platform: linux/%ARCH%
+    config: {Env: [PATH=/bin], Cmd: [sh]}
+    layers: 3
+    history:
+      - "+ COPY /out / # buildkit"
+    files:
+      /out: file 644 0:0 "a.txtmain\n"

@@ -847,3 +847,53 @@ inline cache after a change:
       /a.txt: file 644 0:0 @1000 "a.txt"
       /b.js: file 644 0:0 "2\n"
       /out: file 644 0:0 ""
+stage that was rebuilt with --no-cache --target:
+  - exit: 0
+    platform: linux/%ARCH%
+    config: {Env: [PATH=/bin], Cmd: [sh]}
+    layers: 3
+    history:
+      - "+ COPY /between / # buildkit"
+    files:
+      /between: file 644 0:0 "a.txt"
+  - exit: 0
+    cached: []
+    platform: linux/%ARCH%
+    config: {Env: [PATH=/bin], Cmd: [sh]}
+    layers: 3
+    history:
+      - "+ RUN /bin/sh -c cat /run/secrets/s > /out # buildkit"
+    files:
+      /out: file 644 0:0 "b.js"
+  - exit: 0
+    cached:
+      - "[one 2/2] RUN"
+      - "[stage-2 2/2] COPY"
+      - "[two 2/2] COPY"
+    platform: linux/%ARCH%
+    config: {Env: [PATH=/bin], Cmd: [sh]}
+    layers: 3
+    history:
+      - "+ COPY /between / # buildkit"
+    files:
+      /between: file 644 0:0 "a.txt"
+--no-cache empties a cache mount once:
+  - exit: 0
+    platform: linux/%ARCH%
+    config: {Env: [PATH=/bin], Cmd: [sh]}
+    layers: 4
+    history:
+      - "+ RUN /bin/sh -c echo 1 >> /c/f # buildkit"
+      - "+ RUN /bin/sh -c cp /c/f /out # buildkit"
+    files:
+      /out: file 644 0:0 "1\n"
+  - exit: 0
+    cached: []
+    platform: linux/%ARCH%
+    config: {Env: [PATH=/bin], Cmd: [sh]}
+    layers: 4
+    history:
+      - "+ RUN /bin/sh -c echo 1 >> /c/f # buildkit"
+      - "+ RUN /bin/sh -c cp /c/f /out # buildkit"
+    files:
+      /out: file 644 0:0 "1\n"

@@ -242,3 +242,12 @@ SOURCE_DATE_EPOCH:
       /a.txt: file 644 0:0 @1000 "a.txt"
       /declared: file 644 0:0 "1234567890\n"
       /undeclared: file 644 0:0 "[]\n"
+SOURCE_DATE_EPOCH in local and tar outputs:
+  - exit: 0
+    platform: linux/%ARCH%
+    config: {Env: [PATH=/bin], Cmd: [sh]}
+    layers: 3
+    history:
+      - "+ COPY times / # buildkit"
+    files:
+      /times: file 644 0:0 "5000\n5000\n5000\n5000\n5000\n5000\n"

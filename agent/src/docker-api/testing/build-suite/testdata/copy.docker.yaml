@@ -394,3 +394,16 @@ directory over a file:
 file over a directory:
   - exit: 1
     error: cannot replace to directory /var/lib with file
+wildcard with hard links, and an empty group:
+  - exit: 0
+    platform: linux/%ARCH%
+    config: {Env: [PATH=/bin], Cmd: [sh]}
+    layers: 3
+    history:
+      - "+ COPY --chown=app: /l/x.so* /x/ # buildkit"
+    files:
+      /x: directory 755 1000:0
+      /x/old: file 644 1000:0 @0 "old"
+      /x/x.so: file 644 1000:0 "1\n"
+      /x/x.so.1: file 644 1000:0 "1\n"
+      /x/x.so.2: file 644 1000:0 "1\n"

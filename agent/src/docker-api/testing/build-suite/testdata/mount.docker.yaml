@@ -191,3 +191,19 @@ ssh:
 required ssh is missing:
   - exit: 1
     error: unset ssh forward key default
+nested mount point does not change the context:
+  - exit: 0
+    platform: linux/%ARCH%
+    config: {Env: [PATH=/bin], Cmd: [sh]}
+    layers: 4
+    history:
+      - "+ RUN /bin/sh -c true # buildkit"
+      - "+ COPY . /all # buildkit"
+    files:
+      /all: directory 755 0:0
+      /all/a.txt: file 644 0:0 @1000 "a.txt"
+      /all/b.js: file 644 0:0 @1000 "b.js"
+      /all/dir: directory 755 0:0
+      /all/dir/c.txt: file 644 0:0 @1000 "dir/c.txt"
+      /all/dir/sub: directory 755 0:0
+      /all/dir/sub/d.js: file 644 0:0 @1000 "dir/sub/d.js"

@@ -126,3 +126,15 @@ TARGETSTAGE:
     history:
       - LABEL stage=final
     files: {}
+Git URL with a query:
+  - exit: 0
+    platform: linux/%ARCH%
+    config: {Env: [PATH=/bin], Cmd: [sh]}
+    layers: 3
+    history:
+      - "+ ADD %HTTP%/r.git#main:dir /out # buildkit"
+    files:
+      /out: directory 755 0:0
+      /out/c.txt: file 644 0:0 "2\n"
+      /out/sub: directory 755 0:0
+      /out/sub/d.js: file 644 0:0 "dir/sub/d.js"

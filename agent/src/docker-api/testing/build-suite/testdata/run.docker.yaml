@@ -238,3 +238,13 @@ missing program:
 unknown user:
   - exit: 1
     error: 'process "/bin/sh -c true" did not complete successfully: unable to find user ghost: no matching entries in passwd file'
+changed root directory and empty host name:
+  - exit: 0
+    platform: linux/%ARCH%
+    config: {Env: [PATH=/bin], Cmd: [sh]}
+    layers: 4
+    history:
+      - "+ RUN /bin/sh -c chmod 700 / && chown 5:6 / # buildkit"
+      - "+ RUN /bin/sh -c stat -c '%a %u %g' / > /out; hostname >> /out # buildkit"
+    files:
+      /out: file 644 0:0 "755 0 0\nbuildkitsandbox\n"
