@@ -44,6 +44,7 @@ export function buildImage(recipe: ImageRecipe): BuiltImage {
   const config = Buffer.from(
     renderImageConfig({
       ...EMPTY_IMAGE_CONFIG,
+      env: ['PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin'],
       created,
       ...recipe.config,
       diffIds: layers.map((layer) => layer.diffId),
