@@ -77,6 +77,8 @@ describe.each(VERSIONS)('%s plugins', (version, buildx, compose) => {
     expect(told).toMatch(/load build context/);
     expect(told).toMatch(/RUN --mount=type=secret/);
     const id = await readFile(join(context, 'iid'), 'utf8');
+    expect(told).toContain(`writing image ${id}`);
+    expect(told).toMatch(/naming to \S+\/app:1/);
     expect(await said('images', '--no-trunc', '--format', '{{.Repository}}:{{.Tag}} {{.ID}}')).toContain(
       `app:1 ${id}`,
     );

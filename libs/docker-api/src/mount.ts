@@ -101,6 +101,10 @@ export function mountFromDocker(mount: DockerMount): Mount {
     tmpfs: mount.TmpfsOptions && {
       sizeBytes: orOmit(mount.TmpfsOptions.SizeBytes),
       mode: orOmit(mount.TmpfsOptions.Mode),
+      // An empty list, unlike none, replaces the stored options with the default.
+      options: orOmit(mount.TmpfsOptions.Options)
+        ?.map((option) => option.join('='))
+        .filter((option) => option !== 'noexec'),
     },
   });
 }
@@ -128,6 +132,13 @@ export function mountToDocker(mount: Mount): DockerMount {
         Options: mount.volume.driver.options,
       },
     },
-    TmpfsOptions: mount.tmpfs && { SizeBytes: mount.tmpfs.sizeBytes, Mode: mount.tmpfs.mode },
+    TmpfsOptions: mount.tmpfs && {
+      SizeBytes: mount.tmpfs.sizeBytes,
+      Mode: mount.tmpfs.mode,
+      Options:
+        mount.tmpfs.options?.length === 0
+          ? [['noexec']]
+          : mount.tmpfs.options?.map((option) => option.split('=')),
+    },
   });
 }

@@ -52,6 +52,8 @@ const FULL = {
           BindOptions: { [option]: true },
         })),
         { Type: 'tmpfs', Target: '/t', TmpfsOptions: { SizeBytes: 1048576, Mode: 0o1777 } },
+        { Type: 'tmpfs', Target: '/u', TmpfsOptions: { Options: [['exec'], ['uid', '7']] } },
+        { Type: 'tmpfs', Target: '/w', TmpfsOptions: { Options: [['noexec']] } },
       ],
       StopGracePeriod: 10_000_000_000,
       Healthcheck: { Test: ['CMD-SHELL', 'true'], Interval: 5_000_000_000, Retries: 3 },

@@ -25,6 +25,7 @@ export {
   type Result,
   type SwarmErrorOptions,
 } from './errors.ts';
+export { decodeFileName, encodeFileName } from './file-name.ts';
 export {
   formatHostPort,
   hostOf,

@@ -38,6 +38,11 @@ export async function exportImage(request: ExportRequest): Promise<Record<string
     );
     try {
       response = { ...response, ...(await exportOne(request, exporter, index)) };
+      if (IMAGE_TYPES.includes(exporter.type)) {
+        // Scripts read the id and the names from these lines.
+        step.transfer(`writing image ${request.imageId}`, 0);
+        imageNamesOf(exporter.attrs).forEach((name) => step.transfer(`naming to ${name}`, 0));
+      }
       step.end();
     } catch (error) {
       step.end(error instanceof Error ? error.message : String(error));

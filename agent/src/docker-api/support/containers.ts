@@ -2,6 +2,7 @@ import {
   differs,
   fields,
   filters,
+  honoured,
   noEffect,
   query,
   rejected,
@@ -44,7 +45,7 @@ const HOST_CONFIG = fields(
     noEffect('Options', 'no driver reads them'),
   ),
   under('LogConfig', 'Type Config'),
-  under('Mounts[]', MOUNT, under('TmpfsOptions', 'Options'), under('ImageOptions', 'Subpath')),
+  under('Mounts[]', MOUNT, under('ImageOptions', 'Subpath')),
   under('PortBindings.*[]', 'HostIp HostPort'),
   under('Ulimits[]', 'Name Soft Hard'),
 );
@@ -103,7 +104,8 @@ export const CONTAINERS: readonly Entry[] = [
   served('POST /containers/prune', filters('until label label!')),
   served(
     'POST /containers/{name}/exec',
-    'AttachStdin AttachStdout AttachStderr Cmd ConsoleSize DetachKeys Env Privileged Tty User WorkingDir',
+    'AttachStdin AttachStdout AttachStderr Cmd DetachKeys Env Privileged Tty User WorkingDir',
+    honoured('ConsoleSize', 'with crun, the command can start a moment before the size is set'),
   ),
   served('POST /exec/{id}/start', 'Detach Tty ConsoleSize'),
   served('POST /containers/{name}/resize, POST /exec/{id}/resize', query('h w')),

@@ -24,6 +24,7 @@ Skep serves Engine API 1.24 to 1.51 on \`/run/skep/docker.sock\`. This page list
 
 - As in Docker, null, zero and empty values mean that a field is not set, unless zero has its own meaning (\`Replicas\`). They are not rejected.
 - As in Docker, body fields match in any case, unknown fields and query parameters are ignored, and unknown filters are rejected.
+- Templates are not expanded in the labels and driver options of a service's volumes.
 - Numbers above 2^53 lose their last digits, except in \`ForceUpdate\`.
 - Every \`GET\` endpoint also serves \`HEAD\`.
 - In a path, \`[]\` is each item of a list and \`*\` is each value of a map. The status of an object covers all its fields.`;

@@ -14,7 +14,7 @@ export const MOUNT = fields(
     'Propagation NonRecursive CreateMountpoint ReadOnlyNonRecursive ReadOnlyForceRecursive',
   ),
   under('VolumeOptions', 'NoCopy Labels Subpath', under('DriverConfig', 'Name Options')),
-  under('TmpfsOptions', 'SizeBytes Mode'),
+  under('TmpfsOptions', 'SizeBytes Mode Options'),
 );
 
 export const NETWORK_ENDPOINT = fields(

@@ -82,7 +82,6 @@ const CONTAINER_SPEC = fields(
     rejected('Type=image', 'services take bind, volume and tmpfs mounts'),
     noEffect('ImageOptions', 'services have no image mounts'),
     MOUNT,
-    under('TmpfsOptions', rejected('Options', 'a tmpfs of a service takes only a size and a mode')),
   ),
 );
 

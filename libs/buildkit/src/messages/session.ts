@@ -1,17 +1,19 @@
-import { codecsOf } from './codec.ts';
+import { decodeFileName, encodeFileName } from '@skep/kernel';
+
+import { codecsOf, type Codec } from './codec.ts';
 
 /** What an engine asks of its client over the session: files, secrets, logins, keys. */
 const SCHEMA = `
 syntax = "proto3";
 
 message Stat {
-  string path = 1;
+  bytes path = 1;
   uint32 mode = 2;
   uint32 uid = 3;
   uint32 gid = 4;
   int64 size = 5;
   int64 modTime = 6;
-  string linkname = 7;
+  bytes linkname = 7;
   int64 devmajor = 8;
   int64 devminor = 9;
   map<string, bytes> xattrs = 10;
@@ -71,8 +73,27 @@ export function hasMode(mode: number, bit: number): boolean {
 
 const codec = codecsOf(SCHEMA);
 
+type RawStat = Omit<FileStat, 'path' | 'linkname'> & Readonly<Record<'path' | 'linkname', Uint8Array>>;
+const rawPacket = codec<Omit<Packet, 'stat'> & { readonly stat: RawStat | null }>('Packet');
+
+/** File names are read as bytes, because they need not be UTF-8. */
+const packet: Codec<Packet> = {
+  encode: ({ stat = null, ...rest }) =>
+    rawPacket.encode({
+      ...rest,
+      stat: stat && { ...stat, path: encodeFileName(stat.path), linkname: encodeFileName(stat.linkname) },
+    }),
+  decode: (bytes) => {
+    const { stat, ...rest } = rawPacket.decode(bytes);
+    return {
+      ...rest,
+      stat: stat && { ...stat, path: decodeFileName(stat.path), linkname: decodeFileName(stat.linkname) },
+    };
+  },
+};
+
 export const SESSION = {
-  packet: codec<Packet>('Packet'),
+  packet,
   hostRequest: codec<{ readonly host: string }>('HostRequest'),
   credentials: codec<{ readonly username: string; readonly secret: string }>('Credentials'),
   idRequest: codec<{ readonly id: string }>('IdRequest'),

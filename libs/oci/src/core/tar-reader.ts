@@ -1,5 +1,4 @@
-import { SwarmError } from '@skep/kernel';
-import { decodeFileName } from './file-name.ts';
+import { SwarmError, decodeFileName } from '@skep/kernel';
 import {
   TAR_BLOCK_BYTES,
   TYPE_LETTERS,

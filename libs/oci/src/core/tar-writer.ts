@@ -1,4 +1,4 @@
-import { encodeFileName } from './file-name.ts';
+import { encodeFileName } from '@skep/kernel';
 import { TAR_BLOCK_BYTES, TYPE_LETTERS, XATTR_RECORD_PREFIX, type TarEntry } from './tar-entry.ts';
 
 const encoder = new TextEncoder();

@@ -1,6 +1,6 @@
 import { readdirSync, readlinkSync } from 'node:fs';
 
-import { decodeFileName, encodeFileName } from '../core/file-name.ts';
+import { decodeFileName, encodeFileName } from '@skep/kernel';
 
 export type RawPath = string | Buffer;
 

@@ -8,7 +8,12 @@ const OUTPUTS: Readonly<Record<string, object>> = {
   'stderr only': { ...BOTH, AttachStdout: false },
   environment: { Env: ['A=exec', 'B'], WorkingDir: '/tmp', ...shell('echo $A ${B-unset} $PWD') },
   user: { User: 'www-data', ...shell('id; echo $HOME') },
-  'console size': { Tty: true, ConsoleSize: [12, 34], ...shell('stty size') },
+  // crun's parent process sets the size while the command is already starting.
+  'console size': {
+    Tty: true,
+    ConsoleSize: [12, 34],
+    ...shell('until stty size 2>/dev/null | grep .; do usleep 10000; done'),
+  },
 };
 const FIELDS = ['Running', 'ExitCode', 'ProcessConfig', 'OpenStdin', 'OpenStdout', 'DetachKeys'];
 

@@ -407,3 +407,12 @@ wildcard with hard links, and an empty group:
       /x/x.so: file 644 1000:0 "1\n"
       /x/x.so.1: file 644 1000:0 "1\n"
       /x/x.so.2: file 644 1000:0 "1\n"
+names that are not UTF-8:
+  - exit: 0
+    platform: linux/%ARCH%
+    config: {Env: [PATH=/bin], Cmd: [sh]}
+    layers: 3
+    history:
+      - "+ RUN /bin/sh -c cd /m; echo * | od -An -tx1 > /out # buildkit"
+    files:
+      /out: file 644 0:0 " 63 61 66 e8 20 63 61 66 e9 0a\n"
