@@ -416,3 +416,13 @@ test('an empty file that is not copied with its directory is named', () => {
     expect.stringMatching(/empty files .*: pkg\/__init__\.py$/),
   ]);
 });
+
+test('restart conditions that become any share one warning', () => {
+  const services = ['any', 'always', 'unless-stopped'].map(
+    (condition, index) =>
+      `  s${String(index)}: {image: a, deploy: {restart_policy: {condition: ${condition}}}}`,
+  );
+  expect(read(['services:', ...services].join('\n')).said).toEqual([
+    expect.stringMatching(/^warning 3:.*treated as any; write condition: any \(also in s2\)$/),
+  ]);
+});

@@ -16,6 +16,7 @@ import {
   SERVICE_NOTES,
   VOLUME_NOTES,
 } from './key-notes.ts';
+import { restartCondition } from './restart-condition.ts';
 import { RUNTIME_KEYS, gpuList } from './runtime-keys.ts';
 import {
   commandLine,
@@ -107,14 +108,7 @@ const deploy = settings({
   update_config: updateConfig,
   rollback_config: updateConfig,
   restart_policy: settings({
-    condition: unlessEmpty(
-      withSynonyms(oneOf('none', 'on-failure', 'any'), {
-        always: 'any',
-        'unless-stopped': 'any',
-        no: 'none',
-        on_failure: 'on-failure',
-      }),
-    ),
+    condition: unlessEmpty(restartCondition),
     delay: duration,
     max_attempts: wholeNumber,
     window: duration,
