@@ -39,23 +39,32 @@ export function toResources(task: Task): ResourceConfig {
   });
 }
 
-export function toSecurity(container: ContainerSpec): SecurityConfig {
-  const { privileges, hostAccess } = container;
+function toSecurityOptions({ privileges = {}, hostAccess = {} }: ContainerSpec): string[] {
   const options: string[] = [];
-  if (privileges?.noNewPrivileges === true) {
+  if (privileges.noNewPrivileges === true) {
     options.push('no-new-privileges');
   }
-  if (privileges?.appArmor?.mode === 'disabled') {
+  if (privileges.appArmor?.mode === 'disabled') {
     options.push('apparmor=unconfined');
+  } else if (hostAccess.appArmorProfile !== undefined) {
+    options.push(`apparmor=${hostAccess.appArmorProfile}`);
   }
-  if (privileges?.seccomp?.mode === 'unconfined') {
+  if (hostAccess.systemPaths !== undefined) {
+    options.push('systempaths=unconfined');
+  }
+  if (privileges.seccomp?.mode === 'unconfined') {
     options.push('seccomp=unconfined');
   }
-  if (privileges?.seccomp?.mode === 'custom') {
+  if (privileges.seccomp?.mode === 'custom') {
     options.push(`seccomp=${privileges.seccomp.profile ?? ''}`);
   }
+  return options;
+}
+
+export function toSecurity(container: ContainerSpec): SecurityConfig {
+  const options = toSecurityOptions(container);
   return defined<SecurityConfig>({
-    privileged: hostAccess?.privileged,
+    privileged: container.hostAccess?.privileged,
     capAdd: container.capabilityAdd,
     capDrop: container.capabilityDrop,
     groupAdd: container.groups,

@@ -108,6 +108,12 @@ describe('toContainerConfig', () => {
     expect(config.mounts).toEqual([{ ...mount, ...expected }]);
   });
 
+  test('an AppArmor profile and unconfined system paths reach the engine', () => {
+    const hostAccess = { appArmorProfile: 'web', systemPaths: 'unconfined' } as const;
+    const config = toContainerConfig(task({ hostAccess }), node, nothing);
+    expect(config.security?.options).toEqual(['apparmor=web', 'systempaths=unconfined']);
+  });
+
   test('a service can do without AppArmor', () => {
     const config = toContainerConfig(task({ privileges: { appArmor: { mode: 'disabled' } } }), node, nothing);
     expect(config.security?.options).toEqual(['apparmor=unconfined']);

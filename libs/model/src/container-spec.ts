@@ -163,3 +163,6 @@ export type ContainerSpec = z.infer<typeof ContainerSpec>;
 
 export const hasTmpfsOptions = ({ mounts = [] }: ContainerSpec): boolean =>
   mounts.some(({ tmpfs }) => tmpfs?.options !== undefined);
+
+export const hasCustomConfinement = ({ hostAccess = {} }: ContainerSpec): boolean =>
+  hostAccess.appArmorProfile !== undefined || hostAccess.systemPaths !== undefined;

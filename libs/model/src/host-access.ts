@@ -53,5 +53,13 @@ export const HostAccess = z.strictObject({
   usernsMode: HostNamespace.optional(),
   /** The group of the node's cgroups that the container's own is made in. */
   cgroupParent: z.string().min(1).max(4096).optional(),
+  /** An AppArmor profile that is loaded on the node. It has no effect if `privileges.appArmor` disables AppArmor. */
+  appArmorProfile: z
+    .string()
+    .regex(/^[ -~]+$/, 'must be the name of an AppArmor profile')
+    .max(256)
+    .optional(),
+  /** No path below /proc and /sys is masked, and /proc is writable. */
+  systemPaths: z.literal('unconfined').optional(),
 });
 export type HostAccess = z.infer<typeof HostAccess>;

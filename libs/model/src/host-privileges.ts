@@ -90,9 +90,27 @@ const HOST_ACCESS_WORDS: Readonly<Record<string, string>> = {
 
 /** A field that is not known here asks for a right as well. */
 function needsOfHostAccess(access: HostAccess): HostNeed[] {
-  const { privileged, devices = [], deviceRules = [], gpus = [], ...others } = access;
+  const {
+    privileged,
+    devices = [],
+    deviceRules = [],
+    gpus = [],
+    appArmorProfile,
+    systemPaths,
+    ...others
+  } = access;
   return [
     ...(privileged === true ? [newNeed('hostAccess.privileged', 'runs privileged', ALL_PRIVILEGES)] : []),
+    ...(appArmorProfile === undefined
+      ? []
+      : [
+          newNeed('hostAccess.appArmorProfile', `uses the AppArmor profile ${shown(appArmorProfile)}`, [
+            `apparmor:${JSON.stringify(appArmorProfile)}`,
+          ]),
+        ]),
+    ...(systemPaths === undefined
+      ? []
+      : [newNeed('hostAccess.systemPaths', 'runs with /proc and /sys unmasked', ['privilege:systempaths'])]),
     ...devices.map(({ hostPath, permissions }, index) =>
       newNeed(
         `hostAccess.devices[${String(index)}]`,

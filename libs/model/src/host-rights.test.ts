@@ -114,6 +114,8 @@ describe('a right is needed for', () => {
       cgroupMode: 'host',
       usernsMode: 'host',
       cgroupParent: 'db.slice',
+      appArmorProfile: 'db',
+      systemPaths: 'unconfined',
     };
     for (const [field, value] of Object.entries(hostAccess)) {
       const needs = hostRightsOf(web({ hostAccess: { [field]: value } }));
@@ -177,6 +179,18 @@ describe('a change asks for what it adds', () => {
       { hostAccess: { privileged: true } },
       { capabilityAdd: ['ALL'], hostAccess: { deviceRules: ['a *:* rwm'] } },
       0,
+    ],
+    [
+      'a profile instead of privileged',
+      { hostAccess: { privileged: true } },
+      { hostAccess: { appArmorProfile: 'a', systemPaths: 'unconfined' } },
+      0,
+    ],
+    [
+      'another profile',
+      { hostAccess: { appArmorProfile: '*' } },
+      { hostAccess: { appArmorProfile: 'a' } },
+      1,
     ],
     ['more than privileged', { hostAccess: { privileged: true } }, { hostAccess: { pidMode: 'host' } }, 1],
   ];

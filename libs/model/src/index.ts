@@ -30,6 +30,7 @@ export {
 export { ContainerHook, ContainerHooks } from './container-hooks.ts';
 export {
   TmpfsOption,
+  hasCustomConfinement,
   hasTmpfsOptions,
   ConfigReference,
   ContainerSpec,

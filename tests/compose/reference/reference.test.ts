@@ -15,8 +15,6 @@ const REJECTED: Readonly<Record<string, string>> = {
   'volumes_from: ["container:other"]': 'not a service',
   'network_mode: "service:db"': 'another node',
   'pre_start: [{command: [a]}]': 'run the step as a service',
-  'security_opt: ["apparmor=custom"]': 'apparmor:unconfined',
-  'security_opt: ["systempaths=unconfined"]': 'is not known',
   'security_opt: ["writable-cgroups=true"]': 'is not known',
 };
 

@@ -68,7 +68,7 @@ export function exportService(key: string, spec: ServiceSpec, books: Books): obj
     cap_drop: container.capabilityDrop,
     ulimits:
       container.ulimits && Object.fromEntries(container.ulimits.map(({ name, ...limit }) => [name, limit])),
-    security_opt: exportPrivileges(container.privileges),
+    security_opt: exportSecurity(container),
     ...exportRuntime(container),
     logging: spec.task.logDriver && {
       driver: spec.task.logDriver.name,
@@ -189,19 +189,19 @@ function exportReference(
   return isUsual ? source : { source, target: name, uid, gid, mode };
 }
 
-function exportPrivileges(privileges: ContainerSpec['privileges']): string[] | undefined {
-  if (privileges === undefined) {
-    return undefined;
-  }
+function exportSecurity({ privileges = {}, hostAccess = {} }: ContainerSpec): string[] | undefined {
   const { noNewPrivileges, seccomp, appArmor, seLinux } = privileges;
   const { disable, ...labels } = seLinux ?? {};
-  return [
+  const profile = appArmor?.mode === 'disabled' ? 'unconfined' : hostAccess.appArmorProfile;
+  const options = [
     ...(noNewPrivileges === true ? ['no-new-privileges'] : []),
     ...(seccomp?.mode === 'unconfined' ? ['seccomp:unconfined'] : []),
-    ...(appArmor?.mode === 'disabled' ? ['apparmor:unconfined'] : []),
+    ...(profile === undefined ? [] : [`apparmor:${profile}`]),
+    ...(hostAccess.systemPaths === undefined ? [] : ['systempaths=unconfined']),
     ...(disable === true ? ['label:disable'] : []),
     ...Object.entries(labels).map(([name, value]) => `label:${name}:${value}`),
   ];
+  return options.length === 0 ? undefined : options;
 }
 
 function exportStartOrder({ labels }: ServiceSpec, stackName: string): object | undefined {

@@ -3,19 +3,20 @@ import type { ContainerSpec } from '@skep/model';
 
 import type { DocumentPath } from '../diagnostics.ts';
 import type { ComposeService } from '../shape/compose-file.ts';
-import { decodeText } from '../text/decode-text.ts';
 import { runImageOf } from './built-images.ts';
 import { toEnvironment, toLabels } from './environment.ts';
 import { toHooks } from './hooks.ts';
 import { toHostAccess } from './host-access.ts';
 import { toMounts } from './mounts.ts';
-import { notSent, payloadReferences } from './payloads.ts';
+import { payloadReferences } from './payloads.ts';
+import { toSecurity } from './security-options.ts';
 import { plain, STACK_LABEL, type StackContext } from './stack-scope.ts';
 import { toTuning } from './tuning.ts';
 
 export function toContainer(key: string, service: ComposeService, context: StackContext): ContainerSpec {
   const path: DocumentPath = ['services', key];
   const { mounts, brought } = toMounts(service, path, context);
+  const { privileges, confinement } = toSecurity(service, path, context);
   return defined({
     image: runImageOf(key, service, context),
     labels: { ...toLabels(service, path, context), [STACK_LABEL]: context.stackName },
@@ -45,8 +46,8 @@ export function toContainer(key: string, service: ComposeService, context: Stack
     capabilityAdd: service.cap_add,
     capabilityDrop: service.cap_drop,
     ulimits: toUlimits(service),
-    privileges: toPrivileges(service, path, context),
-    hostAccess: toHostAccess(service, path, context),
+    privileges,
+    hostAccess: toHostAccess(service, path, context, confinement),
     tuning: toTuning(service),
     hooks: toHooks(service, path, context),
   });
@@ -96,70 +97,4 @@ function toUlimits({ ulimits }: ComposeService): ContainerSpec['ulimits'] {
     : [...ulimits].map(([name, { soft, hard }]) => ({
         ...{ name, soft: soft ?? hard ?? 0, hard: hard ?? soft ?? 0 },
       }));
-}
-
-type Privileges = NonNullable<ContainerSpec['privileges']>;
-
-const DEFAULT_OPTIONS: ReadonlySet<string> = new Set([
-  'apparmor=docker-default',
-  'seccomp=builtin',
-  'writable-cgroups=false',
-]);
-
-function toPrivileges(
-  { security_opt: options }: ComposeService,
-  path: DocumentPath,
-  context: StackContext,
-): Privileges | undefined {
-  const found: Privileges = {};
-  for (const [index, option] of (options ?? []).entries()) {
-    const [, name = '', value = ''] = /^([^:=]*)[:=]?(.*)$/s.exec(option) ?? [];
-    const at = [...path, 'security_opt', index];
-    const change = DEFAULT_OPTIONS.has(`${name}=${value}`) ? {} : changeOf(name, value, { at, context });
-    if (change === undefined) {
-      const message = `"${option.slice(0, 80)}" is not known; use no-new-privileges, seccomp, apparmor:unconfined or label`;
-      context.report({ severity: 'error', path: at, message });
-    }
-    Object.assign(found, change, change?.seLinux && { seLinux: { ...found.seLinux, ...change.seLinux } });
-  }
-  return Object.keys(found).length === 0 ? undefined : found;
-}
-
-/** What one option changes; undefined for one that is not known. */
-function changeOf(
-  name: string,
-  value: string,
-  { at, context }: { readonly at: DocumentPath; readonly context: StackContext },
-): Privileges | undefined {
-  switch (name) {
-    case 'no-new-privileges':
-      return value === 'false' ? {} : { noNewPrivileges: true };
-    case 'seccomp':
-      return value === 'unconfined'
-        ? { seccomp: { mode: 'unconfined' } }
-        : { seccomp: { mode: 'custom', profile: readProfile(value, at, context) } };
-    case 'apparmor':
-      return value === 'unconfined' ? { appArmor: { mode: 'disabled' } } : undefined;
-    case 'label': {
-      const [key = '', ...rest] = value.split(':');
-      const isSetting = ['user', 'role', 'type', 'level'].includes(key);
-      return key === 'disable'
-        ? { seLinux: { disable: true } }
-        : isSetting
-          ? { seLinux: { [key]: rest.join(':') } }
-          : undefined;
-    }
-    default:
-      return undefined;
-  }
-}
-
-function readProfile(file: string, path: DocumentPath, { files, report }: StackContext): string {
-  const bytes = files.take(file);
-  const text = bytes === undefined ? undefined : decodeText(bytes, file);
-  if (text?.ok !== true) {
-    const message = text === undefined ? notSent(file, 'or use seccomp:unconfined') : text.error.message;
-    report({ severity: 'error', path, message });
-  }
-  return text?.ok === true ? text.value : '';
 }

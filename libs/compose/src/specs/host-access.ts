@@ -12,6 +12,7 @@ export function toHostAccess(
   service: ComposeService,
   path: DocumentPath,
   context: StackContext,
+  confinement: HostAccess,
 ): HostAccess | undefined {
   const ofHost = (key: keyof typeof OWN): 'host' | undefined => {
     const mode = service[key];
@@ -37,6 +38,7 @@ export function toHostAccess(
     cgroupMode: ofHost('cgroup'),
     usernsMode: ofHost('userns_mode'),
     cgroupParent: service.cgroup_parent,
+    ...confinement,
   });
   return Object.keys(access).length === 0 ? undefined : access;
 }

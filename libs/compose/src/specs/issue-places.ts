@@ -40,6 +40,8 @@ const SOURCES: readonly (readonly [spec: string, source: string])[] = [
   ['task.container.hostAccess.utsMode', 'uts'],
   ['task.container.hostAccess.cgroupMode', 'cgroup'],
   ['task.container.hostAccess.usernsMode', 'userns_mode'],
+  ['task.container.hostAccess.appArmorProfile', 'security_opt'],
+  ['task.container.hostAccess.systemPaths', 'security_opt'],
   ['task.container.tuning.cpuShares', 'cpu_shares'],
   ['task.container.tuning.cpuset', 'cpuset'],
   ['task.container.tuning.cpuPeriodMicros', 'cpu_period'],

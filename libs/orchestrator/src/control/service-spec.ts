@@ -1,5 +1,6 @@
 import { SwarmError } from '@skep/kernel';
 import {
+  hasCustomConfinement,
   hasTmpfsOptions,
   addressesMeet,
   isPredefinedNetwork,
@@ -38,6 +39,9 @@ export function resolveServiceSpec(tx: ReadTx, spec: ServiceSpec, ownId?: string
   }
   if (hasTmpfsOptions(spec.task.container)) {
     assertManagerLevel(tx, VOLUMES_LEVEL, 'tmpfs options');
+  }
+  if (hasCustomConfinement(spec.task.container)) {
+    assertManagerLevel(tx, VOLUMES_LEVEL, 'AppArmor profiles and unconfined system paths');
   }
   assertMeshLabels(spec);
   assertPortsFree(tx, spec, ownId);

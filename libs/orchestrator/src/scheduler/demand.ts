@@ -1,4 +1,5 @@
 import {
+  hasCustomConfinement,
   hasTmpfsOptions,
   constraintsOf,
   type ConstraintSubject,
@@ -104,12 +105,12 @@ export function demandOf(service: Service, task: Pick<Task, 'spec'>): Demand {
   };
 }
 
-/** The session level from which agents accept tmpfs options. */
-const TMPFS_OPTIONS_LEVEL = 9;
+/** The session level from which agents accept tmpfs options, AppArmor profiles and unconfined system paths. */
+const CONTAINER_OPTIONS_LEVEL = 9;
 
 function sessionLevelFor({ spec }: Pick<Task, 'spec'>, hasHostAddress: boolean): number {
-  if (hasTmpfsOptions(spec.container)) {
-    return TMPFS_OPTIONS_LEVEL;
+  if (hasTmpfsOptions(spec.container) || hasCustomConfinement(spec.container)) {
+    return CONTAINER_OPTIONS_LEVEL;
   }
   return hasHostAddress ? HOST_ADDRESS_LEVEL : 0;
 }
