@@ -21,6 +21,7 @@ describe('the text that is stored', () => {
     ],
     ['an anchor elsewhere', 'x-pw: &pw PLANTED\nsecrets: {pw: {content: *pw}}\n'],
     ['a merged mapping', 'x-base: &base {content: PLANTED}\nsecrets:\n  pw:\n    <<: *base\n'],
+    ['a merge key with its tag', 'x-b: &b {content: PLANTED}\nsecrets:\n  pw:\n    !!merge <<: *b\n'],
     ['a list of merged mappings', 'x-b: &b {content: PLANTED}\nsecrets:\n  pw:\n    <<: [*b]\n'],
     ['a default of a variable', 'secrets:\n  pw: {content: "${PW:-PLANTED}"}\n'],
     ['a key in quotes', '"secrets":\n  "pw": {"content": "PLANTED"}\n'],

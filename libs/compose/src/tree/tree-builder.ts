@@ -1,8 +1,8 @@
-import { isAlias, isMap, isPair, isScalar, isSeq, type Pair, type Scalar, type YAMLMap } from 'yaml';
+import { isAlias, isMap, isPair, isScalar, isSeq, type Scalar, type YAMLMap } from 'yaml';
 
 import type { Place } from '../diagnostics.ts';
 import type { Entry, MergeMark, ScalarTree, Tree } from './tree.ts';
-import { rangeOfNode } from './yaml-nodes.ts';
+import { isMergeKey, rangeOfNode } from './yaml-nodes.ts';
 
 /** Pieces that aliases may stand for in all: a guard against texts that grow without end. */
 const PIECES_MAX = 500_000;
@@ -83,7 +83,7 @@ export class TreeBuilder {
     for (const pair of map.items) {
       const value = this.#build(pair.value);
       built.push(value);
-      if (isMergeKey(pair)) {
+      if (isMergeKey(pair.key)) {
         merged.push(value);
       } else {
         const key = isScalar(pair.key) ? textOf(pair.key) : undefined;
@@ -134,10 +134,6 @@ export class TreeBuilder {
   #place(node: unknown): Place {
     return { text: this.#text, range: rangeOfNode(node) ?? [0, 0] };
   }
-}
-
-function isMergeKey({ key }: Pair): boolean {
-  return isScalar(key) && key.value === '<<' && key.type === 'PLAIN';
 }
 
 /** Digits and words as they are written; null is nothing. */

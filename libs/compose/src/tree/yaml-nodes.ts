@@ -36,6 +36,13 @@ export function nodeProblems(document: Document): NodeProblem[] {
   return problems;
 }
 
+/** Whether a key is `<<`, or `!!merge <<` as yq writes it. */
+export function isMergeKey(key: unknown): boolean {
+  return (
+    isScalar(key) && key.source === '<<' && (key.type === 'PLAIN' || key.tag === 'tag:yaml.org,2002:merge')
+  );
+}
+
 function duplicateKeys(map: YAMLMap): NodeProblem[] {
   const seen = new Set<unknown>();
   const problems: NodeProblem[] = [];
@@ -95,7 +102,7 @@ export function valuesUnder(targets: ReadonlyMap<unknown, unknown>, node: unknow
     }
     for (const pair of isMap(map) ? map.items : []) {
       const name = isScalar(pair.key) ? pair.key.value : undefined;
-      if (name === '<<') {
+      if (name === '<<' || isMergeKey(pair.key)) {
         waiting.push(pair.value);
       } else if (key === undefined || name === key) {
         found.push(resolved(pair.value));
