@@ -52,7 +52,7 @@ test('repeats in 20 services are grouped, with the dangerous warnings first', as
   );
   const { warnings } = await plan(['services:', ...services].join('\n'));
   expect(warnings.map(({ message }) => message)).toEqual([
-    expect.stringMatching(/shop_s0: the anonymous volume.*shop_s19/),
+    expect.stringMatching(/^shop_s0, .*shop_s19: the anonymous volume/),
     expect.stringMatching(/not set.*UNSET0, .*UNSET19$/),
     expect.stringMatching(/OPTION0, .* and 12 more$/),
   ]);
@@ -105,4 +105,18 @@ test.each([
 test('a missing external secret is reported with the command that creates it', async () => {
   const { blockers } = await plan('services: {a: {image: a, secrets: [p]}}\nsecrets: {p: {external: true}}');
   expect(blockers[0]?.message).toMatch(/^shop_a: secret not found: p; .*docker secret create/);
+});
+
+test('missing external volumes share one warning, which names each volume once', async () => {
+  const { warnings } = await plan(`
+services:
+  a: {image: a, volumes: [one:/data]}
+  b: {image: a, volumes: [one:/data]}
+  c: {image: a, volumes: [two:/data]}
+volumes: {one: {external: true}, two: {external: true}}`);
+  expect(warnings.map(({ message }) => message)).toEqual([
+    expect.stringMatching(
+      /^shop_a, shop_b: external volume one [^;]*; shop_c: external volume two [^;]*; run "docker volume create VOLUME"/,
+    ),
+  ]);
 });

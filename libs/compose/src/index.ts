@@ -29,4 +29,4 @@ export { STACK_IMAGE_LABEL, STACK_LABEL } from './specs/stack-scope.ts';
 export { UNCHANGED, withoutSecrets, type StoredText } from './stored-text.ts';
 export { decodeText } from './text/decode-text.ts';
 export { describeUnset, parseEnvFile, withoutComment } from './text/env-file.ts';
-export { listNames } from './warnings.ts';
+export { listNames, mergeServices } from './warnings.ts';

@@ -41,3 +41,10 @@ export function noEffect(path: DocumentPath, message: string): Finding {
     group: { summary: 'these settings have no effect in a cluster', subject },
   };
 }
+
+/** Turns `a: fact` and `b: fact` into `a, b: fact`. */
+export function mergeServices(facts: readonly string[]): string[] {
+  const serviceOf = (fact: string): string => /^[\w.-]+(?=: )/.exec(fact)?.[0] ?? '';
+  const groups = Map.groupBy(new Set(facts), (fact) => fact.slice(serviceOf(fact).length));
+  return [...groups].map(([text, all]) => all.map(serviceOf).join(', ') + text);
+}

@@ -167,3 +167,15 @@ test('a blocked plan shows the blocker with its line, and not "nothing to change
     renderPlan({ planId: 'p', baseRev: 1, actions: [], warnings: [], blockers, impact }, [], texts),
   ).toBe('blocked: no network (b.yml:1)');
 });
+
+test('a plan prints one line for services with the same problem', () => {
+  const problems = ['a: no node', 'b: no port', 'c: no node'].map((message) => ({
+    path: '',
+    code: 'x',
+    message,
+  }));
+  const impact = { tasksStarted: 0, tasksRestarted: 0, tasksStopped: 0 };
+  expect(
+    renderPlan({ planId: 'p', baseRev: 1, actions: [], warnings: problems, blockers: problems, impact }),
+  ).toBe('warning: a, c: no node\nwarning: b: no port\nblocked: a, c: no node\nblocked: b: no port');
+});

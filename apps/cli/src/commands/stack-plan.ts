@@ -1,4 +1,4 @@
-import { placeInTexts, type NamedText } from '@skep/compose';
+import { mergeServices, placeInTexts, type NamedText } from '@skep/compose';
 import type { FieldProblem, Plan, PlanAction } from '@skep/contract';
 
 import { note } from '../output.ts';
@@ -31,6 +31,7 @@ export function renderPlan(plan: Plan, told: readonly Told[] = [], texts: readon
     const place = line === undefined || texts.length === 0 ? undefined : placeInTexts(texts, line);
     return place === undefined ? message : `${message} (${place.name}:${String(place.line)})`;
   };
+  const warnings = plan.warnings.filter((warning) => !isTold(warning)).map(({ message }) => message);
   const unchanged = plan.blockers.length === 0 ? ['nothing to change'] : [];
   const changed = plan.actions.filter(({ op }) => op !== 'keep').flatMap(renderAction);
   const { tasksStarted, tasksRestarted, tasksStopped } = plan.impact;
@@ -42,8 +43,8 @@ export function renderPlan(plan: Plan, told: readonly Told[] = [], texts: readon
           `tasks: ${String(tasksStarted)} started, ${String(tasksRestarted)} restarted, ${String(tasksStopped)} stopped`,
         ]),
     ...renderDrift(plan.actions),
-    ...plan.warnings.filter((warning) => !isTold(warning)).map(({ message }) => `warning: ${message}`),
-    ...plan.blockers.map((blocker) => `blocked: ${located(blocker)}`),
+    ...mergeServices(warnings).map((message) => `warning: ${message}`),
+    ...mergeServices(plan.blockers.map(located)).map((message) => `blocked: ${message}`),
   ].join('\n');
 }
 

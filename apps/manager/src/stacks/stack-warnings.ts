@@ -1,4 +1,4 @@
-import { listNames } from '@skep/compose';
+import { listNames, mergeServices } from '@skep/compose';
 import type { FieldProblem } from '@skep/contract';
 import type { ServiceSpec } from '@skep/model';
 
@@ -21,18 +21,22 @@ export function orderWarnings(
   return [...grouped.filter(isDangerous), ...warnings, ...grouped.filter((warning) => !isDangerous(warning))];
 }
 
-/** Merges messages of the form `fact; remedy` that have the same code and remedy. It keeps every fact. */
+/** Matches the volume name in the command of a remedy. */
+const VOLUME_ARGUMENT = /(?<="docker volume create )[^\s"]+/;
+
+/** Merges messages of the form `service: fact; remedy` that have the same code and remedy. It keeps every fact. */
 function groupByRemedy(warnings: readonly FieldProblem[]): FieldProblem[] {
   const parts = warnings.map((warning) => {
     const [fact = '', ...remedy] = warning.message.split('; ');
-    return { warning, fact, remedy };
+    return { warning, fact, remedy, general: remedy.map((text) => text.replace(VOLUME_ARGUMENT, 'VOLUME')) };
   });
-  const groups = Map.groupBy(parts, ({ warning, remedy }) => [warning.code, ...remedy].join());
+  const groups = Map.groupBy(parts, ({ warning, general }) => [warning.code, ...general].join());
   return [...groups.values()].flatMap((all) =>
-    all.slice(0, 1).map(({ warning, remedy }) => ({
-      ...warning,
-      message: [...all.map(({ fact }) => fact), ...remedy].join('; '),
-    })),
+    all.slice(0, 1).map(({ warning, remedy, general }) => {
+      const isSame = all.every((other) => other.remedy.join() === remedy.join());
+      const facts = mergeServices(all.map(({ fact }) => fact));
+      return { ...warning, message: [...facts, ...(isSame ? remedy : general)].join('; ') };
+    }),
   );
 }
 
