@@ -171,6 +171,7 @@ export class Engine implements EngineApi {
     this.#collector = new ImageCollector(context, watermarks, {
       measure: options.measureDisk,
       spare: async (imageIds) => exchange.cluster?.spare(imageIds),
+      pruneBuildCache: () => this.builds.pruneCache({ isPrunable: ({ kind }) => kind === 'step' }),
     });
     this.#collection = setInterval(() => {
       this.collectImages().catch((err: unknown) => {

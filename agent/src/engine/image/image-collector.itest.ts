@@ -1,4 +1,7 @@
-import { platformFromNodeArch } from '@skep/oci';
+import { readdirSync } from 'node:fs';
+import { Readable } from 'node:stream';
+
+import { buildTar, platformFromNodeArch } from '@skep/oci';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 
 import { EngineFixture } from '../testing/engine-fixture.ts';
@@ -43,6 +46,16 @@ test('a full disk costs unused images, never one that a container has or that ha
   expect(await fixture.engine.images.has(kept)).toBe(true);
   await fixture.engine.containers.remove(id);
   expect(await fixture.engine.collectImages()).toEqual([used]);
+});
+
+test('collecting a built image frees its layers, which the build cache shares', async () => {
+  const context = buildTar([{ path: 'Dockerfile', type: 'file', content: 'FROM scratch\nCOPY . /' }]);
+  const { imageId } = await fixture.engine.builds.build({
+    source: { kind: 'archive', archive: Readable.from([context]) },
+  });
+  percent = 95;
+  expect(await fixture.engine.collectImages()).toEqual([imageId]);
+  expect(readdirSync(`${fixture.root}/data/engine/l`)).toEqual([]);
 });
 
 test('an image that containers are being created of is never taken from under them', async () => {

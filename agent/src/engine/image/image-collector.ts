@@ -15,6 +15,7 @@ export class ImageCollector {
   readonly #watermarks: Watermarks;
   readonly #measure: () => Promise<number>;
   readonly #spare: SpareImages;
+  readonly #pruneBuildCache: () => Promise<unknown>;
   /** Image id -> when a container was last seen with it. */
   readonly #usedAtMs = new Map<string, number>();
   #running: Promise<readonly string[]> | undefined;
@@ -26,9 +27,15 @@ export class ImageCollector {
     {
       measure,
       spare,
-    }: { readonly measure?: (() => Promise<number>) | undefined; readonly spare: SpareImages },
+      pruneBuildCache,
+    }: {
+      readonly measure?: (() => Promise<number>) | undefined;
+      readonly spare: SpareImages;
+      readonly pruneBuildCache: () => Promise<unknown>;
+    },
   ) {
     this.#spare = spare;
+    this.#pruneBuildCache = pruneBuildCache;
     this.#context = context;
     this.#watermarks = watermarks;
     this.#measure = measure ?? (async () => usedPercent(await statfs(context.paths.dataRoot)));
@@ -59,6 +66,8 @@ export class ImageCollector {
         break;
       }
       await images.remove(chosen.id);
+      // The cache would keep the layers of a built image.
+      await this.#pruneBuildCache();
       removed.push(chosen.id);
       events.publish({
         kind: 'image',
