@@ -1,9 +1,8 @@
 import { SwarmError } from '@skep/kernel';
 
-const PATTERN_CHARS_MAX = 512;
+import { nameMatcher } from '../../engine/dockerfile/wildcards.ts';
 
-/** A wildcard, or a test for one character. */
-type Token = '*' | ((char: string) => boolean);
+const PATTERN_CHARS_MAX = 512;
 
 /**
  * Whether an image name matches a `reference` filter: a glob over the whole name, or over the name without tag or
@@ -11,45 +10,22 @@ type Token = '*' | ((char: string) => boolean);
  */
 export function matchesReference(pattern: string, name: string): boolean {
   const bare = name.replace(/@.*$/, '').replace(/:[^/:]+$/, '');
-  const tokens = tokenize(pattern);
-  return matchesTokens(tokens, name) || matchesTokens(tokens, bare);
+  const matchers = matchersOf(pattern);
+  return [name, bare]
+    .map((text) => text.split('/'))
+    .some(
+      (parts) =>
+        parts.length === matchers.length && matchers.every((matches, at) => matches(parts[at] ?? '')),
+    );
 }
 
-function tokenize(pattern: string): readonly Token[] {
-  const parts = pattern.length > PATTERN_CHARS_MAX ? undefined : (pattern.match(/\[[^\]]+\]|\\.|./gs) ?? []);
-  if (parts === undefined || parts.some((part) => part === '[' || part === '\\')) {
+/** One matcher for each part between slashes. */
+function matchersOf(pattern: string): readonly ((part: string) => boolean)[] {
+  if (pattern.length > PATTERN_CHARS_MAX || /[[\\]/.test(pattern.replaceAll(/\[[^\]]+\]|\\./gs, ''))) {
     throw new SwarmError(
       'invalid_argument',
       `invalid filter 'reference=${pattern.slice(0, 200)}': syntax error in pattern`,
     );
   }
-  return parts.map((part): Token => {
-    if (part === '*') {
-      return part;
-    }
-    if (!part.startsWith('[')) {
-      return (char) => (part === '?' ? char !== '/' : char === part.at(-1));
-    }
-    const isNegated = part.startsWith('[^');
-    const ranges = [...part.slice(isNegated ? 2 : 1, -1).matchAll(/\\?(.)(?:-\\?(.))?/gs)];
-    return (char) => ranges.some(([, low = '', high = low]) => low <= char && char <= high) !== isNegated;
-  });
-}
-
-/** Tracks all reachable positions at once, so no pattern causes backtracking. */
-function matchesTokens(tokens: readonly Token[], text: string): boolean {
-  let reached = [true];
-  for (const token of tokens) {
-    const next = [token === '*' && reached[0] === true];
-    for (let at = 0; at < text.length; at += 1) {
-      const char = text.charAt(at);
-      next.push(
-        token === '*'
-          ? reached[at + 1] === true || (next[at] === true && char !== '/')
-          : reached[at] === true && token(char),
-      );
-    }
-    reached = next;
-  }
-  return reached[text.length] === true;
+  return pattern.split(/\/(?![^[]*\])/).map(nameMatcher);
 }

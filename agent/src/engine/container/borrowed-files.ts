@@ -2,17 +2,16 @@ import type { Readable } from 'node:stream';
 
 import { unwrap } from '@skep/kernel';
 
-import { mountWordsOf, readInRoot } from '../runtime/system-calls.ts';
+import { mountWordsOf } from '../runtime/system-calls.ts';
 import { resolveUser, type ResolvedUser } from '../state/user-lookup.ts';
 import type { ContainerEntry } from '../state/container-record.ts';
 import type { EngineContext } from '../state/engine-context.ts';
 import type { ArchiveRoot } from './container-archive.ts';
 import type { ContainerLifecycle } from './container-lifecycle.ts';
+import { readUserDatabase } from './container-spec.ts';
 import { unmake } from './made-ahead.ts';
 import { giveRootBack, lendRoot, rootOfProcess } from './own-roots.ts';
 import { openMountOfPath } from './stopped-mounts.ts';
-
-const PASSWD_BYTES_MAX = 1024 * 1024;
 
 interface Loan {
   readonly at: ArchiveRoot;
@@ -55,11 +54,9 @@ export class BorrowedFiles {
 
   /** Resolves the container's user with its own /etc/passwd and /etc/group. */
   findUser(entry: ContainerEntry): Promise<ResolvedUser> {
-    return this.use({ entry }, ({ root }) => {
-      const passwd = readInRoot(root, '/etc/passwd', PASSWD_BYTES_MAX);
-      const group = readInRoot(root, '/etc/group', PASSWD_BYTES_MAX);
-      return Promise.resolve(unwrap(resolveUser(entry.record.effective.user, [], { passwd, group })));
-    });
+    return this.use({ entry }, ({ root }) =>
+      Promise.resolve(unwrap(resolveUser(entry.record.effective.user, [], readUserDatabase(root)))),
+    );
   }
 
   #borrow(entry: ContainerEntry, path: string | undefined): Promise<Loan> {
