@@ -136,7 +136,7 @@ describe('texts', () => {
 
   test('name in comments only pages that exist', () => {
     const isThere = (page: string): boolean =>
-      tracked.some((path) => path === page || path.endsWith(`/${page.replace(/^(\.\.?\/)+/, '')}`));
+      tracked.some((path) => `/${path}`.endsWith(`/${page.replace(/^(\.\.?\/)+/, '')}`));
     const named = sources.flatMap((path) =>
       [...read(path).matchAll(/[\w./-]+\.md\b/g)].map(([page]) => ({ path, page })),
     );

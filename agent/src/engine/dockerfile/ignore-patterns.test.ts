@@ -2,17 +2,17 @@ import { expect, test } from 'vitest';
 
 import { IgnorePatterns } from './ignore-patterns.ts';
 
-const PATHS = ['a.md', 'b.txt', 'd', 'd/c.md', 'd/e/f.md'];
+const PATHS = ['a.js', 'b.txt', 'd', 'd/c.js', 'd/e/f.js'];
 
 test.each([
-  ['*.md', 'a.md'],
-  ['**/*.md', 'a.md d/c.md d/e/f.md'],
-  ['**.md !d/e', 'a.md d/c.md'],
-  ['d/', 'd d/c.md d/e/f.md'],
-  ['d/**', 'd/c.md d/e/f.md'],
-  ['* !d d/*/?.md', 'a.md b.txt d/e/f.md'],
-  ['[^b-z].*', 'a.md'],
-  ['\\*.md', ''],
+  ['*.js', 'a.js'],
+  ['**/*.js', 'a.js d/c.js d/e/f.js'],
+  ['**.js !d/e', 'a.js d/c.js'],
+  ['d/', 'd d/c.js d/e/f.js'],
+  ['d/**', 'd/c.js d/e/f.js'],
+  ['* !d d/*/?.js', 'a.js b.txt d/e/f.js'],
+  ['[^b-z].*', 'a.js'],
+  ['\\*.js', ''],
 ])('%s excludes %j', (patterns, excluded) => {
   const matcher = new IgnorePatterns(patterns.split(' '));
   expect(PATHS.filter((path) => matcher.excludes(path)).join(' ')).toBe(excluded);
