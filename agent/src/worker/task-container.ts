@@ -99,6 +99,25 @@ function toMount(mount: Mount, context: TemplateContext): MountConfig {
   }
 }
 
+/** An image name is not a template: the manager has checked its registry as written. */
+function toMounts(
+  { mounts = [], imageMounts = [] }: ContainerSpec,
+  context: TemplateContext,
+): MountConfig[] | undefined {
+  const all = [
+    ...mounts.map((mount) => toMount(mount, context)),
+    ...imageMounts.map(({ image, target, subpath }): MountConfig =>
+      defined({
+        type: 'image' as const,
+        source: image,
+        target: expandTemplate(target, context, 'mount target'),
+        subpath,
+      }),
+    ),
+  ];
+  return all.length === 0 ? undefined : all;
+}
+
 function toHealthcheck(container: ContainerSpec): HealthcheckConfig | undefined {
   const check = container.healthcheck;
   if (check === undefined) {
@@ -209,7 +228,7 @@ export function toContainerConfig(task: Task, node: NodeFacts, payloads: Payload
     stopSignal: container.stopSignal === '' ? undefined : container.stopSignal,
     stopTimeoutSeconds: Math.ceil(effectiveStopGraceNs(container) / NS_PER_SECOND),
     healthcheck: toHealthcheck(container),
-    mounts: container.mounts?.map((mount) => toMount(mount, context)),
+    mounts: toMounts(container, context),
     files: injectedFilesOf(task, node, payloads),
     resources: toResources(task),
     security: toSecurity(container),

@@ -1,4 +1,4 @@
-import { formatBytes, type SwarmError } from '@skep/kernel';
+import { SwarmError, formatBytes } from '@skep/kernel';
 import type { Task, TaskReason } from '@skep/model';
 
 import type { HealthState } from '../engine/api/container-api.ts';
@@ -26,13 +26,20 @@ function registryOf(image: string): string {
   return rest.length > 0 && (/[.:]/.test(first) || first === 'localhost') ? first : 'docker.io';
 }
 
+/** Records which of a task's images a pull error is about. */
+export function withImage(error: unknown, image: string): unknown {
+  return error instanceof SwarmError
+    ? new SwarmError(error.code, error.message, { cause: error, details: { ...error.details, image } })
+    : error;
+}
+
 /** Why the engine refused a step. Errors name their own reason where they are born; the others are told by their code. */
 export function refusalReason(error: SwarmError, step: 'prepare' | 'start', task: Task): TaskReason {
-  const { reason: code, params } = error.details;
+  const { reason: code, params, image: pulled } = error.details;
   if (typeof code === 'string') {
     return reason(code, params as Readonly<Record<string, string>> | undefined);
   }
-  const { image } = task.spec.container;
+  const image = typeof pulled === 'string' ? pulled : task.spec.container.image;
   const source = { ref: image, registry: registryOf(image) };
   if (step === 'prepare') {
     switch (error.code) {

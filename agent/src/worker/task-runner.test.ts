@@ -1,6 +1,6 @@
 import { until } from '@skep/kernel/testing';
 import { pino } from 'pino';
-import { describe, expect, test } from 'vitest';
+import { describe, expect, test, vi } from 'vitest';
 
 import { SwarmError, type Timers } from '@skep/kernel';
 import type { ContainerHooks, Task, TaskState, TaskStatus } from '@skep/model';
@@ -229,6 +229,19 @@ describe('TaskRunner', () => {
       reason: { code: 'image.notfound' },
     });
     expect(host.calls).toEqual(['pull']);
+  });
+
+  test('a mounted image that cannot be pulled is named in the reason', async () => {
+    const host = new FakeHost();
+    const { ports } = host;
+    vi.spyOn(ports.puller, 'ensure')
+      .mockResolvedValueOnce()
+      .mockRejectedValue(new SwarmError('not_found', 'No such image'));
+    const container = { image: 'web', imageMounts: [{ image: 'site:1', target: '/a' }] };
+    const task = { ...newTask('running'), spec: { container } };
+    new TaskRunner(ports, { task, status: task.status, container: { kind: 'none' } }).poke();
+    await until(() => host.reports.includes('rejected'));
+    expect(host.statuses.at(-1)?.reason).toMatchObject({ code: 'image.notfound', params: { ref: 'site:1' } });
   });
 
   test('a tag that is here is used when its registry does not answer', async () => {

@@ -1,7 +1,14 @@
 import type { Logger } from 'pino';
 
 import { SwarmError, assertNever, defined, errorMessage, isSwarmError, type Timers } from '@skep/kernel';
-import { isTerminalState, oneAddress, type PortConfig, type Task, type TaskStatus } from '@skep/model';
+import {
+  imagesOf,
+  isTerminalState,
+  oneAddress,
+  type PortConfig,
+  type Task,
+  type TaskStatus,
+} from '@skep/model';
 
 import type { ContainerApi, ContainerSummary, ExitStatus, HealthState } from '../engine/api/container-api.ts';
 import type { ExecApi } from '../engine/api/exec-api.ts';
@@ -18,6 +25,7 @@ import {
   type TaskSituation,
   type TaskStep,
 } from './task-machine.ts';
+import { withImage } from './task-reason.ts';
 import type { VolumeWriters } from './volume-writers.ts';
 
 /** How long a task waits for a secret or config that was not sent yet before it looks again. */
@@ -296,7 +304,13 @@ export class TaskRunner {
   async #prepare(): Promise<void> {
     injectedFilesOf(this.#task, this.#ports.node(), this.#ports.payloads());
     const { id: taskId, serviceName, spec } = this.#task;
-    await this.#ports.puller.ensure({ reference: spec.container.image, taskId, serviceName });
+    for (const reference of imagesOf(spec.container)) {
+      try {
+        await this.#ports.puller.ensure({ reference, taskId, serviceName });
+      } catch (error) {
+        throw withImage(error, reference);
+      }
+    }
     if (this.#isObsolete()) {
       return;
     }

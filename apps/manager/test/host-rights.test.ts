@@ -262,6 +262,15 @@ test("a registry on the host's loopback needs host.network, except in an upgrade
     outcome(deployer.call('patchService', { params, body: { task: { container: { image } } } }));
   expect(await update('localhost:5000/app:2')).toBe('ok');
   expect(await update('localhost:22/app:2')).toContain('host.network');
+  const mount = (image: string) =>
+    outcome(
+      deployer.call('patchService', {
+        params,
+        body: { task: { container: { imageMounts: [{ image, target: '/a' }] } } },
+      }),
+    );
+  expect(await mount('inner.test/site')).toContain('host.network');
+  expect(await mount('outer.test/site')).toBe('ok');
   await give('host.network');
   expect(await create('other', 'localhost:5000/app')).toBe('ok');
 });

@@ -142,6 +142,14 @@ test('the last copy of an image that a service or its rollback needs is removed 
   expect(await removeImage('current:1', { force: true })).toBe('');
 });
 
+test('a mounted image is protected from prune and removal', async () => {
+  await useImages(['one']);
+  const imageMounts = [{ image: 'unused:1', target: '/a' }];
+  await api.call('createService', { body: { ...specOf('current:1', { imageMounts }), name: 'site' } });
+  expect((await api.call('planPrune', { query: {} })).items).toEqual([]);
+  expect(await removeImage('unused:1', {})).toContain('service site needs unused:1');
+});
+
 test('a pushed image is still needed by a service that is pinned to its local digest', async () => {
   const [manifest, pushed] = [`sha256:${'1'.repeat(64)}`, `sha256:${'2'.repeat(64)}`];
   await api.call('createService', { body: specOf(`app:1@${manifest}`) });

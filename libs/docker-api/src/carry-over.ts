@@ -10,12 +10,13 @@ type Tuning = ContainerSpec['tuning'];
  * it and writes it back means the rest to stay.
  */
 export function withUnspoken(update: ServiceSpec, stored: ServiceSpec): ServiceSpec {
-  const { domainname, hostAccess, hooks, tuning } = stored.task.container;
+  const { domainname, hostAccess, hooks, imageMounts, tuning } = stored.task.container;
   const container = defined<ContainerSpec>({
     ...update.task.container,
     domainname,
     hostAccess,
     hooks,
+    imageMounts,
     mounts: update.task.container.mounts?.map((mount) => withTmpfsOptions(mount, stored)),
     tuning: tuningOf(update.task.container.tuning, tuning),
   });

@@ -29,6 +29,7 @@ const UNORDERED: Readonly<Record<string, SortKey>> = {
   'task.container.env': byPrefix('='),
   'task.container.groups': byValue,
   'task.container.mounts': byField('target'),
+  'task.container.imageMounts': byField('target'),
   'task.container.dns.options': byPrefix(':'),
   'task.container.secrets': byField('file'),
   'task.container.configs': byField('file'),

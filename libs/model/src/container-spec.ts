@@ -63,6 +63,15 @@ export const Mount = z
   });
 export type Mount = z.infer<typeof Mount>;
 
+/** The files of an image, mounted read-only. It is not a `Mount`, because released clients know only three mount types. */
+export const ImageMount = z.strictObject({
+  image: z.string().min(1, 'image must be provided').max(1024),
+  target: AbsolutePath,
+  /** A file or directory of the image. Symbolic links and `..` resolve inside the image. */
+  subpath: z.string().min(1).max(4096).optional(),
+});
+export type ImageMount = z.infer<typeof ImageMount>;
+
 /** Where the content of a secret or config appears inside the container. */
 export const FileTarget = z.strictObject({
   name: z.string().min(1).max(4096),
@@ -158,6 +167,7 @@ export const ContainerSpec = z.strictObject({
   hostAccess: HostAccess.optional(),
   tuning: ContainerTuning.optional(),
   hooks: ContainerHooks.optional(),
+  imageMounts: z.array(ImageMount).max(32).optional(),
 });
 export type ContainerSpec = z.infer<typeof ContainerSpec>;
 
@@ -166,3 +176,8 @@ export const hasTmpfsOptions = ({ mounts = [] }: ContainerSpec): boolean =>
 
 export const hasCustomConfinement = ({ hostAccess = {} }: ContainerSpec): boolean =>
   hostAccess.appArmorProfile !== undefined || hostAccess.systemPaths !== undefined;
+
+/** The distinct images that a container needs on its node, starting with the one that it runs. */
+export const imagesOf = ({ image, imageMounts = [] }: ContainerSpec): string[] => [
+  ...new Set([image, ...imageMounts.map((mount) => mount.image)]),
+];

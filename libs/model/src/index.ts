@@ -32,6 +32,8 @@ export {
   TmpfsOption,
   hasCustomConfinement,
   hasTmpfsOptions,
+  imagesOf,
+  ImageMount,
   ConfigReference,
   ContainerSpec,
   FileTarget,

@@ -11,7 +11,6 @@ const REJECTED: Readonly<Record<string, string>> = {
   'ports: ["80:80", "80:81"]': 'port 80/tcp is already published',
   'volumes: ["data:a"]': 'absolute path',
   'volumes: ["/a:ro"]': 'absolute path',
-  'volumes: [{type: image, source: "assets:1", target: /a, image: {subpath: www}}]': 'made of images',
   'volumes_from: ["container:other"]': 'not a service',
   'network_mode: "service:db"': 'another node',
   'pre_start: [{command: [a]}]': 'run the step as a service',

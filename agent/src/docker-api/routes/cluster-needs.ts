@@ -1,5 +1,6 @@
 import { allPages, type ServiceView } from '@skep/contract';
 import { isSwarmError } from '@skep/kernel';
+import { imagesOf } from '@skep/model';
 import { familiarReference, parseReferenceParts } from '@skep/oci';
 
 import type { ImageDetails } from '../../engine/api/image-api.ts';
@@ -39,7 +40,7 @@ async function listServices({ node, swarm }: DockerApiContext): Promise<readonly
 
 function userOf(image: ImageDetails, services: readonly ServiceView[] | undefined): string | undefined {
   const isUsedBy = (spec: ServiceView['spec'] | undefined): boolean =>
-    spec !== undefined && isReferenceTo(image, spec.task.container.image);
+    spec !== undefined && imagesOf(spec.task.container).some((name) => isReferenceTo(image, name));
   const current = services?.find(({ spec }) => isUsedBy(spec));
   if (current !== undefined) {
     return `service ${current.spec.name} needs`;

@@ -2,7 +2,7 @@ import dns from 'node:dns/promises';
 
 import type { ReadTx } from '@skep/controlplane';
 import { SwarmError, isLoopbackHost } from '@skep/kernel';
-import { imagePlaceOf, type ServiceSpec } from '@skep/model';
+import { imagesOf, imagePlaceOf, type ServiceSpec } from '@skep/model';
 
 import { within } from '../common/within.ts';
 import type { Principal } from './principal.ts';
@@ -32,15 +32,17 @@ export function loopbackRefusal(tx: ReadTx, what: string, path: string): SwarmEr
   });
 }
 
-const registryOf = (spec: ServiceSpec): string => imagePlaceOf(spec.task.container.image).registry;
+const registriesOf = (spec: ServiceSpec): string[] =>
+  imagesOf(spec.task.container).map((image) => imagePlaceOf(image).registry);
 
 /** The registries that `specs` name and that their services do not use already. */
 export function addedRegistries(tx: ReadTx, specs: readonly ServiceSpec[]): string[] {
-  const added = specs.filter((spec) => {
+  const added = specs.flatMap((spec) => {
     const before = tx.byName('service', spec.name)?.spec;
-    return before === undefined || registryOf(before) !== registryOf(spec);
+    const known = before === undefined ? [] : registriesOf(before);
+    return registriesOf(spec).filter((registry) => !known.includes(registry));
   });
-  return [...new Set(added.map(registryOf))].filter((registry) => registry !== 'docker.io');
+  return [...new Set(added)].filter((registry) => registry !== 'docker.io');
 }
 
 /**

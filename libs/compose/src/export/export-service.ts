@@ -49,7 +49,7 @@ export function exportService(key: string, spec: ServiceSpec, books: Books): obj
     healthcheck: exportHealthcheck(container.healthcheck),
     ports: exportPorts(spec),
     ...exportNetworks(key, spec.task, books),
-    ...exportMounts(container.mounts, books.volumes),
+    ...exportMounts(container, books.volumes),
     secrets: container.secrets?.map(({ secretName, file }) =>
       exportReference(books.secrets.keyOf(secretName), file, ''),
     ),
@@ -137,12 +137,23 @@ function exportNetworks(key: string, { networks = [] }: TaskSpec, books: Books):
 }
 
 /** Only the short syntax has tmpfs options. The tmpfs mounts after such a mount use it too, which keeps their order. */
-function exportMounts(mounts: readonly Mount[] | undefined, volumes: VolumeBook): object {
+function exportMounts({ mounts, imageMounts = [] }: ContainerSpec, volumes: VolumeBook): object {
   const first = mounts?.findIndex(({ tmpfs }) => tmpfs?.options !== undefined) ?? -1;
-  const { long, short } = Object.groupBy(mounts ?? [], ({ type }, index) =>
+  const { long = [], short } = Object.groupBy(mounts ?? [], ({ type }, index) =>
     type === 'tmpfs' && first >= 0 && index >= first ? 'short' : 'long',
   );
-  return { volumes: long?.map((mount) => exportMount(mount, volumes)), tmpfs: short?.map(exportShortTmpfs) };
+  const all = [
+    ...long.map((mount) => exportMount(mount, volumes)),
+    ...imageMounts.map(({ image, target, subpath }) =>
+      defined({
+        type: 'image',
+        source: image,
+        target,
+        image: subpath === undefined ? undefined : { subpath },
+      }),
+    ),
+  ];
+  return { volumes: all.length === 0 ? undefined : all, tmpfs: short?.map(exportShortTmpfs) };
 }
 
 function exportShortTmpfs({

@@ -85,6 +85,7 @@ const volume = settings({
   }),
   volume: settings({ nocopy: flag, subpath: text, labels: keyValues }),
   tmpfs: settings({ size, mode: fileMode }),
+  image: settings({ subpath: nonEmpty }),
 });
 export type LongVolume = Made<typeof volume>;
 

@@ -79,7 +79,9 @@ export const keyHelp: KeyHelp = {
   'services.expose': 'Needs no word: services of a network reach all ports of each other',
   'services.volumes':
     'What is mounted: `data:/var/lib/data` for a volume, `./site.conf:/etc/site.conf:ro` for a file',
-  'services.volumes.type': 'What is mounted: a volume, a path of the node, or memory',
+  'services.volumes.type': 'What is mounted: a volume, a path of the node, memory, or an image',
+  'services.volumes.image': 'Settings of a mounted image',
+  'services.volumes.image.subpath': 'A file or directory of the image to mount',
   'services.volumes.source': 'The volume’s name, or the path on the node',
   'services.volumes.target': 'Where it is in the container',
   'services.volumes.read_only': '`true`: the program can only read it',

@@ -79,7 +79,9 @@ export const keyHelp: KeyHelp = {
   'services.expose': 'Inutile : les services d’un réseau joignent tous leurs ports',
   'services.volumes':
     'Ce qui est monté : `data:/var/lib/data` pour un volume, `./site.conf:/etc/site.conf:ro` pour un fichier',
-  'services.volumes.type': 'Ce qui est monté : un volume, un chemin du nœud ou de la mémoire',
+  'services.volumes.type': 'Ce qui est monté : un volume, un chemin du nœud, de la mémoire ou une image',
+  'services.volumes.image': 'Réglages d’une image montée',
+  'services.volumes.image.subpath': 'Un fichier ou un dossier de l’image à monter',
   'services.volumes.source': 'Le nom du volume, ou le chemin sur le nœud',
   'services.volumes.target': 'Sa place dans le conteneur',
   'services.volumes.read_only': '`true` : le programme ne peut que lire',

@@ -15,7 +15,7 @@ import { toTuning } from './tuning.ts';
 
 export function toContainer(key: string, service: ComposeService, context: StackContext): ContainerSpec {
   const path: DocumentPath = ['services', key];
-  const { mounts, brought } = toMounts(service, path, context);
+  const { mounts, imageMounts, brought } = toMounts(service, path, context);
   const { privileges, confinement } = toSecurity(service, path, context);
   return defined({
     image: runImageOf(key, service, context),
@@ -35,6 +35,7 @@ export function toContainer(key: string, service: ComposeService, context: Stack
     stopGracePeriodNs: service.stop_grace_period,
     healthcheck: toHealthcheck(service),
     mounts,
+    imageMounts,
     hosts: toHosts(service, path, context),
     dns:
       (service.dns ?? service.dns_search ?? service.dns_opt)

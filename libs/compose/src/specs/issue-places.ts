@@ -20,6 +20,7 @@ const SOURCES: readonly (readonly [spec: string, source: string])[] = [
   ['task.container.stopGracePeriodNs', 'stop_grace_period'],
   ['task.container.healthcheck', 'healthcheck'],
   ['task.container.mounts', 'volumes'],
+  ['task.container.imageMounts', 'volumes'],
   ['task.container.hosts', 'extra_hosts'],
   ['task.container.dns', 'dns'],
   ['task.container.secrets', 'secrets'],

@@ -1,10 +1,11 @@
 import { defined, parseBytes } from '@skep/kernel';
-import { bindRecursion, type Mount, type ServiceSpec } from '@skep/model';
+import { bindRecursion, type ImageMount, type Mount, type ServiceSpec } from '@skep/model';
 
 import type { DocumentPath } from '../diagnostics.ts';
 import type { ComposeService, ComposeVolume, LongVolume } from '../shape/compose-file.ts';
 import { findDataDirectories, fromBeside, type RelativeBind } from './beside.ts';
 import type { BroughtFile } from './brought-files.ts';
+import { isImageName } from './image-name.ts';
 import {
   accessOfShort,
   ignoredTmpfsOptions,
@@ -18,17 +19,23 @@ import { declaredName, lastOfEach, plain, STACK_LABEL, type StackContext } from 
 
 export interface ServiceMounts {
   readonly mounts: Mount[] | undefined;
+  readonly imageMounts: ImageMount[] | undefined;
   /** Files that lie beside the text and travel with it. */
   readonly brought: readonly BroughtFile[];
 }
 
 export function toMounts(service: ComposeService, path: DocumentPath, context: StackContext): ServiceMounts {
   const brought: BroughtFile[] = [];
+  const images: ImageMount[] = [];
   const mounts = distinctVolumes(service, path, context).flatMap(([index, volume]): Mount[] => {
     const at = [...path, 'volumes', index];
     const mount =
       typeof volume === 'string' ? shortMount(volume, at, context) : longMount(volume, at, context);
     if (mount === undefined) {
+      return [];
+    }
+    if ('image' in mount) {
+      images.push(mount);
       return [];
     }
     if (mount.type !== 'bind' || mount.source === undefined || mount.source.startsWith('/')) {
@@ -62,7 +69,7 @@ export function toMounts(service: ComposeService, path: DocumentPath, context: S
     }
     if (!parsed.ok) {
       context.report({ severity: 'error', path: at, message: parsed.error.message });
-    } else if (mounts.some(({ target }) => target === parsed.value.target)) {
+    } else if ([...mounts, ...images].some(({ target }) => target === parsed.value.target)) {
       context.report({
         severity: 'error',
         path: at,
@@ -78,7 +85,11 @@ export function toMounts(service: ComposeService, path: DocumentPath, context: S
       ? []
       : [{ type: 'tmpfs', target: '/dev/shm', tmpfs: { sizeBytes: service.shm_size } }];
   const all = [...mounts, ...lastOfEach(temporary, targetOf), ...shared];
-  return { mounts: all.length === 0 ? undefined : all, brought };
+  return {
+    mounts: all.length === 0 ? undefined : all,
+    imageMounts: images.length === 0 ? undefined : images,
+    brought,
+  };
 }
 
 /** The last volume for each mount point, with its index. */
@@ -148,14 +159,17 @@ function shortMount(text: string, path: DocumentPath, { report }: StackContext):
 }
 
 const TYPES_NOT_THERE = {
-  image: 'volumes cannot be made of images; build the files into the image, or bring them as configs',
   cluster: 'there are no cluster volumes; use a volume with driver_opts, of NFS say',
   npipe: 'named pipes are of Windows',
 } as const;
 
-function longMount(volume: LongVolume, path: DocumentPath, { report }: StackContext): Mount | undefined {
+function longMount(
+  volume: LongVolume,
+  path: DocumentPath,
+  { report }: StackContext,
+): Mount | ImageMount | undefined {
   const { type = 'volume', target, source } = volume;
-  if (type === 'image' || type === 'cluster' || type === 'npipe') {
+  if (type === 'cluster' || type === 'npipe') {
     report({ severity: 'error', path: [...path, 'type'], message: TYPES_NOT_THERE[type] });
     return undefined;
   }
@@ -163,6 +177,9 @@ function longMount(volume: LongVolume, path: DocumentPath, { report }: StackCont
     const message = 'target is missing: an absolute path in the container';
     report({ severity: 'error', path: target === undefined ? path : [...path, 'target'], message });
     return undefined;
+  }
+  if (type === 'image') {
+    return imageMount({ ...volume, target }, path, report);
   }
   const { bind, volume: named, tmpfs } = volume;
   return defined<Mount>({
@@ -186,6 +203,18 @@ function longMount(volume: LongVolume, path: DocumentPath, { report }: StackCont
           }),
     tmpfs: tmpfs === undefined ? undefined : defined({ sizeBytes: tmpfs.size, mode: tmpfs.mode }),
   });
+}
+
+function imageMount(
+  { source = '', target, image }: LongVolume & { readonly target: string },
+  path: DocumentPath,
+  report: StackContext['report'],
+): ImageMount | undefined {
+  if (!isImageName(source)) {
+    report({ severity: 'error', path, message: 'source must be an image name, such as team/assets:1.2' });
+    return undefined;
+  }
+  return defined<ImageMount>({ image: source, target, subpath: image?.subpath });
 }
 
 function withDeclaredVolume(mount: Mount, path: DocumentPath, context: StackContext): Mount {

@@ -1,3 +1,4 @@
+import { imagesOf } from '@skep/model';
 import type { ReadTx } from '@skep/store';
 
 import { isReady, type ImageBook } from '../images/image-book.ts';
@@ -12,7 +13,7 @@ import type { ImageToSave } from './backup-destination.ts';
  */
 export function localImages(tx: ReadTx, book: ImageBook): ImageToSave[] {
   const specs = tx.list('service').flatMap(({ spec, previousSpec }) => [spec, previousSpec ?? spec]);
-  const names = new Set(specs.map(({ task }) => task.container.image));
+  const names = new Set(specs.flatMap(({ task }) => imagesOf(task.container)));
   const saved = new Set(tx.list('backup').flatMap(({ images = [] }) => images.map(({ name }) => name)));
   return [...names].sort().flatMap((name) => {
     const reference = readImageName(name);

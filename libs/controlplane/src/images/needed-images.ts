@@ -1,3 +1,4 @@
+import { imagesOf } from '@skep/model';
 import type { ReadTx } from '@skep/store';
 import type { NodeImage } from '@skep/wire';
 
@@ -15,7 +16,9 @@ export interface Needs {
 /** `readCopy` gives the text of a stack's kept revision. */
 export function neededImages(tx: ReadTx, readCopy: (packed: string) => string): Needs {
   const specs = tx.list('service').flatMap(({ spec, previousSpec }) => [spec, previousSpec ?? spec]);
-  const references = specs.map(({ task }) => readImageName(task.container.image));
+  const references = specs
+    .flatMap(({ task }) => imagesOf(task.container))
+    .map((image) => readImageName(image));
   const digests = references.flatMap(({ digest }) => digest ?? []);
   const names = references.filter(({ digest }) => digest === undefined).map(fullTag);
   const texts = tx

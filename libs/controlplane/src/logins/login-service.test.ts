@@ -97,3 +97,10 @@ test('handing out a login is audited with registry and node', async () => {
   const target = { kind: 'registryLogin', id: 'l0', name: 'registry.example.com' };
   expect(uses).toEqual([{ target, sentTo: 'node n1 for registry.example.com' }]);
 });
+
+test('a node gets credentials for an image that its task mounts', async () => {
+  const { ask, run } = aCluster([{ credentials }]);
+  const container = { image: 'web', imageMounts: [{ image: IMAGE, target: '/a' }] };
+  run((tx) => tx.patch('task', 't1', { spec: { container } }));
+  expect(await ask()).toMatchObject({ login: { credentials } });
+});

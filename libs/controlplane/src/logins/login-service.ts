@@ -1,5 +1,11 @@
 import { SwarmError, errorMessage, type Clock } from '@skep/kernel';
-import { compareTaskStates, isTerminalState, type Login, type RegistryCredentials } from '@skep/model';
+import {
+  imagesOf,
+  compareTaskStates,
+  isTerminalState,
+  type Login,
+  type RegistryCredentials,
+} from '@skep/model';
 import { loginsFor } from '@skep/orchestrator';
 import type { ReadTx } from '@skep/store';
 import { PullLoginRequest, decodeFrame, encodeFrame, toWireError, type PullLoginAnswer } from '@skep/wire';
@@ -90,7 +96,7 @@ export class LoginService {
       const task = tx.get('task', taskId);
       const isNeeded =
         task?.nodeId === nodeId &&
-        task.spec.container.image === image &&
+        imagesOf(task.spec.container).includes(image) &&
         !isTerminalState(task.status.state) &&
         compareTaskStates(task.desiredState, 'running') <= 0;
       if (!isNeeded) {

@@ -1,5 +1,6 @@
 import { SwarmError } from '@skep/kernel';
 import {
+  imagesOf,
   imagePlaceOf,
   registryName,
   type Login,
@@ -53,7 +54,9 @@ export function giveServiceLogin(
 
 /** Removes the logins of a service that neither of its specs has a use for; without specs all of them. */
 export function dropServiceLogins(tx: WriteTx, serviceId: string, specs: readonly ServiceSpec[] = []): void {
-  const used = new Set(specs.map(({ task }) => imagePlaceOf(task.container.image).registry));
+  const used = new Set(
+    specs.flatMap(({ task }) => imagesOf(task.container)).map((image) => imagePlaceOf(image).registry),
+  );
   for (const login of tx.list('login')) {
     if (login.serviceId === serviceId && !used.has(login.registry)) {
       tx.remove('login', login.id);

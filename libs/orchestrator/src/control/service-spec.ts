@@ -43,6 +43,9 @@ export function resolveServiceSpec(tx: ReadTx, spec: ServiceSpec, ownId?: string
   if (hasCustomConfinement(spec.task.container)) {
     assertManagerLevel(tx, VOLUMES_LEVEL, 'AppArmor profiles and unconfined system paths');
   }
+  if (spec.task.container.imageMounts !== undefined) {
+    assertManagerLevel(tx, VOLUMES_LEVEL, 'image mounts');
+  }
   assertMeshLabels(spec);
   assertPortsFree(tx, spec, ownId);
   if (needsIngress(spec) && ingressNetwork(tx) === undefined) {
@@ -58,16 +61,18 @@ export function resolveServiceSpec(tx: ReadTx, spec: ServiceSpec, ownId?: string
 
 function assertMounts(task: TaskSpec): void {
   const targets = new Set<string>();
-  task.container.mounts?.forEach((mount, index) => {
-    if (targets.has(mount.target)) {
-      throw invalidField(
-        `task.container.mounts[${String(index)}].target`,
-        `ContainerSpec: duplicate mount point: ${mount.target}`,
-        'duplicate',
-      );
-    }
-    targets.add(mount.target);
-  });
+  for (const field of ['mounts', 'imageMounts'] as const) {
+    task.container[field]?.forEach((mount, index) => {
+      if (targets.has(mount.target)) {
+        throw invalidField(
+          `task.container.${field}[${String(index)}].target`,
+          `ContainerSpec: duplicate mount point: ${mount.target}`,
+          'duplicate',
+        );
+      }
+      targets.add(mount.target);
+    });
+  }
 }
 
 function assertPlacement(task: TaskSpec): void {

@@ -105,11 +105,15 @@ export function demandOf(service: Service, task: Pick<Task, 'spec'>): Demand {
   };
 }
 
-/** The session level from which agents accept tmpfs options, AppArmor profiles and unconfined system paths. */
+/** The session level from which agents accept tmpfs options, image mounts, AppArmor profiles and unconfined system paths. */
 const CONTAINER_OPTIONS_LEVEL = 9;
 
 function sessionLevelFor({ spec }: Pick<Task, 'spec'>, hasHostAddress: boolean): number {
-  if (hasTmpfsOptions(spec.container) || hasCustomConfinement(spec.container)) {
+  if (
+    hasTmpfsOptions(spec.container) ||
+    hasCustomConfinement(spec.container) ||
+    spec.container.imageMounts !== undefined
+  ) {
     return CONTAINER_OPTIONS_LEVEL;
   }
   return hasHostAddress ? HOST_ADDRESS_LEVEL : 0;

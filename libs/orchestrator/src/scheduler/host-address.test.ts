@@ -75,12 +75,13 @@ test('an agent that would reject tmpfs options gets no such task', () => {
   expect(placed.map(({ nodeId }) => nodeId)).toEqual(['h2', 'h2']);
 });
 
-test.each([{ appArmorProfile: 'web' }, { systemPaths: 'unconfined' as const }])(
-  'an agent that would reject %j gets no such task',
-  (hostAccess) => {
-    const spec: Service['spec'] = { ...aSpec('web'), task: { container: { image: 'web', hostAccess } } };
-    const demand = demandOf({ id: 'web', spec } as Service, { spec: spec.task });
-    const { placed } = scheduleGroup(world(8, 9), demand, ['web.1', 'web.2'], 0);
-    expect(placed.map(({ nodeId }) => nodeId)).toEqual(['h2', 'h2']);
-  },
-);
+test.each([
+  { hostAccess: { appArmorProfile: 'web' } },
+  { hostAccess: { systemPaths: 'unconfined' as const } },
+  { imageMounts: [{ image: 'a', target: '/a' }] },
+])('an agent that would reject %j gets no such task', (settings) => {
+  const spec: Service['spec'] = { ...aSpec('web'), task: { container: { image: 'web', ...settings } } };
+  const demand = demandOf({ id: 'web', spec } as Service, { spec: spec.task });
+  const { placed } = scheduleGroup(world(8, 9), demand, ['web.1', 'web.2'], 0);
+  expect(placed.map(({ nodeId }) => nodeId)).toEqual(['h2', 'h2']);
+});

@@ -1,6 +1,7 @@
 import type { ContainerView, HostUserView, ImageView, VolumeView } from '@skep/contract';
 import type { HostContainer, HostImage, HostUser, HostVolume, ReadTx } from '@skep/controlplane';
 import { defined } from '@skep/kernel';
+import { imagesOf } from '@skep/model';
 
 import { askedNames, namesOf } from './image-names.ts';
 import { ambiguousTags } from './known-images.ts';
@@ -71,9 +72,11 @@ export function toImageViews(
   const ambiguous = ambiguousTags(found);
   const all = new Map(tx.list('service').map(({ id, spec }) => [id, { id, name: spec.name }]));
   const asking = Map.groupBy(
-    tx
-      .list('service')
-      .flatMap(({ id, spec }) => askedNames(spec.task.container.image).map((name) => ({ id, name }))),
+    tx.list('service').flatMap(({ id, spec }) =>
+      imagesOf(spec.task.container)
+        .flatMap(askedNames)
+        .map((name) => ({ id, name })),
+    ),
     ({ name }) => name,
   );
   return [...byId.values()].map(({ image, nodes, names }) => {

@@ -1,5 +1,5 @@
 import { VolumeIndex, neededImages, type HostImage, type ReadTx } from '@skep/controlplane';
-import { volumeIdOf } from '@skep/model';
+import { imagesOf, volumeIdOf } from '@skep/model';
 
 import { unpackTexts } from '../../stacks/stack-copy.ts';
 import { askedNames, namesOf } from './image-names.ts';
@@ -12,12 +12,12 @@ export function imageNeeds(tx: ReadTx): ImageNeed {
   const services = tx.list('service').filter(({ pendingDelete }) => pendingDelete !== true);
   const users = new Map<string, string>();
   for (const { spec, previousSpec = spec } of services) {
-    for (const name of askedNames(previousSpec.task.container.image)) {
+    for (const name of imagesOf(previousSpec.task.container).flatMap(askedNames)) {
       users.set(name, `a rollback of service ${spec.name}`);
     }
   }
   for (const { spec } of services) {
-    for (const name of askedNames(spec.task.container.image)) {
+    for (const name of imagesOf(spec.task.container).flatMap(askedNames)) {
       users.set(name, `service ${spec.name}`);
     }
   }

@@ -1,0 +1,38 @@
+import { expect, test } from 'vitest';
+
+import type { ContainerSpec } from '@skep/model';
+
+import { TestStore } from '../testing/test-store.ts';
+import { resolveServiceSpec } from './service-spec.ts';
+
+function resolve(level: number, settings: Partial<ContainerSpec>) {
+  const store = new TestStore();
+  store.addNode('n1');
+  const manager = {
+    raftId: 2,
+    addr: '10.1.0.2:2377',
+    isLeader: false,
+    reachability: 'reachable',
+    level,
+  } as const;
+  store.run((tx) => tx.patch('node', 'n1', { manager }));
+  const task = { container: { ...settings, image: 'web' } };
+  return resolveServiceSpec(store.view, { name: 'web', mode: { type: 'global' }, task });
+}
+
+const imageMounts = [{ image: 'site', target: '/a' }];
+
+test.each<Partial<ContainerSpec>>([
+  { imageMounts },
+  { hostAccess: { appArmorProfile: 'web' } },
+  { hostAccess: { systemPaths: 'unconfined' } },
+])('%j needs upgraded managers', (settings) => {
+  expect(() => resolve(6, settings)).toThrow('need newer managers');
+  expect(resolve(7, settings).task.container).toMatchObject(settings);
+});
+
+test('an image mount cannot have the target of another mount', () => {
+  expect(() => resolve(7, { imageMounts, mounts: [{ type: 'tmpfs', target: '/a' }] })).toThrow(
+    'duplicate mount point',
+  );
+});
