@@ -426,3 +426,14 @@ test('restart conditions that become any share one warning', () => {
     expect.stringMatching(/^warning 3:.*treated as any; write condition: any \(also in s2\)$/),
   ]);
 });
+
+test('a date keeps its text, with or without a tag', () => {
+  const reading = read(web('environment:\n  A: !!timestamp 2001-12-14\n  B: 2001-12-14'));
+  expect(container(reading)?.env).toEqual(['A=2001-12-14', 'B=2001-12-14']);
+});
+
+test('a binary value is rejected, not dropped', () => {
+  expect(read(web('environment:\n  A: !!binary aGVsbG8=')).said).toEqual([
+    'error 5:19 the tag !!binary is not supported; write the value as a quoted string',
+  ]);
+});

@@ -110,11 +110,16 @@ export class TreeBuilder {
 
   #scalar(scalar: Scalar | undefined, node: unknown): ScalarTree {
     const { value } = scalar ?? { value: null };
-    const known = typeof value === 'bigint' ? Number(value) : value;
+    if (value instanceof Uint8Array) {
+      const message = 'the tag !!binary is not supported; write the value as a quoted string';
+      this.#report('error', message, this.#place(node));
+    }
+    const text = scalar === undefined ? '' : textOf(scalar);
+    const known = typeof value === 'bigint' ? Number(value) : value instanceof Object ? text : value;
     const isPlain = typeof known === 'string' || typeof known === 'number' || typeof known === 'boolean';
     return {
       kind: 'scalar',
-      text: scalar === undefined ? '' : textOf(scalar),
+      text,
       value: isPlain ? known : null,
       place: this.#place(node),
     };
