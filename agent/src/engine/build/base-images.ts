@@ -3,6 +3,7 @@ import {
   RegistryClient,
   formatPlatform,
   formatReference,
+  normalizePlatform,
   parseReference,
   platformDistance,
   platformFromNodeArch,
@@ -24,11 +25,14 @@ export async function resolveBaseImage(
   const { context, request, progress, workspace } = build;
   const local = context.images.find(name);
   const isId = local?.id.startsWith(`sha256:${name.replace(/^sha256:/, '')}`) === true;
-  const isUsable = local !== undefined && (isId || (request.pull !== true && isFor(platform, local)));
-  const image = isUsable ? local : await pull(build, name, platform);
+  const expected = platform ?? platformFromNodeArch(process.arch);
+  // Without a platform, Docker's classic builder accepts any local image.
+  const required = request.onOutput === undefined ? expected : platform;
+  const foreign = local === undefined || isFor(required, local) ? undefined : local;
+  const isUsable = local !== undefined && (isId || (request.pull !== true && foreign === undefined));
+  const image = isUsable ? local : await pull(build, name, { platform: expected, foreign });
   workspace.pin(image.id);
   workspace.pinLayers(layersOf(image));
-  const expected = platform ?? platformFromNodeArch(process.arch);
   // The build checks report this as InvalidBaseImagePlatform.
   if (request.onWarnings === undefined && !isFor(expected, image)) {
     await progress.warn(
@@ -38,22 +42,36 @@ export async function resolveBaseImage(
   return image;
 }
 
+function isHost(platform: Platform): boolean {
+  return platformDistance(platformFromNodeArch(process.arch), platform) === 0;
+}
+
 function isFor(platform: Platform | undefined, { config }: StoredImage): boolean {
   return platform === undefined || platformDistance(platform, config) !== undefined;
 }
 
-async function pull(build: Build, name: string, platform: Platform | undefined): Promise<StoredImage> {
+interface Wanted {
+  readonly platform: Platform;
+  /** The local image with the same name, if it is for another platform. */
+  readonly foreign: StoredImage | undefined;
+}
+
+async function pull(build: Build, name: string, { platform, foreign }: Wanted): Promise<StoredImage> {
   const reference = unwrap(parseReference(name));
   const shown = formatReference(reference);
   try {
     return await build.progress.internal(`[internal] load metadata for ${shown}`, () =>
-      download(build, reference, platform),
+      download(build, reference, { platform, foreign }),
     );
   } catch (cause: unknown) {
-    const which = platform === undefined ? '' : ` (${formatPlatform(platform)})`;
+    const which = isHost(platform) ? '' : ` (${formatPlatform(platform)})`;
+    const remedy =
+      foreign === undefined
+        ? ''
+        : `; to use the local image, add --platform ${formatPlatform(normalizePlatform(foreign.config))}`;
     throw new SwarmError(
       isSwarmError(cause) ? cause.code : 'unavailable',
-      `failed to resolve source metadata for ${shown}${which}: ${errorMessage(cause)}`,
+      `failed to resolve source metadata for ${shown}${which}: ${errorMessage(cause)}${remedy}`,
       { cause },
     );
   }
@@ -62,14 +80,14 @@ async function pull(build: Build, name: string, platform: Platform | undefined):
 async function download(
   { context, images, registries, request, signal }: Build,
   reference: ImageReference,
-  platform: Platform | undefined,
+  { platform, foreign }: Wanted,
 ): Promise<StoredImage> {
   const credentials = await request.credentials?.(reference.domain);
   const options = defined({ credentials, signal, onProgress: request.onProgress });
-  if (platform === undefined || platformDistance(platformFromNodeArch(process.arch), platform) === 0) {
+  if (isHost(platform) && foreign === undefined) {
     return context.images.get((await images.pull(formatReference(reference), options)).imageId);
   }
-  // An image for another CPU gets no name: containers on this host use the image that has it.
+  // This image gets no name, because a build must not change the platform of a local tag.
   const client = new RegistryClient(reference, registries, credentials ?? {});
   try {
     const store = context.images;
