@@ -2,8 +2,10 @@ import { execFileSync, spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, statfsSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { Readable } from 'node:stream';
 
 import { until } from '@skep/kernel/testing';
+import { buildTar } from '@skep/oci';
 import { afterEach, describe, expect, test } from 'vitest';
 import { z } from 'zod';
 
@@ -96,6 +98,24 @@ describe.each(DISKS)('$name', ({ mount, fill: script }) => {
       await next.images.list(),
     ];
     expect(lists).toEqual([[], [], []]);
+  });
+
+  test('a build that fills the disk fails, and the next build has room again', async ({ skip }) => {
+    const disk = makeDisk() ?? skip('no loop devices');
+    fixture = await EngineFixture.create({ dataRoot: disk.root });
+    await fixture.loadBusybox();
+    const { builds, images } = fixture.engine;
+    const build = (command: string) =>
+      builds.build({
+        source: { kind: 'archive', archive: Readable.from([buildTar([])]) },
+        dockerfileText: `FROM busybox\nRUN ${command}`,
+        networkMode: 'none',
+      });
+    await expect(build(`${script}; true`)).rejects.toThrow(/no space left|disk.* full/i);
+    expect(await images.list()).toHaveLength(1);
+    await until(() => Math.min(statfsSync(disk.root).bavail, statfsSync(disk.root).ffree) > 200);
+    await build('echo small > /file');
+    expect(await images.list()).toHaveLength(2);
   });
 
   test('worker, network and membership state wait in memory and are written later', async ({ skip }) => {

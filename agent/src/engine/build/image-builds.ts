@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { setMaxListeners } from 'node:events';
-import { existsSync } from 'node:fs';
-import { mkdir, readdir, rm } from 'node:fs/promises';
+import { existsSync, type StatsFs } from 'node:fs';
+import { mkdir, readdir, rm, statfs } from 'node:fs/promises';
 import { join } from 'node:path';
 
 import { SwarmError, newHexId } from '@skep/kernel';
@@ -42,6 +42,8 @@ import { Workspace, removeWorkspaces } from './workspace.ts';
 /** A full cache is reduced to this share of its limits, so that not every build has to prune it. */
 const KEPT_SHARE = 0.8;
 const CACHE_RECORDS_MAX = 5000;
+/** With less of the disk free, a failed build does not keep its steps. */
+const FREE_SHARE_MIN = 0.05;
 /** The entries of the builds directory. Any other is the step cache of release 0.2.0 or earlier. */
 const ENTRIES = { work: 'work', mounts: 'mounts', steps: 'steps.json' };
 
@@ -149,9 +151,11 @@ export class ImageBuilds implements BuildApi {
 
   async #run<T>(build: Build, work: (build: Build) => Promise<T>): Promise<T> {
     const { context, request, workspace } = build;
+    let hasFailed = false;
     try {
       return await work(build);
     } catch (cause: unknown) {
+      hasFailed = true;
       throw request.signal?.aborted === true
         ? new SwarmError('cancelled', 'the build was cancelled', { cause })
         : cause;
@@ -170,6 +174,10 @@ export class ImageBuilds implements BuildApi {
         }
         await workspace.removeFiles();
         await build.contextCopies.remove([]);
+        if (hasFailed && isNearlyFull(await statfs(context.paths.dataRoot))) {
+          const isPrunable = ({ id }: BuildCacheRecord): boolean => build.usedSteps.has(id);
+          await this.#remove(planCachePrune(await this.#records(), { all: false, keepBytes: 0, isPrunable }));
+        }
         await build.cacheMounts.recordUse(build.usedMounts, Date.now());
         await this.#enforceLimits();
       });
@@ -234,6 +242,10 @@ export class ImageBuilds implements BuildApi {
       this.#builder.context.log.warn({ err }, 'cleanup after a build failed');
     });
   }
+}
+
+function isNearlyFull({ bavail, blocks, ffree, files }: StatsFs): boolean {
+  return bavail < blocks * FREE_SHARE_MIN || ffree < files * FREE_SHARE_MIN;
 }
 
 function newName(): string {
