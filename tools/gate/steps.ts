@@ -166,6 +166,13 @@ const SUITES: readonly Suite[] = [
     paths: ['agent/src/docker-api'],
   },
   { step: 'docker', needs: ['clients'], inputs: ['libs/compose'], paths: ['tests/compose'] },
+  // It measures the delay of an event loop, which includes the time that other jobs have the CPU.
+  {
+    step: 'managers',
+    load: 'exclusive',
+    needs: ['generate'],
+    paths: itests('apps/manager/test', 'heavy-input'),
+  },
   { step: 'managers', needs: ['generate'], paths: ['apps/manager'] },
 ];
 
