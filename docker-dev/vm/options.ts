@@ -5,6 +5,8 @@ import { fail, ok, type Result } from '@skep/kernel';
 /** What is run when no test is named: all that has to do with version 2 of cgroups, with both runtimes. */
 export const DEFAULT_TESTS: readonly string[] = [
   'agent/src/engine/apparmor.itest.ts',
+  'agent/src/engine/build/builder-features.itest.ts',
+  'agent/src/engine/build/mount-isolation.itest.ts',
   'agent/src/engine/cgroups.itest.ts',
   'agent/src/engine/isolation.itest.ts',
   'agent/src/engine/features.itest.ts',
