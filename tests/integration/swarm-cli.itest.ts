@@ -419,6 +419,37 @@ describe('a compose file that says how its image is built', () => {
   });
 });
 
+test('a task mounts an image from another node, and runs with unconfined system paths', async () => {
+  await fixture.dockerOk(
+    'h1',
+    'run',
+    '--name',
+    'site',
+    fixture.image,
+    'sh',
+    '-c',
+    'mkdir /assets; echo hi > /assets/a',
+  );
+  await fixture.dockerOk('h1', 'commit', 'site', 'localhost/site:1');
+  await fixture.dockerOk('h1', 'rm', 'site');
+  const text = `
+services:
+  web:
+    image: ${fixture.image}
+    command: sleep 1000
+    stop_signal: SIGKILL
+    security_opt: [systempaths=unconfined]
+    volumes: [{ type: image, source: 'localhost/site:1', target: /site, image: { subpath: assets } }]
+    deploy: { placement: { constraints: [node.hostname == h2] }, update_config: { monitor: 1s } }
+`;
+  await swarmOk('stack', 'deploy', '-c', file('mounted.yaml', text), 'mounted');
+  await fixture.dockerOk('h1', 'service', 'update', '--env-add', 'A=1', 'mounted_web');
+  const script = 'cat /site/a; touch /site/b || echo read-only; grep " /proc/sys " /proc/mounts || echo open';
+  expect((await swarmOk('exec', 'mounted_web', 'sh', '-c', script)).trim()).toBe('hi\nread-only\nopen');
+  await swarmOk('stack', 'rm', 'mounted');
+});
+
+// h2 leaves the cluster here, so tests that need it come earlier.
 describe('trust', () => {
   test('the fingerprint is that of openssl, and login takes it', async () => {
     const ca = file('root.pem', `${await swarmOk('ca')}\n`);
@@ -584,34 +615,4 @@ volumes: { notes: {} }
     expect(await look()).toEqual(['hello', 'goodbye', 'device', 'privileged', weight]);
     await swarmOk('stack', 'rm', 'reach');
   });
-});
-
-test('a task mounts an image from another node, and runs with unconfined system paths', async () => {
-  await fixture.dockerOk(
-    'h1',
-    'run',
-    '--name',
-    'site',
-    fixture.image,
-    'sh',
-    '-c',
-    'mkdir /assets; echo hi > /assets/a',
-  );
-  await fixture.dockerOk('h1', 'commit', 'site', 'localhost/site:1');
-  await fixture.dockerOk('h1', 'rm', 'site');
-  const text = `
-services:
-  web:
-    image: ${fixture.image}
-    command: sleep 1000
-    stop_signal: SIGKILL
-    security_opt: [systempaths=unconfined]
-    volumes: [{ type: image, source: 'localhost/site:1', target: /site, image: { subpath: assets } }]
-    deploy: { placement: { constraints: [node.hostname == h2] }, update_config: { monitor: 1s } }
-`;
-  await swarmOk('stack', 'deploy', '-c', file('mounted.yaml', text), 'mounted');
-  await fixture.dockerOk('h1', 'service', 'update', '--env-add', 'A=1', 'mounted_web');
-  const script = 'cat /site/a; touch /site/b || echo read-only; grep " /proc/sys " /proc/mounts || echo open';
-  expect((await swarmOk('exec', 'mounted_web', 'sh', '-c', script)).trim()).toBe('hi\nread-only\nopen');
-  await swarmOk('stack', 'rm', 'mounted');
 });
