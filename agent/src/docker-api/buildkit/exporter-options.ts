@@ -1,5 +1,6 @@
 import type { Exporter } from '@skep/buildkit';
 import { SwarmError, defined, unwrap } from '@skep/kernel';
+import { parseBooleanOption } from '@skep/model';
 import {
   formatReference,
   parsePlatform,
@@ -151,11 +152,12 @@ function readAnnotations(
 
 /** An option without a value is true, as in BuildKit. */
 function readBoolean(attrs: Attributes, key: string): boolean | undefined {
-  const text = attrs[key]?.toLowerCase();
-  if (text !== undefined && !/^(?:|1|t|true|0|f|false)$/.test(text)) {
+  const text = attrs[key];
+  const value = text === '' || parseBooleanOption(text);
+  if (text !== undefined && value === undefined) {
     throw rejected(attrs, key, 'is invalid: use true or false');
   }
-  return text === undefined ? undefined : !/^[0f]/.test(text);
+  return value;
 }
 
 function rejected(attrs: Attributes, key: string, reason: string): SwarmError {

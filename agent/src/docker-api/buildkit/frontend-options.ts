@@ -1,5 +1,6 @@
 import type { SolveRequest } from '@skep/buildkit';
 import { SwarmError, defined } from '@skep/kernel';
+import { parseBooleanOption } from '@skep/model';
 
 import type { BuildRequest, BuildResources } from '../../engine/api/build-api.ts';
 import type { BuildCall } from '../../engine/api/build-report.ts';
@@ -99,7 +100,9 @@ export function solveSettings(
   return {
     buildArgs: { ...buildArgs, ...(epoch === undefined ? {} : { SOURCE_DATE_EPOCH: epoch }) },
     allowsHostNetwork: solve.entitlements.includes('network.host'),
-    rewritesTimestamps: /^(?:1|t|true|)$/i.test(attributes.get('rewrite-timestamp') ?? 'false'),
+    rewritesTimestamps:
+      attributes.get('rewrite-timestamp') === '' ||
+      parseBooleanOption(attributes.get('rewrite-timestamp')) === true,
   };
 }
 

@@ -2,6 +2,7 @@ import { isIP } from 'node:net';
 
 import type { DockerContainerCreate, DockerHostConfig } from '@skep/docker-api';
 import { SwarmError } from '@skep/kernel';
+import { parseBooleanOption } from '@skep/model';
 
 const MAC_PATTERN = /^([0-9a-f]{2}:){5}[0-9a-f]{2}$/i;
 /** What the modes of namespaces can be, besides `container:<name or id>`. */
@@ -107,13 +108,13 @@ function optionFault({
 
 /** Names the settings that are discarded, because a container works without them. */
 export function discardWarnings({ KernelMemoryTCP, LogConfig }: DockerHostConfig = {}): string[] {
-  const { mode, compress = '' } = LogConfig?.Config ?? {};
+  const { mode, compress } = LogConfig?.Config ?? {};
   return [
     ...(KernelMemoryTCP === undefined ? [] : ['KernelMemoryTCP is not supported. Limitation discarded.']),
     ...(mode === 'non-blocking'
       ? ['Log options mode and max-buffer-size are discarded: logs are written directly to disk.']
       : []),
-    ...(/^(1|t|true)$/i.test(compress)
+    ...(parseBooleanOption(compress) === true
       ? ['Log option compress is discarded: rotated logs are not compressed.']
       : []),
   ];

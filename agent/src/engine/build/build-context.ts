@@ -4,6 +4,7 @@ import type { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 
 import { SwarmError, unwrap } from '@skep/kernel';
+import { parseBooleanOption } from '@skep/model';
 import { decompressArchive, hasArchiveHeader } from '@skep/oci';
 
 import type { BuildSource, ClientDirectory, ListedFile } from '../api/build-api.ts';
@@ -65,7 +66,11 @@ export async function openSource(
       // Docker's classic builder always keeps the repository.
       const wanted =
         request.buildArgs?.['BUILDKIT_CONTEXT_KEEP_GIT_DIR'] ?? String(request.isFiltered !== true);
-      return checkOut(build, { url: source.url, keepsGitDir: /^(?:1|t|true)$/i.test(wanted), checksum: '' });
+      return checkOut(build, {
+        url: source.url,
+        keepsGitDir: parseBooleanOption(wanted) === true,
+        checksum: '',
+      });
     }
     case 'client':
       return syncContext(build, source, paths);

@@ -1,4 +1,5 @@
 import { SwarmError } from '@skep/kernel';
+import { parseBooleanOption } from '@skep/model';
 
 import { PROJECT_NAME, STACK_FOLDER } from '../own-variables.ts';
 import { parseEnvFile, type EnvFile } from '../text/env-file.ts';
@@ -55,7 +56,7 @@ export function findProject(options: ProjectOptions): Project {
     loaded.forEach((value, key) => variables.set(key, variables.get(key) ?? value));
   };
   const named = options.envFile ?? split(env['COMPOSE_ENV_FILES'], ',');
-  const usesDotEnv = named === undefined && !/^(?:1|t|true)$/i.test(env['COMPOSE_DISABLE_ENV_FILE'] ?? '');
+  const usesDotEnv = named === undefined && parseBooleanOption(env['COMPOSE_DISABLE_ENV_FILE']) !== true;
   const loadDotEnv = (folder: string): void => {
     const path = pathFrom(folder, '.env');
     load(usesDotEnv && !envFiles.has(path) && isFile(path) ? [path] : []);
