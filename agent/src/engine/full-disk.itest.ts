@@ -100,7 +100,7 @@ describe.each(DISKS)('$name', ({ mount, fill: script }) => {
     expect(lists).toEqual([[], [], []]);
   });
 
-  test('a build that fills the disk fails, and the next build has room again', async ({ skip }) => {
+  test('a build that fills the disk fails, and frees the space for the next build', async ({ skip }) => {
     const disk = makeDisk() ?? skip('no loop devices');
     fixture = await EngineFixture.create({ dataRoot: disk.root });
     await fixture.loadBusybox();

@@ -91,7 +91,7 @@ describe('the table lists', () => {
   test('every field of the body schemas', () => {
     const missing = ENDPOINTS.flatMap((endpoint) => {
       const listed = FIELDS.filter((field) => field.endpoint === endpoint && field.location === 'body');
-      // An object that is not honoured stands for all its fields.
+      // If an object is not honoured, its status applies to all its fields.
       const isListed = (leaf: string): boolean =>
         listed.some(
           ({ path, status }) =>

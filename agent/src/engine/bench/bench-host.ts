@@ -26,7 +26,7 @@ export interface EngineAnswer {
   readonly text: string;
 }
 
-/** One container engine in namespaces of its own, with an optional registry on 127.0.0.1:5000 beside it. */
+/** One container engine in separate namespaces, with an optional registry on 127.0.0.1:5000. */
 export class BenchHost {
   readonly name: string;
   readonly #root: string;

@@ -75,7 +75,7 @@ describe('a runtime is trusted with what its version can do', () => {
 
 describe('one sentence says what does not work and how to get it:', () => {
   test.each<[string, Partial<HostPrograms['programs']>, readonly string[]]>([
-    ['nothing where all is well', {}, []],
+    ['nothing on a healthy host', {}, []],
     [
       'an old program',
       { conmon: facts('conmon version 2.0.20') },

@@ -79,7 +79,7 @@ export function interpolate(
   return visit(root, []);
 }
 
-/** Managers do not read `build`, so its variables form a group of their own. */
+/** Managers do not read `build`, so its variables form a separate group. */
 function unsetWarning(name: string, isOfBuild: boolean): Omit<Finding, 'path'> {
   const summary = `these ${isOfBuild ? 'build ' : ''}variables are not set and default to an empty string (write $$ for a dollar sign)`;
   const message = `variable ${name} is not set; an empty text takes its place`;

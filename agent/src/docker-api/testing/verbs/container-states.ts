@@ -7,7 +7,7 @@ import type { ObservedRequest, VerbSession } from './session.ts';
 const STATES = ['missing', 'created', 'running', 'paused', 'exited'] as const;
 type State = (typeof STATES)[number];
 
-/** `@` stands for the container's path. */
+/** `@` is replaced with the container's path. */
 const REQUESTS: Readonly<Record<string, ObservedRequest>> = {
   'GET @/json': {
     select: ['State.Running', 'State.Paused', 'State.ExitCode', 'State.FinishedAt', 'RestartCount'],

@@ -10,7 +10,7 @@ export function rootfs(content: string): Buffer {
   return buildTar([{ path: 'file', type: 'file', content }]);
 }
 
-/** Imports an image with a layer of its own, and returns its id. */
+/** Imports an image with a unique layer, and returns its id. */
 export async function importImage(session: VerbSession, name: string, change = ''): Promise<string> {
   const changes = change === '' ? '' : `&changes=${encodeURIComponent(change)}`;
   return String(
