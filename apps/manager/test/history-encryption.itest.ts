@@ -1,4 +1,4 @@
-import { mkdtempSync, readFileSync, readdirSync } from 'node:fs';
+import { mkdtempSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 
@@ -17,6 +17,7 @@ import { RowConverter } from '../src/history/row-converter.ts';
 import { sql } from '../src/history/sql.ts';
 import { storedRecords } from '../src/history/stored-records.ts';
 import { FakeCluster } from './fake-cluster.ts';
+import { readServerFiles } from './server-files.ts';
 import { DatabasePlace, ENCRYPTED, cipher, silent } from './test-database.ts';
 import { TestEdge } from './test-edge.ts';
 
@@ -33,10 +34,7 @@ afterAll(() => place.remove());
 
 /** Returns the files below a directory that contain the marker. */
 function filesWith(marker: string, directory = place.dataDir): string[] {
-  return readdirSync(directory, { recursive: true, withFileTypes: true })
-    .filter((entry) => entry.isFile())
-    .map((entry) => join(entry.parentPath, entry.name))
-    .filter((path) => readFileSync(path).includes(marker));
+  return [...readServerFiles(directory)].filter(([, bytes]) => bytes.includes(marker)).map(([path]) => path);
 }
 
 /** Returns `count` records of each type with the marker in every sensitive field, newest first. */

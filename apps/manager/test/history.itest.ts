@@ -1,6 +1,6 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, readFileSync, readdirSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { createServer, type AddressInfo } from 'node:net';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -20,6 +20,7 @@ import { Projector } from '../src/history/projector.ts';
 import { sql } from '../src/history/sql.ts';
 import { UsageHours } from '../src/history/usage-hours.ts';
 import { FakeCluster } from './fake-cluster.ts';
+import { readServerFiles } from './server-files.ts';
 import { DatabasePlace, ENCRYPTED, cipher, silent } from './test-database.ts';
 import { TestEdge } from './test-edge.ts';
 
@@ -271,10 +272,7 @@ describe('texts of stacks that an earlier version wrote', () => {
 
   /** What the server has in its files, the log included. */
   const files = (): string =>
-    readdirSync(place.dataDir, { recursive: true, withFileTypes: true })
-      .filter((entry) => entry.isFile())
-      .map((entry) => readFileSync(join(entry.parentPath, entry.name), 'latin1'))
-      .join('');
+    [...readServerFiles(place.dataDir).values()].map((bytes) => bytes.toString('latin1')).join('');
 
   test('lose their secrets, in the rows and in the files of the server', async () => {
     const history = new History();
