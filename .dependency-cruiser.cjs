@@ -1,4 +1,4 @@
-// The layers of docs/architecture.md as rules: imports go downward only.
+// The layers of docs/internals/architecture.md as rules: imports go downward only.
 const pure = [
   'raft',
   'store',

@@ -1,6 +1,6 @@
 import type { OxlintConfig } from 'oxlint';
 
-/** Rules with meaning; formatting is oxfmt's. The layers of docs/architecture.md are held by .dependency-cruiser.cjs. */
+/** Rules with meaning; formatting is oxfmt's. The layers of docs/internals/architecture.md are held by .dependency-cruiser.cjs. */
 
 type Syntax = { readonly selector: string; readonly message: string };
 

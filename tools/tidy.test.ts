@@ -182,7 +182,9 @@ describe('packages', () => {
 
 describe('decisions', () => {
   test('are numbered without gaps', () => {
-    const numbers = tracked.flatMap((path) => /^docs\/adr\/(\d{4})-/.exec(path)?.[1] ?? []).map(Number);
+    const numbers = tracked
+      .flatMap((path) => /^docs\/internals\/adr\/(\d{4})-/.exec(path)?.[1] ?? [])
+      .map(Number);
     expect(new Set(numbers).size).toBe(numbers.length);
   });
 });

@@ -11,7 +11,7 @@ export interface KnownDifference {
 export interface Release {
   readonly version: string;
   readonly commit: string;
-  /** The level its managers report (docs/store.md); 0 if they report none. */
+  /** The level its managers report (docs/internals/store.md); 0 if they report none. */
   readonly storeLevel: number;
   readonly hasHistoryInBackups: boolean;
   readonly hasVolumeBackups: boolean;

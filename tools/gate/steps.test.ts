@@ -110,10 +110,10 @@ describe('--changed', () => {
   });
 
   test('selects the tests that read a changed page', () => {
-    expect(affected('docs/compose.md').flatMap(filesOf)).toContain(
+    expect(affected('docs/reference/compose.md').flatMap(filesOf)).toContain(
       'libs/compose/src/shape/key-table.test.ts',
     );
-    expect(integrationFiles(affected('docs/compose.md'))).toEqual([]);
+    expect(integrationFiles(affected('docs/reference/compose.md'))).toEqual([]);
     expect(integrationFiles(affected('README.md'))).toContain('tests/integration/api.itest.ts');
   });
 

@@ -196,7 +196,7 @@ test('refusals are counted by their code', async () => {
 test('the page explains every metric, and no other', async () => {
   const { text } = await edge.ask('GET', '/metrics', { headers: viewer });
   const offered = [...text.matchAll(/^# TYPE (skep_\w+)/gm)].map(([, name]) => name);
-  const page = readFileSync(join(ROOT, 'docs/monitoring.md'), 'utf8');
+  const page = readFileSync(join(ROOT, 'docs/operations/monitoring.md'), 'utf8');
   const explained = [...page.matchAll(/^\| `(skep_\w+)/gm)].map(([, name]) => name);
   expect(explained.sort()).toEqual(offered.sort());
 });

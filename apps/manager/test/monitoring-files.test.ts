@@ -71,7 +71,7 @@ test('promtool takes the alert rules, and each of them goes off and keeps quiet 
 
 test('promtool takes the configuration that the page shows', ({ skip }) => {
   skip(isMissing, WHY);
-  const page = readFileSync(join(ROOT, 'docs/monitoring.md'), 'utf8');
+  const page = readFileSync(join(ROOT, 'docs/operations/monitoring.md'), 'utf8');
   const file = join(dir, 'prometheus.yaml');
   writeFileSync(file, /```yaml\n(.*?)```/s.exec(page)?.[1] ?? 'no example');
   expect(promtool(['check', 'config', '--syntax-only', file])).toContain('ended with 0');

@@ -75,7 +75,7 @@ export const ManagerStatus = z.strictObject({
   isLeader: z.boolean(),
   /** Address of the REST API and console, `https://host:port`. */
   apiUrl: z.string().optional(),
-  /** What the manager understands, as it says itself; absent for version 0.1.0. See docs/store.md. */
+  /** What the manager understands, as it says itself; absent for version 0.1.0. See docs/internals/store.md. */
   level: z.int().nonnegative().optional(),
 });
 export type ManagerStatus = z.infer<typeof ManagerStatus>;

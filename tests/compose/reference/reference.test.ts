@@ -17,7 +17,7 @@ const REJECTED: Readonly<Record<string, string>> = {
   'security_opt: ["writable-cgroups=true"]': 'is not known',
 };
 
-/** Skep accepts these with another result than Compose; docs/compose.md lists them. The value is a part of the warning. */
+/** Skep accepts these with another result than Compose; docs/reference/compose.md lists them. The value is a part of the warning. */
 const DIFFERENT: Readonly<Record<string, string>> = {
   'command: "a && b"': 'no shell',
   'command: "a; b"': 'no shell',

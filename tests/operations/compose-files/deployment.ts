@@ -26,7 +26,7 @@ export interface Cluster {
   readonly client: Client;
   /**
    * Serializes the requests that need the manager's compose parser. It handles one request at a time at low priority, and
-   * returns 429 for a request that waits 15 s (docs/compose.md). On a busy machine a few queued requests reach that limit.
+   * returns 429 for a request that waits 15 s (docs/reference/compose.md). On a busy machine a few queued requests reach that limit.
    */
   readonly parser: Turns;
   readonly image: string;

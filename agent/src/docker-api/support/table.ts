@@ -82,7 +82,7 @@ const SYSTEM: readonly Entry[] = [
   ),
 ];
 
-/** The status of every endpoint and request field of the Engine API, by section of docs/docker-api.md. */
+/** The status of every endpoint and request field of the Engine API, by section of docs/reference/docker-api.md. */
 export const SUPPORT_TABLE: Readonly<Record<string, readonly Entry[]>> = {
   Containers: CONTAINERS,
   Images: IMAGES,

@@ -67,7 +67,7 @@ describe('the page of all keys', () => {
     ['changed or refused', noteLines()],
   ])('says what is %s', (_name, lines) => {
     const missing = lines.filter((line) => !page.includes(line));
-    expect(missing, `docs/compose.md needs these lines:\n${missing.join('\n')}`).toEqual([]);
+    expect(missing, `docs/reference/compose.md needs these lines:\n${missing.join('\n')}`).toEqual([]);
   });
 
   test('says nothing that is not so', () => {

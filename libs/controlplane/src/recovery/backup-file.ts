@@ -44,7 +44,7 @@ export type VolumePart = z.infer<typeof volumePart>;
 
 const FileId = z.string().regex(/^[0-9a-f]{24}$/);
 
-/** The file that commits one copy of a volume or image. See docs/adr/0017-own-backup-archive-format.md. */
+/** The file that commits one copy of a volume or image. See docs/internals/adr/0017-own-backup-archive-format.md. */
 const archiveHead = z.strictObject({
   type: z.literal('head'),
   kind: z.enum(['volume', 'image']),

@@ -6,7 +6,7 @@ const NODE = ['node', 'node_id'] as const;
 const TASK = ['service', 'task', 'task_id', 'node'] as const;
 
 /**
- * What is read at each scrape: help text, then labels. Names and units as Prometheus has them; docs/monitoring.md explains
+ * What is read at each scrape: help text, then labels. Names and units as Prometheus has them; docs/operations/monitoring.md explains
  * each to its readers.
  */
 const GAUGES = {

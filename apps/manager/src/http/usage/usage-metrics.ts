@@ -5,7 +5,7 @@ import { nodeName, taskName } from '../../common/lookup.ts';
 import { firstByName } from '../system/cluster-samples.ts';
 import { isRunning } from './current-use.ts';
 
-/** Names of metrics by what they tell; docs/monitoring.md explains each to its readers. */
+/** Names of metrics by what they tell; docs/operations/monitoring.md explains each to its readers. */
 const NODE_METRICS = {
   cpuSecondsTotal: 'skep_node_cpu_seconds_total',
   cpus: 'skep_node_cpus',

@@ -35,7 +35,7 @@ interface VolumeArchiveOptions {
 }
 
 /**
- * The volumes and images in a backup destination (docs/adr/0017-own-backup-archive-format.md). It runs on the leader.
+ * The volumes and images in a backup destination (docs/internals/adr/0017-own-backup-archive-format.md). It runs on the leader.
  * The caller must not prune while it saves, because the packs of a snapshot in progress are unreferenced.
  */
 export class VolumeArchive {
