@@ -8,17 +8,53 @@ const MARKS = { problem: '🔴', over: '🟢', news: '🔵', held: '🟠', test:
 /** Discord refuses longer ones; Slack cuts at 40,000. */
 const CHAT_CHARS_MAX = 2000;
 
+type Status = 'firing' | 'resolved' | 'info' | 'suppressed';
+
+const STATUSES: Readonly<Record<Message['state'], Status>> = {
+  problem: 'firing',
+  over: 'resolved',
+  news: 'info',
+  held: 'suppressed',
+  test: 'info',
+};
+
 /** The body of a POST, as its receiver wants it. */
 export function webhookBody(message: Message, form: WebhookForm): string {
   switch (form) {
     case 'json':
-      return JSON.stringify({ version: BODY_VERSION, ...message, text: plainText(message) });
+      return JSON.stringify({ ...documentedFields(message), ...legacyFields(message) });
     case 'slack':
       return JSON.stringify({ text: chatText(message, escapeSlack) });
     case 'discord':
       // No name in a message calls anybody.
       return JSON.stringify({ content: chatText(message, escapeMarkdown), allowed_mentions: { parse: [] } });
   }
+}
+
+/** The documented fields of a `json` body. Fields that are undefined are omitted. */
+function documentedFields(message: Message): Readonly<Record<string, unknown>> {
+  const { id, atMs, cluster, state, kind, severity, title, lines, next, command, things } = message;
+  return {
+    version: BODY_VERSION,
+    id,
+    atMs,
+    cluster,
+    status: STATUSES[state],
+    test: state === 'test',
+    kind,
+    severity,
+    title,
+    details: lines,
+    remediation: next,
+    command,
+    objects: things,
+    text: plainText(message),
+  };
+}
+
+/** Undocumented aliases for receivers that were written for a released version. Their names and values must not change. */
+function legacyFields({ state, lines, next, things }: Message): Readonly<Record<string, unknown>> {
+  return { state, lines, next, things };
 }
 
 /** For mails, and for whoever shows the text alone. */
