@@ -4,7 +4,7 @@ import { tellAction } from './actions.ts';
 
 test.each([
   ['service.scale', 'Scale a service', 'Mettre à l’échelle un service'],
-  ['secret.rotate', 'Renew a secret', 'Renouveler un secret'],
+  ['secret.rotate', 'Rotate a secret', 'Renouveler un secret'],
   ['session.create', 'Sign in', 'Se connecter'],
   ['setup', 'Set up the first account', 'Créer le premier compte'],
 ])('%s is told in words', (action, en, fr) => {

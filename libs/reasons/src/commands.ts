@@ -59,7 +59,7 @@ export const COMMANDS: Readonly<Record<string, readonly string[]>> = {
   'service.pausedBy': ['swarm service resume {self}'],
   'service.paused': ['swarm service rollback {self}'],
   'service.rollbackPaused': ['swarm service update --image IMAGE {self}'],
-  'service.rolledBack': ['swarm service versions {self}'],
+  'service.rolledBack': ['swarm service history {self}'],
   'cluster.backup': ['swarm backup run'],
   'cluster.recovery': ['swarm recover --dry-run'],
   'cluster.disk': ['docker system df'],

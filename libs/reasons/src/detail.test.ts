@@ -1,22 +1,22 @@
 import { expect, test } from 'vitest';
 
-import { tellDetail } from './detail.ts';
+import { storedDetail, tellDetail } from './detail.ts';
 import { LANGUAGES } from './languages.ts';
 import { legacyDetailParts } from './legacy-detail.ts';
 
 test.each([
   ['no change', 'aucun changement'],
   ['role admin', 'rôle admin'],
-  ['changed own password', 'modifié soi-même\u202f: password'],
+  ['changed own password', 'modifié sur son propre compte\u202f: password'],
   ['to revision 7: no change', 'vers la révision 7\u202f: aucun changement'],
-  ['on worker-1: nobody used it', 'sur worker-1\u202f: personne ne l’utilisait'],
+  ['on worker-1: nobody used it', 'sur worker-1\u202f: inutilisé'],
   ['task.container.image a:1 -> a:2', 'task.container.image a:1 -> a:2'],
   [
     'revision 4: created service web, network net; removed config old',
     'révision 4\u202f: créé\u202f: service web, réseau net; supprimé\u202f: config old',
   ],
-  ['revision 5: nothing changed', 'révision 5\u202f: rien n’a changé'],
-  ['pulled again: task.container.image a -> b', 'tirée de nouveau\u202f: task.container.image a -> b'],
+  ['revision 5: nothing changed', 'révision 5\u202f: aucune modification'],
+  ['pulled again: task.container.image a -> b', 'nouveau pull\u202f: task.container.image a -> b'],
   ['for web, api', 'pour web, api'],
   ['for this the quorum is missing', 'for this the quorum is missing'],
   ['role viewer, 30 days', 'rôle viewer, 30 jours'],
@@ -31,11 +31,17 @@ test.each([
   'to revision 7: a 1 -> 2',
   'revision 4: created service web, network net; removed config old',
   'role viewer, 30 days',
-  'the program sh -c ls',
   'all sessions',
-  'on n1: nobody used it',
 ])('"%s" stays as it is in English', (detail) => {
   expect(tellDetail({ detail }, LANGUAGES.en)).toBe(detail);
+});
+
+test.each([
+  ['the program sh -c ls', 'command sh -c ls'],
+  ['on n1: nobody used it', 'on n1: unused'],
+])('the stored text "%s" is shown as "%s"', (detail, shown) => {
+  expect(tellDetail({ detail }, LANGUAGES.en)).toBe(shown);
+  expect(storedDetail(legacyDetailParts(detail), LANGUAGES.en)).toBe(detail);
 });
 
 test('a detail with codes is translated whatever its English text is', () => {
@@ -83,4 +89,5 @@ test.each(
   }),
 )('the code %s is recognised in the text of released versions', (code, text) => {
   expect(legacyDetailParts(text)).toMatchObject([{ code }]);
+  expect(storedDetail(legacyDetailParts(text), LANGUAGES.en)).toBe(text);
 });

@@ -1,6 +1,6 @@
 import type { AuditDetailPart } from '@skep/model';
 
-import { legacyDetailParts } from './legacy-detail.ts';
+import { LEGACY_TEMPLATES, legacyDetailParts } from './legacy-detail.ts';
 import { fill, type Texts } from './texts.ts';
 
 /** The codes of the parts of an audit detail. `text` is a part that is the same in every language, such as a list of fields. */
@@ -28,6 +28,14 @@ export function tellDetail(entry: Detailed, texts: Texts): string {
   const [last = '', ...earlier] = sections.toReversed();
   const text = earlier.reduce((more, what) => fill(texts.details.withMore, { what, more }), last);
   return (sections.includes(undefined) ? undefined : text) ?? entry.detail ?? '';
+}
+
+/**
+ * Returns the `detail` text to store with an audit entry, given the English texts. It uses the wording of 0.2.0, because
+ * backups omit codes that follow from the text, and 0.2.0 skips records with codes when it restores a backup.
+ */
+export function storedDetail(detailParts: readonly AuditDetailPart[], english: Texts): string {
+  return tellDetail({ detailParts }, { ...english, details: { ...english.details, ...LEGACY_TEMPLATES } });
 }
 
 function isAboutObject({ params }: AuditDetailPart): boolean {

@@ -18,9 +18,7 @@ test('an event is told by its action and what is on record', () => {
 });
 
 test('a node that somebody drains says who', () => {
-  expect(tell({ action: 'node.drain', attributes: { by: 'user:ann' } })).toBe(
-    'ann drains node web: its tasks move to others.',
-  );
+  expect(tell({ action: 'node.drain', attributes: { by: 'user:ann' } })).toBe('ann drained node web.');
   expect(tell({ action: 'node.drain' })).toBeUndefined();
 });
 
@@ -32,7 +30,7 @@ test('a record that lacks something, or is of a newer kind, keeps its own text',
 
 test('a rollout that ended with failures says so', () => {
   const attributes = { failed: '1', total: '3' };
-  expect(tell({ action: 'rollout.completed' })).toBe('The rollout of web is complete.');
+  expect(tell({ action: 'rollout.completed' })).toBe('Update of web completed.');
   expect(tell({ action: 'rollout.completed', severity: 'warning' })).toBeUndefined();
   expect(tell({ action: 'rollout.completed', severity: 'warning', attributes })).toMatch(/in 1 of 3 slots/);
 });
@@ -42,9 +40,9 @@ test('a rollout is paused by its failures, or by a person', () => {
   expect(tell({ action, severity: 'error', attributes: { failed: '1', total: '3' } })).toMatch(
     /1 of 3 slots/,
   );
-  expect(tell({ action, attributes: { by: 'user:ann' } })).toBe('ann paused the rollout of web.');
+  expect(tell({ action, attributes: { by: 'user:ann' } })).toBe('ann paused the update of web.');
   expect(tell({ action: 'rollout.resumed', attributes: { by: 'user:ann' } }, 'fr')).toBe(
-    'ann a repris le déploiement progressif de web.',
+    'ann a repris la mise à jour de web.',
   );
   expect(tell({ action })).toBeUndefined();
 });
@@ -56,17 +54,17 @@ test.each(['backup.incomplete', 'backup.damaged', 'backup.failed'])('%s says why
 
 test('a task that ran out of memory is named by its place', () => {
   const attributes = { service: 'web', slot: '2' };
-  expect(tell({ action: 'task.oom', attributes }, 'fr')).toBe('web.2 a épuisé sa mémoire.');
+  expect(tell({ action: 'task.oom', attributes }, 'fr')).toBe('web.2 a manqué de mémoire (OOM).');
 });
 
 test('a task that failed says its reason', () => {
   const known = { service: 'web', slot: '2', node: 'h1', reason: 'run.exit' };
   const event = { action: 'task.failed', severity: 'warning' } as const;
   expect(tell({ ...event, attributes: { ...known, 'reason.code': '3' } })).toBe(
-    'web.2: The program ended with exit code 3.',
+    'web.2: The container exited with code 3.',
   );
   expect(tell({ ...event, attributes: known })).toBeUndefined();
   expect(tell({ ...event, attributes: { service: 'web', slot: '2' } })).toBeUndefined();
   const ofGlobal = { ...known, slot: '0', reason: 'run.oom', 'reason.limit': '64 MiB' };
-  expect(tell({ ...event, attributes: ofGlobal }, 'fr')).toMatch(/^web: Mémoire épuisée/);
+  expect(tell({ ...event, attributes: ofGlobal }, 'fr')).toMatch(/^web: Mémoire insuffisante/);
 });

@@ -72,22 +72,24 @@ describe('a task', () => {
     const failed = task({ state: 'failed', reason: { code: 'run.exit', params: { code: '3' } } });
     expect(aboutTask(failed)).toEqual({
       code: 'run.exit',
-      headline: 'The program ended with exit code 3.',
+      headline: 'The container exited with code 3.',
       sinceMs: NOW - 60_000,
-      next: 'Read its last lines, and correct what they name.',
+      next: 'Check the logs for the cause.',
       command: 'swarm service logs --tail 50 web',
     });
-    expect(aboutTask(failed, 'fr')?.headline).toBe('Le programme s’est terminé avec le code 3.');
+    expect(aboutTask(failed, 'fr')?.headline).toBe('Le conteneur s’est arrêté avec le code 3.');
   });
   test('that waits does so since it was made, and a missing label has its command', () => {
     const reason = { code: 'sched.constraint', params: { constraint: 'node.labels.disk==nvme' } };
     const waiting = task({ state: 'pending', reason }, { nodeId: undefined });
     expect(aboutTask(waiting)).toMatchObject({
-      headline: 'No node matches node.labels.disk==nvme.',
+      headline: 'No node satisfies the constraint node.labels.disk==nvme.',
       sinceMs: NOW - 90_000,
       command: 'swarm node update --label-add disk=nvme NODE',
     });
-    expect(aboutTask(task({ state: 'pending' }, { nodeId: undefined }))?.headline).toBe('Waits for a node.');
+    expect(aboutTask(task({ state: 'pending' }, { nodeId: undefined }))?.headline).toBe(
+      'Waiting to be scheduled on a node.',
+    );
   });
   test('has no command with words that a shell would read', () => {
     const reason = { code: 'sched.constraint', params: { constraint: 'node.labels.disk==$(reboot)' } };
@@ -95,21 +97,21 @@ describe('a task', () => {
   });
   test('on a node that is down is lost', () => {
     expect(aboutTask(task({}, { nodeId: 'n2' }))).toMatchObject({
-      headline: 'host-n2 does not answer, so nobody knows whether it still runs.',
+      headline: 'host-n2 is unreachable, so the state of the task is unknown.',
       sinceMs: NOW - 5_000,
     });
   });
   test('that runs in a crash loop is in trouble', () => {
     const loop = { count: 5, sinceMs: NOW - 40_000, lastMs: NOW - 1_000, exitCode: 0 };
     expect(aboutTask(task({}, { loop }))?.headline).toBe(
-      'Ended 5 times since -40s, the last time with exit code 0.',
+      'Exited 5 times since -40s, most recently with code 0.',
     );
   });
   test('with a reason of a newer node has the words of the engine', () => {
     const odd = task({ state: 'failed', err: 'flux too low', reason: { code: 'run.flux' } });
-    expect(aboutTask(odd)?.headline).toBe('Its node says: flux too low');
+    expect(aboutTask(odd)?.headline).toBe('The node reported: flux too low');
     const silent = task({ state: 'failed', reason: { code: 'run.flux' } });
-    expect(aboutTask(silent)?.headline).toBe('It stopped, and its node does not say why.');
+    expect(aboutTask(silent)?.headline).toBe('The task stopped, and its node reported no reason.');
   });
 });
 
@@ -137,9 +139,9 @@ describe('a service', () => {
   test('that is down has the reason and the step of what keeps it so', () => {
     expect(about(service(), [ill])).toEqual({
       code: 'service.down',
-      headline: 'Down, 0 of 1 running. Out of memory: it used more than its limit of 64 MiB.',
+      headline: 'Down, 0 of 1 running. Out of memory: the container exceeded its limit of 64 MiB.',
       sinceMs: NOW - 60_000,
-      next: 'Raise the memory limit of web, or let the program need less.',
+      next: 'Raise the memory limit of web, or reduce its memory usage.',
       command: 'swarm service update --limit-memory BYTES web',
     });
   });
@@ -155,8 +157,8 @@ describe('a service', () => {
       const message = `${state === 'paused' ? 'update' : 'rollback'} paused by user:ada`;
       const updateStatus = { state, startedAtMs: NOW, message };
       expect(about(service({ updateStatus }), [task({})])).toMatchObject({
-        headline: 'Its update was paused by ada.',
-        next: 'Resume it, or roll back.',
+        headline: 'Update paused by ada.',
+        next: 'Resume the update, or roll back.',
         command: 'swarm service resume web',
       });
     }
@@ -166,7 +168,7 @@ describe('a service', () => {
 describe('nodes and managers', () => {
   test('a node that is down says since when', () => {
     expect(told(nodeTrouble(nodes[1]!, nodes))).toMatchObject({
-      headline: 'Node host-n2 does not answer.',
+      headline: 'Node host-n2 is down.',
       sinceMs: NOW - 5_000,
     });
     expect(nodeTrouble(nodes[0]!, nodes)).toBeUndefined();
@@ -174,14 +176,16 @@ describe('nodes and managers', () => {
   test('a lost manager says how many more may fail', () => {
     const three = [manager('a', 'reachable'), manager('b', 'reachable'), manager('c', 'unreachable')];
     expect(told(nodeTrouble(three[2]!, three))?.headline).toBe(
-      'host-c does not answer as a manager; no other may fail.',
+      'Manager host-c is unreachable. The cluster cannot tolerate another manager failure.',
     );
     const five = [...three, manager('d', 'reachable'), manager('e', 'reachable')];
-    expect(told(nodeTrouble(five[2]!, five))?.headline).toMatch(/; 1 more may fail\.$/);
+    expect(told(nodeTrouble(five[2]!, five))?.headline).toMatch(/Remaining fault tolerance: 1\.$/);
   });
   test('a cluster without its majority counts the managers that answer, if it knows', () => {
     const lost = [manager('a', 'reachable'), manager('b', 'unreachable'), manager('c', 'unreachable')];
-    expect(told(quorumFinding(lost))?.headline).toMatch(/majority, 1 of 3 answer/);
-    expect(told(quorumFinding([manager('a', 'reachable')]))?.headline).toMatch(/majority: tasks go on/);
+    expect(told(quorumFinding(lost))?.headline).toMatch(/Quorum lost, 1 of 3 managers reachable/);
+    expect(told(quorumFinding([manager('a', 'reachable')]))?.headline).toMatch(
+      /Quorum lost\. Tasks keep running/,
+    );
   });
 });

@@ -122,15 +122,15 @@ describe('what a node lacks', () => {
   test('is a sentence each', () => {
     const lacks = [memory, unmet('node.role==manager')];
     expect(said({ lacks })).toEqual([
-      'Not enough memory: needs 1 GiB, ? free.',
-      'Does not match node.role==manager.',
+      'Not enough memory: 1 GiB required, ? available.',
+      'Does not satisfy node.role==manager.',
     ]);
     expect(said({ lacks }, 'fr')[0]).toMatch(/^Pas assez de mémoire/);
   });
   test('tells drained, paused and silent nodes apart', () => {
-    expect(said({ lacks: [drained], availability: 'drain' })[0]).toBe('Is drained.');
-    expect(said({ lacks: [drained], availability: 'pause' })[0]).toBe('Is paused.');
-    expect(said({ lacks: [drained], state: 'down' })[0]).toBe('Does not answer.');
+    expect(said({ lacks: [drained], availability: 'drain' })[0]).toBe('Drained.');
+    expect(said({ lacks: [drained], availability: 'pause' })[0]).toBe('Paused.');
+    expect(said({ lacks: [drained], state: 'down' })[0]).toBe('Down.');
   });
   test('is told of a reason that is newer than this manager, too', () => {
     expect(said({ lacks: [{ code: 'sched.moon' }] })[0]).not.toBe('');
@@ -139,19 +139,19 @@ describe('what a node lacks', () => {
 
 describe('nodes that lack the same', () => {
   test('are one line, the nearest to fitting first', () => {
-    const far = { name: 'h1', lacks: ['Is drained.', 'Does not match a==b.'] };
-    const near = ['h4', 'h3'].map((name) => ({ name, lacks: ['Does not match a==b.'] }));
-    const single = { name: 'h2', lacks: ['Is drained.'] };
+    const far = { name: 'h1', lacks: ['Drained.', 'Does not satisfy a==b.'] };
+    const near = ['h4', 'h3'].map((name) => ({ name, lacks: ['Does not satisfy a==b.'] }));
+    const single = { name: 'h2', lacks: ['Drained.'] };
     expect(groupByLacks([far, single, ...near])).toEqual([
-      { nodes: ['h3', 'h4'], lacks: ['Does not match a==b.'] },
-      { nodes: ['h2'], lacks: ['Is drained.'] },
+      { nodes: ['h3', 'h4'], lacks: ['Does not satisfy a==b.'] },
+      { nodes: ['h2'], lacks: ['Drained.'] },
       { nodes: ['h1'], lacks: far.lacks },
     ]);
   });
   test('are no cause where another node fits', () => {
     expect(
       groupByLacks([
-        { name: 'h1', lacks: ['Is drained.'] },
+        { name: 'h1', lacks: ['Drained.'] },
         { name: 'h2', lacks: [] },
       ]),
     ).toEqual([]);

@@ -3,7 +3,7 @@ export { failedSlots, isOfCurrentRun, mayComplete } from './service-state.ts';
 export { crashLoopOf } from '@skep/model/looping';
 
 export { problemsOf, verdictOf, type Cluster, type Problem, type SummarisedService } from './attention.ts';
-export { detailPartsOf, tellDetail, type DetailCode } from './detail.ts';
+export { detailPartsOf, storedDetail, tellDetail, type DetailCode } from './detail.ts';
 export { tellEvent, type EventFacts } from './event.ts';
 export {
   STACK_LABEL,

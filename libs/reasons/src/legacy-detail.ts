@@ -29,6 +29,19 @@ const FORMS: readonly (readonly [string, RegExp])[] = [
   ['program', /^the program (.+)$/],
 ];
 
+/** The English templates of 0.2.0 that differ from the displayed ones. Frozen: `FORMS` must recognise them. */
+export const LEGACY_TEMPLATES = {
+  unused: 'nobody used it',
+  linkMade: 'made a link by which they choose a password',
+  linkUsed: 'chose a password by a link',
+  newVersion: 'a new version',
+  login: 'with a registry login',
+  shell: 'a shell',
+  same: 'the same value',
+  other: 'another value',
+  program: 'the program {what}',
+} as const;
+
 /** A context followed by its result: `to revision 3: a 1 -> 2`, `on worker-1: nobody used it`. */
 const WITH_MORE = /^((?:to )?revision \d+|pulled again|with a registry login|on \S+): (.+)$/s;
 /** One operation of a deploy: `created service web, network net`. */

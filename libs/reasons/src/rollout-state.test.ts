@@ -55,7 +55,7 @@ describe.each([
   });
 
   test('is down after any other', () => {
-    expect(describeState(once, [task('failed', place)])).toMatch(/^bad: Down.*exit code 3/);
+    expect(describeState(once, [task('failed', place)])).toMatch(/^bad: Down.*exited with code 3/);
   });
 });
 
@@ -63,7 +63,7 @@ test.each([JOB, { type: 'global-job' } as const])('a $type is judged by its curr
   const job = service({ mode }, { jobIteration: 1 });
   const [before, now] = [{ jobIteration: 0 }, { jobIteration: 1, createdAtMs: 5 }];
   expect(describeState(job, [task('complete', before), task('failed', now)])).toBe(
-    'bad: The job failed, 0 of 1 completed. The program ended with exit code 3.',
+    'bad: Job failed, 0 of 1 completed. The container exited with code 3.',
   );
   expect(describeState(job, [task('failed', before), task('complete', now)])).toBe('ok: service.jobDone');
 });
@@ -72,9 +72,9 @@ test('an update names the dependency that it waits for, and the one that failed'
   const updateStatus = { state: 'updating', startedAtMs: 0, message: '' } as const;
   const held = (waitingFor: NonNullable<ServiceFacts['waitingFor']>): string =>
     describeState(service({}, { updateStatus, waitingFor }), [task('running')]);
-  expect(held({ service: 'api' })).toBe('go: Its rollout waits for api.');
+  expect(held({ service: 'api' })).toBe('go: Waiting for dependency api.');
   expect(held({ service: 'api', failure: { service: 'db', cause: 'rolledBack' } })).toBe(
-    'warn: Its rollout is blocked by api. The update of dependency db was rolled back.',
+    'warn: Blocked by dependency api. The update of dependency db was rolled back.',
   );
 });
 
@@ -86,6 +86,6 @@ test('a task that waits for its health check names the program, without its argu
       task('starting', { status }),
     ]),
   ).toBe(
-    'bad: Down, 0 of 1 running. The container runs, but its health check (mysqladmin) has not passed yet.',
+    'bad: Down, 0 of 1 running. The container is running, but its health check (mysqladmin) has not passed yet.',
   );
 });
