@@ -31,17 +31,17 @@ export const port = (fallback: number, name = 'PORT', ask = PORT): Question => (
   fallback: String(fallback),
 });
 
-const PORT: Words = { en: 'Port on the nodes', fr: 'Port sur les nœuds' };
+const PORT: Words = { en: 'Published port', fr: 'Port publié' };
 
 export const NODE: Question = {
   name: 'NODE',
   kind: 'node',
-  ask: { en: 'Node that keeps the data', fr: 'Nœud qui garde les données' },
+  ask: { en: 'Node that stores the data', fr: 'Nœud qui stocke les données' },
 };
 
 export const secret = (name: string): Question => ({
   ...{ name, kind: 'secret' },
-  ask: { en: 'Made anew for this stack', fr: 'Créé pour cette pile' },
+  ask: { en: 'Generated for this stack', fr: 'Généré pour cette stack' },
 });
 
 export const password = (en: string, fr: string): Question => ({
@@ -50,8 +50,8 @@ export const password = (en: string, fr: string): Question => ({
 });
 
 const ADDRESS: Words = {
-  en: 'Name or address that people open it by, without http://',
-  fr: 'Nom ou adresse par où on l’ouvre, sans http://',
+  en: 'Public hostname or IP address, without http://',
+  fr: 'Nom d’hôte ou adresse IP d’accès, sans http://',
 };
 
 export const domain = (example: string, ask = ADDRESS): Question => ({

@@ -4,8 +4,8 @@ export const uptimeKuma: Template = {
   name: 'uptime-kuma',
   title: 'Uptime Kuma',
   about: {
-    en: 'Watches websites and services, and tells when one is away. The first visit makes the administrator.',
-    fr: 'Surveille sites et services, et prévient quand l’un s’absente. La première visite crée l’administrateur.',
+    en: 'Uptime monitoring and alerts for websites and services. Create the administrator account on the first visit.',
+    fr: 'Supervision de la disponibilité des sites et services, avec alertes. Créez le compte administrateur à la première visite.',
   },
   questions: [port(3001), NODE],
   source: `services:
@@ -40,7 +40,7 @@ interface Chart {
 
 const CHARTS: readonly Chart[] = [
   {
-    title: 'Processors',
+    title: 'CPU',
     unit: 'percentunit',
     query: '1 - avg by (instance) (rate(node_cpu_seconds_total{mode="idle"}[2m]))',
   },
@@ -51,7 +51,7 @@ const CHARTS: readonly Chart[] = [
   },
   { title: 'Load', unit: 'short', query: 'node_load1' },
   {
-    title: 'Disks, read and written',
+    title: 'Disk I/O (read and write)',
     unit: 'Bps',
     query:
       'sum by (instance) (rate(node_disk_read_bytes_total[2m]) + rate(node_disk_written_bytes_total[2m]))',
@@ -90,10 +90,10 @@ export const grafana: Template = {
   name: 'grafana',
   title: 'Grafana, Prometheus',
   about: {
-    en: 'Charts of the processors, memory and disks of every node, collected by Prometheus. The administrator is "admin".',
-    fr: 'Les courbes des processeurs, de la mémoire et des disques de chaque nœud, recueillies par Prometheus. L’administrateur est « admin ».',
+    en: 'Dashboards for the CPU, memory and disk usage of every node, with Prometheus. Sign in as "admin".',
+    fr: 'Tableaux de bord CPU, mémoire et disque de chaque nœud, avec Prometheus. Connectez-vous avec le compte « admin ».',
   },
-  questions: [port(3002), NODE, password('Password of admin', 'Mot de passe d’admin')],
+  questions: [port(3002), NODE, password('Admin password', 'Mot de passe admin')],
   source: `services:
   grafana:
     image: grafana/grafana:13.2.4
@@ -137,7 +137,7 @@ export const grafana: Template = {
 
   node:
     image: prom/node-exporter:v1.12.1
-    # The charts call a node by this name.
+    # The dashboard labels each node with this name.
     hostname: "{{.Node.Hostname}}"
     healthcheck:
       test: [CMD, wget, -q, -O, /dev/null, "http://127.0.0.1:9100/"]

@@ -4,14 +4,14 @@ export const rustfs: Template = {
   name: 'rustfs',
   title: 'RustFS',
   about: {
-    en: 'Storage that speaks S3. Its access key is "admin"; its web page is at /rustfs/console/.',
-    fr: 'Un stockage qui parle S3. Sa clé d’accès est « admin » ; sa page web est sous /rustfs/console/.',
+    en: 'S3-compatible object storage. The access key is "admin", and the web console is at /rustfs/console/.',
+    fr: 'Stockage objet compatible S3. La clé d’accès est « admin » ; la console web se trouve sous /rustfs/console/.',
   },
   questions: [
     port(9000),
-    port(9001, 'CONSOLE_PORT', { en: 'Port of its web page', fr: 'Port de sa page web' }),
+    port(9001, 'CONSOLE_PORT', { en: 'Web console port', fr: 'Port de la console web' }),
     NODE,
-    password('Secret key of admin', 'Clé secrète d’admin'),
+    password('Secret access key', 'Clé d’accès secrète'),
   ],
   source: `services:
   rustfs:
@@ -20,7 +20,7 @@ export const rustfs: Template = {
       RUSTFS_ACCESS_KEY: admin
       RUSTFS_SECRET_KEY_FILE: /run/secrets/secret_key
       RUSTFS_CONSOLE_ENABLE: "true"
-      # Without a folder the log is the container's.
+      # An empty directory setting sends logs to the container's output.
       RUSTFS_OBS_LOG_DIRECTORY: ""
     secrets: [secret_key]
     ports:
@@ -49,8 +49,8 @@ export const redis: Template = {
   name: 'redis',
   title: 'Redis',
   about: {
-    en: 'A store in memory that keeps its data on disk too, behind a password.',
-    fr: 'Un stockage en mémoire qui garde aussi ses données sur disque, derrière un mot de passe.',
+    en: 'In-memory data store with persistence and password authentication.',
+    fr: 'Base de données en mémoire, avec persistance et authentification par mot de passe.',
   },
   questions: [port(6379), NODE, password('Password', 'Mot de passe')],
   source: `services:
@@ -85,10 +85,14 @@ export const postgres: Template = {
   name: 'postgres',
   title: 'PostgreSQL',
   about: {
-    en: 'A database, with a dump each night at three (UTC). Those of the last week are kept in the volume "dumps".',
-    fr: 'Une base de données, avec une copie chaque nuit à trois heures (UTC). Celles de la dernière semaine restent dans le volume « dumps ».',
+    en: 'Relational database with a daily dump at 03:00 UTC. Dumps are kept for a week in the volume "dumps".',
+    fr: 'Base de données relationnelle, avec un dump quotidien à 03:00 UTC. Les dumps sont conservés une semaine dans le volume « dumps ».',
   },
-  questions: [port(5432), NODE, password('Password of the user app', 'Mot de passe de l’utilisateur app')],
+  questions: [
+    port(5432),
+    NODE,
+    password('Password for the database user "app"', 'Mot de passe de l’utilisateur « app »'),
+  ],
   source: `services:
   db:
     image: postgres:17.12-alpine

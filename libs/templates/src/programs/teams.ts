@@ -4,14 +4,14 @@ export const nextcloud: Template = {
   name: 'nextcloud',
   title: 'Nextcloud',
   about: {
-    en: 'Files, calendars and contacts, with PostgreSQL. The administrator is "admin".',
-    fr: 'Fichiers, agendas et contacts, avec PostgreSQL. L’administrateur est « admin ».',
+    en: 'File sharing, calendars and contacts, with PostgreSQL. Sign in as "admin".',
+    fr: 'Partage de fichiers, agendas et contacts, avec PostgreSQL. Connectez-vous avec le compte « admin ».',
   },
   questions: [
     domain('cloud.example.com'),
     port(8082),
     NODE,
-    password('Password of admin', 'Mot de passe d’admin'),
+    password('Admin password', 'Mot de passe admin'),
     secret('DB_PASSWORD'),
   ],
   source: `services:
@@ -21,7 +21,7 @@ export const nextcloud: Template = {
       db:
         condition: service_healthy
     environment:
-      # Read at the first start; later: occ config:system:set trusted_domains 1 --value=NAME
+      # Only read on the first start. To change it later: occ config:system:set trusted_domains 1 --value=NAME
       NEXTCLOUD_TRUSTED_DOMAINS: $DOMAIN
       NEXTCLOUD_ADMIN_USER: admin
       NEXTCLOUD_ADMIN_PASSWORD_FILE: /run/secrets/admin_password
@@ -92,13 +92,13 @@ export const gitea: Template = {
   name: 'gitea',
   title: 'Gitea',
   about: {
-    en: 'Git repositories with issues and reviews. Whoever signs up first is the administrator.',
-    fr: 'Dépôts git avec tickets et revues. Le premier inscrit est l’administrateur.',
+    en: 'Git hosting with issues and code review. The first user to register becomes the administrator.',
+    fr: 'Hébergement Git avec tickets et revue de code. Le premier inscrit devient administrateur.',
   },
   questions: [
     domain('git.example.com'),
     port(3000),
-    port(2222, 'SSH_PORT', { en: 'Port for git over SSH', fr: 'Port pour git par SSH' }),
+    port(2222, 'SSH_PORT', { en: 'SSH port for Git', fr: 'Port SSH pour Git' }),
     NODE,
     secret('SECRET_KEY'),
   ],
@@ -108,14 +108,14 @@ export const gitea: Template = {
     environment:
       GITEA__server__DOMAIN: $DOMAIN
       GITEA__server__SSH_DOMAIN: $DOMAIN
-      # Behind a reverse proxy with HTTPS: the address that people see.
+      # Behind an HTTPS reverse proxy, set this to the public URL.
       GITEA__server__ROOT_URL: http://$DOMAIN:$PORT/
       GITEA__server__SSH_PORT: $SSH_PORT
       GITEA__database__DB_TYPE: sqlite3
       GITEA__security__INSTALL_LOCK: "true"
       # The first user becomes the administrator. Set this to "true" afterwards to close registration.
       GITEA__service__DISABLE_REGISTRATION: "false"
-      # Webhooks may call private addresses, such as those of the managers.
+      # Allow webhooks to call private addresses, such as those of the managers.
       GITEA__security__ALLOWED_HOST_LIST: external,private
       GITEA__security__SECRET_KEY__FILE: /run/secrets/secret_key
     secrets: [secret_key]
@@ -145,14 +145,14 @@ export const vaultwarden: Template = {
   name: 'vaultwarden',
   title: 'Vaultwarden',
   about: {
-    en: 'Passwords for a team, for the apps of Bitwarden. Browsers want HTTPS: put a reverse proxy before it. Invite users under /admin. Vaultwarden warns that the password of that page is not hashed: to fix this, enter the output of "vaultwarden hash" as the password here.',
-    fr: 'Mots de passe d’une équipe, pour les applications Bitwarden. Les navigateurs veulent HTTPS : mettez un mandataire inverse devant. Les invitations se font sous /admin. Vaultwarden signale que le mot de passe de cette page n’est pas haché : pour y remédier, saisissez ici la sortie de « vaultwarden hash ».',
+    en: 'Password manager compatible with Bitwarden clients. Browsers require HTTPS, so run it behind a reverse proxy. Invite users at /admin. To avoid the warning about an unhashed admin token, enter the output of "vaultwarden hash" as the password.',
+    fr: 'Gestionnaire de mots de passe compatible avec les clients Bitwarden. Les navigateurs exigent HTTPS : placez-le derrière un reverse proxy. Invitez les utilisateurs depuis /admin. Pour éviter l’avertissement sur le jeton admin non haché, saisissez la sortie de « vaultwarden hash » comme mot de passe.',
   },
   questions: [
     domain('vault.example.com'),
     port(8083),
     NODE,
-    password('Password of the page /admin', 'Mot de passe de la page /admin'),
+    password('Password for the /admin page', 'Mot de passe de la page /admin'),
   ],
   source: `services:
   vaultwarden:
@@ -160,7 +160,7 @@ export const vaultwarden: Template = {
     environment:
       DOMAIN: https://$DOMAIN
       ADMIN_TOKEN_FILE: /run/secrets/admin_token
-      # Whoever is invited under /admin can sign up all the same.
+      # Users invited at /admin can still sign up.
       SIGNUPS_ALLOWED: "false"
     secrets: [admin_token]
     ports:
@@ -188,8 +188,8 @@ export const n8n: Template = {
   name: 'n8n',
   title: 'n8n',
   about: {
-    en: 'Workflows between programs and services. The first visit makes the owner.',
-    fr: 'Des enchaînements entre programmes et services. La première visite crée le propriétaire.',
+    en: 'Workflow automation. Create the owner account on the first visit.',
+    fr: 'Automatisation de workflows. Créez le compte propriétaire à la première visite.',
   },
   questions: [domain('flows.example.com'), port(5678), NODE],
   source: `services:
@@ -198,7 +198,7 @@ export const n8n: Template = {
     environment:
       N8N_HOST: $DOMAIN
       N8N_WEBHOOK_URL: http://$DOMAIN:$PORT/
-      # Behind a reverse proxy with HTTPS this line can go.
+      # Remove this line when n8n runs behind an HTTPS reverse proxy.
       N8N_SECURE_COOKIE: "false"
     ports:
       - "$PORT:5678"

@@ -4,8 +4,8 @@ export const website: Template = {
   name: 'website',
   title: 'nginx',
   about: {
-    en: 'A web server with a sample page, on two nodes. Write your page in its place.',
-    fr: 'Un serveur web avec une page d’exemple, sur deux nœuds. Écrivez votre page à sa place.',
+    en: 'Web server with two replicas and a sample page that you can replace.',
+    fr: 'Serveur web à deux réplicas, avec une page d’exemple à remplacer.',
   },
   questions: [port(8080)],
   source: `services:
@@ -31,7 +31,7 @@ configs:
       <!doctype html>
       <title>It works</title>
       <h1>It works</h1>
-      <p>This page is a config of the stack. Change it there and deploy again.</p>
+      <p>This page is a config in the Compose file of the stack. Edit it there and redeploy.</p>
 `,
 };
 
@@ -39,18 +39,18 @@ export const caddy: Template = {
   name: 'caddy',
   title: 'Caddy',
   about: {
-    en: 'A reverse proxy that gets certificates by itself. Services of other stacks join its network "proxy" to be reached.',
-    fr: 'Un mandataire inverse qui obtient seul ses certificats. Les services d’autres piles joignent son réseau « proxy » pour être atteints.',
+    en: 'Reverse proxy with automatic HTTPS. To expose a service of another stack, attach it to the network "proxy".',
+    fr: 'Reverse proxy avec HTTPS automatique. Pour exposer un service d’une autre stack, connectez-le au réseau « proxy ».',
   },
   questions: [
     domain('shop.example.com', {
-      en: 'Domain name, which has to lead to one of the nodes',
-      fr: 'Nom de domaine, qui doit mener à l’un des nœuds',
+      en: 'Domain name (must resolve to one of the nodes)',
+      fr: 'Nom de domaine (doit pointer vers l’un des nœuds)',
     }),
     {
       name: 'UPSTREAM',
       kind: 'text',
-      ask: { en: 'Service that answers, with its port', fr: 'Service qui répond, avec son port' },
+      ask: { en: 'Upstream service and port', fr: 'Service cible et port' },
       example: 'shop_web:80',
     },
     NODE,
@@ -118,8 +118,8 @@ export const wordpress: Template = {
   name: 'wordpress',
   title: 'WordPress',
   about: {
-    en: 'Websites and blogs, with MariaDB. The first visit makes the administrator.',
-    fr: 'Sites et blogs, avec MariaDB. La première visite crée l’administrateur.',
+    en: 'Websites and blogs, with MariaDB. Create the administrator account on the first visit.',
+    fr: 'Sites et blogs, avec MariaDB. Créez le compte administrateur à la première visite.',
   },
   questions: [port(8081), NODE, secret('DB_PASSWORD')],
   source: `services:
@@ -161,8 +161,8 @@ export const matomo: Template = {
   name: 'matomo',
   title: 'Matomo',
   about: {
-    en: 'Analytics of your own websites, with MariaDB. The first visit makes the administrator.',
-    fr: 'Les statistiques de vos sites, avec MariaDB. La première visite crée l’administrateur.',
+    en: 'Self-hosted web analytics, with MariaDB. Create the administrator account on the first visit.',
+    fr: 'Mesure d’audience web auto-hébergée, avec MariaDB. Créez le compte administrateur à la première visite.',
   },
   questions: [port(8084), NODE, secret('DB_PASSWORD')],
   source: `services:
