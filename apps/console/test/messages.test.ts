@@ -139,6 +139,7 @@ const COMPUTED = [
   'plan.op.',
   'plan.kind.',
   'history.via.',
+  'notifications.leastHints.',
   'logs.socket.',
   'logs.levelNames.',
   'roles.may.',

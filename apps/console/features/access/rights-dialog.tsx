@@ -59,7 +59,7 @@ export function RightsDialog({ rights, onClose }: RightsDialogProps) {
         ))}
         <InlineProblem error={action.error} />
         <AsCommand
-          command={`swarm update --deployer-rights ${chosen.length === 0 ? 'none' : chosen.join(',')}`}
+          command={`swarm update --deployer-permissions ${chosen.length === 0 ? 'none' : chosen.join(',')}`}
         />
       </div>
     </Dialog>

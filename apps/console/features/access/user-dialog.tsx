@@ -136,7 +136,7 @@ function PasswordDialog({ user, onClose }: Props) {
 type End = 'sessions' | 'disable' | 'remove';
 
 const COMMANDS: Readonly<Record<End, string>> = {
-  sessions: 'swarm user update --end-sessions',
+  sessions: 'swarm user update --revoke-sessions',
   disable: 'swarm user update --disable',
   remove: 'swarm user rm',
 };

@@ -133,6 +133,7 @@ export function DeployFields({ form, onChange, errors, base }: FieldsProps) {
                 )}
               </Field>
             ) : null}
+            <p className="-mt-3 basis-full text-xs text-muted">{t('hints.mode')}</p>
           </div>
           <PortRows
             ports={form.ports}

@@ -105,6 +105,7 @@ export function PortRows({
           {t('addPort')}
         </Button>
       </div>
+      {ports.length === 0 ? null : <p className="mt-1 text-xs text-muted">{t('hints.ports')}</p>}
       <ErrorLine error={error} />
     </fieldset>
   );

@@ -126,7 +126,7 @@ function VersionLine({ revision, before, isFirst, isCurrent, onBack, onCompare }
   const changes = before === undefined ? [] : specChanges(before.spec, revision.spec);
   return (
     <li className="grid grid-cols-[auto_minmax(0,1fr)] items-start gap-x-4 gap-y-1 px-4 py-2.5 sm:grid-cols-[4rem_minmax(0,1fr)_auto] sm:px-6">
-      <span className="mono pt-0.5 font-semibold">v{numberOf(revision)}</span>
+      <span className="mono pt-0.5 font-semibold">#{numberOf(revision)}</span>
       <div className="min-w-0 space-y-1">
         <p className="flex flex-wrap items-baseline gap-x-3">
           <ImageName image={revision.spec.task.container.image} max={48} />

@@ -95,7 +95,7 @@ export function BackupsScreen() {
       ) : null}
       {data === undefined && error === undefined ? <Loading rows={4} /> : null}
       {data !== undefined && schedule === undefined && items.length === 0 ? (
-        <Empty title={t('empty')} command="swarm backup schedule --at 03:30 --folder /mnt/backups">
+        <Empty title={t('empty')} command="swarm backup schedule --at 03:30 --directory /mnt/backups">
           {t('emptyText')}
         </Empty>
       ) : null}

@@ -90,6 +90,7 @@ export function ChannelDialog({ channel, names, onClose, onSaved }: ChannelDialo
         )}
         <Choice
           label={t('least')}
+          hint={t(`leastHints.${form.least}`)}
           value={form.least}
           values={LEASTS}
           name={(each) => t(`leasts.${each}`)}

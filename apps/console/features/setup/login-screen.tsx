@@ -21,7 +21,7 @@ export function LoginScreen() {
   const next = safeNext(useSearchParams().get('next'));
   const { state, bootstrap } = useSession();
   useEffect(() => {
-    document.title = `${t('signInTitle')} · Skep`;
+    document.title = `${t('signIn')} · Skep`;
   }, [t]);
   useEffect(() => {
     if (state.kind === 'signed-in') {
@@ -35,9 +35,10 @@ export function LoginScreen() {
     return <Unreachable />;
   }
   return (
-    <Entry
-      title={bootstrap === undefined ? t('signInTitle') : t('signInTo', { cluster: bootstrap.clusterName })}
-    >
+    <Entry title={t('signInTitle')}>
+      <p className="-mt-3 mb-4 text-muted">
+        {bootstrap === undefined ? '\u00a0' : t('signInTo', { cluster: bootstrap.clusterName })}
+      </p>
       <SignInForm />
     </Entry>
   );

@@ -30,6 +30,7 @@ export function Header() {
         <Mark size={20} />
       </span>
       <div className="min-w-0 flex-1 truncate text-muted">
+        <span className="max-sm:hidden">{t('clusterLabel')} </span>
         <span className="font-medium text-text">{cluster?.spec.name ?? '\u00a0'}</span>
         {welcome === undefined ? null : (
           <span className="max-sm:hidden">

@@ -180,7 +180,7 @@ function RevisionLine({ revision: view, current, isOpen, onOpen, onBack }: Revis
   return (
     <li className="px-4 py-2.5 sm:px-6">
       <div className="grid grid-cols-[3rem_minmax(0,1fr)_auto] items-start gap-x-4 gap-y-1">
-        <span className="mono pt-1 font-semibold">v{revision}</span>
+        <span className="mono pt-1 font-semibold">#{revision}</span>
         <div className="min-w-0 pt-1">
           <p>
             {t('by', { name: personName(deployedBy) })} <RelTime atMs={deployedAtMs} />

@@ -81,7 +81,7 @@ function Known({ line, tab }: { readonly line: StackLine; readonly tab: TabKey }
           <StateBadge state={line.state} />
           {stack === undefined ? null : (
             <span className="text-muted">
-              <code className="text-text">v{stack.revision}</code> <RelTime atMs={stack.updatedAtMs} />{' '}
+              <code className="text-text">#{stack.revision}</code> <RelTime atMs={stack.updatedAtMs} />{' '}
               {t('by', { name: personName(stack.deployedBy) })}
             </span>
           )}

@@ -206,7 +206,7 @@ function useColumns(): readonly Column<StackLine>[] {
           line.stack === undefined ? (
             <span className="text-muted">{t('noText')}</span>
           ) : (
-            <code>v{line.stack.revision}</code>
+            <code>#{line.stack.revision}</code>
           ),
         sort: (line) => line.stack?.revision ?? 0,
       },
