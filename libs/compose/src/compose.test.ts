@@ -111,14 +111,8 @@ configs: {site: {content: "hello"}}
 describe('every error has its place', () => {
   test.each<[string, string, number, number, RegExp]>([
     ['syntax', 'services:\n  web: {image: a\n  b: c', 3, 3, /./],
-    ['a duplicate key', 'services:\n  a: {image: x}\n  a: {image: y}\n', 3, 3, /stands here twice/],
-    [
-      'an unknown key',
-      'services:\n  web:\n    image: a\n    colour: red\n',
-      4,
-      5,
-      /colour is not known here/,
-    ],
+    ['a duplicate key', 'services:\n  a: {image: x}\n  a: {image: y}\n', 3, 3, /duplicate key a/],
+    ['an unknown key', 'services:\n  web:\n    image: a\n    colour: red\n', 4, 5, /unknown key colour/],
     [
       'a typing error',
       'services:\n  web:\n    image: a\n    enviroment: {A: 1}\n',

@@ -103,13 +103,13 @@ export type StackResult = {
  */
 export function parseStack(input: StackInput): StackResult {
   if (input.text.length > STACK_TEXT_MAX) {
-    return failure('the stack is longer than 1 MiB');
+    return failure('the Compose file is larger than 1 MiB');
   }
   try {
     return readStack(input);
   } catch (error) {
     if (error instanceof RangeError) {
-      return failure('the text is nested too deep, or too large, to be read');
+      return failure('the Compose file is too large or too deeply nested');
     }
     throw error;
   }
@@ -216,7 +216,7 @@ function tooManyObjects({ services, networks, secrets, configs }: ComposeFile): 
     0,
   );
   return count > OBJECTS_MAX
-    ? `the stack has ${String(count)} services, networks, secrets and configs; it may have ${String(OBJECTS_MAX)}: split it`
+    ? `the stack has ${String(count)} services, networks, secrets and configs, but the limit is ${String(OBJECTS_MAX)}; split it into several stacks`
     : undefined;
 }
 
@@ -238,7 +238,7 @@ function refuseMisplacedMarks(root: Tree, { text, variables }: StackInput, repor
       const [kind, , key] = path;
       const isPayload = path.length === 3 && (kind === 'secrets' || kind === 'configs') && key === 'content';
       if (!isPayload || tree.text.trim() !== UNCHANGED) {
-        const message = `${UNCHANGED} stands for a secret's text, which is not kept for other places; write it anew`;
+        const message = `${UNCHANGED} is a placeholder that is only valid as the content of a secret or config; enter the value again`;
         report({ severity: 'error', path, message });
       }
     }
@@ -288,17 +288,18 @@ function checkImage(key: string, service: ComposeService, context: StackContext)
   const path = ['services', key];
   const name = imageOf(key, service, stackName);
   if (name !== '' && !isImageName(name)) {
-    const remedy = image === undefined ? 'name the one that is built under image' : 'write name:tag';
-    const message = `"${name.slice(0, 80)}" is no name of an image; ${remedy}, in small letters`;
+    const remedy = image === undefined ? 'set image to a lowercase name:tag' : 'use a lowercase name:tag';
+    const message = `"${name.slice(0, 80)}" is not a valid image name; ${remedy}`;
     report({ severity: 'error', path: image === undefined ? path : [...path, 'image'], message });
   }
   if (build !== undefined) {
     if (builtImages.has(name)) {
       return;
     }
-    const message = `build: managers build nothing, and nodes take ${name} from a registry or from each other; "swarm stack deploy" on a host of the cluster builds it from its files`;
+    // Released CLIs recognise this warning by the prefix "build: ".
+    const message = `build: managers do not build images, so nodes pull ${name} from a registry or another node; to build it, run "swarm stack deploy" on a node`;
     const summary =
-      'build: managers build nothing; push these images, or run "swarm stack deploy" on a host of the cluster';
+      'build: managers do not build images; push these images, or run "swarm stack deploy" on a node to build them';
     report({
       severity: 'warning',
       path: [...path, 'build'],
@@ -308,7 +309,7 @@ function checkImage(key: string, service: ComposeService, context: StackContext)
       group: { summary, subject: name },
     });
   } else if (image === undefined && base === undefined) {
-    report({ severity: 'error', path, message: 'image is required: the name of what to run' });
+    report({ severity: 'error', path, message: 'image is required; set image or build' });
   }
 }
 
@@ -325,12 +326,12 @@ function checkParts(key: string, service: ComposeService, context: StackContext)
   }
   for (const [name, { required }] of service.depends_on ?? []) {
     if (file.services?.has(name) !== true && required !== false) {
-      const message = `there is no service "${name}" in this stack`;
+      const message = `service "${name}" is not defined in this stack`;
       report({ severity: 'error', path: [...path, 'depends_on'], message });
     }
   }
   if (relations.waitingForThemselves.has(key)) {
-    const message = `${key} would wait for itself, by way of others or at once`;
+    const message = `dependency cycle: ${key} depends on itself, directly or through other services`;
     report({ severity: 'error', path: [...path, 'depends_on'], message });
   }
 }

@@ -35,7 +35,7 @@ describe('what a cluster does in its own way is said at its line', () => {
     ['container_name', 'container_name: my-web', []],
     ['replicas with global', 'deploy: {mode: global, replicas: 2}', ['4:28 replicas has no effect']],
     ['an unknown volume option', 'volumes: [/a:/b:fast]', ['4:15 unknown option "fast"']],
-    ['build beside image', 'build: .', ['4:5 build: managers build nothing']],
+    ['build beside image', 'build: .', ['4:5 build: managers do not build images']],
     [
       'tmpfs options',
       'tmpfs: ["/a:ro,exec,bind,dev"]',
@@ -47,15 +47,15 @@ describe('what a cluster does in its own way is said at its line', () => {
     [
       'an IPv6 host address',
       'ports: ["[::1]:5432:5432"]',
-      ['4:13 is not opened: containers of a cluster have'],
+      ['4:13 the port is not published on ::1, because tasks have no IPv6'],
     ],
     ['privileged', 'privileged: true', []],
     ['a namespace of the node', 'pid: host', []],
     ['a namespace of another service', 'pid: "service:db"', ['4:10 pid: service:db has no effect']],
     ['weights of single disks', 'blkio_config: {weight_device: []}', ['4:20 weight_device: has no effect']],
     ['every address', 'ports: ["0.0.0.0:5432:5432"]', []],
-    ['a log driver that no node has', 'logging: {driver: gelf}', ['4:23 no node has a log driver "gelf"']],
-    ['a line that sets nothing', 'environment:\n  - DB_HOST:db', ['5:9 this sets nothing']],
+    ['a log driver that no node has', 'logging: {driver: gelf}', ['4:23 log driver "gelf" is not supported']],
+    ['a line that sets nothing', 'environment:\n  - DB_HOST:db', ['5:9 this entry is ignored']],
     ['an unset variable', 'environment: [TOKEN]', ['4:19 variable TOKEN is not set']],
     ['keys left empty', 'ports:\nvolumes:\nenvironment:\ndeploy:', []],
     ['own keys', 'x-mine: {a: 1}\ndeploy: {x-mine: 1, update_config: {x-mine: 1}}', []],
@@ -70,19 +70,23 @@ describe('what a cluster does in its own way is said at its line', () => {
     [
       'a volume driver that no node has',
       'volumes:\n  a: {driver: glusterfs}\n',
-      '5:15 no node has a volume driver',
+      '5:15 volume driver "glusterfs" is not supported',
     ],
     [
       'an encrypted network',
       'networks:\n  a:\n    driver_opts: {encrypted: ""}\n',
-      '6:19 networks cannot be',
+      '6:19 encrypted overlay networks are not supported',
     ],
     [
       'a bridge option that keeps ports private',
       'networks:\n  a:\n    driver_opts: {com.docker.network.bridge.host_binding_ipv4: 127.0.0.1}\n',
       '6:19 .*host_binding_ipv4=127.0.0.1 is not supported on an overlay network',
     ],
-    ['a network of another kind', 'networks:\n  a: {driver: macvlan}\n', '5:15 no network of a stack has'],
+    [
+      'a network of another kind',
+      'networks:\n  a: {driver: macvlan}\n',
+      '5:15 network driver macvlan is not supported',
+    ],
   ])('%s could never run, and is refused', (_name, lines, error) => {
     const use = lines.startsWith('volumes') ? 'volumes: [a:/a]' : 'networks: [a]';
     const { said } = read(`services:\n  web:\n    {image: nginx, ${use}}\n${lines}`);
@@ -99,13 +103,13 @@ describe('what a cluster does in its own way is said at its line', () => {
     ],
     ['the gateway', '10.20.0.1', '', ["error 6:28 10.20.0.1 is the network's gateway"]],
     ['reserved', '10.20.0.9', '', ['error 6:28 10.20.0.9 is reserved for nas']],
-    ['the last one', '10.20.0.255', '', ['error 6:28 10.20.0.255 is the first or last']],
-    ['no address', 'ten', '', ['error 6:28 ten is no IPv4 address']],
+    ['the last one', '10.20.0.255', '', ['error 6:28 10.20.0.255 is the network or broadcast address']],
+    ['no address', 'ten', '', ['error 6:28 ten is not a valid IPv4 address']],
     [
       'dnsrr',
       '10.20.0.5',
       'deploy: {endpoint_mode: dnsrr}',
-      ['warning 6:28 has no effect: with endpoint_mode'],
+      ['warning 6:28 has no effect: a service with endpoint_mode'],
     ],
   ])('a fixed address: %s', (_name, address, more, remarks) => {
     const ipam = '{config: [{subnet: 10.20.0.0/24, aux_addresses: {nas: 10.20.0.9}}]}';
@@ -120,7 +124,7 @@ describe('what a cluster does in its own way is said at its line', () => {
     const { said, stack } = read(
       `${web('networks: {a: {ipv4_address: 10.0.0.5}, b: {priority: 5}, c: {gw_priority: 1}}')}networks: {a: {}, b: {}, c: {}}\n`,
     );
-    expect(said).toEqual([expect.stringContaining('network a has no subnet of its own; name one under')]);
+    expect(said).toEqual([expect.stringContaining('network a has no explicit subnet; set one under')]);
     expect(stack?.services[0]?.task.networks?.map(({ target }) => target)).toEqual([
       'shop_c',
       'shop_b',
@@ -189,13 +193,13 @@ describe('what people write is honoured', () => {
     // Swarm has never minded links that lead round.
     expect(read(links('a')).stack?.services[0]?.labels).not.toHaveProperty(['skep.after']);
     const ring = 'services: {a: {image: a, depends_on: [b]}, b: {image: b, depends_on: [a]}}';
-    expect(read(ring).said[0]).toMatch(/a would wait for itself/);
+    expect(read(ring).said[0]).toMatch(/dependency cycle: a depends on itself/);
   });
 
   test('an image that is built, under the name that docker compose gives it', () => {
     const { said, stack } = read('services:\n  web:\n    build: .\n');
     expect(said).toEqual([
-      'warning 3:5 build: managers build nothing, and nodes take shop-web from a registry or from each other; "swarm stack deploy" on a host of the cluster builds it from its files',
+      'warning 3:5 build: managers do not build images, so nodes pull shop-web from a registry or another node; to build it, run "swarm stack deploy" on a node',
     ]);
     expect(stack?.services[0]).toMatchObject({
       labels: { 'com.docker.stack.image': 'shop-web' },
@@ -210,7 +214,7 @@ describe('what people write is honoured', () => {
     expect(said).toEqual([]);
     expect(stack?.configs).toMatchObject([{ name: 'shop_site', templating: 'golang' }]);
     expect(read(configs('{{.Task.Slott}}')).said).toEqual([
-      'error 8:14 site: there is no field .Slott; there are .ID, .Name, .Slot',
+      'error 8:14 site: unknown field .Slott; available fields: .ID, .Name, .Slot',
     ]);
     const file = `${web('configs: [site]')}configs: {site: {file: a.tmpl, template_driver: golang}}\n`;
     expect(read(file, { files: { 'a.tmpl': bytes('one\n{{if .Task}}\n') } }).said).toEqual([
@@ -243,7 +247,7 @@ describe('what people write is honoured', () => {
     ]);
     const { said, stack } = read(text, { variables: { STACK_FOLDER: '/home/ann/shop' } });
     expect(said[0]).toMatch(
-      'warning 5:9 /home/ann/shop/site.conf is a host path of each node that runs web, and is created if it is missing: it was not found',
+      'warning 5:9 /home/ann/shop/site.conf is a host path on each node that runs web, and is created if it is missing: it was not found',
     );
     expect(stack?.services[0]?.task.container.mounts?.map(({ source }) => source)).toEqual([
       '/home/ann/shop/site.conf',
@@ -268,7 +272,7 @@ describe('what people write is honoured', () => {
     ]);
     expect(
       read(text, { files: { ...files, 'a.env': new Uint8Array([0x41, 0x3d, 0xe9, 0x0a]) } }).said,
-    ).toEqual(['error 5:9 a.env is not a text in UTF-8 (line 1); save it as UTF-8']);
+    ).toEqual(['error 5:9 a.env is not valid UTF-8 (line 1); save it as UTF-8']);
   });
 });
 
@@ -312,7 +316,7 @@ describe('several files', () => {
   test.each([
     ['itself', 'services: {a: {extends: a}}', /extends itself/],
     ['in a ring', 'services: {a: {extends: b}, b: {extends: a}}', /extends itself/],
-    ['what is not there', 'services: {a: {extends: b}}', /no service "b" to extend/],
+    ['what is not there', 'services: {a: {extends: b}}', /cannot extend service "b"/],
   ])('one that extends %s is refused', (_name, text, message) => {
     expect(read(text).said[0]).toMatch(message);
   });
@@ -339,7 +343,7 @@ describe('several files', () => {
   test('services of a profile are left out until it is on', () => {
     const text = `${web('')}  debug: {image: busybox, profiles: [debug, test]}\n`;
     expect(read(text)).toMatchObject({
-      said: [/debug is left out: its profile debug or test/],
+      said: [expect.stringMatching(/debug is skipped because its profile is not active; add debug or test/)],
       stack: { services: [{}] },
     });
     const on = read(text, { variables: { COMPOSE_PROFILES: 'test' } });
@@ -350,10 +354,14 @@ describe('several files', () => {
 describe('files as people save them', () => {
   test.each<[string, string, RegExp]>([
     ['an empty file', '', /at least one service/],
-    ['a fence of Markdown', '```yaml\nservices: {}\n```\n', /^error 1:1 this line is a fence of Markdown/],
-    ['a tab', 'services:\n\tweb:\n\t\timage: a\n', /^error 2:1 this line begins with a tab/],
-    ['a blank without width', 'services:\n  web:\u200B\n    image: a\n', /type it anew/],
-    ['one before a key', 'services:\n  web:\n    \u200Bimage: a\n', /^error 3:5 .*not seen.*type it anew/],
+    ['a fence of Markdown', '```yaml\nservices: {}\n```\n', /^error 1:1 this line is a Markdown code fence/],
+    ['a tab', 'services:\n\tweb:\n\t\timage: a\n', /^error 2:1 this line starts with a tab/],
+    ['a blank without width', 'services:\n  web:\u200B\n    image: a\n', /Unicode space.*retype it/],
+    [
+      'one before a key',
+      'services:\n  web:\n    \u200Bimage: a\n',
+      /^error 3:5 .*invisible character.*retype it/,
+    ],
   ])('%s is named in plain words', (_name, text, message) => {
     expect(read(text).said[0]).toMatch(message);
   });
@@ -367,7 +375,7 @@ describe('files as people save them', () => {
 
   test.each(['\r', '\r\n', '\n'])('line ends %j and a byte-order mark change nothing', (end) => {
     const { said } = read(`\uFEFF${web('colour: red').replaceAll('\n', end)}`);
-    expect(said).toEqual([expect.stringMatching(/^error 4:5 colour/)]);
+    expect(said).toEqual([expect.stringMatching(/^error 4:5 unknown key colour/)]);
   });
 
   test('many aliases are nothing wrong, and a bomb is', () => {

@@ -65,7 +65,7 @@ describe('the text that is stored', () => {
 
   test('of what is no YAML is none', () => {
     expect(withoutSecrets('secrets: {a: {content: PLANTED').source).not.toContain('PLANTED');
-    expect(withoutSecrets('['.repeat(20_000)).source).toContain('not kept');
+    expect(withoutSecrets('['.repeat(20_000)).source).toContain('not stored');
   });
 
   test('is the text itself when there are no secrets', () => {
@@ -85,7 +85,10 @@ describe('a secret that stays as it is', () => {
   test('must be there, where that is known', () => {
     expect(parse(text).ok).toBe(true);
     const refused = parse(text, { kept: new Map() });
-    expect(refused.diagnostics.at(-1)).toMatchObject({ line: 5, message: /write the text itself/ });
+    expect(refused.diagnostics.at(-1)).toMatchObject({
+      line: 5,
+      message: expect.stringMatching(/enter the value/) as string,
+    });
   });
 
   test('needs neither the file nor the variable it was made of', () => {
@@ -98,9 +101,9 @@ describe('a secret that stays as it is', () => {
 
   test('stands for no other text', () => {
     const environment = `services: {web: {image: a, environment: {PW: "${UNCHANGED}"}}}\n`;
-    expect(parse(environment).diagnostics[0]?.message).toMatch(/write it anew/);
+    expect(parse(environment).diagnostics[0]?.message).toMatch(/enter the value again/);
     const passed = 'services: {web: {image: a, environment: [PW]}}\n';
-    expect(parse(passed, { variables: { PW: UNCHANGED } }).diagnostics[0]?.message).toMatch(/give it anew/);
+    expect(parse(passed, { variables: { PW: UNCHANGED } }).diagnostics[0]?.message).toMatch(/set it again/);
   });
 });
 

@@ -39,7 +39,10 @@ export function withoutSecrets(text: string, variables: Variables = {}): StoredT
   }
 }
 
-const UNREADABLE: StoredText = { source: '# this text could not be read, and is not kept\n', variables: {} };
+const UNREADABLE: StoredText = {
+  source: '# this Compose file could not be parsed and was not stored\n',
+  variables: {},
+};
 
 /** The text with {@link UNCHANGED} in the place of secrets, and the variables that it needs. */
 export function toStoredText(

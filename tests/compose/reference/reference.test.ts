@@ -12,12 +12,12 @@ const REJECTED: Readonly<Record<string, string>> = {
   'volumes: ["data:a"]': 'absolute path',
   'volumes: ["/a:ro"]': 'absolute path',
   'volumes_from: ["container:other"]': 'not a service',
-  'network_mode: "service:db"': 'another node',
+  'network_mode: "service:db"': 'different nodes',
   'pre_start: [{command: [a]}]': 'run the step as a service',
-  'security_opt: ["writable-cgroups=true"]': 'is not known',
+  'security_opt: ["writable-cgroups=true"]': 'unsupported security option',
 };
 
-/** Skep accepts these with another result than Compose; docs/reference/compose.md lists them. The value is a part of the warning. */
+/** Skep accepts these with another result than Compose; docs/stacks.md lists them. The value is a part of the warning. */
 const DIFFERENT: Readonly<Record<string, string>> = {
   'command: "a && b"': 'no shell',
   'command: "a; b"': 'no shell',

@@ -115,12 +115,12 @@ export class ComposeTexts {
       this.#report({ severity: 'error', ...at, message });
     };
     if (this.#open.includes(key) || this.#open.length >= DEPTH_MAX) {
-      refuse(`${path} includes itself, or stands too deep in others`);
+      refuse(`${path} includes itself, or is nested more than ${String(DEPTH_MAX)} levels deep`);
       return undefined;
     }
     const bytes = this.#files.take(path);
     if (bytes === undefined) {
-      refuse(`file "${path}" is not there; bring it along from the folder that has it`);
+      refuse(`file "${path}" was not found; send it with the Compose file`);
       return undefined;
     }
     const text = decodeText(bytes, path);
@@ -156,7 +156,7 @@ export class ComposeTexts {
               : this.#readFile({ ...besides(file, folder, variables), only: from }, at);
           const base = file === undefined ? ownBase(from) : treeAt(other, ['services', from]);
           if (base === undefined) {
-            const message = `there is no service "${from}" to extend, or it extends itself`;
+            const message = `cannot extend service "${from}": it is not defined, or it extends itself`;
             this.#report({ severity: 'error', ...at, message });
           }
           return base;
@@ -208,7 +208,11 @@ export class ComposeTexts {
       (file) => scalarOf(file)?.text ?? [],
     );
     if (files.length === 0) {
-      this.#report({ severity: 'error', ...at, message: 'path is missing: the compose file to include' });
+      this.#report({
+        severity: 'error',
+        ...at,
+        message: 'path is required; set it to the Compose file to include',
+      });
     }
     const [first = ''] = files;
     const own = scalarOf(childOf(wish, 'project_directory'))?.text ?? folderOf(first);

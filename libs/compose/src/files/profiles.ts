@@ -22,9 +22,9 @@ export function withActiveProfiles(root: Tree, { variable, report }: Surrounding
   const active = new Set((variable(PROFILES) ?? '').split(',').map((name) => name.trim()));
   const off = bound.filter(({ texts }) => !active.has('*') && !texts.some((name) => active.has(name)));
   for (const { name, texts, place } of off) {
-    const message = `${name} is left out: its profile ${texts.join(' or ')} is not on; name it in the variable ${PROFILES}`;
+    const message = `${name} is skipped because its profile is not active; add ${texts.join(' or ')} to ${PROFILES}`;
     const group = {
-      summary: `these services are left out unless ${PROFILES} names their profile`,
+      summary: `these services are skipped because their profile is not in ${PROFILES}`,
       subject: `${name} (${texts.join(' or ')})`,
     };
     report({ severity: 'warning', path: ['services', name, 'profiles'], place, message, group });

@@ -91,6 +91,6 @@ function findDefaultFiles({ cwd, isFile }: ProjectOptions): string[] {
   }
   throw new SwarmError(
     'invalid_argument',
-    'there is no compose.yaml or docker-compose.yml in this folder; name the file with -c',
+    'no compose.yaml or docker-compose.yml found in this directory or its parents; specify a file with -c',
   );
 }

@@ -1,3 +1,4 @@
+import { BUILD_NOTES, BUILD_SECRET_NOTES } from './key-notes.ts';
 import type { Shape } from './shapes.ts';
 import { byKind, list, named, settings, type Read } from './shapes.ts';
 import { flag, keyValues, size, text, texts, wholeNumber, type KeyValues } from './scalars.ts';
@@ -25,7 +26,10 @@ export const ulimit = byKind<{ readonly soft?: number; readonly hard?: number }>
 
 const secretUse = byKind<string | { readonly source?: string; readonly target?: string }>({
   scalar: text,
-  map: settings({ source: text, target: text, uid: anything, gid: anything, mode: anything }),
+  map: settings(
+    { source: text, target: text, uid: anything, gid: anything, mode: anything },
+    BUILD_SECRET_NOTES,
+  ),
 });
 
 /** Ids, each with the socket of its agent or without one: then it is that of whoever builds. */
@@ -74,5 +78,5 @@ export const composeBuild: Shape<ComposeBuild> = byKind<ComposeBuild>({
     const context = text(spot, report);
     return context === undefined ? undefined : { context };
   },
-  map: settings(BUILD),
+  map: settings(BUILD, BUILD_NOTES),
 });

@@ -5,9 +5,12 @@ import { asMap } from '../tree/merge.ts';
 import { extraHosts, ulimit } from './build-keys.ts';
 import { environment } from './environment.ts';
 import {
+  BIND_NOTES,
   DEPENDENCY_NOTES,
   FILE_NOTES,
+  IPAM_NOTES,
   LOGGING_NOTES,
+  MOUNT_NOTES,
   NETWORK_NOTES,
   NETWORK_USE_NOTES,
   PAYLOAD_NOTES,
@@ -52,7 +55,7 @@ import {
 
 type Made<S> = S extends Shape<infer T> ? T : never;
 
-/** What has no effect; `service-keys.ts` says so. */
+/** What has no effect; `key-notes.ts` says so. */
 const anything: Shape<true> = () => true;
 
 const nonEmpty = unlessEmpty(text);
@@ -71,22 +74,28 @@ const port = settings(
 );
 export type LongPort = Made<typeof port>;
 
-const volume = settings({
-  type: oneOf('bind', 'volume', 'tmpfs', 'image', 'cluster', 'npipe'),
-  source: nonEmpty,
-  target: text,
-  read_only: flag,
-  consistency: text,
-  bind: settings({
-    propagation: text,
-    create_host_path: flag,
-    recursive: oneOf(...BIND_RECURSIVE),
-    selinux: text,
-  }),
-  volume: settings({ nocopy: flag, subpath: text, labels: keyValues }),
-  tmpfs: settings({ size, mode: fileMode }),
-  image: settings({ subpath: nonEmpty }),
-});
+const volume = settings(
+  {
+    type: oneOf('bind', 'volume', 'tmpfs', 'image', 'cluster', 'npipe'),
+    source: nonEmpty,
+    target: text,
+    read_only: flag,
+    consistency: text,
+    bind: settings(
+      {
+        propagation: text,
+        create_host_path: flag,
+        recursive: oneOf(...BIND_RECURSIVE),
+        selinux: text,
+      },
+      BIND_NOTES,
+    ),
+    volume: settings({ nocopy: flag, subpath: text, labels: keyValues }),
+    tmpfs: settings({ size, mode: fileMode }),
+    image: settings({ subpath: nonEmpty }),
+  },
+  MOUNT_NOTES,
+);
 export type LongVolume = Made<typeof volume>;
 
 const payloadUse = settings({ source: text, target: text, uid: text, gid: text, mode: fileMode });
@@ -304,11 +313,14 @@ const network = settings(
     labels: keyValues,
     enable_ipv4: flag,
     enable_ipv6: flag,
-    ipam: settings({
-      driver: text,
-      config: list(settings({ subnet: text, gateway: text, ip_range: text, aux_addresses: keyValues })),
-      options: keyValues,
-    }),
+    ipam: settings(
+      {
+        driver: text,
+        config: list(settings({ subnet: text, gateway: text, ip_range: text, aux_addresses: keyValues })),
+        options: keyValues,
+      },
+      IPAM_NOTES,
+    ),
   },
   NETWORK_NOTES,
 );

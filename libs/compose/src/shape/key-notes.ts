@@ -1,127 +1,217 @@
-import type { KeyNote, Notes } from './shapes.ts';
+import type { KeyNote, KeyStatus, Notes } from './shapes.ts';
 
-const changed = (says: string): KeyNote => ({ effect: 'changed', says });
-const quiet = (says: string): KeyNote => ({ effect: 'quiet', says });
-const refused = (says: string): KeyNote => ({ effect: 'refused', says });
+const changed = (status: KeyStatus, says: string): KeyNote => ({ effect: 'changed', status, says });
+const quiet = (status: KeyStatus, says: string): KeyNote => ({ effect: 'quiet', status, says });
+const refused = (says: string): KeyNote => ({ effect: 'refused', status: 'rejected', says });
+/** A key that has no effect and gets a warning. */
+const ignored = (advice?: string): KeyNote =>
+  changed('no effect', advice === undefined ? 'has no effect' : `has no effect; ${advice}`);
 /** It depends on the value, so the remark is made where that is read. */
 const elsewhere = (note: KeyNote): KeyNote => ({ ...note, isToldElsewhere: true });
+/** A key of which some values are rejected or ignored. */
+const partial = (says: string): KeyNote => quiet('partial', says);
 
-const WINDOWS = quiet('has a meaning on Windows only');
-const REAL_TIME = changed('has no effect; limit processors with cpus, and weigh them with cpu_shares');
-const GPUS = quiet('what the driver of the node describes in /etc/cdi or /run/cdi; a task elsewhere fails');
-const OWN_NAMESPACE = elsewhere(changed('host is honoured; without it each container has its own'));
-const OWN_ADDRESS = changed(
-  'has no effect; each task has an address of its own, and the name of the service leads there',
+const WINDOWS = quiet('no effect', 'applies to Windows only');
+const REAL_TIME = ignored('use cpus for a CPU limit, or cpu_shares for a CPU weight');
+const GPUS = quiet(
+  'supported',
+  'needs a CDI specification in /etc/cdi or /run/cdi; a task fails on a node without one',
+);
+const OWN_NAMESPACE = elsewhere(
+  changed('partial', 'host is supported; with any other value the container gets a private namespace'),
+);
+const OWN_ADDRESS = ignored('each task gets its address automatically, so connect by service name');
+const NO_MODEL_RUNNER = refused('model runners are not supported; run the model as a service');
+const NO_PAYLOAD_DRIVERS = refused(
+  'secret and config drivers are not supported; use file, content or environment',
 );
 
 /** Keys of a service that are not simply honoured. */
 export const SERVICE_NOTES: Notes = {
-  build: elsewhere(changed('swarm stack deploy builds it, on a host of the cluster; managers build nothing')),
-  depends_on: quiet('a service starts, and is changed, once those that it depends on are there'),
-  container_name: quiet('a service may have many containers; this name leads to all of them on its networks'),
-  expose: quiet('ports between services of a network are open already'),
-  links: quiet(
-    'services of one network find each other by name, and start in this order; a name after the colon leads there for all',
+  build: elsewhere(
+    changed(
+      'differs',
+      'swarm stack deploy builds the image on the node where you run it; managers do not build',
+    ),
   ),
-  external_links: changed('has no effect; put both on a network that is external'),
-  restart: quiet('is taken where deploy.restart_policy is not given; unless-stopped is always'),
-  scale: quiet('is taken where deploy.replicas is not given'),
-  network_mode: quiet('host and none are honoured; bridge is a network of the stack; others are refused'),
-  shm_size: quiet('a tmpfs of that size at /dev/shm'),
-  platform: quiet('only nodes of that platform get tasks'),
-  pull_policy: quiet('a node pulls an image that it has not, by the digest that its name had at the deploy'),
+  depends_on: quiet(
+    'supported',
+    'a service is started or updated once its dependencies meet their condition',
+  ),
+  container_name: quiet(
+    'differs',
+    'becomes a network alias of the service; containers keep their task names',
+  ),
+  expose: quiet('no effect', 'services on the same network can already reach all ports'),
+  links: quiet('differs', 'sets the start order; an alias resolves for every service on the network'),
+  external_links: ignored('attach both to an external network'),
+  restart: quiet('supported', 'deploy.restart_policy takes precedence; unless-stopped is treated as always'),
+  scale: quiet('supported', 'deploy.replicas takes precedence'),
+  network_mode: partial(
+    'host and none are supported; bridge uses the networks of the stack; other values are rejected',
+  ),
+  shm_size: quiet('supported', 'mounts a tmpfs of that size at /dev/shm'),
+  tmpfs: partial(
+    'size, mode, uid, gid, ro, exec, suid, noswap, inode limits and access-time flags are supported; other options are ignored with a warning',
+  ),
+  security_opt: partial(
+    'no-new-privileges, seccomp, apparmor and systempaths are supported; label has no effect; writable-cgroups=true is rejected',
+  ),
+  platform: quiet('differs', 'tasks are placed only on nodes of that platform'),
+  pull_policy: quiet(
+    'no effect',
+    'a deploy resolves the tag to a digest, and nodes pull the image if it is missing',
+  ),
   mac_address: OWN_ADDRESS,
   gpus: GPUS,
-  post_start: quiet('a task runs once these have ended well'),
-  pre_stop: quiet('takes of the time to stop; the last two seconds are the program’s'),
-  annotations: changed('has no effect; labels are kept and shown'),
+  post_start: quiet('supported', 'the task counts as running once these commands succeed'),
+  pre_stop: quiet('supported', 'runs within stop_grace_period, except for its last two seconds'),
+  annotations: ignored('use labels'),
   volumes_from: elsewhere(
-    changed('mounts the named volumes and host paths of another service; anonymous volumes are refused'),
+    changed(
+      'partial',
+      'mounts the named volumes and host paths of another service; anonymous volumes are rejected',
+    ),
   ),
-  pull_refresh_after: quiet('each deploy resolves the image again'),
+  pull_refresh_after: quiet('no effect', 'each deploy resolves the image again'),
   pre_start: refused(
-    'run the step as a service, and wait for it with depends_on and service_completed_successfully',
+    'is not supported; run the step as a service, and wait for it with depends_on and service_completed_successfully',
   ),
-  provider: refused('there is no such program on the nodes'),
-  models: refused('there is no model runner in a cluster; run one as a service'),
-  use_api_socket: elsewhere(changed('mounts /var/run/docker.sock of the node, without registry credentials')),
+  provider: refused('provider plugins are not supported; run the dependency as a service'),
+  models: NO_MODEL_RUNNER,
+  use_api_socket: elsewhere(
+    changed('differs', 'mounts /var/run/docker.sock from the node, without registry credentials'),
+  ),
   ipc: OWN_NAMESPACE,
   pid: OWN_NAMESPACE,
   uts: OWN_NAMESPACE,
   cgroup: OWN_NAMESPACE,
   userns_mode: OWN_NAMESPACE,
   isolation: WINDOWS,
-  runtime: changed('has no effect; it is a setting of the node'),
-  storage_opt: changed('has no effect; what containers write has no limit of its own'),
+  runtime: ignored('tasks use the default runtime of their node'),
+  storage_opt: ignored('the writable layer of a container has no quota'),
   cpu_count: WINDOWS,
   cpu_percent: WINDOWS,
   cpu_rt_runtime: REAL_TIME,
   cpu_rt_period: REAL_TIME,
   credential_spec: WINDOWS,
-  driver_opts: changed('has no effect'),
-  attach: quiet('logs of all services are there'),
-  develop: quiet('is for development on one host'),
+  driver_opts: ignored(),
+  attach: quiet('no effect', 'logs are available for all services'),
+  develop: quiet('no effect', 'only docker compose watch uses it'),
+};
+
+const BUILD_WITH_COMPOSE = elsewhere(refused('run docker compose build, then deploy with --no-build'));
+const NOT_IN_BUILDS = elsewhere(ignored());
+
+export const BUILD_NOTES: Notes = {
+  context: quiet('supported', 'a directory, relative to the Compose file, or a Git repository'),
+  dockerfile: quiet('supported', 'relative to the context; it may be outside the context'),
+  dockerfile_inline: partial('rejected with a remote context'),
+  args: quiet('supported', 'a name without a value takes its value from the environment of the command'),
+  platforms: partial('one platform only; the default is the platform of the service'),
+  cache_from: partial('image names and type=registry,ref=NAME are supported; other types are ignored'),
+  additional_contexts: partial('service:NAME is rejected'),
+  entitlements: BUILD_WITH_COMPOSE,
+  privileged: BUILD_WITH_COMPOSE,
+  cache_to: NOT_IN_BUILDS,
+  no_cache_filter: NOT_IN_BUILDS,
+  provenance: NOT_IN_BUILDS,
+  sbom: NOT_IN_BUILDS,
+  isolation: WINDOWS,
+};
+
+const SET_IN_DOCKERFILE = quiet('no effect', 'set it in RUN --mount=type=secret');
+
+export const BUILD_SECRET_NOTES: Notes = {
+  uid: SET_IN_DOCKERFILE,
+  gid: SET_IN_DOCKERFILE,
+  mode: SET_IN_DOCKERFILE,
 };
 
 export const GPU_NOTES: Notes = {
-  capabilities: quiet('gpu; the driver cdi takes devices of all kinds'),
-  options: changed('has no effect'),
+  capabilities: partial('must include gpu, unless the driver is cdi'),
+  options: ignored(),
 };
 
 export const BLKIO_NOTES: Notes = {
-  weight_device: changed('has no effect; weight is honoured, and limits of single disks'),
+  weight_device: ignored('use weight or per-device rate limits'),
 };
 
 export const DEPENDENCY_NOTES: Notes = {
-  restart: quiet('has no effect; a program notices that the other end has gone'),
+  restart: quiet('no effect', 'a service is not restarted when its dependency is updated'),
 };
 
 export const PORT_NOTES: Notes = {
-  host_ip: elsewhere(changed('the port is opened on that address of the nodes that run the service')),
-  app_protocol: quiet('is a remark'),
+  host_ip: elsewhere(
+    changed(
+      'differs',
+      'publishes the port in host mode, on that address of the nodes that run the service; IPv4 only',
+    ),
+  ),
+  app_protocol: quiet('no effect', 'informational only'),
+};
+
+export const MOUNT_NOTES: Notes = {
+  type: partial('bind, volume, tmpfs and image are supported; cluster and npipe are rejected'),
+  consistency: quiet('no effect', 'does not apply to Linux'),
+};
+
+export const BIND_NOTES: Notes = {
+  selinux: quiet('no effect', 'Skep sets no SELinux labels'),
 };
 
 export const LOGGING_NOTES: Notes = {
-  driver: elsewhere(changed('nodes have json-file, local and none; with another the logs stay on the nodes')),
+  driver: elsewhere(
+    changed('partial', 'json-file, local and none are supported; other drivers are ignored with a warning'),
+  ),
 };
 
 export const NETWORK_USE_NOTES: Notes = {
   ipv4_address: elsewhere(
-    changed("it is the service's virtual address, which leads to all its tasks; the network needs a subnet"),
+    changed('differs', 'sets the virtual IP (VIP) of the service; the network needs an explicit subnet'),
   ),
   ipv6_address: OWN_ADDRESS,
   link_local_ips: OWN_ADDRESS,
   mac_address: OWN_ADDRESS,
-  interface_name: changed('has no effect; interfaces are eth0, eth1 and so on, in the order of the networks'),
-  priority: quiet('networks are joined in this order, the greatest first'),
-  gw_priority: quiet('the network with the greatest has the default route'),
+  interface_name: ignored('interfaces are named eth0, eth1 and so on, in network order'),
+  priority: quiet('supported', 'networks are attached in order of priority, highest first'),
+  gw_priority: quiet('supported', 'the network with the highest value provides the default route'),
 };
 
 export const RESERVATION_NOTES: Notes = {
   devices: GPUS,
-  pids: changed('has no effect; a limit has'),
+  pids: ignored('use limits.pids'),
 };
 
 export const NETWORK_NOTES: Notes = {
-  driver: elsewhere(changed('bridge is an overlay of the stack; macvlan and others are refused')),
-  driver_opts: elsewhere(
-    refused('with encrypted, or bridge options that restrict access; otherwise honoured'),
+  driver: elsewhere(
+    changed('partial', 'overlay is supported; bridge becomes an overlay network; other drivers are rejected'),
   ),
-  enable_ipv4: quiet('is always so'),
-  enable_ipv6: elsewhere(changed('has no effect; overlay networks have only IPv4')),
+  driver_opts: elsewhere(
+    changed('partial', 'encrypted, and bridge options that restrict access, are rejected'),
+  ),
+  enable_ipv4: quiet('no effect', 'IPv4 is always enabled'),
+  enable_ipv6: elsewhere(ignored('overlay networks are IPv4 only')),
+};
+
+export const IPAM_NOTES: Notes = {
+  driver: partial('only default is supported'),
+  options: quiet('no effect', 'stored, but not used'),
 };
 
 export const VOLUME_NOTES: Notes = {
-  driver: elsewhere(refused('nodes have the driver local alone, which mounts NFS and others by driver_opts')),
+  driver: elsewhere(
+    changed('partial', 'only local is supported; it mounts NFS and other file systems through driver_opts'),
+  ),
 };
 
 export const PAYLOAD_NOTES: Notes = {
-  driver: refused('there are no drivers for secrets and configs; their text comes from the file itself'),
-  driver_opts: refused('there are no drivers for secrets and configs'),
+  driver: NO_PAYLOAD_DRIVERS,
+  driver_opts: NO_PAYLOAD_DRIVERS,
 };
 
 export const FILE_NOTES: Notes = {
-  version: quiet('has no meaning any more'),
-  name: quiet('a stack has the name that it is deployed with'),
-  models: refused('there is no model runner in a cluster; run one as a service'),
+  version: quiet('no effect', 'obsolete'),
+  name: quiet('no effect', 'the stack name is set when you deploy'),
+  models: NO_MODEL_RUNNER,
 };

@@ -1,79 +1,117 @@
-import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
+import { readFileSync, writeFileSync } from 'node:fs';
 
-import { describe, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
 
-import { parseStack } from '../parse-stack.ts';
+import { parseStack, type StackResult } from '../parse-stack.ts';
+import { composeBuild } from './build-keys.ts';
 import { composeFile } from './compose-file.ts';
-import type { KeyNote, Shape } from './shapes.ts';
+import { keyHelp } from './key-help-en.ts';
+import { helpOn } from './key-help.ts';
+import type { KeyNote, KeyStatus, Shape } from './shapes.ts';
 
-const PAGE = join(fileURLToPath(new URL('../../../..', import.meta.url)), 'docs', 'compose.md');
-const EFFECTS = { changed: 'changed', quiet: 'honoured', refused: 'refused' } as const;
+const UPDATE = 'UPDATE_GOLDEN=1 npx vitest run libs/compose/src/shape/key-table.test.ts';
 
-interface Level {
-  /** `services.deploy`, say. */
+const INTRODUCTION = `# Compose file reference
+
+<!-- Generated from libs/compose/src/shape. To update: ${UPDATE} -->
+
+This page lists every key that \`swarm stack deploy\`, the console and Git sync accept in a Compose file. [Stacks](../stacks.md) describes
+how to deploy one, and the [other differences from Docker Compose](../stacks.md#differences-from-docker-compose).
+
+| Status | Meaning |
+| --- | --- |
+| supported | Skep acts on the value. |
+| **partial** | Skep supports some values. The note lists them. |
+| **differs** | Skep acts on the value, but not as Docker Compose does. |
+| **no effect** | Skep accepts the key and ignores it. With "(warning)", plans and deploys report it. |
+| **rejected** | The deploy fails with an error that gives the line and column. |
+
+Keys that start with \`x-\` are allowed at every level. Any other key that is not listed here is rejected.`;
+
+/** A key belongs to the section with the longest matching prefix. */
+const SECTIONS: readonly { readonly prefix: string; readonly title: string; readonly intro?: string }[] = [
+  { prefix: '', title: 'Top-level keys' },
+  { prefix: 'services.', title: 'Services', intro: 'Keys under `services.<name>`.' },
+  { prefix: 'services.deploy.', title: 'Deploy', intro: 'Keys under `services.<name>.deploy`.' },
+  {
+    prefix: 'services.build.',
+    title: 'Build',
+    intro:
+      'Keys under `services.<name>.build`. Only `swarm stack deploy` [builds images](../stacks.md#build-images); managers do not read these keys.',
+  },
+  { prefix: 'networks.', title: 'Networks', intro: 'Keys under `networks.<name>`.' },
+  { prefix: 'volumes.', title: 'Volumes', intro: 'Keys under `volumes.<name>`.' },
+  { prefix: 'secrets.', title: 'Secrets', intro: 'Keys under `secrets.<name>`.' },
+  { prefix: 'configs.', title: 'Configs', intro: 'Keys under `configs.<name>`.' },
+];
+
+interface Key {
+  /** For example `services.deploy.replicas`. */
   readonly name: string;
-  readonly keys: readonly string[];
-  readonly notes: Readonly<Record<string, KeyNote>>;
+  readonly note: KeyNote | undefined;
 }
 
-/** Every mapping of settings that a compose file has, from what reads them. */
-function levelsOf(shape: Shape<unknown>, name: string): Level[] {
+/** Lists the keys that a shape reads, at every depth. */
+function keysOf(shape: Shape<unknown>, prefix: string): Key[] {
   const { keys = {}, notes = {}, held = [] } = shape.inside ?? {};
-  const own = Object.keys(keys).length === 0 ? [] : [{ name, keys: Object.keys(keys), notes }];
-  const inner = Object.entries(keys).flatMap(([key, value]) =>
-    levelsOf(value, name === '' ? key : `${name}.${key}`),
+  return [
+    ...Object.entries(keys).flatMap(([key, inner]) => [
+      { name: prefix + key, note: notes[key] },
+      ...keysOf(inner, `${prefix}${key}.`),
+    ]),
+    ...held.flatMap((inner) => keysOf(inner, prefix)),
+  ];
+}
+
+const fileKeys = keysOf(composeFile, '');
+const buildKeys = keysOf(composeBuild, 'services.build.');
+
+const statusOf = ({ note }: Key): KeyStatus => note?.status ?? 'supported';
+
+function labelOf(key: Key): string {
+  const status = statusOf(key);
+  const warning = status === 'no effect' && key.note?.effect === 'changed' ? ' (warning)' : '';
+  return status === 'supported' ? status : `**${status}**${warning}`;
+}
+
+/** The editor's help for a supported key, and the note without the words that repeat the status. */
+function descriptionOf(key: Key): string {
+  const help =
+    statusOf(key) === 'supported' && fileKeys.includes(key) ? helpOn(keyHelp, key.name) : undefined;
+  const note = key.note?.says.replace(/^(?:has no effect|is not supported)(?:; |$)/, '') ?? '';
+  return [help ?? '', note].filter((part) => part !== '').join('; ');
+}
+
+function renderPage(): string {
+  const all = [...new Map([...fileKeys, ...buildKeys].map((key) => [key.name, key])).values()];
+  const bySection = Map.groupBy(
+    all.toSorted((a, b) => (a.name < b.name ? -1 : 1)),
+    ({ name }) => SECTIONS.findLast(({ prefix }) => name.startsWith(prefix)),
   );
-  return [...own, ...held.flatMap((value) => levelsOf(value, name)), ...inner];
-}
-
-const levels = levelsOf(composeFile, '');
-
-function honouredLines(): string[] {
-  return levels.flatMap(({ name, keys, notes }) => {
-    const plain = keys.filter((key) => notes[key] === undefined).sort();
-    const title = name === '' ? 'the file' : `\`${name}\``;
-    return plain.length === 0 ? [] : [`| ${title} | ${plain.map((key) => `\`${key}\``).join(', ')} |`];
-  });
-}
-
-/** Keys of one level with the same note share a line. */
-function noteLines(): string[] {
-  return levels.flatMap(({ name, notes }) => {
-    const groups = Map.groupBy(
-      Object.entries(notes),
-      ([, { effect, says }]) => `${EFFECTS[effect]} | ${says}`,
+  const sections = SECTIONS.flatMap((section) => {
+    const rows = (bySection.get(section) ?? []).map(
+      (key) => `| \`${key.name.slice(section.prefix.length)}\` | ${labelOf(key)} | ${descriptionOf(key)} |`,
     );
-    return [...groups].map(([note, entries]) => {
-      const keys = entries.map(([key]) => `\`${name === '' ? key : `${name}.${key}`}\``);
-      return `| ${keys.join(', ')} | ${note} |`;
-    });
+    const table = ['| Key | Status | Notes |', '| --- | --- | --- |', ...rows].join('\n');
+    return [`## ${section.title}`, section.intro ?? [], table].flat();
   });
+  return `${[INTRODUCTION, ...sections].join('\n\n')}\n`;
 }
 
-/** Tables as the page has them; their columns are as wide as it likes. */
-const cells = (lines: readonly string[]): string[] =>
-  lines
-    .filter((line) => line.startsWith('| '))
-    .map((line) => line.replace(/\s+\|/g, ' |').replace(/\|\s+/g, '| '));
+test('docs/reference/compose.md matches the keys that the parser reads', () => {
+  const path = new URL('../../../../docs/reference/compose.md', import.meta.url);
+  if (process.env['UPDATE_GOLDEN'] === '1') {
+    writeFileSync(path, renderPage());
+  }
+  expect(readFileSync(path, 'utf8'), `run ${UPDATE}`).toBe(renderPage());
+});
 
-describe('the page of all keys', () => {
-  const text = readFileSync(PAGE, 'utf8');
-  const page = cells(text.slice(text.indexOf('\n## Keys that')).split('\n'));
-
-  test.each([
-    ['honoured as written', honouredLines()],
-    ['changed or refused', noteLines()],
-  ])('says what is %s', (_name, lines) => {
-    const missing = lines.filter((line) => !page.includes(line));
-    expect(missing, `docs/reference/compose.md needs these lines:\n${missing.join('\n')}`).toEqual([]);
-  });
-
-  test('says nothing that is not so', () => {
-    const known = new Set([...honouredLines(), ...noteLines()]);
-    expect(page.filter((line) => /^\| `(?!swarm )/.test(line) && !known.has(line))).toEqual([]);
-  });
+test.each([
+  ['no effect', 'No effect'],
+  ['rejected', 'Not supported'],
+])('the editor help and the page agree on the keys with the status "%s"', (status, start) => {
+  const byHelp = fileKeys.filter(({ name }) => helpOn(keyHelp, name)?.startsWith(start) === true);
+  expect(byHelp).toEqual(fileKeys.filter((key) => statusOf(key) === status));
 });
 
 /** Values for keys that take no text; a line for each key shows that its remark is made. */
@@ -81,15 +119,45 @@ const VALUES: Readonly<Record<string, string>> = {
   ...{ post_start: '[{command: x}]', pre_stop: '[{command: x}]', gpus: 'all' },
   ...{ depends_on: '[other]', shm_size: '1m', privileged: 'true', links: '[other]', scale: '1' },
   ...{ network_mode: 'host', restart: 'always', platform: 'linux', build: '.' },
-  ...{ volumes_from: '[other]', use_api_socket: 'true' },
+  ...{ volumes_from: '[other]', use_api_socket: 'true', tmpfs: '/run', security_opt: '[no-new-privileges]' },
 };
 
-const service = levels.find(({ name }) => name === 'services');
+const EXPECTED = { changed: [['warning', 4]], quiet: [], refused: [['error', 4]] } as const;
 
-test.each(Object.entries(service?.notes ?? {}))('the note on %s is a remark of its effect', (key, note) => {
-  const text = `services:\n  web:\n    image: nginx\n    ${key}: ${VALUES[key] ?? 'x'}\n  other: {image: nginx, volumes: [/a:/a]}\n`;
-  const { diagnostics } = parseStack({ name: 'shop', text });
-  const said = diagnostics.map(({ severity, line }) => [severity, line]);
-  const wanted = { changed: [['warning', 4]], quiet: [], refused: [['error', 4]] } as const;
-  expect(said).toEqual(wanted[note.effect]);
+/** The keys directly below `prefix` that have a note. */
+function notesBelow(keys: readonly Key[], prefix: string): [string, KeyNote][] {
+  return keys.flatMap(({ name, note }): [string, KeyNote][] => {
+    const key = name.slice(prefix.length);
+    return name.startsWith(prefix) && !key.includes('.') && note !== undefined ? [[key, note]] : [];
+  });
+}
+
+function parseWith(line: string, isBuilding = false): StackResult {
+  const text = `services:\n  web:\n    image: nginx\n    ${line}\n  other: {image: nginx, volumes: [/a:/a]}\n`;
+  return parseStack({ name: 'shop', text, isBuilding });
+}
+
+const serviceNotes = notesBelow(fileKeys, 'services.');
+
+test.each(serviceNotes)('the note on %s is a remark of its effect', (key, note) => {
+  const { diagnostics } = parseWith(`${key}: ${VALUES[key] ?? 'x'}`);
+  expect(diagnostics.map(({ severity, line }) => [severity, line])).toEqual(EXPECTED[note.effect]);
 });
+
+test.each(serviceNotes.filter(([, { status }]) => status === 'no effect'))(
+  '%s does not change the services',
+  (key) => {
+    const servicesOf = (result: StackResult): unknown =>
+      result.ok ? result.stack.services : result.diagnostics;
+    expect(servicesOf(parseWith(`${key}: x`))).toEqual(servicesOf(parseWith('')));
+  },
+);
+
+test.each(notesBelow(buildKeys, 'services.build.').filter(([, { effect }]) => effect !== 'quiet'))(
+  'a build reports %s as its note says',
+  (key, note) => {
+    const { diagnostics } = parseWith(`build: {${key}: true}`, true);
+    const own = diagnostics.filter(({ path }) => path === `services.web.build.${key}`);
+    expect(own.map(({ severity, line }) => [severity, line])).toEqual(EXPECTED[note.effect]);
+  },
+);

@@ -15,7 +15,7 @@ type LongDevice = Made<typeof longDevice>;
 const gpuCount: Shape<number | 'all'> = scalar(
   ({ text: word }) =>
     word === 'all' || word === '-1' ? 'all' : /^[1-9]\d{0,3}$/.test(word) ? Number(word) : undefined,
-  'a number from 1 on, or all',
+  'a positive integer or all',
 );
 
 const longGpu = settings(

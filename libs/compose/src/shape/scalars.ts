@@ -5,7 +5,7 @@ import type { ScalarTree } from '../tree/tree.ts';
 import { byKind, containing, list, oneOrMore, scalar, type Shape } from './shapes.ts';
 
 /** A text; numbers and the like are taken as they are written. */
-export const text: Shape<string> = scalar((tree) => tree.text, 'a text');
+export const text: Shape<string> = scalar((tree) => tree.text, 'a string');
 
 /** A number that is written in YAML's other forms (`0x10`, `1e3`, `65_536`), in decimal. */
 function decimalOf({ text: written, value }: ScalarTree): string {
@@ -21,12 +21,12 @@ const numberOf = (pattern: RegExp) => (tree: ScalarTree) =>
 /** `+.5` as `0.5`. */
 const withLeadingZeros = (word: string): string => word.replace(/^\+/, '').replace(/(?<!\d)\.(?=\d)/g, '0.');
 
-export const wholeNumber: Shape<number> = scalar(numberOf(/^[+-]?\d{1,15}$/), 'a whole number');
+export const wholeNumber: Shape<number> = scalar(numberOf(/^[+-]?\d{1,15}$/), 'an integer');
 
-export const fraction: Shape<number> = scalar(numberOf(/^\d+(?:\.\d*)?$|^\.\d+$/), 'a number, like 0.5');
+export const fraction: Shape<number> = scalar(numberOf(/^\d+(?:\.\d*)?$|^\.\d+$/), 'a number such as 0.5');
 
 /** The greatest comes first. */
-export const priority: Shape<number> = scalar(numberOf(/^-?\d+$/), 'a whole number');
+export const priority: Shape<number> = scalar(numberOf(/^-?\d+$/), 'an integer');
 
 /** `0440`, as a text too. */
 export const fileMode: Shape<number> = scalar(({ text: digits, value }) => {
@@ -34,7 +34,7 @@ export const fileMode: Shape<number> = scalar(({ text: digits, value }) => {
     return Number.isInteger(value) ? value : undefined;
   }
   return /^[0-7]{3,5}$/.test(digits) ? Number.parseInt(digits, 8) : undefined;
-}, 'a file mode, like 0440');
+}, 'a file mode such as 0440');
 
 const FLAGS: Readonly<Record<string, boolean>> = {
   ...{ true: true, yes: true, on: true, y: true, 1: true },
@@ -54,13 +54,13 @@ export const duration: Shape<number> = scalar((tree) => {
     .replace(/^([\d.]+)w/, (_all, weeks: string) => `${String(Number(weeks) * 7)}d`);
   const parsed = parseDurationMs(/^\d+(?:\.\d+)?$/.test(word) ? `${word}s` : word);
   return parsed.ok ? Math.round(parsed.value * 1e6) : undefined;
-}, 'a duration, like 10s or 1m30s');
+}, 'a duration such as 10s or 1m30s');
 
 /** A size such as `64m`, as bytes. */
 export const size: Shape<number> = scalar((tree) => {
   const parsed = parseBytes(withLeadingZeros(decimalOf(tree)));
   return parsed.ok ? parsed.value : undefined;
-}, 'a size, like 64m or 2g');
+}, 'a size such as 64m or 2g');
 
 /** A limit for which -1 means unlimited. */
 export const limit = (shape: Shape<number>): Shape<number> =>

@@ -31,6 +31,8 @@ export interface Inside {
   readonly words?: readonly string[];
 }
 
+export type KeyStatus = 'supported' | 'partial' | 'differs' | 'no effect' | 'rejected';
+
 /** What a cluster makes of a key, where that is not what a single host makes of it. */
 export interface KeyNote {
   /**
@@ -38,6 +40,8 @@ export interface KeyNote {
    * stack is not deployed.
    */
   readonly effect: 'changed' | 'quiet' | 'refused';
+  /** How the reference page labels the key. A key without a note is supported. */
+  readonly status: KeyStatus;
   readonly says: string;
   /** The remark is made where the value is known: it depends on it. */
   readonly isToldElsewhere?: boolean;
@@ -65,7 +69,7 @@ export function refuse({ path }: Spot, report: Report, message: string): void {
 const KIND_NAMES = { scalar: 'a single value', list: 'a list', map: 'a mapping' } as const;
 
 export function refuseKind(spot: Spot, report: Report, wanted: string): void {
-  refuse(spot, report, `this has to be ${wanted}, not ${KIND_NAMES[spot.tree.kind]}`);
+  refuse(spot, report, `must be ${wanted}, not ${KIND_NAMES[spot.tree.kind]}`);
 }
 
 /** A single value that `read` understands; else `wanted` says what it has to be, with an example. */
@@ -246,10 +250,10 @@ const UNSEEN = /[\u200B-\u200F\u2060\uFEFF]/;
 
 function unknownKey(key: string, known: readonly string[]): string {
   if (UNSEEN.test(key)) {
-    return 'there is a character in this key that is not seen, as text from web pages has it; type it anew';
+    return 'this key contains an invisible character, probably copied from a web page; retype it';
   }
   const near = closest(key, known);
   return near.length === 0
-    ? `${key} is not known here; a key of your own begins with x-`
-    : `${key} is not known here; did you mean ${near.join(' or ')}?`;
+    ? `unknown key ${key}; custom keys must start with x-`
+    : `unknown key ${key}; did you mean ${near.join(' or ')}?`;
 }

@@ -14,14 +14,14 @@ const said = (text: string, service = 'shop_web'): string[] =>
 test('the text of one service holds that service, and nothing that a stack would make', () => {
   expect(said('services:\n  web: { image: nginx }\n')).toEqual([]);
   expect(said('services:\n  web: { image: nginx }\n  db: { image: postgres }\n')).toEqual([
-    '3:3 this text is of the service web alone; take db out, or name it web again',
+    '3:3 this file can only define the service web; remove db, or rename it to web',
   ]);
   expect(said('services:\n  front: { image: nginx }\n')).toEqual([
-    '2:3 this text is of the service web alone; take front out, or name it web again',
+    '2:3 this file can only define the service web; remove front, or rename it to web',
   ]);
   const networks = 'networks:\n  back: {}\n  old: { external: true }\n';
   expect(said(`services:\n  web: { image: nginx, networks: [back, old] }\n${networks}`)).toEqual([
-    '4:3 the text of one service makes no networks; create back first, and write external: true with its name here',
+    '4:3 a single-service file cannot create networks; create back first, then declare it with external: true and its name',
   ]);
 });
 

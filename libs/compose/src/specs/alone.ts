@@ -8,14 +8,14 @@ export function checkAlone({ service, stackName, file, report }: StackContext): 
   const own = keyInStack(stackName, service) ?? service;
   for (const key of file.services?.keys() ?? []) {
     if (key !== own) {
-      const message = `this text is of the service ${own} alone; take ${key} out, or name it ${own} again`;
+      const message = `this file can only define the service ${own}; remove ${key}, or rename it to ${own}`;
       report({ severity: 'error', path: ['services', key], atKey: true, message });
     }
   }
   for (const kind of ['networks', 'secrets', 'configs'] as const) {
     for (const [key, { external }] of file[kind] ?? []) {
       if (external?.isExternal !== true) {
-        const message = `the text of one service makes no ${kind}; create ${key} first, and write external: true with its name here`;
+        const message = `a single-service file cannot create ${kind}; create ${key} first, then declare it with external: true and its name`;
         report({ severity: 'error', path: [kind, key], atKey: true, message });
       }
     }

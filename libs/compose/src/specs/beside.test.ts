@@ -79,24 +79,42 @@ describe('a file beside the text', () => {
       'a text',
       './a:/a',
       { text: 'x' },
-      './a travels with the stack, and the program cannot write to it; :rw',
+      './a is copied into the stack and is read-only; add :ro to confirm, or :rw',
       true,
     ],
     ['a long form', '{type: bind, source: ./a, target: /a, read_only: true}', { text: 'x' }, '', true],
     ['read-only data', './a:/a:ro', { data: new Uint8Array([0, 1]) }, '', true],
-    ['an explicit rw', './a:/a:rw', { text: 'x' }, '/home/ann/a is a host path that keeps web', false],
+    ['an explicit rw', './a:/a:rw', { text: 'x' }, '/home/ann/a is a host path that pins web', false],
     [
       'an explicit rw in the long form',
       '{type: bind, source: ./a, target: /a, read_only: false}',
       { text: 'x' },
-      '/home/ann/a is a host path that keeps web',
+      '/home/ann/a is a host path that pins web',
       false,
     ],
     ['an empty file', './a:/a', {}, 'it is empty', false],
     ['an empty file, read-only', './a:/a:ro', {}, 'it is empty', false],
-    ['a private file', './a:/a', { text: 'x', mode: 0o600 }, 'it is private; :ro makes it travel', false],
-    ['data', './a:/a', { data: new Uint8Array([0, 1]) }, 'it is no text; :ro makes it travel', false],
-    ['a large file', './a:/a:ro', { data: new Uint8Array(1_024_000).fill(65) }, 'a is larger than', false],
+    [
+      'a private file',
+      './a:/a',
+      { text: 'x', mode: 0o600 },
+      'it is not world-readable; add :ro to copy it',
+      false,
+    ],
+    [
+      'data',
+      './a:/a',
+      { data: new Uint8Array([0, 1]) },
+      'it is binary or larger than 1 MiB; add :ro to copy it',
+      false,
+    ],
+    [
+      'a large file',
+      './a:/a:ro',
+      { data: new Uint8Array(1_024_000).fill(65) },
+      'a exceeds the 1000 KiB limit',
+      false,
+    ],
   ])('%s', (_name, volume, file, remark, isBrought) => {
     const { stack, said, files } = deploy(web(volume), { a: file });
     expect(said).toHaveLength(remark === '' ? 0 : 1);
@@ -159,7 +177,7 @@ describe('a folder beside the text', () => {
   test('may hold data without that, and is not even asked for its files', () => {
     const { files, said } = deploy(web('./conf.d:/etc/conf.d'), folder);
     expect(said).toEqual([
-      '/home/ann/conf.d is a host path that keeps web on the node that has it, and is created if it is missing: a folder may hold data; :ro makes its files travel with the stack',
+      '/home/ann/conf.d is a host path that pins web to the node that has it, and is created if it is missing: it is a directory and may hold data; add :ro to copy its files into the stack',
     ]);
     expect(Object.keys(files)).toEqual(['conf.d/']);
   });
@@ -169,7 +187,7 @@ describe('a folder beside the text', () => {
       Array.from({ length: 101 }, (_, index) => [`html/${String(index)}`, { text: 'x' }]),
     );
     const { stack, said } = deploy(web('./html:/html:ro'), many);
-    expect(said[0]).toMatch(/: a stack brings 100 files and 1 MiB at most, and with these it would be more$/);
+    expect(said[0]).toMatch(/: the stack would exceed its limit of 100 copied files or 1 MiB$/);
     expect(stack.configs).toEqual([]);
   });
 
@@ -252,7 +270,7 @@ test('without a host folder, as with git, the error names :ro or submodules', ()
   const folder = { 'pages/index.html': { text: 'Hello' } };
   const fromGit = (volume: string) => () => deploy(web(volume), folder, { variables: {} });
   expect(fromGit('./pages:/pages')).toThrow(
-    /cannot be sent with the stack: a folder may hold data; :ro makes/,
+    /cannot be sent with the stack: it is a directory and may hold data; add :ro/,
   );
-  expect(fromGit('./theme:/theme:ro')).toThrow('a stack from git cannot use submodules');
+  expect(fromGit('./theme:/theme:ro')).toThrow('Git sync cannot use submodules');
 });

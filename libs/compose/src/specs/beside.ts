@@ -116,7 +116,7 @@ function travel(mount: RelativeMount, { path, access }: Wish, context: StackCont
     return brought;
   }
   if (access === undefined) {
-    const message = `${mount.source} travels with the stack, and the program cannot write to it; :rw makes it a host path, :ro says that this is right`;
+    const message = `${mount.source} is copied into the stack and is read-only; add :ro to confirm, or :rw for a host path`;
     const summary =
       'these files are copied into the stack and are read-only (add :ro to confirm, or :rw for a host path)';
     context.report({ severity: 'warning', path, message, group: { summary, subject: mount.source } });
@@ -149,13 +149,13 @@ function whyItStays(
   { files }: StackContext,
 ): string | undefined {
   if (file === undefined) {
-    return 'a folder may hold data; :ro makes its files travel with the stack';
+    return 'it is a directory and may hold data; add :ro to copy its files into the stack';
   }
   if (file.size === 0) {
-    return 'it is empty, so programs are to write to it';
+    return 'it is empty, so it is treated as a data file';
   }
   if (isPrivate(file)) {
-    return 'it is private; :ro makes it travel with the stack, as a secret';
+    return 'it is not world-readable; add :ro to copy it into the stack as a secret';
   }
   if (files.isFormer(source)) {
     return undefined;
@@ -164,7 +164,7 @@ function whyItStays(
   const bytes = file.size > TEXT_BYTES_MAX ? undefined : files.look(source);
   return bytes !== undefined && isText(bytes)
     ? undefined
-    : 'it is no text; :ro makes it travel with the stack';
+    : 'it is binary or larger than 1 MiB; add :ro to copy it into the stack';
 }
 
 /** What is larger is not read to see what it is. */
@@ -202,7 +202,7 @@ function toHostMount(
   const summary =
     writer === undefined
       ? 'these paths cannot be copied into the stack, so each node that runs the service needs them'
-      : 'these host paths keep their services on the node that has them (add :ro to copy configuration into the stack)';
+      : 'these host paths pin their services to the node that has them (add :ro to copy configuration into the stack)';
   context.report({
     severity: 'warning',
     path,
@@ -212,12 +212,11 @@ function toHostMount(
   return { ...mount, source: absolute };
 }
 
-const WRITABLE = 'it is writable; :ro makes its files travel with the stack';
+const WRITABLE = 'it is writable; add :ro to copy it into the stack';
 
 /** Why a relative path can be neither sent with the stack nor used as a host path. */
 function describeUnsent(source: string, why = ''): string {
-  const reason =
-    why === '' || why === NOT_ALONG ? 'it was not found (a stack from git cannot use submodules)' : why;
+  const reason = why === '' || why === NOT_ALONG ? 'it was not found (Git sync cannot use submodules)' : why;
   return `"${source}" cannot be sent with the stack: ${reason}. For a host path, write an absolute path or set the variable ${baseVariableOf(source)}`;
 }
 
@@ -231,9 +230,9 @@ function describeHostPath(
   const withReason = (text: string, reason = ''): string => (reason === '' ? text : `${text}: ${reason}`);
   const writer = context.data.writerOf(absolute);
   if (writer === undefined) {
-    return withReason(`${absolute} is a host path of each node that runs ${service}, and ${ifMissing}`, why);
+    return withReason(`${absolute} is a host path on each node that runs ${service}, and ${ifMissing}`, why);
   }
-  const text = `${absolute} is a host path that keeps ${service} on the node that has it, and ${ifMissing}`;
+  const text = `${absolute} is a host path that pins ${service} to the node that has it, and ${ifMissing}`;
   if (mount.readOnly === true || writer.service !== service || writer.path !== absolute) {
     return withReason(text, `${writer.service} writes to ${writer.path === absolute ? 'it' : writer.path}`);
   }

@@ -13,7 +13,7 @@ export const FILE_LABEL = 'skep.file';
 const BROUGHT_FILES_MAX = 100;
 const BROUGHT_BYTES_MAX = 1024 * 1024;
 
-export const NOT_ALONG = 'it was not found next to the compose file, or not sent with it';
+export const NOT_ALONG = 'it was not found next to the Compose file, or not sent with it';
 
 type PayloadKind = 'secrets' | 'configs';
 
@@ -67,13 +67,13 @@ export class BroughtFiles {
   #tooMuch(wanted: readonly { readonly full: string; readonly size: number; readonly mode: number }[]) {
     const large = wanted.find(({ size, ...rights }) => size >= bytesMaxOf(rights));
     if (large !== undefined) {
-      return `${large.full} is larger than the ${formatBytes(bytesMaxOf(large))} that a ${isPrivate(large) ? 'secret' : 'config'} may have`;
+      return `${large.full} exceeds the ${formatBytes(bytesMaxOf(large))} limit of a ${isPrivate(large) ? 'secret' : 'config'}`;
     }
     const sizes = new Map([...this.#byPath].map(([path, { size }]) => [path, size]));
     wanted.forEach(({ full, size }) => sizes.set(full, size));
     const bytes = [...sizes.values()].reduce((sum, size) => sum + size, 0);
     return sizes.size > BROUGHT_FILES_MAX || bytes > BROUGHT_BYTES_MAX
-      ? `a stack brings ${String(BROUGHT_FILES_MAX)} files and ${formatBytes(BROUGHT_BYTES_MAX)} at most, and with these it would be more`
+      ? `the stack would exceed its limit of ${String(BROUGHT_FILES_MAX)} copied files or ${formatBytes(BROUGHT_BYTES_MAX)}`
       : undefined;
   }
 

@@ -51,13 +51,13 @@ function secretNamed(
 ): { readonly file: string } | { readonly text: string } | string {
   const declared = file.secrets?.get(name);
   if (declared === undefined) {
-    return `the file has no secret ${name}; write it under secrets, with file or environment`;
+    return `secret ${name} is not declared; add it under secrets at the top level, with file or environment`;
   }
   if (declared.file !== undefined) {
     return { file: declared.file };
   }
   const text = declared.content ?? variables[declared.environment ?? ''];
   return text === undefined
-    ? `the secret ${name} has no text here; a build needs it from a file, or a variable that is set`
+    ? `secret ${name} has no value; a build secret needs a file, or an environment variable that is set`
     : { text };
 }

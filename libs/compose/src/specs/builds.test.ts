@@ -108,10 +108,8 @@ describe('what a build is lent', () => {
     const said = read(`${web('{secrets: [a, b]}')}\nsecrets: {b: {environment: NOT_SET}}`).said;
     expect(said).toEqual(
       expect.arrayContaining([
-        expect.stringMatching(/^error 1 services\.web\.build\.secrets\[0\]: web: the file has no secret a;/),
-        expect.stringMatching(
-          /^error 1 services\.web\.build\.secrets\[1\]: web: the secret b has no text here/,
-        ),
+        expect.stringMatching(/^error 1 services\.web\.build\.secrets\[0\]: web: secret a is not declared;/),
+        expect.stringMatching(/^error 1 services\.web\.build\.secrets\[1\]: web: secret b has no value/),
       ]),
     );
   });
@@ -144,26 +142,26 @@ describe('what is built', () => {
 
 describe('what cannot be built is refused with a remedy', () => {
   test.each([
-    ['{additional_contexts: {a: "service:b"}}', 'additional_contexts', "on another service's image \\(a\\)"],
+    [
+      '{additional_contexts: {a: "service:b"}}',
+      'additional_contexts',
+      "another service's image as a build context \\(a\\)",
+    ],
     ['{entitlements: [security.insecure]}', 'entitlements', 'with entitlements'],
     ['{privileged: true}', 'privileged', 'with privileged'],
-    ['{platforms: [linux/amd64, linux/arm64]}', 'platforms', 'for one of the platforms'],
-    [
-      '{context: "git@host:a", dockerfile_inline: FROM a}',
-      'dockerfile_inline',
-      'with a Dockerfile from elsewhere',
-    ],
+    ['{platforms: [linux/amd64, linux/arm64]}', 'platforms', 'for multiple platforms'],
+    ['{context: "git@host:a", dockerfile_inline: FROM a}', 'dockerfile_inline', 'with a remote context'],
   ])('%s', (build, key, what) => {
     expect(read(web(build)).said).toEqual([
       expect.stringMatching(
-        `^error 1 services\\.web\\.build\\.${key}: web: a deploy .*${what}; run "docker compose -p shop build web" on this host, then deploy with --no-build$`,
+        `^error 1 services\\.web\\.build\\.${key}: web: stack deploy .*${what}; run "docker compose -p shop build web" on this host, then deploy with --no-build$`,
       ),
     ]);
   });
 
   test.each([
     [web('{contxt: .}'), 'did you mean context'],
-    [web('{tags: ["Not a name"]}'), 'is no name for an image'],
+    [web('{tags: ["Not a name"]}'), 'is not a valid image name'],
     [
       `services: {a: {build: ., image: "x:1"}, b: {build: ./b, image: "x:1"}}`,
       'b and a build different images',
@@ -207,7 +205,7 @@ describe('an image that was built', () => {
       parseStack({ name: 'shop', text, variables }).diagnostics.map(({ message }) => message);
     expect(said({ TAG: '1', STACK_IMAGES: images })).toEqual([]);
     expect(said({ TAG: '2', STACK_IMAGES: images })).toEqual([
-      expect.stringMatching(/^build: managers build nothing, and nodes take shop:2 from/),
+      expect.stringMatching(/^build: managers do not build images, so nodes pull shop:2 from/),
     ]);
   });
 });

@@ -72,7 +72,7 @@ export function buildsOf({ root, file, stackName, variables, report }: Surroundi
     const meaning = JSON.stringify(recipe);
     const other = recipes.get(image);
     if (other !== undefined && other.recipe !== meaning) {
-      const message = `${key} and ${other.key} build different images by the name ${image}; give one of them another under image`;
+      const message = `${key} and ${other.key} build different images with the same name ${image}; set a different image for one of them`;
       report({ severity: 'error', path, atKey: true, message });
     }
     recipes.set(image, { key, recipe: meaning });
@@ -153,22 +153,25 @@ function refuseWhatCannotBe(build: ComposeBuild, { key, path, stackName, report 
   };
   for (const name of BEYOND) {
     if (build[name] === true) {
-      refuse(name, `a deploy cannot build with ${name}`);
+      refuse(name, `stack deploy cannot build with ${name}`);
     }
   }
   const linked = [...(build.additional_contexts ?? [])].find(([, where]) => where?.startsWith('service:'));
   if (linked !== undefined) {
-    refuse('additional_contexts', `a deploy cannot build on another service's image (${linked[0]})`);
+    refuse(
+      'additional_contexts',
+      `stack deploy cannot use another service's image as a build context (${linked[0]})`,
+    );
   }
   if ((build.platforms?.length ?? 0) > 1) {
-    refuse('platforms', 'a deploy builds for one of the platforms');
+    refuse('platforms', 'stack deploy cannot build for multiple platforms');
   }
   if (build.dockerfile_inline !== undefined && isRemoteContext(build.context ?? '.')) {
-    refuse('dockerfile_inline', 'a deploy cannot build a repository with a Dockerfile from elsewhere');
+    refuse('dockerfile_inline', 'stack deploy cannot combine dockerfile_inline with a remote context');
   }
   for (const name of WITHOUT_EFFECT) {
     if (build[name] !== undefined) {
-      const message = `${name}: has no effect on what a deploy builds`;
+      const message = `${name}: has no effect on builds by stack deploy`;
       report({ severity: 'warning', path: [...path, name], atKey: true, message });
     }
   }
@@ -177,7 +180,7 @@ function refuseWhatCannotBe(build: ComposeBuild, { key, path, stackName, report 
 function checkTags({ tags = [] }: ComposeBuild, { path, report }: Named): void {
   for (const [index, tag] of tags.entries()) {
     if (!isImageName(tag) || tag.includes('@')) {
-      const message = `"${tag.slice(0, 80)}" is no name for an image; write name:tag, in small letters`;
+      const message = `"${tag.slice(0, 80)}" is not a valid image name; use a lowercase name:tag`;
       report({ severity: 'error', path: [...path, 'tags', index], message });
     }
   }

@@ -38,7 +38,7 @@ test.each([
   expect(services.map(labelOf)).toEqual(['/srv/data']);
   expect(services[0]?.task.container.mounts?.[0]?.bind?.createMountpoint).toBe(isCreated);
   expect(messages).toEqual([
-    `/srv/data is a host path that keeps s0 on the node that has it, and ${isCreated === true ? 'is created if it is missing' : 'must exist'}`,
+    `/srv/data is a host path that pins s0 to the node that has it, and ${isCreated === true ? 'is created if it is missing' : 'must exist'}`,
   ]);
 });
 

@@ -51,9 +51,9 @@ export function valuesOf(
     const taken = text ?? context.variable(name);
     const at = { path, place };
     if (name === '') {
-      context.report({ severity: 'error', ...at, message: 'this has no name; write NAME=value' });
+      context.report({ severity: 'error', ...at, message: 'the variable name is missing; write NAME=value' });
     } else if (text === null && taken === UNCHANGED) {
-      const message = `the value of variable ${name} is a secret's text, which is not kept for other places; give it anew`;
+      const message = `variable ${name} holds a secret, so its value was not stored; set it again`;
       context.report({ severity: 'error', ...at, message });
     } else if (taken === undefined) {
       context.report({ severity: 'warning', ...at, ...unset(name) });
@@ -67,13 +67,13 @@ export function valuesOf(
 function unset(name: string): Pick<Finding, 'message' | 'group'> {
   return /^\w+$/.test(name)
     ? {
-        message: `variable ${name} is not set where the stack is deployed, and the program does not get it`,
+        message: `variable ${name} is not set in the deploy environment and is not passed to the container`,
         group: {
           summary: 'these variables have no value and are not passed to the containers',
           subject: name,
         },
       }
-    : { message: 'this sets nothing: write NAME=value, or the name of a variable' };
+    : { message: 'this entry is ignored; write NAME=value or a variable name' };
 }
 
 function readFile(
@@ -92,7 +92,7 @@ function readFile(
     return [];
   };
   if (bytes === undefined) {
-    return required === false ? [] : refuse(notSent(name, 'or write the values under environment'));
+    return required === false ? [] : refuse(notSent(name, 'or set the values under environment'));
   }
   const { values, variables } = readEnvFile(name, bytes, {
     at: { path },

@@ -38,14 +38,14 @@ function toGpu(
   { report }: StackContext,
 ): GpuRequest[] {
   if (count !== undefined && ids !== undefined) {
-    report({ severity: 'error', path, message: 'give count or device_ids, not both' });
+    report({ severity: 'error', path, message: 'set count or device_ids, not both' });
   }
   if (driver === 'cdi' && ids === undefined) {
-    const message = 'the driver cdi needs device_ids with whole names, like nvidia.com/gpu=0';
+    const message = 'the cdi driver needs device_ids with fully qualified names, such as nvidia.com/gpu=0';
     report({ severity: 'error', path, message });
   }
   if (driver !== 'cdi' && !capabilities.includes('gpu')) {
-    const message = `no node has devices for ${capabilities.join(', ').slice(0, 80)}; use gpu, or the driver cdi with device_ids`;
+    const message = `devices with the capabilities ${capabilities.join(', ').slice(0, 80)} are not supported and are ignored; use gpu, or the cdi driver with device_ids`;
     report({ severity: 'warning', path, message });
     return [];
   }

@@ -25,7 +25,7 @@ export function toHooks(
 function toHook(hook: WrittenHook, path: DocumentPath, context: StackContext): ContainerHook {
   const { command = [] } = hook;
   if (command.length === 0) {
-    context.report({ severity: 'error', path, message: 'this needs a command, which runs in the container' });
+    context.report({ severity: 'error', path, message: 'command is required in a lifecycle hook' });
   }
   const env = [...valuesOf(hook.environment, [...path, 'environment'], context)];
   return defined<ContainerHook>({

@@ -17,7 +17,7 @@ export function toHostAccess(
   const ofHost = (key: keyof typeof OWN): 'host' | undefined => {
     const mode = service[key];
     if (mode !== undefined && mode !== 'host' && !OWN[key].includes(mode)) {
-      const message = `${key}: ${mode.slice(0, 80)} has no effect; each container has its own, or with host that of the node`;
+      const message = `${key}: ${mode.slice(0, 80)} has no effect; the container gets a private namespace unless the value is host`;
       context.report(noEffect([...path, key], message));
     }
     return mode === 'host' ? mode : undefined;

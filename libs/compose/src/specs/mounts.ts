@@ -159,8 +159,8 @@ function shortMount(text: string, path: DocumentPath, { report }: StackContext):
 }
 
 const TYPES_NOT_THERE = {
-  cluster: 'there are no cluster volumes; use a volume with driver_opts, of NFS say',
-  npipe: 'named pipes are of Windows',
+  cluster: 'cluster volumes are not supported; use a volume with driver_opts, for example for NFS',
+  npipe: 'named pipes are only available on Windows',
 } as const;
 
 function longMount(
@@ -174,7 +174,7 @@ function longMount(
     return undefined;
   }
   if (target?.startsWith('/') !== true) {
-    const message = 'target is missing: an absolute path in the container';
+    const message = 'target must be an absolute path in the container';
     report({ severity: 'error', path: target === undefined ? path : [...path, 'target'], message });
     return undefined;
   }
@@ -257,7 +257,7 @@ export function checkVolumes(services: readonly ServiceSpec[], { file, report }:
   );
   for (const [key, { driver }] of file.volumes ?? []) {
     if (driver !== undefined && used.has(driver) && !['local', 'default', ''].includes(driver)) {
-      const message = `no node has a volume driver "${driver}"; leave it out and name what to mount under driver_opts (type, device, o), or bind a path that is mounted on the nodes`;
+      const message = `volume driver "${driver}" is not supported; use the local driver with driver_opts (type, device, o), or bind mount a path that is mounted on the nodes`;
       report({ severity: 'error', path: ['volumes', key, 'driver'], message });
     }
   }

@@ -27,7 +27,7 @@ export function toAttachments(
     return [{ target: mode }];
   }
   if (mode !== undefined && !['bridge', 'default', ''].includes(mode)) {
-    const message = `${mode} is the network of another container, which may be on another node; put both services on one network`;
+    const message = `network_mode ${mode} is not supported, because tasks may run on different nodes; attach both services to the same network`;
     context.report({ severity: 'error', path: [...path, 'network_mode'], message });
   }
   // The default network is made by a stack; a service that is changed alone has those that its text names.
@@ -76,7 +76,7 @@ function toAddress(
   if (deploy?.endpoint_mode === 'dnsrr') {
     say(
       'warning',
-      'has no effect: with endpoint_mode dnsrr a service has no address of its own; leave the mode out',
+      'has no effect: a service with endpoint_mode dnsrr has no virtual IP; remove endpoint_mode',
     );
     return undefined;
   }
@@ -87,7 +87,7 @@ function toAddress(
   if (subnets.length === 0) {
     say(
       'warning',
-      `has no effect: network ${name} has no subnet of its own; name one under networks.${name}.ipam.config`,
+      `has no effect: network ${name} has no explicit subnet; set one under networks.${name}.ipam.config`,
     );
     return undefined;
   }
@@ -203,14 +203,14 @@ function hasOverlay(key: string, network: ComposeNetwork, context: StackContext)
   }
   if (options?.has('encrypted') === true && options.get('encrypted') !== 'false') {
     const message =
-      'networks cannot be encrypted yet, and no task would start; leave it out where the hosts trust the way between them, or encrypt that';
+      'encrypted overlay networks are not supported; remove this option, and connect the hosts over a trusted network or a VPN';
     report({ severity: 'error', path: [...path, 'driver_opts', 'encrypted'], atKey: true, message });
   }
   if (['overlay', 'default', ''].includes(driver)) {
     return true;
   }
   if (driver !== 'bridge') {
-    const message = `no network of a stack has the driver ${driver}; for network host write external: true and name: host`;
+    const message = `network driver ${driver} is not supported in a stack; use overlay, or external: true with name: host for the host network`;
     report({ severity: 'error', path: [...path, 'driver'], message });
   }
   return false;

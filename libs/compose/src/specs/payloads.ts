@@ -57,7 +57,7 @@ function references(
       const one = kind.slice(0, -1);
       const message =
         source === undefined
-          ? `source is missing: the name of the ${one}`
+          ? `source is required; set it to the name of the ${one}`
           : `${one} "${source}" is not declared; add it under ${kind} at the top level`;
       context.report({ severity: 'error', path: [...path, kind, index], message });
       return [];
@@ -143,7 +143,7 @@ interface NoData {
 const noData = (reason: string, isMissing = true): NoData => ({ reason, isMissing, isUnchanged: false });
 
 const NOT_KEPT: NoData = {
-  reason: `${UNCHANGED} stands for data that the cluster has, and there is none for this; write the text itself`,
+  reason: `${UNCHANGED} keeps the current value, but the cluster has none under this name; enter the value`,
   isMissing: true,
   isUnchanged: true,
 };
@@ -153,7 +153,7 @@ function findPayloadData(declared: ComposePayload, { variables, files }: StackCo
     (source) => source !== undefined,
   );
   if (given.length !== 1) {
-    return noData('give exactly one of file, content, environment or external: true', false);
+    return noData('set exactly one of file, content, environment or external: true', false);
   }
   if (declared.file !== undefined) {
     return files.take(declared.file) ?? noData(notSent(declared.file, 'or use content'));
@@ -167,5 +167,5 @@ function findPayloadData(declared: ComposePayload, { variables, files }: StackCo
 
 /** The same words wherever a file is missing: whoever reads a stack from its folder has looked there. */
 export function notSent(file: string, remedy: string): string {
-  return `file "${file}" is not there; bring it along from the folder that has it, ${remedy}`;
+  return `file "${file}" was not found; send it with the Compose file, ${remedy}`;
 }

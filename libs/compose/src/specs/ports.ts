@@ -23,7 +23,7 @@ export function toPorts(service: ComposeService, path: DocumentPath, { report }:
     }
     const hostIp = parsed.value[0]?.hostIp;
     if (hostIp?.includes(':') === true) {
-      const message = `is not opened: containers of a cluster have no IPv6 address that ${hostIp} could lead to; publish it on an IPv4 address, 127.0.0.1 say`;
+      const message = `the port is not published on ${hostIp}, because tasks have no IPv6 address; use an IPv4 address such as 127.0.0.1`;
       report({ severity: 'warning', path: at, message });
       return [];
     }
@@ -69,7 +69,7 @@ function withOnePublishedPort(
 function toLongPort(port: LongPort, refuse: (message: string, step?: string) => PortConfig[]): PortConfig[] {
   const { target } = port;
   if (target === undefined) {
-    return refuse('target is missing: the port in the container');
+    return refuse('target is required; set it to the container port');
   }
   if (target < 1 || target > PORT_MAX) {
     return refuse(`${String(target)} is not a port from 1 to 65535`, 'target');
@@ -81,7 +81,7 @@ function toLongPort(port: LongPort, refuse: (message: string, step?: string) => 
   }
   const publishing = publishingOn(port.host_ip ?? '');
   if (publishing === undefined) {
-    return refuse(`"${port.host_ip ?? ''}" is no IP address; write it like 127.0.0.1`, 'host_ip');
+    return refuse(`"${port.host_ip ?? ''}" is not a valid IP address, such as 127.0.0.1`, 'host_ip');
   }
   return [
     defined({

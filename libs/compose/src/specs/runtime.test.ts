@@ -136,12 +136,12 @@ test.each([
   ['cpuset: all', 'error 4:13 '],
   ['mem_swappiness: 101', 'error 4:21 '],
   ['oom_score_adj: 1001', 'error 4:20 '],
-  ['gpus: [{count: 1, device_ids: ["0"]}]', 'error 4:12 give count or device_ids'],
-  ['gpus: [{driver: cdi}]', 'error 4:12 the driver cdi needs device_ids'],
-  ['gpus: [{capabilities: [tpu]}]', 'warning 4:12 no node has devices for tpu'],
+  ['gpus: [{count: 1, device_ids: ["0"]}]', 'error 4:12 set count or device_ids'],
+  ['gpus: [{driver: cdi}]', 'error 4:12 the cdi driver needs device_ids'],
+  ['gpus: [{capabilities: [tpu]}]', 'warning 4:12 devices with the capabilities tpu are not supported'],
   ['gpus: many', 'error 4:11 "many" is not one of all'],
-  ['post_start: [{user: root}]', 'error 4:18 this needs a command'],
-  ['pre_stop: [{comand: sync}]', 'error 4:17 comand is not known here; did you mean command?'],
+  ['post_start: [{user: root}]', 'error 4:18 command is required'],
+  ['pre_stop: [{comand: sync}]', 'error 4:17 unknown key comand; did you mean command?'],
 ])('%s is refused at its place', (line, error) => {
   expect(read(line).said.join('\n')).toMatch(error);
 });

@@ -27,7 +27,7 @@ export function toSecurity(
     const at = [...path, 'security_opt', index];
     const change = DEFAULT_OPTIONS.has(`${name}=${value}`) ? {} : changeOf(name, value, { at, context });
     if (change === undefined) {
-      const message = `"${option.slice(0, 80)}" is not known; use no-new-privileges, seccomp, apparmor=PROFILE, systempaths=unconfined or label`;
+      const message = `unsupported security option "${option.slice(0, 80)}"; use no-new-privileges, seccomp, apparmor=PROFILE, systempaths=unconfined or label`;
       context.report({ severity: 'error', path: at, message });
     }
     Object.assign(found, change, change?.seLinux && { seLinux: { ...found.seLinux, ...change.seLinux } });

@@ -126,7 +126,7 @@ function toLogDriver(key: string, { logging }: ComposeService, context: StackCon
   }
   const { driver = 'json-file', options } = logging;
   if (!LOG_DRIVERS.has(driver)) {
-    const message = `no node has a log driver "${driver}"; the logs stay on the nodes, where swarm logs reads them`;
+    const message = `log driver "${driver}" is not supported; logs are stored on the nodes, where "swarm logs" reads them`;
     context.report({ severity: 'warning', path: ['services', key, 'logging', 'driver'], message });
     return undefined;
   }

@@ -22,16 +22,19 @@ export function parseShortPort(text: string): Result<PortConfig[]> {
   const targets = portRange(match[3] ?? '');
   const published = match[2] === undefined || match[2] === '0' ? undefined : portRange(match[2]);
   if (targets.length === 0 || published?.length === 0) {
-    return fail('invalid_argument', `port "${text}": ports go from 1 to 65535 and a range from low to high`);
+    return fail(
+      'invalid_argument',
+      `port "${text}": ports must be from 1 to 65535, and a range must be ascending`,
+    );
   }
   if (published !== undefined && published.length !== targets.length) {
-    return fail('invalid_argument', `port "${text}": both ranges must be of the same length`);
+    return fail('invalid_argument', `port "${text}": both ranges must have the same length`);
   }
   const publishing = publishingOn(match[1] ?? '');
   if (publishing === undefined) {
     return fail(
       'invalid_argument',
-      `port "${text}": ${match[1] ?? ''} is no IP address of a node; write it like 127.0.0.1:8080:80`,
+      `port "${text}": ${match[1] ?? ''} is not a valid host IP address; use the form 127.0.0.1:8080:80`,
     );
   }
   return ok(
@@ -162,10 +165,13 @@ export function parseShortTmpfs(text: string, sizeOf: (size: string) => number |
     } else if (name === 'mode' && /^[0-7]{3,5}$/.test(value)) {
       tmpfs.mode = Number.parseInt(value, 8);
     } else if (name === 'size' || name === 'mode') {
-      return fail('invalid_argument', `tmpfs "${text}": ${name} is like size=64m and mode=1777`);
+      return fail('invalid_argument', `tmpfs "${text}": invalid ${name}; use the form size=64m or mode=1777`);
     }
   }
   return target.startsWith('/')
     ? ok({ type: 'tmpfs', target, ...readOnly, ...(Object.keys(tmpfs).length === 0 ? {} : { tmpfs }) })
-    : fail('invalid_argument', `tmpfs "${text}": write an absolute path in the container, /run say`);
+    : fail(
+        'invalid_argument',
+        `tmpfs "${text}": the target must be an absolute path in the container, such as /run`,
+      );
 }

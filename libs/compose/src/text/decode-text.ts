@@ -10,7 +10,7 @@ export function decodeText(bytes: Uint8Array, name: string): Result<string> {
     return ok(withLineFeeds(new TextDecoder(encoding, { fatal: true }).decode(bytes)));
   } catch {
     const where = encoding === 'utf-8' ? ` (line ${String(lineOfBadByte(bytes))})` : '';
-    return fail('invalid_argument', `${name} is not a text in UTF-8${where}; save it as UTF-8`);
+    return fail('invalid_argument', `${name} is not valid UTF-8${where}; save it as UTF-8`);
   }
 }
 

@@ -102,7 +102,7 @@ function statementAt(text: string, from: number): Statement {
   NAME.lastIndex = start;
   const match = NAME.exec(text);
   if (match === null) {
-    const problem = 'this is no KEY=value; a name has letters, digits and _ . -';
+    const problem = 'expected KEY=value; a name may contain letters, digits and _ . -';
     return { isLiteral: true, problem, start, end: lineEnd };
   }
   const [, name = '', separator] = match;
@@ -118,7 +118,7 @@ function statementAt(text: string, from: number): Statement {
     return inner === undefined
       ? {
           ...{ name, value: text.slice(valueStart, lineEnd).trimEnd(), isLiteral: true, start, end: lineEnd },
-          problem: `the value of ${name} begins with a quote that does not end`,
+          problem: `the value of ${name} has no closing quote`,
         }
       : {
           ...{ name, start, end: quoted.lastIndex, isLiteral: quote === "'" },
@@ -141,7 +141,7 @@ function rawAt(text: string, start: number): Statement {
   const split = line.indexOf('=');
   const name = split === -1 ? line.trimEnd() : line.slice(0, split);
   return name === '' || /\s/.test(name)
-    ? { ...after, problem: 'this is no KEY=value; a name has no blanks' }
+    ? { ...after, problem: 'expected KEY=value; a name cannot contain spaces' }
     : { ...after, name, ...(split === -1 ? {} : { value: line.slice(split + 1) }) };
 }
 

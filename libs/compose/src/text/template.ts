@@ -38,7 +38,7 @@ export function fillIn(text: string, filling: Filling, depth = 0): string {
       position = found.end;
     }
     if (out.length > FILLED_MAX) {
-      filling.onProblem?.('with its variables filled in this is longer than 4 MiB');
+      filling.onProblem?.('the value is larger than 4 MiB after interpolation');
       return '';
     }
   }
@@ -76,11 +76,11 @@ function variableAt(text: string, dollar: number): Variable | string {
   }
   const end = closingBrace(text, dollar + 2);
   if (end === -1) {
-    return 'a ${ is without its closing }';
+    return '${ has no closing }';
   }
   const body = /^([A-Za-z_][A-Za-z0-9_]*)(?:(:?[-?+])([\s\S]*))?$/.exec(text.slice(dollar + 2, end));
   return body === null
-    ? 'a ${...} names no variable; write ${NAME}, ${NAME:-default} or ${NAME:?message}'
+    ? 'invalid variable in ${...}; write ${NAME}, ${NAME:-default} or ${NAME:?message}'
     : { name: body[1] ?? '', operator: body[2], argument: body[3], end: end + 1 };
 }
 
@@ -116,7 +116,7 @@ function withOperator(
   { filling, depth }: { readonly filling: Filling; readonly depth: number },
 ): string {
   if (depth >= DEPTH_MAX) {
-    filling.onProblem?.(`variables may stand one in another at most ${String(DEPTH_MAX)} deep`);
+    filling.onProblem?.(`variables are nested more than ${String(DEPTH_MAX)} levels deep`);
     return '';
   }
   const given = value ?? '';

@@ -82,7 +82,7 @@ export function interpolate(
 /** Managers do not read `build`, so its variables form a separate group. */
 function unsetWarning(name: string, isOfBuild: boolean): Omit<Finding, 'path'> {
   const summary = `these ${isOfBuild ? 'build ' : ''}variables are not set and default to an empty string (write $$ for a dollar sign)`;
-  const message = `variable ${name} is not set; an empty text takes its place`;
+  const message = `variable ${name} is not set and defaults to an empty string`;
   return { severity: 'warning', isDangerous: true, message, group: { summary, subject: name } };
 }
 

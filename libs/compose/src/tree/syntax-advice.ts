@@ -2,23 +2,23 @@
 const CAUSES: readonly { readonly isIn: (line: string) => boolean; readonly advice: string }[] = [
   {
     isIn: (line) => /^\s*(```|~~~)/.test(line),
-    advice: 'this line is a fence of Markdown and not part of the file; remove it',
+    advice: 'this line is a Markdown code fence; remove it',
   },
   {
     isIn: (line) => /^ *\t/.test(line),
-    advice: 'this line begins with a tab; YAML is indented with blanks',
+    advice: 'this line starts with a tab; indent YAML with spaces',
   },
   {
     isIn: (line) => /[\u00A0\u2000-\u200B\u202F\u3000]/.test(line),
-    advice: 'there is a blank in this line that is none to YAML, as text from web pages has it; type it anew',
+    advice: 'this line contains a Unicode space, probably copied from a web page; retype it',
   },
   {
     isIn: (line) => /[\u201C\u201D\u2018\u2019]/.test(line),
-    advice: 'the quotes in this line are those of printed text; write " or \'',
+    advice: 'this line contains typographic quotes; use " or \'',
   },
   {
     isIn: (line) => /^\s*[\w.-]+:[^\s/]/.test(line),
-    advice: 'a blank is missing after the colon of this line',
+    advice: 'this line needs a space after the colon',
   },
 ];
 

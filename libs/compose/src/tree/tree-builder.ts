@@ -43,7 +43,7 @@ export class TreeBuilder {
     if (isAlias(node)) {
       const built = this.#anchors.get(node.source);
       if (built === undefined) {
-        this.#report('error', `there is no anchor &${node.source} above this`, this.#place(node));
+        this.#report('error', `anchor &${node.source} is not defined before this alias`, this.#place(node));
       }
       this.#repeated += built?.pieces ?? 0;
       if (this.#repeated > PIECES_MAX) {
@@ -88,7 +88,7 @@ export class TreeBuilder {
       } else {
         const key = isScalar(pair.key) ? textOf(pair.key) : undefined;
         if (key === undefined) {
-          this.#report('error', 'a key must be a text', this.#place(pair.key));
+          this.#report('error', 'a key must be a string', this.#place(pair.key));
         } else {
           entries.set(key, { keyPlace: this.#place(pair.key), value: value.tree });
         }
@@ -96,7 +96,7 @@ export class TreeBuilder {
     }
     for (const source of merged.flatMap(({ tree }) => (tree.kind === 'list' ? tree.items : [tree]))) {
       if (source.kind !== 'map') {
-        this.#report('error', '<< takes a mapping, or a list of them', source.place);
+        this.#report('error', '<< requires a mapping or a list of mappings', source.place);
         continue;
       }
       for (const [key, entry] of source.entries) {
@@ -131,7 +131,7 @@ export class TreeBuilder {
       return tag === '!reset' ? 'reset' : 'override';
     }
     if (tag?.startsWith('!') === true && tag !== '!') {
-      this.#report('warning', `the tag ${tag} has no meaning here`, this.#place(node));
+      this.#report('warning', `the tag ${tag} is not supported and is ignored`, this.#place(node));
     }
     return undefined;
   }

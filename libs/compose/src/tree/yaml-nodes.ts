@@ -21,7 +21,7 @@ export function nodeProblems(document: Document): NodeProblem[] {
       continue;
     }
     if (depth > DEPTH_MAX) {
-      const message = `nested too deep: a text may have at most ${String(DEPTH_MAX)} levels`;
+      const message = `the file is nested more than ${String(DEPTH_MAX)} levels deep`;
       return [{ message, range: rangeOfNode(node) ?? [0, 0] }];
     }
     if (isMap(node)) {
@@ -51,7 +51,7 @@ function duplicateKeys(map: YAMLMap): NodeProblem[] {
       continue;
     }
     if (seen.has(key.value) && problems.length < 100) {
-      const message = `the key ${key.source ?? ''} stands here twice; keep one`;
+      const message = `duplicate key ${key.source ?? ''}; remove one of the two`;
       problems.push({ message, range: rangeOfNode(key) ?? [0, 0] });
     }
     seen.add(key.value);
