@@ -54,7 +54,7 @@ export const OPERATIONS = {
   planStackGit: ['POST', '/stacks/:stack/git/plan'],
   deployStackGit: ['PUT', '/stacks/:stack/git'],
   updateStackGit: ['PATCH', '/stacks/:stack/git'],
-  lookAtStackGit: ['POST', '/stacks/:stack/git/look'],
+  syncStackGit: ['POST', '/stacks/:stack/git/sync'],
   removeStackGit: ['DELETE', '/stacks/:stack/git'],
   listContainers: ['GET', '/containers'],
   startContainer: ['POST', '/containers/:container/start'],

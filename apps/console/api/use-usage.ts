@@ -11,11 +11,11 @@ const PACE_MIN_MS = 10_000;
 /** More than a page of the console can show. */
 const TASKS_MAX = 10_000;
 
-export type ContainerUse = NonNullable<TaskUsage['use']>;
+export type ContainerUse = NonNullable<TaskUsage['usage']>;
 
 interface Measured {
   readonly id: string;
-  readonly use?: { readonly everyMs: number } | undefined;
+  readonly usage?: { readonly intervalMs: number } | undefined;
 }
 
 /** What is used now, by id. `isAsked` is false until the first answer or refusal is here. */
@@ -27,7 +27,7 @@ export interface Usage<T> {
 
 /** A new question when a new measurement can be expected. */
 function paceOf(page: { readonly items: readonly Measured[] } | undefined): number {
-  const paces = page?.items.flatMap(({ use }) => (use === undefined ? [] : [use.everyMs])) ?? [];
+  const paces = page?.items.flatMap(({ usage }) => (usage === undefined ? [] : [usage.intervalMs])) ?? [];
   return Math.max(PACE_MIN_MS, Math.min(...(paces.length === 0 ? [PACE_MIN_MS] : paces)));
 }
 

@@ -12,14 +12,14 @@ const node = (part: Partial<NodeUsage>): NodeUsage => ({
   memoryTotalBytes: 0,
   ...part,
 });
-const use = { atMs: 1, everyMs: 10_000, cpusUsed: 1.5, memoryUsedBytes: 100 };
+const usage = { atMs: 1, intervalMs: 10_000, cpusUsed: 1.5, memoryUsedBytes: 100 };
 
 test('the cluster uses what its nodes use, unless one that runs has not told', () => {
-  expect(usedOfAll([node({ use }), node({ use }), node({ state: 'down' })])).toEqual({
+  expect(usedOfAll([node({ usage }), node({ usage }), node({ state: 'down' })])).toEqual({
     nanoCpus: 3e9,
     memoryBytes: 200,
   });
-  expect(usedOfAll([node({ use }), node({})])).toEqual({ nanoCpus: undefined, memoryBytes: undefined });
+  expect(usedOfAll([node({ usage }), node({})])).toEqual({ nanoCpus: undefined, memoryBytes: undefined });
   expect(usedOfAll([])).toEqual({ nanoCpus: undefined, memoryBytes: undefined });
 });
 

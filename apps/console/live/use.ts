@@ -9,8 +9,8 @@ interface Used {
 /** Undefined while a node that runs has yet to tell: half a sum would look like a cluster at rest. */
 export function usedOfAll(nodes: readonly NodeUsage[]): Used {
   const running = nodes.filter(({ state }) => state === 'ready');
-  const sum = (valueOf: (use: NodeUsage['use']) => number | undefined): number | undefined => {
-    const values = running.map(({ use }) => valueOf(use)).filter((value) => value !== undefined);
+  const sum = (valueOf: (use: NodeUsage['usage']) => number | undefined): number | undefined => {
+    const values = running.map(({ usage }) => valueOf(usage)).filter((value) => value !== undefined);
     return values.length === 0 || values.length < running.length
       ? undefined
       : values.reduce((total, value) => total + value, 0);

@@ -58,7 +58,7 @@ function ActionLine({ action, isAlone }: ActionLineProps) {
         <p className="mt-1 ml-5 flex gap-2">
           <StateGlyph glyph="attention" family="warn" className="mt-1" />
           <span className="min-w-0 break-words">
-            {t('waiting', { count: action.waiting.tasks, because: action.waiting.because })}
+            {t('waiting', { count: action.waiting.tasks, because: action.waiting.reason })}
           </span>
         </p>
       )}

@@ -184,8 +184,8 @@ function useColumns(usage: Usage<TaskUsage>): readonly Column<Line>[] {
         width: '84px',
         align: 'end',
         hideBelow: 'md',
-        cell: ({ task }) => (isEnded(task) ? null : <UsedCpus use={usage.of(task.id)?.use} />),
-        sort: ({ task }) => usage.of(task.id)?.use?.cpusUsed ?? -1,
+        cell: ({ task }) => (isEnded(task) ? null : <UsedCpus use={usage.of(task.id)?.usage} />),
+        sort: ({ task }) => usage.of(task.id)?.usage?.cpusUsed ?? -1,
       },
       {
         key: 'memory',
@@ -193,8 +193,8 @@ function useColumns(usage: Usage<TaskUsage>): readonly Column<Line>[] {
         width: '84px',
         align: 'end',
         hideBelow: 'md',
-        cell: ({ task }) => (isEnded(task) ? null : <UsedMemory use={usage.of(task.id)?.use} />),
-        sort: ({ task }) => usage.of(task.id)?.use?.memoryUsedBytes ?? -1,
+        cell: ({ task }) => (isEnded(task) ? null : <UsedMemory use={usage.of(task.id)?.usage} />),
+        sort: ({ task }) => usage.of(task.id)?.usage?.memoryUsedBytes ?? -1,
       },
       {
         key: 'since',

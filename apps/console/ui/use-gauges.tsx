@@ -141,7 +141,7 @@ function ContainerGauge({ kind, used, reserved, limit }: ContainerGaugeProps) {
 }
 
 interface ContainerGaugesProps {
-  readonly use: ServiceUsage['use'];
+  readonly use: ServiceUsage['usage'];
   /** Of one task. */
   readonly resources: Resources | undefined;
   /** Tasks that `use` is the sum of. */
@@ -210,7 +210,7 @@ export function ShareCell({ name, used, capacity }: ShareCellProps) {
 }
 
 /** CPU and memory of containers in the cells of a table. */
-export function UsedCpus({ use }: { readonly use: ServiceUsage['use'] }) {
+export function UsedCpus({ use }: { readonly use: ServiceUsage['usage'] }) {
   return use?.cpusUsed === undefined ? (
     <span className="text-muted">–</span>
   ) : (
@@ -218,7 +218,7 @@ export function UsedCpus({ use }: { readonly use: ServiceUsage['use'] }) {
   );
 }
 
-export function UsedMemory({ use }: { readonly use: ServiceUsage['use'] }) {
+export function UsedMemory({ use }: { readonly use: ServiceUsage['usage'] }) {
   return use?.memoryUsedBytes === undefined ? (
     <span className="text-muted">–</span>
   ) : (

@@ -18,17 +18,21 @@ test('roles and rights are those of the model, and each permission has words', (
 
 test.each([[undefined], [[]], [['host.paths' as const]]])(
   'what is said is what the managers do, where deployers have %j',
-  (deployerRights) => {
+  (deployerPermissions) => {
     for (const role of Role.options) {
       const said = (deed: Parameters<typeof mayDo>[1]) =>
-        mayDo({ role }, deed, { roles, deployerRights }).kind === 'allowed';
+        mayDo({ role }, deed, { roles, deployerPermissions }).kind === 'allowed';
       for (const permission of PERMISSIONS) {
         expect(said(permission), `${role} ${permission}`).toBe(roleHolds(role, permission));
       }
       for (const right of HostRight.options) {
         const isHeld =
           roleHolds(role, 'service.write') &&
-          holdsHostRight(role, { right, what: 'x' } as Parameters<typeof holdsHostRight>[1], deployerRights);
+          holdsHostRight(
+            role,
+            { right, what: 'x' } as Parameters<typeof holdsHostRight>[1],
+            deployerPermissions,
+          );
         expect(said(right), `${role} ${right}`).toBe(isHeld);
       }
     }
@@ -42,7 +46,7 @@ test('rights that nobody has chosen are given, so that saving them unchanged tak
 });
 
 test('a refusal names the least role that may, and who is disabled may nothing', () => {
-  const rules = { roles, deployerRights: ['host.paths' as const] };
+  const rules = { roles, deployerPermissions: ['host.paths' as const] };
   expect(mayDo({ role: 'viewer' }, 'service.operate', rules)).toEqual({ kind: 'refused', needs: 'operator' });
   expect(mayDo({ role: 'viewer' }, 'host.paths', rules)).toEqual({ kind: 'refused', needs: 'deployer' });
   expect(mayDo({ role: 'deployer' }, 'host.network', rules)).toEqual({ kind: 'refused', needs: 'admin' });

@@ -2,7 +2,7 @@ import type { ClusterView, Permission, ResponseOf, RoleView, UserView } from '@s
 
 export type Role = RoleView['role'];
 export type UserRole = UserView['role'];
-export type HostRight = NonNullable<ClusterView['deployerRights']>[number];
+export type HostRight = NonNullable<ClusterView['deployerPermissions']>[number];
 /** What somebody may want to do: use the API, or let a service reach into the hosts. */
 export type Deed = Permission | HostRight;
 
@@ -13,7 +13,7 @@ export const HOST_RIGHTS: readonly HostRight[] = ['host.paths', 'host.privileges
 export interface Rules {
   readonly roles: ResponseOf<'listRoles'>['items'];
   /** Absent in clusters from before there were such rights. */
-  readonly deployerRights: ClusterView['deployerRights'];
+  readonly deployerPermissions: ClusterView['deployerPermissions'];
 }
 
 /** Whether somebody may do something, and by which role, or which one it takes. */
@@ -23,7 +23,7 @@ export type Verdict =
   | { readonly kind: 'refused'; readonly needs: Role };
 
 /** What deployers hold: where nobody has ever chosen, all of them. */
-export function givenRights(rights: Rules['deployerRights']): readonly HostRight[] {
+export function givenRights(rights: Rules['deployerPermissions']): readonly HostRight[] {
   return rights ?? HOST_RIGHTS;
 }
 
@@ -32,11 +32,11 @@ function isHostRight(deed: Deed): deed is HostRight {
 }
 
 /** Whether a role has a right. */
-export function holds(role: Role, deed: Deed, { roles, deployerRights }: Rules): boolean {
+export function holds(role: Role, deed: Deed, { roles, deployerPermissions }: Rules): boolean {
   if (!isHostRight(deed)) {
     return roles.find((each) => each.role === role)?.permissions.includes(deed) ?? false;
   }
-  return role === 'admin' || (role === 'deployer' && givenRights(deployerRights).includes(deed));
+  return role === 'admin' || (role === 'deployer' && givenRights(deployerPermissions).includes(deed));
 }
 
 export function mayDo(

@@ -15,7 +15,7 @@ import { HOST_RIGHTS, givenRights } from './may-do.ts';
 import type { Rules } from './may-do.ts';
 
 interface RightsDialogProps {
-  readonly rights: Rules['deployerRights'];
+  readonly rights: Rules['deployerPermissions'];
   readonly onClose: () => void;
 }
 
@@ -26,7 +26,7 @@ export function RightsDialog({ rights, onClose }: RightsDialogProps) {
   const settled = useSettled();
   const [chosen, setChosen] = useState(givenRights(rights));
   const action = useAction(async () => {
-    const { rev } = await call('patchCluster', { body: { deployerRights: chosen } });
+    const { rev } = await call('patchCluster', { body: { deployerPermissions: chosen } });
     await settled(rev);
     onClose();
   });

@@ -41,7 +41,7 @@ export function RolesScreen() {
       </AccessPage>
     );
   }
-  const rules: Rules = { roles: asked.data.items, deployerRights: cluster.deployerRights };
+  const rules: Rules = { roles: asked.data.items, deployerPermissions: cluster.deployerPermissions };
   return (
     <AccessPage part="roles">
       <div className="grid items-start gap-4 px-4 py-4 sm:px-6 xl:grid-cols-[minmax(0,3fr)_minmax(320px,2fr)]">
@@ -50,7 +50,7 @@ export function RolesScreen() {
         </Panel>
         <div className="min-w-0 space-y-4">
           <CheckAccess rules={rules} />
-          <HostRights rights={rules.deployerRights} />
+          <HostRights rights={rules.deployerPermissions} />
         </div>
       </div>
     </AccessPage>
@@ -115,7 +115,7 @@ function PermissionRow({ permission, rules }: { readonly permission: Permission;
 }
 
 /** What services of deployers may do to the hosts. */
-function HostRights({ rights }: { readonly rights: Rules['deployerRights'] }) {
+function HostRights({ rights }: { readonly rights: Rules['deployerPermissions'] }) {
   const t = useTranslations('roles');
   const blocked = useBlocked('cluster.write');
   const [isChanging, setChanging] = useState(false);

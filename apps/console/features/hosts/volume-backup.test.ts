@@ -4,9 +4,9 @@ import { volumeBackup } from './volume-backup.ts';
 
 const volume = { name: 'data', node: 'worker-1', isAnonymous: false };
 const schedule = {
-  place: { type: 'folder', path: '/mnt/backups' },
-  timing: { type: 'daily', at: '03:30', timeZone: 'UTC' },
-  keep: { daily: 7 },
+  destination: { type: 'folder', path: '/mnt/backups' },
+  frequency: { type: 'daily', at: '03:30', timeZone: 'UTC' },
+  retention: { daily: 7 },
   volumes: 'all',
   setAtMs: 1,
   nextAtMs: 99,

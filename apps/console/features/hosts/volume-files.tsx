@@ -143,7 +143,7 @@ function Files({ volume }: { readonly volume: VolumeView }) {
         <p className="px-4 py-6 text-muted">{t('emptyFolder')}</p>
       ) : (
         <>
-          {folder.isCut ? (
+          {folder.isTruncated ? (
             <div className="p-4">
               <Banner tone="warn">{t('cut', { count: folder.items.length })}</Banner>
             </div>

@@ -119,7 +119,7 @@ function Tiles() {
           </h2>
           <ul className="grid grid-cols-[repeat(auto-fill,minmax(min(100%,252px),1fr))] gap-2">
             {members.map((node) => (
-              <NodeCard key={node.id} node={node} use={usage.of(node.id)?.use} lens={lens} />
+              <NodeCard key={node.id} node={node} use={usage.of(node.id)?.usage} lens={lens} />
             ))}
           </ul>
         </section>

@@ -29,7 +29,7 @@ const EDGES_PX = 22;
 
 interface NodeCardProps {
   readonly node: NodeRow;
-  readonly use: NodeUsage['use'];
+  readonly use: NodeUsage['usage'];
   readonly lens: Lens;
 }
 

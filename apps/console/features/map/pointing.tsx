@@ -125,7 +125,7 @@ function TaskUse({ task }: { readonly task: TaskRow }) {
 }
 
 function MeasuredUse({ id }: { readonly id: string }) {
-  const use = useTaskUsage('id', id).of(id)?.use;
+  const use = useTaskUsage('id', id).of(id)?.usage;
   return use === undefined ? null : (
     <span className="inline-flex gap-4 max-sm:hidden">
       <UsedCpus use={use} />

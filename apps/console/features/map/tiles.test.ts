@@ -64,7 +64,7 @@ test('the shape always tells the state; the colour of what runs well tells what 
     family: 'bad',
     series: undefined,
   });
-  const useOf = () => ({ atMs: 1, everyMs: 10_000, cpusUsed: 0.3, memoryUsedBytes: 2 ** 33 });
+  const useOf = () => ({ atMs: 1, intervalMs: 10_000, cpusUsed: 0.3, memoryUsedBytes: 2 ** 33 });
   expect(tileOf(running, { by: 'cpu', useOf })?.step).toBe(2);
   expect(tileOf(running, { by: 'memory', useOf })?.step).toBe(4);
   expect(tileOf(running, { by: 'cpu', useOf: () => undefined })?.step).toBeUndefined();

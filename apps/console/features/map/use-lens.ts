@@ -37,7 +37,7 @@ export function useLens(by: ColourBy, filter: string): Lens {
     [versioned],
   );
   const useOf = useMemo(
-    () => (isMeasured ? (id: string) => usage.of(id)?.use : undefined),
+    () => (isMeasured ? (id: string) => usage.of(id)?.usage : undefined),
     [isMeasured, usage],
   );
   const nodes = useRows('nodes')

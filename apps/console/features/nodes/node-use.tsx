@@ -16,7 +16,7 @@ export function NodeUse({ node }: { readonly node: NodeRow }) {
   const { store } = useLive();
   const tasks = useTasksOf('node', node.id);
   const usage = useNodeUsage(node.id);
-  const use = usage.of(node.id)?.use;
+  const use = usage.of(node.id)?.usage;
   const ready = { ...node, status: { ...node.status, state: 'ready' as const } };
   const fill = clusterFill([ready], tasks, (task) => {
     const service = store.get('services', task.serviceId) as unknown as ServiceRow | undefined;

@@ -92,8 +92,8 @@ function useColumns(
           <span className="inline-flex items-center gap-2">
             <ShareCell
               name={t('cpu')}
-              used={usage.of(node.id)?.use?.cpusUsed}
-              capacity={usage.of(node.id)?.use?.cpus}
+              used={usage.of(node.id)?.usage?.cpusUsed}
+              capacity={usage.of(node.id)?.usage?.cpus}
             />
             <Sparkline
               values={trends.get(node.id)?.cpusUsed}
@@ -102,7 +102,7 @@ function useColumns(
             />
           </span>
         ),
-        sort: (node) => shareOf(usage.of(node.id)?.use?.cpusUsed, usage.of(node.id)?.use?.cpus),
+        sort: (node) => shareOf(usage.of(node.id)?.usage?.cpusUsed, usage.of(node.id)?.usage?.cpus),
       },
       {
         key: 'memory',
@@ -112,11 +112,12 @@ function useColumns(
         cell: (node) => (
           <ShareCell
             name={t('memory')}
-            used={usage.of(node.id)?.use?.memoryUsedBytes}
-            capacity={usage.of(node.id)?.use?.memoryBytes}
+            used={usage.of(node.id)?.usage?.memoryUsedBytes}
+            capacity={usage.of(node.id)?.usage?.memoryBytes}
           />
         ),
-        sort: (node) => shareOf(usage.of(node.id)?.use?.memoryUsedBytes, usage.of(node.id)?.use?.memoryBytes),
+        sort: (node) =>
+          shareOf(usage.of(node.id)?.usage?.memoryUsedBytes, usage.of(node.id)?.usage?.memoryBytes),
       },
       {
         key: 'disk',
@@ -126,11 +127,11 @@ function useColumns(
         cell: (node) => (
           <ShareCell
             name={t('disk')}
-            used={usage.of(node.id)?.use?.diskUsedBytes}
-            capacity={usage.of(node.id)?.use?.diskBytes}
+            used={usage.of(node.id)?.usage?.diskUsedBytes}
+            capacity={usage.of(node.id)?.usage?.diskBytes}
           />
         ),
-        sort: (node) => shareOf(usage.of(node.id)?.use?.diskUsedBytes, usage.of(node.id)?.use?.diskBytes),
+        sort: (node) => shareOf(usage.of(node.id)?.usage?.diskUsedBytes, usage.of(node.id)?.usage?.diskBytes),
       },
       {
         key: 'addr',

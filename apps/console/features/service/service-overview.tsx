@@ -69,9 +69,9 @@ export function ServiceOverview({ service, summary }: ServiceOverviewProps) {
         </Banner>
       )}
       <RolloutStrip service={service} summary={summary} />
-      {summary.healthy === 0 || (usage.isAsked && measured?.use === undefined) ? null : (
+      {summary.healthy === 0 || (usage.isAsked && measured?.usage === undefined) ? null : (
         <ContainerGauges
-          use={measured?.use}
+          use={measured?.usage}
           resources={service.spec.task.resources}
           tasks={measured?.tasksMeasured ?? summary.healthy}
         />

@@ -117,11 +117,11 @@ function useColumns(
             <Sparkline values={trends.get(service.id)?.cpusUsed} className="h-4 w-10 shrink-0" />
             {/* As wide as most figures, so that the lines stand below one another. */}
             <span className="min-w-14 text-right">
-              <UsedCpus use={usage.of(service.id)?.use} />
+              <UsedCpus use={usage.of(service.id)?.usage} />
             </span>
           </span>
         ),
-        sort: ({ service }) => usage.of(service.id)?.use?.cpusUsed ?? -1,
+        sort: ({ service }) => usage.of(service.id)?.usage?.cpusUsed ?? -1,
       },
       {
         key: 'memory',
@@ -129,8 +129,8 @@ function useColumns(
         width: '78px',
         align: 'end',
         hideBelow: 'xl',
-        cell: ({ service }) => <UsedMemory use={usage.of(service.id)?.use} />,
-        sort: ({ service }) => usage.of(service.id)?.use?.memoryUsedBytes ?? -1,
+        cell: ({ service }) => <UsedMemory use={usage.of(service.id)?.usage} />,
+        sort: ({ service }) => usage.of(service.id)?.usage?.memoryUsedBytes ?? -1,
       },
       {
         key: 'ports',

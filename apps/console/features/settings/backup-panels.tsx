@@ -51,27 +51,29 @@ function ScheduleFacts({ schedule }: { readonly schedule: BackupScheduleView }) 
   const t = useTranslations('backups');
   const format = useFormatter();
   const duration = useDuration();
-  const { place, timing, keep, volumes = 'none', images, nextAtMs } = schedule;
+  const { destination, frequency, retention, volumes = 'none', images, nextAtMs } = schedule;
   const kept = RULES.flatMap((rule) => {
-    const count = keep[rule];
+    const count = retention[rule];
     return count === undefined ? [] : [t(`kept.${rule}`, { count })];
   });
   return (
     <Facts>
       <Fact name={t('when')}>
-        {timing.type === 'daily'
-          ? t('everyDay', { at: timing.at, zone: timing.timeZone })
-          : t('every', { time: duration(timing.everyMs) })}
+        {frequency.type === 'daily'
+          ? t('everyDay', { at: frequency.at, zone: frequency.timeZone })
+          : t('every', { time: duration(frequency.intervalMs) })}
       </Fact>
       <Fact name={t('next')}>
         <NextTime atMs={nextAtMs} />
       </Fact>
       <Fact name={t('place')}>
         <code className="break-all">
-          {place.type === 'folder' ? place.path : `s3://${place.bucket}/${place.prefix ?? ''}`}
+          {destination.type === 'folder'
+            ? destination.path
+            : `s3://${destination.bucket}/${destination.prefix ?? ''}`}
         </code>
-        {place.type === 'folder' ? null : (
-          <span className="block text-xs break-all text-muted">{place.endpoint}</span>
+        {destination.type === 'folder' ? null : (
+          <span className="block text-xs break-all text-muted">{destination.endpoint}</span>
         )}
       </Fact>
       <Fact name={t('keep')}>{format.list(kept)}</Fact>

@@ -307,8 +307,8 @@ function useColumns(): readonly Column<Backup>[] {
         header: t('place'),
         width: '220px',
         hideBelow: 'xl',
-        cell: ({ place }) => <code className="text-muted">{place}</code>,
-        sort: ({ place }) => place,
+        cell: ({ destination }) => <code className="text-muted">{destination}</code>,
+        sort: ({ destination }) => destination,
       },
       {
         key: 'manager',

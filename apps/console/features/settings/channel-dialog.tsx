@@ -90,11 +90,11 @@ export function ChannelDialog({ channel, names, onClose, onSaved }: ChannelDialo
         )}
         <Choice
           label={t('least')}
-          hint={t(`leastHints.${form.least}`)}
-          value={form.least}
+          hint={t(`leastHints.${form.minSeverity}`)}
+          value={form.minSeverity}
           values={LEASTS}
           name={(each) => t(`leasts.${each}`)}
-          onChange={(least) => set({ least })}
+          onChange={(minSeverity) => set({ minSeverity })}
         />
         <Choice
           label={t('language')}

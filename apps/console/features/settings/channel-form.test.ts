@@ -6,7 +6,7 @@ import { bodyOf, formOf, missingOf, withSecurity } from './channel-form.ts';
 
 const mail: NotificationChannelView = {
   name: 'mail',
-  place: {
+  destination: {
     type: 'email',
     host: 'mail.example.com',
     port: 2525,
@@ -16,7 +16,7 @@ const mail: NotificationChannelView = {
     to: ['a@example.com', 'b@example.com'],
     caPem: 'PEM',
   },
-  least: 'error',
+  minSeverity: 'error',
   language: 'fr',
   kinds: ['node'],
   stacks: ['shop'],
@@ -35,14 +35,14 @@ test('a webhook needs its address once', () => {
   expect(missingOf(form, undefined)).toBe('urlMissing');
   const typed = { ...form, url: ' https://hooks.example.com/x ' };
   expect(missingOf(typed, undefined)).toBeUndefined();
-  expect(bodyOf(typed, undefined).place).toEqual({
+  expect(bodyOf(typed, undefined).destination).toEqual({
     type: 'webhook',
-    form: 'slack',
+    format: 'slack',
     url: 'https://hooks.example.com/x',
   });
   const webhook: NotificationChannelView = {
     ...mail,
-    place: { type: 'webhook', form: 'slack', host: 'hooks.example.com' },
+    destination: { type: 'webhook', format: 'slack', host: 'hooks.example.com' },
   };
   expect(missingOf(formOf(webhook, 'en'), webhook)).toBeUndefined();
   expect(missingOf({ ...formOf(webhook, 'en'), form: 'email' }, webhook)).toBe('mailMissing');

@@ -18,7 +18,7 @@ export interface ChannelForm {
   readonly name: string;
   readonly form: (typeof FORMS)[number];
   readonly url: string;
-  readonly signWith: string;
+  readonly signingKey: string;
   readonly host: string;
   readonly port: string;
   readonly security: (typeof SECURITIES)[number];
@@ -26,7 +26,7 @@ export interface ChannelForm {
   readonly password: string;
   readonly from: string;
   readonly to: string;
-  readonly least: (typeof LEASTS)[number];
+  readonly minSeverity: (typeof LEASTS)[number];
   readonly language: 'en' | 'fr';
   /** None: everything. */
   readonly kinds: readonly Kind[];
@@ -44,22 +44,23 @@ const NO_MAIL: Mail = {
   to: '',
 };
 
-function mailOf(place: Extract<NotificationChannelView['place'], { type: 'email' }>): Mail {
-  const { host, port, security, username = '', from, to } = place;
+function mailOf(destination: Extract<NotificationChannelView['destination'], { type: 'email' }>): Mail {
+  const { host, port, security, username = '', from, to } = destination;
   return { host, port: String(port), security, username, from, to: to.join(', ') };
 }
 
 /** What the form begins with: the channel as it is, or what most want. */
 export function formOf(channel: NotificationChannelView | undefined, language: 'en' | 'fr'): ChannelForm {
-  const place = channel?.place;
+  const destination = channel?.destination;
   return {
     name: channel?.name ?? '',
-    form: place?.type === 'webhook' ? place.form : place === undefined ? 'slack' : 'email',
+    form:
+      destination?.type === 'webhook' ? destination.format : destination === undefined ? 'slack' : 'email',
     url: '',
-    signWith: '',
+    signingKey: '',
     password: '',
-    ...(place?.type === 'email' ? mailOf(place) : NO_MAIL),
-    least: channel?.least ?? 'warning',
+    ...(destination?.type === 'email' ? mailOf(destination) : NO_MAIL),
+    minSeverity: channel?.minSeverity ?? 'warning',
     language: channel?.language ?? language,
     kinds: channel?.kinds ?? [],
     stacks: channel?.stacks?.join(', ') ?? '',
@@ -82,19 +83,19 @@ export function missingOf(
   if (form.form === 'email') {
     return [form.host, form.from, form.to].some((text) => text.trim() === '') ? 'mailMissing' : undefined;
   }
-  return form.url.trim() === '' && channel?.place.type !== 'webhook' ? 'urlMissing' : undefined;
+  return form.url.trim() === '' && channel?.destination.type !== 'webhook' ? 'urlMissing' : undefined;
 }
 
 const wordsOf = (text: string): string[] => text.split(/[\s,;]+/).filter((word) => word !== '');
 
 /** The form as a request. What is left empty of the keys stays as it was; certificates are set on the command line. */
 export function bodyOf(form: ChannelForm, channel: NotificationChannelView | undefined): Body {
-  const { least, language, kinds } = form;
+  const { minSeverity, language, kinds } = form;
   const stacks = wordsOf(form.stacks);
   const typed = (name: string, text: string) => (text.trim() === '' ? {} : { [name]: text.trim() });
-  const caPem = channel?.place.caPem;
+  const caPem = channel?.destination.caPem;
   const trust = caPem === undefined ? {} : { caPem };
-  const place: Body['place'] =
+  const destination: Body['destination'] =
     form.form === 'email'
       ? {
           type: 'email',
@@ -109,14 +110,14 @@ export function bodyOf(form: ChannelForm, channel: NotificationChannelView | und
         }
       : {
           type: 'webhook',
-          form: form.form,
+          format: form.form,
           ...typed('url', form.url),
-          ...typed('signWith', form.signWith),
+          ...typed('signingKey', form.signingKey),
           ...trust,
         };
   return {
-    place,
-    least,
+    destination,
+    minSeverity,
     language,
     ...(kinds.length === 0 ? {} : { kinds: [...kinds] }),
     ...(stacks.length === 0 ? {} : { stacks }),

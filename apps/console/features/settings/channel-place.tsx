@@ -14,7 +14,7 @@ interface PlaceProps {
   readonly onChange: (form: ChannelForm) => void;
 }
 
-type Text = Exclude<keyof ChannelForm, 'form' | 'security' | 'least' | 'language' | 'kinds'>;
+type Text = Exclude<keyof ChannelForm, 'form' | 'security' | 'minSeverity' | 'language' | 'kinds'>;
 
 /** What a text field of the form needs. */
 function textOf({ form, onChange }: PlaceProps, name: Text) {
@@ -27,7 +27,7 @@ function textOf({ form, onChange }: PlaceProps, name: Text) {
 
 export function WebhookFields(props: PlaceProps) {
   const t = useTranslations('notifications');
-  const isKept = props.channel?.place.type === 'webhook';
+  const isKept = props.channel?.destination.type === 'webhook';
   return (
     <>
       <Field label={t('url')} hint={t(isKept ? 'urlKept' : 'urlHint')}>
@@ -45,7 +45,7 @@ export function WebhookFields(props: PlaceProps) {
           {(control) => (
             <TextInput
               {...control}
-              {...textOf(props, 'signWith')}
+              {...textOf(props, 'signingKey')}
               type="password"
               autoComplete="new-password"
             />
@@ -59,7 +59,7 @@ export function WebhookFields(props: PlaceProps) {
 export function MailFields(props: PlaceProps) {
   const t = useTranslations('notifications');
   const { form, channel, onChange } = props;
-  const isKept = channel?.place.type === 'email' && channel.place.username !== undefined;
+  const isKept = channel?.destination.type === 'email' && channel.destination.username !== undefined;
   return (
     <>
       <div className="grid gap-4 sm:grid-cols-[1fr_80px_120px]">

@@ -29,7 +29,7 @@ function raft(managers: number, lost = 0, more: Partial<RaftView> = {}): RaftVie
     appliedIndex: 1_000,
     disk: 'ok',
     members,
-    sentence: '',
+    summary: '',
     advice: [],
     ...more,
   };
@@ -70,7 +70,7 @@ test.each([
   [raft(3, 2), []],
   [raft(3, 0, { disk: 'slow' }), ['diskSlow']],
   [raft(2, 0, { disk: 'full' }), ['diskFull', 'two']],
-  [raft(3, 3, { isLeftBehind: true }), ['leftBehind']],
+  [raft(3, 3, { isStalled: true }), ['leftBehind']],
 ])('what to do about the managers, case %#', (view, advice) => {
   expect(adviceOf(view)).toEqual(advice);
 });

@@ -60,7 +60,7 @@ export type Advice = 'leftBehind' | 'diskFull' | 'diskSlow' | 'two' | 'even' | '
 
 /** What should be done about the managers, the gravest first. */
 export function adviceOf(raft: RaftView): readonly Advice[] {
-  if (raft.isLeftBehind === true) {
+  if (raft.isStalled === true) {
     return ['leftBehind'];
   }
   const { managers, reachable, mayFail, missing } = strengthOf(raft);

@@ -60,7 +60,7 @@ export function ManagersScreen() {
       </SettingsPage>
     );
   }
-  const isLost = !raft.hasQuorum && raft.isLeftBehind !== true;
+  const isLost = !raft.hasQuorum && raft.isStalled !== true;
   return (
     <SettingsPage part="managers">
       <div className="space-y-4 py-4">

@@ -166,9 +166,11 @@ export function NotificationsScreen() {
   );
 }
 
-function Place({ channel: { place } }: { readonly channel: NotificationChannelView }) {
+function Place({ channel: { destination } }: { readonly channel: NotificationChannelView }) {
   const t = useTranslations('notifications');
-  return place.type === 'email' ? place.to.join(', ') : t('webhookAt', { host: place.host });
+  return destination.type === 'email'
+    ? destination.to.join(', ')
+    : t('webhookAt', { host: destination.host });
 }
 
 function State({ channel }: { readonly channel: NotificationChannelView }) {
@@ -206,7 +208,7 @@ function useColumns(): readonly Column<NotificationChannelView>[] {
         header: t('least'),
         width: '220px',
         hideBelow: 'md',
-        cell: ({ least }) => <span className="text-muted">{t(`leasts.${least}`)}</span>,
+        cell: ({ minSeverity }) => <span className="text-muted">{t(`leasts.${minSeverity}`)}</span>,
       },
       { key: 'state', header: t('state'), cell: (channel) => <State channel={channel} /> },
     ],

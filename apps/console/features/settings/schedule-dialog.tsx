@@ -74,7 +74,7 @@ export function ScheduleDialog({ schedule, onClose, onSaved }: ScheduleDialogPro
           }
         }}
       >
-        <PlaceFields form={form} change={change} hasKey={schedule?.place.type === 's3'} />
+        <PlaceFields form={form} change={change} hasKey={schedule?.destination.type === 's3'} />
         <TimingFields form={form} change={change} />
         <ContentFields form={form} change={change} />
         <Group title={t('keep')} hint={t('keepHint')}>

@@ -5,14 +5,14 @@ import { expect, test } from 'vitest';
 import { bodyOf, formOf, missingIn } from './schedule-form.ts';
 
 const folder: BackupScheduleView = {
-  place: { type: 'folder', path: '/mnt/backups' },
-  timing: { type: 'interval', everyMs: 5_400_000 },
-  keep: { last: 3 },
+  destination: { type: 'folder', path: '/mnt/backups' },
+  frequency: { type: 'interval', intervalMs: 5_400_000 },
+  retention: { last: 3 },
   setAtMs: 1,
   nextAtMs: 2,
 };
 const bucket: BackupScheduleView = {
-  place: {
+  destination: {
     type: 's3',
     endpoint: 'https://s3.example.net',
     region: 'eu-west-1',
@@ -21,27 +21,27 @@ const bucket: BackupScheduleView = {
     accessKeyId: 'id',
     isPathStyle: true,
   },
-  timing: { type: 'daily', at: '04:00', timeZone: 'Europe/Paris' },
-  keep: { daily: 7, monthly: 12 },
+  frequency: { type: 'daily', at: '04:00', timeZone: 'Europe/Paris' },
+  retention: { daily: 7, monthly: 12 },
   setAtMs: 1,
   nextAtMs: 2,
 };
 
 test('a schedule that is opened and saved stays as it is; only the secrets are typed anew', () => {
-  const { place, timing, keep } = folder;
-  expect(bodyOf(formOf(folder, 'UTC'))).toEqual({ place, timing, keep });
+  const { destination, frequency, retention } = folder;
+  expect(bodyOf(formOf(folder, 'UTC'))).toEqual({ destination, frequency, retention });
   const form = { ...formOf(bucket, 'UTC'), secretAccessKey: 'secret', passphrase: 'long enough' };
   expect(bodyOf(form)).toEqual({
-    place: { ...bucket.place, secretAccessKey: 'secret' },
-    timing: bucket.timing,
-    keep: bucket.keep,
+    destination: { ...bucket.destination, secretAccessKey: 'secret' },
+    frequency: bucket.frequency,
+    retention: bucket.retention,
     passphrase: 'long enough',
   });
 });
 
 test('times between backups are shown in the largest unit that fits', () => {
-  const shown = (everyMs: number) => {
-    const { every, unit } = formOf({ ...folder, timing: { type: 'interval', everyMs } }, 'UTC');
+  const shown = (intervalMs: number) => {
+    const { every, unit } = formOf({ ...folder, frequency: { type: 'interval', intervalMs } }, 'UTC');
     return `${every} ${unit}`;
   };
   expect([172_800_000, 21_600_000, 5_400_000].map(shown)).toEqual(['2 days', '6 hours', '90 minutes']);

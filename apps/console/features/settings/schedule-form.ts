@@ -59,45 +59,45 @@ const NO_PLACE: PlaceForm = {
   caPem: '',
 };
 
-function placeFormOf(place: BackupScheduleView['place'] | undefined): PlaceForm {
-  if (place?.type !== 's3') {
-    return { ...NO_PLACE, path: place?.path ?? '' };
+function placeFormOf(destination: BackupScheduleView['destination'] | undefined): PlaceForm {
+  if (destination?.type !== 's3') {
+    return { ...NO_PLACE, path: destination?.path ?? '' };
   }
-  const { prefix = '', isPathStyle = false, caPem = '', ...rest } = place;
+  const { prefix = '', isPathStyle = false, caPem = '', ...rest } = destination;
   return { ...NO_PLACE, ...rest, prefix, isPathStyle, caPem };
 }
 
 type TimingForm = Pick<ScheduleForm, 'rhythm' | 'at' | 'timeZone' | 'every' | 'unit'>;
 
-function timingFormOf(timing: BackupScheduleView['timing'] | undefined, timeZone: string): TimingForm {
+function timingFormOf(frequency: BackupScheduleView['frequency'] | undefined, timeZone: string): TimingForm {
   const usual = { rhythm: 'daily', at: '03:30', timeZone, every: '6', unit: 'hours' } as const;
-  if (timing?.type !== 'interval') {
-    return timing === undefined ? usual : { ...usual, at: timing.at, timeZone: timing.timeZone };
+  if (frequency?.type !== 'interval') {
+    return frequency === undefined ? usual : { ...usual, at: frequency.at, timeZone: frequency.timeZone };
   }
-  const { everyMs } = timing;
+  const { intervalMs } = frequency;
   const units = Object.keys(UNITS_MS) as Unit[];
-  const unit = units.find((each) => everyMs % UNITS_MS[each] === 0) ?? 'minutes';
-  return { ...usual, rhythm: 'interval', every: String(Math.round(everyMs / UNITS_MS[unit])), unit };
+  const unit = units.find((each) => intervalMs % UNITS_MS[each] === 0) ?? 'minutes';
+  return { ...usual, rhythm: 'interval', every: String(Math.round(intervalMs / UNITS_MS[unit])), unit };
 }
 
 /** The schedule there is, without its secrets, which nobody can read; or the usual one. */
 export function formOf(schedule: BackupScheduleView | undefined, timeZone: string): ScheduleForm {
   const {
-    place,
-    timing,
+    destination,
+    frequency,
     volumes,
     images = false,
-    keep = { daily: 7, weekly: 4, monthly: 6 },
+    retention = { daily: 7, weekly: 4, monthly: 6 },
   } = schedule ?? {};
   const text = (count: number | undefined) => (count === undefined ? '' : String(count));
   return {
-    ...placeFormOf(place),
-    ...timingFormOf(timing, timeZone),
+    ...placeFormOf(destination),
+    ...timingFormOf(frequency, timeZone),
     keep: {
-      last: text(keep.last),
-      daily: text(keep.daily),
-      weekly: text(keep.weekly),
-      monthly: text(keep.monthly),
+      last: text(retention.last),
+      daily: text(retention.daily),
+      weekly: text(retention.weekly),
+      monthly: text(retention.monthly),
     },
     volumes: Array.isArray(volumes) ? 'named' : (volumes ?? 'none'),
     volumeNames: Array.isArray(volumes) ? volumes.join(', ') : '',
@@ -140,7 +140,7 @@ export function missingIn(
 export function bodyOf(form: ScheduleForm): BodyOf<'putBackupSchedule'> {
   const given = (name: string, value: string) => (value.trim() === '' ? {} : { [name]: value.trim() });
   return {
-    place:
+    destination:
       form.type === 'folder'
         ? { type: 'folder', path: form.path.trim() }
         : {
@@ -154,11 +154,11 @@ export function bodyOf(form: ScheduleForm): BodyOf<'putBackupSchedule'> {
             ...given('caPem', form.caPem),
             ...(form.isPathStyle ? { isPathStyle: true } : {}),
           },
-    timing:
+    frequency:
       form.rhythm === 'daily'
         ? { type: 'daily', at: form.at, timeZone: form.timeZone.trim() }
-        : { type: 'interval', everyMs: Math.round(Number(form.every) * UNITS_MS[form.unit]) },
-    keep: Object.fromEntries(
+        : { type: 'interval', intervalMs: Math.round(Number(form.every) * UNITS_MS[form.unit]) },
+    retention: Object.fromEntries(
       RULES.flatMap((rule) =>
         form.keep[rule].trim() === '' ? [] : [[rule, Number(form.keep[rule])] as const],
       ),

@@ -24,7 +24,7 @@ test('a package goes in parts under its digest, from where the leader has it', a
       held = Buffer.concat([held, Buffer.from(body.data, 'base64')]);
     }
     return Promise.resolve({
-      heldBytes: held.length,
+      receivedBytes: held.length,
       ...(held.length < data.length
         ? {}
         : {

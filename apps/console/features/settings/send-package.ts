@@ -32,13 +32,13 @@ export async function sendPackage(
   for (let offset = 0; ;) {
     onSent(offset / file.size);
     const part = new Uint8Array(await file.slice(offset, offset + PART_BYTES).arrayBuffer());
-    const { heldBytes, package: whole } = await send('uploadUpgradePackage', {
+    const { receivedBytes, package: whole } = await send('uploadUpgradePackage', {
       params: { digest },
       body: { sizeBytes: file.size, offset, data: toBase64(part) },
     });
     if (whole !== undefined) {
       return whole;
     }
-    offset = heldBytes;
+    offset = receivedBytes;
   }
 }

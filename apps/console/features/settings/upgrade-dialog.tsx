@@ -83,7 +83,7 @@ export function UpgradeDialog({ onClose, onBegun }: UpgradeDialogProps) {
   const blocked =
     plan === undefined
       ? t('chooseFirst')
-      : plan.refusals.length > 0
+      : plan.blockers.length > 0
         ? t('refused')
         : plan.missing.length > 0 && !options.skipMissing
           ? t('missingFirst')
@@ -190,14 +190,14 @@ function Files({ sendings }: { readonly sendings: readonly Sending[] }) {
 }
 
 /** Who gets what, in the order in which it happens; what stands in the way comes first. */
-function Plan({ plan: { nodes, missing, refusals } }: { readonly plan: UpgradePlanView }) {
+function Plan({ plan: { nodes, missing, blockers } }: { readonly plan: UpgradePlanView }) {
   const t = useTranslations('upgrade');
   return (
     <section aria-label={t('plan')} className="space-y-3">
-      {refusals.map((refusal) => (
-        <Banner key={refusal} tone="bad" role="alert">
+      {blockers.map((blocker) => (
+        <Banner key={blocker} tone="bad" role="alert">
           <p className="font-semibold">{t('cannotBegin')}</p>
-          <p className="break-words">{refusal}</p>
+          <p className="break-words">{blocker}</p>
         </Banner>
       ))}
       <h3 className="font-semibold">{t('order')}</h3>

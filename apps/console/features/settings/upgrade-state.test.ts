@@ -13,12 +13,12 @@ const node = (id: string, version: string) =>
   }) as unknown as NodeRow;
 
 const upgrade = (part: Partial<UpgradeView>) =>
-  ({ state: 'running', nodes: [], leftOut: [], ...part }) as unknown as UpgradeView;
+  ({ state: 'running', nodes: [], skipped: [], ...part }) as unknown as UpgradeView;
 const step = (nodeId: string, part: object) => ({
   nodeId,
   name: nodeId,
   version: '1',
-  wanted: '2',
+  targetVersion: '2',
   step: 'ready',
   sinceMs: 5,
   ...part,
@@ -29,7 +29,7 @@ const nodes = [node('c', '1'), node('b', '2'), node('a', '1')];
 test('nodes of an upgrade come in its order with their steps; then those that it leaves as they are', () => {
   const running = upgrade({
     nodes: [step('b', { step: 'done' }), step('c', { failure: 'no room' })] as never,
-    leftOut: [{ nodeId: 'a', name: 'a', reason: 'it is down' }],
+    skipped: [{ nodeId: 'a', name: 'a', reason: 'it is down' }],
   });
   expect(
     nodeLines(nodes, running).map(({ id, version, wanted, state, reason }) => [

@@ -69,14 +69,14 @@ export function nodeLines(nodes: readonly NodeRow[], upgrade: UpgradeView | unde
       name: each.name,
       node,
       version,
-      wanted: each.wanted === version ? undefined : each.wanted,
+      wanted: each.targetVersion === version ? undefined : each.targetVersion,
       state: stepState(each),
       sinceMs: each.sinceMs,
       reason: undefined,
     };
   });
   const isBusy = new Set(busy.map(({ id }) => id));
-  const leftOut = new Map((open?.leftOut ?? []).map((each) => [each.nodeId, each.reason]));
+  const leftOut = new Map((open?.skipped ?? []).map((each) => [each.nodeId, each.reason]));
   const others = nodes
     .filter(({ id }) => !isBusy.has(id))
     .map((node): NodeLine => ({

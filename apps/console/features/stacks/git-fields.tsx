@@ -26,7 +26,7 @@ export function GitFields({ form, onChange, errors, kept }: GitFieldsProps) {
     onChange({ ...form, ...part });
   };
   // A period that was set by a command is kept too.
-  const periods = [...new Set([...PERIODS_MS, form.everyMs])].sort((a, b) => a - b);
+  const periods = [...new Set([...PERIODS_MS, form.pollIntervalMs])].sort((a, b) => a - b);
   const names = [...new Set([form.secret, ...secrets.map(({ spec }) => spec.name)])].filter(
     (name) => name !== '',
   );
@@ -105,8 +105,8 @@ export function GitFields({ form, onChange, errors, kept }: GitFieldsProps) {
         {(control) => (
           <Select
             {...control}
-            value={form.everyMs}
-            onChange={(event) => change({ everyMs: Number(event.target.value) })}
+            value={form.pollIntervalMs}
+            onChange={(event) => change({ pollIntervalMs: Number(event.target.value) })}
           >
             {periods.map((each) => (
               <option key={each} value={each}>

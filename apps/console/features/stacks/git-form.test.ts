@@ -9,7 +9,7 @@ const VIEW: StackGitView = {
   commit: { id: 'a'.repeat(40), subject: 'first' },
   paths: ['compose.yaml'],
   secret: 'git_token',
-  everyMs: 300_000,
+  pollIntervalMs: 300_000,
   variables: ['TAG'],
   prune: true,
   setBy: 'ada',
@@ -21,7 +21,7 @@ const VIEW: StackGitView = {
 test('an empty form but for the address asks for what the manager does by itself, every five minutes', () => {
   expect(toDeployBody({ ...gitFormOf(undefined), address: ' git@git.example:shop.git ' })).toEqual({
     address: 'git@git.example:shop.git',
-    everyMs: 300_000,
+    pollIntervalMs: 300_000,
   });
 });
 
@@ -31,7 +31,7 @@ test('what is typed becomes the request', () => {
     address: 'https://git.example/shop.git',
     paths: 'compose.yaml\n\n deploy/prod.yaml ',
     variables: 'TAG=1\n# a remark\nNAME="two words"',
-    everyMs: 0,
+    pollIntervalMs: 0,
     isPruning: false,
   };
   expect(toDeployBody(form)).toEqual({
@@ -45,10 +45,10 @@ test('what is typed becomes the request', () => {
 test('a change sends only what differs, and null for what is taken away', () => {
   const form = gitFormOf(VIEW);
   expect(toChange(form, VIEW)).toEqual({});
-  expect(toChange({ ...form, ref: '', secret: '', everyMs: 0, isPruning: false }, VIEW)).toEqual({
+  expect(toChange({ ...form, ref: '', secret: '', pollIntervalMs: 0, isPruning: false }, VIEW)).toEqual({
     ref: null,
     secret: null,
-    everyMs: null,
+    pollIntervalMs: null,
     prune: false,
   });
   expect(toChange({ ...form, ref: 'v2', variables: 'TAG=2' }, VIEW)).toEqual({

@@ -11,7 +11,7 @@ export interface GitForm {
   /** Name of a secret; empty: none. */
   readonly secret: string;
   /** 0: it does not look by itself. */
-  readonly everyMs: number;
+  readonly pollIntervalMs: number;
   /** `NAME=value`, one a line. */
   readonly variables: string;
   readonly isPruning: boolean;
@@ -34,7 +34,7 @@ export function gitFormOf(view: StackGitView | undefined): GitForm {
     ref: view?.ref ?? '',
     paths: (view?.paths ?? []).join('\n'),
     secret: view?.secret ?? '',
-    everyMs: view === undefined ? 5 * MINUTE_MS : (view.everyMs ?? 0),
+    pollIntervalMs: view === undefined ? 5 * MINUTE_MS : (view.pollIntervalMs ?? 0),
     variables: '',
     isPruning: view?.prune ?? true,
   };
@@ -66,7 +66,7 @@ export function sourceOf(form: GitForm): BodyOf<'planStackGit'> {
 export function toDeployBody(form: GitForm): BodyOf<'deployStackGit'> {
   return {
     ...sourceOf(form),
-    ...(form.everyMs === 0 ? {} : { everyMs: form.everyMs }),
+    ...(form.pollIntervalMs === 0 ? {} : { pollIntervalMs: form.pollIntervalMs }),
     ...(form.isPruning ? {} : { prune: false }),
   };
 }
@@ -74,11 +74,11 @@ export function toDeployBody(form: GitForm): BodyOf<'deployStackGit'> {
 /** Only what differs from what is set; `null` takes a value away. */
 export function toChange(form: GitForm, view: StackGitView): BodyOf<'updateStackGit'> {
   const [before, after] = [toDeployBody(gitFormOf(view)), toDeployBody(form)];
-  const change = <K extends 'ref' | 'paths' | 'secret' | 'everyMs'>(key: K) =>
+  const change = <K extends 'ref' | 'paths' | 'secret' | 'pollIntervalMs'>(key: K) =>
     JSON.stringify(before[key]) === JSON.stringify(after[key]) ? {} : { [key]: after[key] ?? null };
   return {
     ...(before.address === after.address ? {} : { address: after.address }),
-    ...{ ...change('ref'), ...change('paths'), ...change('secret'), ...change('everyMs') },
+    ...{ ...change('ref'), ...change('paths'), ...change('secret'), ...change('pollIntervalMs') },
     ...(after.variables === undefined ? {} : { variables: after.variables }),
     ...(view.prune === form.isPruning ? {} : { prune: form.isPruning }),
   };

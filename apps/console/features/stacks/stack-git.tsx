@@ -98,7 +98,7 @@ function Followed({ name, view, onChange, onReload }: FollowedProps) {
   const blocked = useBlocked('stack.write');
   const [isStopping, setStopping] = useState(false);
   const look = useAction(async () => {
-    const { rev } = await call('lookAtStackGit', { params: { stack: name } });
+    const { rev } = await call('syncStackGit', { params: { stack: name } });
     await settled(rev);
     onReload();
   });
@@ -189,7 +189,7 @@ const SHORT_COMMIT = 10;
 function Repository({ view }: { readonly view: StackGitView }) {
   const t = useTranslations('stackGit');
   const duration = useDuration();
-  const { address, ref, paths, commit, secret, everyMs, variables } = view;
+  const { address, ref, paths, commit, secret, pollIntervalMs, variables } = view;
   return (
     <Facts>
       <Fact name={t('address')}>
@@ -209,10 +209,10 @@ function Repository({ view }: { readonly view: StackGitView }) {
         <RelTime atMs={view.deployedAtMs} />
       </Fact>
       <Fact name={t('looked')}>
-        {view.lookedAtMs === undefined ? t('notYet') : <RelTime atMs={view.lookedAtMs} />}
+        {view.lastPollAtMs === undefined ? t('notYet') : <RelTime atMs={view.lastPollAtMs} />}
         <span className="text-muted">
           {' · '}
-          {everyMs === undefined ? t('never') : t('everyPeriod', { period: duration(everyMs) })}
+          {pollIntervalMs === undefined ? t('never') : t('everyPeriod', { period: duration(pollIntervalMs) })}
         </span>
       </Fact>
       {secret === undefined ? null : (

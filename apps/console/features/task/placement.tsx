@@ -37,7 +37,7 @@ export function Placement({ task, command }: PlacementProps) {
   // A manager that is older cannot explain: then the sentence above stands alone.
   const { data } = useAsk(key, (signal) => call('explainTask', { params: { task: task.id }, signal }));
   const { nodes = [], change } = (key === undefined ? undefined : data?.placement) ?? {};
-  const groups = groupByLacks(nodes);
+  const groups = groupByLacks(nodes.map(({ name, reasons }) => ({ name, lacks: reasons })));
   if (groups.length === 0) {
     return null;
   }

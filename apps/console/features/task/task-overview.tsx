@@ -70,7 +70,7 @@ export function TaskOverview({ task }: { readonly task: TaskRow }) {
 
 function Use({ task }: { readonly task: TaskRow }) {
   const usage = useTaskUsage('id', task.id);
-  const use = usage.of(task.id)?.use;
+  const use = usage.of(task.id)?.usage;
   const service = useRow('services', task.serviceId);
   return usage.isAsked && use === undefined ? null : (
     <ContainerGauges use={use} resources={service?.spec.task.resources} />

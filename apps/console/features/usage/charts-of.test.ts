@@ -11,7 +11,7 @@ const history: UsageHistoryView = {
   series: { cpusUsed: known, sentBytesPerSecond: known },
   reserved: { cpus: 2, memoryBytes: 5 },
   limit: {},
-  marks: [
+  annotations: [
     {
       atMs: 1,
       action: 'rollout.rolled-back',
@@ -50,7 +50,7 @@ test('what limits withhold is a line where there was any', () => {
 });
 
 test('marks have the sign and the colour of what happened, and lead there', () => {
-  expect(history.marks.map((mark) => markOf(mark, mark.message))).toEqual([
+  expect(history.annotations.map((mark) => markOf(mark, mark.message))).toEqual([
     { atMs: 1, glyph: '↺', tone: 'warn', text: 'back', href: '/service?name=web&tab=versions' },
     { atMs: 2, glyph: '✕', tone: 'bad', text: 'killed', href: '/task?id=t1' },
     { atMs: 3, glyph: '✕', tone: 'bad', text: 'gone' },

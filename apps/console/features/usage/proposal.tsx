@@ -28,10 +28,10 @@ export function Proposal({ name, proposal }: { readonly name: string; readonly p
           href={routes.editService({
             name,
             part: 'resources',
-            cpuReserved: cpuValue(cpus?.reservation?.proposed),
-            cpuLimit: cpuValue(cpus?.limit?.proposed),
-            memoryReserved: bytesText(memoryBytes?.reservation?.proposed),
-            memoryLimit: bytesText(memoryBytes?.limit?.proposed),
+            cpuReserved: cpuValue(cpus?.reservation?.recommended),
+            cpuLimit: cpuValue(cpus?.limit?.recommended),
+            memoryReserved: bytesText(memoryBytes?.reservation?.recommended),
+            memoryLimit: bytesText(memoryBytes?.limit?.recommended),
           })}
         >
           {t('fillIn')}
@@ -57,21 +57,21 @@ interface ReasonProps {
 
 function Reason({ name, proposal, amount }: ReasonProps) {
   const t = useTranslations('usage');
-  const { usual, peak, reservation, limit } = proposal;
+  const { p95, peak, reservation, limit } = proposal;
   return (
     <li>
-      {t.rich('proposalWhy', { name, usual: () => amount(usual), peak: () => amount(peak) })}{' '}
+      {t.rich('proposalWhy', { name, usual: () => amount(p95), peak: () => amount(peak) })}{' '}
       {reservation === undefined
         ? null
         : t.rich('proposalReserve', {
-            now: () => amount(reservation.now ?? 0),
-            proposed: () => amount(reservation.proposed),
+            now: () => amount(reservation.current ?? 0),
+            proposed: () => amount(reservation.recommended),
           })}{' '}
       {limit === undefined
         ? null
         : t.rich('proposalLimit', {
-            now: () => amount(limit.now ?? 0),
-            proposed: () => amount(limit.proposed),
+            now: () => amount(limit.current ?? 0),
+            proposed: () => amount(limit.recommended),
           })}
     </li>
   );

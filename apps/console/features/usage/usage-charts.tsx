@@ -110,8 +110,8 @@ function Charts({ history, range }: { readonly history: UsageHistoryView; readon
   };
   return (
     <>
-      {history.proposal === undefined ? null : (
-        <Proposal name={history.target.name} proposal={history.proposal} />
+      {history.recommendation === undefined ? null : (
+        <Proposal name={history.target.name} proposal={history.recommendation} />
       )}
       {charts.length === 0 ? <Empty title={t('noHistory')}>{t('noHistoryText')}</Empty> : null}
       <div className="grid items-start gap-4 lg:grid-cols-2">
@@ -130,7 +130,7 @@ function Charts({ history, range }: { readonly history: UsageHistoryView; readon
 }
 
 /** What happened meanwhile, in the reader's language. */
-function useMarks({ marks }: UsageHistoryView): readonly ChartMark[] {
+function useMarks({ annotations }: UsageHistoryView): readonly ChartMark[] {
   const nodeOf = useNodeOf();
   const reader = useReader();
   return useMemo(() => {
@@ -138,11 +138,11 @@ function useMarks({ marks }: UsageHistoryView): readonly ChartMark[] {
       const node = nodeOf(id);
       return node === undefined ? undefined : nodeName(node);
     };
-    return marks.map((mark) => {
+    return annotations.map((mark) => {
       // Of a task that ended so there is nothing more to say than of any that failed.
       const action = mark.action === 'task.oom' ? 'task.failed' : mark.action;
       const event = { ...mark, action, target: mark.target ?? { kind: '' } };
       return markOf(mark, tellOrSay(event, nameOfNode, reader).message);
     });
-  }, [marks, nodeOf, reader]);
+  }, [annotations, nodeOf, reader]);
 }
