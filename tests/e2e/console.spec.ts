@@ -48,7 +48,7 @@ const open = (path: string) => page.goto(`${consoleUrl('h1')}${path}`);
 test('the one-time link creates the administrator and signs in', async () => {
   const url = await setupUrl('h1');
   await page.goto(url);
-  await page.getByLabel('User name').fill('admin');
+  await page.getByLabel('Username').fill('admin');
   await page.getByLabel('Password', { exact: true }).fill(PASSWORD);
   await page.getByRole('button', { name: 'Create and sign in' }).click();
   await expect(page.getByRole('navigation', { name: 'Main navigation' })).toBeVisible();
@@ -57,7 +57,7 @@ test('the one-time link creates the administrator and signs in', async () => {
   const second = await other?.newPage();
   await second?.goto(url);
   await expect(
-    second?.getByText(/already has an administrator|was used already/).first() ?? page.locator('x'),
+    second?.getByText(/already has an administrator|has already been used/).first() ?? page.locator('x'),
   ).toBeVisible();
   await other?.close();
 });
@@ -65,10 +65,10 @@ test('the one-time link creates the administrator and signs in', async () => {
 test('signing out and in again; a wrong password is refused in place', async () => {
   await context.clearCookies();
   await page.goto(`${consoleUrl('h1')}/login`);
-  await page.getByLabel('User name').fill('admin');
+  await page.getByLabel('Username').fill('admin');
   await page.getByLabel('Password', { exact: true }).fill('not the password');
   await page.getByRole('button', { name: 'Sign in' }).click();
-  await expect(page.getByText('Name or password is wrong.')).toBeVisible();
+  await expect(page.getByText('Incorrect username or password.')).toBeVisible();
   await page.getByLabel('Password', { exact: true }).fill(PASSWORD);
   await page.getByRole('button', { name: 'Sign in' }).click();
   await expect(page.getByRole('navigation', { name: 'Main navigation' })).toBeVisible();
@@ -109,7 +109,7 @@ test('a change made elsewhere shows at once, without a reload', async () => {
 test('a task that cannot run says why where it is listed', async () => {
   await createService('stuck', '--constraint', 'node.labels.zone==nowhere', IMAGE, 'sleep', '1000');
   await open('/service?name=stuck');
-  await expect(page.getByText(/No node matches|constraint/i).first()).toBeVisible({ timeout: 15_000 });
+  await expect(page.getByText(/No node satisfies|constraint/i).first()).toBeVisible({ timeout: 15_000 });
 });
 
 test.describe('what people come for', () => {
@@ -149,7 +149,7 @@ test.describe('services that do not do well', () => {
     const row = rowOf(page, 'comes_and_goes');
     await expect(row).toContainText('Crash loop 0/1', { timeout: 30_000 });
     await expect(causeOf('comes_and_goes')).toContainText(
-      /Ended \d+ times since .*, the last time with exit code 0\./,
+      /Exited \d+ times since .*, most recently with code 0\./,
     );
     const seen = new Set<boolean>();
     for (let look = 0; look < 30; look += 1) {
@@ -164,9 +164,11 @@ test.describe('services that do not do well', () => {
 
   test('a missing program and a missing image are named in a sentence', async () => {
     await open('/services');
-    await expect(causeOf('lacks_program')).toContainText('The image has no program nosuchprogram.');
+    await expect(causeOf('lacks_program')).toContainText(
+      'Executable nosuchprogram was not found in the image.',
+    );
     await expect(causeOf('lacks_image')).toContainText(
-      'Image 10.88.0.250:5000/skep/nosuch:7 does not exist in 10.88.0.250:5000.',
+      'Image 10.88.0.250:5000/skep/nosuch:7 was not found in 10.88.0.250:5000.',
     );
   });
 
@@ -191,8 +193,8 @@ test.describe('services that do not do well', () => {
     await expect(page.locator('tr[data-row]')).toHaveCount(1);
     await open('/deploy');
     await page.locator('summary', { hasText: 'Storage' }).click();
-    await page.getByRole('button', { name: 'Add a mount' }).click();
-    await typeInto(page.getByLabel('Path in the container of mount 1'), '/srv/data');
+    await page.getByRole('button', { name: 'Add mount' }).click();
+    await typeInto(page.getByLabel('Target of mount 1'), '/srv/data');
     await expect(page).toHaveURL(/\/deploy$/);
   });
 });
@@ -292,7 +294,7 @@ test('a shell on another node goes on over other pages, and over the death of it
   await page.keyboard.type('echo still-$x\n');
   await expect(screen).toContainText('still-kept');
   await page.keyboard.type('exit\n');
-  await expect(dock.getByText('Ended with code 0')).toBeVisible();
+  await expect(dock.getByText('Exited (0)')).toBeVisible();
   await dock.getByRole('button', { name: 'Close tab' }).click();
   await expect(dock).toBeHidden();
 });
@@ -306,7 +308,7 @@ test('when its manager dies, the page says so and another one continues', async 
     await expect(link).toBeVisible({ timeout: 45_000 });
     await expect(page.getByRole('link', { name: 'hello', exact: true })).toBeVisible();
     await page.goto(`${consoleUrl('h2')}/login`);
-    await page.getByLabel('User name').fill('admin');
+    await page.getByLabel('Username').fill('admin');
     await page.getByLabel('Password', { exact: true }).fill(PASSWORD);
     await page.getByRole('button', { name: 'Sign in' }).click();
     // The change waits for the next leader; leaving the page before would take it back.

@@ -3,8 +3,9 @@ import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 
 interface Told {
-  readonly state: string;
-  readonly things: readonly { readonly name: string }[];
+  readonly status: string;
+  readonly test: boolean;
+  readonly objects: readonly { readonly name: string }[];
 }
 
 /** A webhook beside the browser, in the lab's own network: the managers reach it as they reach the registry. */
@@ -39,8 +40,8 @@ export class Inbox {
   /** Names of what was told to be in trouble. */
   get troubles(): readonly string[] {
     return this.messages
-      .filter(({ state }) => state === 'problem')
-      .flatMap(({ things }) => things.map(({ name }) => name));
+      .filter(({ status }) => status === 'firing')
+      .flatMap(({ objects }) => objects.map(({ name }) => name));
   }
 
   close(): void {

@@ -43,21 +43,21 @@ export function testJobs(pageOf: () => Page): void {
 
   test('a webhook is set, and a test message arrives there', async () => {
     await page.goto(`${consoleUrl('h1')}/settings/notifications`);
-    await page.getByRole('button', { name: 'Add a channel' }).click();
+    await page.getByRole('button', { name: 'Add channel' }).click();
     const dialog = page.getByRole('dialog');
     await dialog.getByLabel('Name', { exact: true }).fill('inbox');
-    await dialog.getByLabel('Sent as').selectOption('json');
-    await dialog.getByLabel('Address of the webhook').fill(inbox.url);
+    await dialog.getByLabel('Type').selectOption('json');
+    await dialog.getByLabel('Webhook URL').fill(inbox.url);
     await dialog.getByRole('button', { name: 'Save' }).click();
-    await page.getByRole('button', { name: 'Send a test to inbox' }).click();
-    await expect(page.getByText('A message was sent to inbox.')).toBeVisible();
-    expect(inbox.messages.map(({ state }) => state)).toContain('test');
+    await page.getByRole('button', { name: 'Send test to inbox' }).click();
+    await expect(page.getByText('Test notification sent to inbox.')).toBeVisible();
+    expect(inbox.messages.map((message) => message.test)).toContain(true);
   });
 
   test('add a node: its command is copied, and it is seen to arrive', async () => {
     const person = await atHome();
-    await person.click(page.getByRole('link', { name: 'Add a node' }));
-    const copy = page.getByRole('button', { name: 'Run this on the new host, as root' });
+    await person.click(page.getByRole('link', { name: 'Add node' }));
+    const copy = page.getByRole('button', { name: 'Run as root on the new host' });
     await copy.waitFor();
     // Browsers without a screen may have no clipboard.
     await page.evaluate(
@@ -74,7 +74,7 @@ export function testJobs(pageOf: () => Page): void {
 
   test('deploy a service from an image, and watch it come up', async () => {
     const person = await atHome();
-    await person.click(page.getByRole('link', { name: 'Deploy a service' }));
+    await person.click(page.getByRole('link', { name: 'Deploy service' }));
     await person.type(page.getByLabel('Image', { exact: true }), `${WEB}:latest`);
     await person.click(page.getByRole('button', { name: 'Create and start 1 task' }));
     expect(person.effort).toEqual({ clicks: 2, fields: 1 });
@@ -85,13 +85,13 @@ export function testJobs(pageOf: () => Page): void {
     const person = await atHome();
     await person.goTo('Stacks');
     // An empty list offers the link a second time.
-    await person.click(page.getByRole('link', { name: 'Deploy a stack' }).first());
-    await person.type(page.getByLabel('Name of the stack'), 'blog');
+    await person.click(page.getByRole('link', { name: 'Deploy stack' }).first());
+    await person.type(page.getByLabel('Stack name'), 'blog');
     const source = `services: {front: {image: "${IMAGE}", command: [sleep, "1000"], stop_grace_period: 1s}}\n`;
     await person.paste(page.locator('.cm-content'), source);
     // The plan comes before anybody decides.
     await expect(page.getByText('1 task starts').first()).toBeVisible();
-    await person.click(page.getByRole('button', { name: 'Deploy the stack' }));
+    await person.click(page.getByRole('button', { name: 'Deploy stack' }));
     expect(person.effort).toEqual({ clicks: 3, fields: 2 });
     await expect(page).toHaveURL(/\/stack\?name=blog/);
     await expect(page.getByText('Healthy').first()).toBeVisible(SOON);
@@ -101,7 +101,7 @@ export function testJobs(pageOf: () => Page): void {
     const person = await atHome();
     const name = page.getByRole('link', { name: 'broken', exact: true });
     const problem = page.getByRole('listitem').filter({ has: name }).first();
-    await expect(problem).toContainText('The image has no program nosuchprogram.', SOON);
+    await expect(problem).toContainText('Executable nosuchprogram was not found in the image.', SOON);
     expect(person.effort).toEqual({ clicks: 0, fields: 0 });
     await person.click(problem.getByRole('link', { name: 'Explain' }));
     await expect(page.getByText('Attempts in this slot')).toBeVisible();
@@ -131,16 +131,16 @@ export function testJobs(pageOf: () => Page): void {
     await page.goto(`${consoleUrl('h1')}/service?name=web`);
     await page.getByRole('button', { name: 'Deploy new image' }).click();
     await page.getByRole('textbox', { name: 'Image' }).fill(`${WEB}:2`);
-    await page.getByRole('button', { name: 'Deploy this image' }).click();
+    await page.getByRole('button', { name: 'Deploy image' }).click();
     const person = new Person(page);
-    const rollout = page.getByRole('region', { name: 'Rollout' });
-    await expect(rollout).toContainText('1 of 1 on the new version', SOON);
+    const rollout = page.getByRole('region', { name: 'Update', exact: true });
+    await expect(rollout).toContainText('1 of 1 tasks updated', SOON);
     expect(person.effort).toEqual({ clicks: 0, fields: 0 });
     await person.click(rollout.getByRole('button', { name: 'Roll back' }));
     const dialog = page.getByRole('dialog', { name: 'Roll back web' });
     await person.click(dialog.getByRole('button', { name: 'Roll back' }));
     expect(person.effort).toEqual({ clicks: 2, fields: 0 });
-    await expect(rollout).toContainText('back on the version before', SOON);
+    await expect(rollout).toContainText('tasks rolled back', SOON);
     const image = '{{.Spec.TaskTemplate.ContainerSpec.Image}}';
     expect(await docker('h2', 'service', 'inspect', '--format', image, 'web')).toContain('web:latest');
   });
@@ -148,11 +148,11 @@ export function testJobs(pageOf: () => Page): void {
   test('rotate a secret', async () => {
     const person = await atHome();
     await person.goTo('Secrets & configs');
-    await person.click(page.getByRole('button', { name: 'Give password a new value' }));
+    await person.click(page.getByRole('button', { name: 'Rotate password' }));
     await person.type(page.getByRole('dialog').getByLabel('Value', { exact: true }), 'better');
-    await person.click(page.getByRole('button', { name: 'Store it and update 1 service' }));
+    await person.click(page.getByRole('button', { name: 'Save and update 1 service' }));
     expect(person.effort).toEqual({ clicks: 3, fields: 1 });
-    await expect(page.getByRole('dialog')).toContainText('runs with the newest', SOON);
+    await expect(page.getByRole('dialog')).toContainText('up to date', SOON);
     await expect(async () => {
       const { host = '' } = (await tasksOf('vault'))[0] ?? {};
       const containers = await docker(host, 'ps', '--quiet', '--filter', 'name=vault');
@@ -170,7 +170,7 @@ export function testJobs(pageOf: () => Page): void {
       await expect(dialog.getByRole('listitem').filter({ hasText: 'hello' })).toContainText('moves');
       await person.click(dialog.getByRole('button', { name: 'Drain', exact: true }));
       expect(person.effort).toEqual({ clicks: 3, fields: 0 });
-      await expect(page.getByText('h3 is being drained.')).toBeVisible();
+      await expect(page.getByText('Draining h3.')).toBeVisible();
       await expect
         .poll(() => docker('h1', 'node', 'inspect', '--format', '{{.Spec.Availability}}', 'h3'))
         .toBe('drain');

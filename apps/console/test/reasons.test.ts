@@ -29,22 +29,22 @@ test.each<[string, string | undefined, string]>([
   [
     'constraint',
     refusalOf({ placement: { constraints: ['node.labels.disk==nvme'] } }),
-    'No node matches node.labels.disk==nvme.',
+    'No node satisfies the constraint node.labels.disk==nvme.',
   ],
   [
     'resources',
     refusalOf({ resources: { reservations: { memoryBytes: 2 ** 40 } } }),
-    'Not enough memory: needs 1 TiB, largest free is 16 GiB on manager-1.',
+    'Not enough memory: 1 TiB required, at most 16 GiB available (on manager-1).',
   ],
   [
     'platform',
     refusalOf({ placement: { platforms: [{ os: 'linux', architecture: 'arm64' }] } }),
-    '2 of 2 nodes are linux/x86_64, for which the image is not built.',
+    'The image does not support linux/x86_64 (2 of 2 nodes).',
   ],
   [
     'limit per node',
     refusalOf({ placement: { maxReplicasPerNode: 1 } }),
-    'Each node has as many of its tasks as it may have (1).',
+    'Every node has reached the maximum replicas per node (1).',
   ],
   [
     'port',

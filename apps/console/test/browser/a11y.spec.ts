@@ -163,19 +163,19 @@ test('axe finds nothing in the open dialogs, menus and entry pages', async ({
   };
   const fresh = await startFakeManager({ scenario: 'calm', root: OUT, isSetUp: false });
   await page.goto(`${fresh.url}/setup`);
-  await page.getByLabel('User name').waitFor();
+  await page.getByLabel('Username').waitFor();
   await check('setup');
   await fresh.stop();
   await page.goto('/login');
-  await page.getByLabel('User name').waitFor();
+  await page.getByLabel('Username').waitFor();
   await check('login');
   await page.goto('/welcome#token=SKEPPWD-1&name=ada');
-  await page.getByText('You sign in as ada').waitFor();
+  await page.getByText('Your username is ada').waitFor();
   await check('welcome');
   await signIn(context, manager);
   await openLive(page, '/service?name=shop_web');
   await page.getByRole('button', { name: 'Scale', exact: true }).click();
-  await page.getByRole('button', { name: 'One replica more' }).click();
+  await page.getByRole('button', { name: 'Increase replicas' }).click();
   // The plan comes after a quarter of a second: just when axe would begin.
   await page
     .getByRole('dialog')
@@ -193,14 +193,14 @@ test('axe finds nothing in the open dialogs, menus and entry pages', async ({
     .waitFor();
   await check('new image');
   await page.keyboard.press('Escape');
-  await page.getByRole('button', { name: 'Actions on shop_web' }).click();
+  await page.getByRole('button', { name: 'Actions for shop_web' }).click();
   await check('menu');
   await page.getByRole('menuitem', { name: 'Restart' }).click();
   await page.getByRole('dialog').waitFor();
   await page.keyboard.press('Escape');
-  await expect(page.getByRole('button', { name: 'Actions on shop_web' })).toBeFocused();
+  await expect(page.getByRole('button', { name: 'Actions for shop_web' })).toBeFocused();
   await goOn(page, '/stack?name=shop&tab=revisions');
-  await page.getByRole('button', { name: 'Roll back to v1' }).click();
+  await page.getByRole('button', { name: 'Roll back to revision 1' }).click();
   await page
     .getByRole('dialog')
     .getByText(/tasks restart/)
@@ -214,21 +214,21 @@ test('axe finds nothing in the open dialogs, menus and entry pages', async ({
   await page.keyboard.press('ArrowDown');
   await check('suggestions');
   await goOn(page, '/secrets');
-  await page.getByRole('button', { name: 'Create a secret' }).click();
+  await page.getByRole('button', { name: 'Create secret' }).click();
   await page.getByRole('dialog').waitFor();
   await check('create secret');
   for (const [path, button] of [
-    ['access/users', 'Add a person'],
-    ['access/roles', 'Change'],
-    ['containers', 'Clean up'],
-    ['images', 'Pull an image'],
+    ['access/users', 'Invite user'],
+    ['access/roles', 'Edit'],
+    ['containers', 'Prune'],
+    ['images', 'Pull image'],
     ['volume?name=old-uploads&node=worker-1', 'Remove'],
-    ['settings/cluster', 'Change'],
-    ['settings/cluster', 'Show the tokens'],
-    ['settings/registries', 'Log in to a registry'],
-    ['settings/backups', 'Change'],
-    ['settings/notifications', 'Add a channel'],
-    ['settings/upgrade', 'Upgrade the cluster'],
+    ['settings/cluster', 'Edit'],
+    ['settings/cluster', 'Show tokens'],
+    ['settings/registries', 'Add credentials'],
+    ['settings/backups', 'Edit'],
+    ['settings/notifications', 'Add channel'],
+    ['settings/upgrade', 'Upgrade cluster'],
   ] as const) {
     await closeDialog(page);
     await goOn(page, `/${path}`);
@@ -238,7 +238,7 @@ test('axe finds nothing in the open dialogs, menus and entry pages', async ({
   }
   await closeDialog(page);
   await goOn(page, '/settings/managers');
-  await page.getByRole('button', { name: 'What to do if the majority is ever lost' }).click();
+  await page.getByRole('button', { name: 'How to recover from quorum loss' }).click();
   await page.getByText('swarm init --force-new-cluster').waitFor();
   await check('disaster recovery');
   expect(found.join('\n')).toBe('');

@@ -14,31 +14,31 @@ test('somebody is invited by a link, chooses a password, and is let in no more',
   await openLive(page, '/');
   await page.getByRole('link', { name: 'Access' }).click();
   await expect(page.getByRole('row', { name: /admin.*administrator/ })).toBeVisible();
-  await page.getByRole('button', { name: 'Add a person' }).click();
+  await page.getByRole('button', { name: 'Invite user' }).click();
   const dialog = page.getByRole('dialog');
   await dialog.getByLabel('Name').fill('ada');
   await dialog.getByLabel('Role').selectOption('operator');
   await dialog.getByRole('button', { name: 'Create' }).click();
-  const link = await dialog.getByRole('group', { name: 'Copy the link' }).textContent();
-  await dialog.getByRole('button', { name: 'I have copied it' }).click();
+  const link = await dialog.getByRole('group', { name: 'Copy link' }).textContent();
+  await dialog.getByRole('button', { name: 'I’ve copied it' }).click();
   await expect(page.getByRole('row', { name: /ada.*operator.*Invited/ })).toBeVisible();
 
   const context = await browser.newContext({ baseURL: manager.url, locale: 'en-GB' });
   const hers = await context.newPage();
   await hers.goto(link ?? '');
-  await expect(hers.getByText('You sign in as ada')).toBeVisible();
+  await expect(hers.getByText('Your username is ada')).toBeVisible();
   expect(hers.url()).not.toContain('SKEPPWD');
   await hers.getByLabel('Password', { exact: true }).fill(PASSWORD);
   await hers.getByRole('button', { name: 'Save and sign in' }).click();
   await expect(hers).toHaveURL(`${manager.url}/`);
   await openLive(hers, '/access/users');
-  await expect(hers.getByRole('heading', { name: 'You cannot see the list of people' })).toBeVisible();
-  await expect(hers.getByText('Needs the permission user.read')).toBeVisible();
-  await expect(hers.getByRole('button', { name: 'Add a person' })).toHaveAttribute('aria-disabled', 'true');
+  await expect(hers.getByRole('heading', { name: 'You do not have permission to view users' })).toBeVisible();
+  await expect(hers.getByText('Requires the permission user.read')).toBeVisible();
+  await expect(hers.getByRole('button', { name: 'Invite user' })).toHaveAttribute('aria-disabled', 'true');
 
   await page.reload();
   await expect(page.getByRole('row', { name: /ada.*operator.*Enabled/ })).toBeVisible();
-  await page.getByRole('button', { name: 'Actions on ada' }).click();
+  await page.getByRole('button', { name: 'Actions for ada' }).click();
   await page.getByRole('menuitem', { name: 'Disable' }).click();
   await page.getByRole('dialog').getByRole('button', { name: 'Disable' }).click();
   await expect(page.getByRole('row', { name: /ada.*Disabled/ })).toBeVisible();
@@ -49,26 +49,28 @@ test('somebody is invited by a link, chooses a password, and is let in no more',
 
 test('the last administrator is kept, and the menu says why', async ({ page }) => {
   await openLive(page, '/access/users');
-  await page.getByRole('button', { name: 'Actions on admin' }).click();
+  await page.getByRole('button', { name: 'Actions for admin' }).click();
   const entry = page.getByRole('menuitem', { name: /^Remove/ });
   await expect(entry).toHaveAttribute('aria-disabled', 'true');
-  await expect(entry).toContainText('The last administrator stays one');
+  await expect(entry).toContainText('This is the last administrator');
 });
 
 test('what a deployer may do is looked up, and changed', async ({ page, manager, faults }) => {
   await manager.admin.call('createUser', { body: { name: 'bob', role: 'deployer', password: PASSWORD } });
   await openLive(page, '/access/roles');
-  await page.getByLabel('Person', { exact: true }).selectOption('bob');
-  await page.getByLabel('Wants to', { exact: true }).selectOption('host.paths');
+  await page.getByLabel('User', { exact: true }).selectOption('bob');
+  await page.getByLabel('Action', { exact: true }).selectOption('host.paths');
   const verdict = page.getByRole('main').getByRole('status');
-  await expect(verdict).toContainText('bob may not do this as deployer. It takes the role administrator.');
-  await page.getByRole('button', { name: 'Change' }).click();
+  await expect(verdict).toContainText(
+    'Denied: bob has the role deployer. This action requires the role administrator.',
+  );
+  await page.getByRole('button', { name: 'Edit' }).click();
   await page
     .getByRole('dialog')
-    .getByLabel(/mount folders and disks/)
+    .getByLabel(/Mount host directories and disks/)
     .check();
   await page.getByRole('dialog').getByRole('button', { name: 'Save' }).click();
-  await expect(verdict).toContainText('bob may do this as deployer.');
+  await expect(verdict).toContainText('Allowed: bob has the role deployer.');
   expect(manager.world.view.cluster()?.deployerRights).toEqual(['host.paths']);
   expect(faults).toEqual([]);
 });
@@ -80,29 +82,31 @@ test('settings are changed by field, and a lock is not left without its key', as
 }) => {
   await openLive(page, '/settings/cluster');
   await expect(page.getByText('Certificate (PEM)', { exact: true })).toBeVisible();
-  await page.getByRole('button', { name: 'Change' }).click();
+  await page.getByRole('button', { name: 'Edit' }).click();
   const dialog = page.getByRole('dialog');
-  await dialog.getByLabel('Former tasks kept').fill('many');
-  await expect(dialog.getByText('A whole number from 0 to 10000.')).toBeVisible();
-  await dialog.getByLabel('Former tasks kept').fill('2');
+  await dialog.getByLabel('Task history limit').fill('many');
+  await expect(dialog.getByText('Enter an integer from 0 to 10000.')).toBeVisible();
+  await dialog.getByLabel('Task history limit').fill('2');
   await dialog.getByRole('button', { name: 'Save' }).click();
   await expect(dialog).toHaveCount(0);
   expect(manager.world.view.cluster()?.spec.orchestration.taskHistoryRetentionLimit).toBe(2);
 
-  await page.getByRole('button', { name: 'Turn on' }).click();
-  await dialog.getByRole('button', { name: 'Turn on' }).click();
+  await page.getByRole('button', { name: 'Enable', exact: true }).click();
+  await dialog.getByRole('button', { name: 'Enable' }).click();
   const key = (await dialog.getByRole('group', { name: 'Unlock key' }).textContent()) ?? '';
   expect(key).toBe(manager.world.view.cluster()?.unlockKey);
-  const kept = dialog.getByRole('button', { name: 'I have kept it' });
+  const kept = dialog.getByRole('button', { name: 'I’ve saved it' });
   await expect(kept).toHaveAttribute('aria-disabled', 'true');
   await dialog.getByLabel('Last 6 characters of the key').fill(key.slice(-6));
   await kept.click();
-  await expect(page.getByText('On: managers start with a key')).toBeVisible();
+  await expect(
+    page.getByRole('region', { name: 'Autolock' }).getByText('Enabled', { exact: true }),
+  ).toBeVisible();
 
   const before = manager.world.view.cluster()?.joinTokens.worker ?? '';
-  await page.getByRole('button', { name: 'Show the tokens' }).click();
+  await page.getByRole('button', { name: 'Show tokens' }).click();
   await expect(dialog.getByText(before)).toBeVisible();
-  await dialog.getByRole('button', { name: 'Replace the token: Worker' }).click();
+  await dialog.getByRole('button', { name: 'Rotate token: Worker' }).click();
   await expect(dialog.getByText(before)).toHaveCount(0);
   expect(faults).toEqual([]);
 });
@@ -112,18 +116,16 @@ test('the managers are told in words, one is made the leader, and the bad day ha
   manager,
 }) => {
   await openLive(page, '/settings/managers');
-  await expect(page.getByText('3 managers, 3 reachable: 1 may fail.')).toBeVisible();
+  await expect(page.getByText('3 managers, 3 reachable: tolerates 1 failure.')).toBeVisible();
   await expect(page.getByRole('row', { name: /manager-1.*Leader/ })).toBeVisible();
-  await expect(page.getByText('Its disk took up to 4 ms for a write.')).toBeVisible();
-  await page.getByRole('button', { name: 'What to do if the majority is ever lost' }).click();
+  await expect(page.getByText('Slowest disk write: 4 ms.')).toBeVisible();
+  await page.getByRole('button', { name: 'How to recover from quorum loss' }).click();
   await expect(page.getByText('swarm init --force-new-cluster')).toBeVisible();
   await openLive(page, '/services');
   manager.world.loseQuorum();
-  await page.getByRole('alert').getByRole('link', { name: 'What to do' }).click();
-  await expect(
-    page.getByRole('heading', { name: 'When the majority of the managers is lost' }),
-  ).toBeVisible();
-  await expect(page.getByRole('button', { name: 'Make the leader: manager-2' })).toHaveAttribute(
+  await page.getByRole('alert').getByRole('link', { name: 'Recovery steps' }).click();
+  await expect(page.getByRole('heading', { name: 'Recover from quorum loss' })).toBeVisible();
+  await expect(page.getByRole('button', { name: 'Make manager-2 the leader' })).toHaveAttribute(
     'aria-disabled',
     'true',
   );

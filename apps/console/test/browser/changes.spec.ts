@@ -10,8 +10,8 @@ test('a rollout is paused by one click, resumed by the next, and rolled back', a
   await openLive(page, '/service?name=shop_api');
   await page.getByRole('button', { name: 'Deploy new image' }).click();
   await page.getByRole('textbox', { name: 'Image' }).fill('registry.example.net/shop/api:2.5.0');
-  await page.getByRole('button', { name: 'Deploy this image' }).click();
-  const rollout = page.getByRole('region', { name: 'Rollout' });
+  await page.getByRole('button', { name: 'Deploy image' }).click();
+  const rollout = page.getByRole('region', { name: 'Update', exact: true });
   await rollout.getByRole('button', { name: 'Pause' }).click();
   await expect(rollout.getByRole('button', { name: 'Resume' })).toBeVisible();
   expect(manager.world.service('shop_api')?.updateStatus?.state).toBe('paused');
@@ -24,16 +24,16 @@ test('a scale is taken back by a key', async ({ page, manager }) => {
   await openLive(page, '/services');
   await page.locator('tr[data-row]', { hasText: 'shop_worker' }).focus();
   await page.keyboard.press('s');
-  await page.getByRole('button', { name: 'One replica more' }).click();
+  await page.getByRole('button', { name: 'Increase replicas' }).click();
   await page.getByRole('button', { name: 'Scale to 5' }).click();
   await expect(page.getByText('shop_worker scaled from 4 to 5.')).toBeVisible();
   await page.keyboard.press('u');
-  await expect(page.getByText('shop_worker is as it was before.')).toBeVisible();
+  await expect(page.getByText('Change to shop_worker undone.')).toBeVisible();
   expect(manager.world.service('shop_worker')?.spec).toEqual(before);
   // The same change made again is a new one, with its own way back.
   await page.locator('tr[data-row]', { hasText: 'shop_worker' }).focus();
   await page.keyboard.press('s');
-  await page.getByRole('button', { name: 'One replica more' }).click();
+  await page.getByRole('button', { name: 'Increase replicas' }).click();
   await page.getByRole('button', { name: 'Scale to 5' }).click();
   await expect(page.getByText('shop_worker scaled from 4 to 5.')).toBeVisible();
   await expect(page.getByRole('button', { name: 'Undo' })).toBeVisible();
@@ -72,7 +72,7 @@ test('clicks on the steps of a row are one change, which is shown until it is ma
   });
   expect(sent).toHaveLength(1);
   await page.getByRole('button', { name: 'Undo' }).click();
-  await expect(page.getByText('shop_worker is as it was before.')).toBeVisible();
+  await expect(page.getByText('Change to shop_worker undone.')).toBeVisible();
   expect(manager.world.service('shop_worker')?.spec).toEqual(before);
 });
 
@@ -92,7 +92,7 @@ test('a change waits for its own plan, not for that of the number before', async
   await rowOf(page, 'shop_worker').focus();
   await page.keyboard.press('s');
   const dialog = page.getByRole('dialog');
-  const more = dialog.getByRole('button', { name: 'One replica more' });
+  const more = dialog.getByRole('button', { name: 'Increase replicas' });
   await more.click();
   await expect(dialog.getByText('1 task starts')).toBeVisible();
   await more.click();
@@ -139,7 +139,7 @@ test('a step says why it cannot be taken, and a global service has none', async 
   const more = rowOf(page, 'shop_worker').getByRole('button', { name: 'Scale shop_worker up by one' });
   await expect(more).toHaveAttribute('aria-disabled', 'true');
   await more.hover();
-  await expect(page.getByRole('tooltip')).toContainText('no majority');
+  await expect(page.getByRole('tooltip')).toContainText('lost quorum');
 });
 
 test('a phone has the steps as well', async ({ page, manager }) => {
@@ -175,10 +175,10 @@ test('a secret gets a new value, and its services follow', async ({ page, manage
   await openLive(page, '/secrets');
   const row = page.locator('tr[data-row]').first();
   const name = (await row.locator('td').first().innerText()).trim();
-  await row.getByRole('button', { name: `Give ${name} a new value` }).click();
+  await row.getByRole('button', { name: `Rotate ${name}` }).click();
   await page.getByLabel('Value', { exact: true }).fill('new value');
-  await page.getByRole('button', { name: /^Store/ }).click();
-  await expect(page.getByText(/The new value is stored/)).toBeVisible();
+  await page.getByRole('button', { name: /^Save/ }).click();
+  await expect(page.getByText(/New value saved/)).toBeVisible();
   const secrets = manager.world.cluster.first.store.view().list('secret');
   expect(secrets.map(({ spec }) => spec.name)).toContain(`${name}.1`);
 });
@@ -190,12 +190,12 @@ test('a secret tells whether it has a value, not which', async ({ page }) => {
     .first()
     .click();
   const dialog = page.getByRole('dialog');
-  await dialog.getByRole('button', { name: 'Compare with …' }).click();
+  await dialog.getByRole('button', { name: 'Compare with…' }).click();
   await dialog.getByLabel('Value', { exact: true }).fill('a guess');
   await dialog.getByRole('button', { name: 'Compare', exact: true }).click();
-  await expect(dialog.getByText('They are not the same.')).toBeVisible();
+  await expect(dialog.getByText('The values differ.')).toBeVisible();
   await dialog.getByLabel('Value', { exact: true }).fill('another guess');
-  await expect(dialog.getByText('They are not the same.')).toHaveCount(0);
+  await expect(dialog.getByText('The values differ.')).toHaveCount(0);
 });
 
 test('the audit takes a change back', async ({ page, manager }) => {
@@ -204,12 +204,12 @@ test('the audit takes a change back', async ({ page, manager }) => {
   await openLive(page, '/services');
   await page.locator('tr[data-row]', { hasText: 'shop_worker' }).focus();
   await page.keyboard.press('s');
-  await page.getByRole('button', { name: 'One replica more' }).click();
+  await page.getByRole('button', { name: 'Increase replicas' }).click();
   await page.getByRole('button', { name: 'Scale to 5' }).click();
   await expect.poll(mode).not.toEqual(before);
   await openLive(page, '/audit');
   await expect(page.getByText('Scale a service').first()).toBeVisible();
-  await page.getByRole('button', { name: 'Revert the change of shop_worker' }).first().click();
+  await page.getByRole('button', { name: 'Revert change to shop_worker' }).first().click();
   await page.getByRole('dialog').getByRole('button', { name: 'Revert' }).click();
   await expect.poll(mode).toEqual(before);
 });
@@ -220,7 +220,7 @@ test('the audit shows in full what was changed, and what is too long makes the p
   await openLive(page, '/audit');
   const detail = page.getByText(/^└ image registry\.example\.net\/tools\/mailer:1\.0\.14/);
   expect(await detail.evaluate((line) => line.scrollWidth <= line.clientWidth)).toBe(true);
-  const frame = page.getByRole('table', { name: 'Audit' }).locator('..');
+  const frame = page.getByRole('table', { name: 'Audit log' }).locator('..');
   expect(await frame.evaluate((box) => box.scrollWidth <= box.clientWidth)).toBe(true);
 });
 
@@ -231,7 +231,7 @@ test('on a phone a button brings the boxes by which services are selected', asyn
   await page.getByRole('button', { name: 'Select', exact: true }).click();
   await page.getByRole('checkbox', { name: 'Select shop_worker' }).check();
   await expect(page.getByRole('toolbar').getByText('1 selected')).toBeVisible();
-  await page.getByRole('button', { name: 'End selection' }).click();
+  await page.getByRole('button', { name: 'Cancel selection' }).click();
   await expect(page.getByRole('checkbox')).toHaveCount(0);
 });
 
@@ -247,15 +247,15 @@ test('a service is changed in its compose file, on top of what others changed me
     await page.keyboard.insertText(text);
   };
   await openLive(page, '/service?name=shop_worker&tab=yaml');
-  await expect(page.getByRole('link', { name: 'Edit the stack' })).toBeVisible();
+  await expect(page.getByRole('link', { name: 'Edit stack' })).toBeVisible();
   await write(source.replace('    deploy:', '    deplay:'));
   await expect(page.getByRole('button', { name: /^\d+:5$/ }).first()).toBeVisible();
 
   await manager.admin.call('patchService', { params, body: { labels: { team: 'back' } } });
-  await expect(page.getByText('The service was changed meanwhile.')).toBeVisible();
+  await expect(page.getByText('The service changed while you were editing.')).toBeVisible();
   await write(source.replace('replicas: 4', 'replicas: 6'));
   await expect(page.getByTitle('mode.replicas')).toHaveText('Replicas');
-  await page.getByRole('button', { name: 'Apply the changes' }).click();
+  await page.getByRole('button', { name: 'Apply changes' }).click();
   await expect(page).toHaveURL(/\/service\?name=shop_worker$/);
   const spec = manager.world.service('shop_worker')?.spec;
   expect(spec?.mode).toEqual({ type: 'replicated', replicas: 6 });
@@ -274,16 +274,16 @@ test('a service that went back by itself says why, and its versions can be compa
     body: { task: { container: { image: 'crash/clock:2' } }, update: { failureAction: 'rollback' } },
   });
   await openLive(page, '/service?name=clock');
-  const rollout = page.getByRole('region', { name: 'Rollout' });
-  await expect(rollout).toContainText('back to the one before by itself');
-  await expect(rollout).toContainText('The program ended with exit code 1.');
+  const rollout = page.getByRole('region', { name: 'Update', exact: true });
+  await expect(rollout).toContainText('was rolled back automatically');
+  await expect(rollout).toContainText('The container exited with code 1.');
   await expect(rollout).toContainText('Rolled back automatically');
-  await rollout.getByRole('link', { name: 'Versions' }).click();
-  await page.getByRole('button', { name: 'Compare v3 with another' }).click();
-  const dialog = page.getByRole('dialog', { name: 'Compare versions of clock' });
+  await rollout.getByRole('link', { name: 'View revisions' }).click();
+  await page.getByRole('button', { name: 'Compare revision 3' }).click();
+  const dialog = page.getByRole('dialog', { name: 'Compare revisions of clock' });
   await expect(dialog.getByTitle('task.container.image')).toHaveText('Image');
   await dialog.getByLabel('From').selectOption({ index: 0 });
-  await expect(dialog.getByText('The two are the same.')).toBeVisible();
+  await expect(dialog.getByText('The revisions are identical.')).toBeVisible();
 });
 
 test('while nobody looks, the browser tells what became of one’s own rollout', async ({ page, manager }) => {
@@ -303,5 +303,5 @@ test('while nobody looks, the browser tells what became of one’s own rollout',
   await manager.admin.call('pauseRollout', clock);
   await expect
     .poll(() => page.evaluate('window.told'))
-    .toEqual([expect.stringContaining('paused the rollout of clock')]);
+    .toEqual([expect.stringContaining('paused the update of clock')]);
 });

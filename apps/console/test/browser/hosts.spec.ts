@@ -24,7 +24,7 @@ test('containers of all nodes are found, stopped, started and removed; those of 
   await expect(page.getByRole('row', { name: /Stopped pg worker-1/ })).toBeVisible();
   await page.getByRole('button', { name: 'Start pg' }).click();
   await expect(page.getByRole('row', { name: /Running pg worker-1/ })).toBeVisible();
-  await page.getByRole('button', { name: 'Actions on import' }).click();
+  await page.getByRole('button', { name: 'Actions for import' }).click();
   await page.getByRole('menuitem', { name: 'Remove' }).click();
   await page.getByRole('dialog').getByRole('button', { name: 'Remove' }).click();
   await expect(page.getByRole('link', { name: 'import', exact: true })).toHaveCount(0);
@@ -38,7 +38,7 @@ test('a container shows what it reaches, and its logs as they come', async ({ pa
   await page.getByRole('link', { name: 'Logs' }).last().click();
   await expect(page.getByText('WARN no configuration, using defaults')).toBeVisible();
   await page.getByRole('searchbox').fill('no config');
-  await page.getByRole('button', { name: 'Pin to the dock' }).click();
+  await page.getByRole('button', { name: 'Pin to dock' }).click();
   const dock = page.getByRole('region', { name: 'Dock' });
   await expect(dock.getByRole('log')).toContainText('WARN no configuration, using defaults');
   await expect(dock.getByRole('searchbox')).toHaveValue('no config');
@@ -63,7 +63,7 @@ test('a shell in a container that is of no service: in the dock by a key, and on
   await expect(dock.getByRole('tab', { name: 'pg@worker-1' })).toBeVisible();
   await expect(dock.getByRole('status').filter({ hasText: 'Connected on' })).toBeVisible();
   await page.keyboard.type('exit 0\n');
-  await expect(dock.getByText('Ended with code 0')).toBeVisible();
+  await expect(dock.getByText('Exited (0)')).toBeVisible();
   await dock.getByRole('button', { name: 'Close tab' }).click();
   await page.getByRole('link', { name: 'pg', exact: true }).click();
   await page.getByRole('link', { name: 'Shell', exact: true }).click();
@@ -76,25 +76,25 @@ test('an image is pulled on chosen nodes, and what nobody uses is planned before
   faults,
 }) => {
   await openLive(page, '/images');
-  await page.getByRole('button', { name: 'Pull an image' }).click();
+  await page.getByRole('button', { name: 'Pull image' }).click();
   const dialog = page.getByRole('dialog');
   await dialog.getByLabel('Image').fill('nginx:1.27');
   await dialog.getByRole('button', { name: 'None' }).click();
   await dialog.getByLabel('worker-1').check();
   await dialog.getByLabel('worker-2').check();
   await dialog.getByRole('button', { name: 'Pull' }).click();
-  await expect(dialog.getByRole('listitem').filter({ hasText: 'Here' })).toHaveCount(2);
+  await expect(dialog.getByRole('listitem').filter({ hasText: 'Done' })).toHaveCount(2);
   await dialog.getByRole('button', { name: 'Close' }).last().click();
   const row = page.getByRole('row', { name: /nginx:1\.27.*2 of 7/ });
   await expect(row).toBeVisible();
   await row.getByRole('button', { name: /^2 of 7/ }).press('Enter');
   await expect(page.getByRole('menuitem')).toHaveText([/^worker-1/, /^worker-2/]);
   await page.keyboard.press('Escape');
-  await page.getByRole('button', { name: 'Clean up' }).click();
+  await page.getByRole('button', { name: 'Prune' }).click();
   await expect(dialog.getByText('debian:12')).toBeVisible();
-  await dialog.getByRole('button', { name: 'Remove these 3' }).click();
-  await expect(dialog.getByText('3 are removed.')).toBeVisible();
-  await expect(dialog.getByText('Nothing is unused.')).toBeVisible();
+  await dialog.getByRole('button', { name: 'Remove 3 items' }).click();
+  await expect(dialog.getByText('Removed 3 items.')).toBeVisible();
+  await expect(dialog.getByText('Nothing to prune.')).toBeVisible();
   expect(faults).toEqual([]);
 });
 
@@ -106,28 +106,30 @@ test('an image that only nodes have is told from its namesake, and brought to ot
   manager.hosts.build('worker-1', 'theme:2');
   manager.hosts.build('worker-2', 'theme:2');
   await openLive(page, '/images?q=theme');
-  const notes = page.getByText('Only on worker-1, in no registry. theme:2 is another image on other nodes.');
+  const notes = page.getByText(
+    'Only on worker-1, not in any registry. theme:2 refers to a different image on other nodes.',
+  );
   await expect(notes).toBeVisible();
   const row = page.getByRole('row', { name: /theme:2.*1 of 7/ });
   await expect(row).toHaveCount(2);
-  await row.first().getByRole('button', { name: 'Bring theme:2 to nodes …' }).click();
-  const dialog = page.getByRole('dialog', { name: 'Bring an image to nodes' });
+  await row.first().getByRole('button', { name: 'Copy theme:2 to nodes…' }).click();
+  const dialog = page.getByRole('dialog', { name: 'Copy image to nodes' });
   // Those that lack it are chosen, the one with the namesake too.
   await expect(dialog.getByRole('checkbox', { checked: true })).toHaveCount(6);
-  await dialog.getByRole('button', { name: 'Bring', exact: true }).click();
-  await expect(dialog.getByRole('listitem').filter({ hasText: 'Here' })).toHaveCount(6);
+  await dialog.getByRole('button', { name: 'Copy', exact: true }).click();
+  await expect(dialog.getByRole('listitem').filter({ hasText: 'Done' })).toHaveCount(6);
   await dialog.getByRole('button', { name: 'Close' }).last().click();
   await expect(page.getByRole('row', { name: /theme:2.*7 of 7/ })).toBeVisible();
-  await expect(page.getByText('In no registry.', { exact: false })).toBeVisible();
-  await expect(page.getByText('is another image on other nodes')).toHaveCount(0);
+  await expect(page.getByText('Not in any registry.', { exact: false })).toBeVisible();
+  await expect(page.getByText('refers to a different image on other nodes')).toHaveCount(0);
   await page.getByRole('button', { name: 'Remove theme:2' }).click();
-  await expect(page.getByRole('dialog')).toContainText('No registry has it: it is lost for good.');
+  await expect(page.getByRole('dialog')).toContainText('It is not in any registry and cannot be recovered.');
   expect(faults).toEqual([]);
 });
 
 test('a table in a panel begins where the title of the panel does', async ({ page }) => {
   await openLive(page, '/network?name=shop_default');
-  const title = await page.getByRole('heading', { name: 'Services on it' }).boundingBox();
+  const title = await page.getByRole('heading', { name: 'Connected services' }).boundingBox();
   const table = page.getByRole('columnheader', { name: 'Service', exact: true });
   const first = await table.getByRole('button').boundingBox();
   expect(first?.x).toBeCloseTo(title?.x ?? 0, 0);
@@ -139,7 +141,7 @@ test('a volume is looked into, given a file, and removed by its name', async ({ 
   await page.getByRole('button', { name: 'base' }).click();
   await page.getByRole('button', { name: '1', exact: true }).click();
   await expect(page.getByRole('link', { name: 'pg_filenode.map' })).toBeVisible();
-  await page.getByRole('button', { name: 'Content /' }).click();
+  await page.getByRole('button', { name: 'Files /' }).click();
   const download = page.waitForEvent('download');
   await page.getByRole('link', { name: 'notes.txt' }).click();
   expect((await download).suggestedFilename()).toBe('notes.txt');
@@ -152,7 +154,7 @@ test('a volume is looked into, given a file, and removed by its name', async ({ 
   await expect(page.getByRole('row', { name: /notes\.txt 18 B/ })).toBeVisible();
   await page.getByRole('button', { name: 'Remove' }).click();
   const dialog = page.getByRole('dialog');
-  await expect(dialog.getByText('12 MiB of data are lost for good.')).toBeVisible();
+  await expect(dialog.getByText('12 MiB of data is permanently deleted.')).toBeVisible();
   await expect(dialog.getByRole('button', { name: 'Remove' })).toHaveAttribute('aria-disabled', 'true');
   await dialog.getByRole('textbox').fill('old-uploads');
   await dialog.getByRole('button', { name: 'Remove' }).click();
@@ -181,7 +183,7 @@ test('a volume moves with its service, and the source stays as a stale copy', as
   await expect(page.getByRole('row', { name: /^Stale db_data worker-2/ })).toBeVisible();
   await page.getByRole('listitem').getByRole('link', { name: 'db_data' }).click();
   await expect(page.getByRole('heading', { name: /^Copy on/ })).toHaveCount(2);
-  await expect(page.getByText('not measured')).toHaveCount(2);
+  await expect(page.getByText('unknown')).toHaveCount(2);
   expect(faults).toEqual([]);
 });
 
@@ -216,7 +218,7 @@ test('a volume is not shown under the address of its namesake on another node', 
   await page.evaluate(() => {
     window.history.pushState(null, '', '/volume?name=old-uploads&node=worker-2');
   });
-  await expect(page.getByText('There is no such volume')).toBeVisible();
+  await expect(page.getByText('Volume not found')).toBeVisible();
   await expect(page.getByText('12 MiB')).toHaveCount(0);
   expect(faults).toEqual([]);
 });
@@ -233,10 +235,12 @@ test('who may only look is told what each thing takes, and what is in volumes st
     headers: { 'x-requested-with': 'console' },
   });
   await openLive(page, '/volume?name=pgdata&node=worker-1');
-  await expect(page.getByRole('heading', { name: 'You cannot look into volumes' })).toBeVisible();
-  await expect(page.getByText('Needs the permission volume.read')).toBeVisible();
+  await expect(
+    page.getByRole('heading', { name: 'You do not have permission to browse volumes' }),
+  ).toBeVisible();
+  await expect(page.getByText('Requires the permission volume.read')).toBeVisible();
   await openLive(page, '/images');
-  await expect(page.getByRole('button', { name: 'Pull an image' })).toHaveAttribute('aria-disabled', 'true');
+  await expect(page.getByRole('button', { name: 'Pull image' })).toHaveAttribute('aria-disabled', 'true');
 });
 
 test('a network tells who is on it, by which names, and how it is reached', async ({ page, faults }) => {
@@ -275,7 +279,7 @@ test.describe('with a node that is down', () => {
 
   test('lists name it, and show the others', async ({ page }) => {
     await openLive(page, '/containers');
-    await expect(page.getByText('One node could not be asked')).toBeVisible();
+    await expect(page.getByText('Could not query 1 node')).toBeVisible();
     await expect(page.getByRole('listitem').filter({ hasText: 'worker-4 is down.' })).toBeVisible();
     await expect(page.getByRole('link', { name: 'pg', exact: true })).toBeVisible();
   });
@@ -296,17 +300,17 @@ test('before a label goes, it is said which services it drives off; one that non
   });
   const label = (key: string) => () => manager.world.node('worker-1').spec.labels?.[key];
   await openLive(page, '/node?name=worker-1');
-  await expect(page.getByText(/^Good for \d+ d more/)).toBeVisible();
-  await page.getByRole('button', { name: 'Remove the label zone' }).click();
+  await expect(page.getByText(/^Valid for \d+ d/)).toBeVisible();
+  await page.getByRole('button', { name: 'Remove label zone' }).click();
   const dialog = page.getByRole('dialog');
   await expect(dialog.getByRole('listitem').filter({ hasText: 'western' })).toContainText(
-    '1 task stops and waits: no other node fits',
+    '1 task stops and stays pending: no other suitable node',
   );
   expect(label('zone')()).toBe('west');
-  await dialog.getByRole('button', { name: 'Change them' }).click();
+  await dialog.getByRole('button', { name: 'Change labels' }).click();
   await expect(dialog).toHaveCount(0);
   await expect.poll(label('zone')).toBeUndefined();
-  await page.getByLabel('Add a label, as key=value').fill('rack=4');
+  await page.getByLabel('Add label (key=value)').fill('rack=4');
   await page.getByRole('button', { name: 'Add', exact: true }).click();
   await expect.poll(label('rack')).toBe('4');
   expect(faults).toEqual([]);
@@ -330,7 +334,7 @@ test('a host is seen to arrive step by step, and others get user data that insta
   });
   const arriving = (name: string) =>
     page.getByRole('listitem').filter({ has: page.getByRole('link', { name }) });
-  await expect(arriving(id.slice(0, 12))).toContainText('connecting …');
+  await expect(arriving(id.slice(0, 12))).toContainText('Connecting…');
   manager.world.changeInBatches((tx) => {
     tx.patch('node', id, {
       description: {
@@ -342,13 +346,13 @@ test('a host is seen to arrive step by step, and others get user data that insta
       status: { state: 'ready', addr },
     });
   });
-  await expect(arriving('late-1')).toContainText('Takes tasks');
-  await page.getByRole('button', { name: 'By cloud-init' }).click();
-  await page.getByLabel('Where the host finds the package').fill('https://files.example.org/skep.deb');
-  await expect(page.getByRole('group', { name: 'Give this to the new host as user data' })).toContainText(
+  await expect(arriving('late-1')).toContainText('Accepting tasks');
+  await page.getByRole('button', { name: 'cloud-init' }).click();
+  await page.getByLabel('Package URL').fill('https://files.example.org/skep.deb');
+  await expect(page.getByRole('group', { name: 'User data for the new host' })).toContainText(
     '["apt-get", "install", "-y", "/var/tmp/skep.deb"]',
   );
-  await page.getByRole('button', { name: 'Show the list' }).click();
+  await page.getByRole('button', { name: 'Show checklist' }).click();
   await expect(page.getByText("bash -c '</dev/tcp/10.88.0.1/2377'")).toBeVisible();
   expect(faults).toEqual([]);
 });

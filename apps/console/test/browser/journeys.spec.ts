@@ -15,10 +15,10 @@ test.beforeEach(async ({ context, manager }, { title }) => {
 test('sign-in leads back to the page that was asked for @signed-out', async ({ page, faults }) => {
   await page.goto('/service?name=shop_web&tab=tasks');
   await expect(page).toHaveURL(/\/login\?next=/);
-  await page.getByLabel('User name').fill('admin');
+  await page.getByLabel('Username').fill('admin');
   await page.getByLabel('Password').fill('wrong');
   await page.getByRole('button', { name: 'Sign in' }).click();
-  await expect(page.getByText('Name or password is wrong.')).toBeVisible();
+  await expect(page.getByText('Incorrect username or password.')).toBeVisible();
   await page.getByLabel('Password').fill(PASSWORD);
   await page.getByRole('button', { name: 'Sign in' }).click();
   await expect(page.getByRole('heading', { name: 'shop_web' })).toBeVisible();
@@ -35,7 +35,7 @@ test('the set-up link makes the administrator, once @signed-out', async ({ page 
   await page.getByLabel('Password', { exact: true }).fill('correct horse battery');
   expect(new URL(page.url()).hash).toBe('');
   await page.getByRole('button', { name: 'Create and sign in' }).click();
-  await expect(page.getByRole('heading', { level: 1 })).toContainText('No service yet');
+  await expect(page.getByRole('heading', { level: 1 })).toContainText('No services yet');
   await page.goto(`${fresh.url}/setup#token=SKEPSET-1`);
   await expect(page.getByText('This cluster already has an administrator.')).toBeVisible();
   await fresh.stop();
@@ -47,7 +47,7 @@ test('a service is deployed from an image alone, and comes up where the plan was
 }) => {
   await openLive(page, '/');
   let clicks = 0;
-  await page.getByRole('link', { name: 'Deploy a service' }).click();
+  await page.getByRole('link', { name: 'Deploy service' }).click();
   clicks += 1;
   await page.getByLabel('Image', { exact: true }).fill('nginx:alpine');
   await expect(page.getByText('1 task starts')).toBeVisible();
@@ -65,9 +65,9 @@ test('a service is deployed from an image alone, and comes up where the plan was
 test('a port that is taken is said next to the ports', async ({ page }) => {
   await openLive(page, '/deploy');
   await page.getByLabel('Image', { exact: true }).fill('nginx:alpine');
-  await page.getByRole('button', { name: 'Publish a port' }).click();
+  await page.getByRole('button', { name: 'Publish port' }).click();
   await page.getByLabel('Published port 1').fill('443');
-  await page.getByLabel('Port 1 in the container').fill('80');
+  await page.getByLabel('Target port 1').fill('80');
   await expect(page.getByText("port '443' is already in use by service 'shop_web'").first()).toBeVisible();
   await expect(page.getByLabel('Published port 1')).toHaveAttribute('aria-invalid', 'true');
 });
@@ -77,7 +77,7 @@ test('scaling changes the replicas and nothing else', async ({ page, manager }) 
   await openLive(page, '/services');
   await page.locator('tr[data-row]', { hasText: 'shop_worker' }).focus();
   await page.keyboard.press('s');
-  await page.getByRole('button', { name: 'One replica more' }).click();
+  await page.getByRole('button', { name: 'Increase replicas' }).click();
   await expect(page.getByText('1 task starts')).toBeVisible();
   await page.getByRole('button', { name: 'Scale to 5' }).click();
   await expect(page.locator('tr[data-row]', { hasText: 'shop_worker' })).toContainText('5/5');
@@ -92,8 +92,8 @@ test('a new image is planned, rolled out before the eyes, and rolled back', asyn
   await page.getByRole('button', { name: 'Deploy new image' }).click();
   await page.getByRole('textbox', { name: 'Image' }).fill('registry.example.net/shop/api:2.5.0');
   await expect(page.getByRole('dialog').getByTitle('task.container.image')).toHaveText('Image');
-  await page.getByRole('button', { name: 'Deploy this image' }).click();
-  await expect(page.getByRole('heading', { name: 'Rollout' })).toBeVisible();
+  await page.getByRole('button', { name: 'Deploy image' }).click();
+  await expect(page.getByRole('heading', { name: 'Update', exact: true })).toBeVisible();
   await page.getByRole('button', { name: 'Roll back' }).first().click();
   await page.getByRole('dialog').getByRole('button', { name: 'Roll back' }).click();
   await expect.poll(() => manager.world.service('shop_api')?.spec.task.container.image).toContain(':2.4.1');
@@ -134,16 +134,16 @@ function storedDrafts(page: Page): Promise<string> {
 
 test('a draft survives a reload, and can be discarded', async ({ page }) => {
   await openLive(page, '/stacks/new');
-  await page.getByLabel('Name of the stack').fill('blog');
+  await page.getByLabel('Stack name').fill('blog');
   await page.locator('.cm-content').click();
   await page.keyboard.press('Control+End');
   await page.keyboard.type('# mine');
   await expect.poll(() => storedDrafts(page)).toContain('# mine');
   await page.reload();
-  await expect(page.getByText(/Draft of .* restored/)).toBeVisible();
-  await expect(page.getByLabel('Name of the stack')).toHaveValue('blog');
+  await expect(page.getByText(/Restored draft from /)).toBeVisible();
+  await expect(page.getByLabel('Stack name')).toHaveValue('blog');
   await expect(page.locator('.cm-content')).toContainText('# mine');
-  await page.getByRole('button', { name: 'Discard the draft' }).click();
+  await page.getByRole('button', { name: 'Discard draft' }).click();
   await expect(page.locator('.cm-content')).not.toContainText('# mine');
 });
 
@@ -152,19 +152,19 @@ test('a stack with an error says so at its line and column, and is deployed once
   manager,
 }) => {
   await openLive(page, '/stacks/new');
-  await page.getByLabel('Name of the stack').fill('blog');
+  await page.getByLabel('Stack name').fill('blog');
   await page.locator('.cm-content').click();
   await page.keyboard.press('Control+a');
   await page.keyboard.insertText('services:\n  web:\n    image: nginx:alpine\n    replica: 2\n');
   await expect(page.getByRole('button', { name: '4:5' })).toBeVisible();
   await expect(page.locator('.cm-lint-marker-error')).toHaveCount(1);
-  await page.getByRole('button', { name: 'Deploy the stack' }).click();
+  await page.getByRole('button', { name: 'Deploy stack' }).click();
   expect(manager.world.service('blog_web')).toBeUndefined();
   await page.locator('.cm-content').click();
   await page.keyboard.press('Control+a');
   await page.keyboard.insertText('services:\n  web:\n    image: nginx:alpine\n');
   await expect(page.getByText('1 task starts')).toBeVisible();
-  await page.getByRole('button', { name: 'Deploy the stack' }).click();
+  await page.getByRole('button', { name: 'Deploy stack' }).click();
   await expect(page).toHaveURL(/\/stack\?name=blog/);
   await expect(page.getByText('Healthy').first()).toBeVisible();
 });
@@ -181,18 +181,18 @@ test('what was changed by hand is told beside the text, and an earlier revision 
   });
   await manager.admin.call('scaleService', { params: { service: 'shop_worker' }, body: { replicas: 6 } });
   await openLive(page, '/stack?name=shop&tab=source');
-  await expect(page.getByText('What runs differs from the text of v2')).toBeVisible();
-  await page.getByRole('button', { name: 'Bring back to the text' }).click();
+  await expect(page.getByText('The stack has drifted from its Compose file (revision 2)')).toBeVisible();
+  await page.getByRole('button', { name: 'Reset to Compose file' }).click();
   await expect(page.getByRole('dialog').getByText('2 tasks stop').first()).toBeVisible();
-  await page.getByRole('dialog').getByRole('button', { name: 'Bring back' }).click();
-  await expect(page.getByText('What runs differs from the text')).toBeHidden();
+  await page.getByRole('dialog').getByRole('button', { name: 'Reset' }).click();
+  await expect(page.getByText('The stack has drifted from its Compose file')).toBeHidden();
   expect(manager.world.service('shop_worker')?.spec.mode).toEqual({ type: 'replicated', replicas: 4 });
 
   await page.getByRole('link', { name: 'Revisions' }).click();
   await expect(page.getByText('the new front')).toBeVisible();
-  await page.getByRole('button', { name: 'Changes of v1' }).click();
-  await expect(page.getByRole('group', { name: 'Against v3' })).toContainText('shop/web:8.2.1');
-  await page.getByRole('button', { name: 'Roll back to v1' }).click();
+  await page.getByRole('button', { name: 'Changes in revision 1' }).click();
+  await expect(page.getByRole('group', { name: 'Diff with revision 3' })).toContainText('shop/web:8.2.1');
+  await page.getByRole('button', { name: 'Roll back to revision 1' }).click();
   await expect(
     page
       .getByRole('dialog')
@@ -200,17 +200,17 @@ test('what was changed by hand is told beside the text, and an earlier revision 
       .first(),
   ).toBeVisible();
   expect(manager.world.service('shop_web')?.spec.task.container.image).toContain('web:9.0.0');
-  await page.getByRole('dialog').getByLabel('Why').fill('the new front is slow');
-  await page.getByRole('dialog').getByRole('button', { name: 'Roll back to v1' }).click();
+  await page.getByRole('dialog').getByLabel('Deploy message (optional)').fill('the new front is slow');
+  await page.getByRole('dialog').getByRole('button', { name: 'Roll back to revision 1' }).click();
   await expect(page.getByRole('listitem').filter({ hasText: 'the new front is slow' })).toContainText(
-    'In use',
+    'Current',
   );
   expect(manager.world.service('shop_web')?.spec.task.container.image).toContain('web:8.2.1');
 
   manager.history.isDown = true;
   await page.reload();
-  await expect(page.getByText('the history database does not answer').last()).toBeVisible();
-  await expect(page.getByRole('button', { name: 'Roll back to v3' })).toBeVisible();
+  await expect(page.getByText('the history database is unavailable').last()).toBeVisible();
+  await expect(page.getByRole('button', { name: 'Roll back to revision 3' })).toBeVisible();
 });
 
 test('a compose file brings its overrides, values and files along', async ({ page, manager }) => {
@@ -225,12 +225,12 @@ test('a compose file brings its overrides, values and files along', async ({ pag
     file('site.override.yaml', 'services:\n  web:\n    deploy: { replicas: 3 }\n'),
     file('.env', 'TAG=1.28\nUNUSED=1\n'),
   ]);
-  await expect(page.getByLabel('Name of the stack')).toHaveValue('site');
+  await expect(page.getByLabel('Stack name')).toHaveValue('site');
   const missing = page.waitForEvent('filechooser');
-  await page.getByRole('button', { name: 'Choose … ./conf/web.env' }).click();
+  await page.getByRole('button', { name: 'Browse… ./conf/web.env' }).click();
   await (await missing).setFiles(file('production.env', 'COLOUR=green\n'));
   await expect(page.getByText('3 tasks start').first()).toBeVisible();
-  await page.getByRole('button', { name: 'Deploy the stack' }).click();
+  await page.getByRole('button', { name: 'Deploy stack' }).click();
   await expect(page).toHaveURL(/\/stack\?name=site/);
   expect(manager.world.service('site_web')?.spec.task.container).toMatchObject({
     image: 'nginx:1.28',
@@ -253,17 +253,17 @@ test('when the manager drops the socket, the page goes on where it was', async (
 test('without quorum nothing can be changed, and each control says why', async ({ page, manager }) => {
   await openLive(page, '/service?name=shop_web');
   manager.world.loseQuorum();
-  await expect(page.getByRole('alert').filter({ hasText: 'lost its majority' })).toBeVisible();
+  await expect(page.getByRole('alert').filter({ hasText: 'lost quorum' })).toBeVisible();
   const scale = page.getByRole('button', { name: 'Scale', exact: true });
   await expect(scale).toHaveAttribute('aria-disabled', 'true');
   await scale.hover();
-  await expect(page.getByRole('tooltip')).toContainText('no majority');
+  await expect(page.getByRole('tooltip')).toContainText('lost quorum');
 });
 
 test('without the history database the audit says so and the rest works', async ({ page, manager }) => {
   manager.history.isDown = true;
   await openLive(page, '/audit');
-  await expect(page.getByText('The history database does not answer.')).toBeVisible();
+  await expect(page.getByText('The history database is unavailable.')).toBeVisible();
   await page.getByRole('link', { name: /^Services/ }).click();
   await expect(page.getByRole('link', { name: 'shop_web' })).toBeVisible();
 });
@@ -289,7 +289,7 @@ test('a service removed while it is open stays as it was, and says that it is go
 }) => {
   await openLive(page, '/service?name=mailer');
   await manager.admin.call('removeService', { params: { service: 'mailer' } });
-  await expect(page.getByText('mailer was removed. This is its last state.')).toBeVisible();
+  await expect(page.getByText('mailer was removed. This is its last known state.')).toBeVisible();
   await expect(page.getByRole('heading', { name: 'mailer' })).toBeVisible();
 });
 
@@ -302,7 +302,7 @@ test('logs of all tasks arrive, are labelled, filtered and followed', async ({ p
   await expect(log).not.toContainText('GET /health');
   await expect(log.locator('mark').first()).toHaveText(/refused|slow query/);
   await page.getByRole('searchbox').fill('(');
-  await expect(page.getByText(/Not a regular expression/)).toBeVisible();
+  await expect(page.getByText(/Invalid regular expression/)).toBeVisible();
   await page.getByRole('searchbox').fill('');
   await log.evaluate((element) => {
     element.scrollTop = 0;
@@ -371,12 +371,12 @@ test('two people edit one service: nothing is overwritten, and both changes arri
   });
   await expect(page.getByText(/changed.* Image .* → .*mailer:2, Environment/i)).toBeVisible();
   await expect(page.getByLabel('Environment')).toHaveValue('TZ=UTC');
-  await page.getByRole('button', { name: 'Take over' }).click();
+  await page.getByRole('button', { name: 'Merge their changes' }).click();
   await expect(page.getByRole('textbox', { name: 'Image' })).toHaveValue(
     'registry.example.net/tools/mailer:2',
   );
   await expect(page.getByTitle('task.container.env')).toHaveText('Environment');
-  await page.getByRole('button', { name: 'Apply the changes' }).click();
+  await page.getByRole('button', { name: 'Apply changes' }).click();
   await expect(page).toHaveURL(/\/service\?name=mailer/);
   expect(manager.world.service('mailer')?.spec.task.container).toMatchObject({
     image: 'registry.example.net/tools/mailer:2',
@@ -392,13 +392,13 @@ test.describe('in trouble', () => {
     manager,
   }) => {
     await openLive(page, '/events?q=worker-4');
-    await expect(page.getByText('Node worker-4 does not answer.').first()).toBeVisible();
+    await expect(page.getByText('Node worker-4 is down.').first()).toBeVisible();
     await manager.admin.call('patchService', {
       params: { service: 'clock' },
       body: { task: { container: { image: 'busybox:1.38' } }, update: { monitorNs: 1 } },
     });
     await page.getByRole('searchbox').fill('rollout clock');
-    await expect(page.getByText('The rollout of clock is complete.').first()).toBeVisible();
+    await expect(page.getByText('Update of clock completed.').first()).toBeVisible();
   });
 
   test('what fails again and again is one line that opens, and services and nodes have their own story', async ({
@@ -407,18 +407,18 @@ test.describe('in trouble', () => {
     await openLive(page, '/events');
     const line = page
       .getByRole('listitem')
-      .filter({ hasText: 'shop_search: The program ended with exit code 1.' });
+      .filter({ hasText: 'shop_search: The container exited with code 1.' });
     await expect(line).toHaveCount(1);
     await line.getByRole('button', { name: /^×\d+ since / }).click();
-    await expect(line.getByText(/^shop_search\.\d: The program ended/).first()).toBeVisible();
+    await expect(line.getByText(/^shop_search\.\d: The container exited/).first()).toBeVisible();
     await page.getByRole('button', { name: 'Errors', exact: true }).click();
     await expect(page).toHaveURL(/[?&]severity=error/);
     await expect(line).toHaveCount(0);
-    await expect(page.getByText('Node worker-4 does not answer.').first()).toBeVisible();
+    await expect(page.getByText('Node worker-4 is down.').first()).toBeVisible();
     await openLive(page, '/service?name=shop_web&tab=events');
     await expect(page.getByText(/ created service shop_web\./)).toBeVisible();
     await openLive(page, '/node?name=worker-4&tab=events');
-    await expect(page.getByText('Node worker-4 does not answer.').first()).toBeVisible();
+    await expect(page.getByText('Node worker-4 is down.').first()).toBeVisible();
   });
 
   test('a program that ends well again and again is a crash loop, and Explain shows its last lines', async ({
@@ -427,7 +427,7 @@ test.describe('in trouble', () => {
     await openLive(page, '/');
     const line = page.getByRole('listitem').filter({ hasText: 'tick' }).first();
     await expect(line).toContainText('Crash loop 0/1');
-    await expect(line).toContainText(/Ended \d+ times since .*, the last time with exit code 0/);
+    await expect(line).toContainText(/Exited \d+ times since .*, most recently with code 0/);
     const seen = new Set<string>();
     for (let turn = 0; turn < 20; turn += 1) {
       seen.add((await line.textContent())?.includes('Crash loop 0/1') === true ? 'loop' : 'other');
@@ -469,8 +469,8 @@ test('a key lists the keys of the page, and others open what has happened', asyn
   const row = page.locator('tr[data-row]').first();
   await row.focus();
   await page.keyboard.press('?');
-  const keys = page.getByRole('dialog', { name: 'Keys on this page' });
-  await expect(keys.getByText('Give a new value')).toBeVisible();
+  const keys = page.getByRole('dialog', { name: 'Shortcuts for this page' });
+  await expect(keys.getByText('Rotate')).toBeVisible();
   await expect(keys.getByText('Wrap log lines')).toHaveCount(0);
   await page.keyboard.press('Escape');
   await expect(row).toBeFocused();
@@ -503,7 +503,7 @@ test('the palette gives the focus back to the row it came from', async ({ page }
 
 test('a menu opens with the first key or click, and gives the focus back', async ({ page, faults }) => {
   await openLive(page, '/service?name=shop_web');
-  const button = page.getByRole('button', { name: 'Actions on shop_web' });
+  const button = page.getByRole('button', { name: 'Actions for shop_web' });
   await button.press('Enter');
   await expect(page.getByRole('menuitem').first()).toBeFocused();
   await page.keyboard.press('Escape');
@@ -517,10 +517,10 @@ test('a menu opens with the first key or click, and gives the focus back', async
 
 test('a tip shows for who comes by keyboard, and Escape dismisses it', async ({ page, faults }) => {
   await openLive(page, '/service?name=shop_web');
-  const button = page.getByRole('button', { name: 'Actions on shop_web' });
+  const button = page.getByRole('button', { name: 'Actions for shop_web' });
   await button.focus();
-  await expect(page.getByRole('tooltip')).toHaveText('Actions on shop_web');
-  await expect(button).toHaveAccessibleDescription('Actions on shop_web');
+  await expect(page.getByRole('tooltip')).toHaveText('Actions for shop_web');
+  await expect(button).toHaveAccessibleDescription('Actions for shop_web');
   await page.keyboard.press('Escape');
   await expect(page.getByRole('tooltip')).toBeHidden();
   await expect(button).toBeFocused();
@@ -546,7 +546,7 @@ test('nothing is fetched from elsewhere', async ({ page, manager }) => {
 
 test('the editor proposes keys and values, and mends a mistyped key', async ({ page }) => {
   await openLive(page, '/stacks/new');
-  await page.getByLabel('Name of the stack').fill('blog');
+  await page.getByLabel('Stack name').fill('blog');
   await page.locator('.cm-content').click();
   await page.keyboard.press('Control+a');
   await page.keyboard.insertText('services:\n  web:\n    image: nginx:alpine\n    replica: 2\n    ');
@@ -563,17 +563,17 @@ test('the editor proposes keys and values, and mends a mistyped key', async ({ p
 
 test('a template is chosen, answered and deployed, with secrets of its own', async ({ page, manager }) => {
   await openLive(page, '/stacks/new?way=template');
-  await page.getByRole('link', { name: 'Choose Gitea' }).click();
-  const question = page.getByLabel('Name or address that people open it by');
+  await page.getByRole('link', { name: 'Select Gitea' }).click();
+  const question = page.getByLabel('Public hostname or IP address');
   await expect(question).toBeFocused();
-  await expect(page.getByText('Answer the questions first.')).toBeVisible();
-  await expect(page.getByText('This is needed.')).toBeHidden();
-  await page.getByRole('button', { name: 'Deploy the stack' }).click();
-  await expect(page.getByText('This is needed.')).toBeVisible();
+  await expect(page.getByText('Fill in the required parameters.')).toBeVisible();
+  await expect(page.getByText('Required.')).toBeHidden();
+  await page.getByRole('button', { name: 'Deploy stack' }).click();
+  await expect(page.getByText('Required.')).toBeVisible();
   await expect(question).toBeFocused();
   await question.fill('git.example.com');
   await expect(page.getByText('1 task starts')).toBeVisible();
-  await page.getByRole('button', { name: 'Deploy the stack' }).click();
+  await page.getByRole('button', { name: 'Deploy stack' }).click();
   await expect(page).toHaveURL(/\/stack\?name=gitea/);
   expect(manager.world.service('gitea_gitea')).toBeDefined();
 });

@@ -12,8 +12,8 @@ test('logs of several services are one stream, and the address tells the whole v
   await page.locator('tr[data-row]').first().focus();
   await page.keyboard.press('g');
   await page.keyboard.press('l');
-  await expect(page.getByText('Choose whose logs to read')).toBeVisible();
-  const adder = page.getByRole('combobox', { name: 'Add a service, stack or node' });
+  await expect(page.getByText('Select log sources')).toBeVisible();
+  const adder = page.getByRole('combobox', { name: 'Add service, stack or node' });
   await adder.fill('clock');
   await page.keyboard.press('Enter');
   await adder.fill('mailer');
@@ -32,7 +32,7 @@ test('logs of several services are one stream, and the address tells the whole v
   await expect(page.getByRole('button', { name: 'mailer.1' })).toHaveAttribute('aria-pressed', 'false');
   await expect(log).toContainText('mailer.2');
   await expect(log).not.toContainText('mailer.1');
-  await page.getByRole('button', { name: 'Leave out clock' }).click();
+  await page.getByRole('button', { name: 'Remove clock' }).click();
   await expect(log).not.toContainText('clock.1');
 });
 
@@ -42,11 +42,11 @@ test('a part of the time is keyed or dragged out of the histogram, kept, and dow
   await openLive(page, '/logs?services=shop_web&last=1h');
   const log = page.getByRole('log');
   await expect(log).toContainText('web.1');
-  const end = page.getByRole('slider', { name: 'End of the part shown' });
+  const end = page.getByRole('slider', { name: 'Range end' });
   await end.focus();
   await page.keyboard.press('PageDown');
   await expect(page).toHaveURL(/from=.*&to=/);
-  await page.getByRole('button', { name: 'Show all of the time' }).click();
+  await page.getByRole('button', { name: 'Reset zoom' }).click();
   await expect(page).not.toHaveURL(/from=/);
 
   const strip = page.getByRole('img', { name: /lines over time/ });
@@ -62,7 +62,7 @@ test('a part of the time is keyed or dragged out of the histogram, kept, and dow
   const [from, until] = [query.get('from') ?? '', query.get('to') ?? ''];
 
   const downloading = page.waitForEvent('download');
-  await page.getByRole('button', { name: 'Download the lines shown' }).click();
+  await page.getByRole('button', { name: 'Download visible lines' }).click();
   const lines = (await readFile(await (await downloading).path(), 'utf8')).split('\n');
   expect(lines.length).toBeGreaterThan(1);
   // What goes on with a line before has a time too.
@@ -81,7 +81,7 @@ test('a part of the time is keyed or dragged out of the histogram, kept, and dow
   const to = page.getByLabel('To', { exact: true });
   await to.fill('2020-01-01T00:00:01');
   await to.press('Enter');
-  await expect(page.getByText('The beginning must be before the end.')).toBeVisible();
+  await expect(page.getByText('The start must be before the end.')).toBeVisible();
 });
 
 test('names that come later join the lines that are here; what is gone is not asked for again', async ({
@@ -101,7 +101,7 @@ test('names that come later join the lines that are here; what is gone is not as
 
   await manager.admin.call('removeService', { params: { service: 'clock' } });
   await manager.admin.call('removeService', { params: { service: 'late' } });
-  await expect(page.getByTitle(/is not there any more/)).toHaveCount(2);
+  await expect(page.getByTitle(/no longer exists/)).toHaveCount(2);
   manager.dropSockets();
   await expect(page.getByRole('status').filter({ hasText: 'Ended' })).toBeVisible();
   await expect(log).toContainText('late.1');
@@ -109,7 +109,7 @@ test('names that come later join the lines that are here; what is gone is not as
 
 test('pinned logs take in what comes later as those of their page do', async ({ page, manager }) => {
   await openLive(page, '/logs?services=clock,late&q=GET');
-  await page.getByRole('button', { name: 'Pin to the dock' }).click();
+  await page.getByRole('button', { name: 'Pin to dock' }).click();
   await page.getByRole('link', { name: 'Overview' }).first().click();
   const dock = page.getByRole('region', { name: 'Dock' });
   await expect(dock.getByRole('searchbox')).toHaveValue('GET');

@@ -18,10 +18,10 @@ test.describe('in trouble', () => {
     await page.keyboard.press('g');
     await page.keyboard.press('m');
     await expect(page.getByRole('heading', { name: 'Map', level: 1 })).toBeVisible();
-    await expect(page.getByRole('region', { name: /tasks have no node/ })).toContainText(/2 tasks: /);
+    await expect(page.getByRole('region', { name: /unscheduled tasks/ })).toContainText(/2 tasks: /);
     await expect(page.locator('[data-node="worker-4"]')).toContainText('Down');
     // Those of the lost node run elsewhere by now.
-    await expect(page.getByText(/ on 7 nodes, \d+ more to be stopped$/)).toBeVisible();
+    await expect(page.getByText(/ on 7 nodes, \d+ more stopping$/)).toBeVisible();
     await page.getByRole('searchbox').fill('service:shop_web');
     await expect(page).toHaveURL(/q=service/);
     await expect(page.locator('[data-node] a[data-task]:not([data-dim])').first()).toHaveAccessibleName(
@@ -33,7 +33,7 @@ test.describe('in trouble', () => {
     page,
   }) => {
     await openLive(page, '/service?name=tick');
-    const attempt = page.getByText(/^(?:Waiting to start|Running again)$/).first();
+    const attempt = page.getByText(/^(?:Waiting to start|Restarted)$/).first();
     await expect(attempt).toHaveClass(/text-bad/);
   });
 
@@ -86,7 +86,7 @@ test('what a tile is stands at the foot of the window, however few there are', a
     const { y, height } = (await place.boundingBox()) ?? { y: 0, height: 0 };
     return y + height;
   };
-  const line = page.getByText('Point at a task, or move with the arrow keys');
+  const line = page.getByText('Hover over a task or use the arrow keys');
   await expect(line).toBeVisible();
   expect((await footOf(page.locator('main'))) - (await footOf(line))).toBeLessThan(20);
 });

@@ -13,23 +13,23 @@ test('what a service used is shown as lines, as a table and as a file, over the 
   faults,
 }) => {
   await openLive(page, '/service?name=importer&tab=metrics');
-  const cpu = page.getByRole('figure', { name: /^CPU in use\. CPU in use: average .* peak/ });
+  const cpu = page.getByRole('figure', { name: /^CPU usage\. CPU usage: average .* peak/ });
   await expect(cpu).toBeVisible();
   await expect(cpu.locator('canvas')).toBeVisible();
-  await page.getByRole('button', { name: 'CPU in use: show as a table' }).click();
-  const table = page.getByRole('region', { name: 'CPU in use' });
-  await expect(table.getByRole('columnheader', { name: 'CPU in use, average' })).toBeVisible();
+  await page.getByRole('button', { name: 'CPU usage: show as table' }).click();
+  const table = page.getByRole('region', { name: 'CPU usage' });
+  await expect(table.getByRole('columnheader', { name: 'CPU usage, average' })).toBeVisible();
   await expect(table.getByRole('row').nth(100)).toBeAttached();
   const downloading = page.waitForEvent('download');
-  await page.getByRole('button', { name: 'CPU in use: figures as a CSV file' }).click();
+  await page.getByRole('button', { name: 'CPU usage: download CSV' }).click();
   const lines = (await readFile(await (await downloading).path(), 'utf8')).trim().split('\n');
   expect(lines.length).toBeGreaterThan(100);
   for (const range of ['6 hours', '24 hours', '7 days', '30 days']) {
     await page.getByRole('button', { name: range, exact: true }).click();
-    await expect(page.getByRole('figure', { name: /^Memory in use\. Memory in use: average/ })).toBeVisible();
+    await expect(page.getByRole('figure', { name: /^Memory usage\. Memory usage: average/ })).toBeVisible();
   }
   await expect(page).toHaveURL(/range=30d/);
-  await expect(page.getByRole('heading', { name: 'Tasks side by side' })).toBeVisible();
+  await expect(page.getByRole('heading', { name: 'Usage by task' })).toBeVisible();
   await expect(page.getByRole('link', { name: 'importer.2', exact: true })).toBeVisible();
   expect(faults).toEqual([]);
 });
@@ -46,10 +46,10 @@ test('a mark leads to the task that ran out of memory', async ({ page }) => {
 
 test('a service that reserves too much is offered less, filled into its form', async ({ page, manager }) => {
   await openLive(page, '/service?name=importer&tab=metrics');
-  await expect(page.getByText('What is reserved lies far from what is used')).toBeVisible();
-  await page.getByRole('link', { name: 'Fill in the form' }).click();
+  await expect(page.getByText('Reservations differ significantly from usage')).toBeVisible();
+  await page.getByRole('link', { name: 'Use in form' }).click();
   await expect(page).toHaveURL(/\/deploy\?service=importer&part=resources&cpuReserved=/);
-  await expect(page.getByRole('textbox', { name: 'CPU reserved' })).toHaveValue(/^0\.\d+$/);
+  await expect(page.getByRole('textbox', { name: 'CPU reservation' })).toHaveValue(/^0\.\d+$/);
   // Nothing changes before somebody says so.
   expect(manager.world.service('importer')?.spec.task.resources?.reservations?.nanoCpus).toBe(1e9);
 });

@@ -20,15 +20,15 @@ test('services that wait for a new value keep its dialog open', async ({ page, m
     });
   }
   await openLive(page, '/secrets');
-  await page.getByRole('button', { name: 'Give shared a new value' }).click();
+  await page.getByRole('button', { name: 'Rotate shared' }).click();
   const dialog = page.getByRole('dialog');
   await dialog.getByLabel('Value', { exact: true }).fill('new');
-  await dialog.getByRole('button', { name: 'Store it and update 2 services' }).click();
-  await expect(dialog.getByText('is being updated')).toBeVisible();
-  await expect(dialog.getByText('waits for its turn')).toBeVisible();
+  await dialog.getByRole('button', { name: 'Save and update 2 services' }).click();
+  await expect(dialog.getByText('updating')).toBeVisible();
+  await expect(dialog.getByText('pending')).toBeVisible();
   await page.keyboard.press('Escape');
   await expect(dialog.getByRole('button', { name: 'Close' })).toHaveCount(0);
-  await dialog.getByRole('button', { name: 'Stop after this one' }).click();
+  await dialog.getByRole('button', { name: 'Stop after this service' }).click();
   await expect(dialog).toBeHidden();
 });
 
@@ -38,26 +38,26 @@ test('a config that is unchanged, or was never seen, does not restart its servic
 }) => {
   await manager.admin.call('createConfig', { body: { name: 'blob', data: btoa('\u00ff\u00fe') } });
   await openLive(page, '/configs');
-  await page.getByRole('button', { name: 'Give infra_prometheus_yml a new value' }).click();
+  await page.getByRole('button', { name: 'Rotate infra_prometheus_yml' }).click();
   const dialog = page.getByRole('dialog');
   const text = dialog.getByLabel('Value', { exact: true });
-  const store = dialog.getByRole('button', { name: /^Store/ });
+  const store = dialog.getByRole('button', { name: /^Save/ });
   await expect(text).toHaveValue(/scrape_configs/);
   await expect(store).toHaveAttribute('aria-disabled', 'true');
   await text.fill('scrape_configs: []');
   await expect(store).not.toHaveAttribute('aria-disabled', 'true');
   await dialog.getByRole('button', { name: 'Cancel' }).click();
-  await page.getByRole('button', { name: 'Give blob a new value' }).click();
-  await expect(dialog.getByText('This config is not text.')).toBeVisible();
+  await page.getByRole('button', { name: 'Rotate blob' }).click();
+  await expect(dialog.getByText('This config contains binary data.')).toBeVisible();
   await expect(store).toHaveAttribute('aria-disabled', 'true');
 });
 
 test('a file that was taken out again can be chosen once more', async ({ page }) => {
   const key = { name: 'server.key', mimeType: 'text/plain', buffer: Buffer.from('key') };
   await openLive(page, '/secrets');
-  await page.getByRole('button', { name: 'Create a secret' }).click();
+  await page.getByRole('button', { name: 'Create secret' }).click();
   const dialog = page.getByRole('dialog');
-  const field = dialog.getByLabel('Or take it from a file');
+  const field = dialog.getByLabel('Load from file');
   await field.setInputFiles(key);
   await expect(dialog.getByText('server.key')).toBeVisible();
   // Browsers tell of a choice only where it differs from what the field has.
@@ -78,8 +78,8 @@ test('the difference of two versions of a config never stands under the names of
   await openLive(page, '/configs');
   await page.getByRole('button', { name: `Versions of ${name}`, exact: true }).click();
   const dialog = page.getByRole('dialog');
-  await dialog.getByRole('button', { name: 'Compare with …' }).click();
-  const compared = dialog.getByRole('region', { name: 'Comparison of versions' });
+  await dialog.getByRole('button', { name: 'Compare with…' }).click();
+  const compared = dialog.getByRole('region', { name: 'Version comparison' });
   await expect(compared.getByText('second: 2')).toBeVisible();
   let letGo: () => void = () => undefined;
   const held = new Promise<void>((resolve) => {
@@ -92,5 +92,5 @@ test('the difference of two versions of a config never stands under the names of
   await compared.getByLabel('Compare', { exact: true }).selectOption(name);
   await expect(compared.getByText('second: 2')).toHaveCount(0);
   letGo();
-  await expect(compared.getByText('They are the same.')).toBeVisible();
+  await expect(compared.getByText('The values are identical.')).toBeVisible();
 });

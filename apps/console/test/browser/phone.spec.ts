@@ -72,7 +72,7 @@ test('secrets, configs and networks can be removed, and a config read', async ({
   await page.getByRole('dialog').getByRole('button', { name: 'Remove', exact: true }).click();
   await expect(page.getByRole('listitem').filter({ hasText: 'spare_conf' })).toHaveCount(0);
   await openLive(page, '/networks');
-  await page.getByRole('button', { name: 'Remove the network spare_net' }).click();
+  await page.getByRole('button', { name: 'Remove network spare_net' }).click();
   await page.getByRole('dialog').getByRole('button', { name: 'Remove', exact: true }).click();
   await expect(page.getByRole('listitem').filter({ hasText: 'spare_net' })).toHaveCount(0);
   await openLive(page, '/secrets');

@@ -22,12 +22,12 @@ test.describe('an image that needs a login', () => {
 
   test('leads to the dialog for its registry, and runs after it', async ({ page, manager, faults }) => {
     await openLive(page, '/service?name=ledger');
-    await page.getByRole('link', { name: 'Log in to registry.example.org' }).click();
+    await page.getByRole('link', { name: 'Credentials for registry.example.org' }).click();
     const dialog = page.getByRole('dialog');
     await expect(dialog.getByLabel('Registry')).toHaveValue('registry.example.org');
-    await dialog.getByLabel('User name').fill('ada');
+    await dialog.getByLabel('Username').fill('ada');
     await dialog.getByLabel('Password', { exact: true }).fill('correct horse');
-    await dialog.getByRole('button', { name: 'Log in' }).click();
+    await dialog.getByRole('button', { name: 'Save' }).click();
     await expect(page.getByRole('row', { name: /registry\.example\.org.*ada.*all services/ })).toBeVisible();
     expect(manager.world.view.list('login')).toContainEqual(
       expect.objectContaining({
@@ -40,7 +40,7 @@ test.describe('an image that needs a login', () => {
         .list('task')
         .flatMap((each) => (each.serviceName === 'ledger' ? [each.status.state] : []));
     await expect.poll(states).toContain('running');
-    await page.getByRole('button', { name: 'Remove the login to registry.example.org' }).click();
+    await page.getByRole('button', { name: 'Remove credentials for registry.example.org' }).click();
     await page.getByRole('dialog').getByRole('button', { name: 'Remove' }).click();
     await expect(page.getByRole('row', { name: /registry\.example\.org/ })).toHaveCount(0);
     expect(faults).toEqual([]);
@@ -52,16 +52,16 @@ test.describe('backups', () => {
 
   test('are scheduled, made, checked and switched off', async ({ page, faults }) => {
     await openLive(page, '/settings/backups');
-    await page.getByRole('button', { name: 'Set a schedule' }).click();
+    await page.getByRole('button', { name: 'Set schedule' }).click();
     const dialog = page.getByRole('dialog');
-    await dialog.getByLabel('Folder', { exact: true }).fill(join(folder, 'nowhere'));
-    await dialog.getByLabel('Newest').fill('3');
+    await dialog.getByLabel('Directory', { exact: true }).fill(join(folder, 'nowhere'));
+    await dialog.getByLabel('Latest').fill('3');
     await dialog.getByLabel('Passphrase').fill('correct horse battery');
     await dialog.getByRole('button', { name: 'Save' }).click();
     await expect(dialog.getByRole('alert')).toContainText('nowhere');
-    await dialog.getByLabel('Folder', { exact: true }).fill(folder);
+    await dialog.getByLabel('Directory', { exact: true }).fill(folder);
     await dialog.getByRole('button', { name: 'Save' }).click();
-    await expect(page.getByText('every day at 03:30')).toBeVisible();
+    await expect(page.getByText('Daily at 03:30')).toBeVisible();
     // The zone of the schedule may be another one than the reader's.
     await expect(page.getByText(/03:30 [A-Z]{3}/)).toBeVisible();
     await expect(page.getByRole('row', { name: /^Good/ })).toHaveCount(1);
@@ -69,11 +69,11 @@ test.describe('backups', () => {
     await expect(page.getByText('Backup completed and verified')).toBeVisible();
     await expect(page.getByRole('row', { name: /^Good/ })).toHaveCount(2);
     expect(readdirSync(folder)).toHaveLength(2);
-    await page.getByRole('button', { name: 'Check', exact: true }).click();
+    await page.getByRole('button', { name: 'Verify', exact: true }).click();
     await expect(page.getByText('This backup can be restored')).toBeVisible();
-    await page.getByRole('button', { name: 'Switch off' }).click();
-    await page.getByRole('dialog').getByRole('button', { name: 'Switch off' }).click();
-    await expect(page.getByText('Switched off: no more backups are made.')).toBeVisible();
+    await page.getByRole('button', { name: 'Disable' }).click();
+    await page.getByRole('dialog').getByRole('button', { name: 'Disable' }).click();
+    await expect(page.getByText('Scheduled backups are disabled.')).toBeVisible();
     expect(faults).toEqual([]);
   });
 });
@@ -89,7 +89,7 @@ test('the cluster is upgraded: what would happen, a node that fails, resumed to 
   manager.upgrades?.broken.add('worker-2');
   await openLive(page, '/settings/upgrade');
   await expect(page.getByRole('heading', { name: 'All 7 nodes run 0.1.0' })).toBeVisible();
-  await page.getByRole('button', { name: 'Upgrade the cluster' }).click();
+  await page.getByRole('button', { name: 'Upgrade cluster' }).click();
   const dialog = page.getByRole('dialog');
   await dialog.getByLabel('Packages').setInputFiles(file);
   await expect(dialog.getByText('0.2.0 for amd64')).toBeVisible();
@@ -100,7 +100,7 @@ test('the cluster is upgraded: what would happen, a node that fails, resumed to 
     manager.world.pass(1_000);
   }, 20);
   const reason = page.getByRole('main').getByRole('alert');
-  await expect(reason).toContainText('It stopped at worker-2');
+  await expect(reason).toContainText('Stopped at worker-2');
   await expect(reason).toContainText('No space left on device');
   await expect(page.getByRole('row', { name: /^Upgraded worker-1 / })).toBeVisible();
   await page.getByRole('button', { name: 'Resume' }).click();
@@ -121,11 +121,11 @@ test('who may only look sees all of it, and no button that could fail', async ({
     headers: { 'x-requested-with': 'console' },
   });
   for (const [path, seen, verbs] of [
-    ['cluster', 'Former tasks kept', /^(change|turn on|show the tokens)$/i],
-    ['managers', '3 managers, 3 reachable', /the leader/i],
-    ['registries', 'docker-credential-ecr-login', /log in|login to/i],
-    ['backups', '/mnt/backups', /^(back up now|change|switch off|check)/i],
-    ['upgrade', 'All 7 nodes run 0.1.0', /upgrade the cluster/i],
+    ['cluster', 'Task history limit', /^(edit|enable|show tokens)$/i],
+    ['managers', '3 managers, 3 reachable', /^make .*leader/i],
+    ['registries', 'docker-credential-ecr-login', /credentials/i],
+    ['backups', '/mnt/backups', /^(back up now|edit|disable|verify)/i],
+    ['upgrade', 'All 7 nodes run 0.1.0', /upgrade cluster/i],
   ] as const) {
     await openLive(page, `/settings/${path}`);
     await expect(page.getByText(seen).first()).toBeVisible();
@@ -142,10 +142,10 @@ test('pages show what is really used, and only reservations where nobody has mea
   manager,
 }) => {
   await openLive(page, '/node?name=manager-1');
-  await expect(page.getByText('CPU in use')).toBeVisible();
+  await expect(page.getByText('CPU usage')).toBeVisible();
   await expect(page.getByText(/ of 200 GiB/)).toBeVisible();
   manager.world.cluster.first.measured = { node: () => undefined, task: () => undefined };
   await openLive(page, '/node?name=manager-1');
   await expect(page.getByText('CPU reserved')).toBeVisible();
-  await expect(page.getByText('CPU in use')).toHaveCount(0);
+  await expect(page.getByText('CPU usage')).toHaveCount(0);
 });

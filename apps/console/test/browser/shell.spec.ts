@@ -44,8 +44,8 @@ test('a shell in a task: from its row by a key, typed into, resized, ended, star
   await page.keyboard.type('flood\n');
   await expect(screenOf(page)).toContainText('done');
   await page.keyboard.type('exit 3\n');
-  await expect(page.getByText('Ended with code 3')).toBeVisible();
-  await page.getByRole('button', { name: 'Start again' }).click();
+  await expect(page.getByText('Exited (3)')).toBeVisible();
+  await page.getByRole('button', { name: 'New session' }).click();
   await expect(page.getByRole('status').filter({ hasText: 'Connected on' })).toBeVisible();
   await page.keyboard.press('Control+Shift+Escape');
   await expect(page.getByRole('button', { name: 'Restart' })).toBeFocused();
@@ -74,7 +74,7 @@ test('several pasted lines are asked about first; a program the image lacks says
   await expect(screenOf(page)).toContainText('sh: two: not found');
   await page.getByLabel('Command to run instead of a shell').fill('missing');
   await page.getByRole('button', { name: 'Restart' }).click();
-  await expect(page.getByText('the image has no such program')).toBeVisible();
+  await expect(page.getByText('executable file not found in $PATH')).toBeVisible();
 });
 
 test('a key opens a shell in a task of the service whose row has the focus', async ({ page }) => {
@@ -157,14 +157,14 @@ test('the dock by keyboard: hidden and shown, resized, a tab renamed, and closed
   await page.keyboard.press('Control+Backquote');
   await expect(page.locator('[data-terminal] textarea')).toBeFocused();
   const before = (await dock.boundingBox())?.height ?? 0;
-  await page.getByRole('separator', { name: 'Height of the dock' }).press('ArrowUp');
+  await page.getByRole('separator', { name: 'Dock height' }).press('ArrowUp');
   await expect.poll(async () => (await dock.boundingBox())?.height).toBeGreaterThan(before);
   await dock.getByRole('button', { name: 'Rename' }).click();
-  await page.getByLabel('Name of the tab').fill('mine');
+  await page.getByLabel('Tab name').fill('mine');
   await page.keyboard.press('Enter');
   await expect(dock.getByRole('tab', { name: 'mine' })).toBeFocused();
   await dock.getByRole('button', { name: 'Rename' }).click();
-  await page.getByLabel('Name of the tab').fill('not this');
+  await page.getByLabel('Tab name').fill('not this');
   await page.keyboard.press('Escape');
   await expect(dock.getByRole('tab', { name: 'mine' })).toBeFocused();
   await page.locator('[data-terminal] textarea').focus();
@@ -173,8 +173,8 @@ test('the dock by keyboard: hidden and shown, resized, a tab renamed, and closed
   expect(await axeViolations(page)).toEqual([]);
   await dock.getByRole('button', { name: 'Close tab' }).click();
   await page
-    .getByRole('dialog', { name: 'End mine?' })
-    .getByRole('button', { name: 'End the shell' })
+    .getByRole('dialog', { name: 'End session mine?' })
+    .getByRole('button', { name: 'End session' })
     .click();
   await expect(dock).toBeHidden();
   await expect(row).toBeFocused();
@@ -187,7 +187,7 @@ test('what can be taken back is offered above the dock, not over it', async ({ p
   await expect(dock).toBeVisible();
   await page.locator('tr[data-row]', { hasText: 'shop_worker' }).focus();
   await page.keyboard.press('s');
-  await page.getByRole('button', { name: 'One replica more' }).click();
+  await page.getByRole('button', { name: 'Increase replicas' }).click();
   await page.getByRole('button', { name: 'Scale to 5' }).click();
   const undo = page.getByRole('button', { name: /^Undo/ });
   await expect(undo).toBeVisible();
@@ -205,27 +205,27 @@ test('a shell that has ended stays so after a reload, until it is started again'
   // The reload may come at any time. The worst one is when the text appears, so later writes are dropped.
   await page.evaluate(() => {
     new MutationObserver(() => {
-      if (document.body.textContent.includes('Ended with code 3')) {
+      if (document.body.textContent.includes('Exited (3)')) {
         Storage.prototype.setItem = () => undefined;
       }
     }).observe(document.body, { childList: true, characterData: true, subtree: true });
   });
   await page.keyboard.type('exit 3\n');
-  await expect(dock.getByText('Ended with code 3')).toBeVisible();
+  await expect(dock.getByText('Exited (3)')).toBeVisible();
   await page.reload();
-  await expect(dock.getByText('Ended with code 3')).toBeVisible();
-  await dock.getByRole('button', { name: 'Start again' }).click();
+  await expect(dock.getByText('Exited (3)')).toBeVisible();
+  await dock.getByRole('button', { name: 'New session' }).click();
   await expect(dock.getByRole('status').filter({ hasText: 'Connected on' })).toBeVisible();
 });
 
 test('a log is pinned to the dock, and a shell of the task page moves there', async ({ page, manager }) => {
   const task = runningTask(manager, 'shop_web');
   await openLive(page, `/task?id=${task.id}&tab=logs`);
-  await page.getByRole('button', { name: 'Pin to the dock' }).click();
+  await page.getByRole('button', { name: 'Pin to dock' }).click();
   const dock = page.getByRole('region', { name: 'Dock' });
   await expect(dock.getByRole('region', { name: 'Logs' })).toBeVisible();
   await page.getByRole('link', { name: 'Shell', exact: true }).click();
-  await page.getByRole('button', { name: 'Keep in the dock' }).click();
+  await page.getByRole('button', { name: 'Move to dock' }).click();
   await expect(dock.getByRole('status').filter({ hasText: 'Reconnected on' })).toBeVisible();
   await expect(dock.getByRole('tab')).toHaveCount(2);
 });
@@ -249,14 +249,14 @@ test('a full dock says so, and the shell that was to move there stays on its pag
   const main = page.getByRole('main');
   const connected = main.getByRole('status').filter({ hasText: 'Connected on' });
   await expect(connected).toBeVisible();
-  await main.getByRole('button', { name: 'Keep in the dock' }).click();
-  await expect(page.getByRole('dialog', { name: '12 tabs are open: close one first' })).toBeVisible();
+  await main.getByRole('button', { name: 'Move to dock' }).click();
+  await expect(page.getByRole('dialog', { name: 'The dock is limited to 12 tabs' })).toBeVisible();
   await page.keyboard.press('Escape');
   await expect(connected).toBeVisible();
   const dock = page.getByRole('region', { name: 'Dock' });
   await expect(dock.getByRole('tab')).toHaveCount(12);
   await dock.getByRole('button', { name: 'Close tab' }).click();
-  await main.getByRole('button', { name: 'Keep in the dock' }).click();
+  await main.getByRole('button', { name: 'Move to dock' }).click();
   await expect(dock.getByRole('status').filter({ hasText: 'Reconnected on' })).toBeVisible();
 });
 
@@ -274,7 +274,7 @@ test('a task that ended has no shell, and says so', async ({ page, manager }) =>
   const task = runningTask(manager, 'shop_cache');
   manager.world.changeInBatches((tx) => tx.setTaskStatus(task.id, { ...task.status, state: 'failed' }));
   await openLive(page, `/task?id=${task.id}&tab=shell`);
-  await expect(page.getByRole('heading', { name: 'A shell needs a running task' })).toBeVisible();
+  await expect(page.getByRole('heading', { name: 'A shell requires a running task' })).toBeVisible();
 });
 
 test('a service goes back to any version, after its plan', async ({ page, manager }) => {
@@ -289,17 +289,17 @@ test('a service goes back to any version, after its plan', async ({ page, manage
     });
   }
   await openLive(page, '/service?name=shop_worker&tab=versions');
-  await expect(page.getByRole('listitem').filter({ hasText: 'v3' })).toContainText('worker:3.0');
-  await page.getByRole('button', { name: 'Roll back to v1' }).click();
-  const dialog = page.getByRole('dialog', { name: 'Roll back shop_worker to v1' });
+  await expect(page.getByRole('listitem').filter({ hasText: '#3' })).toContainText('worker:3.0');
+  await page.getByRole('button', { name: 'Roll back to revision 1' }).click();
+  const dialog = page.getByRole('dialog', { name: 'Roll back shop_worker to revision 1' });
   await expect(dialog.getByText('worker:2.4.1').first()).toBeVisible();
-  await dialog.getByRole('button', { name: 'Roll back to v1' }).click();
+  await dialog.getByRole('button', { name: 'Roll back to revision 1' }).click();
   await expect(dialog).toBeHidden();
   expect(manager.world.service('shop_worker')?.spec).toEqual(service.spec);
-  await expect(page.getByRole('listitem').filter({ hasText: 'v4' })).toContainText('In use');
+  await expect(page.getByRole('listitem').filter({ hasText: '#4' })).toContainText('Current');
   manager.history.isDown = true;
   await page.reload();
-  await expect(page.getByText('The versions cannot be read')).toBeVisible();
+  await expect(page.getByText('Could not load revisions')).toBeVisible();
 });
 
 test('a drain says first what moves and what is down meanwhile', async ({ page, manager }) => {
@@ -308,5 +308,5 @@ test('a drain says first what moves and what is down meanwhile', async ({ page, 
   await openLive(page, `/node?name=${node?.description?.hostname ?? ''}`);
   await page.getByRole('button', { name: 'Drain' }).click();
   const line = page.getByRole('dialog').getByRole('listitem').filter({ hasText: 'shop_cache' });
-  await expect(line).toContainText('1 task moves; down meanwhile');
+  await expect(line).toContainText('1 task moves, with downtime');
 });

@@ -28,15 +28,15 @@ test('a task tells how soon it ran, what it was given, and how its health checks
   await expect(page.getByText(/started after/)).toBeVisible();
   await expect(page.getByText('Europe/Paris')).toBeVisible();
   await expect(page.getByText('hunter2')).toHaveCount(0);
-  await page.getByRole('button', { name: 'Show the value of API_TOKEN' }).click();
+  await page.getByRole('button', { name: 'Show value of API_TOKEN' }).click();
   await expect(page.getByText('hunter2')).toBeVisible();
   await expect(page.getByRole('link', { name: 'ledger', exact: true }).last()).toHaveAttribute(
     'href',
     /\/volume\?name=ledger/,
   );
-  await expect(page.getByText('Failed with code 1')).toBeVisible();
+  await expect(page.getByText('Failed (exit code 1)')).toBeVisible();
   await expect(page.getByText('connection refused')).toBeVisible();
-  await page.getByRole('link', { name: 'Show on the map' }).click();
+  await page.getByRole('link', { name: 'Show on map' }).click();
   await expect(page.locator(`a[data-task="${id}"]`)).toBeVisible();
   await expect(page.getByRole('searchbox')).toHaveValue(`id:${id}`);
   expect(faults).toEqual([]);
@@ -50,14 +50,14 @@ test('a service that was changed by hand says in what it differs from the text o
   const compared = page.waitForResponse((answer) => answer.url().endsWith('/stacks/shop/plan'));
   await openLive(page, '/service?name=shop_worker');
   await compared;
-  const note = page.getByText('1 field differs from the text of the stack (v1)');
+  const note = page.getByText('1 field has drifted from the Compose file (revision 1)');
   await expect(note).toBeHidden();
   await manager.admin.call('scaleService', { params: { service: 'shop_worker' }, body: { replicas: 6 } });
   await expect(note).toBeVisible();
-  await page.getByText('What differs').click();
+  await page.getByText('Show differences').click();
   await expect(page.getByTitle('mode.replicas')).toHaveText('Replicas');
-  await page.getByRole('link', { name: 'Open the text' }).click();
-  await expect(page.getByText('What runs differs from the text of v1')).toBeVisible();
+  await page.getByRole('link', { name: 'Open Compose file' }).click();
+  await expect(page.getByText('The stack has drifted from its Compose file (revision 1)')).toBeVisible();
   expect(faults).toEqual([]);
 });
 
@@ -78,7 +78,7 @@ test.describe('in trouble', () => {
     await openLive(page, '/');
     const line = page.getByRole('listitem').filter({ hasText: 'tick' }).first();
     await line.getByRole('link', { name: 'Explain' }).click();
-    await expect(page.getByText('Its last lines cannot be read: did not answer in time')).toBeVisible();
+    await expect(page.getByText('Could not load recent logs: did not answer in time')).toBeVisible();
     await expect(page.getByRole('figure').first()).toContainText('unknown key "prot"');
     expect(asked).toBe(3);
   });
@@ -98,7 +98,7 @@ test.describe('in trouble', () => {
     expect(tasks.map((task) => task.id)).not.toContain(id);
     await expect(line.getByRole('link', { name: 'Explain' })).not.toHaveAttribute('href', new RegExp(id));
     release();
-    await expect(page.getByText('tick.1 was removed. This is its last state.')).toBeVisible();
+    await expect(page.getByText('tick.1 was removed. This is its last known state.')).toBeVisible();
     const attempts = page.locator('section').filter({ hasText: 'Attempts in this slot' });
     await expect(attempts.getByRole('link')).toHaveCount(tasks.length);
   });

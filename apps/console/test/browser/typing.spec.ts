@@ -44,12 +44,12 @@ test('every kind of field of the deploy form keeps what is typed, in sections th
   await openLive(page, '/deploy');
   await typeInto(page, page.getByLabel('Image', { exact: true }), 'nginx:alpine', 2);
   await page.locator('summary', { hasText: 'Storage' }).click();
-  await page.getByRole('button', { name: 'Add a mount' }).click();
-  await typeInto(page, page.getByLabel('Path in the container of mount 1'), '/srv/gs', 3);
+  await page.getByRole('button', { name: 'Add mount' }).click();
+  await typeInto(page, page.getByLabel('Target of mount 1'), '/srv/gs', 3);
   await typeInto(page, page.getByLabel('Source of mount 1'), 'data', 4);
   await page.locator('summary', { hasText: 'Resources' }).click();
-  await typeInto(page, page.getByLabel('CPU reserved'), '0.5', 5);
-  await typeInto(page, page.getByLabel('Memory at most'), '1.5G', 6);
+  await typeInto(page, page.getByLabel('CPU reservation'), '0.5', 5);
+  await typeInto(page, page.getByLabel('Memory limit'), '1.5G', 6);
   await typeInto(page, page.getByLabel('Environment'), 'A=1\nNGS=2', 7);
   await page.locator('summary', { hasText: 'Labels' }).click();
   await typeInto(page, page.getByRole('textbox', { name: 'Labels' }), 'gs=n', 8);
@@ -72,7 +72,7 @@ test('every kind of field of the deploy form keeps what is typed, in sections th
 test('what is typed before the editor is there goes on in it, at the same place', async ({ page }) => {
   const letEditorCome = await holdScript(page, 'cm-content');
   await openLive(page, '/stacks/new');
-  const field = page.getByRole('textbox', { name: 'Compose YAML' });
+  const field = page.getByRole('textbox', { name: 'Compose file' });
   await field.fill('services:\n  web:\n    image: nginx\n');
   await field.press('Control+Home');
   await page.keyboard.type('# mi');

@@ -120,13 +120,9 @@ export class Agents {
             registry,
             command: `swarm registry login --username NAME ${registry}`,
           };
-          const error = new SwarmError(
-            'unauthenticated',
-            `${registry} gives ${image} to nobody without a login`,
-            {
-              details: { reason: 'image.login', params },
-            },
-          );
+          const error = new SwarmError('unauthenticated', `${registry} requires credentials for ${image}`, {
+            details: { reason: 'image.login', params },
+          });
           return [{ taskId: task.id, status: failedStatus(situation, 'prepare', error) }];
         }
         kept.container = { kind: 'created', id: containerId(task) };

@@ -51,7 +51,7 @@ export class History {
   }
 
   get reason(): string | undefined {
-    return this.isDown ? 'the history database does not answer' : undefined;
+    return this.isDown ? 'the history database is unavailable' : undefined;
   }
 
   onChange(): () => void {

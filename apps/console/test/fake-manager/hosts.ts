@@ -209,7 +209,7 @@ export class Hosts {
       throw new SwarmError('not_found', `there is no container ${ref}`);
     }
     if (found.taskId !== undefined) {
-      throw new SwarmError('failed_precondition', `${found.name} runs a task of a service`);
+      throw new SwarmError('failed_precondition', `${found.name} belongs to a service`);
     }
     return found;
   }

@@ -49,7 +49,7 @@ export class Shells {
       return new SwarmError('unavailable', 'this image has no shell', { details: { code: 'no_shell' } });
     }
     return command.join(' ').includes('missing')
-      ? new SwarmError('failed_precondition', 'the image has no such program')
+      ? new SwarmError('failed_precondition', 'executable file not found in $PATH')
       : undefined;
   }
 }
