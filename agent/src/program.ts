@@ -19,8 +19,8 @@ import { believeHostAuthorities } from '@skep/oci';
 import { enterPrivateMountNamespace } from './engine/runtime/cgroup-host.ts';
 import { CONFIG_FILE, readConfigFile } from './config/config-file.ts';
 import { missingOnHost, withInstalledParts } from './config/installed.ts';
+import { formatUsage } from './config/help.ts';
 import { hidePasswordsInCommandLine } from './config/hide-passwords.ts';
-import { USAGE } from './config/options.ts';
 import {
   PRODUCT_VERSION,
   agentPaths,
@@ -67,7 +67,7 @@ function claimPidFile(path: string): void {
   if (other !== undefined && other.pid !== process.pid && isProcessAlive(other)) {
     throw new SwarmError(
       'failed_precondition',
-      `another swarmd (pid ${String(other.pid)}) runs with this run root; stop it or choose another --run-root`,
+      `another swarmd (pid ${String(other.pid)}) is using this run root; stop it or choose another --run-root`,
     );
   }
   mkdirSync(dirname(path), { recursive: true, mode: 0o755 });
@@ -79,7 +79,7 @@ function assertRoot(): void {
   if (process.getuid?.() !== 0) {
     throw new SwarmError(
       'failed_precondition',
-      'swarmd makes namespaces, mounts and networks: run it as root',
+      'swarmd must run as root to create namespaces, mounts and networks',
     );
   }
 }
@@ -89,7 +89,7 @@ async function untilStopped(log: Logger): Promise<void> {
     process.once('SIGTERM', resolve);
     process.once('SIGINT', resolve);
   });
-  log.info({ signal }, 'swarmd stops');
+  log.info({ signal }, 'swarmd is stopping');
 }
 
 async function run(config: AgentConfig): Promise<void> {
@@ -119,10 +119,13 @@ async function run(config: AgentConfig): Promise<void> {
   await untilStopped(log);
   host.service.stopping();
   const isHostEnding = await isHostGoingDown(host.service);
-  log.info({}, isHostEnding ? 'the host goes down: containers end with it' : 'containers run on');
+  log.info(
+    {},
+    isHostEnding ? 'the host is shutting down; stopping containers' : 'leaving containers running',
+  );
   if (!isHostEnding) {
     setTimeout(() => {
-      log.error({}, 'swarmd did not stop in time');
+      log.error({}, 'swarmd shutdown timed out');
       process.exit(1);
     }, STOP_TIMEOUT_MS).unref();
   }
@@ -152,7 +155,7 @@ async function main(): Promise<void> {
   const commandLine = readCommandLine(args, process.env, file);
   switch (commandLine.kind) {
     case 'help':
-      process.stdout.write(USAGE);
+      process.stdout.write(formatUsage());
       return;
     case 'version':
       process.stdout.write(`swarmd ${PRODUCT_VERSION}\n`);

@@ -1,36 +1,38 @@
-# Settings of swarmd. Each has the name of a flag (swarmd --help), and a flag wins over this file.
-# Behind "#" stands what holds without the line. To try a change: swarmd --check-config; to apply it:
-# systemctl restart skep. Containers run on.
+# swarmd configuration. Each key has the same name as a flag (see swarmd --help). Flags override this file.
+# Commented-out keys show the defaults.
+#
+# Validate a change: swarmd --check-config
+# Apply it:          systemctl restart skep    (containers keep running)
 
-# Where things are kept.
+# Directories for persistent data and for sockets, and the parent cgroup of containers.
 #data-root: /var/lib/skep
 #run-root: /run/skep
 #cgroup-parent: /skep
 
-# This host in a swarm. Left empty: the host's own name, and the address that a swarm init or join finds.
+# Node name, addresses and engine labels. Defaults: the system hostname, and the address that swarm init or join detects.
 #hostname:
 #advertise-addr:
 #data-path-addr:
 #label: []
 #  - zone=a
 
-# Where the manager listens: for other hosts, and for the console and REST API.
+# Listen addresses of the manager: for cluster traffic, and for the console and REST API.
 #listen-addr: 0.0.0.0:2377
 #api-addr: 0.0.0.0:8377
 
-# The manager. Left empty: the installed programs, the user skep, and a PostgreSQL of its own for the history.
+# Manager. Defaults: the installed manager and console, the user skep, and an embedded PostgreSQL history database.
 #manager-bin:
 #manager-user:
 #console-dir:
 #database-url:
 #no-database: false
 
-# Who may use the engine, and so is root here: root alone, or the members of a group.
+# Group that can use the API sockets. Its members have root access to this host. Default: root only.
 #socket-group:
-# A second place of the Docker API. auto: /var/run/docker.sock, where no Docker is installed.
+# Additional path for the Docker API socket. "auto" uses /var/run/docker.sock, unless Docker is installed.
 docker-socket: auto
 
-# Registries. Left empty, the proxies are those of the environment.
+# Registries. The proxies default to HTTP_PROXY, HTTPS_PROXY and NO_PROXY in the environment of swarmd.
 #insecure-registry: []
 #registry-mirror: []
 #  - https://mirror.example
@@ -40,16 +42,22 @@ docker-socket: auto
 #https-proxy:
 #no-proxy:
 
-# Containers.
+# DNS servers for containers. Default: the host's DNS servers.
 #dns: []
+# Maximum number of task containers that start concurrently.
 #parallel-starts: 6
+# Disk usage in percent at which image garbage collection starts and stops, or "off".
 #image-gc: 90:80
-# Other nodes get the images of this one there; 0: nowhere. The rate is of all of them in a second; 0: no limit.
+# Port that serves images and volume data to other nodes. 0 disables it.
 #image-port: 7946
+# Total bandwidth for serving images, in bytes per second, such as 50m. 0 is unlimited.
 #image-rate: 0
+# Run containers in a user namespace: "default", USER[:GROUP] or UID[:GID].
 #userns-remap:
 
-# Installs packages for swarm upgrade, whose path it gets. Left empty: apt, or the tarball's install.sh.
+# Program that installs a package for swarm upgrade. It receives the path of the package.
+# Default: apt, or the tarball's install.sh.
 #upgrade-command:
 
+# One of debug, info, warn and error.
 #log-level: info

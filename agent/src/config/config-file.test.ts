@@ -5,7 +5,8 @@ import { describe, expect, test } from 'vitest';
 import { readCommandLine } from '../config.ts';
 import { parseConfigFile, readConfigFile } from './config-file.ts';
 import { isSetting } from './given.ts';
-import { Flags, OPTIONS, USAGE } from './options.ts';
+import { formatUsage } from './help.ts';
+import { Flags, OPTIONS } from './options.ts';
 
 const PACKAGED = new URL('../../../packaging/etc/swarmd.yaml', import.meta.url);
 
@@ -69,27 +70,27 @@ describe('a configuration file', () => {
   });
 
   test.each([
-    ['a: 1\nlisten-adr: x', '/c.yaml:2: listen-adr: there is no such setting; did you mean listen-addr?'],
-    ['data_root: /x', '/c.yaml:1: data_root: there is no such setting; it is written data-root'],
-    ['help: true', '/c.yaml:1: help: is for the command line only: remove the line'],
+    ['a: 1\nlisten-adr: x', '/c.yaml:2: listen-adr: unknown setting; did you mean listen-addr?'],
+    ['data_root: /x', '/c.yaml:1: data_root: unknown setting; did you mean data-root?'],
+    ['help: true', '/c.yaml:1: help: only valid on the command line; remove this line'],
     ['\nlisten-addr: 2377', '/c.yaml:2: listen-addr "2377": must be HOST:PORT'],
     ['label:\n  - a=b\n  - c', '/c.yaml:3: label "c": must be KEY=VALUE'],
-    ['data-root: [/a, /b]', '/c.yaml:1: data-root: must be one value'],
-    ['label: {a: b}', '/c.yaml:1: label: must be a list of texts, each behind "- "'],
+    ['data-root: [/a, /b]', '/c.yaml:1: data-root: must be a single value'],
+    ['label: {a: b}', '/c.yaml:1: label: must be a list of strings'],
     ['no-database: maybe', '/c.yaml:1: no-database "maybe": must be true or false'],
-    ['dns: [', '/c.yaml:1: is not valid YAML: '],
-    ['hostname: a\nhostname: b', '/c.yaml:2: is not valid YAML: Map keys must be unique'],
-    ['just words', '/c.yaml:1: must consist of lines such as "log-level: info"'],
+    ['dns: [', '/c.yaml:1: invalid YAML: '],
+    ['hostname: a\nhostname: b', '/c.yaml:2: invalid YAML: Map keys must be unique'],
+    ['just words', '/c.yaml:1: must be a YAML mapping, such as "log-level: info"'],
     ['https-proxy: ftp://me:secret@p', '/c.yaml:1: https-proxy "ftp://p": must be http://'],
   ])('%j is refused with its place and a remedy', async (text, message) => {
     await expect(effective(text)).rejects.toThrow(message);
   });
 
   test('a text in an old encoding is refused, and so is a file that somebody named and that is not there', async () => {
-    await expect(effective(Buffer.from([0x61, 0xe4, 0x62]))).rejects.toThrow('save it as UTF-8');
+    await expect(effective(Buffer.from([0x61, 0xe4, 0x62]))).rejects.toThrow('save the file as UTF-8');
     expect(await readConfigFile('/nowhere/c.yaml', true)).toEqual({ settings: [], problems: [] });
     const { problems } = await readConfigFile('/nowhere/c.yaml', false);
-    expect(problems).toEqual(['/nowhere/c.yaml: cannot be read (ENOENT): make it, or leave --config away']);
+    expect(problems).toEqual(['/nowhere/c.yaml: cannot read the file (ENOENT): create it, or omit --config']);
   });
 });
 
@@ -99,10 +100,10 @@ describe('--check-config', () => {
     const args = ['--check-config', '--log-levl=info', 'word', '--dns=x', '--hostname'];
     const line = (await effective(text, args)) as { readonly problems: readonly string[] };
     const expected = [
-      '--log-levl: there is no such flag; did you mean --log-level?',
-      '"word": swarmd takes only flags, such as --log-level=info',
-      '--hostname: needs a value: --hostname=VALUE',
-      '/c.yaml:2: nonsense-xyz: there is no such setting; swarmd --help lists them',
+      '--log-levl: unknown flag; did you mean --log-level?',
+      '"word": unexpected argument; swarmd accepts only flags, such as --log-level=info',
+      '--hostname: requires a value: --hostname=VALUE',
+      '/c.yaml:2: nonsense-xyz: unknown setting; see swarmd --help',
       '/c.yaml:1: listen-addr "1": must be HOST:PORT, with a port of at most 65535',
       '--dns "x": ',
       '/c.yaml:3: label "a": must be KEY=VALUE',
@@ -152,8 +153,8 @@ describe('the packaged file', () => {
   });
 
   test('help names every flag', () => {
-    for (const name of Object.keys(OPTIONS).filter((each) => each !== 'help' && each !== 'version')) {
-      expect(USAGE).toContain(`--${name}`);
+    for (const name of Object.keys(OPTIONS)) {
+      expect(formatUsage()).toMatch(new RegExp(`^  --${name}( \\S+)? {2,}[A-Z]`, 'm'));
     }
   });
 });

@@ -19,7 +19,7 @@ export async function readConfigFile(path: string, isOptional: boolean): Promise
     const code = (error as NodeJS.ErrnoException).code ?? '';
     return isOptional && (code === 'ENOENT' || code === 'ENOTDIR')
       ? { settings: [], problems: [] }
-      : { settings: [], problems: [`${path}: cannot be read (${code}): ${remedyOf(code)}`] };
+      : { settings: [], problems: [`${path}: cannot read the file (${code}): ${remedyOf(code)}`] };
   }
   return parseConfigFile(path, bytes);
 }
@@ -28,11 +28,11 @@ function remedyOf(code: string): string {
   switch (code) {
     case 'ENOENT':
     case 'ENOTDIR':
-      return 'make it, or leave --config away';
+      return 'create it, or omit --config';
     case 'EISDIR':
-      return 'name the file in this folder';
+      return 'this is a directory; specify a file';
     default:
-      return 'run swarmd as a user who may read it';
+      return 'run swarmd as a user with read permission';
   }
 }
 
@@ -53,7 +53,7 @@ function decodeText(bytes: Uint8Array): string | undefined {
 export async function parseConfigFile(path: string, bytes: Uint8Array): Promise<GivenSettings> {
   const text = decodeText(bytes);
   if (text === undefined) {
-    return { settings: [], problems: [`${path}: is neither UTF-8 nor UTF-16: save it as UTF-8`] };
+    return { settings: [], problems: [`${path}: not valid UTF-8 or UTF-16: save the file as UTF-8`] };
   }
   // Most hosts have no such file, and then need no reader for it.
   const { readSettings } = await import('./yaml-settings.ts');

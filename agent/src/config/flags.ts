@@ -18,7 +18,9 @@ export function readFlags(args: readonly string[]): GivenSettings {
   const problems: string[] = [];
   for (const token of tokens) {
     if (token.kind === 'positional') {
-      problems.push(`${JSON.stringify(token.value)}: swarmd takes only flags, such as --log-level=info`);
+      problems.push(
+        `${JSON.stringify(token.value)}: unexpected argument; swarmd accepts only flags, such as --log-level=info`,
+      );
     } else if (token.kind === 'option') {
       const problem = problemOf(token);
       if (problem === undefined) {
@@ -41,13 +43,13 @@ interface FlagToken {
 
 function problemOf({ name, rawName, value, inlineValue }: FlagToken): string | undefined {
   if (!Object.hasOwn(OPTIONS, name)) {
-    return `${rawName}: there is no such flag${remedyOf(name)}`;
+    return `${rawName}: unknown flag${remedyOf(name)}`;
   }
   if (OPTIONS[name as OptionName].type === 'boolean') {
-    return value === undefined ? undefined : `${rawName}: takes no value`;
+    return value === undefined ? undefined : `${rawName}: does not accept a value`;
   }
   const isNextFlag = inlineValue !== true && value?.startsWith('--') === true;
-  return value === undefined || isNextFlag ? `${rawName}: needs a value: ${rawName}=VALUE` : undefined;
+  return value === undefined || isNextFlag ? `${rawName}: requires a value: ${rawName}=VALUE` : undefined;
 }
 
 /** What repeats becomes a list; of anything else the last one holds. */
@@ -65,6 +67,6 @@ function remedyOf(name: string): string {
     ? [nameOf(name)]
     : closest(nameOf(name), Object.keys(OPTIONS));
   return near.length === 0
-    ? '; swarmd --help lists them'
+    ? '; see swarmd --help'
     : `; did you mean ${near.map((each) => `--${each}`).join(' or ')}?`;
 }

@@ -53,11 +53,9 @@ export function missingOnHost(
   return [
     ...files
       .filter(([, path]) => path !== undefined && path !== NONE && !exists(path))
-      .map(([name, path]) => `${name} ${JSON.stringify(path)}: there is nothing at this path`),
+      .map(([name, path]) => `${name} ${JSON.stringify(path)}: no such file or directory`),
     ...(group === undefined || groups.split('\n').some((line) => line.startsWith(`${group}:`))
       ? []
-      : [
-          `socket-group ${JSON.stringify(group)}: there is no such group; make it: groupadd --system ${group}`,
-        ]),
+      : [`socket-group ${JSON.stringify(group)}: group not found; create it: groupadd --system ${group}`]),
   ];
 }

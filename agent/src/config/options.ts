@@ -42,44 +42,6 @@ export const OPTIONS = {
   version: { type: 'boolean' },
 } as const;
 
-/** Printed by `swarmd --help`. */
-export const USAGE = `swarmd: container engine and swarm agent of one host (runs as root)
-
-  --config FILE              settings by the names of these flags, which win (/etc/skep/swarmd.yaml, if it is there)
-  --check-config             say all that is wrong with the settings, or which are in effect, and end (2, or 0)
-
-  --data-root DIR            state that outlives a reboot (/var/lib/skep)
-  --run-root DIR             sockets and pid files (/run/skep)
-  --hostname NAME            name this node shows (the host's own)
-  --advertise-addr IP|IFACE  default of init and join: where other nodes reach this one
-  --data-path-addr IP|IFACE  default of init and join: where VXLAN traffic goes
-  --listen-addr HOST:PORT    manager port (0.0.0.0:2377)
-  --api-addr HOST:PORT       console and REST API (0.0.0.0:8377)
-  --cgroup-parent PATH       cgroup that holds all containers (/skep)
-  --manager-bin FILE|none    program of the manager (the one installed beside swarmd); none: this host can only be a worker
-  --manager-user NAME        unprivileged user it runs as (skep, else nobody)
-  --console-dir DIR|none     static files of the console (those installed beside swarmd)
-  --database-url URL         external PostgreSQL of the history; --no-database: none
-  --socket-group NAME        group that may use the sockets, and so is root here (none; not the manager's own)
-  --docker-socket PATH|auto  also serve the Docker API there, unless it is taken; auto: at /var/run/docker.sock where no
-                             Docker is installed
-  --insecure-registry HOST   registry without TLS (repeat)
-  --registry-mirror URL      asked before Docker Hub; DOMAIN=URL: before another registry (repeat)
-  --registry-certs DIR       authorities of registries: DIR/<host:port>/*.crt (/etc/docker/certs.d)
-  --https-proxy URL          on the way to registries ($HTTPS_PROXY); --http-proxy URL: to those without TLS ($HTTP_PROXY)
-  --no-proxy LIST            names, addresses and networks of registries that need no proxy ($NO_PROXY)
-  --dns IP                   resolver for containers instead of the host's (repeat)
-  --label KEY=VALUE          label of this engine (repeat)
-  --parallel-starts N        containers started at one time (6)
-  --image-gc HIGH:LOW|off    use of the disk in percent at which unused images begin and cease to be removed (90:80);
-                             from HIGH on, a node with less than 4 GiB free gets no new tasks
-  --image-port PORT          where other nodes get the images of this one, at its advertised address (7946); 0: nowhere
-  --image-rate SIZE          bytes that all of them together get in a second, such as 50m (no limit)
-  --userns-remap NAME        root of containers is a subordinate user of default, USER[:GROUP] or UID[:GID]
-  --upgrade-command FILE     program that swarm upgrade has install a package here, whose path it gets (apt, or install.sh)
-  --log-level LEVEL          debug, info, warn or error (info)
-`;
-
 const ListenAddress = z
   .string()
   .refine((text) => parseListenAddress(text).ok, 'must be HOST:PORT, with a port of at most 65535');
@@ -99,10 +61,12 @@ export const Flags = z.strictObject({
   config: z.string().min(1, 'must name a file').optional(),
   'check-config': z.boolean().optional(),
   'data-root': AbsolutePath.default('/var/lib/skep'),
-  'run-root': AbsolutePath.max(80, 'is too long for unix sockets inside it').default('/run/skep'),
+  'run-root': AbsolutePath.max(80, 'is too long for Unix socket paths (at most 80 characters)').default(
+    '/run/skep',
+  ),
   hostname: z
     .string()
-    .regex(/^[a-zA-Z0-9]([a-zA-Z0-9.-]{0,62}[a-zA-Z0-9])?$/, 'must be a host name')
+    .regex(/^[a-zA-Z0-9]([a-zA-Z0-9.-]{0,62}[a-zA-Z0-9])?$/, 'must be a valid hostname')
     .optional(),
   'advertise-addr': z.string().optional(),
   'data-path-addr': z.string().optional(),
@@ -127,7 +91,7 @@ export const Flags = z.strictObject({
     .optional(),
   'insecure-registry': z.array(z.string()).default([]),
   'registry-mirror': z
-    .array(z.string().regex(MIRROR, 'must be URL or DOMAIN=URL, the URL without credentials or a query'))
+    .array(z.string().regex(MIRROR, 'must be URL or DOMAIN=URL, without credentials or a query string'))
     .default([]),
   'registry-certs': AbsolutePath.default('/etc/docker/certs.d'),
   'http-proxy': ProxyAddress.optional(),
@@ -145,9 +109,9 @@ export const Flags = z.strictObject({
     ),
   'image-port': z
     .string()
-    .regex(/^\d{1,5}$/, 'must be a port, or 0 for none')
+    .regex(/^\d{1,5}$/, 'must be a port number, or 0 to disable')
     .transform(Number)
-    .refine((port) => port <= 65_535, 'must be a port, at most 65535')
+    .refine((port) => port <= 65_535, 'must be a port number of at most 65535')
     .default(IMAGE_PORT_DEFAULT),
   'image-rate': z
     .string()

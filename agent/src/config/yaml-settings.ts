@@ -23,7 +23,7 @@ export function readSettings(path: string, text: string): GivenSettings {
   const { contents, errors } = document;
   if (errors.length > 0) {
     const problems = errors.map(
-      ({ message, pos }) => `${path}:${String(lineAt(pos[0]))}: is not valid YAML: ${message}`,
+      ({ message, pos }) => `${path}:${String(lineAt(pos[0]))}: invalid YAML: ${message}`,
     );
     return { settings: [], problems };
   }
@@ -31,7 +31,7 @@ export function readSettings(path: string, text: string): GivenSettings {
     return { settings: [], problems: [] };
   }
   if (!isMap(contents)) {
-    return { settings: [], problems: [`${path}:1: must consist of lines such as "log-level: info"`] };
+    return { settings: [], problems: [`${path}:1: must be a YAML mapping, such as "log-level: info"`] };
   }
   const read = contents.items.map((pair) => readPair({ path, document, lineAt }, pair));
   return {
@@ -59,7 +59,7 @@ function readPair(source: Source, { key, value }: Pair): GivenSetting | string |
   const items = isSeq(node) ? node.items : [value];
   const texts = items.map((item) => textOf(source, item, line));
   if (texts.includes(undefined) || (isSeq(node) && !isList)) {
-    return `${place}: must be ${isList ? 'a list of texts, each behind "- "' : 'one value'}`;
+    return `${place}: must be ${isList ? 'a list of strings' : 'a single value'}`;
   }
   const given = texts.filter((each) => typeof each === 'object');
   if (isList) {
@@ -99,11 +99,11 @@ function unknownName(name: string): string {
   const meant = nameOf(name);
   if (Object.hasOwn(OPTIONS, meant)) {
     return isSetting(meant)
-      ? `there is no such setting; it is written ${meant}`
-      : 'is for the command line only: remove the line';
+      ? `unknown setting; did you mean ${meant}?`
+      : 'only valid on the command line; remove this line';
   }
   const near = closest(meant, Object.keys(OPTIONS).filter(isSetting));
   return near.length === 0
-    ? 'there is no such setting; swarmd --help lists them'
-    : `there is no such setting; did you mean ${near.join(' or ')}?`;
+    ? 'unknown setting; see swarmd --help'
+    : `unknown setting; did you mean ${near.join(' or ')}?`;
 }
