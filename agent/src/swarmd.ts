@@ -91,7 +91,7 @@ export class Swarmd {
     const { usernsRemap } = this.#config;
     const idMap = usernsRemap === undefined ? undefined : readUserRemapping(usernsRemap);
     const { service } = this.#host;
-    service.status('Starts: networks');
+    service.status('Starting: networks');
     const networks = await NetworkManager.open({
       stateDir: join(dataRoot, 'network'),
       runDir: join(runRoot, 'network'),
@@ -99,7 +99,7 @@ export class Swarmd {
     });
     this.#networks = networks;
     const attachments = this.#newAttachments(networks);
-    service.status('Starts: containers');
+    service.status('Starting: containers');
     const engine = await Engine.open(
       defined({
         dataRoot,
@@ -148,7 +148,7 @@ export class Swarmd {
       purge: () => purgeHost({ engine, networks }),
       log: this.#log.child({ component: 'local-api' }),
     });
-    service.status('Starts: its place in the swarm');
+    service.status('Starting: cluster membership');
     await membership.start();
     await this.#listen(socket);
     this.#endEvents = followSwarmEvents({
@@ -279,10 +279,10 @@ export class Swarmd {
         const containers = `${String(running.length)} container${running.length === 1 ? '' : 's'}`;
         const waitsFor = this.#upgrade?.waitsFor ?? '';
         return [
-          `Runs ${containers}`,
-          state === 'inactive' ? 'in no swarm' : `${isManager ? 'manager' : 'worker'}, ${state}`,
+          `Running ${containers}`,
+          state === 'inactive' ? 'not in a cluster' : `${isManager ? 'manager' : 'worker'}, ${state}`,
           ...(error === '' ? [] : [error]),
-          ...(waitsFor === '' ? [] : [`the manager runs an older program and waits for ${waitsFor}`]),
+          ...(waitsFor === '' ? [] : [`the manager upgrade is waiting for ${waitsFor}`]),
         ].join('; ');
       },
       log: this.#log,
@@ -305,9 +305,9 @@ export class Swarmd {
       ['local API', () => this.#local?.close()],
       ['Docker API', () => this.#docker?.close()],
       ['Docker API socket', () => this.#leaveSocket()],
-      ['connection to the manager', () => this.#swarm?.close()],
+      ['manager connection', () => this.#swarm?.close()],
       ['membership', () => this.#membership?.stop({ isBack: !withContainers })],
-      ['cgroup of the service', () => this.#cgroup?.close()],
+      ['service cgroup', () => this.#cgroup?.close()],
       [
         'containers',
         async () => {
@@ -318,14 +318,14 @@ export class Swarmd {
         },
       ],
       ['engine', () => this.#engine?.close()],
-      ['end of the containers', () => endWithHost(ending, this.#host.service)],
+      ['container shutdown', () => endWithHost(ending, this.#host.service)],
       ['networks', () => this.#networks?.close()],
     ];
     for (const [part, stop] of steps) {
       try {
         await stop?.();
       } catch (error) {
-        this.#log.warn({ part, err: errorMessage(error) }, 'part of swarmd did not stop cleanly');
+        this.#log.warn({ part, err: errorMessage(error) }, 'a swarmd component did not stop cleanly');
       }
     }
     this.#store?.close();
@@ -342,7 +342,7 @@ export class Swarmd {
 
   #managerUser(): ServiceUser | undefined {
     const { managerBin, managerUser = DEFAULT_MANAGER_USER } = this.#config;
-    return managerBin === undefined ? undefined : ensureServiceUser(managerUser, 'that the manager runs as');
+    return managerBin === undefined ? undefined : ensureServiceUser(managerUser, 'for the manager');
   }
 
   /**

@@ -283,7 +283,7 @@ describe.skipIf(!hasDockerCli())('docker build', () => {
       await files({ file: 'b' });
       const late = await built('-t', 'late', '--cache-from', 'nosuch', '--cache-from', 'source');
       expect(late).toContain(
-        'WARNING: --cache-from nosuch is not used: it is not on this host; pull it first\n',
+        'WARNING: --cache-from nosuch was skipped: it is not on this host; pull it first\n',
       );
       expect(late.match(/Using cache/g)).toHaveLength(3);
       expect(await run('late', 'cat /two')).not.toBe(two);
@@ -292,7 +292,7 @@ describe.skipIf(!hasDockerCli())('docker build', () => {
     test('an image of which no step can be told says so, and the build goes on', async () => {
       await files({ Dockerfile: `FROM busybox\nRUN ${uuid} > /one\nRUN true` });
       const output = await built('-t', 'other', '--cache-from', 'busybox');
-      expect(output).toContain('WARNING: --cache-from busybox is not used: it has no cache metadata');
+      expect(output).toContain('WARNING: --cache-from busybox was skipped: it has no cache metadata');
       expect(output).toContain('Successfully tagged other:latest');
     });
   });
@@ -402,7 +402,7 @@ describe.skipIf(!hasDockerCli())('docker build', () => {
       const missing = await host.post(
         `/build?remote=${encodeURIComponent('git://127.0.0.1/repo.git#nosuch')}`,
       );
-      expect(missing).toContain('fetching the git repository failed');
+      expect(missing).toContain('failed to fetch the git repository');
     } finally {
       await daemon.stop();
     }

@@ -141,7 +141,7 @@ describe.skipIf(!hasDockerCli() || !existsSync('/proc/net/if_inet6'))('IPv6 on b
     ).toContain('network four has no IPv6 subnet');
     expect(
       await host.refused('run', '--rm', '--network', 'four', '-p', '[::1]:8085:80/sctp', 'busybox', 'true'),
-    ).toContain('SCTP cannot be relayed to an IPv4-only container');
+    ).toContain('SCTP cannot be proxied to an IPv4-only container');
     await host.ok('rm', '-f', 'old');
     await host.ok('network', 'rm', 'four');
   });

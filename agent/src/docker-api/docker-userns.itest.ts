@@ -154,6 +154,6 @@ describe.skipIf(!hasDockerCli())('docker CLI with remapped users', () => {
 test('a flag that cannot be honoured ends swarmd with flag, reason and remedy', async () => {
   const failed = await SwarmdFixture.failure(['--userns-remap=nosuchuser']);
   expect(failed).toContain(
-    '--userns-remap "nosuchuser": there is no user nosuchuser in /etc/passwd: make it (useradd --system nosuchuser)',
+    '--userns-remap "nosuchuser": user nosuchuser not found in /etc/passwd: create it (useradd --system nosuchuser)',
   );
 });

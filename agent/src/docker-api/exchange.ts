@@ -93,7 +93,7 @@ export class Exchange {
       return undefined;
     }
     if (!/^[+-]?\d{1,15}$/.test(value)) {
-      throw new SwarmError('invalid_argument', `invalid value for ${name}: "${value}" is not a whole number`);
+      throw new SwarmError('invalid_argument', `invalid value for ${name}: "${value}" is not an integer`);
     }
     return Number(value);
   }
@@ -242,7 +242,7 @@ export class Exchange {
    */
   hijack(upgradedType: string): Duplex {
     if (this.#upgrade === undefined) {
-      throw new SwarmError('internal', `${this.path} cannot take its connection over`);
+      throw new SwarmError('internal', `${this.path} cannot hijack the connection`);
     }
     const { socket } = this.#upgrade;
     this.#isHijacked = true;

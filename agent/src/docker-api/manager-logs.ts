@@ -93,7 +93,7 @@ function open(
     try {
       inbox.put({ frame: JSON.parse(data.toString('utf8')) as LogsServerFrame, bytes: data.length });
     } catch (error) {
-      inbox.put({ closed: noAnswer('a frame is not JSON', error) });
+      inbox.put({ closed: noAnswer('a frame is not valid JSON', error) });
     }
   });
   socket.once('error', (error) => {

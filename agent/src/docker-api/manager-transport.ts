@@ -60,11 +60,11 @@ function noAnswer(error: unknown, signal: AbortSignal | undefined): SwarmError {
   }
   const code = (error as { readonly code?: string }).code ?? '';
   if (code === 'UND_ERR_HEADERS_TIMEOUT' || code === 'UND_ERR_BODY_TIMEOUT') {
-    return new SwarmError('deadline_exceeded', 'the manager of this host did not answer in time', {
+    return new SwarmError('deadline_exceeded', 'the request to the manager on this host timed out', {
       cause: error,
     });
   }
-  return new SwarmError('unavailable', `the manager of this host does not answer: ${errorMessage(error)}`, {
+  return new SwarmError('unavailable', `the manager on this host is not responding: ${errorMessage(error)}`, {
     cause: error,
   });
 }

@@ -98,7 +98,7 @@ test('every parameter reaches the engine', async () => {
 });
 
 test.each([
-  ['version=2', 501, /\(version=2\) is not supported/],
+  ['version=2', 501, /version=2 is not supported/],
   ['outputs=%5B%7B%22Type%22%3A%22tar%22%7D%5D', 501, /outputs is not supported/],
   ['squash=1', 400, /squash is only supported/],
   ['buildargs=%7B', 400, /error reading buildargs/],

@@ -114,7 +114,7 @@ describe('membership', () => {
     });
     expect([answer.status, answer.json.message]).toEqual([
       501,
-      'Spec.CAConfig.ExternalCAs is not supported: the swarm cannot use external certificate authorities; omit --external-ca',
+      'Spec.CAConfig.ExternalCAs is not supported: omit --external-ca; the cluster uses its built-in CA',
     ]);
     expect(harness.node.lastInit).toBeUndefined();
   });
@@ -360,7 +360,7 @@ describe('services', () => {
       'x-registry-auth': Buffer.from('{"username":"u","password":"p"}').toString('base64url'),
     };
     const created = await harness.call('POST', '/services/create', { body: SPEC, headers });
-    expect(created.json.Warnings).toEqual([expect.stringContaining('not passed on')]);
+    expect(created.json.Warnings).toEqual([expect.stringContaining('were not sent to the nodes')]);
     const { ID, Version } = (await harness.call('GET', `/services/${String(created.json.ID)}`)).json;
     const path = `/services/${String(ID)}/update?version=${String(Version.Index)}`;
     const updated = await harness.call('POST', path, { body: SPEC, headers });

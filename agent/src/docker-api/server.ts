@@ -155,7 +155,7 @@ export class DockerApiServer {
       socket.resume();
     });
     socket.on('error', (error) => {
-      this.#context.log.debug({ err: error }, 'Docker API client broke its connection');
+      this.#context.log.debug({ err: error }, 'Docker API client connection failed');
     });
     void this.#serve(request, response, { socket, head });
   }
@@ -197,7 +197,7 @@ export class DockerApiServer {
     }
     this.#context.log.debug(
       { method: request.method, url: pathOnly(request.url), durMs: performance.now() - startedMs },
-      'Docker API request was served',
+      'Docker API request completed',
     );
   }
 
@@ -211,7 +211,7 @@ export class DockerApiServer {
     if (answer.status === 500) {
       this.#context.log.error(facts, 'Docker API request failed');
     } else {
-      this.#context.log.debug(facts, 'Docker API request was refused');
+      this.#context.log.debug(facts, 'Docker API request rejected');
     }
     if (exchange?.isStarted === true || response.headersSent) {
       exchange?.destroy();

@@ -64,12 +64,12 @@ function followOnce(
           events.publish(event);
         });
       } catch (error) {
-        log.warn({ err: errorMessage(error) }, 'a frame of the manager was not understood');
+        log.warn({ err: errorMessage(error) }, 'failed to parse a frame from the manager');
         end();
       }
     });
     socket.on('error', (error) => {
-      log.debug({ err: errorMessage(error) }, 'the stream of swarm events broke');
+      log.debug({ err: errorMessage(error) }, 'cluster event stream failed');
     });
     socket.on('close', () => {
       signal.removeEventListener('abort', end);

@@ -39,7 +39,7 @@ export function readBodyOfUpgrade(options: UpgradeBodyOptions): Promise<Buffer> 
     };
     const timer = setTimeout(() => {
       finish(() => {
-        reject(new SwarmError('deadline_exceeded', 'the request body did not arrive in time'));
+        reject(new SwarmError('deadline_exceeded', 'timed out reading the request body'));
       });
     }, BODY_TIMEOUT_MS);
     const check = (): void => {
@@ -58,7 +58,7 @@ export function readBodyOfUpgrade(options: UpgradeBodyOptions): Promise<Buffer> 
           reject(
             isSwarmError(error)
               ? error
-              : new SwarmError('internal', 'reading the body failed', { cause: error }),
+              : new SwarmError('internal', 'failed to read the request body', { cause: error }),
           );
         });
       }

@@ -67,9 +67,7 @@ describe.skipIf(!isEnabled || fault !== undefined)('with AppArmor', () => {
     const privileged = await fixture.start({ ...sleeper, security: { privileged: true } });
     expect(await fixture.inside(privileged, LABEL)).toBe('unconfined\n');
     const wrong = { ...sleeper, security: { options: ['apparmor=nosuch'] } };
-    await expect(fixture.engine.containers.create(wrong)).rejects.toThrow(
-      'there is no such profile on this host',
-    );
+    await expect(fixture.engine.containers.create(wrong)).rejects.toThrow('profile not found on this host');
   });
 
   test('users of their own are confined too', async () => {

@@ -227,7 +227,7 @@ describe.each(['crun', 'runc'])('under %s', (runtime) => {
           : [String(MIB), String(2 * MIB), '300', '400'].map((value) => line(value));
       expect(seen()).toEqual(expected);
       await expect(fixture.engine.containers.update(id, { resources: limits })).rejects.toThrow(
-        'Limits of single disks cannot be updated',
+        'Device I/O limits cannot be updated',
       );
       await fixture.engine.containers.update(id, { resources: { pidsLimit: 60 } });
       expect(seen()).toEqual(expected);

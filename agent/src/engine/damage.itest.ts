@@ -77,7 +77,9 @@ test.each([
   const small = await publish('small', 1);
   await expect(fixture.engine.images.pull(large)).rejects.toMatchObject({
     code: 'resource_exhausted',
-    message: expect.stringMatching(/no space left on the disk for .*: remove images or add space/) as string,
+    message: expect.stringMatching(
+      /no space left on the disk for .*: remove images or add disk space/,
+    ) as string,
   });
   await expectSoundStore();
   await fixture.engine.images.pull(small);

@@ -68,7 +68,10 @@ async function removeAtOpen(
   entry: ContainerEntry,
 ): Promise<void> {
   await lifecycle.remove(entry, { removeVolumes: true }).catch((err: unknown) => {
-    context.log.warn({ err, containerId: entry.record.id }, 'a container that ended with its host stays');
+    context.log.warn(
+      { err, containerId: entry.record.id },
+      'failed to remove a container that stopped with the host',
+    );
   });
 }
 
@@ -106,7 +109,7 @@ async function observe(context: EngineContext, entry: ContainerEntry): Promise<v
   if (found === 'waiting' || existsSync(bundle)) {
     // Whoever still makes it must not go on while it is unmade.
     await endCutOffStart(bundle);
-    context.log.info({ containerId: record.id }, 'a start that was cut off was undone');
+    context.log.info({ containerId: record.id }, 'cleaned up an interrupted container start');
   }
   await teardown(context, entry);
   context.exits.forget(record.id);
@@ -202,7 +205,7 @@ async function removeLeftovers(context: EngineContext): Promise<void> {
   for (const runtime of runtimes.values()) {
     for (const id of (await unowned(runtime.stateRoot)).filter((name) => /^[0-9a-f]{64}$/.test(name))) {
       await deleteContainer(runtime, id).catch((err: unknown) => {
-        context.log.warn({ err, containerId: id }, 'a leftover of the runtime stays');
+        context.log.warn({ err, containerId: id }, 'failed to delete an orphaned container from the runtime');
       });
     }
   }

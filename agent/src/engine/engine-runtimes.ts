@@ -53,7 +53,7 @@ export function chooseRuntime(choice: {
     return wanted;
   }
   if (!crunWorks && runtimes.has('runc')) {
-    log.warn({ runtime: 'runc' }, 'crun cannot work with the cgroups of this host, so runc is used');
+    log.warn({ runtime: 'runc' }, 'crun does not support the cgroup setup of this host; using runc');
     return 'runc';
   }
   return 'crun';

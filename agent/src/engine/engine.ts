@@ -161,7 +161,7 @@ export class Engine implements EngineApi {
     this.freezer = new VolumeFreezer(context, this.#lifecycle);
     this.events = context.events;
     this.#logs = new LogRotation((containerId, err) => {
-      context.log.warn({ err, containerId }, 'a log could not be rotated');
+      context.log.warn({ err, containerId }, 'failed to rotate a container log');
     });
     this.#upkeep = setInterval(() => {
       void this.#keepUp();
@@ -175,7 +175,7 @@ export class Engine implements EngineApi {
     });
     this.#collection = setInterval(() => {
       this.collectImages().catch((err: unknown) => {
-        context.log.error({ err }, 'collecting images failed');
+        context.log.error({ err }, 'image garbage collection failed');
       });
     }, COLLECTION_INTERVAL_MS);
     this.#collection.unref();
@@ -193,7 +193,7 @@ export class Engine implements EngineApi {
     }
     const host = await observePrograms();
     for (const fault of programFaults(host)) {
-      log.warn({ fault }, 'a program that swarmd relies on is missing or too old');
+      log.warn({ fault }, 'a required program is missing or too old');
     }
     const { programs } = host;
     const runtimes = findRuntimes(paths, programs);
@@ -364,7 +364,7 @@ export class Engine implements EngineApi {
       try {
         rmdirSync(directory);
       } catch (err: unknown) {
-        this.#context.log.debug({ err, directory }, 'a cgroup stays');
+        this.#context.log.debug({ err, directory }, 'failed to remove a cgroup');
       }
     }
   }
@@ -387,7 +387,7 @@ export class Engine implements EngineApi {
     try {
       await this.#lifecycle.noticeExit(containerId);
     } catch (err: unknown) {
-      this.#context.log.error({ err, containerId }, 'dealing with an exit failed');
+      this.#context.log.error({ err, containerId }, 'failed to handle a container exit');
     }
   }
 
@@ -411,7 +411,7 @@ export class Engine implements EngineApi {
           await this.#logs.look(record.id, { path: log, controlPath: `${bundle}/ctl` }, limits);
         }
       } catch (err: unknown) {
-        this.#context.log.warn({ err, containerId: record.id }, 'upkeep of a container failed');
+        this.#context.log.warn({ err, containerId: record.id }, 'periodic container check failed');
       }
     }
   }
@@ -448,7 +448,7 @@ function openAppArmor(log: Logger): AppArmor {
 function kernelFilters(log: Logger): boolean {
   const isAvailable = existsSync('/proc/sys/kernel/seccomp/actions_avail');
   if (!isAvailable) {
-    log.warn('this kernel has no seccomp: containers run without a filter of system calls');
+    log.warn('the kernel does not support seccomp: containers run without system call filtering');
   }
   return isAvailable;
 }

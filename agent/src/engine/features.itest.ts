@@ -412,7 +412,7 @@ test('devices that a driver describes come with their variables, files and hooks
   }
   const gpus = [{ driver: 'cdi', ids: [`${kind}=0`] }];
   await expect(fixture.start({ ...sleeper, resources: { gpus } })).rejects.toThrow(
-    `this node has no devices ${kind}`,
+    `this node has no devices of kind "${kind}"`,
   );
 });
 

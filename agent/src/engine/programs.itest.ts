@@ -75,7 +75,7 @@ test('a container that would go without its filter is refused, unless that was a
   fixture = await EngineFixture.create();
   await fixture.loadBusybox();
   await expect(fixture.start(sleeper)).rejects.toThrow(
-    "the container's system calls would not be filtered: crun has set no filter. Install a current crun",
+    "the container's system calls would not be filtered: crun did not apply a seccomp filter. Install a current crun",
   );
   expect(await fixture.engine.containers.list()).toEqual([]);
   await fixture.start({ ...sleeper, security: { options: ['seccomp=unconfined'] } });
@@ -161,8 +161,8 @@ test('what is missing or too old is said once, when the engine opens', async () 
   const log = pino({ level: 'warn' }, { write: (line: string) => void lines.push(line) });
   fixture = await EngineFixture.create({ log });
   expect(lines.map((line) => (JSON.parse(line) as { fault?: string }).fault)).toEqual([
-    `${programs}/runc cannot be run (libseccomp.so.2: cannot open): apt install --reinstall runc`,
+    `cannot run ${programs}/runc (libseccomp.so.2: cannot open): apt install --reinstall runc`,
     'conmon 2.0.20 is too old, so containers do not start: install conmon 2.0.23 or later',
-    'nft 0.9.8 is too old, so containers get no network: install nftables 1.0.2 or later',
+    'nft 0.9.8 is too old, so containers have no networking: install nftables 1.0.2 or later',
   ]);
 });

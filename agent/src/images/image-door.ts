@@ -66,7 +66,7 @@ export class ImageDoor {
     this.#server.setTimeout(IDLE_MAX_MS);
     this.#server.on('request', (request, response) => {
       this.#serve(request, response).catch((error: unknown) => {
-        this.#options.log.debug({ err: errorMessage(error) }, 'a request of another node was not completed');
+        this.#options.log.debug({ err: errorMessage(error) }, 'failed to serve a request from another node');
         response.destroy();
       });
     });
@@ -79,7 +79,7 @@ export class ImageDoor {
       this.#server.listen({ port, host }, () => {
         this.#server.off('error', reject);
         this.#server.on('error', (error) => {
-          this.#options.log.warn({ err: errorMessage(error) }, 'a connection for images failed');
+          this.#options.log.warn({ err: errorMessage(error) }, 'image server connection failed');
         });
         resolve();
       });
@@ -195,7 +195,7 @@ export class ImageDoor {
       for (let at = first; at <= last;) {
         const { bytesRead } = await file.read(block, 0, Math.min(block.length, last - at + 1), at);
         if (bytesRead === 0) {
-          throw new SwarmError('data_loss', `${path} is shorter than it was`);
+          throw new SwarmError('data_loss', `${path} was truncated`);
         }
         await this.#share.take(nodeId, bytesRead);
         await sent(response, block.subarray(0, bytesRead));
@@ -211,7 +211,7 @@ export class ImageDoor {
 function sent(response: ServerResponse, bytes: Buffer): Promise<void> {
   return new Promise((resolve, reject) => {
     const close = (): void => {
-      reject(new SwarmError('cancelled', 'whoever fetched it has gone'));
+      reject(new SwarmError('cancelled', 'the client disconnected'));
     };
     response.once('close', close);
     response.write(bytes, (error) => {

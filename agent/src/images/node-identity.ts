@@ -24,12 +24,12 @@ export function nodeIdOf(
     !certificate.checkIssued(authority) ||
     !certificate.verify(authority.publicKey)
   ) {
-    throw new SwarmError('unauthenticated', "the other end has no certificate of this cluster's authority");
+    throw new SwarmError('unauthenticated', "the peer's certificate was not issued by this cluster's CA");
   }
   if (certificate.validToDate.getTime() < nowMs || certificate.validFromDate.getTime() > nowMs) {
     throw new SwarmError(
       'unauthenticated',
-      `the certificate at the other end is good from ${certificate.validFrom} to ${certificate.validTo} only`,
+      `the peer's certificate is only valid from ${certificate.validFrom} to ${certificate.validTo}`,
     );
   }
   const { subject } = certificate.toLegacyObject();
@@ -37,7 +37,7 @@ export function nodeIdOf(
   if (subject.O !== cluster || !NODE_UNITS.includes(subject.OU) || typeof subject.CN !== 'string') {
     throw new SwarmError(
       'unauthenticated',
-      'the certificate at the other end is not one of a node of this cluster',
+      "the peer's certificate does not belong to a node of this cluster",
     );
   }
   return subject.CN;
@@ -71,7 +71,7 @@ function refusal(
     const found = nodeIdOf(socket.getPeerX509Certificate(), expected.own, expected.nowMs);
     return found === expected.nodeId
       ? undefined
-      : new SwarmError('unauthenticated', `node ${found} answers there, not ${expected.nodeId}`);
+      : new SwarmError('unauthenticated', `connected to node ${found}, but expected node ${expected.nodeId}`);
   } catch (error) {
     return error instanceof Error ? error : new Error(String(error));
   }

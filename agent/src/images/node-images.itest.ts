@@ -120,12 +120,14 @@ test('only nodes of the cluster are given anything, and believed', async () => {
   const from = [{ nodeId: 'second', addr: second.addr }];
   try {
     const stranger = await aHost('stranger', strangers.worker('stranger'));
-    await expect(fetchTo(stranger, from).done).rejects.toThrow(/no certificate of this cluster/);
+    await expect(fetchTo(stranger, from).done).rejects.toThrow(/not issued by this cluster's CA/);
     const other = await aHost('other', certificates.worker('other', 'another-cluster'));
-    await expect(fetchTo(other, from).done).rejects.toThrow(/not one of a node of this cluster/);
+    await expect(fetchTo(other, from).done).rejects.toThrow(/does not belong to a node of this cluster/);
     const fifth = await aHost('fifth');
     const impostor = [{ nodeId: 'builder', addr: second.addr }];
-    await expect(fetchTo(fifth, impostor).done).rejects.toThrow(/node second answers there, not builder/);
+    await expect(fetchTo(fifth, impostor).done).rejects.toThrow(
+      /connected to node second, but expected node builder/,
+    );
     const url = `https://${second.addr}/v2/app/manifests/${image.manifestDigest}`;
     await expect(ask(url, {})).rejects.toThrow();
     await expect(ask(url, strangers.worker('stranger'))).rejects.toThrow();

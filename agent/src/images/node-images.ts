@@ -188,15 +188,15 @@ export class NodeImages implements ClusterImages {
             return line.ask(question);
           },
           fetch: (manifest, sources, failed) => {
-            const from = refusal === undefined ? '' : ', since the registry does not give it';
-            options.onProgress?.({ id: '', status: `Pulling from other nodes of the cluster${from}` });
+            const from = refusal === undefined ? '' : ', because the pull from the registry failed';
+            options.onProgress?.({ id: '', status: `Pulling from other nodes in the cluster${from}` });
             return this.#fetch({ image, manifest, sources }, { ...options, failed });
           },
           pull,
           pause: (durationMs) => {
             if (!hasToldWait) {
               hasToldWait = true;
-              options.onProgress?.({ id: '', status: 'Waiting for another node that is getting it' });
+              options.onProgress?.({ id: '', status: 'Waiting for another node to pull the image' });
             }
             return this.#pause(durationMs);
           },
@@ -224,7 +224,10 @@ export class NodeImages implements ClusterImages {
       const image = { image: reference, manifest, sources: answer.sources };
       return await this.#options.engine.shared.describe(await this.#atNodes(image));
     } catch (error) {
-      this.#options.log.debug({ image: reference, err: errorMessage(error) }, 'no node described the image');
+      this.#options.log.debug(
+        { image: reference, err: errorMessage(error) },
+        'failed to resolve the image from other nodes',
+      );
       return undefined;
     }
   }
@@ -238,7 +241,7 @@ export class NodeImages implements ClusterImages {
     const fetched = await engine.shared.fetch(await this.#atNodes(image), options);
     log.info(
       { image: image.image, nodes: image.sources.map(({ nodeId }) => nodeId), durMs: nowMs() - startMs },
-      'image came from other nodes',
+      'pulled image from other nodes',
     );
     return fetched;
   }
@@ -279,7 +282,7 @@ export class NodeImages implements ClusterImages {
         const { port, log } = this.#options;
         log[this.#hasWarned ? 'debug' : 'warn'](
           { port, err: errorMessage(error) },
-          'this node gives no images to others for now: the port could not be opened',
+          'failed to open the image port; other nodes cannot pull images from this node',
         );
         this.#hasWarned = true;
       });

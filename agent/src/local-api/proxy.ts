@@ -46,7 +46,7 @@ export function proxyRequest(
       sendProblem(
         outgoing,
         'unavailable',
-        `the manager of this host does not answer: ${errorMessage(error)}; it may be starting`,
+        `the manager on this host is not responding: ${errorMessage(error)}; it may still be starting`,
       );
     }
   });
@@ -82,7 +82,7 @@ export function proxyUpgrade(
   };
   upstream.on('error', () => {
     if (!isConnected) {
-      refuseUpgrade(client, 503, 'the manager of this host does not answer');
+      refuseUpgrade(client, 503, 'the manager on this host is not responding');
     }
   });
   // A slow client still gets the bytes that are queued for it.

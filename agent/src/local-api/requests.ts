@@ -25,8 +25,8 @@ export type InitRequest = z.infer<typeof InitRequest>;
 
 export const JoinRequest = z.strictObject({
   /** host:port of managers. */
-  remoteAddrs: z.array(Address).min(1, 'give the address of at least one manager').max(64),
-  token: z.string().min(1, 'give the join token').max(200),
+  remoteAddrs: z.array(Address).min(1, 'at least one manager address is required').max(64),
+  token: z.string().min(1, 'a join token is required').max(200),
   advertiseAddr: Address.exactOptional(),
   listenAddr: Address.exactOptional(),
   dataPathAddr: Address.exactOptional(),
@@ -52,7 +52,7 @@ export function restoreRequest(request: IncomingMessage): {
   if (typeof passphrase !== 'string') {
     throw new SwarmError(
       'invalid_argument',
-      'give the passphrase of the backup in the header x-skep-passphrase',
+      'the backup passphrase is required in the x-skep-passphrase header',
     );
   }
   return {
@@ -81,7 +81,7 @@ function validated<S extends z.ZodType>(schema: S, value: unknown): z.infer<S> {
       message: issue.message,
     }));
     const [first] = fields;
-    throw new SwarmError('invalid_argument', `${first?.path ?? ''}: ${first?.message ?? 'not understood'}`, {
+    throw new SwarmError('invalid_argument', `${first?.path ?? ''}: ${first?.message ?? 'invalid value'}`, {
       fields,
     });
   }
@@ -94,7 +94,7 @@ async function readText(request: IncomingMessage): Promise<string> {
   for await (const chunk of request as AsyncIterable<Buffer>) {
     size += chunk.length;
     if (size > BODY_BYTES_MAX) {
-      throw new SwarmError('too_large', `the body is longer than ${String(BODY_BYTES_MAX)} bytes`);
+      throw new SwarmError('too_large', `the request body is larger than ${String(BODY_BYTES_MAX)} bytes`);
     }
     chunks.push(chunk);
   }
@@ -105,7 +105,7 @@ function parseJson(text: string): unknown {
   try {
     return text.trim() === '' ? {} : JSON.parse(text);
   } catch (error) {
-    throw new SwarmError('invalid_argument', `the body is not valid JSON: ${errorMessage(error)}`, {
+    throw new SwarmError('invalid_argument', `the request body is not valid JSON: ${errorMessage(error)}`, {
       cause: error,
     });
   }

@@ -47,7 +47,7 @@ export interface LocalApiOptions {
 }
 
 const NOT_MANAGER =
-  'This node is not a swarm manager. Use "swarm init" or "swarm join" to connect this node to a swarm, or ask a manager.';
+  'This node is not a swarm manager. Use "swarm init" or "swarm join" to connect this node to a cluster, or run the command on a manager.';
 
 /**
  * The native socket of a host. `/local/v1/...` is answered by swarmd itself: it works on every host, part of a swarm or
@@ -148,14 +148,14 @@ export class LocalApiServer {
         return;
       case 'POST /init': {
         const nodeId = await node.init(await readBody(request, InitRequest));
-        log.info({ nodeId }, 'cluster was made');
+        log.info({ nodeId }, 'cluster created');
         sendJson(response, { nodeId });
         return;
       }
       case 'POST /restore': {
         const { options, passphrase } = restoreRequest(request);
         const nodeId = await node.restore(options, { file: request, passphrase });
-        log.info({ nodeId }, 'cluster was restored');
+        log.info({ nodeId }, 'cluster restored');
         sendJson(response, { nodeId });
         return;
       }
@@ -182,7 +182,7 @@ export class LocalApiServer {
         sendJson(response, {});
         return;
       default:
-        throw new SwarmError('not_found', `swarmd has no ${route}`);
+        throw new SwarmError('not_found', `unknown API route: ${route}`);
     }
   }
 
@@ -191,7 +191,7 @@ export class LocalApiServer {
     if (state !== 'inactive') {
       throw new SwarmError(
         'failed_precondition',
-        'this host is part of a swarm; leave it first: swarm leave --force',
+        'this host is part of a cluster; leave it first: swarm leave --force',
       );
     }
     await this.#options.purge();

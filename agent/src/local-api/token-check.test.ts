@@ -27,7 +27,7 @@ test('a request with a token acts on the host only as an administrator', async (
   await assertTokenMayUseHost('POST /leave', 'admin', socket);
   await assertTokenMayUseHost('GET /info', 'viewer', socket);
   await expect(assertTokenMayUseHost('POST /init', 'viewer', socket)).rejects.toThrow(
-    'requires the role admin',
+    'requires the admin role',
   );
   await expect(assertTokenMayUseHost('POST /leave', 'unknown', socket)).rejects.toThrow('not valid');
 });

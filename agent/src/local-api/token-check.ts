@@ -39,7 +39,7 @@ export async function assertTokenMayUseHost(
     );
   }
   if (me.role !== 'admin') {
-    throw new SwarmError('permission_denied', 'this request acts on the host and requires the role admin');
+    throw new SwarmError('permission_denied', 'this request acts on the host and requires the admin role');
   }
 }
 

@@ -156,7 +156,7 @@ test('without managers what is attached starts again, also after a restart, and 
   await world.start('7', 'front');
   expect(world.made.at(-1)).toBe('7 10.0.1.7');
   await expect(world.start('8', 'front')).rejects.toThrow(
-    'Could not attach to network front: no manager answers, and only they know',
+    'Could not attach to network front: no manager is reachable to allocate an address',
   );
 });
 

@@ -96,7 +96,7 @@ export class ClusterAttachments implements NetworkProvider {
     } catch (err) {
       // The managers have them all: what still runs is asked for anew with its next start.
       this.#isUsed = true;
-      options.log.warn({ err }, 'remembered addresses on cluster networks were not readable');
+      options.log.warn({ err }, 'failed to read the saved overlay network attachments');
     }
   }
 
@@ -134,7 +134,10 @@ export class ClusterAttachments implements NetworkProvider {
           this.tellSoon(LOOK_AGAIN_MS);
         }
       } catch (error) {
-        this.#options.log.debug({ err: errorMessage(error) }, 'managers were not told of containers');
+        this.#options.log.debug(
+          { err: errorMessage(error) },
+          'failed to report attached containers to the managers',
+        );
         this.tellSoon(RETRY_MS);
       }
     };
@@ -151,7 +154,7 @@ export class ClusterAttachments implements NetworkProvider {
       const network = this.#line?.isMember() === true ? await this.#line.find(reference) : undefined;
       return network === undefined ? undefined : clusterView(network);
     } catch (error) {
-      this.#options.log.debug({ err: errorMessage(error) }, 'managers were not asked for a network');
+      this.#options.log.debug({ err: errorMessage(error) }, 'failed to look up a network on the managers');
       return undefined;
     }
   }
@@ -272,15 +275,15 @@ export class ClusterAttachments implements NetworkProvider {
       // What builds an image is no container that anybody could be told of.
       throw new SwarmError(
         'unimplemented',
-        `network ${names}: only containers join cluster networks; build with --network host or default`,
+        `network ${names}: builds cannot use overlay networks; build with --network host or default`,
       );
     }
     const list = listToTell(seen, this.#held, wish);
     if (list.length > ATTACHED_CONTAINERS_MAX) {
       throw new SwarmError(
         'resource_exhausted',
-        `Could not attach to network ${names}: this host has ${String(ATTACHED_CONTAINERS_MAX)} containers on cluster ` +
-          'networks, which is the most; run further ones as a service',
+        `Could not attach to network ${names}: this host has reached the limit of ${String(ATTACHED_CONTAINERS_MAX)} standalone containers on overlay ` +
+          'networks; run additional containers as a service',
       );
     }
     const answer = await this.#exchange(list).catch((error: unknown) => {
@@ -300,7 +303,7 @@ export class ClusterAttachments implements NetworkProvider {
       if (waitedMs >= NETWORK_WAIT_MS) {
         throw new SwarmError(
           'unavailable',
-          `Could not attach to network ${name}: the managers have not told this host of it yet; try again`,
+          `Could not attach to network ${name}: this host has not received the network from the managers yet; try again`,
         );
       }
       await new Promise<void>((resolve) => {
@@ -333,7 +336,7 @@ export class ClusterAttachments implements NetworkProvider {
       if (error !== undefined) {
         this.#options.log.warn(
           { containerId, network, err: error.message },
-          'container has no place on a network',
+          'failed to allocate a network address for a container',
         );
       }
     }
@@ -349,7 +352,7 @@ export class ClusterAttachments implements NetworkProvider {
   async #seen(wishing?: string): Promise<SeenContainer[]> {
     const containers = this.#containers;
     if (containers === undefined) {
-      throw new SwarmError('unavailable', 'the containers of this host are not known yet');
+      throw new SwarmError('unavailable', 'the containers on this host have not been loaded yet');
     }
     const wanted = new Set([...this.#held.map(({ containerId }) => containerId), wishing]);
     const seen: SeenContainer[] = [];
@@ -391,7 +394,7 @@ function refusal(network: string, place: AttachmentPlace | undefined): SwarmErro
   if (record === undefined) {
     return new SwarmError(
       'unavailable',
-      `Could not attach to network ${network}: the managers did not say why`,
+      `Could not attach to network ${network}: the managers returned no address`,
     );
   }
   const { code, message } = record;
@@ -413,8 +416,8 @@ function unanswered(network: string, error: unknown): SwarmError {
     ? new SwarmError('unimplemented', `Could not attach to network ${network}: ${error.message}`)
     : new SwarmError(
         'unavailable',
-        `Could not attach to network ${network}: no manager answers, and only they know networks and free addresses of ` +
-          `the swarm; containers that are attached already go on (${errorMessage(error)})`,
+        `Could not attach to network ${network}: no manager is reachable to allocate an address; ` +
+          `containers that are already attached are not affected (${errorMessage(error)})`,
         { cause: error },
       );
 }

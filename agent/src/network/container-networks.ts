@@ -173,7 +173,7 @@ export class ContainerNetworks implements NetworkProvider {
       } catch (err) {
         logger.error(
           { err, containerId: item.request.containerId },
-          'container network could not be taken over',
+          'failed to restore the network of a running container',
         );
       }
     }
@@ -349,7 +349,10 @@ export class ContainerNetworks implements NetworkProvider {
     const { containerId } = request;
     netns.leaveTo(containerId, pid);
     if (!netns.isAlive(containerId)) {
-      throw new SwarmError('not_found', `network namespace of container ${request.containerName} is gone`);
+      throw new SwarmError(
+        'not_found',
+        `the network namespace of container ${request.containerName} no longer exists`,
+      );
     }
     const networks = this.#networks();
     const attachments = adoptedAttachments(request, prepared);

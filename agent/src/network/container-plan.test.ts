@@ -57,8 +57,8 @@ describe('attachments', () => {
       prefixLength: 24,
       networkId: 'front',
     });
-    expect(() => plan('front')).toThrow(/the managers have given no address on it/);
-    expect(() => plan('front', '10.9.9.9')).toThrow(/is in no subnet of network front/);
+    expect(() => plan('front')).toThrow(/the managers have not allocated an address on it/);
+    expect(() => plan('front', '10.9.9.9')).toThrow(/is not in any subnet of network front/);
     expect(() => plan('nowhere')).toThrow(/network nowhere not found/);
   });
 
@@ -199,11 +199,11 @@ describe('local networks', () => {
   test.each([
     [{ name: 'a\nb' }, /network name "a\\nb" is not valid/],
     [{ name: ' ' }, /network name " " is not valid/],
-    [{ name: 'container:a' }, /do not begin with container:/],
-    [{ name: 'a', driver: 'ipvlan' }, /driver ipvlan is not a driver for local networks/],
+    [{ name: 'container:a' }, /or the prefix container:/],
+    [{ name: 'a', driver: 'ipvlan' }, /driver ipvlan does not support local networks/],
     [{ name: 'a', ipam: [{}, {}] }, /at most one IPv4 subnet/],
     [{ name: 'a', options: { 'com.docker.network.bridge.enable_icc': 'no' } }, /is not true or false/],
-    [{ name: 'a', options: { 'com.docker.network.bridge.name': 'a b' } }, /is not a name for a device/],
+    [{ name: 'a', options: { 'com.docker.network.bridge.name': 'a b' } }, /is not a valid interface name/],
     [{ name: 'a', options: { 'com.docker.network.driver.mtu': '1' } }, /mtu 1 is not a number from/],
   ])('%j is refused', (spec, message) => {
     expect(() => make(spec)).toThrow(message);

@@ -123,8 +123,8 @@ export function planAttachment(input: AttachmentInput): LocalAttachment {
   if (network.kind === 'overlay' && wanted.ipv4Address === undefined) {
     throw new SwarmError(
       'unimplemented',
-      `network ${network.name} is a cluster network, and the managers have given no address on it; ` +
-        'only containers of a host that is in the swarm can join it',
+      `network ${network.name} is an overlay network, and the managers have not allocated an address on it; ` +
+        'the host must be part of the cluster to attach containers',
     );
   }
   if (network.kind === 'overlay' && isEncryptedNetwork(network.network.driverOpts)) {
@@ -165,7 +165,7 @@ function linkLocalOf(
   if (strange !== undefined) {
     throw new SwarmError(
       'invalid_argument',
-      `network ${name}: ${strange} is no link-local address; use one of 169.254.0.0/16`,
+      `network ${name}: ${strange} is not a link-local address; use an address in 169.254.0.0/16`,
     );
   }
   return linkLocalAddresses.length === 0 ? {} : { linkLocalAddresses };
@@ -218,13 +218,16 @@ function requirePool(network: JoinableNetwork, address: string, family: IpFamily
     throw new SwarmError(
       'invalid_argument',
       `network ${network.name} has no IPv${family} subnet for the address ${address}; ` +
-        `leave the address out, or use a network that was created with --ipv${family}`,
+        `omit the address, or use a network that was created with --ipv${family}`,
     );
   }
   requireIp(address, 'address', family);
   const pool = network.kind === 'local' && others.length === 0 ? first : poolFor(network, address);
   if (pool === undefined) {
-    throw new SwarmError('invalid_argument', `address ${address} is in no subnet of network ${network.name}`);
+    throw new SwarmError(
+      'invalid_argument',
+      `address ${address} is not in any subnet of network ${network.name}`,
+    );
   }
   return pool;
 }
@@ -322,8 +325,8 @@ export function hostAddressesOf(
   if (wanted?.family === 6 && !hasIpv6 && publication.protocol === 'sctp') {
     throw new SwarmError(
       'invalid_argument',
-      `port publication: ${hostAddress} is an IPv6 address, and SCTP cannot be relayed to an IPv4-only container; ` +
-        'put it on a network that was created with --ipv6',
+      `cannot publish port: ${hostAddress} is an IPv6 address, and SCTP cannot be proxied to an IPv4-only container; ` +
+        'connect it to a network that was created with --ipv6',
     );
   }
   return [wanted === undefined ? hostAddress : formatIp(wanted)];
@@ -404,10 +407,7 @@ function checkedMac(text: string | undefined): string | undefined {
     return undefined;
   }
   if (!/^([0-9a-fA-F]{2}:){5}[0-9a-fA-F]{2}$/.test(text)) {
-    throw new SwarmError(
-      'invalid_argument',
-      `mac address ${text} is not valid; write it like 02:42:ac:11:00:02`,
-    );
+    throw new SwarmError('invalid_argument', `invalid MAC address ${text}; use the format 02:42:ac:11:00:02`);
   }
   return text.toLowerCase();
 }

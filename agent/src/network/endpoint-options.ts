@@ -31,7 +31,7 @@ function parseSysctl(text: string): readonly [path: string, value: string] {
   if (value === undefined) {
     throw new SwarmError(
       'invalid_argument',
-      `${SYSCTLS}: unrecognised network interface sysctl '${text.slice(0, 80)}'; write it like net.ipv4.conf.IFNAME.log_martians=1`,
+      `${SYSCTLS}: unrecognised network interface sysctl '${text.slice(0, 80)}'; use the format net.ipv4.conf.IFNAME.log_martians=1`,
     );
   }
   return [[family, group, 'IFNAME', name].join('/'), value];

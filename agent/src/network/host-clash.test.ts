@@ -27,14 +27,14 @@ const cluster = {
 
 test('a network that covers what the host needs is refused, with the reason', () => {
   const sentences = [...hostClashes(cluster, HOST).values()];
-  expect(sentences.map((sentence) => /covers (.*);/.exec(sentence)?.[1])).toEqual([
+  expect(sentences.map((sentence) => /contains (.*);/.exec(sentence)?.[1])).toEqual([
     'the host 10.88.0.1',
     'the manager 10.99.0.1',
     "this host's gateway 192.168.7.1",
     "this host's resolver 172.30.0.2",
   ]);
   expect(sentences[0]).toBe(
-    'network lan: its subnet 10.88.0.0/24 covers the host 10.88.0.1; recreate it with a subnet that no host uses',
+    'network lan: subnet 10.88.0.0/24 contains the host 10.88.0.1; recreate it with a subnet that no host uses',
   );
 });
 

@@ -42,7 +42,7 @@ function clashOf(
     const found = prefix === undefined ? undefined : needed.find((one) => containsIp(prefix, one.address));
     if (found !== undefined) {
       return (
-        `network ${name}: its subnet ${subnet} covers ${found.what} ${formatIp(found.address)}; ` +
+        `network ${name}: subnet ${subnet} contains ${found.what} ${formatIp(found.address)}; ` +
         'recreate it with a subnet that no host uses'
       );
     }

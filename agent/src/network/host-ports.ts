@@ -46,7 +46,10 @@ export class HostPorts {
    */
   take(request: PortRequest): number {
     for (const address of request.hostAddresses.filter((one) => parseIp(one) === undefined)) {
-      throw new SwarmError('invalid_argument', `port publication: ${address.slice(0, 80)} is no IP address`);
+      throw new SwarmError(
+        'invalid_argument',
+        `cannot publish port: ${address.slice(0, 80)} is not an IP address`,
+      );
     }
     if (request.first === 0) {
       return this.#takeAny(request);
@@ -129,7 +132,10 @@ export class HostPorts {
         return port;
       }
     }
-    throw new SwarmError('resource_exhausted', 'no free port is left on this host; unpublish some');
+    throw new SwarmError(
+      'resource_exhausted',
+      'no free port is left on this host; remove some published ports',
+    );
   }
 
   /** All addresses or none. */

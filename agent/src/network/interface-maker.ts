@@ -56,7 +56,7 @@ export class InterfaceMaker {
     } catch (error) {
       throw new SwarmError(
         'unavailable',
-        `the network of container ${name} could not be made: ${errorMessage(error)}`,
+        `failed to set up networking for container ${name}: ${errorMessage(error)}`,
         { cause: error },
       );
     } finally {

@@ -56,8 +56,8 @@ describe('the plan of a host with IPv6 networks', () => {
     const plan = planNetworks({ ...IPV6_INPUT, host });
     expect(plan.nft6).toBeUndefined();
     expect(plan.problems).toEqual([
-      'network six: this host has no IPv6 now; its containers have IPv4 only',
-      'network vault: this host has no IPv6 now; its containers have IPv4 only',
+      'network six: IPv6 is unavailable on this host; containers use IPv4 only',
+      'network vault: IPv6 is unavailable on this host; containers use IPv4 only',
     ]);
     const state = new HostNetwork({ naming: DEFAULT_NAMING });
     state.putLocalNetwork(IPV6_BRIDGE);
@@ -163,7 +163,7 @@ test.each([
 
 test('SCTP on an IPv6 host address needs a container with IPv6', () => {
   expect(() => hostAddressesOf({ containerPort: 80, protocol: 'sctp', hostAddress: '::1' }, false)).toThrow(
-    /::1 is an IPv6 address, and SCTP cannot be relayed/,
+    /::1 is an IPv6 address, and SCTP cannot be proxied/,
   );
 });
 

@@ -73,7 +73,7 @@ export class KernelFollower {
   /** Whether they may have, as far as the news tell. */
   #isUnsure = false;
   #lookedAtMs = Number.NEGATIVE_INFINITY;
-  readonly #passes = new SharedPass(() => this.#pass(), 'the networks of this host are closed');
+  readonly #passes = new SharedPass(() => this.#pass(), 'the network manager is shut down');
 
   constructor(options: KernelFollowerOptions) {
     this.#options = options;
@@ -142,11 +142,11 @@ export class KernelFollower {
       const known = this.#found;
       this.#found = applyOps(known, [...ops.additions, ...ops.removals]);
       if (ops.lostVeths.length > 0) {
-        logger.error({ devices: ops.lostVeths }, 'container interfaces are gone');
+        logger.error({ devices: ops.lostVeths }, 'container interfaces are missing');
       }
       this.stats.problems = [
         ...plan.problems,
-        ...ops.lostVeths.map((name) => `interface ${name} of a container is gone; restart the container`),
+        ...ops.lostVeths.map((name) => `container interface ${name} is missing; restart the container`),
         ...this.#firewalls.problems,
       ];
       // What was about a device that has left in the meantime is no failure.
@@ -162,7 +162,7 @@ export class KernelFollower {
     } catch (error) {
       this.stats.failures += 1;
       this.stats.problems = [...plan.problems, errorMessage(error)];
-      logger.warn({ err: error, retries: this.#retries }, 'kernel did not follow the network plan');
+      logger.warn({ err: error, retries: this.#retries }, 'failed to apply the network configuration');
       this.#mustLook = true;
       this.#nft.forget();
       const wait = RETRY_MS[Math.min(this.#retries, RETRY_MS.length - 1)] ?? LOOK_EVERY_MS;
@@ -216,7 +216,10 @@ export class KernelFollower {
     try {
       this.#watch = new KernelWatch();
     } catch (err) {
-      this.#options.logger.warn({ err }, 'the kernel tells no news; it is looked at once a minute only');
+      this.#options.logger.warn(
+        { err },
+        'failed to subscribe to kernel network events; polling once a minute instead',
+      );
     }
     this.#listenTimer = setInterval(() => {
       this.#listen();
@@ -255,7 +258,7 @@ export class KernelFollower {
   async #lookAgain(): Promise<void> {
     try {
       if (!(await this.#nft.check())) {
-        this.#options.logger.warn('nft table was changed by someone else');
+        this.#options.logger.warn('the nftables table was changed by another program');
       }
       this.#mustLook = true;
       await this.follow();
@@ -290,7 +293,7 @@ function failureOf(failures: readonly FailedOp[]): SwarmError {
   const more = failures.length > 1 ? ` (and ${String(failures.length - 1)} more)` : '';
   return new SwarmError(
     'unavailable',
-    `the kernel refused "${first?.command ?? ''}": ${first?.reason ?? ''}${more}`,
+    `the kernel rejected "${first?.command ?? ''}": ${first?.reason ?? ''}${more}`,
     { details: { failures: failures.slice(0, 20) } },
   );
 }

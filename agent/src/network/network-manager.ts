@@ -158,7 +158,10 @@ export class NetworkManager implements NetworkApi {
     this.#host.setCluster(state);
     this.#persistClusterSoon(state);
     for (const clash of this.#host.refusedNetworks().values()) {
-      this.#logger.error({ clash }, 'a cluster network is not built on this host');
+      this.#logger.error(
+        { clash },
+        'skipped an overlay network whose subnet conflicts with an address in use',
+      );
     }
     if (this.#isAdopted) {
       this.#observeUnderlay(state.self.dataPathAddr);
@@ -378,7 +381,7 @@ export class NetworkManager implements NetworkApi {
         this.#observeUnderlay(file.state.self.dataPathAddr);
       }
     } catch (err) {
-      this.#logger.warn({ err }, 'remembered cluster state was not readable');
+      this.#logger.warn({ err }, 'failed to read the saved cluster network state');
     }
   }
 

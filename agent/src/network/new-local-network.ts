@@ -116,7 +116,7 @@ function allocatePools(input: NewNetworkInput, mayOverlapHost: boolean): Partial
     if (requested.length > 1 && spec.driver !== 'macvlan') {
       throw new SwarmError(
         'invalid_argument',
-        `network ${spec.name}: at most one IPv${family} subnet can be given`,
+        `network ${spec.name}: at most one IPv${family} subnet is allowed`,
       );
     }
     const pools: AddressPool[] = [];
@@ -165,21 +165,21 @@ function checkSpec(spec: LocalNetworkSpec): void {
   if (!NAME_PATTERN.test(spec.name)) {
     throw new SwarmError(
       'invalid_argument',
-      `network name ${JSON.stringify(spec.name.slice(0, 80))} is not valid; use up to 255 characters without ` +
-        'line breaks and the like, and do not begin with container:',
+      `network name ${JSON.stringify(spec.name.slice(0, 80))} is not valid; use up to 255 characters, without ` +
+        'control characters or the prefix container:',
     );
   }
   const invalid = (reason: string): SwarmError =>
     new SwarmError('invalid_argument', `network ${spec.name}: ${reason}`);
   const { driver = 'bridge', ipam = [] } = spec;
   if (driver !== 'bridge' && driver !== 'macvlan') {
-    throw invalid(`driver ${driver} is not a driver for local networks; use bridge or macvlan`);
+    throw invalid(`driver ${driver} does not support local networks; use bridge or macvlan`);
   }
   if (!hasFamily(spec, 4) && !hasFamily(spec, 6)) {
     throw invalid('IPv4 or IPv6 must be enabled; add --ipv6');
   }
   if (ipam.length > POOLS_MAX) {
-    throw invalid(`at most ${POOLS_MAX} subnets can be given`);
+    throw invalid(`at most ${POOLS_MAX} subnets are allowed`);
   }
 }
 

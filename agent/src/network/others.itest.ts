@@ -254,7 +254,7 @@ describe('a firewall that needs its administrator', () => {
 
   test('is told of while it keeps the other hosts’ packets out', async () => {
     await load(closedInput);
-    const wanted = 'drops packets of the cluster';
+    const wanted = 'drops overlay network traffic';
     await until('true', async () => String((await problems()).includes(wanted)));
     expect(await problems()).toMatch(/"inet wall incoming".*UDP port 4789.*TCP port 2377/);
     await host.shell('nft add rule inet wall incoming udp dport 4789 accept');
@@ -270,7 +270,7 @@ describe('a firewall that needs its administrator', () => {
       '-c',
       `pipe=$(mktemp -u); mkfifo $pipe; exec 3<>$pipe; rm $pipe; printf '${commands}' >&3; exec nft -i <&3`,
     ]);
-    await until('true', async () => String((await problems()).includes('lets no other program change it')));
+    await until('true', async () => String((await problems()).includes('the table is locked by its owner')));
     expect(await problems()).toMatch(/"inet own".*skb\*, skv\*, skx\*/);
   });
 });

@@ -188,7 +188,7 @@ describe('what cannot be planned', () => {
   test('a node without a mesh index is named', () => {
     const host = { ...SAMPLE_INPUT.host, nodeIndexes: new Map([['n2', 1]]) };
     expect(planNetworks({ ...SAMPLE_INPUT, host }).problems).toEqual([
-      expect.stringContaining(`at most ${String(NODE_INDEX_MAX)} nodes`),
+      expect.stringContaining(`the limit is ${String(NODE_INDEX_MAX)} nodes`),
     ]);
   });
 

@@ -90,7 +90,7 @@ function withUsableIpv6(input: PlanInput, problems: string[]): PlanInput {
     ...input,
     localNetworks: input.localNetworks.map(({ ipv6, ...network }) => {
       if (ipv6 !== undefined) {
-        problems.push(`network ${network.name}: this host has no IPv6 now; its containers have IPv4 only`);
+        problems.push(`network ${network.name}: IPv6 is unavailable on this host; containers use IPv4 only`);
       }
       return network;
     }),
@@ -307,7 +307,7 @@ function policyObjects(
     const index = input.host.nodeIndexes.get(peer.nodeId);
     if (index === undefined) {
       problems.push(
-        `node ${peer.nodeId}: no mesh index is left for it; at most ${NODE_INDEX_MAX} nodes can have one`,
+        `node ${peer.nodeId}: no routing mesh index is available; the limit is ${NODE_INDEX_MAX} nodes`,
       );
       continue;
     }

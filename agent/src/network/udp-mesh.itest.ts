@@ -93,7 +93,7 @@ test('a flow leaves its stopping task also when the rules are applied only by a 
   expect(await request(1, 41_003)).toBe('web1');
   // The next transaction fails, because it deletes an element of this set.
   await hosts.host(1).shell('nft flush set ip skep udp_not_serving');
-  await expect(setServing('web2')).rejects.toThrow('nft refused the rules');
+  await expect(setServing('web2')).rejects.toThrow('nft rejected the rules');
   await expect.poll(() => request(1, 41_003), { timeout: 20_000, interval: 300 }).toBe('web2');
 });
 

@@ -121,7 +121,7 @@ function candidates(command: string, path: string): readonly string[] {
 export function openPipe(): { readonly readEnd: number; readonly writeEnd: number } {
   const ends = [-1, -1];
   if ((nativePipe(ends, O_CLOEXEC) as number) !== 0) {
-    throw new SwarmError('resource_exhausted', 'no pipe can be opened: too many open files');
+    throw new SwarmError('resource_exhausted', 'failed to create a pipe: too many open files');
   }
   return { readEnd: ends[0] ?? -1, writeEnd: ends[1] ?? -1 };
 }
@@ -130,7 +130,7 @@ export function openPipe(): { readonly readEnd: number; readonly writeEnd: numbe
 export function memoryFile(text: string): number {
   const fd = createMemoryFile(Buffer.from(text));
   if (fd === undefined) {
-    throw new SwarmError('resource_exhausted', 'no file in memory can be opened: too many open files');
+    throw new SwarmError('resource_exhausted', 'failed to create an in-memory file: too many open files');
   }
   nativeSeek(fd, 0, 0);
   return fd;

@@ -114,7 +114,7 @@ export class StateDatabase {
     this.#deferred.clear();
     this.#retry.cancel();
     if (wasDeferred) {
-      this.#options.log?.info({ path: this.#path }, 'deferred state was written to the disk');
+      this.#options.log?.info({ path: this.#path }, 'wrote deferred state to disk');
     }
   }
 
@@ -140,7 +140,10 @@ export class StateDatabase {
         this.commit([]);
       }
     } catch (error) {
-      this.#options.log?.warn({ path: this.#path, err: errorMessage(error) }, 'deferred state is lost');
+      this.#options.log?.warn(
+        { path: this.#path, err: errorMessage(error) },
+        'failed to write deferred state; it is lost',
+      );
     }
     this.#retry.cancel();
     this.#database.close();

@@ -46,8 +46,8 @@ describe('addresses', () => {
   test.each([
     ['0.0.0.0', 'must be a non-zero IP address'],
     ['::', 'must be a non-zero IP address'],
-    ['nosuchif0', 'there is no interface nosuchif0'],
-    ['[fd00::1', 'write HOST, HOST:PORT or [IPV6]:PORT'],
+    ['nosuchif0', 'no interface nosuchif0 with an IP address'],
+    ['[fd00::1', 'use HOST, HOST:PORT or [IPV6]:PORT'],
   ])('%s is refused', (given, message) => {
     expect(() => resolveAddress(given, '--advertise-addr', HOST)).toThrow(message);
   });

@@ -117,9 +117,9 @@ function addressOfInterface(name: string, addresses: readonly HostAddress[], fla
   if (first === undefined || second !== undefined) {
     const reason =
       first === undefined
-        ? `there is no interface ${name} with an IP address on this host`
+        ? `no interface ${name} with an IP address found on this host`
         : `interface ${name} has several addresses (${own.map(({ address }) => address).join(', ')})`;
-    throw new SwarmError('invalid_argument', `${flag}: ${reason}; give an IP address`);
+    throw new SwarmError('invalid_argument', `${flag}: ${reason}; specify an IP address`);
   }
   return first.address;
 }
@@ -197,7 +197,7 @@ export function dataPathFor(
   if (named !== undefined || beside === undefined) {
     throw new SwarmError(
       'invalid_argument',
-      `containers reach those of other hosts over IPv4, and ${named ?? advertised} is IPv6 - ` +
+      `overlay networks require an IPv4 data path address, but ${named ?? advertised} is IPv6 - ` +
         'specify an IPv4 address of this host with --data-path-addr',
     );
   }

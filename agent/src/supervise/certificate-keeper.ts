@@ -55,7 +55,7 @@ export class CertificateKeeper {
     const { keyPem, csrPem } = newKeyAndRequest();
     const issued = await renewCertificate(managers(), tls, { csrPem, hostname });
     await identity.writeTls({ certificatePem: issued.certificatePem, caPem: issued.caPem, keyPem });
-    log.info({ role: issued.role, expiresAtMs: issued.expiresAtMs }, 'certificate was renewed');
+    log.info({ role: issued.role, expiresAtMs: issued.expiresAtMs }, 'renewed the node certificate');
     return issued;
   }
 
@@ -71,7 +71,7 @@ export class CertificateKeeper {
         isExpired = false;
       }
     } catch (error) {
-      this.#options.log.warn({ err: errorMessage(error), isExpired }, 'certificate was not renewed');
+      this.#options.log.warn({ err: errorMessage(error), isExpired }, 'failed to renew the node certificate');
     }
     return isExpired;
   }

@@ -95,7 +95,10 @@ export class DiskMonitor {
       conditions.set('diskPressure', undefined);
       return;
     }
-    log.warn(now, 'disk pressure: this node gets no new tasks; remove unused data or enlarge the disk');
+    log.warn(
+      now,
+      'disk pressure: no new tasks are scheduled on this node; remove unused data or enlarge the disk',
+    );
     const name = now.resource === 'space' ? 'percent' : 'inodePercent';
     conditions.set('diskPressure', { path: now.path, [name]: String(now.percent) });
   }

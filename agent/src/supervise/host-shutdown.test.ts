@@ -55,7 +55,7 @@ test('each container ends by its own signal, and by force only when its time is 
     [null, 'SIGKILL'],
   ]);
   expect(readdirSync(folder)).toEqual([]);
-  expect(service.told).toEqual(['30 s more', 'The host goes down: waits for good, patient, stubborn']);
+  expect(service.told).toEqual(['30 s more', 'Host is shutting down: waiting for good, patient, stubborn']);
 });
 
 test('without containers nobody waits, and a process that has ended is left alone', async () => {

@@ -94,7 +94,7 @@ export async function endWithHost(
   const askForTime = (): void => {
     service.extendTimeout(MORE_TIME_MS);
     service.alive();
-    service.status(`The host goes down: waits for ${[...left].map(({ name }) => name).join(', ')}`);
+    service.status(`Host is shutting down: waiting for ${[...left].map(({ name }) => name).join(', ')}`);
   };
   if (left.size === 0) {
     return;

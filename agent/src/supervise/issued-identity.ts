@@ -31,7 +31,7 @@ export async function waitForIssuedIdentity(
     if (performance.now() > deadlineMs) {
       throw new SwarmError(
         'deadline_exceeded',
-        `the manager did not make the cluster in time: ${await manager.lastLogLine()}`,
+        `timed out waiting for the manager to create the cluster: ${await manager.lastLogLine()}`,
       );
     }
     await delay(20);

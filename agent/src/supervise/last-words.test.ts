@@ -26,7 +26,7 @@ test.each([
     '{"level":60,"msg":"manager not started","reason":"port 2377 is taken"}',
     /^manager not started: port 2377 is taken$/,
   ],
-  ['', /^it said nothing$/],
+  ['', /^no log output$/],
 ])('the reason is told, not the last line', (log, wanted) => {
   expect(lastWords(log)).toMatch(wanted);
 });

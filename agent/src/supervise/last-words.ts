@@ -12,7 +12,7 @@ export function lastWords(log: string): string {
     .slice(-60)
     .filter((line) => line.trim() !== '' && !NOISE.test(line));
   const line = lines.findLast((each) => ERROR.test(each)) ?? lines.at(-1);
-  return line === undefined ? 'it said nothing' : (messageOf(line) ?? line).slice(0, LENGTH_MAX);
+  return line === undefined ? 'no log output' : (messageOf(line) ?? line).slice(0, LENGTH_MAX);
 }
 
 /** The sentence of a line of structured log. */

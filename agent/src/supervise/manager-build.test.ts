@@ -26,7 +26,7 @@ test('a build is told by the program itself, and belongs to one process', () => 
 
 test.each([
   [undefined, false, '2.0.0'],
-  [undefined, true, '2.0.0 (manager: an older one)'],
+  [undefined, true, '2.0.0 (manager: an older version)'],
   [{ version: '1.0.0', digest: 'x' }, true, '2.0.0 (manager: 1.0.0)'],
   [{ version: '2.0.0', digest: 'x' }, true, '2.0.0 (manager: an older build)'],
 ])('manager %j, outdated: %j: a node shows %s', (running, isOutdated, shown) => {

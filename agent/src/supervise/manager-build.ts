@@ -49,6 +49,10 @@ export function shownVersion(
   }
   const { running } = manager;
   const other =
-    running === undefined ? 'an older one' : running.version === version ? 'an older build' : running.version;
+    running === undefined
+      ? 'an older version'
+      : running.version === version
+        ? 'an older build'
+        : running.version;
   return `${version} (manager: ${other})`;
 }

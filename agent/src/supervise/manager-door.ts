@@ -31,7 +31,7 @@ export async function giveToManager(
     );
     outgoing.on('error', (error) => {
       reject(
-        new SwarmError('unavailable', `the manager of this host does not answer: ${errorMessage(error)}`, {
+        new SwarmError('unavailable', `the manager on this host is not responding: ${errorMessage(error)}`, {
           cause: error,
         }),
       );

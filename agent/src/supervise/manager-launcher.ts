@@ -87,7 +87,7 @@ export class DetachedLauncher implements ManagerLauncher {
       },
     );
     closeSync(log);
-    child.on('error', (error) => this.#log.error({ err: error }, 'manager could not be started'));
+    child.on('error', (error) => this.#log.error({ err: error }, 'failed to start the manager'));
     child.unref();
     return Promise.resolve(recordProcess(child.pid ?? 0));
   }
@@ -154,7 +154,7 @@ export class UnitLauncher implements ManagerLauncher {
       if (runsAs !== user.name) {
         throw new SwarmError(
           'failed_precondition',
-          `${this.#unit} runs as ${runsAs === '' ? 'root' : runsAs} and the setting manager-user asks for ${user.name}: set User= by systemctl edit ${this.#unit}`,
+          `${this.#unit} runs as ${runsAs === '' ? 'root' : runsAs}, but manager-user is ${user.name}: set User= with systemctl edit ${this.#unit}`,
         );
       }
       const argv = [process.execPath, program, ...flags((path) => path)];
@@ -196,7 +196,7 @@ export class UnitLauncher implements ManagerLauncher {
         '--no-pager',
       ]);
     } catch (error) {
-      return `its journal cannot be read: ${reasonOf(error)}`;
+      return `cannot read its journal: ${reasonOf(error)}`;
     }
   }
 }

@@ -189,7 +189,7 @@ export class ManagerProcess {
       const reason =
         closed === undefined
           ? await this.lastLogLine()
-          : `its user ${user.name} may not enter ${closed}; allow it by chmod o+x ${closed}`;
+          : `user ${user.name} cannot access ${closed}; run chmod o+x ${closed}`;
       throw new SwarmError('failed_precondition', `the manager cannot start: ${reason}`);
     }
   }
@@ -228,7 +228,7 @@ export class ManagerProcess {
     const end = performance.now() + STOP_GRACE_MS;
     while (isProcessAlive(record)) {
       if (performance.now() > end) {
-        this.#options.log.warn({ pid: record.pid }, 'manager did not stop in time and is killed');
+        this.#options.log.warn({ pid: record.pid }, 'manager did not stop in time; killing it');
         signal('SIGKILL');
       }
       await delay(25);
@@ -249,7 +249,7 @@ export class ManagerProcess {
       const { pid } = this.#record;
       this.#options.log.info(
         { pid, adopted: adopted !== undefined },
-        adopted === undefined ? 'manager started' : 'manager taken over',
+        adopted === undefined ? 'manager started' : 'adopted the running manager',
       );
       while (isProcessAlive(this.#record) && (this.isWanted || !adopted)) {
         await delay(WATCH_MS);
@@ -262,7 +262,7 @@ export class ManagerProcess {
       }
       if (this.#isReplaced) {
         this.#isReplaced = false;
-        this.#options.log.info({ pid }, 'manager ended for the installed one');
+        this.#options.log.info({ pid }, 'manager stopped for an upgrade');
         continue;
       }
       const ranMs = performance.now() - startedMs;
@@ -270,7 +270,7 @@ export class ManagerProcess {
       delayMs = ranMs > HEALTHY_AFTER_MS ? RESTART_DELAY_MIN_MS : Math.min(delayMs * 2, RESTART_DELAY_MAX_MS);
       this.#options.log.error(
         { pid, ranMs: Math.round(ranMs), said: await this.lastLogLine() },
-        'manager ended and is started again',
+        'manager exited; restarting it',
       );
       await delay(delayMs);
     }

@@ -22,7 +22,7 @@ export function soleManagerState(state: MembershipState, addresses: Partial<Node
   if (state.role !== 'manager') {
     throw new SwarmError(
       'failed_precondition',
-      'this node is a worker: it holds no state of the cluster. Run it on a manager host, or restore a backup: swarm restore',
+      'this node is a worker and has no cluster state. Run the command on a manager, or restore a backup: swarm restore',
     );
   }
   const next: MembershipState = { ...state, ...addresses, managerOrigin: { kind: 'force' } };

@@ -31,7 +31,8 @@ const LOOK_AGAIN_MS = 5_000;
  */
 export function turnOf({ self, managers, isLocked, isOrdered }: Cluster, nowMs: number): Turn {
   if (isLocked) {
-    const reason = 'its restart by hand, since the managers are locked: end it, then swarm unlock';
+    const reason =
+      'a manual restart, because autolock is enabled: restart the manager, then run swarm unlock';
     return { kind: 'wait', reason, waitMs: TURN_MS };
   }
   const missing = managers.filter(({ nodeId, isReachable }) => nodeId !== self && !isReachable);
@@ -40,13 +41,13 @@ export function turnOf({ self, managers, isLocked, isOrdered }: Cluster, nowMs: 
     return { kind: 'wait', reason: `manager ${names} to be reachable again`, waitMs: LOOK_AGAIN_MS };
   }
   if (isOrdered !== undefined) {
-    const reason = 'its turn in the upgrade of the cluster';
+    const reason = 'its turn in the cluster upgrade';
     return isOrdered ? { kind: 'now' } : { kind: 'wait', reason, waitMs: LOOK_AGAIN_MS };
   }
   const order = managers.map(({ nodeId }) => nodeId).sort();
   const index = order.indexOf(self);
   if (index === -1) {
-    return { kind: 'wait', reason: 'the cluster to know it as a manager', waitMs: LOOK_AGAIN_MS };
+    return { kind: 'wait', reason: 'the cluster to list this node as a manager', waitMs: LOOK_AGAIN_MS };
   }
   const intoRoundMs = nowMs % (order.length * TURN_MS);
   const sinceTurnMs = intoRoundMs - index * TURN_MS;

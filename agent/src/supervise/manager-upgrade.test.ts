@@ -25,9 +25,9 @@ test('an old manager is replaced, and nothing happens to one that is not old', a
   });
   await upgrade.run();
   expect(told).toEqual([
-    'the manager runs an older program; its replacement waits',
+    'the manager is running an older version; waiting to restart it',
     'replaced',
-    'the installed manager runs',
+    'the manager is running the installed version',
   ]);
   expect(upgrade.waitsFor).toBe('');
   await upgrade.run();
@@ -44,7 +44,7 @@ test('while there is no leader it waits, and says so until it is stopped', async
   });
   const ended = upgrade.run();
   await new Promise((resolve) => setImmediate(resolve));
-  expect(upgrade.waitsFor).toBe('an answer of the cluster (no leader)');
+  expect(upgrade.waitsFor).toBe('a response from the cluster (no leader)');
   upgrade.stop();
   await ended;
 });

@@ -43,13 +43,13 @@ export class ManagerUpgrade {
     const { signal } = this.#stopped;
     while (!signal.aborted && isOutdated()) {
       const waitMs = await this.#step().catch((error: unknown) => {
-        this.#waitFor(`an answer of the cluster (${errorMessage(error)})`);
+        this.#waitFor(`a response from the cluster (${errorMessage(error)})`);
         return ASK_AGAIN_MS;
       });
       await delay(waitMs, undefined, { signal, ref: false }).catch(() => undefined);
     }
     if (this.#waitsFor !== '' && !signal.aborted) {
-      log.info({}, 'the installed manager runs');
+      log.info({}, 'the manager is running the installed version');
       this.#waitsFor = '';
     }
   }
@@ -63,7 +63,7 @@ export class ManagerUpgrade {
       this.#waitFor(turn.reason);
       return turn.waitMs;
     }
-    this.#waitFor('its start');
+    this.#waitFor('the new manager to start');
     await replace();
     return 0;
   }
@@ -71,7 +71,7 @@ export class ManagerUpgrade {
   #waitFor(reason: string): void {
     if (reason !== this.#waitsFor) {
       this.#waitsFor = reason;
-      this.#ports.log.info({ reason }, 'the manager runs an older program; its replacement waits');
+      this.#ports.log.info({ reason }, 'the manager is running an older version; waiting to restart it');
     }
   }
 }

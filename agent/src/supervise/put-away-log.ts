@@ -13,7 +13,10 @@ export async function putAwayLog(raftDir: string, log: Pick<Logger, 'warn'>): Pr
   if (await mayBeUnheard(raftDir)) {
     await rm(kept, { recursive: true, force: true });
     await rename(raftDir, kept);
-    log.warn({ kept }, 'the cluster went on without this manager; what only it knew is kept');
+    log.warn(
+      { kept },
+      'the cluster continued without this manager; kept its Raft log, which may contain unreplicated changes',
+    );
   } else {
     await rm(raftDir, { recursive: true, force: true });
   }

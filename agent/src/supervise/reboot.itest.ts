@@ -108,7 +108,7 @@ describe.skipIf(!existsSync(LEFT_AT) || boot !== '2')('after a reboot', () => {
   test('containers had their own stop signal and time', async () => {
     expect(await docker('exec', 'database', 'cat', '/data/goodbye')).toBe('flushed');
     const said = await journalOf('skep', -1);
-    expect(said).toContain('the host goes down: containers end with it');
+    expect(said).toContain('the host is shutting down; stopping containers');
     expect(said).not.toMatch(/did not stop (cleanly|in time)|timed out/);
   });
 });

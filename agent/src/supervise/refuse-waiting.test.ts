@@ -12,7 +12,7 @@ test('who waits is told the reason, in the words of Docker too', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'skep-refuse-'));
   try {
     const path = join(folder, 'docker.sock');
-    const refusing = refuseWaiting([{ path }], 'listen-adr: there is no such setting', 2000);
+    const refusing = refuseWaiting([{ path }], 'listen-adr: unknown setting', 2000);
     await new Promise((resolve) => setTimeout(resolve, 50));
     const answer = await new Promise<string>((resolve, reject) => {
       const asked = request({ socketPath: path, path: '/_ping', agent: false }, (response) => {
@@ -21,7 +21,7 @@ test('who waits is told the reason, in the words of Docker too', async () => {
       asked.on('error', reject);
       asked.end();
     });
-    expect(answer).toMatch(/^503 .*"message":"listen-adr: there is no such setting"/);
+    expect(answer).toMatch(/^503 .*"message":"listen-adr: unknown setting"/);
     await refusing;
   } finally {
     rmSync(folder, { recursive: true });

@@ -45,7 +45,10 @@ export class RoleFollower {
           await delay(ROLE_RETRY_MS);
         }
       } catch (error) {
-        log.warn({ role: this.#wanted, err: errorMessage(error) }, 'wanted role could not be taken yet');
+        log.warn(
+          { role: this.#wanted, err: errorMessage(error) },
+          'failed to switch to the desired role; retrying',
+        );
         await delay(ROLE_RETRY_MS);
       }
     }

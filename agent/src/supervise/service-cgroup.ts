@@ -116,7 +116,7 @@ export class ServiceCgroup {
       } catch (error) {
         this.#log.warn(
           { cgroup: from, err: errorMessage(error) },
-          'monitors of containers stay in the cgroup of the service, and would end with it',
+          'failed to move container monitors out of the service cgroup; they may be killed when the service stops',
         );
       }
     }

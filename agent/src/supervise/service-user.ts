@@ -42,13 +42,13 @@ export function ensureServiceUser(name: string, purpose: string): ServiceUser {
     }
     throw new SwarmError(
       'failed_precondition',
-      `cannot make the user ${name} ${purpose}: ${errorMessage(error)}`,
+      `failed to create user ${name} ${purpose}: ${errorMessage(error)}`,
       { cause: error },
     );
   }
   const made = findUser(name);
   if (made === undefined) {
-    throw new SwarmError('failed_precondition', `the user ${name} was made, but is not in /etc/passwd`);
+    throw new SwarmError('failed_precondition', `user ${name} was created, but is not in /etc/passwd`);
   }
   return made;
 }

@@ -75,10 +75,10 @@ test.skipIf(!existsSync(ACTIVATE))(
       await answers(local, '/local/v1/info');
       await until('its status', () => {
         told.push(...systemd.take());
-        return told.some((each) => each.startsWith('STATUS=Runs'));
+        return told.some((each) => each.startsWith('STATUS=Running'));
       });
       expect(told).toContain('READY=1');
-      expect(told.at(-1)).toBe('STATUS=Runs 0 containers; in no swarm');
+      expect(told.at(-1)).toBe('STATUS=Running 0 containers; not in a cluster');
       const ended = new Promise((resolve) => swarmd.once('close', resolve));
       swarmd.kill('SIGTERM');
       await ended;

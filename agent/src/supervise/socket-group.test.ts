@@ -14,9 +14,9 @@ test('people may have a group of their own', () => {
 test.each(['skep', 'mixed'])('the group %s would make the manager root, and gets nothing', (name) => {
   const { gid, warning } = socketGroupId(name, GROUPS, MANAGER);
   expect(gid).toBe(0);
-  expect(warning).toMatch(/the manager runs in the group .* groupadd/);
+  expect(warning).toMatch(/the manager is a member of group .* groupadd/);
 });
 
 test('an unknown group is named', () => {
-  expect(() => socketGroupId('ske', GROUPS, MANAGER)).toThrow('--socket-group: there is no group ske');
+  expect(() => socketGroupId('ske', GROUPS, MANAGER)).toThrow('--socket-group: group ske not found');
 });

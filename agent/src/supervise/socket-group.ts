@@ -20,11 +20,11 @@ export function socketGroupId(
     .find(([group]) => group === name);
   const gid = Number(fields?.[2]);
   if (fields === undefined || !Number.isSafeInteger(gid)) {
-    throw new SwarmError('invalid_argument', `--socket-group: there is no group ${name}`);
+    throw new SwarmError('invalid_argument', `--socket-group: group ${name} not found`);
   }
   const members = (fields[3] ?? '').split(',');
   if (manager !== undefined && (gid === manager.gid || members.includes(manager.name))) {
-    const warning = `--socket-group: only root may use the sockets: the manager runs in the group ${name}, and would be root by them; make another: groupadd skep-admin`;
+    const warning = `--socket-group is ignored and only root can use the sockets: the manager is a member of group ${name} and would gain root access; create a separate group: groupadd skep-admin`;
     return { gid: 0, warning };
   }
   return { gid };

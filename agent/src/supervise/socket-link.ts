@@ -41,7 +41,7 @@ export function offerSocket(
   if (setting !== 'auto') {
     return linkSocket(setting, socket)
       ? { link: setting }
-      : { warning: `docker-socket: ${setting} is taken; remove what is there if no Docker uses it` };
+      : { warning: `docker-socket: ${setting} already exists; remove it if Docker does not use it` };
   }
   if (hasDocker) {
     unlinkSocket(USUAL_SOCKET, socket);

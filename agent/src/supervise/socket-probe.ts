@@ -9,7 +9,7 @@ export function answers(socketPath: string, path: string): Promise<void> {
       if (status < 500) {
         resolve();
       } else {
-        reject(new Error(`it answers with status ${String(status)}`));
+        reject(new Error(`HTTP status ${String(status)}`));
       }
     });
     probe.on('error', reject);

@@ -78,7 +78,7 @@ export class SwarmMembership implements NodeControl {
       this.#state.managerOrigin?.kind === 'restore' &&
       readIssuedIdentity(this.#parts.raftDir) === undefined
     ) {
-      this.#log.warn({}, 'an interrupted restore is undone: nothing of the cluster was there yet');
+      this.#log.warn({}, 'rolling back an interrupted restore: no cluster state had been written');
       await this.#undo();
       return;
     }
@@ -86,7 +86,7 @@ export class SwarmMembership implements NodeControl {
       // swarmd ended in the middle of init: the manager knows how far it got.
       await this.#finishInit(this.#state).catch((error: unknown) => {
         this.#error = errorMessage(error);
-        this.#log.error({ err: this.#error }, 'interrupted init could not be finished');
+        this.#log.error({ err: this.#error }, 'failed to complete an interrupted init');
       });
       return;
     }
@@ -195,7 +195,7 @@ export class SwarmMembership implements NodeControl {
     await this.#managerSettled(identity);
     this.#worker?.reconnect();
     await this.#waitConnected();
-    this.#log.warn({ nodeId: next.nodeId }, 'this node goes on as the only manager');
+    this.#log.warn({ nodeId: next.nodeId }, 'this node is now the only manager');
     return next.nodeId;
   }
 
@@ -249,7 +249,7 @@ export class SwarmMembership implements NodeControl {
     await this.#exclusively(async () => {
       await this.#worker?.leave(LEAVE_TIMEOUT_MS);
       await this.#undo();
-      this.#log.info({ nodeId: state.nodeId }, 'node left the swarm');
+      this.#log.info({ nodeId: state.nodeId }, 'node left the cluster');
     });
   }
 
@@ -286,7 +286,10 @@ export class SwarmMembership implements NodeControl {
 
   async #exclusively<T>(action: () => Promise<T>): Promise<T> {
     if (this.#isChanging) {
-      throw new SwarmError('unavailable', 'another init, join or leave is under way on this host; try again');
+      throw new SwarmError(
+        'unavailable',
+        'another init, join or leave is in progress on this host; try again',
+      );
     }
     this.#isChanging = true;
     this.#error = '';
@@ -302,7 +305,7 @@ export class SwarmMembership implements NodeControl {
     if (manager === undefined) {
       throw new SwarmError(
         'failed_precondition',
-        'this host can only be a worker: no manager is installed beside swarmd; --manager-bin names one elsewhere',
+        'this host can only be a worker: no manager is installed with swarmd; set its path with --manager-bin',
       );
     }
     return manager;
@@ -414,7 +417,7 @@ export class SwarmMembership implements NodeControl {
     }
     this.#state = { ...state, ...patch };
     this.#parts.identity.writeState(this.#state).catch((error: unknown) => {
-      this.#log.error({ err: errorMessage(error) }, 'state of this node could not be written');
+      this.#log.error({ err: errorMessage(error) }, 'failed to write the node state');
     });
   }
 
@@ -443,7 +446,7 @@ export class SwarmMembership implements NodeControl {
     this.#startManager(next);
     await manager.waitReady(MANAGER_READY_TIMEOUT_MS);
     await this.#managerSettled(this.#parts.identity);
-    this.#log.info({}, 'this node is a manager now');
+    this.#log.info({}, 'this node is now a manager');
   }
 
   async #becomeWorker(): Promise<void> {
@@ -455,17 +458,17 @@ export class SwarmMembership implements NodeControl {
     await putAwayLog(this.#parts.raftDir, this.#log);
     this.#state = formerManagerState(state);
     await this.#parts.identity.writeState(this.#state);
-    this.#log.info({}, 'this node is a worker now');
+    this.#log.info({}, 'this node is now a worker');
   }
 
   /** The managers have removed this node. */
   #removed(): void {
     void this.#exclusively(async () => {
-      this.#log.warn({}, 'this node was removed from the swarm');
+      this.#log.warn({}, 'this node was removed from the cluster');
       await this.#worker?.erase();
       await this.#undo();
     }).catch((error: unknown) => {
-      this.#log.error({ err: errorMessage(error) }, 'removal from the swarm was not carried out');
+      this.#log.error({ err: errorMessage(error) }, 'failed to clean up after removal from the cluster');
     });
   }
 

@@ -55,7 +55,7 @@ describe.skipIf(obstacle !== undefined)('under systemd', () => {
   test('systemd is told when it is ready, and what it does', async () => {
     expect(await property('skep', 'ActiveState')).toBe('active');
     await until('the status', async () =>
-      (await property('skep', 'StatusText')).startsWith('Runs 0 containers'),
+      (await property('skep', 'StatusText')).startsWith('Running 0 containers'),
     );
     expect(await docker('info', '--format', '{{.Labels}}')).toContain('from=file');
     expect(await journalOf('skep')).toContain('swarmd: swarmd is ready (version=');
@@ -112,7 +112,7 @@ describe.skipIf(obstacle !== undefined)('under systemd', () => {
       async () => ![manager, '0'].includes(await property('skep-manager', 'MainPID')),
     );
     await until('the swarm again', async () => (await docker('node', 'ls')).includes('Leader'));
-    expect(await journalOf('skep')).toContain('manager ended for the installed one');
+    expect(await journalOf('skep')).toContain('manager stopped for an upgrade');
   });
 
   test('a swarmd that hangs is started anew', async () => {

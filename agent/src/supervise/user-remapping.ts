@@ -40,7 +40,7 @@ function readAccountFiles(): AccountFiles {
 
 /** Makes the user of `default`, and gives it ids that nobody has. usermod(8) locks the files against others. */
 function ensureDefaultUser(): void {
-  ensureServiceUser(DEFAULT_REMAP_USER, 'whose ids --userns-remap default takes');
+  ensureServiceUser(DEFAULT_REMAP_USER, 'for --userns-remap default');
   const files = readAccountFiles();
   const { first, last } = nextFreeRange(files);
   const range = `${String(first)}-${String(last)}`;
@@ -58,7 +58,7 @@ function ensureDefaultUser(): void {
   } catch (error) {
     throw new SwarmError(
       'failed_precondition',
-      `--userns-remap "default": cannot give ${DEFAULT_REMAP_USER} subordinate ids (${errorMessage(error)}): ` +
+      `--userns-remap "default": failed to allocate subordinate IDs for ${DEFAULT_REMAP_USER} (${errorMessage(error)}): ` +
         `add the line ${DEFAULT_REMAP_USER}:${String(first)}:${String(last - first + 1)} to /etc/subuid and /etc/subgid`,
       { cause: error },
     );

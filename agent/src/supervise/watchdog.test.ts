@@ -36,7 +36,7 @@ test('one part that fails or hangs is enough to starve it, and is named; it is f
   await dog.look();
   isBroken = false;
   await dog.look();
-  const broken = 'Does not work: Docker API: no answer within 0 s; containers: disk full';
+  const broken = 'Unhealthy: Docker API: no response within 0 s; containers: disk full';
   expect(told).toEqual([broken, 'error', broken, 'alive', 'Runs 2 containers', 'info']);
 });
 

@@ -70,17 +70,17 @@ export class Watchdog {
     const broken = failures.join('; ');
     if (broken === '') {
       service.alive();
-      service.status(await describe().catch((error: unknown) => `Runs (${errorMessage(error)})`));
+      service.status(await describe().catch((error: unknown) => `Running (${errorMessage(error)})`));
     } else {
-      service.status(`Does not work: ${broken}`);
+      service.status(`Unhealthy: ${broken}`);
     }
     if (broken !== this.#broken) {
       if (broken === '') {
-        log.info({}, 'every part of swarmd answers again');
+        log.info({}, 'all swarmd components are responding again');
       } else {
         log.error(
           { reason: broken },
-          'part of swarmd does not answer; systemd starts it anew if it stays so',
+          'a swarmd component is not responding; systemd restarts swarmd if this persists',
         );
       }
       this.#broken = broken;
@@ -92,7 +92,7 @@ export class Watchdog {
     try {
       const ms = this.#periodMs / 2;
       const isLate = delay(ms, undefined, { signal: late.signal }).then(() => {
-        throw new Error(`no answer within ${String(Math.round(ms / 1000))} s`);
+        throw new Error(`no response within ${String(Math.round(ms / 1000))} s`);
       });
       await Promise.race([probe(), isLate]);
       return undefined;

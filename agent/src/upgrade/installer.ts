@@ -64,7 +64,7 @@ export class Installer {
     }
     assertRoom('/usr', sizeBytes * ROOM_FACTOR);
     if (means === 'deb') {
-      await succeed(['sh', '-c', CHECK_DEB, 'skep-upgrade', file], 'its package cannot be installed');
+      await succeed(['sh', '-c', CHECK_DEB, 'skep-upgrade', file], 'the package cannot be installed');
       return;
     }
     const unpacked = unpackedFolder(file);
@@ -74,7 +74,7 @@ export class Installer {
       ['tar', '--extract', '--file', file, '--directory', unpacked, '--strip-components=1'],
       'the tarball cannot be unpacked',
     );
-    await succeed(['sh', join(unpacked, 'install.sh'), '--check'], 'its package cannot be installed');
+    await succeed(['sh', join(unpacked, 'install.sh'), '--check'], 'the package cannot be installed');
   }
 
   /** Begins an installation, unless it is the one that was begun last. */
@@ -90,7 +90,7 @@ export class Installer {
     writeFileSync(join(folder, 'order.json'), JSON.stringify({ run: order.run, attempt: order.attempt }));
     const command = ['/bin/sh', '-c', KEEP_RESULT, 'skep-upgrade', folder, ...this.#command(file)];
     const [program = '', ...args] = this.#options.isService
-      ? ['systemd-run', '--quiet', '--collect', '--description=Upgrade of Skep', '--', ...command]
+      ? ['systemd-run', '--quiet', '--collect', '--description=Skep upgrade', '--', ...command]
       : command;
     const child = spawn(program, args, { cwd: '/', detached: true, stdio: 'ignore' });
     child.on('error', (error) => {
@@ -147,7 +147,7 @@ export function assertRoom(folder: string, bytes: number): void {
     const free = formatBytes(bavail * bsize);
     throw new SwarmError(
       'resource_exhausted',
-      `there is no room for the package: it needs ${formatBytes(bytes)} on the disk of ${folder}, and ${free} are free`,
+      `not enough disk space for the package: ${formatBytes(bytes)} needed in ${folder}, ${free} available`,
     );
   }
 }

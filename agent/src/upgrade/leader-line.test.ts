@@ -41,5 +41,5 @@ test('managers that do not answer are passed over, and what the last one says is
   (await openLeaderLine([gone, leader], tls, { holds: [] })).line.close();
   const refusal = await aManager(refusing(new SwarmError('permission_denied', 'not now')));
   await expect(openLeaderLine([gone, refusal], tls, { holds: [] })).rejects.toThrow('not now');
-  await expect(openLeaderLine([], tls, { holds: [] })).rejects.toThrow('no manager is known');
+  await expect(openLeaderLine([], tls, { holds: [] })).rejects.toThrow('no manager address is known');
 });

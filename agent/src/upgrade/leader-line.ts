@@ -54,5 +54,5 @@ async function orderOf(line: Line, report: UpgradeReport): Promise<UpgradeOrder>
 }
 
 function misunderstood({ t }: { readonly t: string }): never {
-  throw new SwarmError('internal', `the manager answered ${t} to another question`);
+  throw new SwarmError('internal', `unexpected response from the manager: ${t}`);
 }

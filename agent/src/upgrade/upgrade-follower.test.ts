@@ -141,7 +141,7 @@ describe('a node that takes part in an upgrade', () => {
     const follower = aFollower(anInstaller('true'));
     follower.call();
     await until(() => last()?.problem !== undefined);
-    expect(last()?.problem?.message).toContain('did not arrive as it was sent');
+    expect(last()?.problem?.message).toContain('the downloaded package is corrupt');
     expect(readdirSync(join(folder, 'packages'))).toEqual([]);
     follower.stop();
   });

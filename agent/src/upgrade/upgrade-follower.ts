@@ -84,7 +84,7 @@ export class UpgradeFollower {
       }
     } catch (error) {
       if (!signal.aborted) {
-        log.debug({ err: errorMessage(error) }, 'the leader of the upgrade was lost');
+        log.debug({ err: errorMessage(error) }, 'lost the connection to the leader during an upgrade');
       }
     } finally {
       line?.close();
@@ -130,10 +130,7 @@ export class UpgradeFollower {
     if (order.do === 'install') {
       const last = installer.last();
       if (last?.run !== order.run || last.attempt !== order.attempt) {
-        log.info(
-          { version: order.package.version },
-          'the upgrade of the cluster installs another version here',
-        );
+        log.info({ version: order.package.version }, 'installing a package for the cluster upgrade');
       }
       installer.start(this.#pathOf(order.package), order);
     }
@@ -162,7 +159,7 @@ export class UpgradeFollower {
       this.#problem = { digest: wanted.digest, message: errorMessage(error).slice(0, 2_000) };
       this.#ports.log.warn(
         { err: errorMessage(error) },
-        'the package of the upgrade cannot be installed here',
+        'the upgrade package cannot be installed on this node',
       );
     }
   }
@@ -183,7 +180,7 @@ export class UpgradeFollower {
     }
     if (hash.digest('hex') !== digest) {
       rmSync(part, { force: true });
-      throw new SwarmError('data_loss', 'the package did not arrive as it was sent');
+      throw new SwarmError('data_loss', 'the downloaded package is corrupt');
     }
   }
 }

@@ -42,7 +42,7 @@ const isAllowed = (config: ContainerConfig): Promise<boolean> =>
       return true;
     },
     (error: unknown) => {
-      expect(String(error)).toContain('shows host files and was created for another workload');
+      expect(String(error)).toContain('exposes host files and was created for another workload');
       return false;
     },
   );

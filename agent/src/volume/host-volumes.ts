@@ -56,7 +56,7 @@ export function checkHostVolume(
   if (!isCovered) {
     throw new SwarmError(
       'failed_precondition',
-      `volume ${record.name} shows host files and was created for another workload; ` +
+      `volume ${record.name} exposes host files and was created for another workload; ` +
         'repeat its driver options in this mount (needs host.paths), or use another name',
     );
   }

@@ -253,7 +253,7 @@ export class LocalVolumes implements VolumeApi {
     }
     const [found] = await this.#within(name, (root) => pool.stat({ kind: 'stat', root, paths: [path] }));
     if (found === undefined || found.resolvedPath === '') {
-      throw new SwarmError('not_found', `there is no ${path} in this volume`);
+      throw new SwarmError('not_found', `${path} not found in this volume`);
     }
     const { resolvedPath } = found;
     const base = posix.basename(resolvedPath) || '.';
@@ -316,7 +316,7 @@ export class LocalVolumes implements VolumeApi {
     if ((await readdir(root)).length > 0) {
       throw new SwarmError(
         'already_exists',
-        `volume ${name} has files in it already: take another name, or remove it first`,
+        `volume ${name} is not empty: use another name, or remove it first`,
       );
     }
     try {

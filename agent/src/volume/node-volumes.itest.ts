@@ -193,7 +193,9 @@ test('both ends check which node the other one is', async () => {
   await offer('private', false, 'another');
   await expect(pull('private')).rejects.toThrow('not offered to this node');
   await offer('private', false);
-  await expect(pull('private', { nodeId: 'another' })).rejects.toThrow('node source answers there');
+  await expect(pull('private', { nodeId: 'another' })).rejects.toThrow(
+    'connected to node source, but expected node another',
+  );
 });
 
 test('a full target disk is reported and creates no volume', async () => {

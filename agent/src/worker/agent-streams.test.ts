@@ -146,7 +146,7 @@ test('a volume whose manager is gone is not taken for a whole one', async () => 
   streams.open(1, { kind: 'loadVolume', name: 'half' });
   streams.receive({ t: 'stream', streamId: 1, channel: 'stdin', data: Buffer.from('b') });
   streams.closeAll();
-  await expect.poll(() => problems).toEqual(['the manager sends no more']);
+  await expect.poll(() => problems).toEqual(['the manager closed the stream']);
   expect(volumes.size).toBe(0);
 });
 

@@ -77,7 +77,7 @@ export class AgentStreams {
       stream.post({
         error: {
           code: 'resource_exhausted',
-          message: `${String(STREAMS_MAX)} logs, shells and downloads are open on this node: close some, or try again later`,
+          message: `this node has reached the limit of ${String(STREAMS_MAX)} open log streams, shells and downloads: close some, or try again later`,
         },
       });
       return;

@@ -14,7 +14,7 @@ export async function askLeader(
   signal: AbortSignal,
 ): Promise<LeaderAnswer> {
   const refusal = (cause?: unknown): SwarmError =>
-    new SwarmError('unavailable', `manager ${addr} did not say who leads`, { cause });
+    new SwarmError('unavailable', `manager ${addr} did not report the leader`, { cause });
   if (signal.aborted) {
     throw refusal(signal.reason);
   }

@@ -84,7 +84,10 @@ export class AskedPulls {
     },
   ): Pull {
     if (this.#pulls.size >= PULLS_MAX) {
-      throw new SwarmError('resource_exhausted', 'too many images are pulled on this node; wait for some');
+      throw new SwarmError(
+        'resource_exhausted',
+        'too many image pulls are in progress on this node; try again later',
+      );
     }
     const layers = new Map<string, TransferProgress>();
     const onProgress = (progress: TransferProgress): void => {

@@ -65,7 +65,7 @@ async function askOne(
     throw error instanceof SwarmError && error.details['isUnknown'] === true
       ? new SwarmError(
           'unimplemented',
-          'the managers give no addresses to single containers: upgrade Skep there',
+          'the managers are too old to attach standalone containers to overlay networks: upgrade Skep on the managers',
         )
       : error;
   } finally {

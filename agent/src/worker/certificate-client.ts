@@ -52,7 +52,7 @@ function checkServer(socket: TLSSocket, expected: string): void {
   }
   const certificate = new X509Certificate(leaf.raw);
   if (!certificate.verify(root.publicKey) || leaf.subject.OU !== 'swarm-manager') {
-    throw new SwarmError('unauthenticated', 'the other end is not a manager of this cluster');
+    throw new SwarmError('unauthenticated', 'the peer is not a manager of this cluster');
   }
 }
 
@@ -67,7 +67,7 @@ interface AskOptions {
 function unreachable(addr: string, error: unknown): SwarmError {
   return new SwarmError(
     'unavailable',
-    `no manager answers at ${addr} within ${String(TIMEOUT_MS / 1000)} s: ${errorMessage(error)}`,
+    `no response from a manager at ${addr} within ${String(TIMEOUT_MS / 1000)} s: ${errorMessage(error)}`,
     { cause: error },
   );
 }
@@ -102,7 +102,7 @@ function ask(options: AskOptions): Promise<IssuedIdentity> {
     socket.on('error', fail);
     socket.on('close', () => {
       clearTimeout(timer);
-      reject(unreachable(addr, 'the connection was closed without an answer'));
+      reject(unreachable(addr, 'the connection was closed without a response'));
     });
     socket.on('open', () => {
       socket.send(encodeFrame({ t: 'certificateRequest', ...options.request } satisfies CertificateRequest));
@@ -140,7 +140,7 @@ async function askAny(
   addrs: readonly string[],
   askOne: (addr: string) => Promise<IssuedIdentity>,
 ): Promise<IssuedIdentity> {
-  let last: unknown = new SwarmError('invalid_argument', 'no address of a manager is given');
+  let last: unknown = new SwarmError('invalid_argument', 'no manager address specified');
   for (const addr of addrs) {
     try {
       return await askOne(addr);
@@ -236,7 +236,7 @@ function checkRenewed({ certificatePem, role }: IssuedIdentity, before: NodeTls)
   if (!isSigned || subject.CN !== own.CN || subject.OU !== `swarm-${role}`) {
     throw new SwarmError(
       'unauthenticated',
-      'the certificate that a manager has sent is not one for this node',
+      'the certificate that the manager sent does not belong to this node',
     );
   }
 }

@@ -31,7 +31,7 @@ export async function serveExec(
     // A terminal has no end of input. Other commands survive a lost session, for example during a leader election.
     if (open.tty || stream.isCancelled) {
       execs.hangUp(execId).catch((error: unknown) => {
-        log.debug({ execId, err: errorMessage(error) }, 'ending an exec failed');
+        log.debug({ execId, err: errorMessage(error) }, 'failed to stop an exec process');
       });
     }
   };
@@ -89,7 +89,7 @@ function feed(
     }
     if (part.resize !== undefined) {
       execs.resize(execId, part.resize.rows, part.resize.cols).catch((error: unknown) => {
-        log.debug({ err: errorMessage(error) }, 'terminal was not resized');
+        log.debug({ err: errorMessage(error) }, 'failed to resize a terminal');
       });
     }
   };
@@ -104,7 +104,7 @@ async function findShell(execs: ExecApi, containerId: string): Promise<string> {
       return shell;
     }
   }
-  throw new SwarmError('failed_precondition', 'this image has no shell: name the command to run', {
+  throw new SwarmError('failed_precondition', 'this image has no shell: specify the command to run', {
     details: { reason: NO_SHELL },
   });
 }

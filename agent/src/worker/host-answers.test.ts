@@ -134,7 +134,7 @@ test('the container of a task is left to its service', async () => {
   expect(done.stop.mock.calls).toEqual([['plain', { timeoutSeconds: 3 }]]);
   await expect(
     ask({ ask: 'removeContainer', container: 'web.1', force: true, withVolumes: false }),
-  ).rejects.toThrow('web.1 runs a task of the service web: scale, restart or remove the service instead');
+  ).rejects.toThrow('web.1 belongs to service web: scale, restart or remove the service instead');
   expect(done.remove).not.toHaveBeenCalled();
 });
 

@@ -150,7 +150,7 @@ export class HostAnswers {
       const service = labels['com.docker.swarm.service.name'] ?? '';
       throw new SwarmError(
         'failed_precondition',
-        `${name} runs a task of the service ${service}: scale, restart or remove the service instead`,
+        `${name} belongs to service ${service}: scale, restart or remove the service instead`,
         { details: { reason: 'container.task', service } },
       );
     }

@@ -88,7 +88,7 @@ export class IdentityStore {
     try {
       return MembershipState.parse(JSON.parse(text));
     } catch (error) {
-      throw new SwarmError('data_loss', `${path} is damaged: ${errorMessage(error)}`, { cause: error });
+      throw new SwarmError('data_loss', `${path} is corrupt: ${errorMessage(error)}`, { cause: error });
     }
   }
 
@@ -123,7 +123,7 @@ export class IdentityStore {
       [NODE_FILE.certificate, NODE_FILE.key, NODE_FILE.ca].map((name) => readOptional(join(this.#dir, name))),
     );
     if (certificatePem === undefined || keyPem === undefined || caPem === undefined) {
-      throw new SwarmError('failed_precondition', `${this.#dir} holds no complete node identity`);
+      throw new SwarmError('failed_precondition', `${this.#dir} does not contain a complete node identity`);
     }
     return { certificatePem, keyPem, caPem };
   }

@@ -103,7 +103,7 @@ export class ImagePuller {
     try {
       const pulled = await (isHere ? this.#orTimeout(pull) : pull);
       if (pulled.isNew) {
-        this.#log.info({ image: reference, durMs: this.#nowMs() - startMs }, 'image was pulled');
+        this.#log.info({ image: reference, durMs: this.#nowMs() - startMs }, 'pulled image');
       }
       this.#trusted.keep(reference, { nowMs: this.#nowMs(), forMs: FRESH_MS });
     } catch (error) {
@@ -115,7 +115,7 @@ export class ImagePuller {
       this.#trusted.keep(reference, { nowMs: this.#nowMs(), forMs: UNREACHABLE_MS });
       this.#log.info(
         { image: reference, err: errorMessage(error) },
-        'the image was not looked up; the local one is used',
+        'failed to check the registry for a newer image; using the local image',
       );
     }
   }
@@ -125,7 +125,7 @@ export class ImagePuller {
     let cancel: () => void = () => undefined;
     const timeout = new Promise<never>((_resolve, reject) => {
       cancel = this.#timers.after(REVALIDATE_TIMEOUT_MS, () => {
-        reject(new SwarmError('deadline_exceeded', `no answer within ${String(REVALIDATE_TIMEOUT_MS)} ms`));
+        reject(new SwarmError('deadline_exceeded', `timed out after ${String(REVALIDATE_TIMEOUT_MS)} ms`));
       });
     });
     try {

@@ -60,7 +60,7 @@ export class KeptShell implements ShellFacts {
     this.#why = why;
     this.#change();
     this.#parts.execs.hangUp(this.id).catch((error: unknown) => {
-      this.#parts.log.warn({ execId: this.id, err: errorMessage(error) }, 'a shell could not be ended');
+      this.#parts.log.warn({ execId: this.id, err: errorMessage(error) }, 'failed to stop an exec session');
     });
   }
 
@@ -157,7 +157,7 @@ export class KeptShell implements ShellFacts {
     first
       .then(() => execs.resize(this.id, rows, cols))
       .catch((error: unknown) => {
-        log.debug({ err: errorMessage(error) }, 'terminal was not resized');
+        log.debug({ err: errorMessage(error) }, 'failed to resize a terminal');
       });
   }
 

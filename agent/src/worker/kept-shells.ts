@@ -97,7 +97,7 @@ export class KeptShells {
   #find({ open, wish: { owner, resume } }: Asked): KeptShell {
     const shell = this.#shells.get(resume?.id ?? '');
     if (shell === undefined || !mayAttach(shell, { owner, placement: placementOf(open) })) {
-      throw new SwarmError('not_found', 'this shell has ended');
+      throw new SwarmError('not_found', 'this exec session has ended');
     }
     return shell;
   }
@@ -185,7 +185,7 @@ export class KeptShells {
     try {
       this.#ports.memory.saveShellEnds([...this.#untold, ...cutOff]);
     } catch (error) {
-      this.#ports.log.warn({ err: errorMessage(error) }, 'the ends of shells were not written down');
+      this.#ports.log.warn({ err: errorMessage(error) }, 'failed to record ended exec sessions');
     }
   }
 }

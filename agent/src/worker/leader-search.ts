@@ -57,7 +57,7 @@ export async function searchLeader({
       return answer;
     }
     best ??= answer;
-    throw new Error(`${addr} does not know better`);
+    throw new Error(`${addr} reported no other leader`);
   });
   try {
     return await Promise.any(asked);

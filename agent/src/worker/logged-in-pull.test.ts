@@ -72,7 +72,12 @@ test.each([
     'image.login',
     /log in: swarm registry login --username NAME registry.example.com$/,
   ],
-  ['refused', { accepts: [], logins: ['a'] }, 'image.auth', /refused the login .* --with-registry-auth web$/],
+  [
+    'refused',
+    { accepts: [], logins: ['a'] },
+    'image.auth',
+    /rejected the credentials .* --with-registry-auth web$/,
+  ],
 ] as const)(
   'a login that is %s is told with the command that mends it',
   async (_, setting, reason, message) => {

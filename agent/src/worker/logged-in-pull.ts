@@ -85,7 +85,7 @@ function explained(
 ): SwarmError {
   const { registry } = imagePlaceOf(reference);
   if ('failure' in asked) {
-    const message = `${registry} wants a login for ${reference}, and there is none: ${errorMessage(asked.failure)}`;
+    const message = `${registry} requires credentials for ${reference}, and none are available: ${errorMessage(asked.failure)}`;
     return new SwarmError('unauthenticated', message, { cause });
   }
   const command = `swarm registry login --username NAME ${registry}`;
@@ -93,12 +93,12 @@ function explained(
     ? {
         reason: 'image.auth',
         message:
-          `${registry} refused the login for ${reference}; renew it: ${command}, ` +
+          `${registry} rejected the credentials for ${reference}; update them: ${command}, ` +
           `or docker service update --with-registry-auth ${serviceName}`,
       }
     : {
         reason: 'image.login',
-        message: `${registry} gives ${reference} to nobody without a login, if it exists at all; log in: ${command}`,
+        message: `${registry} denied access to ${reference}: the image does not exist or requires credentials; log in: ${command}`,
       };
   return new SwarmError('unauthenticated', message, {
     cause,

@@ -1,7 +1,14 @@
 import { WebSocket } from 'ws';
 import type { z } from 'zod';
 
-import { SwarmError, errorMessage, fromErrorRecord, isSwarmError, type ErrorRecord } from '@skep/kernel';
+import {
+  SwarmError,
+  errorMessage,
+  formatDurationMs,
+  fromErrorRecord,
+  isSwarmError,
+  type ErrorRecord,
+} from '@skep/kernel';
 import { FRAME_BYTES_MAX, decodeFrame, encodeFrame } from '@skep/wire';
 
 import type { NodeTls } from './identity-store.ts';
@@ -66,7 +73,7 @@ export class ManagerLine<Question extends object, Answer extends { readonly t: s
    */
   async ask(question: Question): Promise<Exclude<Answer, { t: 'refused' }>> {
     const timer = setTimeout(() => {
-      this.#fail('it took too long');
+      this.#fail(`timed out after ${formatDurationMs(this.#kind.timeoutMs)}`);
       this.#socket.terminate();
     }, this.#kind.timeoutMs);
     try {
@@ -95,7 +102,7 @@ export class ManagerLine<Question extends object, Answer extends { readonly t: s
   }
 
   #fail(why: string, details: Readonly<Record<string, unknown>> = {}): void {
-    const text = `manager ${this.#addr} gave no answer: ${why}`;
+    const text = `request to manager ${this.#addr} failed: ${why}`;
     this.#failure ??= new SwarmError('unavailable', text, { details });
     const failure = this.#failure;
     this.#settle(({ reject }) => {
@@ -135,7 +142,7 @@ export async function askManagers<T>(
 ): Promise<T> {
   const left = [...managers];
   const tried = new Set<string>();
-  let failure: unknown = new SwarmError('unavailable', 'no manager is known');
+  let failure: unknown = new SwarmError('unavailable', 'no manager address is known');
   for (let addr = left.shift(); addr !== undefined; addr = left.shift()) {
     if (tried.has(addr)) {
       continue;

@@ -20,6 +20,6 @@ export function managerTlsOptions(tls: NodeTls): ConnectionOptions {
     checkServerIdentity: (_host, certificate) =>
       certificate.subject.OU === 'swarm-manager' && certificate.subject.O === own.subject.O
         ? undefined
-        : new SwarmError('unauthenticated', 'the other end is not a manager of this cluster'),
+        : new SwarmError('unauthenticated', 'the peer is not a manager of this cluster'),
   };
 }

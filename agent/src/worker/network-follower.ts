@@ -56,7 +56,7 @@ export class NetworkFollower {
         this.#probe?.follow(state);
         await this.#networks.setClusterState(state);
       } catch (error) {
-        this.#log.warn({ err: errorMessage(error) }, 'network state was applied in part only');
+        this.#log.warn({ err: errorMessage(error) }, 'network state was only partially applied');
       }
     }
   }

@@ -57,7 +57,7 @@ export class OpenStream {
       this.#early.push(part);
     } else if (!this.abort.signal.aborted) {
       const message =
-        'more input came than can wait for its command: send it in larger pieces, or once it runs';
+        'too much input arrived before the command started: send it in larger chunks, or wait until the command is running';
       this.post({ error: { code: 'resource_exhausted', message } });
       this.abort.abort();
     }
@@ -117,7 +117,7 @@ export function inputOf(stream: OpenStream): Readable {
   // Whoever reads it is told as well; here nobody would be.
   input.on('error', () => undefined);
   stream.abort.signal.addEventListener('abort', () => {
-    input.destroy(new Error('the manager sends no more'));
+    input.destroy(new Error('the manager closed the stream'));
   });
   return input;
 }

@@ -40,5 +40,5 @@ test('a manager of version 0.1.0 has no logins', async () => {
 test('a refusal is told, also when others are asked after it', async () => {
   const refusal = await aManager(refusing(new SwarmError('permission_denied', 'no task of yours')));
   await expect(ask(refusal, await ports.openBroken())).rejects.toThrow('no task of yours');
-  await expect(ask()).rejects.toThrow('no manager is known');
+  await expect(ask()).rejects.toThrow('no manager address is known');
 });

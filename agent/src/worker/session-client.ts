@@ -196,7 +196,7 @@ export class SessionClient {
       this.#learnManagers(found?.managers ?? []);
       return found;
     } catch (error) {
-      this.#ports.log.error({ err: errorMessage(error) }, 'the leader could not be searched for');
+      this.#ports.log.error({ err: errorMessage(error) }, 'failed to find the leader');
       return undefined;
     } finally {
       stopTimer();
@@ -230,7 +230,7 @@ export class SessionClient {
     try {
       [tls, hello] = await Promise.all([this.#ports.identity(), this.#ports.hello()]);
     } catch (error) {
-      this.#ports.log.error({ err: errorMessage(error) }, 'session could not be prepared');
+      this.#ports.log.error({ err: errorMessage(error) }, 'failed to prepare a manager session');
       return false;
     }
     if (this.#isStopping()) {
@@ -245,7 +245,7 @@ export class SessionClient {
         socket.terminate();
       });
       socket.on('error', (error) => {
-        this.#ports.log.debug({ addr, err: errorMessage(error) }, 'manager was not reached');
+        this.#ports.log.debug({ addr, err: errorMessage(error) }, 'failed to connect to a manager');
       });
       socket.on('open', () => {
         socket.send(encodeFrame(hello));
@@ -266,7 +266,7 @@ export class SessionClient {
         this.#endSuspicion();
         if (this.#isOpen && wasOpen) {
           this.#isOpen = false;
-          this.#ports.log.info({ addr }, 'session with the manager ended');
+          this.#ports.log.info({ addr }, 'manager session closed');
           this.#ports.closed();
         }
         resolve(wasOpen);
@@ -278,7 +278,7 @@ export class SessionClient {
     try {
       return decodeFrame(ManagerMessage, data);
     } catch (error) {
-      this.#ports.log.error({ err: errorMessage(error) }, 'frame of the manager was refused');
+      this.#ports.log.error({ err: errorMessage(error) }, 'rejected an invalid frame from the manager');
       socket.terminate();
       return undefined;
     }
@@ -289,13 +289,13 @@ export class SessionClient {
     this.#isOpen = true;
     this.#refusals = 0;
     this.#unanswered = 0;
-    this.#ports.log.info({ addr, sessionId: welcome.sessionId }, 'session with the manager opened');
+    this.#ports.log.info({ addr, sessionId: welcome.sessionId }, 'manager session opened');
     this.#learnManagers(welcome.managers);
     this.#ports.opened(welcome);
     return every(this.#timers, welcome.heartbeatMs, () => {
       this.#unanswered += 1;
       if (this.#unanswered > UNANSWERED_MAX) {
-        this.#ports.log.warn({ addr }, 'manager does not answer heartbeats');
+        this.#ports.log.warn({ addr }, 'manager is not responding to heartbeats');
         socket.terminate();
         return;
       }
@@ -325,7 +325,10 @@ export class SessionClient {
       const found = await this.#search(others, (leaderAddr) => leaderAddr !== addr);
       const leaderAddr = found?.leaderAddr;
       if (leaderAddr !== undefined && leaderAddr !== addr && isSuspect()) {
-        this.#ports.log.info({ addr, leaderAddr }, 'the leader fell silent and there is another one');
+        this.#ports.log.info(
+          { addr, leaderAddr },
+          'the leader stopped responding; switching to the new leader',
+        );
         this.#leaderHint = leaderAddr;
         socket.terminate();
         break;

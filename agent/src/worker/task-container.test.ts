@@ -161,7 +161,7 @@ describe('toContainerConfig', () => {
 
   test('refuses a placeholder that Docker does not know', () => {
     expect(() => toContainerConfig(task({ env: ['A={{.Node.Password}}'] }), node, nothing)).toThrow(
-      'env: there is no field .Password; there are .ID, .Hostname, .Platform',
+      'env: unknown field .Password; available fields: .ID, .Hostname, .Platform',
     );
   });
 
@@ -171,7 +171,7 @@ describe('toContainerConfig', () => {
         { secretId: 'x1', secretName: 'key', file: { name: 'key', uid: '1000', gid: '0', mode: 0o400 } },
       ],
     });
-    expect(() => toContainerConfig(spec, node, nothing)).toThrow('secret key is not on this node yet');
+    expect(() => toContainerConfig(spec, node, nothing)).toThrow('secret key has not reached this node yet');
     const data = new Uint8Array([1, 2]);
     const payloads: Payloads = {
       secrets: new Map([['x1', { id: 'x1', name: 'key', data }]]),

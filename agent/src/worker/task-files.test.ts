@@ -56,8 +56,8 @@ test.each([
 
 test.each([
   ['\n{{secret "none"}}', 'config shop_app: the service has no secret with the target "none"'],
-  ['\n{{.Task.Nmae}}', 'config shop_app, line 2: there is no field .Nmae; there are .ID, .Name, .Slot'],
-  [new Uint8Array([0x7b, 0xff]), 'config shop_app is no text in UTF-8'],
+  ['\n{{.Task.Nmae}}', 'config shop_app, line 2: unknown field .Nmae; available fields: .ID, .Name, .Slot'],
+  [new Uint8Array([0x7b, 0xff]), 'config shop_app is not valid UTF-8'],
 ])('what cannot be filled in is refused with its reason', (template, reason) => {
   expect(() => appIni(template)).toThrow(reason);
 });

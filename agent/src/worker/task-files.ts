@@ -92,7 +92,7 @@ function environmentOf({ spec }: Task, name: string, context: TemplateContext): 
 function payloadOf(payloads: Payloads, { kind, id, name }: Reference): WirePayload {
   const payload = payloads[`${kind}s`].get(id);
   if (payload === undefined) {
-    throw new SwarmError('unavailable', `${kind} ${name} is not on this node yet`, {
+    throw new SwarmError('unavailable', `${kind} ${name} has not reached this node yet`, {
       details: { isPayload: true },
     });
   }
@@ -102,7 +102,7 @@ function payloadOf(payloads: Payloads, { kind, id, name }: Reference): WirePaylo
 function ownerId(text: string, what: string): number {
   const id = Number(text === '' ? '0' : text);
   if (!Number.isSafeInteger(id) || id < 0) {
-    throw new SwarmError('invalid_argument', `${what}: "${text}" is not a numeric user or group id`);
+    throw new SwarmError('invalid_argument', `${what}: "${text}" is not a numeric user or group ID`);
   }
   return id;
 }

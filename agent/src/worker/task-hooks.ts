@@ -86,7 +86,7 @@ export class TaskHooks {
     const failure = await this.#runAll({ kind: 'pre_stop', containerId, hooks, budgetMs });
     if (failure !== undefined) {
       this.#preStopFailure = failure.err;
-      this.#ports.log.warn({ err: failure.err }, 'the container is stopped all the same');
+      this.#ports.log.warn({ err: failure.err }, 'pre_stop hook failed; stopping the container anyway');
     }
     const usedMs = Math.max(0, this.#ports.nowMs() - startedAtMs);
     return Math.max(graceMs - usedMs, graceMs - budgetMs);
@@ -114,7 +114,7 @@ export class TaskHooks {
 
   async #run(containerId: string, hook: ContainerHook, leftMs: number): Promise<Problem | undefined> {
     const left = `${String(Math.round(leftMs / 1000))} s`;
-    const late: Problem = { why: `had not ended after ${left}`, late: left };
+    const late: Problem = { why: `timed out after ${left}`, late: left };
     const { command, user, privileged, workingDir, env } = hook;
     const config = defined<ExecConfig>({ cmd: command, user, privileged, workingDir, env });
     let cancel: () => void = () => undefined;
@@ -131,9 +131,9 @@ export class TaskHooks {
         }
         return exitCode === 0
           ? undefined
-          : { why: `ended with exit code ${String(exitCode)}`, exitCode, output: text };
+          : { why: `exited with code ${String(exitCode)}`, exitCode, output: text };
       },
-      (error: unknown): Problem => ({ why: 'could not be run', output: errorMessage(error) }),
+      (error: unknown): Problem => ({ why: 'could not be started', output: errorMessage(error) }),
     );
     try {
       // What a killed command has started may hold its output open for ever.

@@ -236,7 +236,7 @@ function lost(situation: TaskSituation): TaskStep {
   return report(situation, {
     state: 'failed',
     message: 'started',
-    err: 'task: the container is gone',
+    err: 'task: the container no longer exists',
     reason: { code: 'engine.unknown' },
   });
 }

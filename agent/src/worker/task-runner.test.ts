@@ -295,7 +295,7 @@ describe('commands beside the program', () => {
     await until(() => host.reports.includes('failed'));
     expect(host.calls.slice(2)).toEqual(['exec migrate', 'stop']);
     expect(host.statuses.at(-1)).toMatchObject({
-      err: 'post_start ended with exit code 3: "migrate --all": connecting; no such table',
+      err: 'post_start exited with code 3: "migrate --all": connecting; no such table',
       reason: {
         code: 'run.hook',
         params: { hook: 'post_start "migrate --all"', exit: '3', last: 'no such table' },
@@ -345,7 +345,7 @@ describe('commands beside the program', () => {
     await until(() => host.reports.includes('shutdown'));
     expect(host.calls.slice(2)).toEqual(['exec flush', 'stop']);
     expect(host.graceSeconds).toBe(4);
-    expect(host.statuses.at(-1)?.err).toBe('pre_stop ended with exit code 1: "flush": disk full');
+    expect(host.statuses.at(-1)?.err).toBe('pre_stop exited with code 1: "flush": disk full');
   });
 
   test('one that never ends does not keep the program from its signal', async () => {
@@ -367,7 +367,7 @@ describe('commands beside the program', () => {
     await until(() => host.reports.includes('shutdown'));
     expect(waits[0]).toBeLessThan(2_000);
     expect(host.graceSeconds).toBeGreaterThanOrEqual(2);
-    expect(host.statuses.at(-1)?.err).toMatch(/^pre_stop had not ended after \d s: "never"$/);
+    expect(host.statuses.at(-1)?.err).toMatch(/^pre_stop timed out after \d s: "never"$/);
   });
 });
 

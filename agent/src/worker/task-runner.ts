@@ -294,7 +294,7 @@ export class TaskRunner {
           ? error
           : new SwarmError('internal', errorMessage(error), { cause: error });
       if (!isTerminalState(this.#status.state)) {
-        this.#log.info({ step, err: refusal.message }, 'task could not be started');
+        this.#log.info({ step, err: refusal.message }, 'failed to start a task');
         this.#report(failedStatus(this.#situation(), step, refusal));
       }
       return true;
@@ -330,7 +330,7 @@ export class TaskRunner {
       }
     });
     await made.catch((error: unknown) => {
-      this.#log.debug({ err: errorMessage(error) }, 'container could not be made ready');
+      this.#log.debug({ err: errorMessage(error) }, 'failed to prepare a container');
     });
   }
 
@@ -415,7 +415,7 @@ export class TaskRunner {
         this.#container = exited({ id, state });
       })
       .catch((error: unknown) => {
-        this.#log.debug({ err: errorMessage(error) }, 'container could not be followed');
+        this.#log.debug({ err: errorMessage(error) }, 'failed to wait for a container');
         this.#container = { kind: 'none' };
       })
       .finally(() => {
@@ -443,7 +443,7 @@ export class TaskRunner {
         return this.#ports.containers.stop(id, options);
       })
       .catch((error: unknown) => {
-        this.#log.warn({ err: errorMessage(error) }, 'container could not be stopped');
+        this.#log.warn({ err: errorMessage(error) }, 'failed to stop a container');
         this.#isStopping = false;
         this.#pokeLater(REMOVE_RETRY_MS);
       });
@@ -481,7 +481,7 @@ export class TaskRunner {
         this.#container = { kind: 'none' };
         return true;
       }
-      this.#log.warn({ err: errorMessage(error) }, 'container could not be removed');
+      this.#log.warn({ err: errorMessage(error) }, 'failed to remove a container');
       this.#pokeLater(REMOVE_RETRY_MS);
       return false;
     }

@@ -70,7 +70,10 @@ export class UsageReporter {
     this.#cancel = this.#ports.timers.after(delayMs, () => {
       this.#measure(turn)
         .catch((error: unknown) => {
-          this.#ports.log.warn({ err: errorMessage(error) }, 'use of this node could not be measured');
+          this.#ports.log.warn(
+            { err: errorMessage(error) },
+            'failed to measure the resource usage of this node',
+          );
         })
         .finally(() => {
           if (turn === this.#turn && this.#everyMs !== undefined) {

@@ -227,7 +227,7 @@ export class Worker {
     } catch (error) {
       this.#log.warn(
         { containerId: id, err: errorMessage(error) },
-        'container of a task could not be removed',
+        'failed to remove the container of a task',
       );
     }
   }
@@ -383,7 +383,7 @@ export class Worker {
   #yieldToOriginal({ addr, cloneAddr }: { readonly addr: string; readonly cloneAddr: string }): void {
     this.#log.error(
       { nodeId: this.#options.state().nodeId, addr, cloneAddr },
-      'refused as a clone: another host is connected as this node; on the copy, run "swarm leave --force" and join again',
+      'rejected as a clone: another host is connected with this node ID; on the clone, run "swarm leave --force" and join again',
     );
     this.#options.conditions?.set('cloned', { addr, cloneAddr });
     this.#assign({ t: 'assignments', mode: 'complete', resultsIn: '', changes: [] });
@@ -391,7 +391,10 @@ export class Worker {
 
   #assign(step: Assignments): void {
     if (!followsOn(step, this.#holds)) {
-      this.#log.warn({ appliesTo: step.appliesTo, holds: this.#holds }, 'assignments do not follow on');
+      this.#log.warn(
+        { appliesTo: step.appliesTo, holds: this.#holds },
+        'assignments are out of sequence; requesting a resync',
+      );
       this.#session.send({ t: 'resync' });
       return;
     }
@@ -448,7 +451,7 @@ export class Worker {
     for (const { id, labels } of strays) {
       this.#log.info(
         { containerId: id, taskId: labels[TASK_ID_LABEL] },
-        'container of a forgotten task is removed',
+        'removing the container of an unassigned task',
       );
       void this.#removeContainer(id);
     }

@@ -8,7 +8,7 @@ const BASE_64 = /^(?:[A-Za-z0-9+/_-]{4})*(?:[A-Za-z0-9+/_-]{2}(?:==)?|[A-Za-z0-9
  */
 export function decodeBase64(text: string, field: string): Uint8Array {
   if (!BASE_64.test(text)) {
-    throw new SwarmError('invalid_argument', `${field} is not valid base 64`);
+    throw new SwarmError('invalid_argument', `${field} is not valid base64`);
   }
   const alphabet = 'ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/';
   const digits = text.replaceAll('=', '').replaceAll('-', '+').replaceAll('_', '/');

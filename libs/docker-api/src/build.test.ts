@@ -10,7 +10,7 @@ describe('query parameters of a build', () => {
     expect(parseStringMap('{"A":"1","B":null}', 'buildargs')).toEqual({ A: '1' });
     expect(parseStringMap(undefined, 'labels')).toEqual({});
     expect(parseStringMap('null', 'labels')).toEqual({});
-    expect(() => parseStringMap('{', 'buildargs')).toThrow('error reading buildargs: it must be JSON');
+    expect(() => parseStringMap('{', 'buildargs')).toThrow('error reading buildargs: must be valid JSON');
     expect(() => parseStringMap('{"A":1}', 'buildargs')).toThrow('invalid request body');
   });
 

@@ -111,9 +111,13 @@ export function parseRegistryConfig(
   try {
     json = JSON.parse(new TextDecoder().decode(decodeBase64(header, 'X-Registry-Config')));
   } catch (error) {
-    throw new SwarmError('invalid_argument', 'invalid X-Registry-Config header: it must be JSON in base 64', {
-      cause: error,
-    });
+    throw new SwarmError(
+      'invalid_argument',
+      'invalid X-Registry-Config header: must be base64-encoded JSON',
+      {
+        cause: error,
+      },
+    );
   }
   const entries = new Map(
     Object.entries(parseBody(RegistryConfig, json ?? {})).map(([key, auth]) => [hostOf(key), auth]),
@@ -132,6 +136,6 @@ function parseJson(text: string | undefined, name: string, absent: unknown): unk
   try {
     return JSON.parse(text) ?? absent;
   } catch (error) {
-    throw new SwarmError('invalid_argument', `error reading ${name}: it must be JSON`, { cause: error });
+    throw new SwarmError('invalid_argument', `error reading ${name}: must be valid JSON`, { cause: error });
   }
 }

@@ -118,19 +118,19 @@ const VXLAN_OPTION = 'com.docker.network.driver.overlay.vxlanid_list';
 /** @throws SwarmError when the network asks for something that the swarm's networks cannot be. */
 export function networkSpecFromDocker(create: DockerNetworkCreate): NetworkSpec {
   if (create.ConfigOnly === true || create.ConfigFrom?.Network) {
-    throw new SwarmError('unimplemented', 'configuration-only networks are not supported in a swarm');
+    throw new SwarmError('unimplemented', 'configuration-only networks are not supported with swarm scope');
   }
   if (create.EnableIPv4 === false) {
     throw new SwarmError(
       'invalid_argument',
-      'IPv4 cannot be disabled in a swarm network; remove --ipv4=false',
+      'IPv4 cannot be disabled on an overlay network; remove --ipv4=false',
     );
   }
   const driver = orOmit(create.Driver) ?? 'overlay';
   if (driver !== 'overlay') {
     throw new SwarmError(
       'invalid_argument',
-      `network driver "${driver}" cannot span a swarm; use the overlay driver`,
+      `network driver "${driver}" does not support swarm scope; use the overlay driver`,
     );
   }
   return compact<NetworkSpec>({

@@ -16,7 +16,7 @@ test('base 64 agrees with the platform’s in both alphabets', () => {
 });
 
 test.each(['a', 'ab=c', '====', 'a b', 'ab$d'])('"%s" is not base 64', (text) => {
-  expect(() => decodeBase64(text, 'Data')).toThrow('Data is not valid base 64');
+  expect(() => decodeBase64(text, 'Data')).toThrow('Data is not valid base64');
 });
 
 describe('secrets and configs', () => {
@@ -34,7 +34,7 @@ describe('secrets and configs', () => {
 
   test('unknown drivers are refused by name, and templates are those of Go', () => {
     expect(() => payloadFromDocker({ Name: 'n', Templating: { Name: 'jinja' } }, 'config')).toThrow(
-      /config template driver "jinja" is unknown; use golang/,
+      /unknown config template driver "jinja"; use golang/,
     );
     const made = payloadFromDocker({ Name: 'n', Data: 'aGk=', Templating: { Name: 'golang' } }, 'config');
     expect(made).toMatchObject({ templating: 'golang' });

@@ -37,10 +37,7 @@ export interface PayloadToCreate {
 export function payloadFromDocker(spec: DockerPayloadSpec, kind: 'secret' | 'config'): PayloadToCreate {
   const templating = spec.Templating?.Name || undefined;
   if (templating !== undefined && templating !== 'golang') {
-    throw new SwarmError(
-      'invalid_argument',
-      `${kind} template driver "${templating}" is unknown; use golang`,
-    );
+    throw new SwarmError('invalid_argument', `unknown ${kind} template driver "${templating}"; use golang`);
   }
   return compact<PayloadToCreate>(
     defined({

@@ -29,7 +29,7 @@ export function parseRegistryAuth(header: string | undefined): DockerAuthConfig 
   try {
     json = JSON.parse(new TextDecoder().decode(decodeBase64(header, 'X-Registry-Auth')));
   } catch (error) {
-    throw new SwarmError('invalid_argument', 'invalid X-Registry-Auth header: it must be JSON in base 64', {
+    throw new SwarmError('invalid_argument', 'invalid X-Registry-Auth header: must be base64-encoded JSON', {
       cause: error,
     });
   }

@@ -44,7 +44,7 @@ export function genericResourceFromDocker(resource: DockerGenericResource): Gene
   }
   throw new SwarmError(
     'invalid_argument',
-    'GenericResources: each needs a NamedResourceSpec or a DiscreteResourceSpec',
+    'GenericResources: each entry needs a NamedResourceSpec or a DiscreteResourceSpec',
   );
 }
 

@@ -149,7 +149,7 @@ export function assertNoCaRotation(spec: DockerSwarmSpec, counter = 0): void {
   if ((spec.CAConfig?.ForceRotate ?? counter) !== counter) {
     throw new SwarmError(
       'unimplemented',
-      'CAConfig.ForceRotate: rotating the root CA is not supported; the certificates of the nodes renew themselves',
+      'CAConfig.ForceRotate: rotating the root CA is not supported; node certificates are renewed automatically',
     );
   }
 }

@@ -135,7 +135,7 @@ function placementToDocker(placement: Placement): DockerPlacement {
 export function taskSpecFromDocker(spec: DockerTaskSpec): TaskSpec {
   const runtime = orOmit(spec.Runtime) ?? 'container';
   if (runtime === 'plugin') {
-    throw new SwarmError('unimplemented', 'services of the runtime "plugin" are not supported');
+    throw new SwarmError('unimplemented', 'services with the runtime "plugin" are not supported');
   }
   if (runtime !== 'container') {
     throw new SwarmError('invalid_argument', 'unsupported runtime');

@@ -40,7 +40,7 @@ test.each([
 });
 
 test('an unknown filter is refused', () => {
-  expect(() => usageFilter(['colour==red'])).toThrow(/"colour==red" is unknown; there are id/);
+  expect(() => usageFilter(['colour==red'])).toThrow(/unknown filter "colour==red"; use one of id/);
 });
 
 test('a prune spares what is young, what does not match, and as much as is to stay', () => {

@@ -63,7 +63,7 @@ function partOf(text: string): Test {
   if (read === undefined) {
     throw new SwarmError(
       'invalid_argument',
-      `filter "${text.slice(0, 100)}" is unknown; there are ${Object.keys(FIELDS).join(', ')}`,
+      `unknown filter "${text.slice(0, 100)}"; use one of ${Object.keys(FIELDS).join(', ')}`,
     );
   }
   switch (operator) {

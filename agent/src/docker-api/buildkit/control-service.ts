@@ -154,7 +154,7 @@ async function solve(
       run.newImages.forEach((imageId) => scraps.add(imageId));
     }
     call.signal.removeEventListener('abort', giveUp);
-    run.end(new SwarmError('cancelled', 'the build is over'));
+    run.end(new SwarmError('cancelled', 'the build has finished'));
     setTimeout(() => builds.runs.remove(run.ref, run), REMEMBERED_MS).unref();
   }
 }

@@ -148,7 +148,10 @@ class ClientFiles {
     if (place.kind !== 'local') {
       const other = await this.named(place);
       if (other.kind === 'image') {
-        throw new SwarmError('invalid_argument', 'an image cannot be the build context; give it a name');
+        throw new SwarmError(
+          'invalid_argument',
+          'an image cannot be the main build context; use a named context (--build-context)',
+        );
       }
       return other;
     }
@@ -186,10 +189,7 @@ class ClientFiles {
       case 'input': {
         const reference = imageOfDefinition(request.inputs[place.name] ?? { def: [], metadata: {} });
         if (reference === undefined) {
-          throw new SwarmError(
-            'unimplemented',
-            `the context ${place.name} is of a kind that is not supported`,
-          );
+          throw new SwarmError('unimplemented', `build context ${place.name} has an unsupported type`);
         }
         return { kind: 'image', reference };
       }
@@ -251,7 +251,7 @@ class ClientFiles {
       for await (const chunk of content ?? []) {
         bytes += chunk.length;
         if (bytes > DOCKERFILE_BYTES_MAX) {
-          throw new SwarmError('invalid_argument', `${stat.path} is larger than a Dockerfile may be (1 MiB)`);
+          throw new SwarmError('invalid_argument', `${stat.path} exceeds the Dockerfile size limit of 1 MiB`);
         }
         chunks.push(chunk);
       }

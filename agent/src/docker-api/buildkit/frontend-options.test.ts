@@ -65,7 +65,7 @@ describe('options of dockerfile.v0', () => {
   test('options without effect cause warnings', () => {
     expect(readFrontendOptions({ 'cgroup-parent': '' }).warnings).toEqual([]);
     const { warnings } = readFrontendOptions({ 'cgroup-parent': 'ci' });
-    expect(warnings.join()).toMatch(/--cgroup-parent is not used/);
+    expect(warnings.join()).toMatch(/--cgroup-parent is ignored/);
   });
 
   test('hostname sets the host name of steps', () => {
@@ -82,11 +82,11 @@ describe('options of dockerfile.v0', () => {
 
   test.each([
     [{ requestid: 'frontend.other' }, /--call=other is not supported/],
-    [{ platform: 'linux/amd64,linux/arm64' }, /one platform at a time/],
+    [{ platform: 'linux/amd64,linux/arm64' }, /multi-platform builds are not supported/],
     [{ 'context:x': 'oci-layout://x' }, /docker load/],
-    [{ memory: 'much' }, /memory: "much" is not a whole number/],
+    [{ memory: 'much' }, /memory: "much" is not an integer/],
     [{ ulimit: 'nofile' }, /not NAME=SOFT:HARD/],
-    [{ 'cache-imports': '{' }, /not JSON/],
+    [{ 'cache-imports': '{' }, /not valid JSON/],
   ])('%o is refused with a reason', (options: Record<string, string>, reason) => {
     expect(() => readFrontendOptions(options)).toThrow(reason);
   });

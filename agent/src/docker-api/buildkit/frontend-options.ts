@@ -70,7 +70,7 @@ export function readFrontendOptions(options: Readonly<Record<string, string>>): 
     warnings:
       text('cgroup-parent') === undefined
         ? []
-        : ['--cgroup-parent is not used: steps run below the cgroup that swarmd --cgroup-parent sets'],
+        : ['--cgroup-parent is ignored: build steps run under the cgroup set by swarmd --cgroup-parent'],
     request: defined({
       buildArgs: {
         ...('hostname' in options ? { BUILDKIT_SANDBOX_HOSTNAME: options['hostname'] } : {}),
@@ -109,7 +109,7 @@ export function solveSettings(
 function refuseUnsupported(options: Readonly<Record<string, string>>): void {
   const refuse = (what: string): SwarmError => new SwarmError('unimplemented', what);
   if (options['platform']?.includes(',') === true) {
-    throw refuse('this builder makes an image for one platform at a time: build once for each --platform');
+    throw refuse('multi-platform builds are not supported: build once for each --platform');
   }
 }
 
@@ -140,7 +140,7 @@ export function placeOf(where: string): ContextPlace {
   if (where.startsWith('oci-layout:')) {
     throw new SwarmError(
       'unimplemented',
-      'images of an OCI layout cannot be a build context here: load the image first (docker load)',
+      'an OCI layout is not supported as a build context: load the image first (docker load)',
     );
   }
   const isArchive = /^https?:\/\//.test(where) && !/^[^#?]*\.git(?:[#?]|$)/.test(where);
@@ -163,7 +163,7 @@ function cacheSources(json: string | undefined): string[] {
       return typeof attributes?.ref === 'string' ? [attributes.ref] : [];
     });
   } catch (cause) {
-    throw new SwarmError('invalid_argument', 'cache-imports is not JSON', { cause });
+    throw new SwarmError('invalid_argument', 'cache-imports is not valid JSON', { cause });
   }
 }
 
@@ -171,7 +171,7 @@ function resourcesOf(options: Readonly<Record<string, string>>): BuildResources 
   const number = (name: string): number | undefined => {
     const text = options[name] ?? '';
     if (text !== '' && !/^-?\d{1,15}$/.test(text)) {
-      throw new SwarmError('invalid_argument', `${name}: "${text.slice(0, 50)}" is not a whole number`);
+      throw new SwarmError('invalid_argument', `${name}: "${text.slice(0, 50)}" is not an integer`);
     }
     return text === '' ? undefined : Number(text);
   };

@@ -111,8 +111,8 @@ export async function solveFrontend(
       new SwarmError(
         'unimplemented',
         request.frontend === 'gateway.v0'
-          ? 'another syntax than the built-in one (BUILDKIT_SYNTAX) is not supported: leave it out'
-          : 'this builder builds Dockerfiles only; a bake file must lie on the client',
+          ? 'custom frontends (BUILDKIT_SYNTAX) are not supported: remove the build argument'
+          : 'only Dockerfile builds are supported; a bake file must be local to the client',
       ),
     );
   }

@@ -88,14 +88,14 @@ async function removeScraps({ engine, log }: DockerApiContext, scraps: ReadonlyS
         await engine.images.remove(imageId);
       }
     } catch (err: unknown) {
-      log.debug({ err, imageId }, 'the image of a build stays');
+      log.debug({ err, imageId }, 'failed to remove a temporary build image');
     }
   }
 }
 
 async function becomeHttp2(exchange: Exchange): Promise<Duplex> {
   if (!exchange.isHijackable) {
-    throw new SwarmError('invalid_argument', `${exchange.path} needs a connection that becomes HTTP/2 (h2c)`);
+    throw new SwarmError('invalid_argument', `${exchange.path} requires an upgrade to HTTP/2 (h2c)`);
   }
   await exchange.skipBody();
   return exchange.hijack('application/grpc');

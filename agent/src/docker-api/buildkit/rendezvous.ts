@@ -60,7 +60,7 @@ export class Rendezvous<T> {
         settle(() => reject(signal.reason as Error));
       };
       const timer = setTimeout(() => {
-        settle(() => reject(new SwarmError('not_found', `${this.#what} ${name} did not come in time`)));
+        settle(() => reject(new SwarmError('not_found', `timed out waiting for ${this.#what} ${name}`)));
       }, this.#patienceMs);
       signal.addEventListener('abort', giveUp, { once: true });
       this.#waiting.set(name, waiting.add(take));

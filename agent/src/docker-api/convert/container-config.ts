@@ -50,7 +50,7 @@ export function containerConfigOf(
   checkIsolation(host);
   checkCreate(body);
   if (orOmit(body.Image) === undefined) {
-    throw new SwarmError('invalid_argument', 'no image specified: Image must be given');
+    throw new SwarmError('invalid_argument', 'no image specified: Image is required');
   }
   return defined<ContainerConfig>({
     image: body.Image ?? '',

@@ -23,7 +23,10 @@ export function portsIn(range: string): readonly string[] {
 export function checkExposed(ports: readonly string[]): readonly string[] {
   const count = ports.map(requireRange).reduce((sum, { first, last }) => sum + last - first + 1, 0);
   if (count > EXPOSED_MAX) {
-    throw new SwarmError('invalid_argument', 'ExposedPorts: the ranges have more ports than there are');
+    throw new SwarmError(
+      'invalid_argument',
+      `ExposedPorts: the ranges contain too many ports (maximum ${String(EXPOSED_MAX)})`,
+    );
   }
   return ports;
 }

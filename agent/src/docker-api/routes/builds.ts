@@ -117,7 +117,7 @@ function contextOf(place: ContextPlace, session: ClientSession, signal: AbortSig
     case 'input':
       throw new SwarmError(
         'invalid_argument',
-        `contexts: a context of kind ${place.kind} cannot be had here`,
+        `contexts: context type ${place.kind} is not supported by this endpoint`,
       );
     case 'git':
     case 'url':
@@ -130,13 +130,13 @@ function refuseUnsupported(exchange: Exchange): void {
   if (exchange.text('version') === '2') {
     throw new SwarmError(
       'unimplemented',
-      'this form of builds (version=2) is not supported: build with DOCKER_BUILDKIT=0, or with a docker CLI from 23 on',
+      'version=2 is not supported by POST /build: set DOCKER_BUILDKIT=0, or use docker CLI 23 or later',
     );
   }
   if (!['', 'null', '[]'].includes(exchange.text('outputs') ?? '')) {
     throw new SwarmError(
       'unimplemented',
-      'outputs is not supported by POST /build: use docker build --output with a docker CLI from 23 on',
+      'outputs is not supported by POST /build: use docker build --output with docker CLI 23 or later',
     );
   }
   if (exchange.flag('squash')) {

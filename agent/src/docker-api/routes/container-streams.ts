@@ -251,7 +251,7 @@ async function sendStats(
   if (!exchange.flag('stream', true)) {
     const answer = await read();
     if (answer === undefined) {
-      throw unknown ?? new SwarmError('unavailable', 'there are no figures yet');
+      throw unknown ?? new SwarmError('unavailable', 'no stats are available yet');
     }
     exchange.sendJson(200, answer);
     return;

@@ -16,7 +16,7 @@ export function imageSearchRoutes(context: DockerApiContext): Route[] {
 async function search({ engine }: DockerApiContext, exchange: Exchange): Promise<void> {
   const term = exchange.text('term') ?? '';
   if (term === '') {
-    throw new SwarmError('invalid_argument', 'term: the text to search for is missing');
+    throw new SwarmError('invalid_argument', 'term: a search term is required');
   }
   const limit = exchange.integer('limit') ?? LIMIT_DEFAULT;
   if (limit < 1 || limit > LIMIT_MAX) {

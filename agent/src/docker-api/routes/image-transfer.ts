@@ -148,7 +148,7 @@ async function save(context: DockerApiContext, exchange: Exchange): Promise<void
   const names = named === '' ? exchange.query.getAll('names').flatMap((text) => text.split(',')) : [named];
   const wanted = names.filter((name) => name !== '');
   if (wanted.length === 0) {
-    throw new SwarmError('invalid_argument', 'no image specified: names must be given');
+    throw new SwarmError('invalid_argument', 'no image specified: names is required');
   }
   const platform = platformParameter(exchange, 48);
   const { images } = context.engine;

@@ -218,7 +218,7 @@ async function distribution({ engine }: DockerApiContext, exchange: Exchange): P
 async function commit({ engine }: DockerApiContext, exchange: Exchange): Promise<void> {
   const container = exchange.text('container');
   if (container === undefined) {
-    throw new SwarmError('invalid_argument', 'no container specified: container must be given');
+    throw new SwarmError('invalid_argument', 'no container specified: container is required');
   }
   const config = commitConfigOf(parseBody(DockerContainerCreate, (await exchange.json()) ?? {}));
   const comment = exchange.text('comment');

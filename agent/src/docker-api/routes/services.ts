@@ -169,8 +169,8 @@ function registryLoginOf(exchange: Exchange): { readonly registryLogin?: Registr
 
 /** Said while the cluster is upgraded: before, logins were passed on nowhere, and such commands went through. */
 const LOGIN_WARNING =
-  'The registry credentials of this request are not passed on to the nodes before all managers run this version of Skep; ' +
-  'until then images that need them must be pulled on each node first.';
+  'The registry credentials were not sent to the nodes, because some managers run an older version of Skep. ' +
+  'Until all managers are upgraded, pull private images on each node first.';
 
 /** Managers of version 0.1.0 know no logins: one that leads calls the field unknown, a newer one names the others. */
 function wantsNewerManagers(error: unknown): boolean {

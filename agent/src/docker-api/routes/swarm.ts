@@ -150,7 +150,7 @@ async function join(context: DockerApiContext, exchange: Exchange): Promise<void
     throw new SwarmError('invalid_argument', 'at least 1 RemoteAddr is required to join');
   }
   if (!body.JoinToken) {
-    throw new SwarmError('invalid_argument', 'a join token is required: JoinToken must be given');
+    throw new SwarmError('invalid_argument', 'a join token is required: set JoinToken');
   }
   const options: SwarmJoinOptions = { ...addressesOf(body), remoteAddrs, joinToken: body.JoinToken };
   await context.node.join(options);

@@ -151,7 +151,7 @@ async function swarmInfo(
     };
   } catch (error) {
     // A manager without a quorum still answers what it knows of itself, as Docker does.
-    return { ...base, Error: isSwarmError(error) ? error.message : 'the manager does not answer' };
+    return { ...base, Error: isSwarmError(error) ? error.message : 'the manager is not responding' };
   }
 }
 

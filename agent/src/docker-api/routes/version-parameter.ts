@@ -6,7 +6,7 @@ import type { Exchange } from '../exchange.ts';
 export function versionParameter(exchange: Exchange, kind: string): number {
   const text = exchange.query.get('version') ?? '';
   if (!/^\d{1,15}$/.test(text)) {
-    throw new SwarmError('invalid_argument', `invalid ${kind} version '${text}': it must be a whole number`);
+    throw new SwarmError('invalid_argument', `invalid ${kind} version '${text}': must be an integer`);
   }
   return Number(text);
 }

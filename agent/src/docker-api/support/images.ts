@@ -65,7 +65,7 @@ export const BUILDS: readonly Entry[] = [
        memory memswap networkmode nocache platform pull q remote shmsize t target ulimits`,
       noEffect('rm forcerm', 'as with BuildKit, there are no intermediate containers'),
       rejected('cgroupparent', 'limit the build with the memory and CPU options'),
-      rejected('securityopt isolation=process isolation=hyperv', 'it needs Windows'),
+      rejected('it requires Windows', 'it needs Windows'),
       rejectedLater('version=2 outputs', 'use docker CLI 23 or later, which builds through `/grpc`'),
       rejectedLater('squash', 'experimental in Docker'),
     ),
@@ -80,5 +80,5 @@ export const BUILDS: readonly Entry[] = [
     ),
   ),
   served('POST /session, POST /grpc'),
-  unserved('POST /build/cancel', 'end the connection of a build to cancel it'),
+  unserved('POST /build/cancel', 'close the connection of the build to cancel it'),
 ];

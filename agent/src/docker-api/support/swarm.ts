@@ -28,8 +28,8 @@ const SWARM_SPEC = fields(
   under(
     'CAConfig',
     'NodeCertExpiry',
-    rejected('ExternalCAs', 'the swarm cannot use external certificate authorities; omit --external-ca'),
-    rejected('SigningCACert SigningCAKey', 'omit --ca-cert and --ca-key; the swarm creates its own CA'),
+    rejected('ExternalCAs', 'omit --external-ca; the cluster uses its built-in CA'),
+    rejected('SigningCACert SigningCAKey', 'omit --ca-cert and --ca-key; the cluster creates its own CA'),
   ),
 );
 
@@ -72,14 +72,14 @@ const CONTAINER_SPEC = fields(
   under(
     'Privileges',
     'NoNewPrivileges',
-    rejected('CredentialSpec', 'credential specs need Windows'),
+    rejected('CredentialSpec', 'credential specs require Windows'),
     noEffect('SELinuxContext', NO_SELINUX),
     under('Seccomp', 'Mode Profile'),
     under('AppArmor', 'Mode'),
   ),
   under(
     'Mounts[]',
-    rejected('Type=image', 'services take bind, volume and tmpfs mounts'),
+    rejected('Type=image', 'services support bind, volume and tmpfs mounts'),
     noEffect('ImageOptions', 'services have no image mounts'),
     MOUNT,
   ),
@@ -146,7 +146,7 @@ export const SECRETS: readonly Entry[] = [
   served(
     'POST /secrets/create, POST /configs/create',
     'Name Labels Data',
-    rejected('Driver', 'send the data itself'),
+    rejected('Driver', 'secret drivers are not available; send the value in Data'),
     under('Templating', 'Name', noEffect('Options', 'the `golang` driver has none')),
   ),
   served(

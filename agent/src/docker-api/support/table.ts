@@ -40,7 +40,7 @@ const NETWORKS: readonly Entry[] = [
   served(
     'POST /networks/{id}/disconnect',
     'Container',
-    differs('Force', 'a container leaves a removed network without it'),
+    differs('Force', 'a container can be disconnected from a removed network without it'),
   ),
   served('POST /networks/prune', filters('until label label!')),
   served('DELETE /networks/{id}'),
@@ -52,7 +52,7 @@ const VOLUMES: readonly Entry[] = [
     'POST /volumes/create',
     'Name DriverOpts Labels',
     honoured('Driver', '`local` only; plugins are rejected'),
-    rejected('ClusterVolumeSpec', 'there are no cluster volumes (CSI); use a local volume'),
+    rejected('ClusterVolumeSpec', 'cluster volumes (CSI) are not available; use a local volume'),
   ),
   served('DELETE /volumes/{name}', query('force')),
   served('POST /volumes/prune', filters('all label label!')),

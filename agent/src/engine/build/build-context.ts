@@ -169,7 +169,7 @@ function checkedText(text: string, name: string): string {
     throw new SwarmError('invalid_argument', `the Dockerfile (${name.slice(0, 200)}) cannot be empty`);
   }
   if (text.length > DOCKERFILE_BYTES_MAX) {
-    throw new SwarmError('too_large', `the Dockerfile (${name.slice(0, 200)}) is longer than 1 MiB`);
+    throw new SwarmError('too_large', `the Dockerfile (${name.slice(0, 200)}) is larger than 1 MiB`);
   }
   return text;
 }

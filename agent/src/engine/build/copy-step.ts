@@ -65,7 +65,7 @@ export async function resolveOwner(
   const find = async (name: string): Promise<Owner> => {
     const found = resolveUser(name, [], database);
     if (!found.ok) {
-      await progress.warn(`${found.error.message}; the files belong to root instead`);
+      await progress.warn(`${found.error.message}; the files are owned by root instead`);
     }
     return found.ok ? found.value : { uid: 0, gid: 0 };
   };

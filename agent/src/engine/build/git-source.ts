@@ -127,7 +127,7 @@ function describeFailure(exitCode: number | null, stderr: string): string {
     return 'git is not installed on this host: apt install git';
   }
   const reason = stderr.includes('Host key verification failed')
-    ? "the SSH server's key is unknown or has changed: add it to /etc/ssh/ssh_known_hosts on the host of swarmd"
+    ? 'the SSH host key is unknown or has changed: add it to /etc/ssh/ssh_known_hosts on the host that runs swarmd'
     : stderr.trim().replaceAll(/\s+/g, ' ');
-  return `fetching the git repository failed: ${reason}`;
+  return `failed to fetch the git repository: ${reason}`;
 }

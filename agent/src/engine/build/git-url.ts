@@ -36,7 +36,7 @@ export function parseGitUrl(text: string): GitSource {
     ]) ?? '';
   const directory = oneValue('directory', [subdir, options.get('subdir')]) ?? '';
   if (/^-|[\s\0:]/.test(reference)) {
-    throw invalid(`invalid reference of a git repository: ${reference}`);
+    throw invalid(`invalid reference in the git repository URL: ${reference}`);
   }
   if (directory.split('/').includes('..')) {
     throw invalid(`the directory ${directory.slice(0, 100)} is outside of the repository`);
@@ -71,7 +71,7 @@ function parseOptions(query: string): ReadonlyMap<string, string> {
 function oneValue(name: string, values: readonly (string | undefined)[]): string | undefined {
   const given = [...new Set(values)].filter((value) => value !== undefined && value !== '');
   if (given.length > 1) {
-    throw invalid(`a git URL takes one ${name}, but has ${given.join(' and ')}`);
+    throw invalid(`a git URL accepts only one ${name}, but has ${given.join(' and ')}`);
   }
   return given[0];
 }

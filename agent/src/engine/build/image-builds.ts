@@ -239,7 +239,7 @@ export class ImageBuilds implements BuildApi {
 
   #inBackground(work: () => Promise<void>): Promise<void> {
     return this.#maintain(work).catch((err: unknown) => {
-      this.#builder.context.log.warn({ err }, 'cleanup after a build failed');
+      this.#builder.context.log.warn({ err }, 'failed to clean up after a build');
     });
   }
 }

@@ -62,7 +62,10 @@ export async function checkOut(
   }
   const directory = resolveInRoot(root, source.directory);
   if (statOf(directory)?.isDirectory() !== true) {
-    throw new SwarmError('invalid_argument', `the git repository has no such directory: ${source.directory}`);
+    throw new SwarmError(
+      'invalid_argument',
+      `directory not found in the git repository: ${source.directory}`,
+    );
   }
   return {
     directory,

@@ -45,7 +45,7 @@ export class Attachments {
     if (waiting.size >= WAITING_MAX) {
       throw new SwarmError(
         'resource_exhausted',
-        `too many clients wait for container ${record.name} to start`,
+        `too many clients are waiting for container ${record.name} to start`,
       );
     }
     const attachment = new WaitingAttachment(entry, options, () => {

@@ -40,11 +40,11 @@ test.each([
 test('who insists on it is told where it cannot be', () => {
   expect(bindOptions({ ...MOUNT, submounts: 'readonly' }, OLD)).toMatchObject({
     ok: false,
-    error: { message: expect.stringContaining('takes Linux 5.12, this is 5.10.0-28-amd64') },
+    error: { message: expect.stringContaining('requires Linux 5.12 (this host runs 5.10.0-28-amd64)') },
   });
   expect(bindOptions({ ...MOUNT, submounts: 'readonly' }, OLD_RUNTIME)).toMatchObject({
     ok: false,
-    error: { message: expect.stringContaining('takes crun 1.4 or runc 1.1') },
+    error: { message: expect.stringContaining('requires crun 1.4 or runc 1.1') },
   });
   expect(bindOptions({ ...MOUNT, submounts: 'readonly' }, NEW).ok).toBe(true);
   expect(bindOptions({ ...MOUNT, submounts: 'readonly' }, { ...OLD, isFolder: false }).ok).toBe(true);

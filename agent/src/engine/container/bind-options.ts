@@ -29,10 +29,10 @@ export function bindOptions(
   const kernelCan = protectsSubmounts(kernelRelease);
   const canProtect = kernelCan && runtimeProtectsSubmounts;
   if (isReadOnly && hasMore && submounts === 'readonly' && !canProtect) {
-    const lack = kernelCan ? 'crun 1.4 or runc 1.1' : `Linux 5.12, this is ${kernelRelease}`;
+    const lack = kernelCan ? 'crun 1.4 or runc 1.1' : `Linux 5.12 (this host runs ${kernelRelease})`;
     return fail(
       'failed_precondition',
-      `the mount ${mount.destination} cannot be recursively read-only: that takes ${lack}`,
+      `the mount ${mount.destination} cannot be recursively read-only: this requires ${lack}`,
     );
   }
   const isDeep = hasMore && canProtect && submounts !== 'writable';

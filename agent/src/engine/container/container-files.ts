@@ -156,7 +156,7 @@ export function storeFiles(
   if (files.length > FILES_MAX) {
     throw new SwarmError(
       'invalid_argument',
-      `a container takes at most ${String(FILES_MAX)} secrets and configs`,
+      `a container can have at most ${String(FILES_MAX)} secrets and configs`,
     );
   }
   rmSync(paths.files, { recursive: true, force: true });
@@ -208,7 +208,7 @@ export function injectedFileMounts(paths: ContainerPaths, files: readonly Inject
   ) {
     throw new SwarmError(
       'failed_precondition',
-      'the secrets and configs of this container are gone with the last boot; it must be created anew',
+      'the secrets and configs of this container were lost when the host rebooted; recreate the container',
     );
   }
   return [

@@ -306,7 +306,7 @@ export class ContainerLifecycle {
           await this.#startNow(entry, entry.record.state.restartCount + 1);
         }
       }).catch((err: unknown) => {
-        this.#context.log.warn({ err, containerId: id }, 'restarting a container failed');
+        this.#context.log.warn({ err, containerId: id }, 'failed to restart a container');
       });
     }, backoffMs);
     timer.unref();
@@ -379,7 +379,10 @@ export class ContainerLifecycle {
         finishedAtMs: Date.now(),
       })
       .catch((err: unknown) => {
-        this.#context.log.error({ err, containerId: entry.record.id }, 'recording a failed start failed');
+        this.#context.log.error(
+          { err, containerId: entry.record.id },
+          'failed to record a container start failure',
+        );
       });
     for (const listener of this.#listeners) {
       listener.ended(entry);

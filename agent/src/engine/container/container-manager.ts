@@ -469,7 +469,7 @@ export class ContainerManager implements ContainerApi {
     const entry = this.#resolve(ref);
     const provider = this.#context.networks;
     if (provider === undefined) {
-      throw new SwarmError('failed_precondition', 'this engine runs without networks');
+      throw new SwarmError('failed_precondition', 'networking is disabled in this engine');
     }
     await this.#lifecycle.exclusive(entry, async () => {
       const { config, id, network, state } = entry.record;

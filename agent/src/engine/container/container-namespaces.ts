@@ -101,7 +101,7 @@ function requireProvider(context: EngineContext): NonNullable<EngineContext['net
   if (context.networks === undefined) {
     throw new SwarmError(
       'failed_precondition',
-      'this engine runs without networks: use --network host or none',
+      'networking is disabled in this engine: use --network host or none',
     );
   }
   return context.networks;
@@ -150,7 +150,7 @@ export function userNamespaceOwner(
     throw new SwarmError(
       'failed_precondition',
       `cannot join the namespaces of container ${name}: it is in another user namespace; ` +
-        'run both of them with --userns=host to share namespaces',
+        'run both containers with --userns=host to share namespaces',
     );
   }
   return first;

@@ -55,7 +55,10 @@ export class ContainerRemoval {
     const containerId = entry.record.id;
     this.#waiters.remember(entry.record, exitStatusOf(entry));
     const written = this.#context.containers.remove(entry).catch((err: unknown) => {
-      this.#context.log.warn({ err, containerId }, 'a removed container is removed again at the next start');
+      this.#context.log.warn(
+        { err, containerId },
+        'failed to record a container removal; retrying at the next start',
+      );
     });
     this.#announce(entry);
     // The answers go out first.

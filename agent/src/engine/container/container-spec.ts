@@ -148,7 +148,10 @@ export function requireFilter(spec: OciSpec, { pid, runtime }: { pid: number; ru
   }
   const mode = /^Seccomp:\s*(\d)/m.exec(statusOf(pid))?.[1];
   if (mode !== undefined && mode !== SECCOMP_MODE_FILTER) {
-    throw new SwarmError('failed_precondition', unfiltered(`${runtime} has set no filter`, runtime));
+    throw new SwarmError(
+      'failed_precondition',
+      unfiltered(`${runtime} did not apply a seccomp filter`, runtime),
+    );
   }
 }
 
@@ -166,8 +169,8 @@ function statusOf(pid: number): string {
 
 function unfiltered(reason: string, runtime: string): string {
   return (
-    `the container's system calls would not be filtered: ${reason}. Install a current ${runtime}, ` +
-    'or ask for it with --security-opt seccomp=unconfined'
+    `the container's system calls would not be filtered: ${reason}. Install a current version of ${runtime}, ` +
+    'or disable filtering with --security-opt seccomp=unconfined'
   );
 }
 

@@ -79,7 +79,7 @@ function attemptsOf(context: EngineContext, { record }: ContainerEntry): Attempt
     try {
       await work();
     } catch (err: unknown) {
-      context.log.warn({ err, containerId: record.id, op: what }, 'cleaning up after a container failed');
+      context.log.warn({ err, containerId: record.id, op: what }, 'failed to clean up after a container');
     }
   };
 }

@@ -39,7 +39,10 @@ export class ContainerTrash {
     } catch (error: unknown) {
       if (isDiskFull(error)) {
         await rm(directory, { recursive: true, force: true }).catch((err: unknown) => {
-          this.#log.warn({ err }, 'the files of removed containers stay until the next start');
+          this.#log.warn(
+            { err },
+            'failed to delete the files of removed containers; retrying at the next start',
+          );
         });
       }
       return;
@@ -65,7 +68,10 @@ export class ContainerTrash {
       try {
         reapLater(startProgram({ command: 'rm', args, environment, descriptors: new Map() }));
       } catch (err: unknown) {
-        this.#log.warn({ err }, 'the files of removed containers stay until the next start');
+        this.#log.warn(
+          { err },
+          'failed to delete the files of removed containers; retrying at the next start',
+        );
       }
     }
   }

@@ -111,7 +111,7 @@ export async function removeAnonymousVolumes(
   for (const mount of mounts) {
     if (mount.type === 'volume' && mount.isAnonymous === true && mount.name !== undefined) {
       await context.volumes.remove(mount.name, { force: true }).catch((err: unknown) => {
-        context.log.warn({ err, volume: mount.name }, 'an anonymous volume was kept');
+        context.log.warn({ err, volume: mount.name }, 'failed to remove an anonymous volume');
       });
     }
   }

@@ -89,7 +89,7 @@ export class ExitWaiters {
   close(): void {
     for (const waiters of [...this.#waiters.values()]) {
       for (const waiter of [...waiters]) {
-        waiter.reject(new SwarmError('unavailable', 'the engine is closing'));
+        waiter.reject(new SwarmError('unavailable', 'the engine is shutting down'));
       }
     }
   }

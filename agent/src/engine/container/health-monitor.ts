@@ -130,7 +130,7 @@ export class HealthMonitor {
           : result.output.toString(),
       };
     } catch (err: unknown) {
-      this.#options.log.debug({ err, containerId: entry.record.id }, 'a health probe could not run');
+      this.#options.log.debug({ err, containerId: entry.record.id }, 'failed to run a health check');
       const output = err instanceof Error ? err.message : String(err);
       return { startedAtMs, finishedAtMs: Date.now(), exitCode: -1, output };
     }

@@ -35,7 +35,7 @@ export function findInitProgram(searchPath: string = process.env['PATH'] ?? ''):
     const reason =
       useless === undefined
         ? 'no init program is installed on this host'
-        : `the init program ${useless} needs libraries that an image may not have`;
+        : `the init program ${useless} requires shared libraries that an image may not have`;
     throw new SwarmError('failed_precondition', `--init: ${reason}: apt install tini`);
   }
   return program;

@@ -60,7 +60,7 @@ export function checkUpdate(current: ResourceConfig, update: ResourceConfig): Re
   const fault = firstOf([
     [
       update.blockIoLimits !== undefined,
-      'Limits of single disks cannot be updated: make the container anew with others',
+      'Device I/O limits cannot be updated: recreate the container with the new limits',
     ],
     [
       had.memorySwapBytes > 0 &&
@@ -248,7 +248,7 @@ function logFault(options: Readonly<Record<string, string>>): string | undefined
     return `invalid size: '${size.slice(0, 40)}'`;
   }
   if (files !== undefined && !/^\d{1,6}$/.test(files)) {
-    return `invalid max-file: '${files.slice(0, 40)}' is not a whole number`;
+    return `invalid max-file: '${files.slice(0, 40)}' is not an integer`;
   }
   if (files !== undefined && Number(files) < 1) {
     return 'max-file cannot be less than 1';

@@ -17,7 +17,7 @@ export function parseHealthcheck(text: string, flags: Flags): ImageHealthcheckCo
     return ms;
   };
   if (!/^\d{0,9}$/.test(value('retries'))) {
-    throw invalid(`--retries must be a number that is not negative, not "${value('retries')}"`);
+    throw invalid(`--retries must be a non-negative integer, not "${value('retries')}"`);
   }
   return {
     test,

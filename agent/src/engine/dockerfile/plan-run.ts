@@ -78,7 +78,7 @@ async function planMounts(
   scope: StepScope,
 ): Promise<{ readonly mounts: readonly Mount[]; readonly inputs: readonly Input[] }> {
   if (flags.length > MOUNTS_MAX) {
-    throw invalid(`RUN takes at most ${MOUNTS_MAX} mounts`);
+    throw invalid(`RUN accepts at most ${MOUNTS_MAX} mounts`);
   }
   const mounts: Mount[] = [];
   const inputs: Input[] = [];

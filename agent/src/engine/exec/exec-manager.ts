@@ -59,7 +59,7 @@ export class ExecManager implements ExecApi {
       throw new SwarmError('invalid_argument', 'No exec command specified');
     }
     if (this.#execs.size >= EXECS_MAX) {
-      throw new SwarmError('resource_exhausted', `there are ${String(EXECS_MAX)} execs already`);
+      throw new SwarmError('resource_exhausted', `too many exec instances (maximum ${String(EXECS_MAX)})`);
     }
     const id = newHexId(randomBytes);
     this.#execs.set(id, {
@@ -326,7 +326,7 @@ export class ExecManager implements ExecApi {
       const pid = await this.#processId(exec);
       await signal({ roots: [pid, exec.pid], candidates: () => cgroupPids(cgroups, path) }, pid);
     } catch (err: unknown) {
-      log.debug({ err, execId: exec.id }, 'signalling an exec failed');
+      log.debug({ err, execId: exec.id }, 'failed to signal an exec process');
     }
   }
 

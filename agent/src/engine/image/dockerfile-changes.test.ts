@@ -63,7 +63,7 @@ describe('changes of docker commit and docker import', () => {
     ['HEALTHCHECK test', 'Unknown type "TEST" in HEALTHCHECK (try CMD)'],
     ['HEALTHCHECK CMD', 'Missing command after HEALTHCHECK CMD'],
     ['HEALTHCHECK NONE x', 'HEALTHCHECK NONE takes no arguments'],
-    ['HEALTHCHECK --interval=1 CMD x', 'is not a duration'],
+    ['HEALTHCHECK --interval=1 CMD x', 'is not a valid duration'],
     ['HEALTHCHECK --interval=1us CMD x', 'cannot be less than 1ms'],
     ['HEALTHCHECK --retries=-1 CMD x', '--retries must be'],
     ['HEALTHCHECK --often CMD x', 'unknown flag: --often'],

@@ -62,7 +62,7 @@ export class ImageCollector {
       // Chosen and taken off the list in one step: a container that is created meanwhile finds it, or finds it gone.
       const chosen = nextToCollect(this.#candidates(spare), { nowMs: Date.now(), minAgeMs });
       if (chosen === undefined) {
-        log.warn({ lowPercent }, 'the disk is full, and no image may be collected');
+        log.warn({ lowPercent }, 'disk usage is above the low threshold, but no image can be removed');
         break;
       }
       await images.remove(chosen.id);
@@ -75,7 +75,7 @@ export class ImageCollector {
         actorId: chosen.id,
         attributes: { name: chosen.id },
       });
-      log.info({ imageId: chosen.id }, 'an unused image was collected');
+      log.info({ imageId: chosen.id }, 'removed an unused image');
     }
     return removed;
   }

@@ -318,7 +318,7 @@ export class ImageManager implements ImageApi {
 
   async save(refs: readonly string[]): Promise<Readable> {
     if (refs.length === 0 || refs.length > SAVED_IMAGES_MAX) {
-      throw new SwarmError('invalid_argument', `name 1 to ${String(SAVED_IMAGES_MAX)} images to save`);
+      throw new SwarmError('invalid_argument', `specify 1 to ${String(SAVED_IMAGES_MAX)} images to save`);
     }
     const saved = new Map<string, { image: StoredImage; references: string[] }>();
     for (const ref of refs) {

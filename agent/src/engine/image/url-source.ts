@@ -26,7 +26,7 @@ export async function fetchSource(
 ): Promise<{ readonly modifiedAtMs: number }> {
   const silence = new AbortController();
   const timer = setTimeout(() => {
-    silence.abort(new Error(`nothing came for ${String(SILENCE_MS / 1000)} seconds`));
+    silence.abort(new Error(`no data received for ${String(SILENCE_MS / 1000)} seconds`));
   }, SILENCE_MS);
   const signal = AbortSignal.any([silence.signal, to.signal]);
   // Without the question mark: what follows it may be a key.
@@ -39,7 +39,7 @@ export async function fetchSource(
         timer.refresh();
         bytes += chunk.length;
         if (bytes > BYTES_MAX) {
-          throw new SwarmError('too_large', `${shown} has more than ${formatBytes(BYTES_MAX)}`);
+          throw new SwarmError('too_large', `${shown} is larger than ${formatBytes(BYTES_MAX)}`);
         }
         yield chunk;
       }
@@ -54,7 +54,7 @@ export async function fetchSource(
       throw cause;
     }
     const reason: unknown = silence.signal.aborted ? silence.signal.reason : cause;
-    throw new SwarmError('unavailable', `${shown} cannot be fetched: ${errorMessage(reason)}`, { cause });
+    throw new SwarmError('unavailable', `failed to download ${shown}: ${errorMessage(reason)}`, { cause });
   } finally {
     clearTimeout(timer);
   }

@@ -64,7 +64,7 @@ test('who gets which profile', () => {
     'docker-default',
   ]);
   expect(() => appArmor.requireProfile({ ...plain, wanted: 'other' })).toThrow(
-    '--security-opt apparmor=other: there is no such profile on this host; load its file with apparmor_parser --replace',
+    '--security-opt apparmor=other: profile not found on this host; load it with apparmor_parser --replace',
   );
 });
 
@@ -89,11 +89,11 @@ test('what is in the way is told with its remedy, and containers run as they can
   for (const [change, remedy] of [
     [{ parser: undefined }, 'apt install apparmor'],
     [{ profiles: join(directory, 'none') }, 'mount securityfs on /sys/kernel/security'],
-    [{ parser: refusing }, `${refusing} cannot load it (Access denied)`],
+    [{ parser: refusing }, `${refusing} failed to load it (Access denied)`],
   ] as const) {
     const appArmor = new AppArmor({ ...files, ...change });
     expect(appArmor.fault).toBe(
-      `AppArmor is on, but containers run without its profile skep-default: ${remedy}`,
+      `AppArmor is enabled, but containers run without the profile skep-default: ${remedy}`,
     );
     expect(appArmor.nameOf(plain)).toBeUndefined();
   }

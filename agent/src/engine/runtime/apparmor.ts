@@ -46,7 +46,7 @@ export class AppArmor {
     const reason = this.isEnabled ? this.#loadDefault() : 'mount securityfs on /sys/kernel/security';
     this.fault =
       isOn && reason !== undefined
-        ? `AppArmor is on, but containers run without its profile ${DEFAULT_PROFILE}: ${reason}`
+        ? `AppArmor is enabled, but containers run without the profile ${DEFAULT_PROFILE}: ${reason}`
         : undefined;
   }
 
@@ -67,8 +67,9 @@ export class AppArmor {
     if (loaded.status === 0) {
       return undefined;
     }
-    const said = loaded.stderr.trim().replace(/\s*\n\s*/g, '; ') || (loaded.error?.message ?? 'no reason');
-    return `${parser} cannot load it (${said.slice(0, 500)})`;
+    const said =
+      loaded.stderr.trim().replace(/\s*\n\s*/g, '; ') || (loaded.error?.message ?? 'unknown error');
+    return `${parser} failed to load it (${said.slice(0, 500)})`;
   }
 
   /**
@@ -93,7 +94,7 @@ export class AppArmor {
       return;
     }
     const reason = this.isEnabled
-      ? 'there is no such profile on this host; load its file with apparmor_parser --replace'
+      ? 'profile not found on this host; load it with apparmor_parser --replace'
       : 'AppArmor is not enabled on this host';
     if (!this.isEnabled || !this.#isLoaded(wanted)) {
       throw new SwarmError('invalid_argument', `--security-opt apparmor=${wanted.slice(0, 100)}: ${reason}`);

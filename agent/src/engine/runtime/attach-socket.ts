@@ -192,7 +192,7 @@ function packetWriter(socket: Socket, tty: boolean): Writable {
         if (error === undefined || error === null) {
           resolve();
         } else {
-          reject(new SwarmError('unavailable', 'the container has closed its input', { cause: error }));
+          reject(new SwarmError('unavailable', 'the container closed its stdin', { cause: error }));
         }
       });
     });

@@ -124,7 +124,7 @@ export function enterPrivateMountNamespace(runRoot: string): void {
       encoding: 'utf8',
     });
     if (made.status !== 0) {
-      throw new SwarmError('internal', `cannot make a mount namespace: ${made.stderr.trim()}`);
+      throw new SwarmError('internal', `failed to create a mount namespace: ${made.stderr.trim()}`);
     }
   }
   const program = [process.execPath, ...process.execArgv, ...process.argv.slice(1)];

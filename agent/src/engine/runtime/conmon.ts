@@ -128,7 +128,7 @@ function openGate(fd: number): void {
 function pidOf(answer: z.infer<typeof answerSchema>): number {
   const pid = answer.data ?? answer.pid ?? -1;
   if (pid <= 0) {
-    const reason = cleanRuntimeMessage(answer.message ?? 'the runtime said nothing');
+    const reason = cleanRuntimeMessage(answer.message ?? 'the runtime reported no error message');
     throw new SwarmError('failed_precondition', reason, { temporary: false });
   }
   return pid;
@@ -191,7 +191,11 @@ export function readAnswer(pipe: Readable): Promise<z.infer<typeof answerSchema>
           resolve(answerSchema.parse(JSON.parse(text.split('\n', 1)[0] ?? '')));
         } catch (cause) {
           reject(
-            new SwarmError('internal', `conmon answered ${JSON.stringify(text.slice(0, 200))}`, { cause }),
+            new SwarmError(
+              'internal',
+              `unexpected response from conmon: ${JSON.stringify(text.slice(0, 200))}`,
+              { cause },
+            ),
           );
         }
       });

@@ -37,7 +37,7 @@ export async function endCutOffStart(bundle: string): Promise<void> {
     if (Date.now() > deadline) {
       throw new SwarmError(
         'deadline_exceeded',
-        `process ${String(found[0]?.pid)} of an earlier start in ${bundle} does not end`,
+        `process ${String(found[0]?.pid)} from an earlier start in ${bundle} did not exit`,
       );
     }
     // The parent first: it must not take note of how its children end.
@@ -57,7 +57,7 @@ export async function endLeftExecs(folder: string, log: Logger): Promise<void> {
     const directory = join(folder, id);
     if (existsSync(join(directory, ENDS_WITH_ENGINE))) {
       await endCutOffStart(directory).catch((err: unknown) => {
-        log.warn({ err, execId: id }, 'a shell that nobody can reach any more goes on');
+        log.warn({ err, execId: id }, 'failed to stop an orphaned exec session');
       });
     }
     await rm(directory, { recursive: true, force: true });

@@ -27,7 +27,7 @@ function ask(path: string): Promise<ProgramFacts> {
   return new Promise((resolve) => {
     execFile(path, ['--version'], { timeout: ANSWER_TIMEOUT_MS }, (error, stdout, stderr) => {
       const reason = stderr.trim().split('\n').at(-1) || error?.message;
-      resolve(error === null ? { path, said: stdout } : { path, said: '', failure: reason ?? 'no answer' });
+      resolve(error === null ? { path, said: stdout } : { path, said: '', failure: reason ?? 'no response' });
     });
   });
 }

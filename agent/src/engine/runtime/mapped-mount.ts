@@ -62,7 +62,7 @@ function check(result: number, source: string): number {
     const errno = errnoName(koffi.errno());
     throw new SwarmError(
       'failed_precondition',
-      `the files in ${source} cannot be mounted with other owners (${errno})`,
+      `failed to create an ID-mapped mount of ${source} (${errno})`,
       {
         details: { errno },
       },

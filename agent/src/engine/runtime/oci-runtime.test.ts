@@ -12,7 +12,7 @@ test('what the kernel does not freeze in time goes on: half frozen it could not 
     mkdirSync(join(root, 'group'));
     writeFileSync(join(root, 'group/cgroup.events'), 'populated 1\nfrozen 0\n');
     const host = { version: 2, hierarchies: { unified: root }, hasMixedControllers: false } as const;
-    await expect(setFrozen(host, 'group', true, 50)).rejects.toThrow('did not freeze the container');
+    await expect(setFrozen(host, 'group', true, 50)).rejects.toThrow('failed to freeze the container');
     expect(readFileSync(join(root, 'group/cgroup.freeze'), 'utf8')).toBe('0');
   } finally {
     rmSync(root, { recursive: true });

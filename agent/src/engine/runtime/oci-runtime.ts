@@ -166,7 +166,7 @@ export async function setFrozen(
       await writeFile(file, thawed);
       throw new SwarmError(
         'deadline_exceeded',
-        `the kernel did not ${isFrozen ? 'freeze' : 'thaw'} the container`,
+        `the kernel failed to ${isFrozen ? 'freeze' : 'thaw'} the container`,
       );
     }
     if (host.version === 1 && isFrozen && poll % REFREEZE_POLLS === 0) {

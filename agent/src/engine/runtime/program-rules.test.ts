@@ -85,14 +85,14 @@ describe('one sentence says what does not work and how to get it:', () => {
       'a runtime without seccomp',
       { crun: facts('crun version 1.8\n+CAP') },
       [
-        '/usr/bin/program cannot filter system calls, so it runs only containers with ' +
+        '/usr/bin/program has no seccomp support, so it can only run containers with ' +
           '--security-opt seccomp=unconfined: apt install crun',
       ],
     ],
     [
       'a broken program',
       { conmon: { path: '/usr/bin/conmon', said: '', failure: 'libglib-2.0.so.0: cannot open' } },
-      ['/usr/bin/conmon cannot be run (libglib-2.0.so.0: cannot open): apt install --reinstall conmon'],
+      ['cannot run /usr/bin/conmon (libglib-2.0.so.0: cannot open): apt install --reinstall conmon'],
     ],
   ])('%s', (_name, change, faults) => {
     expect(programFaults({ programs: { ...GOOD, ...change } })).toEqual(faults);
@@ -101,7 +101,7 @@ describe('one sentence says what does not work and how to get it:', () => {
   test('what is not there at all', () => {
     const { crun } = GOOD;
     expect(programFaults({ programs: crun === undefined ? {} : { crun } })).toEqual([
-      'nft is not installed, so containers get no network: apt install nftables',
+      'nft is not installed, so containers have no networking: apt install nftables',
     ]);
   });
 });

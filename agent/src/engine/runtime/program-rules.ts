@@ -31,7 +31,7 @@ const OLDEST: readonly (readonly [ProgramName, string, string])[] = [
   ['crun', '0.17', 'containers may not start'],
   ['runc', '1.0.0', 'containers may not start'],
   ['conmon', '2.0.23', 'containers do not start'],
-  ['nft', '1.0.2', 'containers get no network'],
+  ['nft', '1.0.2', 'containers have no networking'],
 ];
 
 const PACKAGES: Readonly<Record<ProgramName, string>> = {
@@ -85,14 +85,12 @@ export function programFaults(host: HostPrograms): readonly string[] {
   const { programs } = host;
   const faults: string[] = [];
   if (programs.nft === undefined) {
-    faults.push('nft is not installed, so containers get no network: apt install nftables');
+    faults.push('nft is not installed, so containers have no networking: apt install nftables');
   }
   for (const [name, oldest, loss] of OLDEST) {
     const facts = programs[name];
     if (facts?.failure !== undefined) {
-      faults.push(
-        `${facts.path} cannot be run (${facts.failure}): apt install --reinstall ${PACKAGES[name]}`,
-      );
+      faults.push(`cannot run ${facts.path} (${facts.failure}): apt install --reinstall ${PACKAGES[name]}`);
     } else if (facts !== undefined && isAtLeast(facts, oldest) === false) {
       const own = versionText(facts);
       faults.push(`${name} ${own} is too old, so ${loss}: install ${PACKAGES[name]} ${oldest} or later`);
@@ -102,7 +100,7 @@ export function programFaults(host: HostPrograms): readonly string[] {
     const facts = programs[name];
     if (facts !== undefined && facts.failure === undefined && !abilitiesOf(name, facts).hasSeccomp) {
       faults.push(
-        `${facts.path} cannot filter system calls, so it runs only containers with --security-opt seccomp=unconfined: ` +
+        `${facts.path} has no seccomp support, so it can only run containers with --security-opt seccomp=unconfined: ` +
           `apt install ${name}`,
       );
     }

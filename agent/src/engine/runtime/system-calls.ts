@@ -160,7 +160,7 @@ function detachBusy(target: string, code: string): void {
 export function mountWordsOf(path: string): readonly string[] {
   const buffer = Buffer.alloc(STATVFS_BYTES);
   if ((nativeStatvfs(path, buffer) as number) !== 0) {
-    throw new SwarmError('internal', `looking at the mount of ${path} failed: ${lastErrno()}`);
+    throw new SwarmError('internal', `failed to inspect the mount at ${path}: ${lastErrno()}`);
   }
   const flags = Number(buffer.readBigUInt64LE(STATVFS_FLAG_OFFSET));
   return MOUNT_WORDS.filter(([bit]) => (flags & bit) !== 0).map(([, word]) => word);
@@ -210,7 +210,7 @@ export function exchangeNetlink(protocol: number, request: Buffer): Buffer {
 export function duplicate(fd: number): number {
   const copy = nativeFcntl(fd, F_DUPFD_CLOEXEC, 0) as number;
   if (copy < 0) {
-    throw new SwarmError('resource_exhausted', `duplicating a descriptor failed: ${lastErrno()}`);
+    throw new SwarmError('resource_exhausted', `failed to duplicate a file descriptor: ${lastErrno()}`);
   }
   return copy;
 }

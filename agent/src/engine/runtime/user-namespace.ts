@@ -67,7 +67,7 @@ export async function holdNamespaces(
     release();
     throw new SwarmError(
       'failed_precondition',
-      `the kernel makes no user namespace (${errorMessage(cause)}): is the sysctl user.max_user_namespaces 0?`,
+      `failed to create a user namespace (${errorMessage(cause)}): check that the sysctl user.max_user_namespaces is not 0`,
       { cause },
     );
   }

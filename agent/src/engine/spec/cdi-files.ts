@@ -23,7 +23,7 @@ export function readCdiFiles(folders: readonly string[] = FOLDERS): CdiFile[] {
       } catch (cause) {
         throw new SwarmError(
           'failed_precondition',
-          `${path} does not describe devices: ${errorMessage(cause).slice(0, 200)}`,
+          `${path} is not a valid CDI specification: ${errorMessage(cause).slice(0, 200)}`,
           { cause },
         );
       }

@@ -45,10 +45,18 @@ test.each<[string, GpuRequest, readonly string[]]>([
 });
 
 test.each<[GpuRequest, readonly CdiFile[], string]>([
-  [{}, [tpu], 'this node has no devices nvidia.com/gpu: no file in /etc/cdi or /run/cdi describes any'],
-  [{ count: 1 }, [], 'this node has no devices nvidia.com/gpu'],
-  [{ count: 3 }, [nvidia], '3 devices nvidia.com/gpu are wanted, and this node has 2'],
-  [{ ids: ['7'] }, [nvidia], 'this node has no device nvidia.com/gpu=7; it has 1, 0, GPU-aa, all'],
+  [
+    {},
+    [tpu],
+    'this node has no devices of kind "nvidia.com/gpu": no CDI specification in /etc/cdi or /run/cdi lists any',
+  ],
+  [{ count: 1 }, [], 'this node has no devices of kind "nvidia.com/gpu"'],
+  [{ count: 3 }, [nvidia], '3 nvidia.com/gpu devices requested, but this node has 2'],
+  [
+    { ids: ['7'] },
+    [nvidia],
+    'this node has no device nvidia.com/gpu=7; available devices: 1, 0, GPU-aa, all',
+  ],
   [{ driver: 'cdi', ids: ['nonsense'] }, [nvidia], 'this node has no device'],
 ])('%j that is not there is named', (request, files, message) => {
   expect(devicesOf(request, files)).toContain(message);
@@ -84,7 +92,7 @@ test('files are read as drivers write them, and a broken one is named', () => {
       tpu,
     ]);
     writeFileSync(join(folder, 'c.yaml'), 'kind: 1\n');
-    expect(() => readCdiFiles([folder])).toThrow('c.yaml does not describe devices');
+    expect(() => readCdiFiles([folder])).toThrow('c.yaml is not a valid CDI specification');
   } finally {
     rmSync(folder, { recursive: true });
   }

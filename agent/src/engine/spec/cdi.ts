@@ -157,7 +157,7 @@ function namesOf({ driver, count, ids }: GpuRequest, files: readonly CdiFile[]):
         'failed_precondition',
         names.length === 0
           ? absent(kind, '0', files)
-          : `${String(count)} devices ${kind} are wanted, and this node has ${String(single.length)}`,
+          : `${String(count)} ${kind} devices requested, but this node has ${String(single.length)}`,
       )
     : ok(single.slice(0, count).map((name) => ({ kind, name })));
 }
@@ -172,6 +172,6 @@ function absent(kind: string, name: string, files: readonly CdiFile[]): string {
     .filter((file) => file.kind === kind)
     .flatMap(({ devices }) => devices.map((one) => one.name));
   return names.length === 0
-    ? `this node has no devices ${kind}: no file in /etc/cdi or /run/cdi describes any; the tools of their driver write it`
-    : `this node has no device ${kind}=${name}; it has ${names.slice(0, 20).join(', ')}`;
+    ? `this node has no devices of kind "${kind}": no CDI specification in /etc/cdi or /run/cdi lists any; generate one with the vendor's tools`
+    : `this node has no device ${kind}=${name}; available devices: ${names.slice(0, 20).join(', ')}`;
 }

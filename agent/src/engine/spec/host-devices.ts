@@ -50,7 +50,7 @@ export function resolveDisks(limits: readonly BlockIoLimit[]): ThrottledDisk[] {
     if (!stats.isBlockDevice()) {
       throw new SwarmError(
         'invalid_argument',
-        `${shown} is not a block device: name a disk such as /dev/sda`,
+        `${shown} is not a block device: specify a disk such as /dev/sda`,
       );
     }
     return { limit, ...deviceNumbers(stats.rdev) };

@@ -192,7 +192,7 @@ describe('buildOciSpec', () => {
   test.each<[string, Partial<ContainerConfig>, string]>([
     ['a capability that is none', { security: { capAdd: ['NONSENSE'] } }, 'invalid capability'],
     ['a security option that is none', { security: { options: ['nonsense'] } }, 'invalid --security-opt'],
-    ['a seccomp profile that is not JSON', { security: { options: ['seccomp={'] } }, 'not JSON'],
+    ['a seccomp profile that is not JSON', { security: { options: ['seccomp={'] } }, 'not valid JSON'],
     [
       'an unknown ulimit',
       { resources: { ulimits: [{ name: 'x', soft: 1, hard: 1 }] } },

@@ -196,7 +196,9 @@ function parseSeccomp(value: string): Result<SecurityOptions['seccomp']> {
   try {
     profile = JSON.parse(value);
   } catch (cause) {
-    return fail('invalid_argument', 'opening seccomp profile failed: the profile is not JSON', { cause });
+    return fail('invalid_argument', 'opening seccomp profile failed: the profile is not valid JSON', {
+      cause,
+    });
   }
   if (typeof profile !== 'object' || profile === null || !('defaultAction' in profile)) {
     return fail('invalid_argument', 'the seccomp profile has no defaultAction');

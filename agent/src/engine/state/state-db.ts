@@ -177,7 +177,7 @@ function settle(writes: readonly PendingWrite[], cause?: unknown): void {
   const error =
     cause === undefined
       ? undefined
-      : new SwarmError('resource_exhausted', 'the engine cannot write its state to the disk', { cause });
+      : new SwarmError('resource_exhausted', 'the engine cannot write its state to disk', { cause });
   for (const write of writes) {
     if (error === undefined) {
       write.settle.resolve();

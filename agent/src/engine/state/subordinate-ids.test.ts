@@ -33,9 +33,12 @@ describe('resolveIdMap', () => {
   test.each([
     ['', 'must be default, user[:group] or uid[:gid]'],
     ['a:b:c', 'must be default, user[:group] or uid[:gid]'],
-    ['eve', 'there is no user eve in /etc/passwd: make it (useradd --system eve)'],
-    ['ada:nosuch', 'there is no group nosuch in /etc/group'],
-    ['root', '/etc/subuid has a line of root whose first id or count is no number from 1 to'],
+    ['eve', 'user eve not found in /etc/passwd: create it (useradd --system eve)'],
+    ['ada:nosuch', 'group nosuch not found in /etc/group'],
+    [
+      'root',
+      '/etc/subuid has an invalid range for root: the first ID and the count must be numbers from 1 to',
+    ],
   ])('%j is refused with the flag, the reason and the remedy', (text, reason) => {
     const refused = resolveIdMap(text, files);
     expect(refused).toMatchObject({ ok: false, error: { code: 'invalid_argument' } });
@@ -45,10 +48,13 @@ describe('resolveIdMap', () => {
   });
 
   test.each([
-    ['', '/etc/subuid gives ada no ids: add a line such as ada:100000:65536'],
-    ['ada:1:2\n', '/etc/subuid gives ada 2 ids and images need 65536: add a line such as ada:100000:65536'],
-    ['ada:x:65536\n', 'no number'],
-    ['ada:4294967000:65536\n', 'no number'],
+    ['', '/etc/subuid has no subordinate IDs for ada: add a line such as ada:100000:65536'],
+    [
+      'ada:1:2\n',
+      '/etc/subuid has only 2 subordinate IDs for ada, but images need 65536: add a line such as ada:100000:65536',
+    ],
+    ['ada:x:65536\n', 'has an invalid range'],
+    ['ada:4294967000:65536\n', 'has an invalid range'],
     ['ada:1:2\n'.repeat(33), 'more than 32 ranges'],
   ])('subordinate ids %j are not enough', (subuid, reason) => {
     const refused = resolveIdMap('ada', { ...files, subuid });

@@ -38,14 +38,14 @@ export function resolveIdMap(text: string, files: AccountFiles): Result<IdMap> {
   if (user === undefined) {
     return refuse(
       text,
-      `there is no user ${userText} in /etc/passwd: make it (useradd --system ${userText}) or name another`,
+      `user ${userText} not found in /etc/passwd: create it (useradd --system ${userText}) or specify another user`,
     );
   }
   const group = groupText === undefined ? undefined : findAccount(files.group, groupText);
   if (groupText !== undefined && group === undefined) {
     return refuse(
       text,
-      `there is no group ${groupText} in /etc/group: make it (groupadd --system ${groupText}) or name another`,
+      `group ${groupText} not found in /etc/group: create it (groupadd --system ${groupText}) or specify another group`,
     );
   }
   const uids = rangesOf(files.subuid, [user]);
@@ -109,19 +109,19 @@ function faultOf(
 ): string | undefined {
   const remedy = `add a line such as ${owner}:${String(FIRST_SUBORDINATE_ID)}:${String(IDS_MIN)}`;
   if (ranges.length === 0) {
-    return `${file} gives ${owner} no ids: ${remedy}`;
+    return `${file} has no subordinate IDs for ${owner}: ${remedy}`;
   }
   if (ranges.length > RANGES_MAX) {
-    return `${file} gives ${owner} more than ${String(RANGES_MAX)} ranges: join them`;
+    return `${file} has more than ${String(RANGES_MAX)} ranges for ${owner}: merge them`;
   }
   const isId = (id: number): boolean => Number.isSafeInteger(id) && id > 0;
   const bad = ranges.find(({ hostId, size }) => !isId(hostId) || !isId(size) || hostId + size - 1 > ID_MAX);
   if (bad !== undefined) {
     // A range from 0 on would make the container's root the host's.
-    return `${file} has a line of ${owner} whose first id or count is no number from 1 to ${String(ID_MAX)}: mend it`;
+    return `${file} has an invalid range for ${owner}: the first ID and the count must be numbers from 1 to ${String(ID_MAX)}`;
   }
   const total = ranges.reduce((sum, { size }) => sum + size, 0);
   return total >= IDS_MIN
     ? undefined
-    : `${file} gives ${owner} ${String(total)} ids and images need ${String(IDS_MIN)}: ${remedy}`;
+    : `${file} has only ${String(total)} subordinate IDs for ${owner}, but images need ${String(IDS_MIN)}: ${remedy}`;
 }

@@ -393,7 +393,9 @@ test('an engine that opens again takes remapped containers over, also without it
   await fixture.open({ idMap: { uids, gids: uids } });
   expect(await fixture.inside(lasting, 'id -u')).toBe('0\n');
   await fixture.engine.containers.stop(lasting, { timeoutSeconds: 0 });
-  await expect(fixture.engine.containers.start(lasting)).rejects.toThrow('owners of another --userns-remap');
+  await expect(fixture.engine.containers.start(lasting)).rejects.toThrow(
+    'created with a different --userns-remap',
+  );
   await fixture.remove(lasting);
   await fixture.close();
   await fixture.open();
@@ -405,7 +407,7 @@ test('what cannot work is said before the first container is made', async () => 
   const { Engine } = await import('../engine.ts');
   const opened = Engine.open({ dataRoot: join(closed, 'data'), runRoot: join(closed, 'run'), idMap });
   await expect(opened).rejects.toThrow(
-    `--userns-remap: the remapped root (uid ${String(UID)}) cannot pass ${closed}: chmod o+x ${closed}`,
+    `--userns-remap: the remapped root user (uid ${String(UID)}) cannot access ${closed}: chmod o+x ${closed}`,
   );
   const { unmount } = await import('../runtime/system-calls.ts');
   unmount(join(closed, 'run/engine/files'));

@@ -88,8 +88,8 @@ export class UserNamespaces {
     if (keyOf(map) !== keyOf(this.#passing)) {
       throw new SwarmError(
         'failed_precondition',
-        `the files of container ${containerName} have the owners of another --userns-remap: start swarmd with the ` +
-          'one it was made with, or make the container anew',
+        `container ${containerName} was created with a different --userns-remap setting: start swarmd with that ` +
+          'setting, or recreate the container',
       );
     }
   }
@@ -118,7 +118,7 @@ export class UserNamespaces {
   ): T {
     const userNamespaceFd = this.#descriptors.get(keyOf(map));
     if (userNamespaceFd === undefined) {
-      throw new SwarmError('internal', 'a map of owners is used before it was learnt');
+      throw new SwarmError('internal', 'an ID mapping was used before it was registered');
     }
     const targets = at.sources.map((_source, index) => join(at.target, String(index)));
     try {
@@ -154,7 +154,7 @@ async function checkRemapping(
     const { uid } = hostRoot(map);
     throw new SwarmError(
       'failed_precondition',
-      `--userns-remap: the remapped root (uid ${String(uid)}) cannot pass ${closed}: chmod o+x ${closed}`,
+      `--userns-remap: the remapped root user (uid ${String(uid)}) cannot access ${closed}: chmod o+x ${closed}`,
     );
   }
   try {
@@ -163,7 +163,7 @@ async function checkRemapping(
   } catch (error: unknown) {
     throw new SwarmError(
       'failed_precondition',
-      `--userns-remap: ${errorMessage(error)}. It needs Linux 5.19 and a data root on ext4, xfs, btrfs or tmpfs: ` +
+      `--userns-remap: ${errorMessage(error)}. It requires Linux 5.19 and a data root on ext4, xfs, btrfs or tmpfs: ` +
         'move the data root (--data-root), or start without the flag',
       { cause: error },
     );

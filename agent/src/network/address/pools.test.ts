@@ -52,10 +52,10 @@ describe.each([
 
   test.each([
     [{ subnet: `${first}${narrow}` }, `too small; use ${longest} or larger`],
-    [{ subnet: `${first}${size}`, gateway: first }, 'is not an address of'],
+    [{ subnet: `${first}${size}`, gateway: first }, 'is not in subnet'],
     [{ subnet: `${first}${size}`, gateway: at('5'), auxiliary: { a: at('5') } }, 'and an auxiliary address'],
-    [{ subnet: other }, `is no IPv${String(family)} network`],
-    [{ subnet: 'x' }, `subnet: "x" is no IPv${String(family)} network`],
+    [{ subnet: other }, `is not a valid IPv${String(family)} network`],
+    [{ subnet: 'x' }, `subnet: "x" is not a valid IPv${String(family)} network`],
   ])('%j is refused', (wanted, message) => {
     expect(() => choose(wanted)).toThrow(message);
   });
@@ -96,7 +96,9 @@ describe.each([
       expect(() => wanted(used)).toThrow(/already in use/);
     }
     expect(() => wanted(at(9))).toThrow(`not in ${pool.subnet}`);
-    expect(() => wanted('ten')).toThrow(`is no IPv${String(family)} address`);
-    expect(() => wanted(family === 4 ? 'fd00::1' : '10.0.0.2')).toThrow(`is no IPv${String(family)} address`);
+    expect(() => wanted('ten')).toThrow(`is not a valid IPv${String(family)} address`);
+    expect(() => wanted(family === 4 ? 'fd00::1' : '10.0.0.2')).toThrow(
+      `is not a valid IPv${String(family)} address`,
+    );
   });
 });

@@ -81,7 +81,7 @@ function gatewayOf(subnet: IpPrefix, { gateway, auxiliary = {} }: PoolSpec, fiel
     if (free === undefined) {
       throw new SwarmError(
         'invalid_argument',
-        `${field}: the auxiliary addresses leave none for the gateway`,
+        `${field}: the auxiliary addresses leave no address for the gateway`,
       );
     }
     return free;
@@ -91,13 +91,13 @@ function gatewayOf(subnet: IpPrefix, { gateway, auxiliary = {} }: PoolSpec, fiel
   if (!containsIp(subnet, address) || address.value === first) {
     throw new SwarmError(
       'invalid_argument',
-      `${field}: gateway ${text} is not an address of ${formatPrefix(subnet)}`,
+      `${field}: gateway ${text} is not in subnet ${formatPrefix(subnet)}`,
     );
   }
   if (reserved.has(text)) {
     throw new SwarmError(
       'invalid_argument',
-      `${field}: ${text} is the gateway and an auxiliary address; choose another one for either`,
+      `${field}: ${text} is both the gateway and an auxiliary address; change one of them`,
     );
   }
   return text;
@@ -162,7 +162,7 @@ function freeSubnet({ family, networkName, hostSeed }: PoolRequest, taken: reado
   throw new SwarmError(
     'resource_exhausted',
     `network ${networkName}: all ${family === 4 ? 'default address pools' : 'IPv6 subnets of this host'} are in use; ` +
-      'name a subnet with --subnet',
+      'specify a subnet with --subnet',
   );
 }
 

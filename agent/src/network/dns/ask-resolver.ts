@@ -29,7 +29,7 @@ export const askResolver: AskResolver = (message, server, { transport, timeoutMs
       ? askUdp(message, server, { resolve, reject, fd })
       : askTcp(message, server, { resolve, reject });
   const timer = setTimeout(() => {
-    reject(new SwarmError('deadline_exceeded', `resolver ${server} did not answer in time`));
+    reject(new SwarmError('deadline_exceeded', `query to resolver ${server} timed out`));
   }, timeoutMs);
   return promise.finally(() => {
     clearTimeout(timer);

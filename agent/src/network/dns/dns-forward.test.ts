@@ -56,5 +56,5 @@ test('a silent resolver costs its time once, and is asked first again later', as
 
 test('when all are silent, that is said', async () => {
   const { query } = someResolvers({});
-  await expect(query('first', 'second')).rejects.toThrow('no resolver answered (silent)');
+  await expect(query('first', 'second')).rejects.toThrow('no resolver responded (silent)');
 });

@@ -57,7 +57,7 @@ export class DnsForwarder {
       'unavailable',
       request.servers.length === 0
         ? 'this host has no resolver to forward DNS queries to'
-        : `no resolver answered (${errorMessage(lastError)})`,
+        : `no resolver responded (${errorMessage(lastError)})`,
       { cause: lastError },
     );
   }
@@ -75,7 +75,7 @@ export class DnsForwarder {
     message.writeUInt16BE(id, 0);
     const answer = await this.#ask(message, server, request);
     if (answer.length < 12 || answer.readUInt16BE(0) !== id) {
-      throw new SwarmError('unavailable', `resolver ${server} answered another question`);
+      throw new SwarmError('unavailable', `the response from resolver ${server} does not match the query`);
     }
     answer.writeUInt16BE(request.message.readUInt16BE(0), 0);
     return answer;

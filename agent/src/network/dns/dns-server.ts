@@ -66,7 +66,7 @@ export class DnsServer {
     const tcp = createServer({ allowHalfOpen: true });
     const served: Served = { udp, tcp, connections: new Set(), forwards: 0 };
     const onError = (err: Error): void => {
-      this.#logger.warn({ err, containerId }, 'dns socket failed');
+      this.#logger.warn({ err, containerId }, 'DNS socket failed');
     };
     udp.on('error', onError);
     tcp.on('error', onError);
@@ -182,7 +182,7 @@ export class DnsServer {
       });
     } catch (err) {
       this.counters.failures += 1;
-      this.#logger.debug({ err, containerId }, 'dns query could not be forwarded');
+      this.#logger.debug({ err, containerId }, 'failed to forward a DNS query');
       return writeFailure(query, RCODE.serverFailure);
     } finally {
       this.#forwards -= 1;

@@ -29,7 +29,7 @@ export class HostResolvers {
     try {
       return readFileSync(this.#path, 'utf8');
     } catch (err) {
-      this.#logger.warn({ err }, 'resolver configuration of the host was not readable');
+      this.#logger.warn({ err }, 'failed to read the resolver configuration of the host');
       return '';
     }
   }

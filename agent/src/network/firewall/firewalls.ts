@@ -123,21 +123,21 @@ export class Firewalls {
     }
     try {
       await applyNft(transaction);
-      this.#logger.info({ table }, 'changed what the firewall of this host lets containers do');
+      this.#logger.info({ table }, 'updated the host firewall rules for container traffic');
       return undefined;
     } catch (err) {
       const reason = errorMessage(err);
-      return reason.includes(NOT_OWNER) ? 'it lets no other program change it' : reason;
+      return reason.includes(NOT_OWNER) ? 'the table is locked by its owner' : reason;
     }
   }
 
   #told(table: string, devices: readonly string[], reason: string): string {
     const problem =
-      `the table "${table}" of this host's firewall drops what containers send and receive, and ${reason}; ` +
-      `let it forward packets from and to the interfaces ${devices.join(', ')}` +
-      (table === 'inet firewalld' ? ' (docs/networking.md has the commands)' : '');
+      `table "${table}" of the host firewall drops container traffic, and swarmd cannot change it: ${reason}; ` +
+      `allow forwarding from and to the interfaces ${devices.join(', ')}` +
+      (table === 'inet firewalld' ? ' (see docs/firewalls.md for the commands)' : '');
     if (!this.#problems.includes(problem)) {
-      this.#logger.warn({ table, reason }, 'the firewall of this host could not be opened for containers');
+      this.#logger.warn({ table, reason }, 'failed to allow container traffic in the host firewall');
     }
     return problem;
   }
@@ -151,8 +151,8 @@ export class Firewalls {
       .filter((chain) => isPortClosed(content, chain, { protocol: 'udp', number: vxlanPort }))
       .map(
         ({ name }) =>
-          `the chain "${table} ${name}" of this host's firewall drops packets of the cluster's networks: let UDP port ` +
-          `${String(vxlanPort)} in from the other hosts, and on managers also TCP port 2377`,
+          `chain "${table} ${name}" of the host firewall drops overlay network traffic: allow UDP port ` +
+          `${String(vxlanPort)} from the other nodes, and on managers also TCP port 2377`,
       );
   }
 

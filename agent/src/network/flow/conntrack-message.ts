@@ -42,7 +42,7 @@ export const LIST_FLOWS: NetlinkRequest = {
   type: MESSAGE.get,
   flags: NLM_F_DUMP,
   body: Buffer.alloc(FAMILY_BYTES),
-  what: 'list connections',
+  what: 'list conntrack entries',
 };
 
 export function deleteFlow({ identity }: Flow): NetlinkRequest {
@@ -50,7 +50,7 @@ export function deleteFlow({ identity }: Flow): NetlinkRequest {
     type: MESSAGE.delete,
     flags: 0,
     body: identity,
-    what: 'end a connection',
+    what: 'delete a conntrack entry',
   };
 }
 

@@ -45,7 +45,7 @@ async function findFlows(fd: number, isWanted: (flow: Flow) => boolean): Promise
   for (let parts = 1; ; parts += 1) {
     const length = receiveNow(fd, buffer);
     if (length <= 0) {
-      throw new SwarmError('unavailable', 'the kernel did not list all connections');
+      throw new SwarmError('unavailable', 'the kernel returned an incomplete list of conntrack entries');
     }
     const { flows, isLast } = decodeFlows(buffer.subarray(0, length));
     found.push(...flows.filter(isWanted));

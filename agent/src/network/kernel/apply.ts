@@ -89,7 +89,7 @@ async function setRoutes(ops: readonly KernelOp[]): Promise<boolean> {
 export async function applyNft(transaction: string): Promise<void> {
   const result = await runChild({ command: 'nft', args: ['-f', '-'], input: transaction });
   if (result.exitCode !== 0) {
-    throw new SwarmError('unavailable', `nft refused the rules: ${firstLines(result.stderr)}`);
+    throw new SwarmError('unavailable', `nft rejected the rules: ${firstLines(result.stderr)}`);
   }
 }
 

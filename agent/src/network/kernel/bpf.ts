@@ -93,7 +93,7 @@ export function bpfInBackground(command: number, request: Buffer): Promise<Buffe
 
 function refusal(): SwarmError {
   const errno = koffi.errno();
-  return new SwarmError('unavailable', `the kernel takes no programs for packets (${errnoName(errno)})`, {
+  return new SwarmError('unavailable', `the kernel rejected an eBPF request (${errnoName(errno)})`, {
     details: { errno },
   });
 }

@@ -39,7 +39,7 @@ export async function runChild(options: ChildOptions): Promise<ChildResult> {
   clearTimeout(timer);
   const { exitCode, signal } = awaitEnd(child.pid);
   if (signal === SIGKILL) {
-    throw new SwarmError('deadline_exceeded', `${options.command} did not end in time`);
+    throw new SwarmError('deadline_exceeded', `${options.command} timed out`);
   }
   return { exitCode: exitCode ?? 1, stdout, stderr };
 }

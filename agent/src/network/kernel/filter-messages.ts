@@ -19,7 +19,7 @@ export function addFilterPlace(deviceIndex: number): NetlinkRequest {
     header(deviceIndex, CLSACT.handle, CLSACT.parent, 0),
     text(TCA.kind, 'clsact'),
   ]);
-  return { type: MESSAGE.newQueue, flags: CREATE, body, what: 'make a place for filters' };
+  return { type: MESSAGE.newQueue, flags: CREATE, body, what: 'create a qdisc for filters' };
 }
 
 /** Lets a program see the IPv4 packets that arrive at a device or leave by it, in place of the one before. */

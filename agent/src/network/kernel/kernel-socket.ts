@@ -36,8 +36,8 @@ export class KernelSocket {
     const answered = requests.filter(({ isSilent = false }) => !isSilent);
     const failure = this.#answers(answered.length).find((answer) => answer.errno !== 0);
     if (failure !== undefined) {
-      const what = requests[failure.sequence - first]?.what ?? 'do a request';
-      throw new SwarmError('unavailable', `the kernel did not ${what} (${errnoName(failure.errno)})`, {
+      const what = requests[failure.sequence - first]?.what ?? 'process a request';
+      throw new SwarmError('unavailable', `the kernel failed to ${what} (${errnoName(failure.errno)})`, {
         details: { errno: failure.errno },
       });
     }
@@ -62,7 +62,7 @@ export class KernelSocket {
     while (answers.length < count) {
       const length = receiveNow(this.#fd, datagram);
       if (length <= 0) {
-        throw new SwarmError('unavailable', 'the kernel did not answer all requests for a network');
+        throw new SwarmError('unavailable', 'the kernel did not acknowledge all netlink requests');
       }
       answers.push(...decodeAnswers(datagram.subarray(0, length)));
     }

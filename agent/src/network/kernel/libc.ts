@@ -196,7 +196,7 @@ export function sendBlocking(fd: number, message: Buffer): Promise<void> {
       if (error === null && sent === message.length) {
         resolve();
       } else {
-        reject(new SwarmError('unavailable', 'the kernel does not take requests for networks'));
+        reject(new SwarmError('unavailable', 'failed to send a netlink request'));
       }
     };
     nativeSend.async(fd, message, message.length, 0, settle);

@@ -175,7 +175,7 @@ export function requireSuccess(result: ChildResult, containerName: string): void
   if (result.exitCode !== 0) {
     throw new SwarmError(
       'unavailable',
-      `the network of container ${containerName} could not be made: ${result.stderr.trim().slice(0, 500)}`,
+      `failed to set up networking for container ${containerName}: ${result.stderr.trim().slice(0, 500)}`,
     );
   }
 }

@@ -25,7 +25,7 @@ describe('a new interface', () => {
     expect(whatOf(containerRequests(ROUTED, 2))).toEqual([
       'give 10.0.1.11',
       'bring up interface eth0',
-      'set the gateway',
+      'add the neighbour entry of the gateway',
       'set the route to 10.0.1.1/32',
       'set the route to 10.0.1.0/24',
       'set the route to 0.0.0.0/0',

@@ -89,7 +89,7 @@ export function addVeth(pair: {
       nested(IFLA_INFO.data, [attribute(VETH_INFO_PEER, peer)]),
     ]),
   ]);
-  return { type: RTM_NEWLINK, flags: NLM_F_CREATE | NLM_F_EXCL, body, what: `make interface ${near.name}` };
+  return { type: RTM_NEWLINK, flags: NLM_F_CREATE | NLM_F_EXCL, body, what: `create interface ${near.name}` };
 }
 
 /** Creates a macvlan interface in another namespace. Without `mtu` it inherits that of its parent. */
@@ -119,7 +119,7 @@ export function addMacvlan(link: {
 export function renameLink(deviceIndex: number, name: string): NetlinkRequest {
   const body = Buffer.concat([linkHeader(), text(IFLA.name, name)]);
   body.writeInt32LE(deviceIndex, 4);
-  return { type: RTM_NEWLINK, flags: 0, body, what: `name an interface ${name}` };
+  return { type: RTM_NEWLINK, flags: 0, body, what: `rename an interface to ${name}` };
 }
 
 /** Keeps the kernel from giving a link an IPv6 address of its own; before it comes up. */
@@ -201,7 +201,12 @@ export function addNeighbour(wanted: {
     ip(NDA.destination, wanted.address),
     attribute(NDA.macAddress, macBytes(wanted.macAddress)),
   ]);
-  return { type: RTM_NEWNEIGH, flags: NLM_F_CREATE | NLM_F_REPLACE, body, what: 'set the gateway' };
+  return {
+    type: RTM_NEWNEIGH,
+    flags: NLM_F_CREATE | NLM_F_REPLACE,
+    body,
+    what: 'add the neighbour entry of the gateway',
+  };
 }
 
 /** A route of the main table; without a gateway the destination is on the link itself. */

@@ -104,7 +104,7 @@ export class NetnsDirectory {
     try {
       fd = openSync(this.pathOf(name), 'r');
     } catch (error) {
-      throw new SwarmError('not_found', `network namespace ${name} is not there`, { cause: error });
+      throw new SwarmError('not_found', `network namespace ${name} not found`, { cause: error });
     }
     try {
       return this.#away(() => {
@@ -150,7 +150,7 @@ export class NetnsDirectory {
       unlinkSync(path);
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code !== 'ENOENT') {
-        throw new SwarmError('unavailable', `${path} cannot be removed (${errorMessage(error)})`, {
+        throw new SwarmError('unavailable', `failed to remove ${path} (${errorMessage(error)})`, {
           cause: error,
         });
       }
@@ -186,7 +186,7 @@ export class NetnsDirectory {
     try {
       joinNetwork(this.#home);
     } catch (error) {
-      process.stderr.write(`network namespace of the host cannot be joined again: ${errorMessage(error)}\n`);
+      process.stderr.write(`failed to return to the host network namespace: ${errorMessage(error)}\n`);
       process.exit(INVARIANT_EXIT_CODE);
     }
   }

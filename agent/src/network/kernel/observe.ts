@@ -22,7 +22,7 @@ export async function observeListings(): Promise<IpListings> {
   if (ip.exitCode !== 0 || bridge.exitCode !== 0) {
     throw new SwarmError(
       'unavailable',
-      `the kernel's networks cannot be listed: ${ip.stderr.trim()} ${bridge.stderr.trim()}`,
+      `failed to read the network configuration of the host: ${ip.stderr.trim()} ${bridge.stderr.trim()}`,
     );
   }
   const [addresses, routes, rules, neighbours] = ip.stdout.split('\n');
@@ -69,7 +69,7 @@ export async function observeKernel(naming: Naming, wanted: KernelState): Promis
  */
 export function ipv6Obstacle(): string | undefined {
   if (!existsSync('/proc/net/if_inet6')) {
-    return 'the kernel of this host has no IPv6; create the network without --ipv6';
+    return 'the kernel of this host does not support IPv6; create the network without --ipv6';
   }
   return readSysctlNow('ipv6/conf/all/disable_ipv6') === '1'
     ? 'IPv6 is disabled on this host (net.ipv6.conf.all.disable_ipv6 is 1); enable it, or create the network without --ipv6'

@@ -286,7 +286,7 @@ function parseArray<S extends z.ZodType>(schema: S, text: string, what: string):
   try {
     json = text.trim() === '' ? [] : JSON.parse(text);
   } catch (error) {
-    throw new SwarmError('internal', `${what} printed no JSON`, { cause: error });
+    throw new SwarmError('internal', `the output of ${what} is not valid JSON`, { cause: error });
   }
   // iproute2 prints an empty object for a listing without entries of the wanted kind.
   const entries = (Array.isArray(json) ? json : []).filter(
@@ -294,7 +294,10 @@ function parseArray<S extends z.ZodType>(schema: S, text: string, what: string):
   );
   const parsed = z.array(schema).safeParse(entries);
   if (!parsed.success) {
-    throw new SwarmError('internal', `${what} printed an unknown form: ${parsed.error.message}`);
+    throw new SwarmError(
+      'internal',
+      `the output of ${what} has an unexpected format: ${parsed.error.message}`,
+    );
   }
   return parsed.data;
 }

@@ -203,10 +203,10 @@ describe('listings of the kernel', () => {
 
   test('that are none are refused by name', () => {
     expect(() => parseListings(DEFAULT_NAMING, { ...LISTINGS, rules: 'Usage: ip rule' })).toThrow(
-      /ip rule printed/,
+      /the output of ip rule/,
     );
     expect(() => parseListings(DEFAULT_NAMING, { ...LISTINGS, fdb: '[{"mac":5}]' })).toThrow(
-      /bridge fdb printed/,
+      /the output of bridge fdb/,
     );
     const empty = { addresses: '', routes: '[]', rules: '[]', neighbours: '[]', fdb: '' };
     expect(parseListings(DEFAULT_NAMING, empty)).toEqual([]);

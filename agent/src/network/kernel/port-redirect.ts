@@ -74,7 +74,7 @@ export function redirectPorts(
   redirects: readonly PortRedirect[],
   way: RedirectWay = 'rewriting',
 ): NetlinkRequest[] {
-  const what = `lead ${redirects.map(({ address, port }) => `${formatIp(address)}:${String(port)}`)[0] ?? 'nothing'} on`;
+  const what = `redirect ${redirects.map(({ address, port }) => `${formatIp(address)}:${String(port)}`)[0] ?? 'ports'}`;
   const message = (type: number, attributes: readonly Buffer[]): NetlinkRequest => {
     const flags =
       type === MESSAGE.removeTable ? 0 : NLM_F_CREATE | (type === MESSAGE.newRule ? NLM_F_APPEND : 0);

@@ -138,7 +138,7 @@ function numberOf(register: Register | number | undefined): number {
 function placeOf(target: string, places: ReadonlyMap<string, number>): number {
   const place = places.get(target);
   if (place === undefined) {
-    throw new SwarmError('internal', `a program jumps to ${target}, which it does not have`);
+    throw new SwarmError('internal', `an eBPF program jumps to the undefined label ${target}`);
   }
   return place;
 }

@@ -73,7 +73,10 @@ export class Shortcuts {
       if (this.arePossible) {
         // Not tried again before the next start: without programs, nothing would clear the priority that our rules set.
         this.close();
-        this.#logger.warn({ err }, 'packets between containers take the long way: no shortcut could be set');
+        this.#logger.warn(
+          { err },
+          'failed to attach the eBPF fast path; container traffic uses the slow path',
+        );
       }
     }
   }
@@ -90,7 +93,10 @@ export class Shortcuts {
     try {
       setInArray(programs.generation, 0, value);
     } catch (err) {
-      this.#logger.warn({ err }, 'open flows go where they went for some seconds more');
+      this.#logger.warn(
+        { err },
+        'failed to invalidate the eBPF fast path; established flows keep their route for a few seconds',
+      );
     }
   }
 
@@ -126,7 +132,7 @@ export class Shortcuts {
       opened.forEach(closeFd);
       this.#logger.info(
         { reason: errorMessage(error) },
-        'packets between containers take the long way: this kernel has no shortcut for them',
+        'the kernel does not support the eBPF fast path; container traffic uses the slow path',
       );
       return undefined;
     }

@@ -51,7 +51,7 @@ export class StateFile<T> {
     } catch (error) {
       throw new SwarmError(
         'data_loss',
-        `${this.#path} is damaged (${errorMessage(error)}); move it away to begin without it`,
+        `${this.#path} is corrupt (${errorMessage(error)}); move it away to start without it`,
         { cause: error },
       );
     }

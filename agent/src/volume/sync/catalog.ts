@@ -38,7 +38,7 @@ export interface CatalogItem {
 }
 
 function damaged(): SwarmError {
-  return new SwarmError('data_loss', 'the catalog of the volume copy is damaged');
+  return new SwarmError('data_loss', 'the catalog of the volume copy is corrupt');
 }
 
 /** Returns the header of an intact catalog. Catalogs are not synced to disk, so a crash can leave a partial one. */

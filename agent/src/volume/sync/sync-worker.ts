@@ -193,7 +193,7 @@ async function readClones(job: CloneOptions, defer: Defer): Promise<void> {
   confineTo(job.cloneDir);
   const list = closing(defer, new CatalogReader(CLONE_LIST));
   if (list.origin === '') {
-    throw new SwarmError('data_loss', 'the list of reflinked files is missing or damaged');
+    throw new SwarmError('data_loss', 'the list of reflinked files is missing or corrupt');
   }
   const output = new RecordOutput();
   await drive(diffClones(list, new BlockDiffer(job.key), output), output);

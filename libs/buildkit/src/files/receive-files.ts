@@ -133,7 +133,7 @@ async function readListing(next: () => Promise<Packet>): Promise<FileStat[]> {
   const stats: FileStat[] = [];
   for (let packet = await next(); packet.stat !== null; packet = await next()) {
     if (stats.length >= ENTRIES_MAX) {
-      throw new SwarmError('invalid_argument', `more than ${String(ENTRIES_MAX)} files are too many`);
+      throw new SwarmError('invalid_argument', `too many files (maximum ${String(ENTRIES_MAX)})`);
     }
     stats.push(packet.stat);
   }

@@ -78,7 +78,7 @@ export async function sendFiles(
         await send({ type: PACKET.data, id });
       }
     }
-    throw new SwarmError('unavailable', 'the client stopped taking files');
+    throw new SwarmError('unavailable', 'the client stopped receiving files');
   }
 }
 

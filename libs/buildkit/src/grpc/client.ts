@@ -41,7 +41,7 @@ export class GrpcClient {
     destroyOnHalfClose(this.#session, connection);
     const ended = (): void => {
       connection.destroy();
-      gone.abort(new GrpcError(GRPC.unavailable, 'the connection has ended'));
+      gone.abort(new GrpcError(GRPC.unavailable, 'the connection is closed'));
     };
     this.#session.once('close', ended);
     connection.once('close', () => {
@@ -54,7 +54,7 @@ export class GrpcClient {
   open(path: string, { metadata = {}, signal }: CallOptions = {}): GrpcRequest {
     signal?.throwIfAborted();
     if (this.#session.closed || this.#session.destroyed) {
-      throw new GrpcError(GRPC.unavailable, 'the connection has ended');
+      throw new GrpcError(GRPC.unavailable, 'the connection is closed');
     }
     const stream = this.#session.request({
       ...writeMetadata(metadata),
@@ -87,7 +87,7 @@ export class GrpcClient {
       answer ??= each;
     }
     if (answer === undefined) {
-      throw new GrpcError(GRPC.internal, 'the call ended without an answer');
+      throw new GrpcError(GRPC.internal, 'the call ended without a response');
     }
     return answer;
   }
@@ -116,7 +116,7 @@ function statusOf(stream: ClientHttp2Stream): Promise<GrpcError | undefined> {
       const isGivenUp = stream.rstCode === constants.NGHTTP2_CANCEL;
       resolve(
         isGivenUp
-          ? new GrpcError(GRPC.cancelled, 'the call was given up')
+          ? new GrpcError(GRPC.cancelled, 'the call was cancelled')
           : new GrpcError(GRPC.unavailable, 'the call ended without a status'),
       );
     });

@@ -57,7 +57,7 @@ export class FrameReader {
     if (length > MESSAGE_BYTES_MAX) {
       throw new GrpcError(
         GRPC.resourceExhausted,
-        `a message of ${String(length)} bytes is too large; at most ${String(MESSAGE_BYTES_MAX)} are taken`,
+        `a message of ${String(length)} bytes is too large; the maximum is ${String(MESSAGE_BYTES_MAX)}`,
       );
     }
     return length;

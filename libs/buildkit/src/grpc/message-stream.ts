@@ -57,7 +57,7 @@ export async function* readMessages(stream: Duplex): AsyncGenerator<Buffer, void
 
 export async function sendMessage(stream: Duplex, message: Uint8Array): Promise<void> {
   if (stream.destroyed || stream.writableEnded) {
-    throw new GrpcError(GRPC.unavailable, 'the call is over');
+    throw new GrpcError(GRPC.unavailable, 'the call has already ended');
   }
   if (stream.write(frameMessage(message))) {
     return;

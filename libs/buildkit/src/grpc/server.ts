@@ -64,7 +64,7 @@ async function serveCall(
   const gone = new AbortController();
   stream.on('error', () => undefined);
   stream.once('close', () => {
-    gone.abort(new GrpcError(GRPC.cancelled, 'the client gave the call up'));
+    gone.abort(new GrpcError(GRPC.cancelled, 'the client cancelled the call'));
   });
   stream.respond(
     { ...headers, ':status': 200, 'content-type': 'application/grpc' },

@@ -9,22 +9,22 @@ test.each([
   [
     '402D:error:0A00010B:SSL routines:tls_validate_record_header:wrong version number:../tlsany_meth.c:77:\n',
     'ERR_SSL_WRONG_VERSION_NUMBER',
-    'it speaks plain HTTP; where that is meant to be, allow it on each node: insecure-registry: [registry.lan:5000] in /etc/skep/swarmd.yaml',
+    'the registry uses plain HTTP; if that is intended, add insecure-registry: [registry.lan:5000] to /etc/skep/swarmd.yaml on each node',
   ],
   [
     'self-signed certificate',
     'DEPTH_ZERO_SELF_SIGNED_CERT',
-    "its certificate is of an authority unknown here (self-signed certificate); copy that authority's to /etc/docker/certs.d/registry.lan:5000/ca.crt",
+    'its certificate is signed by an unknown authority (self-signed certificate); copy the CA certificate to /etc/docker/certs.d/registry.lan:5000/ca.crt',
   ],
   [
     'certificate has expired',
     'CERT_HAS_EXPIRED',
-    'certificate has expired; if it is a good one, the clock of this host is wrong',
+    'certificate has expired; check the certificate and the clock of this host',
   ],
   [
     'getaddrinfo ENOTFOUND registry.lan',
     'ENOTFOUND',
-    "no address is known for registry.lan (getaddrinfo ENOTFOUND registry.lan); look at the name and at this host's DNS",
+    'cannot resolve registry.lan (getaddrinfo ENOTFOUND registry.lan); check the name and the DNS settings of this host',
   ],
   ['connect ECONNREFUSED 10.0.0.9:5000', 'ECONNREFUSED', 'connect ECONNREFUSED 10.0.0.9:5000'],
 ])('%s', (message, code, words) => {

@@ -32,18 +32,18 @@ export function describeConnectionFailure(
   const { message, code } = innermost(error);
   const name = typeof code === 'string' ? code : '';
   if (NO_TLS.has(name)) {
-    return `it speaks plain HTTP; where that is meant to be, allow it on each node: insecure-registry: [${host}] in /etc/skep/swarmd.yaml`;
+    return `the registry uses plain HTTP; if that is intended, add insecure-registry: [${host}] to /etc/skep/swarmd.yaml on each node`;
   }
   if (UNKNOWN_AUTHORITY.has(name)) {
     const remedy =
-      authorities === undefined ? '' : `; copy that authority's to ${authorities}/${host}/ca.crt`;
-    return `its certificate is of an authority unknown here (${message})${remedy}`;
+      authorities === undefined ? '' : `; copy the CA certificate to ${authorities}/${host}/ca.crt`;
+    return `its certificate is signed by an unknown authority (${message})${remedy}`;
   }
   if (TIME.has(name)) {
-    return `${message}; if it is a good one, the clock of this host is wrong`;
+    return `${message}; check the certificate and the clock of this host`;
   }
   if (name === 'ENOTFOUND' || name === 'EAI_AGAIN') {
-    return `no address is known for ${host.replace(/:\d+$/, '')} (${message}); look at the name and at this host's DNS`;
+    return `cannot resolve ${host.replace(/:\d+$/, '')} (${message}); check the name and the DNS settings of this host`;
   }
   return message;
 }

@@ -20,10 +20,13 @@ export function parseDigest(text: string): Result<DigestParts> {
   const algorithm = match?.[1];
   const hex = match?.[2];
   if (hex === undefined || (algorithm !== 'sha256' && algorithm !== 'sha512')) {
-    return fail('invalid_argument', `"${text}" is not a digest; it must look like sha256:<64 hex digits>`);
+    return fail('invalid_argument', `invalid digest "${text}"; use the format sha256:<64 hex digits>`);
   }
   if (hex.length !== HEX_DIGITS[algorithm]) {
-    return fail('invalid_argument', `digest "${text}" has ${String(hex.length)} hex digits, which is wrong`);
+    return fail(
+      'invalid_argument',
+      `digest "${text}" has an invalid length (${String(hex.length)} hex digits)`,
+    );
   }
   return ok({ algorithm, hex });
 }

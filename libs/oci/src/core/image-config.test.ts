@@ -38,7 +38,7 @@ test('a configuration is read, filled in, and written back the same', () => {
 });
 
 test.each([
-  ['{', 'not JSON'],
+  ['{', 'not valid JSON'],
   ['{}', 'rootfs'],
   ['{"rootfs":{"diff_ids":["x"]}}', 'rootfs.diff_ids.0'],
 ])('refuses %s', (text, message) => {

@@ -130,7 +130,7 @@ export function parseImageConfig(bytes: Uint8Array): Result<ImageConfig> {
   try {
     document = JSON.parse(new TextDecoder('utf-8', { fatal: true }).decode(bytes));
   } catch (cause) {
-    return fail('invalid_argument', 'the image configuration is not JSON', { cause });
+    return fail('invalid_argument', 'the image configuration is not valid JSON', { cause });
   }
   const parsed = imageConfigSchema.safeParse(document);
   if (!parsed.success) {

@@ -34,7 +34,7 @@ describe('parseManifest', () => {
 
   test.each([
     ['schema 1', { schemaVersion: 1, name: 'x', fsLayers: [] }, 'schema 1'],
-    ['no JSON', undefined, 'not JSON'],
+    ['no JSON', undefined, 'not valid JSON'],
     [
       'a digest that is none',
       { schemaVersion: 2, config: { ...descriptor, digest: 'md5:1' }, layers: [] },
@@ -100,7 +100,7 @@ describe('choosePlatform', () => {
   test('tells what there is when nothing fits', () => {
     const chosen = choosePlatform(index, platform('linux/s390x'));
     expect(chosen.ok ? '' : chosen.error.message).toBe(
-      'no matching manifest for linux/s390x in the manifest list entries; it has linux/amd64, linux/arm/v6, ' +
+      'no matching manifest for linux/s390x in the manifest list entries; available platforms: linux/amd64, linux/arm/v6, ' +
         'linux/arm/v7, linux/arm64/v8, windows/amd64',
     );
   });

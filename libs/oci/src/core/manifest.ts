@@ -109,7 +109,10 @@ function parseJson(bytes: Uint8Array): Result<unknown> {
   try {
     return ok(JSON.parse(new TextDecoder('utf-8', { fatal: true }).decode(bytes)) as unknown);
   } catch (cause) {
-    return { ok: false, error: new SwarmError('invalid_argument', 'the manifest is not JSON', { cause }) };
+    return {
+      ok: false,
+      error: new SwarmError('invalid_argument', 'the manifest is not valid JSON', { cause }),
+    };
   }
 }
 
@@ -145,7 +148,7 @@ export function choosePlatform(index: ImageIndex, wanted: Platform): Result<Desc
     .map((entry) => formatPlatform(toPlatform(entry)));
   return fail(
     'not_found',
-    `no matching manifest for ${formatPlatform(wanted)} in the manifest list entries; it has ${present.join(', ') || 'none'}`,
+    `no matching manifest for ${formatPlatform(wanted)} in the manifest list entries; available platforms: ${present.join(', ') || 'none'}`,
   );
 }
 

@@ -48,7 +48,7 @@ export function parsePlatform(text: string): Result<Platform> {
   if (parts.some((part) => !/^[a-z0-9_.-]+$/.test(part)) || parts.length > 3) {
     return fail(
       'invalid_argument',
-      `"${text}" is not a platform; write it like linux/amd64 or linux/arm64/v8`,
+      `invalid platform "${text}"; use a format such as linux/amd64 or linux/arm64/v8`,
     );
   }
   const [first = '', second, third] = parts;

@@ -34,9 +34,7 @@ describe('parseProxy', () => {
     '%j is refused, and no password is told',
     (text) => {
       const parsed = parseProxy(text);
-      expect(!parsed.ok && parsed.error.message).toContain(
-        'is not the address of an HTTP proxy; write http://',
-      );
+      expect(!parsed.ok && parsed.error.message).toContain('is not a valid HTTP proxy URL; use http://');
       expect(!parsed.ok && parsed.error.message).not.toContain('secret');
     },
   );

@@ -47,7 +47,7 @@ export function parseProxy(text: string): Result<URL> {
   if (url === undefined || url.hostname === '' || !['http:', 'https:'].includes(url.protocol)) {
     return fail(
       'invalid_argument',
-      `"${withoutCredentials(trimmed)}" is not the address of an HTTP proxy; write http://HOST:PORT or http://USER:PASSWORD@HOST:PORT`,
+      `"${withoutCredentials(trimmed)}" is not a valid HTTP proxy URL; use http://HOST:PORT or http://USER:PASSWORD@HOST:PORT`,
     );
   }
   return ok(url);

@@ -187,7 +187,7 @@ export class TarReader {
     if (letter === 'S' || text('GNU.sparse.major') !== undefined || text('GNU.sparse.map') !== undefined) {
       throw new SwarmError(
         'unimplemented',
-        'the tar archive holds a sparse file in GNU format; repack it without --sparse',
+        'the tar archive contains a sparse file in GNU format; repack it without --sparse',
       );
     }
     const type = TYPES_BY_LETTER.get(letter);
@@ -253,7 +253,7 @@ function paddingOf(sizeBytes: number): number {
 
 function checkSize(sizeBytes: number): number {
   if (!Number.isSafeInteger(sizeBytes) || sizeBytes < 0) {
-    throw malformed('an entry has an impossible size');
+    throw malformed('an entry has an invalid size');
   }
   return sizeBytes;
 }
@@ -269,7 +269,7 @@ function checkChecksum(block: Uint8Array): void {
   }
   const stated = readNumber(block, 148, 8);
   if (stated !== unsigned && stated !== signed) {
-    throw malformed('a header has a wrong checksum');
+    throw malformed('a header has an invalid checksum');
   }
 }
 
@@ -323,7 +323,7 @@ function parsePaxRecords(bytes: Uint8Array): [string, Uint8Array][] {
       equals >= end ||
       bytes[end - 1] !== 0x0a
     ) {
-      throw malformed('a pax header is broken');
+      throw malformed('a pax header is invalid');
     }
     records.push([decoder.decode(bytes.subarray(space + 1, equals)), bytes.slice(equals + 1, end - 1)]);
     offset = end;

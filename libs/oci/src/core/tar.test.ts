@@ -95,7 +95,7 @@ describe('tar', () => {
   test('a broken header is refused, random bytes never do worse', () => {
     const header = encodeTarHeader({ path: 'a', type: 'file' });
     header[0] = 0x7a;
-    expect(() => read(header, 512)).toThrow('wrong checksum');
+    expect(() => read(header, 512)).toThrow('invalid checksum');
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 3000 }), (bytes) => {
         try {

@@ -86,7 +86,7 @@ export class ConfinedPool<Job> {
       await new Promise<void>((resolve) => this.#waiting.push(resolve));
     }
     if (this.#isClosed) {
-      throw new SwarmError('unavailable', 'the engine is closing');
+      throw new SwarmError('unavailable', 'the engine is shutting down');
     }
     this.#busy += 1;
     const idle = this.#idle.pop();
@@ -165,7 +165,7 @@ export class ConfinedPool<Job> {
         lose(`the ${this.#options.name} worker failed: ${errorMessage(error)}`);
       });
       worker.on('exit', (code) => {
-        lose(`the ${this.#options.name} worker ended with code ${String(code)}`);
+        lose(`the ${this.#options.name} worker exited with code ${String(code)}`);
       });
       if (hooks.signal?.aborted === true) {
         settle(() => {
@@ -210,7 +210,7 @@ class InputFeeder {
         this.failure =
           isSwarmError(error, 'invalid_argument') || isSwarmError(error, 'failed_precondition')
             ? error
-            : new SwarmError('unavailable', `the ${this.#name} broke off: ${errorMessage(error)}`, {
+            : new SwarmError('unavailable', `the ${this.#name} was interrupted: ${errorMessage(error)}`, {
                 cause: error,
               });
         send(this.#worker, { kind: 'abort' });

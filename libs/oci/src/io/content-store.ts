@@ -83,12 +83,12 @@ export class ContentStore {
     if (size > DOCUMENT_BYTES_MAX) {
       throw new SwarmError(
         'too_large',
-        `content ${digest} is too large for a document (${String(size)} bytes)`,
+        `content ${digest} is too large for a manifest or configuration (${String(size)} bytes)`,
       );
     }
     const bytes = await readFile(this.blobPath(digest));
     if (hashOf(digest).update(bytes).digest('hex') !== partsOf(digest).hex) {
-      throw new SwarmError('data_loss', `content ${digest} is damaged on disk; pull the image again`);
+      throw new SwarmError('data_loss', `content ${digest} is corrupt on disk; pull the image again`);
     }
     return bytes;
   }
@@ -280,7 +280,7 @@ export class ContentStore {
       }
       if (hash.digest('hex') !== partsOf(blob.digest).hex) {
         await file.truncate(0);
-        throw new SwarmError('data_loss', `content ${blob.digest} arrived damaged; try again`, {
+        throw new SwarmError('data_loss', `downloaded content ${blob.digest} is corrupt; try again`, {
           temporary: true,
         });
       }
@@ -373,7 +373,7 @@ async function append(transfer: {
       if (offset > blob.size) {
         throw new SwarmError(
           'data_loss',
-          `content ${blob.digest} is longer than its ${String(blob.size)} bytes`,
+          `content ${blob.digest} is larger than the expected ${String(blob.size)} bytes`,
         );
       }
       await writer.write(chunk);
@@ -390,7 +390,7 @@ async function append(transfer: {
   if (offset < blob.size) {
     throw new SwarmError(
       'unavailable',
-      `the transfer of ${blob.digest} was cut after ${String(offset)} of ${String(blob.size)} bytes`,
+      `the transfer of ${blob.digest} was interrupted after ${String(offset)} of ${String(blob.size)} bytes`,
     );
   }
 }

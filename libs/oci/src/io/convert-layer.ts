@@ -55,7 +55,7 @@ async function* readVerified(
   if (`sha256:${hash.digest('hex')}` !== diffId) {
     throw new SwarmError(
       'data_loss',
-      `layer ${digest} is damaged on disk; remove the image, then build or load it again`,
+      `layer ${digest} is corrupt on disk; remove the image, then build or load it again`,
     );
   }
 }

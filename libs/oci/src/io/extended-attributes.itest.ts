@@ -84,7 +84,9 @@ test('a program that would lose its capabilities is not unpacked, and the error 
   await expect(unpack(join(bare, 'strict'), [withXattrs(ping, 'security.capability')])).rejects.toMatchObject(
     {
       code: 'failed_precondition',
-      message: expect.stringMatching(/^"ping" needs its capabilities .*; put the data root on a local disk/),
+      message: expect.stringMatching(
+        /^cannot set the file capabilities of "ping" .*; put the data root on a local disk/,
+      ),
     },
   );
 });

@@ -336,7 +336,7 @@ export class ArchiveExtractor implements TarSink {
       if (name === CAPABILITY_XATTR && entry.type === 'file') {
         throw new SwarmError(
           'failed_precondition',
-          `${JSON.stringify(path)} needs its capabilities (${name}), which this file system refuses (${errno}); ` +
+          `cannot set the file capabilities of ${JSON.stringify(path)} (${name}) on this file system (${errno}); ` +
             'put the data root on a local disk with ext4, xfs or btrfs',
           { cause: error },
         );

@@ -161,7 +161,7 @@ export class ImageStore {
     if (found.length > 1) {
       throw new SwarmError(
         'invalid_argument',
-        `image id prefix ${prefix} fits ${String(found.length)} images`,
+        `image ID prefix ${prefix} is ambiguous: it matches ${String(found.length)} images`,
       );
     }
     return found[0];
@@ -241,7 +241,7 @@ export class ImageStore {
   layersOf(image: StoredImage): readonly UnpackedLayer[] {
     const layers = this.layers.chain(image.config.diffIds);
     if (layers === undefined) {
-      throw new SwarmError('data_loss', `image ${image.id} has lost a layer; pull it again`);
+      throw new SwarmError('data_loss', `image ${image.id} is missing a layer; pull it again`);
     }
     return layers;
   }
@@ -383,7 +383,7 @@ export class ImageStore {
     if (!parsed.success) {
       throw new SwarmError(
         'data_loss',
-        `${this.#file} is damaged; move it away to start with an empty image list`,
+        `${this.#file} is corrupt; move it away to start with an empty image list`,
       );
     }
     for (const [id, { manifestDigest, taggedAtMs }] of Object.entries(parsed.data.images)) {
@@ -408,7 +408,7 @@ export class ImageStore {
 
   async #save(): Promise<void> {
     await this.#write().catch((error: unknown) => {
-      throw describeDiskError(error, 'the list of images');
+      throw describeDiskError(error, 'the image list');
     });
   }
 

@@ -253,7 +253,7 @@ export class LayerStore {
     }
     const layer = this.#layers.get(chainId);
     if (layer === undefined) {
-      throw new SwarmError('internal', `layer ${chainId} vanished while it was unpacked`);
+      throw new SwarmError('internal', `layer ${chainId} was removed during extraction`);
     }
     return layer;
   }
@@ -277,9 +277,13 @@ export class LayerStore {
         ),
       );
       if (unpacked.diffId !== diffId) {
-        throw new SwarmError('data_loss', `layer ${diffId} unpacks to other content (${unpacked.diffId})`, {
-          temporary: false,
-        });
+        throw new SwarmError(
+          'data_loss',
+          `layer ${diffId} has a different digest after extraction (${unpacked.diffId})`,
+          {
+            temporary: false,
+          },
+        );
       }
       if (unpacked.lostXattrs.length > 0) {
         archive.onLostXattrs?.(unpacked.lostXattrs);
@@ -374,7 +378,7 @@ export class LayerStore {
 
 function missingArchive(): Promise<LayerArchive> {
   return Promise.reject(
-    new SwarmError('invalid_argument', 'the image has fewer layers than its configuration says'),
+    new SwarmError('invalid_argument', 'the image has fewer layers than its configuration lists'),
   );
 }
 

@@ -140,7 +140,7 @@ class ArchiveDirectory {
     try {
       return JSON.parse(bytes.toString()) as unknown;
     } catch (cause) {
-      throw new SwarmError('invalid_argument', `${name} in the archive is not JSON`, { cause });
+      throw new SwarmError('invalid_argument', `${name} in the archive is not valid JSON`, { cause });
     }
   }
 }
@@ -249,7 +249,10 @@ async function readLayoutManifest(
     }
     current = chosen.value.digest;
   }
-  throw new SwarmError('invalid_argument', 'the indexes in the archive are nested too deeply, or in circles');
+  throw new SwarmError(
+    'invalid_argument',
+    'the indexes in the archive are nested too deeply or form a cycle',
+  );
 }
 
 function layoutPath(digest: Digest): string {

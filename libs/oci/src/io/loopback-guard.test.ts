@@ -18,7 +18,7 @@ test('only a registry on the loopback can refer a node to its loopback', async (
     return (await request(url, { dispatcher: routes.to(url) })).statusCode;
   };
   // The remote registry itself is never contacted.
-  await expect(follow('192.0.2.1:5000')).rejects.toThrow("this host's loopback");
+  await expect(follow('192.0.2.1:5000')).rejects.toThrow('refers to the loopback address');
   expect(connections).toBe(0);
   expect(await follow('127.0.0.1:5000')).toBe(200);
 });

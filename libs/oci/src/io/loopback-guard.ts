@@ -19,7 +19,7 @@ export function guardLoopback(registry: string, connect: buildConnector.connecto
   const own = registry.replace(/:\d+$/, '');
   const check = async (hostname: string): Promise<void> => {
     if (hostname !== own && (await isOnLoopback(hostname)) && !(await isOnLoopback(own))) {
-      const message = `the registry ${registry} refers to ${hostname}, which is this host's loopback; only a registry on the loopback may do that`;
+      const message = `the registry ${registry} refers to the loopback address ${hostname}; this is only allowed for a registry on a loopback address`;
       throw new SwarmError('failed_precondition', message);
     }
   };

@@ -4,7 +4,7 @@ import { SwarmError, isSwarmError } from '@skep/kernel';
 
 /** The error of a disk without room for `what`. It names its own reason: a registry that limits pulls has the same code. */
 export function noSpace(what: string, cause: unknown): SwarmError {
-  const message = `no space left on the disk for ${what}: remove images or add space`;
+  const message = `no space left on the disk for ${what}: remove images or add disk space`;
   return new SwarmError('resource_exhausted', message, {
     cause,
     temporary: false,

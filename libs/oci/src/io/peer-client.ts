@@ -126,7 +126,7 @@ export class PeerClient implements ImageReader {
         failure = error;
       }
     }
-    throw new SwarmError('unavailable', `no node gave ${digest} whole`, { cause: failure });
+    throw new SwarmError('unavailable', `no node sent a complete copy of ${digest}`, { cause: failure });
   }
 
   /** @throws SwarmError `unavailable` when no node gives it now. */
@@ -163,7 +163,7 @@ export class PeerClient implements ImageReader {
         if (answer.statusCode === 404) {
           // It may have other layers, and this one later.
           ended();
-          reasons.push(`${peer.id}: does not have it`);
+          reasons.push(`${peer.id}: not found`);
           continue;
         }
         throw new SwarmError('unavailable', `status ${String(answer.statusCode)}`);
@@ -176,7 +176,7 @@ export class PeerClient implements ImageReader {
       }
       peer.hasFailed = true;
     }
-    throw new SwarmError('unavailable', `no node gives ${digest} (${reasons.join('; ')})`);
+    throw new SwarmError('unavailable', `cannot get ${digest} from any node (${reasons.join('; ')})`);
   }
 
   #noteBroken(digest: Digest): void {

@@ -137,7 +137,7 @@ async function fetchConfigAndLayers(request: PullRequest, manifest: ImageManifes
   if (config.value.diffIds.length !== manifest.layers.length) {
     throw new SwarmError(
       'invalid_argument',
-      'the image configuration and the manifest disagree about the layers',
+      'the layers in the image configuration do not match the manifest',
     );
   }
   const releaseChains = store.pin(chainIds(config.value.diffIds));
@@ -231,7 +231,7 @@ async function fetchLayers(
         onLostXattrs: (names) => {
           report({
             id: '',
-            status: `${id}: left out what this file system cannot keep: ${names.join(', ')}`,
+            status: `${id}: skipped extended attributes that this file system does not support: ${names.join(', ')}`,
           });
         },
       };

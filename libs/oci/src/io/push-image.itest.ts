@@ -105,7 +105,7 @@ test('a pull after a push downloads no blob and keeps the local digest valid', a
 
 test('does not push a damaged layer', async () => {
   await writeFile(store.content.blobPath(DIFF_ID), Buffer.alloc(LAYER.length));
-  await expect(push('damaged:1')).rejects.toThrow('is damaged on disk');
+  await expect(push('damaged:1')).rejects.toThrow('is corrupt on disk');
 });
 
 test('applies the push format of each name', async () => {

@@ -75,7 +75,7 @@ export class RegistryAuthenticator {
     if (realm === undefined || !URL.canParse(realm)) {
       throw new SwarmError(
         'unauthenticated',
-        'the registry asks for a token but does not say where to get one',
+        'the registry requires a token but did not specify a token service',
       );
     }
     // The scope of the challenge is not asked for: for `/v2/` some registries name one that nobody has.
@@ -84,12 +84,15 @@ export class RegistryAuthenticator {
       return undefined;
     }
     if (response.status !== 200) {
-      throw new SwarmError('unavailable', `the token service ${realm} answered ${String(response.status)}`);
+      throw new SwarmError(
+        'unavailable',
+        `the token service ${realm} returned HTTP status ${String(response.status)}`,
+      );
     }
     const parsed = tokenResponseSchema.safeParse(parseJson(response.body));
     const token = parsed.success ? (parsed.data.token ?? parsed.data.access_token) : undefined;
     if (!parsed.success || token === undefined || token === '') {
-      throw new SwarmError('unauthenticated', `the token service ${realm} answered without a token`);
+      throw new SwarmError('unauthenticated', `the token service ${realm} returned no token`);
     }
     const lifetimeMs = (parsed.data.expires_in ?? TOKEN_LIFETIME_DEFAULT_SECONDS) * 1000;
     const header = `Bearer ${token}`;
@@ -138,7 +141,7 @@ function parseJson(text: string): unknown {
   try {
     return JSON.parse(text) as unknown;
   } catch (cause) {
-    throw new SwarmError('unauthenticated', 'the token service answered with something that is not JSON', {
+    throw new SwarmError('unauthenticated', 'the token service returned invalid JSON', {
       cause,
     });
   }

@@ -80,7 +80,7 @@ export class RegistryClient {
     if (tagOrDigest.includes(':') && digest !== tagOrDigest) {
       throw new SwarmError(
         'data_loss',
-        `the registry answered ${tagOrDigest} with content of another digest`,
+        `the registry returned content with a different digest for ${tagOrDigest}`,
       );
     }
     const mediaType = (headerOf(response, 'content-type') ?? '').split(';')[0]?.trim() ?? '';
@@ -141,7 +141,7 @@ export class RegistryClient {
       await discard(response);
       throw new SwarmError(
         'data_loss',
-        `the registry does not have byte ${String(offset)} of blob ${digest}`,
+        `the registry cannot resume blob ${digest} at byte ${String(offset)}`,
       );
     }
     if (response.status === 200 && offset > 0) {
@@ -160,7 +160,10 @@ export class RegistryClient {
     const bytes = await readBody(response, DOCUMENT_BYTES_MAX);
     const algorithm = digest.startsWith('sha512:') ? 'sha512' : 'sha256';
     if (`${algorithm}:${createHash(algorithm).update(bytes).digest('hex')}` !== digest) {
-      throw new SwarmError('data_loss', `the registry answered ${digest} with content of another digest`);
+      throw new SwarmError(
+        'data_loss',
+        `the registry returned content with a different digest for ${digest}`,
+      );
     }
     return bytes;
   }
@@ -191,7 +194,7 @@ export class RegistryClient {
       return 'mounted';
     }
     if (location === undefined) {
-      throw new SwarmError('unavailable', 'the registry accepted an upload but did not say where to');
+      throw new SwarmError('unavailable', 'the registry accepted an upload but returned no upload location');
     }
     const url = new URL(location, 'http://relative.invalid');
     url.searchParams.set('digest', digest);
@@ -327,7 +330,7 @@ async function skipBytes(stream: Readable, count: number): Promise<void> {
     const chunk = stream.read() as Buffer | null;
     if (chunk === null) {
       if (stream.readableEnded) {
-        throw new SwarmError('data_loss', 'the registry sent less than it had sent before');
+        throw new SwarmError('data_loss', 'the registry sent less data than in the previous attempt');
       }
       await new Promise<void>((resolve, reject) => {
         const settle = (error?: Error): void => {

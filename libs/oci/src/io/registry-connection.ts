@@ -71,7 +71,7 @@ export class RegistryConnection {
       }
       url = next;
     }
-    throw new SwarmError('unavailable', `the registry ${this.domain} redirects in circles`);
+    throw new SwarmError('unavailable', `too many redirects from the registry ${this.domain}`);
   }
 
   /** Like {@link send}, and throws what the registry's error body says unless the status is one of `expected`. */
@@ -143,7 +143,7 @@ export class RegistryConnection {
     if (authorization === undefined) {
       throw new SwarmError(
         'permission_denied',
-        `pull access denied for ${this.domain}: the repository does not exist or needs a login (docker login ${this.domain})`,
+        `pull access denied for ${this.domain}: the repository does not exist or requires credentials (docker login ${this.domain})`,
       );
     }
     return send(authorization);
@@ -198,7 +198,7 @@ export class RegistryConnection {
       host: new URL(url).host,
       authorities: this.#authorities,
     });
-    const remedy = why.includes('407') ? '; write USER:PASSWORD@ before its host' : '';
+    const remedy = why.includes('407') ? '; add USER:PASSWORD@ before the host in the proxy URL' : '';
     const way = proxy === undefined ? '' : ` through the proxy ${proxy}`;
     return new SwarmError('unavailable', `cannot reach the registry ${this.domain}${way}: ${why}${remedy}`, {
       cause,
@@ -224,7 +224,7 @@ export class RegistryConnection {
           ? { ...ask, url: next.href }
           : { url: next.href, method: 'GET', headers: {} };
     }
-    throw new SwarmError('unavailable', `the token service of ${this.domain} redirects in circles`);
+    throw new SwarmError('unavailable', `too many redirects from the token service of ${this.domain}`);
   }
 }
 

@@ -27,7 +27,7 @@ export async function checkRegistryLogin(
     if (response.status !== 200) {
       throw new SwarmError(
         'unavailable',
-        `login attempt to ${domain} failed: the registry answered ${String(response.status)}`,
+        `login attempt to ${domain} failed: the registry returned HTTP status ${String(response.status)}`,
       );
     }
   } catch (error: unknown) {

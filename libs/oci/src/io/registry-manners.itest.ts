@@ -166,7 +166,9 @@ test('a limit that lasts is told with its end, kept by everybody, and throws not
     front.reset();
     await expect(pull(store, 'limited:1', { pauses })).rejects.toMatchObject({
       code: 'resource_exhausted',
-      message: expect.stringMatching(/limits how often it is asked; try again in (10m|9m)/),
+      message: expect.stringMatching(
+        /the rate limit of the registry \S+ was exceeded; try again in (10m|9m)/,
+      ),
     });
     expect(front.asked).toEqual([]);
     expect(await pull(store, 'limited:1')).toBe(image.imageId);

@@ -58,7 +58,7 @@ export async function askInTime(turn: Turn): Promise<RegistryResponse> {
   for (let attempt = 1; ; attempt += 1) {
     const leftMs = pauses.leftMs(who, Date.now());
     if (leftMs > pauseMaxMs) {
-      throw limited(`the registry ${registry} limits how often it is asked`, leftMs);
+      throw limited(`the rate limit of the registry ${registry} was exceeded`, leftMs);
     }
     await pause(leftMs, signal);
     const answer = await turn.ask();

@@ -90,7 +90,7 @@ test('a registry with TLS is reached by CONNECT, with the account in the address
   expect(new Set(requests())).toEqual(new Set([`CONNECT ${domain} HTTP/1.1`]));
   await expect(pushAndPull(domain, { https: address })).rejects.toMatchObject({
     code: 'unavailable',
-    message: expect.stringMatching(`through the proxy ${address}: .*407.*; write USER:PASSWORD@`),
+    message: expect.stringMatching(`through the proxy ${address}: .*407.*; add USER:PASSWORD@`),
   });
 });
 
@@ -100,7 +100,7 @@ test('a registry without TLS has its own proxy, which is asked for whole address
   const proxies = { http: `http://bee:hush-hush@${address}` };
   expect(await pushAndPull(domain, proxies, false)).toBe(image.imageId);
   expect(requests()).toContain(`GET http://${domain}/v2/team/app/manifests/1 HTTP/1.1`);
-  await expect(pushAndPull(domain, { http: address }, false)).rejects.toThrow(/407.*; write USER:PASSWORD@/);
+  await expect(pushAndPull(domain, { http: address }, false)).rejects.toThrow(/407.*; add USER:PASSWORD@/);
 });
 
 test('what is excepted goes straight, and a proxy that is away is named', async () => {
@@ -115,6 +115,6 @@ test('what is excepted goes straight, and a proxy that is away is named', async 
   });
   expect(String(failure)).not.toContain('hush');
   await expect(pushAndPull(domain, { https: 'socks5://127.0.0.1:1' })).rejects.toThrow(
-    'is not the address of an HTTP proxy',
+    'is not a valid HTTP proxy URL',
   );
 });

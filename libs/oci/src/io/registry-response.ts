@@ -29,7 +29,7 @@ export async function readBody(response: RegistryResponse, bytesMax: number): Pr
     size += chunk.length;
     if (size > bytesMax) {
       response.body.destroy();
-      throw new SwarmError('too_large', `the registry answered with more than ${String(bytesMax)} bytes`);
+      throw new SwarmError('too_large', `the registry response is larger than ${String(bytesMax)} bytes`);
     }
     chunks.push(chunk);
   }

@@ -242,7 +242,7 @@ test('of an image for several platforms, each host takes its own', async () => {
   await withStore(async (store) => {
     await expect(pull(store, copied, { os: 'linux', architecture: 'riscv64' })).rejects.toThrow(
       'no matching manifest for linux/riscv64 in the manifest list entries; ' +
-        'it has linux/amd64, linux/arm64, linux/s390x',
+        'available platforms: linux/amd64, linux/arm64, linux/s390x',
     );
     expect(store.list()).toEqual([]);
   });

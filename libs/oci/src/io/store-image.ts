@@ -37,7 +37,7 @@ export async function storeImage(store: ImageStore, found: ImageFiles): Promise<
   if (diffIds.length !== found.layerPaths.length) {
     throw new SwarmError(
       'invalid_argument',
-      'the image configuration and the archive disagree about the layers',
+      'the layers in the image configuration do not match the archive',
     );
   }
   const chains = chainIds(diffIds);

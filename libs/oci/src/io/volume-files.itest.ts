@@ -74,7 +74,7 @@ test('a link within the volume is followed, and what is no file is refused', asy
   expect(await read('inside')).toBe('old');
   await expect(read('conf')).rejects.toMatchObject({
     code: 'invalid_argument',
-    message: '/conf is a folder',
+    message: '/conf is a directory',
   });
   await expect(list('conf/app.ini')).rejects.toMatchObject({ code: 'invalid_argument' });
   await expect(write('conf', 'x')).rejects.toMatchObject({ code: 'invalid_argument' });

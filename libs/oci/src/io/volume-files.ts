@@ -110,10 +110,7 @@ export async function replaceFile(path: string, source: Readable): Promise<void>
   const holder = describe(folder, folder);
   assertFolder(holder, folder);
   if (Buffer.byteLength(posix.basename(place)) > NAME_BYTES_MAX) {
-    throw new SwarmError(
-      'invalid_argument',
-      `the name of a file has at most ${String(NAME_BYTES_MAX)} bytes`,
-    );
+    throw new SwarmError('invalid_argument', `a file name can have at most ${String(NAME_BYTES_MAX)} bytes`);
   }
   const owner = old ?? holder;
   const aside = posix.join(folder, `.${randomBytes(8).toString('hex')}.part`);
@@ -140,13 +137,13 @@ export async function replaceFile(path: string, source: Readable): Promise<void>
 
 function assertFolder(stats: Stats, path: string): void {
   if (!stats.isDirectory()) {
-    throw new SwarmError('invalid_argument', `${path} is not a folder`);
+    throw new SwarmError('invalid_argument', `${path} is not a directory`);
   }
 }
 
 function absolute(path: string): string {
   if (path.includes('\0')) {
-    throw new SwarmError('invalid_argument', 'a path has no null characters');
+    throw new SwarmError('invalid_argument', 'a path cannot contain NUL characters');
   }
   return posix.normalize(`/${path}`).replace(/(.)\/$/, '$1');
 }
@@ -166,7 +163,7 @@ function look(place: string): Stats | undefined {
 function describe(place: string, path: string): Stats {
   const stats = look(place);
   if (stats === undefined) {
-    throw new SwarmError('not_found', `there is no ${path === '' ? '/' : path} in this volume`);
+    throw new SwarmError('not_found', `${path === '' ? '/' : path} not found in this volume`);
   }
   return stats;
 }
@@ -175,7 +172,9 @@ function assertFile(stats: Stats, place: string): void {
   if (!stats.isFile()) {
     throw new SwarmError(
       'invalid_argument',
-      stats.isDirectory() ? `${place} is a folder` : `${place} is not a file but a device, pipe or socket`,
+      stats.isDirectory()
+        ? `${place} is a directory`
+        : `${place} is a device, pipe or socket, not a regular file`,
     );
   }
 }

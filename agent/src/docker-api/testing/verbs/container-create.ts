@@ -122,7 +122,7 @@ export const CREATE_SCENARIOS: readonly Scenario[] = [
         labels: ['IOPS limit of Windows'],
         skep: [
           501,
-          'HostConfig.IOMaximumIOps is not supported: it needs Windows; use a rate limit for the device',
+          'HostConfig.IOMaximumIOps is not supported: it requires Windows; use a rate limit for the device',
         ],
         reason: 'Unsupported features get status 501.',
       },
@@ -130,7 +130,7 @@ export const CREATE_SCENARIOS: readonly Scenario[] = [
         labels: ['bandwidth limit of Windows'],
         skep: [
           501,
-          'HostConfig.IOMaximumBandwidth is not supported: it needs Windows; use a rate limit for the device',
+          'HostConfig.IOMaximumBandwidth is not supported: it requires Windows; use a rate limit for the device',
         ],
         reason: 'Unsupported features get status 501.',
       },

@@ -50,11 +50,14 @@ export class CacheImport {
         throw new SwarmError('not_found', 'it is not on this host; pull it first');
       }
       if (!isUsed) {
-        throw new SwarmError('not_found', 'it has no cache metadata of this builder; build and push it once');
+        throw new SwarmError(
+          'not_found',
+          'it has no cache metadata from Skep; build and push it with Skep first',
+        );
       }
     } catch (error: unknown) {
       signal.throwIfAborted();
-      await progress.warn(`--cache-from ${name} is not used: ${errorMessage(error)}`);
+      await progress.warn(`--cache-from ${name} was skipped: ${errorMessage(error)}`);
     }
   }
 

@@ -110,7 +110,7 @@ export class RunMounts {
       return;
     }
     if (value.length > SECRET_BYTES_MAX) {
-      throw new SwarmError('too_large', `the secret ${JSON.stringify(id)} is longer than 1 MiB`);
+      throw new SwarmError('too_large', `the secret ${JSON.stringify(id)} is larger than 1 MiB`);
     }
     if (env !== '') {
       this.env.push(`${env}=${Buffer.from(value).toString()}`);
