@@ -35,12 +35,12 @@ import { Obstacle, installMissing } from './prerequisites.mjs';
 
 const USAGE = `npm run package -- [options]
 
-  --only KINDS      of deb, tar, npm and machine, with commas (the first three)
-  --arch NAME       amd64 or arm64 (this machine's)
-  --version X       instead of package.json's with the time and id of the commit
-  --out DIR         where they go (packages)
-  --quick           larger packages in less time
-  --no-build        use the existing build and change nothing in the checkout
+  --only KINDS      comma-separated package types: deb, tar, npm, machine (default: deb,tar,npm)
+  --arch NAME       target architecture: amd64 or arm64 (default: that of this host)
+  --version X       package version (default: from package.json, with the commit time and ID)
+  --out DIR         output directory (default: packages)
+  --quick           build faster, but produce larger packages
+  --no-build        use the existing build and do not modify the checkout
 `;
 
 const KINDS = ['deb', 'tar', 'npm'];
@@ -62,12 +62,12 @@ const PLACES = {
 const MANUALS = [
   {
     ...{ name: 'swarm', section: 1, program: 'apps/cli/dist/swarm.mjs' },
-    description: 'Each command tells its own options: swarm COMMAND --help.',
+    description: 'Run swarm COMMAND --help for the options of a command.',
   },
   {
     ...{ name: 'swarmd', section: 8, program: 'agent/dist/swarmd.mjs' },
     description:
-      'Runs as the service skep. Its settings are in /etc/skep/swarmd.yaml, by the names of these flags.',
+      'Runs as the systemd service skep. Settings are read from /etc/skep/swarmd.yaml and have the same names as these flags.',
   },
 ];
 const MACHINES = { x64: 'x86_64', arm64: 'aarch64' };
@@ -106,7 +106,7 @@ function readOptions() {
     const kinds = values.only.split(',');
     const unknown = kinds.find((kind) => ![...KINDS, MACHINE].includes(kind));
     if (unknown !== undefined) {
-      throw new Error(`--only ${JSON.stringify(unknown)}: must be of ${KINDS.join(', ')}, ${MACHINE}`);
+      throw new Error(`--only ${JSON.stringify(unknown)}: must be one of ${KINDS.join(', ')}, ${MACHINE}`);
     }
     // As seen from where npm was called, which itself goes to the project's folder.
     const out = resolve(process.env.INIT_CWD ?? '.', values.out);
@@ -122,7 +122,7 @@ function identify(given) {
   const isCheckout = existsSync(join(ROOT, '.git'));
   if (!isCheckout && (given === undefined || process.env.SOURCE_DATE_EPOCH === undefined)) {
     throw new Obstacle(
-      'This is no git checkout, which tells version and time: set --version and SOURCE_DATE_EPOCH.',
+      'Cannot determine the version and time outside a git checkout: set --version and SOURCE_DATE_EPOCH.',
     );
   }
   const [time, id, author = 'Skep <skep@localhost>'] = isCheckout
@@ -168,7 +168,7 @@ function stageInit(root, { npm, debian }) {
   const from = npm === process.arch && hasFiles('/') ? '/' : fetchTini(debian);
   if (!hasFiles(from)) {
     throw new Obstacle(
-      `Cannot download Debian's tini for ${debian}. Build on such a host, after apt install tini.`,
+      `Cannot download Debian's tini for ${debian}. Build on a host with that architecture, after apt install tini.`,
     );
   }
   copy(join(from, program), join(root, `agent/dist/tini-${npm}`));
@@ -185,7 +185,7 @@ function describePackage(folder) {
     (one) => one.isFile() && /^(licen[cs]e|copying)/i.test(one.name),
   );
   const text = file === undefined ? '' : readFileSync(join(folder, file.name), 'utf8');
-  return { name, version, license: String(license?.type ?? license ?? 'see its text'), text };
+  return { name, version, license: String(license?.type ?? license ?? 'see the license text'), text };
 }
 
 /** Where an npm package of the lock file is: here, or fetched when it is another architecture's. */
@@ -236,7 +236,7 @@ function shrinkPrograms(root, architecture, scratch) {
       : [`${triplet}-`, `binutils-${triplet.replace('_', '-')}`];
   if (!hasProgram(`${prefix}strip`)) {
     say(
-      `  Node and PostgreSQL stay 45 MB larger, as ${prefix}strip is not installed (Debian package ${from})`,
+      `  Node and PostgreSQL are 45 MB larger because ${prefix}strip is not installed (Debian package ${from})`,
     );
     return;
   }
@@ -316,7 +316,7 @@ function makeDeb(tree, { architecture, version, epoch, maintainer, out, quick })
   copyFileSync(join(ROOT, 'packaging/copyright'), join(documentation, 'copyright'));
   copy(join(ROOT, 'packaging/lintian-overrides'), join(tree, 'usr/share/lintian/overrides/skep'));
   const date = new Date(Number(epoch) * 1000).toUTCString().replace('GMT', '+0000');
-  const change = `skep (${debianVersion(version)}) unstable; urgency=medium\n\n  * See the project's own list of changes.\n\n -- ${maintainer}  ${date}\n`;
+  const change = `skep (${debianVersion(version)}) unstable; urgency=medium\n\n  * See CHANGELOG.md in the project repository.\n\n -- ${maintainer}  ${date}\n`;
   writeFileSync(join(documentation, 'changelog.gz'), gzipSync(change, { level: 9 }));
   settleModes(tree);
   const files = filesBelow(tree);
@@ -410,7 +410,7 @@ function assertBuilt() {
   const needed = [...DATA, ...MANUALS.map(({ program }) => program)];
   const missing = needed.find((path) => !existsSync(join(ROOT, path)));
   if (missing !== undefined) {
-    throw new Obstacle(`${missing} is missing: run npm run build, or leave out --no-build.`);
+    throw new Obstacle(`${missing} is missing: run npm run build, or omit --no-build.`);
   }
 }
 
@@ -425,13 +425,13 @@ async function main() {
   const isMachine = options.kinds.includes(MACHINE);
   if (isMachine) {
     if (process.getuid() !== 0) {
-      throw new Obstacle('The image for machines is a file system of root: run it with sudo.');
+      throw new Obstacle('Building the machine image requires root: run it with sudo.');
     }
     installMissing('vm', say);
   }
   if ((isMachine || options.kinds.includes('deb')) && !hasProgram('dpkg-deb')) {
     throw new Obstacle(
-      'dpkg-deb, which makes the .deb, is not installed; choose others with --only tar,npm.',
+      'Building the .deb requires dpkg-deb, which is not installed; skip it with --only tar,npm.',
     );
   }
   const facts = { ...options, ...identify(options.version) };

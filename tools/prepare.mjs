@@ -118,7 +118,7 @@ export async function build(say) {
   const missing = BUILT.find((path) => !existsSync(join(ROOT, path)));
   if (missing !== undefined) {
     const log = join(ROOT, dirname(missing), '.turbo/turbo-build.log');
-    throw new Obstacle(`the build made no ${missing}; ${log} says why`);
+    throw new Obstacle(`the build did not produce ${missing}; see ${log}`);
   }
 }
 

@@ -71,25 +71,23 @@ export class Obstacle extends Error {}
 /** Throws an {@link Obstacle} when the machine lacks what no package can bring. */
 export function checkMachine() {
   if (process.platform !== 'linux') {
-    throw new Obstacle(`Skep runs containers with the Linux kernel; this machine runs ${process.platform}.`);
+    throw new Obstacle(`Skep requires Linux; this host runs ${process.platform}.`);
   }
   if (process.getuid() !== 0) {
-    throw new Obstacle(
-      'Skep makes namespaces, mounts and networks and must be root for that: run it with sudo.',
-    );
+    throw new Obstacle('Skep must run as root to create namespaces, mounts and networks: run it with sudo.');
   }
   const filesystems = readFileSync('/proc/filesystems', 'utf8');
   if (!/\boverlay$/m.test(filesystems) && run('modprobe', ['overlay']).status !== 0) {
     throw new Obstacle(
-      'This kernel has no overlayfs (CONFIG_OVERLAY_FS), which container images are mounted with.',
+      'This kernel does not support overlayfs (CONFIG_OVERLAY_FS), which is required to mount container images.',
     );
   }
   if (!existsSync('/proc/self/ns/net') || !existsSync('/proc/self/ns/pid')) {
-    throw new Obstacle('This kernel has no network or pid namespaces, which containers are made of.');
+    throw new Obstacle('This kernel does not support network or PID namespaces, which containers require.');
   }
   if (!existsSync('/sys/fs/cgroup')) {
     throw new Obstacle(
-      'No cgroup file system is mounted at /sys/fs/cgroup; containers cannot be limited without it.',
+      'No cgroup file system is mounted at /sys/fs/cgroup; it is required for resource limits.',
     );
   }
 }
@@ -104,7 +102,7 @@ export function checkNetworking() {
   );
   if (table.status !== 0) {
     throw new Obstacle(
-      `This kernel cannot translate addresses with nftables (CONFIG_NFT_NAT): ${firstLine(table.stderr)}`,
+      `This kernel does not support NAT with nftables (CONFIG_NFT_NAT): ${firstLine(table.stderr)}`,
     );
   }
   for (const kind of ['veth', 'vxlan']) {
@@ -126,7 +124,7 @@ export function checkNetworking() {
     run('ip', ['link', 'delete', 'skepprobe0']);
     if (made.status !== 0) {
       throw new Obstacle(
-        `This kernel has no ${kind} devices (CONFIG_${kind.toUpperCase()}): ${firstLine(made.stderr)}`,
+        `This kernel does not support ${kind} devices (CONFIG_${kind.toUpperCase()}): ${firstLine(made.stderr)}`,
       );
     }
   }
@@ -146,7 +144,7 @@ export function installMissing(profile, say) {
   }
   if (!isInstalled('apt-get')) {
     throw new Obstacle(
-      `These programs are missing: ${missing.join(', ')}. Install them with your distribution's package manager.`,
+      `These packages are missing: ${missing.join(', ')}. Install them with your distribution's package manager.`,
     );
   }
   say(`installing ${missing.join(', ')}`);

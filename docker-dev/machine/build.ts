@@ -56,7 +56,7 @@ export async function buildMachineImage(build: MachineBuild): Promise<string> {
     timeoutMs: 30 * MINUTE_MS,
     env: { ...process.env, TMPDIR: scratch, PATH: `${process.env['PATH'] ?? ''}:/usr/sbin:/sbin` },
   };
-  say("installing Debian's packages and Skep into the disk of the machine");
+  say('installing Debian and Skep on the machine disk');
   const targets = await must(['apt-get', 'indextargets', '--format', '$(REPO_URI) $(RELEASE) $(COMPONENT)']);
   const bootstrap = bootstrapArguments(
     tree,
@@ -73,7 +73,7 @@ export async function buildMachineImage(build: MachineBuild): Promise<string> {
   }
   // Laptops of other systems have no package of Skep: they get the command from here.
   copyFileSync(join(tree, 'usr/lib/skep/apps/cli/dist/swarm.mjs'), join(made, 'swarm.mjs'));
-  say('writing it');
+  say('writing the disk image');
   const disk = join(made, 'disk.img');
   writeFileSync(disk, '');
   truncateSync(disk, DISK_BYTES);
@@ -97,7 +97,7 @@ function onlyOne(directory: string, prefix: string): string {
     (each) => each.startsWith(prefix) && /-\d.*-[a-z\d]+$/.test(each),
   );
   if (name === undefined) {
-    throw new SwarmError('internal', `Debian's kernel package brought no ${prefix} into ${directory}`);
+    throw new SwarmError('internal', `Debian's kernel package installed no ${prefix} in ${directory}`);
   }
   return name;
 }

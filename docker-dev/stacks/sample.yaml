@@ -1,4 +1,4 @@
-# The stack that `npm start` deploys. `web` answers with the task that served you and the address it saw you come from.
+# The stack that `npm start` deploys. `web` responds with the name of its task and the address of the client.
 services:
   web:
     image: ${WEB_IMAGE:-skep/web:latest}

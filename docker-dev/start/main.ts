@@ -25,15 +25,15 @@ interface Options {
 
 const program = new Command('start')
   .description(
-    'A one-node swarm with a sample stack, in the foreground. Ctrl-C stops it and removes everything.',
+    'Run a single-node cluster with a sample stack in the foreground. Ctrl-C stops it and removes everything.',
   )
-  .option('--advertise-addr <ip>', 'address other hosts would reach this one by', mainAddress())
+  .option('--advertise-addr <ip>', 'address advertised to other nodes', mainAddress())
   .option(
     '--listen <ip:port>',
-    'where console and API listen; plain HTTP on a loopback address, HTTPS elsewhere',
+    'listen address of the console and API; HTTP on a loopback address, HTTPS otherwise',
     '127.0.0.1:8377',
   )
-  .option('--web-port <port>', 'where the sample web service is published', '8080');
+  .option('--web-port <port>', 'published port of the sample web service', '8080');
 
 /** The first address of this machine that is not loopback, else loopback. */
 function mainAddress(): string {
@@ -58,7 +58,7 @@ async function bringUp(swarm: StartedSwarm, options: Options): Promise<string> {
     path: '/api/v1/stacks/sample',
     body: { source: readFileSync(STACK_FILE, 'utf8'), variables: { WEB_PORT: options.webPort } },
   });
-  await waitUntil('the sample stack runs', () => isStackUp(swarm.socket), {
+  await waitUntil('waiting for the sample stack', () => isStackUp(swarm.socket), {
     timeoutMs: 60_000,
     everyMs: 100,
   });
@@ -83,15 +83,15 @@ function tell(link: string, options: Options): void {
   process.stdout.write(
     [
       '',
-      '  The swarm is up.',
+      '  The cluster is running.',
       '',
       `  Console    ${link}`,
-      "             (the link works once, for 30 minutes: it sets the administrator's password)",
+      "             (sets the administrator's password; valid once, for 30 minutes)",
       `  Sample     curl http://127.0.0.1:${options.webPort}`,
       `  Docker     export DOCKER_HOST=unix://${RUN_ROOT}/docker.sock; docker service ls`,
       '  CLI        npx swarm service ls',
       '',
-      '  Ctrl-C stops everything and removes it.',
+      '  Press Ctrl-C to stop the cluster and remove all its data.',
       '',
     ].join('\n'),
   );
@@ -121,7 +121,7 @@ async function main(): Promise<void> {
       port: 2377,
       address: options.advertiseAddr,
       purpose: 'manager port',
-      remedy: 'is another swarm running on this host? Stop it first',
+      remedy: 'if Skep or Docker Swarm is running on this host, stop it first',
     },
     {
       port: Number(options.webPort),
@@ -142,7 +142,7 @@ async function main(): Promise<void> {
       let isStopping = false;
       swarm.onExit((code) => {
         if (!isStopping) {
-          process.stderr.write(`  swarmd ended by itself (${String(code)}); its log is ${place.logFile}\n`);
+          process.stderr.write(`  swarmd exited unexpectedly (${String(code)}); see ${place.logFile}\n`);
         }
       });
       tell(link, options);
@@ -156,7 +156,7 @@ async function main(): Promise<void> {
   }
   say('stopping and removing everything');
   const leftovers = await swarm.remove();
-  say(leftovers.length === 0 ? 'nothing is left' : `could not remove ${leftovers.join(', ')}`);
+  say(leftovers.length === 0 ? 'removed everything' : `could not remove ${leftovers.join(', ')}`);
   if (leftovers.length > 0) {
     process.exitCode = 1;
   }

@@ -63,13 +63,13 @@ export class StartedSwarm {
     this.#record = recordProcess(child.pid ?? 0);
     let exitCode: number | undefined;
     child.once('exit', (code) => (exitCode = code ?? 1));
-    await waitUntil('swarmd answers', () => exitCode !== undefined || existsSync(this.socket), {
+    await waitUntil('waiting for swarmd to start', () => exitCode !== undefined || existsSync(this.socket), {
       timeoutMs: 20_000,
     });
     if (exitCode !== undefined) {
       throw new SwarmError(
         'failed_precondition',
-        `swarmd ended at once (${String(exitCode)}): ${this.#lastLogLine()}`,
+        `swarmd exited during startup (${String(exitCode)}): ${this.#lastLogLine()}`,
       );
     }
     await mustCall(this.socket, {
@@ -104,7 +104,7 @@ export class StartedSwarm {
           incoming.on('end', () => {
             const isBad = (incoming.statusCode ?? 500) >= 400 || body.includes('"errorDetail"');
             if (isBad) {
-              reject(new SwarmError('internal', `loading ${archive} failed: ${body.trim()}`));
+              reject(new SwarmError('internal', `failed to load ${archive}: ${body.trim()}`));
             } else {
               resolve();
             }
@@ -125,15 +125,19 @@ export class StartedSwarm {
         path: '/local/v1/leave',
         body: { force: true },
         timeoutMs: 30_000,
-      }).catch((error: unknown) => process.stderr.write(`  leaving the swarm: ${errorMessage(error)}\n`));
+      }).catch((error: unknown) =>
+        process.stderr.write(`  failed to leave the cluster: ${errorMessage(error)}\n`),
+      );
       await callSocket(this.socket, { method: 'POST', path: '/local/v1/purge', timeoutMs: 60_000 }).catch(
         (error: unknown) =>
-          process.stderr.write(`  removing containers and networks: ${errorMessage(error)}\n`),
+          process.stderr.write(`  failed to remove containers and networks: ${errorMessage(error)}\n`),
       );
       signalProcess(record, 'SIGTERM');
-      await waitUntil('swarmd ended', () => !isAlive(record), { timeoutMs: 20_000 }).catch(() => {
-        signalProcess(record, 'SIGKILL');
-      });
+      await waitUntil('waiting for swarmd to exit', () => !isAlive(record), { timeoutMs: 20_000 }).catch(
+        () => {
+          signalProcess(record, 'SIGKILL');
+        },
+      );
     }
     // swarmd keeps its mount namespace by a handle, so that the next one finds the containers' mounts.
     const handles = join(this.#place.runRoot, 'namespaces');

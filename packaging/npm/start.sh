@@ -16,7 +16,7 @@ find_node() {
   for node in "$root"/../node-linux-*/bin/node "$root"/../node/bin/node "$(command -v node || true)"; do
     ! is_new_enough "$node" || return 0
   done
-  echo "$program: needs Node 24. npm brings it along unless told to leave out optional packages." >&2
+  echo "$program: needs Node 24. Install it, or reinstall this package without --omit=optional." >&2
   exit 1
 }
 

@@ -167,7 +167,7 @@ purge_data() {
   remove_mounts
   # The runtime makes an empty one whenever it is asked for its version.
   rmdir /run/crun 2>/dev/null || true
-  rm -rf --one-file-system /run/skep /var/lib/skep || echo "skep: not all of /var/lib/skep could be removed" >&2
+  rm -rf --one-file-system /run/skep /var/lib/skep || echo "skep: could not completely remove /var/lib/skep" >&2
   if getent passwd skep >/dev/null; then
     userdel skep 2>/dev/null || true
   fi

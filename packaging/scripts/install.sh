@@ -60,7 +60,7 @@ target_of() {
   case "$1" in
     /etc/*)
       if [ -e "$1" ] && ! cmp -s "$1" "$shipped$1" && ! cmp -s "$1" "$files$1"; then
-        echo "$1 was changed and stays; the new one is $1.new" >&2
+        echo "Keeping the modified $1; the new version is $1.new" >&2
         echo "$1.new"
         return
       fi
@@ -115,15 +115,15 @@ uninstall() {
 
 # What an installation needs, before it changes anything.
 check_host() {
-  has_systemd || fail "this host does not run systemd; start /usr/lib/skep's programs by its own means, or install the npm package"
-  [ "$(uname -m)" = "@MACHINE@" ] || fail "this package is for @MACHINE@, and this host is $(uname -m)"
-  [ -d "$files" ] || fail "run it from the unpacked archive; this copy is for --uninstall"
+  has_systemd || fail "this host does not run systemd; start the programs in /usr/lib/skep with your init system, or install the npm package"
+  [ "$(uname -m)" = "@MACHINE@" ] || fail "this package is for @MACHINE@, but this host is $(uname -m)"
+  [ -d "$files" ] || fail "run install.sh from the unpacked archive; this copy only supports --uninstall"
   check_programs
 }
 
 [ "$(id -u)" = 0 ] || fail "must run as root"
 [ ! -e "$library" ] || [ -f "$list" ] ||
-  fail "$library came with a package of this distribution: upgrade or remove it by the same means"
+  fail "$library was installed by the package manager: use the package manager to upgrade or remove it"
 case "$1:$2" in
   --check:) check_host ;;
   :)
@@ -133,7 +133,7 @@ case "$1:$2" in
     install_files
     make_user
     start_units "$state"
-    echo "Skep @VERSION@ is installed. Begin a swarm with: swarm init"
+    echo "Skep @VERSION@ is installed. Create a cluster with: swarm init"
     ;;
   --uninstall: | --uninstall:--purge) uninstall "$2" ;;
   *) fail "usage: sh install.sh [--check | --uninstall [--purge]]" ;;

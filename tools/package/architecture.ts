@@ -15,7 +15,7 @@ export function architectureOf(name: string): Architecture {
   const found = ARCHITECTURES.find(({ npm, debian }) => name === npm || name === debian);
   if (found === undefined) {
     const names = ARCHITECTURES.map(({ debian }) => debian).join(', ');
-    throw new Error(`--arch ${JSON.stringify(name)}: there are packages for ${names}`);
+    throw new Error(`--arch ${JSON.stringify(name)}: must be one of ${names}`);
   }
   return found;
 }

@@ -21,7 +21,7 @@ test('control has what dpkg needs, one field a line', () => {
 
 test('a processor without packages is refused with those there are', () => {
   expect(architectureOf('x64')).toBe(architectureOf('amd64'));
-  expect(() => architectureOf('riscv64')).toThrow('there are packages for amd64, arm64');
+  expect(() => architectureOf('riscv64')).toThrow('must be one of amd64, arm64');
 });
 
 test('dpkg looks after the files below /etc alone', () => {

@@ -53,11 +53,11 @@ export function controlFile({ version, maintainer, architecture, bytes }: Contro
     'Suggests: docker-cli | docker.io',
     'Section: admin',
     'Priority: optional',
-    'Description: Docker-compatible swarm with a web console',
-    ' swarmd runs containers on one host and joins hosts to a swarm, swarm is its',
-    ' command line. The Docker CLI and Compose work with it as they are.',
+    'Description: Docker-compatible container orchestrator with a web console',
+    ' swarmd runs containers and joins hosts into a cluster, and swarm is its',
+    ' command-line client. The Docker CLI and Docker Compose work unmodified.',
     ' .',
-    ' Console, manager and the database of its history are part of the package.',
+    ' The package includes the manager, the web console and the history database.',
     '',
   ].join('\n');
 }

@@ -56,8 +56,8 @@ test('languages go, the order of Unicode stays, at places that ICU takes', () =>
 });
 
 test('what has no such data, or not all of it, is refused', () => {
-  expect(() => trimIcuData(Buffer.from('\x7fELF'))).toThrow('there is no ICU data in it');
-  expect(() => trimIcuData(icuData({ 'root.res': '' }))).toThrow('only 1 are there');
+  expect(() => trimIcuData(Buffer.from('\x7fELF'))).toThrow('no ICU data found');
+  expect(() => trimIcuData(icuData({ 'root.res': '' }))).toThrow('found only 1 of the required ICU items');
 });
 
 test('the library has the data under the name of its version', () => {

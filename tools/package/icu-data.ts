@@ -24,7 +24,7 @@ interface Item {
 export function trimIcuData(library: Buffer): Buffer {
   const start = library.indexOf(KIND, 0, 'latin1') - KIND_AT;
   if (start < 0) {
-    throw new Error('there is no ICU data in it');
+    throw new Error('no ICU data found');
   }
   const data = library.subarray(start);
   const header = data.subarray(0, data.readUInt16LE(0));
@@ -32,7 +32,9 @@ export function trimIcuData(library: Buffer): Buffer {
     NEEDED.has(name.slice(name.indexOf('/') + 1)),
   );
   if (items.length !== NEEDED.size) {
-    throw new Error(`of ${[...NEEDED].join(', ')} only ${String(items.length)} are there`);
+    throw new Error(
+      `found only ${String(items.length)} of the required ICU items: ${[...NEEDED].join(', ')}`,
+    );
   }
   return Buffer.concat([header, writeItems(items)]);
 }

@@ -1,7 +1,7 @@
 <?xml version="1.0" encoding="utf-8"?>
 <policy target="ACCEPT">
-  <short>Skep: out</short>
-  <description>From containers. Skep decides itself who reaches whom.</description>
+  <short>Skep outbound</short>
+  <description>Allows traffic from containers. Skep filters it with its own nftables rules.</description>
   <ingress-zone name="skep"/>
   <egress-zone name="ANY"/>
 </policy>
