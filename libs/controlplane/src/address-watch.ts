@@ -28,7 +28,7 @@ export function watchAddress(options: {
   };
   const timer = setInterval(() => {
     check().catch((error: unknown) => {
-      options.log.warn({ err: errorMessage(error) }, 'failed to follow the advertised address');
+      options.log.warn({ err: errorMessage(error) }, 'failed to update the advertised address');
     });
   }, POLL_MS);
   return () => {

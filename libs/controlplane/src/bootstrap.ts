@@ -112,7 +112,10 @@ export async function readOrMakeIdentity(
     ? await ensureBootstrapIdentity({ ...options, settings }, former)
     : await readBootstrapIdentity(raftDir);
   if (made === undefined) {
-    throw new SwarmError('failed_precondition', `${nodeDir} holds no node certificate: init or join first`);
+    throw new SwarmError(
+      'failed_precondition',
+      `no node certificate in ${nodeDir}; run "swarm init" or "swarm join" first`,
+    );
   }
   const { certificatePem, caPem } = made;
   const identity = onDisk ?? toNodeIdentity({ certificatePem, caPem, keyPem: await readNodeKey(nodeDir) });
@@ -214,7 +217,7 @@ export async function finishBootstrap(
         createFirstObjects(tx, { ...options, identity: { ...identity, caKeyPem } });
       },
     );
-    options.log.info({ clusterId: identity.clusterId }, 'cluster was created');
+    options.log.info({ clusterId: identity.clusterId }, 'cluster created');
   } else if (manager.view((tx) => tx.get('node', identity.nodeId)) === undefined) {
     await takeOverRestored(manager, options);
   }
@@ -244,5 +247,5 @@ async function takeOverRestored(
       beginRecovery(tx);
     },
   );
-  options.log.warn({ clusterId: identity.clusterId }, 'cluster was restored from a backup');
+  options.log.warn({ clusterId: identity.clusterId }, 'cluster restored from a backup');
 }

@@ -33,7 +33,7 @@ export function watchCertificate(options: {
   };
   const timer = setInterval(() => {
     look().catch((error: unknown) => {
-      options.log.warn({ err: errorMessage(error) }, 'certificate could not be read');
+      options.log.warn({ err: errorMessage(error) }, 'failed to read the certificate');
     });
   }, POLL_MS);
   return () => {

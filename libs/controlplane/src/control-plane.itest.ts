@@ -340,7 +340,7 @@ describe('three managers', () => {
     const [made, notMade] = await Promise.all(outcomes);
     expect(made).toMatchObject({
       code: 'unavailable',
-      message: expect.stringContaining('was made') as string,
+      message: expect.stringContaining('was applied') as string,
     });
     expect(notMade).toMatchObject({ code: 'unavailable', details: { isSent: false } });
   });
@@ -395,7 +395,7 @@ describe('three managers', () => {
     const folder = cluster.folder(third.nodeId);
     await cluster.stop(third.nodeId);
     await expect(cluster.rejoin(folder, cluster.addr(first.nodeId))).rejects.toThrow(
-      'is not to be a manager',
+      'does not have the manager role',
     );
     const tls = cluster.tlsIn(folder);
     const channel = await dialChannel({

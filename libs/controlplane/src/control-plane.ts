@@ -148,7 +148,7 @@ class Manager implements ControlPlane {
     this.#stopWatchingAddress();
     if (this.#isStarted && this.#parts.leadership.isLeading && this.#parts.raft.status().members.length > 1) {
       await this.#parts.raft.transferLeadership().catch((error: unknown) => {
-        this.#setting.options.log.info({ err: errorMessage(error) }, 'leadership was not handed over');
+        this.#setting.options.log.info({ err: errorMessage(error) }, 'failed to transfer leadership');
       });
     }
     this.#parts.leadership.stop();
@@ -226,7 +226,7 @@ class Manager implements ControlPlane {
     }
     const leader = leaderElsewhere(this.#parts.raft.status(), this.nodeId);
     if (leader === undefined) {
-      throw new SwarmError('unavailable', 'no leader is known right now; try again in a moment');
+      throw new SwarmError('unavailable', 'the cluster has no leader; try again in a moment');
     }
     return openRemoteStream(await this.#parts.dial(leader, 'stream'), request);
   }
@@ -294,7 +294,7 @@ class Manager implements ControlPlane {
     }
     this.#parts.identity = identity;
     await this.#parts.raft.setTls(identity.tls);
-    this.#setting.options.log.info({ expiresAtMs: identity.expiresAtMs }, 'renewed certificate is in use');
+    this.#setting.options.log.info({ expiresAtMs: identity.expiresAtMs }, 'loaded the renewed certificate');
     this.#onCertificate.tell(identity.tls);
   }
 }

@@ -74,7 +74,10 @@ export function systemCredentialAudit(ports: AuditPorts): (use: CredentialUse) =
     uses
       .record(use, (audit) => ports.update({ actor, requestId: ports.newId(), audit }, () => undefined))
       .catch((error: unknown) => {
-        ports.log.warn({ ...credentialEntry(use), reason: errorMessage(error) }, 'not in the audit log');
+        ports.log.warn(
+          { ...credentialEntry(use), reason: errorMessage(error) },
+          'failed to write the audit log entry',
+        );
       });
   };
 }

@@ -74,7 +74,7 @@ export function notLeaderError(status: ControlPlaneStatus | undefined): SwarmErr
         'Make sure more than half of the managers are online.',
     );
   }
-  return new SwarmError('not_leader', `this manager is not the leader; ${leader.addr} is`, {
+  return new SwarmError('not_leader', `this manager is not the leader; the leader is ${leader.addr}`, {
     details: defined({
       leaderAddr: leader.addr,
       leaderApiUrl: leader.apiUrl,

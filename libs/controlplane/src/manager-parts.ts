@@ -298,12 +298,12 @@ export class ManagerParts {
     return [
       {
         start: () => {
-          this.#log.info({ term: this.raft.status().term }, 'this manager leads');
+          this.#log.info({ term: this.raft.status().term }, 'this manager became the leader');
           this.dispatcher.leadershipGained();
         },
         stop: () => {
           this.dispatcher.leadershipLost();
-          this.#log.info({ term: this.raft.status().term }, 'this manager leads no more');
+          this.#log.info({ term: this.raft.status().term }, 'this manager is no longer the leader');
         },
       },
       loops,

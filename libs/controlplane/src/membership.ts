@@ -142,7 +142,7 @@ export class MembershipKeeper {
       await this.#removeUnwanted();
       await this.#describeManagers();
     } catch (error) {
-      this.#ports.log.warn({ err: errorMessage(error) }, 'membership was not brought in line');
+      this.#ports.log.warn({ err: errorMessage(error) }, 'failed to reconcile Raft membership');
     }
   }
 
@@ -161,7 +161,7 @@ export class MembershipKeeper {
       action: 'manager.kept',
       severity: 'warning',
       target: { kind: 'node', id: own.id, name },
-      message: `Manager ${name} stays one, because no other is left`,
+      message: `Manager ${name} was not demoted because it is the last manager`,
     } as const;
     await this.#ports.update<boolean>(
       {
@@ -194,14 +194,14 @@ export class MembershipKeeper {
     }
     assertRemovable(members, first.nodeId);
     if (first.nodeId === this.#ports.nodeId) {
-      this.#ports.log.info({}, 'this manager is not wanted as one any more and hands the leadership over');
+      this.#ports.log.info({}, 'this manager is being demoted or removed; transferring leadership');
       // The answer to the one who asked for it goes out first.
       await new Promise<void>((resolve) => this.#timers.after(HANDOVER_DELAY_MS, resolve));
       await this.#ports.transferLeadership();
       return;
     }
     await this.#ports.changeMembership({ kind: 'remove', nodeId: first.nodeId });
-    this.#ports.log.info({ nodeId: first.nodeId }, 'manager was taken out of the Raft group');
+    this.#ports.log.info({ nodeId: first.nodeId }, 'removed a manager from the Raft group');
     this.#isDirty = true;
   }
 
@@ -266,17 +266,22 @@ function eventOf(node: Node, manager: ManagerStatus): ManagerChange['event'] {
       action: 'leader.changed',
       severity: 'info',
       target,
-      message: `Manager ${name} leads the cluster`,
+      message: `Manager ${name} is the leader`,
     };
   }
   if (node.manager !== undefined && manager.reachability !== node.manager.reachability) {
     return manager.reachability === 'reachable'
-      ? { action: 'manager.reachable', severity: 'info', target, message: `Manager ${name} answers again` }
+      ? {
+          action: 'manager.reachable',
+          severity: 'info',
+          target,
+          message: `Manager ${name} is reachable again`,
+        }
       : {
           action: 'manager.unreachable',
           severity: 'warning',
           target,
-          message: `Manager ${name} does not answer`,
+          message: `Manager ${name} is unreachable`,
         };
   }
   return undefined;

@@ -86,7 +86,7 @@ export class Replica {
       },
       onError: (error) => {
         const facts = { err: errorMessage(error), logIndex: this.appliedRev };
-        options.log.fatal(facts, 'log entry could not be applied');
+        options.log.fatal(facts, 'failed to apply a log entry');
         options.onFatal(error);
       },
     });
@@ -131,7 +131,7 @@ export class Replica {
       }
       this.#options.log.debug(
         { requestId: context.requestId, attempt, code: error.code, err: error.message },
-        'change was overtaken and is planned anew',
+        'change conflicted with another change; retrying',
       );
     }
   }
@@ -166,7 +166,7 @@ export class Replica {
       if (error !== undefined) {
         this.#options.log.debug(
           { requestId: context.requestId, err: error.message },
-          'a batch of changes was overtaken',
+          'a batch of changes conflicted with another change',
         );
       }
     }
@@ -251,12 +251,12 @@ export class Replica {
     this.store.restore(data);
     const unknown = new SwarmError(
       'unavailable',
-      'the outcome of the change is unknown: read the state and try again',
+      'the outcome of the change is unknown; check the current state before retrying',
     );
     this.#pending.forEach(({ reject }) => {
       reject(unknown);
     });
-    this.#options.log.info({ logIndex: this.appliedRev }, 'state was restored from a snapshot');
+    this.#options.log.info({ logIndex: this.appliedRev }, 'state restored from a snapshot');
   }
 
   #snapshot(logIndex: number): Promise<Uint8Array> {
@@ -265,7 +265,7 @@ export class Replica {
       return Promise.reject(
         new SwarmError(
           'internal',
-          `snapshot of ${String(logIndex)} was asked for at ${String(image.logIndex)}`,
+          `a snapshot of log index ${String(logIndex)} was requested at log index ${String(image.logIndex)}`,
         ),
       );
     }

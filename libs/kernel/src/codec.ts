@@ -22,10 +22,10 @@ export function decodeCbor(bytes: Uint8Array): unknown {
   try {
     value = decode(bytes, { rejectDuplicateMapKeys: true, allowUndefined: false });
   } catch (error) {
-    throw new SwarmError('data_loss', `not valid CBOR: ${errorMessage(error)}`, { cause: error });
+    throw new SwarmError('data_loss', `invalid CBOR: ${errorMessage(error)}`, { cause: error });
   }
   if (depthExceeds(value, DEPTH_MAX)) {
-    throw new SwarmError('data_loss', `CBOR nests deeper than ${String(DEPTH_MAX)} levels`);
+    throw new SwarmError('data_loss', `CBOR is nested more than ${String(DEPTH_MAX)} levels deep`);
   }
   return value;
 }

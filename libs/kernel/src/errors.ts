@@ -63,8 +63,8 @@ export const ERROR_FACES: Readonly<Record<ErrorCode, ErrorFace>> = {
   not_found: face(404, 404, 3, false, 'Not found'),
   already_exists: face(409, 409, 4, false, 'Already exists'),
   name_conflict: face(409, 409, 4, false, 'Name already in use'),
-  version_conflict: face(409, 500, 5, true, 'Changed by someone else'),
-  failed_precondition: face(412, 400, 6, false, 'Not possible in this state'),
+  version_conflict: face(409, 500, 5, true, 'Version conflict'),
+  failed_precondition: face(412, 400, 6, false, 'Precondition failed'),
   permission_denied: face(403, 403, 7, false, 'Permission denied'),
   unauthenticated: face(401, 401, 7, false, 'Sign-in required'),
   resource_exhausted: face(429, 503, 8, true, 'Limit reached'),
@@ -75,7 +75,7 @@ export const ERROR_FACES: Readonly<Record<ErrorCode, ErrorFace>> = {
   deadline_exceeded: face(504, 504, 9, true, 'Timed out'),
   cancelled: face(499, 499, 130, true, 'Cancelled'),
   unimplemented: face(501, 501, 10, false, 'Not supported'),
-  data_loss: face(500, 500, 11, false, 'Data is damaged'),
+  data_loss: face(500, 500, 11, false, 'Data is corrupt'),
   internal: face(500, 500, 1, false, 'Internal error'),
 };
 

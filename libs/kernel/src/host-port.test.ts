@@ -28,7 +28,7 @@ describe('addresses with and without a port', () => {
     '"%s" is refused with the forms that are right',
     (text) => {
       const parsed = parseHostPort(text);
-      expect(parsed.ok ? '' : parsed.error.message).toContain('write HOST, HOST:PORT or [IPV6]:PORT');
+      expect(parsed.ok ? '' : parsed.error.message).toContain('use HOST, HOST:PORT or [IPV6]:PORT');
     },
   );
 

@@ -22,7 +22,7 @@ export function parseHostPort(text: string): Result<HostPort> {
   const match = BRACKETED.exec(trimmed) ?? NAME_OR_IPV4.exec(trimmed);
   const port = match?.[2] === undefined ? undefined : Number(match[2]);
   if (match?.[1] === undefined || (port !== undefined && port > 65_535)) {
-    return fail('invalid_argument', `"${text}" is not an address; write HOST, HOST:PORT or [IPV6]:PORT`);
+    return fail('invalid_argument', `"${text}" is not a valid address; use HOST, HOST:PORT or [IPV6]:PORT`);
   }
   return ok(defined({ host: match[1], port }));
 }

@@ -80,15 +80,17 @@ describe('addresses', () => {
     (text) => {
       expect(parseIp(text)).toBeUndefined();
       expect(() => requireIp(text, 'gateway')).toThrow(
-        /^gateway: ".*" is no IP address; write it like 10\./s,
+        /^gateway: ".*" is not a valid IP address; example: 10\./s,
       );
     },
   );
 
   test('of the other family are told apart', () => {
-    expect(() => requireIp('fd00::1', 'address', 4)).toThrow(/no IPv4 address; write it like 10\.20\.0\.5/);
+    expect(() => requireIp('fd00::1', 'address', 4)).toThrow(
+      /not a valid IPv4 address; example: 10\.20\.0\.5/,
+    );
     expect(() => requirePrefix('10.0.0.0/8', 'subnet', 6)).toThrow(
-      /no IPv6 network; write it like fd00:1::\/64/,
+      /not a valid IPv6 network; example: fd00:1::\/64/,
     );
   });
 });
@@ -98,7 +100,7 @@ describe('networks', () => {
     '%j is none',
     (text) => {
       expect(parsePrefix(text)).toBeUndefined();
-      expect(() => requirePrefix(text)).toThrow(/is no IP network/);
+      expect(() => requirePrefix(text)).toThrow(/is not a valid IP network/);
     },
   );
 

@@ -33,7 +33,7 @@ export function requireIp(text: string, field = 'address', family?: IpFamily): I
     const name = family === undefined ? 'IP' : `IPv${String(family)}`;
     throw new SwarmError(
       'invalid_argument',
-      `${field}: "${text.slice(0, 80)}" is no ${name} address; write it like ${EXAMPLE[family ?? 4][0]}`,
+      `${field}: "${text.slice(0, 80)}" is not a valid ${name} address; example: ${EXAMPLE[family ?? 4][0]}`,
     );
   }
   return address;
@@ -127,7 +127,7 @@ export function requirePrefix(text: string, field = 'subnet', family?: IpFamily)
     const name = family === undefined ? 'IP' : `IPv${String(family)}`;
     throw new SwarmError(
       'invalid_argument',
-      `${field}: "${text.slice(0, 80)}" is no ${name} network; write it like ${EXAMPLE[family ?? 4][1]}`,
+      `${field}: "${text.slice(0, 80)}" is not a valid ${name} network; example: ${EXAMPLE[family ?? 4][1]}`,
     );
   }
   return prefix;

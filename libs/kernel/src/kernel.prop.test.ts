@@ -41,7 +41,7 @@ describe('codec', () => {
     for (let i = 0; i < 80; i += 1) {
       deep = [deep];
     }
-    expect(() => decodeCbor(encodeCbor(deep))).toThrow(/nests deeper/);
+    expect(() => decodeCbor(encodeCbor(deep))).toThrow(/nested more than/);
   });
 });
 

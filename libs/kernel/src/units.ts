@@ -24,7 +24,7 @@ export function parseBytes(text: string): Result<number> {
   if (match === null || factor === undefined) {
     return fail(
       'invalid_argument',
-      `"${text}" is not a size; write a number with an optional unit, like 64m or 2g`,
+      `"${text}" is not a valid size; use a number with an optional unit, such as 64m or 2g`,
     );
   }
   return ok(Math.floor(Number(match[1]) * factor));
@@ -75,7 +75,7 @@ export function parseDurationMs(text: string): Result<number> {
   if (trimmed === '' || position !== trimmed.length) {
     return fail(
       'invalid_argument',
-      `"${text}" is not a duration; write a number with a unit, like 10s or 1m30s`,
+      `"${text}" is not a valid duration; use a number with a unit, such as 10s or 1m30s`,
     );
   }
   return ok(total);

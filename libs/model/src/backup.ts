@@ -19,19 +19,22 @@ export const BackupBucket = z.strictObject({
   endpoint: z
     .string()
     .max(1024)
-    .regex(/^https?:\/\/[^/?#@\s]+$/, 'must be https://host or https://host:port, and nothing after it'),
+    .regex(/^https?:\/\/[^/?#@\s]+$/, 'must be https://host or https://host:port, without a path'),
   region: z
     .string()
     .max(64)
     .regex(/^[A-Za-z0-9-]+$/, 'must be a region such as eu-west-1'),
   bucket: z
     .string()
-    .regex(/^[a-z0-9][a-z0-9.-]{1,61}[a-z0-9]$/, 'must be 3 to 63 small letters, digits, dots and dashes'),
+    .regex(
+      /^[a-z0-9][a-z0-9.-]{1,61}[a-z0-9]$/,
+      'must be 3 to 63 lowercase letters, digits, dots and dashes',
+    ),
   /** What all names begin with: `skep/production/`. */
   prefix: z
     .string()
     .max(512)
-    .regex(/^[A-Za-z0-9._/-]*$/, 'may have letters, digits, dots, dashes, underscores and slashes')
+    .regex(/^[A-Za-z0-9._/-]*$/, 'may contain only letters, digits, dots, dashes, underscores and slashes')
     .optional(),
   accessKeyId: z.string().min(1).max(256),
   secretAccessKey: z.string().min(1).max(1024),

@@ -55,7 +55,7 @@ export function bridgeOptionProblem(key: string, value: string): OptionProblem |
     case BRIDGE_OPTION.name:
       return invalidUnless(
         /^[a-zA-Z][a-zA-Z0-9_.-]{0,14}$/.test(value),
-        `${value} is not a name for a device; use up to 15 letters, digits, _ . and -`,
+        `${value} is not a valid interface name; use up to 15 letters, digits, _ . and -`,
       );
     case BRIDGE_OPTION.mtu:
       return invalidUnless(
@@ -87,7 +87,7 @@ export function overlayOptionProblem(key: string, value: string): string | undef
   }
   const remedy =
     key === BRIDGE_OPTION.hostBinding
-      ? `remove it and put the address into each published port, as in ${value}:8080:80`
+      ? `remove it and add the address to each published port, as in ${value}:8080:80`
       : 'remove the option';
   return `${key}=${value} is not supported on an overlay network; ${remedy}`;
 }

@@ -57,7 +57,7 @@ export function parseConstraint(text: string): Result<Constraint> {
   if (parsed.ok && isIpKey(parsed.value.key) && rangeOf(parsed.value.value) === undefined) {
     return fail(
       'invalid_argument',
-      `constraint "${text}": node.ip takes an IP address or a CIDR range, such as 10.0.0.0/24`,
+      `constraint "${text}": node.ip requires an IP address or a CIDR range, such as 10.0.0.0/24`,
     );
   }
   return parsed;

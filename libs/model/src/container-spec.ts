@@ -55,11 +55,11 @@ export const Mount = z
   })
   .refine((mount) => mount.type !== 'bind' || (mount.source !== undefined && mount.source.startsWith('/')), {
     path: ['source'],
-    message: 'a bind mount needs an absolute host path as source',
+    message: 'a bind mount requires an absolute host path as its source',
   })
   .refine((mount) => mount.type !== 'tmpfs' || mount.source === undefined || mount.source === '', {
     path: ['source'],
-    message: 'a tmpfs mount has no source',
+    message: 'a tmpfs mount must not have a source',
   });
 export type Mount = z.infer<typeof Mount>;
 

@@ -4,7 +4,7 @@ import { Int64, Uint64 } from './meta.ts';
 
 const NumberList = z
   .string()
-  .regex(/^\d{1,4}(-\d{1,4})?(,\d{1,4}(-\d{1,4})?)*$/, 'must be a list of numbers, like 0-2,5')
+  .regex(/^\d{1,4}(-\d{1,4})?(,\d{1,4}(-\d{1,4})?)*$/, 'must be a list of numbers, such as 0-2,5')
   .max(1024);
 
 /** How much of one disk may be used in a second. */

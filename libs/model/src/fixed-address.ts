@@ -9,7 +9,7 @@ import type { IpamConfig } from './network.ts';
 export function addressProblem(text: string, configs: readonly IpamConfig[]): string | undefined {
   const address = parseIp(text);
   if (address?.family !== 4) {
-    return 'is no IPv4 address; write it like 10.20.0.5';
+    return 'is not a valid IPv4 address; example: 10.20.0.5';
   }
   const subnets = configs.flatMap((config) => {
     const prefix = parsePrefix(config.subnet ?? '');
@@ -18,12 +18,12 @@ export function addressProblem(text: string, configs: readonly IpamConfig[]): st
   const own = subnets.find(({ prefix }) => containsIp(prefix, address));
   if (own === undefined) {
     const names = subnets.map(({ config }) => config.subnet).join(', ');
-    return `is not in the network's subnet ${names}; choose one from there`;
+    return `is not in the network's subnet ${names}; choose an address in that subnet`;
   }
   const { config, prefix } = own;
   const first = formatIp({ family: 4, value: prefix.first + 1n });
   if (address.value === prefix.first || address.value === lastOf(prefix)) {
-    return `is the first or last one of ${config.subnet ?? ''}, which nobody can have; choose another`;
+    return `is the network or broadcast address of ${config.subnet ?? ''}; choose another`;
   }
   if (text === (config.gateway === undefined || config.gateway === '' ? first : config.gateway)) {
     return "is the network's gateway; choose another";

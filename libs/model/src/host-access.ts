@@ -7,7 +7,7 @@ export const DeviceAccess = z.strictObject({
   hostPath: HostPath,
   containerPath: HostPath,
   /** Read, write, make (`mknod`). */
-  permissions: z.string().regex(/^(?!.*(.).*\1)[rwm]{1,3}$/, 'must be some of the letters r, w and m'),
+  permissions: z.string().regex(/^(?!.*(.).*\1)[rwm]{1,3}$/, 'must be a combination of r, w and m'),
 });
 export type DeviceAccess = z.infer<typeof DeviceAccess>;
 
@@ -16,7 +16,7 @@ export const GpuRequest = z.strictObject({
   /** `nvidia`, `amd`...; with `cdi` the ids are whole names, such as `nvidia.com/gpu=0`. Absent: what the node has. */
   driver: z
     .string()
-    .regex(/^[a-z][a-z0-9-]*$/, 'must be a name like nvidia')
+    .regex(/^[a-z][a-z0-9-]*$/, 'must be a driver name, such as nvidia')
     .max(64)
     .optional(),
   /** How many; absent without ids: all. */
@@ -40,7 +40,10 @@ export const HostAccess = z.strictObject({
     .array(
       z
         .string()
-        .regex(/^[acb] (\d{1,10}|\*):(\d{1,10}|\*) [rwm]{1,3}$/, 'must be a device rule, like "c 1:3 rwm"'),
+        .regex(
+          /^[acb] (\d{1,10}|\*):(\d{1,10}|\*) [rwm]{1,3}$/,
+          'must be a device cgroup rule, such as "c 1:3 rwm"',
+        ),
     )
     .max(256)
     .optional(),

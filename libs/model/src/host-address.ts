@@ -6,7 +6,7 @@ import { formatIp, parseIp } from '@skep/kernel';
 export const HostAddress = z
   .string()
   .max(64)
-  .refine((text) => parseIp(text) !== undefined, 'must be an IP address, like 127.0.0.1');
+  .refine((text) => parseIp(text) !== undefined, 'must be an IP address, such as 127.0.0.1');
 
 /** An address in its usual form; undefined when it stands for all of the node's addresses, or is none. */
 export function oneAddress(text: string | undefined): string | undefined {

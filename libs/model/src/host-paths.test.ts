@@ -38,7 +38,7 @@ test('a label that a template does not read may change', () => {
 test('renaming a service whose bind source is a template needs host.paths', () => {
   const mount = bind('/srv/{{.Service.Name}}');
   expect(addedHostRights(service(mount), service(mount, {}, 'other'))).toMatchObject([
-    { what: 'mounts /srv/other of the host' },
+    { what: 'mounts host path /srv/other' },
   ]);
 });
 

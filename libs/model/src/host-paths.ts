@@ -13,7 +13,7 @@ export function needsOfMount(mount: Mount, path: string, service: TemplateInputs
   switch (mount.type) {
     case 'bind': {
       const source = sourceKey(mount.source ?? '', service);
-      const what = `mounts ${shown(displayedSource(mount.source ?? '', service))} of the host`;
+      const what = `mounts host path ${shown(displayedSource(mount.source ?? '', service))}`;
       return [{ right: 'host.paths', what, path: `${path}.source`, opens: bindOpens(mount, source) }];
     }
     case 'volume':
@@ -87,8 +87,8 @@ function needsOfVolume({ volume, readOnly }: Mount, path: string): HostNeed[] {
     {
       right: 'host.paths',
       what: device.startsWith('/')
-        ? `mounts ${shown(device)} of the host`
-        : `mounts a volume of the type ${shown(type)}, which can show files of the host`,
+        ? `mounts host path ${shown(device)}`
+        : `mounts a volume of type ${shown(type)}, which can expose host files`,
       path,
       opens: [`volume:${key}`, ...(readOnly === true ? [] : [`write:${key}`])],
     },

@@ -59,11 +59,11 @@ function needsOfSecurity({
   });
   const needs: HostNeed[] = [];
   if (seccomp?.mode === 'unconfined') {
-    needs.push(need('seccomp', 'runs without a filter of system calls (seccomp)', 'seccomp:*'));
+    needs.push(need('seccomp', 'runs without a seccomp profile', 'seccomp:*'));
   }
   if (seccomp?.mode === 'custom') {
     const opens = `seccomp:${seccomp.profile ?? ''}`;
-    needs.push(need('seccomp', 'brings its own filter of system calls (seccomp)', opens));
+    needs.push(need('seccomp', 'uses a custom seccomp profile', opens));
   }
   if (appArmor?.mode === 'disabled') {
     needs.push(need('appArmor', 'runs without AppArmor', 'apparmor:*'));
@@ -72,7 +72,7 @@ function needsOfSecurity({
   if (disable === true) {
     needs.push(need('seLinux', 'runs without SELinux', 'selinux:*'));
   } else if (Object.values(context).some((part) => part !== undefined && part !== '')) {
-    needs.push(need('seLinux', 'chooses its SELinux context', `selinux:${JSON.stringify(context)}`));
+    needs.push(need('seLinux', 'sets a custom SELinux context', `selinux:${JSON.stringify(context)}`));
   }
   return needs;
 }
@@ -80,12 +80,12 @@ function needsOfSecurity({
 const ALL_PRIVILEGES = ['privilege:*', 'capability:*', 'seccomp:*', 'apparmor:*', 'selinux:*', 'device:*'];
 
 const HOST_ACCESS_WORDS: Readonly<Record<string, string>> = {
-  pidMode: 'sees the processes of the host',
-  ipcMode: 'shares memory with the host',
-  utsMode: 'shares the name of the host',
-  cgroupMode: 'sees the cgroups of the host',
-  usernsMode: 'has the users of the host',
-  cgroupParent: 'runs in a cgroup of the host',
+  pidMode: 'uses the host PID namespace',
+  ipcMode: 'uses the host IPC namespace',
+  utsMode: 'uses the host UTS namespace',
+  cgroupMode: 'uses the host cgroup namespace',
+  usernsMode: 'uses the host user namespace',
+  cgroupParent: 'sets a parent cgroup',
 };
 
 /** A field that is not known here asks for a right as well. */
@@ -114,19 +114,17 @@ function needsOfHostAccess(access: HostAccess): HostNeed[] {
     ...devices.map(({ hostPath, permissions }, index) =>
       newNeed(
         `hostAccess.devices[${String(index)}]`,
-        `uses ${shown(hostPath)} of the host`,
+        `uses host device ${shown(hostPath)}`,
         permissions.split('').map((letter) => `device:${letter} ${hostPath}`),
       ),
     ),
     ...deviceRules.map((rule, index) =>
-      newNeed(`hostAccess.deviceRules[${String(index)}]`, `uses devices of the host (${rule})`, [
-        `device:${rule}`,
-      ]),
+      newNeed(`hostAccess.deviceRules[${String(index)}]`, `uses host devices (${rule})`, [`device:${rule}`]),
     ),
     ...gpus.map(({ driver = '', ids = [''] }, index) =>
       newNeed(
         `hostAccess.gpus[${String(index)}]`,
-        'uses graphics processors of the host',
+        'uses host GPUs',
         ids.map((id) => `device:gpu ${driver} ${id}`),
       ),
     ),
@@ -134,9 +132,11 @@ function needsOfHostAccess(access: HostAccess): HostNeed[] {
       value === undefined
         ? []
         : [
-            newNeed(`hostAccess.${field}`, HOST_ACCESS_WORDS[field] ?? `asks for ${field} of the host`, [
-              `${field}:${JSON.stringify(value)}`,
-            ]),
+            newNeed(
+              `hostAccess.${field}`,
+              HOST_ACCESS_WORDS[field] ?? `sets the host access option ${field}`,
+              [`${field}:${JSON.stringify(value)}`],
+            ),
           ],
     ),
   ];

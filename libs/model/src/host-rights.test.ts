@@ -37,26 +37,26 @@ const told = (spec: ServiceSpec): string[] =>
 
 describe('a right is needed for', () => {
   const rows: readonly (readonly [string, Partial<ContainerSpec>, readonly string[]])[] = [
-    ['a folder', { mounts: [bind('/srv')] }, ['host.paths: mounts /srv of the host']],
+    ['a folder', { mounts: [bind('/srv')] }, ['host.paths: mounts host path /srv']],
     [
       'a volume that is a folder',
       { mounts: [volume({ type: 'none', device: '/srv', o: 'bind' })] },
-      ['host.paths: mounts /srv of the host'],
+      ['host.paths: mounts host path /srv'],
     ],
     [
       'a volume that is a disk',
       { mounts: [volume({ type: 'ext4', device: '/dev/sdb1' })] },
-      ['host.paths: mounts /dev/sdb1 of the host'],
+      ['host.paths: mounts host path /dev/sdb1'],
     ],
     [
       'a bind mount under the name of another type',
       { mounts: [volume({ type: 'nfs', device: '/etc', o: 'addr=10.0.0.1,bind' })] },
-      ['host.paths: mounts /etc of the host'],
+      ['host.paths: mounts host path /etc'],
     ],
     [
       'a volume that lies over folders',
       { mounts: [volume({ type: 'overlay', device: 'overlay', o: 'lowerdir=/etc:/srv' })] },
-      ['host.paths: mounts a volume of the type overlay, which can show files of the host'],
+      ['host.paths: mounts a volume of type overlay, which can expose host files'],
     ],
     [
       'capabilities that not every container has',
@@ -73,7 +73,7 @@ describe('a right is needed for', () => {
         },
       },
       [
-        'host.privileges: runs without a filter of system calls (seccomp)',
+        'host.privileges: runs without a seccomp profile',
         'host.privileges: runs without AppArmor',
         'host.privileges: runs without SELinux',
       ],
@@ -81,10 +81,7 @@ describe('a right is needed for', () => {
     [
       'another protection',
       { privileges: { seccomp: { mode: 'custom', profile: 'e30=' }, seLinux: { type: 'spc_t' } } },
-      [
-        'host.privileges: brings its own filter of system calls (seccomp)',
-        'host.privileges: chooses its SELinux context',
-      ],
+      ['host.privileges: uses a custom seccomp profile', 'host.privileges: sets a custom SELinux context'],
     ],
     [
       'privileged hooks',
@@ -97,9 +94,7 @@ describe('a right is needed for', () => {
   });
 
   test('the network of the host', () => {
-    expect(told(web({}, { networks: ['front', 'host'] }))).toEqual([
-      'host.network: uses the network of the host',
-    ]);
+    expect(told(web({}, { networks: ['front', 'host'] }))).toEqual(['host.network: uses the host network']);
   });
 
   test('every field of hostAccess', () => {
@@ -203,7 +198,7 @@ describe('a change asks for what it adds', () => {
       const spec = (dir: string): ServiceSpec => web({ mounts: [bind(source)] }, { labels: { dir } });
       expect(addedHostRights(spec('a'), spec('a'))).toEqual([]);
       expect(addedHostRights(spec('a'), spec('../etc'))).toMatchObject([
-        { what: 'mounts /srv/../etc of the host' },
+        { what: 'mounts host path /srv/../etc' },
       ]);
     }
   });

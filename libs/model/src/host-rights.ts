@@ -18,7 +18,7 @@ export function hostRightsOf(spec: ServiceSpec): HostNeed[] {
 
 function needsOfNetwork(target: string, path: string): HostNeed[] {
   return target === 'host'
-    ? [{ right: 'host.network', what: 'uses the network of the host', path, opens: ['network:host'] }]
+    ? [{ right: 'host.network', what: 'uses the host network', path, opens: ['network:host'] }]
     : [];
 }
 

@@ -17,7 +17,7 @@ export type RegistryCredentials = z.infer<typeof RegistryCredentials>;
 export const CredentialHelper = z
   .string()
   .max(100)
-  .regex(/^[a-z0-9][a-z0-9_.-]*$/, 'must be the NAME of a program docker-credential-NAME');
+  .regex(/^[a-z0-9][a-z0-9_.-]*$/, 'must be the NAME part of docker-credential-NAME');
 
 /** Host of a registry, with its port where it has one: `docker.io`, `localhost:5000`. */
 export const RegistryHost = z
@@ -25,7 +25,7 @@ export const RegistryHost = z
   .max(255)
   .regex(
     /^([A-Za-z0-9]([A-Za-z0-9.-]*[A-Za-z0-9])?|\[[0-9a-fA-F:]+\])(:[0-9]{1,5})?$/,
-    'must be a host, with its port if it has one, and nothing before or after it',
+    'must be HOST or HOST:PORT, without a scheme or path',
   );
 
 /** `team` stands for `team` and all repositories below it. */
@@ -34,7 +34,7 @@ export const RepositoryPrefix = z
   .max(255)
   .regex(
     /^[a-z0-9]+([._-]+[a-z0-9]+)*(\/[a-z0-9]+([._-]+[a-z0-9]+)*)*$/,
-    'must be the beginning of a repository, such as "team" or "team/app"',
+    'must be a repository prefix, such as "team" or "team/app"',
   );
 
 /**

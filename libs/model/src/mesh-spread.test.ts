@@ -30,8 +30,8 @@ test.each([
   ['even', 8080, undefined],
   ['local', 8080, undefined],
   ['even', undefined, undefined],
-  ['all', 8080, '"all" is neither "even" nor "local"'],
-  ['even', 8081, 'the service publishes no port 8080 through the routing mesh; remove the label'],
+  ['all', 8080, '"all" is not valid; use "even" or "local"'],
+  ['even', 8081, 'the service does not publish port 8080 through the routing mesh; remove the label'],
 ])('the label "%s" with published port %s', (value, publishedPort, problem) => {
   const found = meshLabelProblem({ labels: { 'skep.mesh.8080': value }, ports: [port(publishedPort)] });
   expect(found).toEqual(problem === undefined ? undefined : { label: 'skep.mesh.8080', problem });

@@ -33,13 +33,13 @@ export function meshLabelProblem({
       continue;
     }
     if (value !== 'even' && value !== 'local') {
-      return { label, problem: `"${value}" is neither "even" nor "local"` };
+      return { label, problem: `"${value}" is not valid; use "even" or "local"` };
     }
     const port = label.slice(PREFIX.length);
     if (!isOpen && !meshed.some(({ publishedPort }) => String(publishedPort) === port)) {
       return {
         label,
-        problem: `the service publishes no port ${port} through the routing mesh; remove the label`,
+        problem: `the service does not publish port ${port} through the routing mesh; remove the label`,
       };
     }
   }

@@ -29,14 +29,14 @@ export const Int64 = z
   .number()
   .min(-INTEGER_MAX)
   .max(INTEGER_MAX)
-  .refine(Number.isInteger, 'must be a whole number')
+  .refine(Number.isInteger, 'must be an integer')
   .meta({ type: 'integer', format: 'int64' });
 
 export const Uint64 = z
   .number()
   .min(0)
   .max(INTEGER_MAX)
-  .refine(Number.isInteger, 'must be a whole number')
+  .refine(Number.isInteger, 'must be an integer')
   .meta({ type: 'integer', format: 'int64' });
 
 /** A duration in whole nanoseconds, as Docker's API carries it: up to 292 years. */
@@ -44,5 +44,5 @@ export const DurationNs = z
   .number()
   .min(0)
   .max(2 ** 63)
-  .refine(Number.isInteger, 'must be a whole number')
+  .refine(Number.isInteger, 'must be an integer')
   .meta({ type: 'integer', format: 'int64' });

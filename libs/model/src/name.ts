@@ -22,5 +22,5 @@ export const PayloadName = z
   .max(64, 'name must be 64 characters or fewer')
   .regex(
     PAYLOAD_NAME_PATTERN,
-    'name must be letters, digits, - _ . and begin and end with a letter or digit',
+    'name must contain only letters, digits, - _ . and start and end with a letter or digit',
   );

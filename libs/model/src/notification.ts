@@ -21,7 +21,7 @@ export const NotificationChannelName = z
   .string()
   .regex(
     /^[A-Za-z0-9][A-Za-z0-9_.-]{0,62}$/,
-    'must be a name of letters, digits, dots, dashes and underscores',
+    'must be 1 to 63 letters, digits, dots, dashes and underscores, and start with a letter or digit',
   );
 
 const HostName = z
@@ -29,13 +29,13 @@ const HostName = z
   .max(253)
   .regex(
     /^[A-Za-z0-9]([A-Za-z0-9.-]*[A-Za-z0-9])?$|^[0-9a-fA-F:.]*:[0-9a-fA-F:.]*$/,
-    'must be a host, without a port',
+    'must be a hostname or IP address, without a port',
   );
 
 const MailAddress = z
   .string()
   .max(320)
-  .regex(/^[^\s@<>,;:"\\]+@[^\s@<>,;:"\\]+$/, 'must be an address such as ops@example.com');
+  .regex(/^[^\s@<>,;:"\\]+@[^\s@<>,;:"\\]+$/, 'must be an email address such as ops@example.com');
 
 /** `json` is Skep's own body; the others are those of chat rooms. Mattermost and Rocket.Chat take Slack's. */
 export const WebhookForm = z.enum(['json', 'slack', 'discord']);

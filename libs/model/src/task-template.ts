@@ -84,6 +84,6 @@ function decode(data: Uint8Array, what: string): string {
   try {
     return new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(data);
   } catch (error) {
-    throw new SwarmError('invalid_argument', `${what} is no text in UTF-8`, { cause: error });
+    throw new SwarmError('invalid_argument', `${what} is not valid UTF-8`, { cause: error });
   }
 }

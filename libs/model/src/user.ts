@@ -19,7 +19,7 @@ export const UserName = z
   .max(64)
   .regex(
     /^[a-z0-9][a-z0-9._-]*$/,
-    'must be lower-case letters, digits, . _ - and begin with a letter or digit',
+    'must contain only lowercase letters, digits, . _ - and start with a letter or digit',
   );
 
 export const User = z.strictObject({

@@ -78,7 +78,7 @@ function sayWaiting(tx: WriteTx, task: Task, error: SwarmError): void {
   tx.setTaskStatus(task.id, {
     state: 'new',
     atMs: tx.nowMs,
-    message: 'waiting for addresses',
+    message: 'waiting for IP address allocation',
     err: error.message,
     reason: {
       code: 'sched.network',

@@ -57,7 +57,7 @@ function giveUp(tx: WriteTx, task: Task | undefined): void {
       ...task.status,
       state: 'orphaned',
       atMs: tx.nowMs,
-      message: 'node is gone',
+      message: 'node is down or was removed',
       reason: { code: 'node.down', params: { node: task.nodeId ?? '' } },
     });
   }

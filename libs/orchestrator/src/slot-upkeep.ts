@@ -228,7 +228,7 @@ function replaceEnded(slot: Slot, task: Task, input: ReconcileInput, plan: TaskP
       action: 'task.gave-up',
       severity: 'error',
       taskId: task.id,
-      message: `${service.spec.name}: gave up after ${String(decision.attempts)} attempts`,
+      message: `${service.spec.name}: stopped restarting after ${String(decision.attempts)} attempts`,
       attributes: { n: String(decision.attempts) },
     });
     return undefined;
@@ -253,13 +253,13 @@ function replaceEnded(slot: Slot, task: Task, input: ReconcileInput, plan: TaskP
 
 /** Said once a loop: also where each end is a good one, which nothing else would tell of. */
 function loopEvent(task: Task, { count, sinceMs, lastMs, exitCode }: CrashLoop): PlannedEvent {
-  const code = exitCode === undefined ? '' : `, the last time with exit code ${String(exitCode)}`;
+  const code = exitCode === undefined ? '' : ` (last exit code ${String(exitCode)})`;
   const within = formatDurationMs(lastMs - sinceMs);
   return {
     action: 'task.looping',
     severity: 'error',
     taskId: task.id,
-    message: `${placeName(task)}: ended ${String(count)} times within ${within}${code}; it goes on being restarted`,
+    message: `${placeName(task)}: exited ${String(count)} times in ${within}${code}; restarting`,
     attributes: { service: task.serviceName, slot: String(task.slot), count: String(count), within },
   };
 }

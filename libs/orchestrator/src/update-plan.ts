@@ -221,6 +221,7 @@ function finishWhenWatched(progress: readonly SlotProgress[], rollout: Rollout):
     ({ failedTask, facts }) => failedTask !== undefined && !hasProved(facts, rollout),
   );
   const what = rollout.isRollback ? 'rollback' : 'update';
+  // The console of 0.2.0 matches the end of this message, including the word "places".
   const message =
     failing.length === 0
       ? `${what} completed`

@@ -116,7 +116,7 @@ export class ByteReader {
   byte(): number {
     const value = this.#buffer[this.#position];
     if (value === undefined) {
-      throw damaged('it ends too early');
+      throw damaged('unexpected end of data');
     }
     this.#position += 1;
     return value;
@@ -151,7 +151,7 @@ export class ByteReader {
   bytes(): Uint8Array {
     const length = this.uint();
     if (length > this.remainingBytes) {
-      throw damaged('it ends too early');
+      throw damaged('unexpected end of data');
     }
     const value = this.#buffer.subarray(this.#position, this.#position + length);
     this.#position += length;
@@ -162,7 +162,7 @@ export class ByteReader {
     try {
       return TEXT_DECODER.decode(this.bytes());
     } catch (error) {
-      throw error instanceof SwarmError ? error : damaged('a text is not UTF-8');
+      throw error instanceof SwarmError ? error : damaged('a string is not valid UTF-8');
     }
   }
 
@@ -170,7 +170,7 @@ export class ByteReader {
     const count = this.uint();
     // Each item takes at least one byte, so a hostile count cannot make this allocate more than came in.
     if (count > this.remainingBytes) {
-      throw damaged('it ends too early');
+      throw damaged('unexpected end of data');
     }
     const items: T[] = [];
     for (let i = 0; i < count; i += 1) {
@@ -182,7 +182,7 @@ export class ByteReader {
   /** Throws unless everything was read. */
   end(): void {
     if (this.remainingBytes > 0) {
-      throw damaged('bytes are left over');
+      throw damaged('unexpected trailing bytes');
     }
   }
 }

@@ -118,5 +118,5 @@ export function decodeMembershipChange(bytes: Uint8Array): MembershipChange {
 }
 
 function unknownKind(): SwarmError {
-  return new SwarmError('data_loss', 'raft record is of an unknown kind; it may come from a newer version');
+  return new SwarmError('data_loss', 'unknown raft record type; it may have been written by a newer version');
 }

@@ -90,6 +90,6 @@ export function validateConfig(config: RaftConfig): void {
     );
   }
   if (config.readMode === 'lease' && !config.useCheckQuorum) {
-    throw new SwarmError('invalid_argument', 'raft config: readMode lease needs useCheckQuorum');
+    throw new SwarmError('invalid_argument', 'raft config: readMode lease requires useCheckQuorum');
   }
 }

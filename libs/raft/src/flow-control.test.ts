@@ -128,7 +128,7 @@ test('reads beyond the limit are refused', () => {
 test.each<[Partial<RaftConfig>, string]>([
   [{ raftId: 0 }, 'raftId must be a positive integer'],
   [{ electionTicks: 1, heartbeatTicks: 1 }, 'electionTicks must be greater than heartbeatTicks'],
-  [{ readMode: 'lease', useCheckQuorum: false }, 'readMode lease needs useCheckQuorum'],
+  [{ readMode: 'lease', useCheckQuorum: false }, 'readMode lease requires useCheckQuorum'],
 ])('a wrong configuration %j is refused by name', (wrong, message) => {
   expect(() => {
     validateConfig({ ...config, ...wrong });

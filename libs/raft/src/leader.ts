@@ -72,17 +72,17 @@ function appendEntries(state: RaftState, items: readonly Uint8Array[], kind: Ent
  */
 export function proposeEntries(state: RaftState, items: readonly Uint8Array[]): Result<Proposed> {
   if (state.transferee !== NO_NODE) {
-    return fail('unavailable', 'the leadership is being handed over; try again');
+    return fail('unavailable', 'a leadership transfer is in progress; try again');
   }
   if (!state.progress.has(state.id)) {
-    return fail('not_leader', 'this member was removed from the group');
+    return fail('not_leader', 'this member was removed from the Raft group');
   }
   const sizeBytes = items.reduce((sum, data) => sum + data.length + ENTRY_OVERHEAD_BYTES, 0);
   // The first proposal always passes, or one above the limit could never be made.
   if (state.uncommittedBytes > 0 && state.uncommittedBytes + sizeBytes > state.config.uncommittedBytesMax) {
     return fail(
       'resource_exhausted',
-      `more than ${String(state.config.uncommittedBytesMax)} bytes wait to be committed; try again`,
+      `more than ${String(state.config.uncommittedBytesMax)} bytes are waiting to be committed; try again`,
     );
   }
   state.uncommittedBytes += sizeBytes;
@@ -92,10 +92,10 @@ export function proposeEntries(state: RaftState, items: readonly Uint8Array[]): 
 /** Proposes a change of the membership; one at a time (thesis, section 4.1). */
 export function proposeMembershipChange(state: RaftState, change: MembershipChange): Result<Proposed> {
   if (state.pendingMembershipIndex > state.log.applied) {
-    return fail('unavailable', 'another membership change is not applied yet; try again');
+    return fail('unavailable', 'another membership change is in progress; try again');
   }
   if (state.transferee !== NO_NODE) {
-    return fail('unavailable', 'the leadership is being handed over; try again');
+    return fail('unavailable', 'a leadership transfer is in progress; try again');
   }
   const next = applyMembershipChange(state.membership, change);
   if (!next.ok) {

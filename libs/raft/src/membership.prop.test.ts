@@ -167,6 +167,6 @@ describe('refusals name their reason', () => {
     const second = joint.ok
       ? applyMembershipChange(joint.value, { transition: 'auto', changes: [{ kind: 'remove', raftId: 1 }] })
       : joint;
-    expect(second.ok ? '' : second.error.message).toContain('still under way');
+    expect(second.ok ? '' : second.error.message).toContain('is in progress');
   });
 });

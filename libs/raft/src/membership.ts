@@ -86,7 +86,7 @@ export function applyMembershipChange(membership: Membership, change: Membership
   if (isJoint(membership)) {
     return fail(
       'failed_precondition',
-      'a membership change is still under way; wait until the joint configuration is left',
+      'a membership change is in progress; wait until the group leaves the joint configuration',
     );
   }
   const refused = refusal(membership, change.changes);
@@ -140,7 +140,7 @@ function refusal(membership: Membership, changes: readonly MemberChange[]): stri
       return `member ${label} is not part of the group`;
     }
     if (change.kind !== 'remove' && membership.removed.includes(raftId)) {
-      return `member ${label} was removed; a member that comes back needs a new raft id`;
+      return `member ${label} was removed; it needs a new raft id to rejoin`;
     }
   }
   return undefined;

@@ -51,7 +51,7 @@ export function decodeMessage(bytes: Uint8Array): Message {
   const reader = new ByteReader(bytes);
   const type = TYPES[reader.byte()];
   if (type === undefined) {
-    throw new SwarmError('data_loss', 'raft message of an unknown type; the sender may be newer');
+    throw new SwarmError('data_loss', 'unknown raft message type; the sender may run a newer version');
   }
   const envelope: Envelope = { from: reader.uint(), to: reader.uint(), term: reader.uint() };
   const body = readBody(reader, type);

@@ -203,7 +203,7 @@ export class RaftNode {
     if (state.role === 'leader') {
       return addRead(state, state.id, context)
         ? ok(undefined)
-        : fail('resource_exhausted', 'too many reads wait for confirmation; try again');
+        : fail('resource_exhausted', 'too many reads are waiting for confirmation; try again');
     }
     if (state.leaderId === NO_NODE) {
       return this.#notLeader();
@@ -257,7 +257,7 @@ export class RaftNode {
   #notLeader(): Result<never> {
     const { leaderId } = this.#state;
     return leaderId === NO_NODE
-      ? fail('unavailable', 'the managers have no leader now; try again', {
+      ? fail('unavailable', 'the cluster has no leader; try again', {
           details: { leaderId: null },
         })
       : fail('not_leader', 'this manager is not the leader', { details: { leaderId } });

@@ -86,7 +86,7 @@ function historyId(logIndex: number, seq: number): string {
 }
 
 function alreadyRefused(): SwarmError {
-  return new SwarmError('version_conflict', 'the same change was proposed before and refused');
+  return new SwarmError('version_conflict', 'the same change was already proposed and rejected');
 }
 
 function refused(header: Pick<AppliedEntry, 'logIndex' | 'entryId'>, error: SwarmError): AppliedEntry {
@@ -122,7 +122,7 @@ function applyAction(overlay: Overlay, action: StoreAction | UnknownAction): voi
       if (!action.isIgnorable) {
         throw new SwarmError(
           'unimplemented',
-          `log entry has action ${action.k}.${action.name}, which this manager does not know; upgrade it`,
+          `log entry has the unknown action ${action.k}.${action.name}; upgrade this manager`,
         );
       }
       return;

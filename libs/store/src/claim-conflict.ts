@@ -24,11 +24,11 @@ export function claimConflict(
     case 'ingress-network':
       return new SwarmError('already_exists', `ingress network (${holderName}) is already present`);
     case 'cluster':
-      return new SwarmError('already_exists', 'the cluster object is there already');
+      return new SwarmError('already_exists', 'the cluster object already exists');
     default:
       return new SwarmError(
         'version_conflict',
-        `${KIND_TITLES[wanting.kind]} ${title} wants ${claim}, which is in use by ${holder?.id ?? 'another object'}`,
+        `${KIND_TITLES[wanting.kind]} ${title} requires ${claim}, which is in use by ${holder?.id ?? 'another object'}`,
       );
   }
 }

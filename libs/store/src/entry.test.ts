@@ -36,7 +36,7 @@ describe('entries', () => {
       { nowMs: 1 },
     );
     expect(toEntries(planned, identity).map(({ actions }) => actions.length)).toEqual([200, 200, 1]);
-    expect(() => toEntry(planned, identity)).toThrow('may touch 200');
+    expect(() => toEntry(planned, identity)).toThrow('the limit is 200');
   });
 
   test('an entry over 1.5 MiB is refused before it is proposed', () => {
@@ -44,7 +44,7 @@ describe('entries', () => {
     const planned = new Store().plan((tx) => tx.create('secret', { id: 'x', spec: { name: 'x' }, data }), {
       nowMs: 1,
     });
-    expect(() => encodeEntry(toEntry(planned, identity))).toThrow('bytes; one change may have');
+    expect(() => encodeEntry(toEntry(planned, identity))).toThrow('bytes; the limit is');
   });
 
   test('removals come before what takes their names', () => {
@@ -70,12 +70,14 @@ describe('entries of other versions', () => {
 
   test('an unknown action without the mark stops the manager', () => {
     const store = new Store();
-    expect(() => store.apply(wire({ op: 'put', k: 'widget', o: { id: 'v' } }), 1)).toThrow('upgrade it');
+    expect(() => store.apply(wire({ op: 'put', k: 'widget', o: { id: 'v' } }), 1)).toThrow(
+      'upgrade this manager',
+    );
     expect(store.logIndex).toBe(0);
   });
 
   test('a newer entry format stops the manager', () => {
-    expect(() => decodeEntry(encodeCbor({ v: 2 }))).toThrow('upgrade it');
+    expect(() => decodeEntry(encodeCbor({ v: 2 }))).toThrow('upgrade this manager');
   });
 
   test.each([

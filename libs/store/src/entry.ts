@@ -119,7 +119,7 @@ export function encodeEntry(entry: Entry): Uint8Array {
   if (bytes.byteLength > ENTRY_BYTES_MAX) {
     throw new SwarmError(
       'too_large',
-      `the change is ${String(bytes.byteLength)} bytes; one change may have ${String(ENTRY_BYTES_MAX)}`,
+      `the change is ${String(bytes.byteLength)} bytes; the limit is ${String(ENTRY_BYTES_MAX)}`,
     );
   }
   return bytes;
@@ -182,7 +182,7 @@ export function decodeEntry(bytes: Uint8Array): Entry {
   if (wire['v'] !== ENTRY_VERSION) {
     throw new SwarmError(
       'unimplemented',
-      `log entry has format ${String(wire['v'])}, this manager knows ${String(ENTRY_VERSION)}; upgrade it`,
+      `log entry has format ${String(wire['v'])}, but this manager supports format ${String(ENTRY_VERSION)}; upgrade this manager`,
     );
   }
   const { id, atMs, actions, requestId, history } = wire;
@@ -223,7 +223,7 @@ function decodeAction(wire: Wire, shared: readonly unknown[]): StoreAction | Unk
 function decodeChange(wire: Wire, op: string, k: Kind): StoreAction {
   const { id } = wire;
   if (typeof id !== 'string') {
-    throw damaged('action names no object');
+    throw damaged('action has no object ID');
   }
   if (op === 'status') {
     return { op, k: 'task', id, s: deepFreeze(asRecord(wire['s'], 'status')) as unknown as TaskStatus };
@@ -249,7 +249,7 @@ function decodePut(wire: Wire, shared: readonly unknown[]): AnyObject {
   const object = asRecord(wire['o'], 'object');
   for (const [field, index] of Object.entries(asRecord(wire['r'] ?? {}, 'references'))) {
     if (typeof index !== 'number' || index >= shared.length) {
-      throw damaged(`object refers to shared value ${String(index)}`);
+      throw damaged(`object refers to missing shared value ${String(index)}`);
     }
     object[field] = shared[index];
   }
@@ -267,5 +267,5 @@ function asRecord(value: unknown, what: string): Wire {
 }
 
 function damaged(what: string): SwarmError {
-  return new SwarmError('data_loss', `log entry is damaged: ${what}`);
+  return new SwarmError('data_loss', `log entry is corrupt: ${what}`);
 }

@@ -66,7 +66,7 @@ describe('old managers beside newer ones', () => {
       thrown = error;
     }
     expect(isSwarmError(thrown, 'unimplemented')).toBe(true);
-    expect(String(thrown)).toMatch(/upgrade it/);
+    expect(String(thrown)).toMatch(/upgrade this manager/);
     expect(store.digest()).toBe(before);
   });
 
@@ -81,7 +81,7 @@ describe('old managers beside newer ones', () => {
     expect(restored.digest()).toBe(store.digest());
     expect(() => {
       restored.restore(snapshotWith(store, table));
-    }).toThrow(/widget.*upgrade it/);
+    }).toThrow(/widget.*upgrade this manager/);
     expect(restored.digest()).toBe(store.digest());
   });
 });

@@ -108,7 +108,7 @@ export const KIND_TITLES: Readonly<Record<Kind, string>> = {
   user: 'user',
   apiToken: 'API token',
   session: 'session',
-  login: 'registry login',
+  login: 'registry credentials',
   backupPlan: 'backup schedule',
   backup: 'backup',
   upgrade: 'upgrade',

@@ -163,7 +163,7 @@ export function toEntry(planned: Planned<unknown>, identity: EntryIdentity): Ent
   if (planned.actions.length > ENTRY_CHANGES_MAX) {
     throw new SwarmError(
       'too_large',
-      `the change touches ${String(planned.actions.length)} objects; one change may touch ${String(ENTRY_CHANGES_MAX)}`,
+      `the change affects ${String(planned.actions.length)} objects; the limit is ${String(ENTRY_CHANGES_MAX)}`,
       { details: { limit: 'changes' } },
     );
   }

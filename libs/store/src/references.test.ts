@@ -55,7 +55,7 @@ describe('changes that were planned beside each other', () => {
     driver.run((tx) => tx.create('service', aUser()));
     expect(driver.commit(removal).error).toMatchObject({
       code: 'version_conflict',
-      message: expect.stringContaining(`${id} came into use by service name-s1`) as unknown,
+      message: expect.stringContaining(`${id} is now in use by service name-s1`) as unknown,
     });
   });
 });
@@ -109,7 +109,7 @@ describe('a container on a network, planned beside a removal', () => {
         code: 'version_conflict',
         message: isRemovalFirst
           ? `${title} of container box was removed`
-          : `${title} came into use by container box`,
+          : `${title} is now in use by container box`,
       });
     }
   });

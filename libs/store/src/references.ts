@@ -59,7 +59,7 @@ export function assertReferences(tx: ReadTx, touches: Iterable<Touch>): void {
 function assertUnused(tx: ReadTx, kind: Kind, id: string): void {
   const [service] = isReferred(kind) ? servicesThatNeed(tx, kind, id) : [];
   if (service !== undefined) {
-    throw conflict(`${KIND_TITLES[kind]} ${id} came into use by service ${service.spec.name}`);
+    throw conflict(`${KIND_TITLES[kind]} ${id} is now in use by service ${service.spec.name}`);
   }
   const containers = {
     network: () => attachmentsOn(tx, id),
@@ -67,7 +67,7 @@ function assertUnused(tx: ReadTx, kind: Kind, id: string): void {
   };
   const [container] = kind === 'network' || kind === 'node' ? containers[kind]() : [];
   if (container !== undefined) {
-    throw conflict(`${KIND_TITLES[kind]} ${id} came into use by container ${container.name}`);
+    throw conflict(`${KIND_TITLES[kind]} ${id} is now in use by container ${container.name}`);
   }
 }
 

@@ -98,17 +98,17 @@ export function restoreState(bytes: Uint8Array): StoreState {
   const parts = [...readParts(bytes)];
   const head = parts[0];
   if (head?.['t'] !== 'head' || typeof head['logIndex'] !== 'number') {
-    throw damaged('it has no head');
+    throw damaged('missing header');
   }
   if (head['v'] !== SNAPSHOT_VERSION) {
     throw new SwarmError(
       'unimplemented',
-      `snapshot has format ${String(head['v'])}, this manager knows ${String(SNAPSHOT_VERSION)}; upgrade it`,
+      `snapshot has format ${String(head['v'])}, but this manager supports format ${String(SNAPSHOT_VERSION)}; upgrade this manager`,
     );
   }
   const tail = parts.find((part) => part['t'] === 'tail');
   if (tail === undefined || !Array.isArray(tail['history']) || !Array.isArray(tail['recent'])) {
-    throw damaged('it ends too early');
+    throw damaged('unexpected end of data');
   }
   const specs = decodeSpecs(parts.find((part) => part['t'] === 'specs'));
   state.logIndex = head['logIndex'];
@@ -128,7 +128,7 @@ function restoreTable(state: StoreState, kind: unknown, objects: unknown[], spec
   if (typeof kind !== 'string' || !isKind(kind)) {
     throw new SwarmError(
       'unimplemented',
-      `snapshot has objects of the kind ${String(kind)}, which this manager does not know; upgrade it`,
+      `snapshot has objects of the unknown kind ${String(kind)}; upgrade this manager`,
     );
   }
   for (const packed of objects) {
@@ -153,7 +153,7 @@ function restoreTable(state: StoreState, kind: unknown, objects: unknown[], spec
 
 function decodeSpecs(part: Readonly<Record<string, unknown>> | undefined): unknown[] {
   if (part === undefined || !Array.isArray(part['s'])) {
-    throw damaged('it has no task specs');
+    throw damaged('missing task specs');
   }
   return (part['s'] as Uint8Array[]).map((bytes) => deepFreeze(decodeCbor(bytes)));
 }
@@ -164,7 +164,7 @@ function* readParts(bytes: Uint8Array): Iterable<Readonly<Record<string, unknown
   while (offset < bytes.byteLength) {
     const size = offset + 4 <= bytes.byteLength ? view.getUint32(offset) : Number.POSITIVE_INFINITY;
     if (offset + 4 + size > bytes.byteLength) {
-      throw damaged('it ends in the middle of a part');
+      throw damaged('a section is truncated');
     }
     yield decodeCbor(bytes.subarray(offset + 4, offset + 4 + size)) as Readonly<Record<string, unknown>>;
     offset += 4 + size;
@@ -172,5 +172,5 @@ function* readParts(bytes: Uint8Array): Iterable<Readonly<Record<string, unknown
 }
 
 function damaged(what: string): SwarmError {
-  return new SwarmError('data_loss', `snapshot is damaged: ${what}`);
+  return new SwarmError('data_loss', `snapshot is corrupt: ${what}`);
 }

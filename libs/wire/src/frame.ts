@@ -20,7 +20,7 @@ export function encodeFrame(message: unknown): Uint8Array {
  */
 export function decodeFrame<S extends z.ZodType>(schema: S, bytes: Uint8Array): z.infer<S> {
   if (bytes.byteLength > FRAME_BYTES_MAX) {
-    throw new SwarmError('too_large', `frame of ${String(bytes.byteLength)} bytes is over the limit`);
+    throw new SwarmError('too_large', `frame of ${String(bytes.byteLength)} bytes exceeds the size limit`);
   }
   const result = schema.safeParse(decodeCbor(bytes));
   if (!result.success) {

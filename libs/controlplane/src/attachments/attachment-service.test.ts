@@ -79,7 +79,7 @@ test('each wish is answered by itself', async () => {
 
 test('a list whose node has hung up changes nothing, and a follower names the leader', async () => {
   const { store, tell } = aCluster();
-  await expect(tell('n1', [aContainer('a')], false)).rejects.toThrow('has hung up');
+  await expect(tell('n1', [aContainer('a')], false)).rejects.toThrow('has disconnected');
   expect(store.view().count('attachment')).toBe(0);
   const follower = aCluster({ isLeader: () => false, leaderAddr: () => '10.0.0.1:2377' });
   await expect(follower.tell('n1', [])).rejects.toMatchObject({

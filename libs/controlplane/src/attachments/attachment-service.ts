@@ -52,7 +52,7 @@ export class AttachmentService {
       );
       return { t: 'attached', places };
     } catch (error) {
-      this.#ports.log.info({ nodeId, err: errorMessage(error) }, 'containers of a node were not attached');
+      this.#ports.log.info({ nodeId, err: errorMessage(error) }, 'failed to attach the containers of a node');
       return { t: 'refused', error: toWireError(error) };
     }
   }
@@ -92,7 +92,7 @@ export class AttachmentService {
       });
       const { value } = await this.#ports.update(context, (tx) => {
         if (!isWaiting()) {
-          throw new SwarmError('unavailable', 'the node has hung up');
+          throw new SwarmError('unavailable', 'the node has disconnected');
         }
         return setAttachments(tx, { nodeId, containers }, env);
       });

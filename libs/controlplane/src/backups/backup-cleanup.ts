@@ -146,12 +146,12 @@ export async function removeBackup(
   const record = ports.view((tx) => recordsIn(tx, operation.place)).find((each) => each.name === name);
   if (!force && !namesIn(contents).has(name) && record?.nodeId !== ports.nodeId) {
     throw precondition(
-      `backup ${name} is not in ${operation.place} on the leader; another manager made it. Use --force to remove only its record`,
+      `backup ${name} is not in ${operation.place} on the leader; another manager created it. Use --force to remove only its record`,
     );
   }
   const lost = force ? [] : lastCopiesIn(name, retentionInput(operation, contents));
   if (lost.length > 0) {
-    throw precondition(`backup ${name} has ${lost.join(', ')}; use --force to delete it anyway`);
+    throw precondition(`backup ${name} contains ${lost.join(', ')}; use --force to delete it anyway`);
   }
   await deleteFiles(operation, {
     backups: [...namesIn(contents)].filter((each) => each !== name),
@@ -192,7 +192,7 @@ async function deleteFiles(operation: BackupOperation, deletion: Deletion): Prom
 function assertDeletable(tx: ReadTx, { plan }: BackupOperation, names: readonly string[]): void {
   if (isRecovering(tx)) {
     throw precondition(
-      'backups cannot be deleted while the cluster waits for its volumes; run "swarm recover" or "swarm recover --finish" first',
+      'backups cannot be deleted during disaster recovery; run "swarm recover" or "swarm recover --finish" first',
     );
   }
   if (tx.get('backupPlan', plan.id) === undefined) {

@@ -58,11 +58,11 @@ function eventsOf(result: BackupResult): EventDraft[] {
   if (error !== undefined) {
     return [failedEvent(name, error)];
   }
-  const made = backupEvent('backup.made', name, `Backup ${name} was made and checked`);
+  const made = backupEvent('backup.made', name, `Backup ${name} created and verified`);
   const why = missingBackupParts(result).join('; ');
   return why === ''
     ? [made]
-    : [made, backupEvent('backup.incomplete', name, `Backup ${name} lacks ${why}`, why)];
+    : [made, backupEvent('backup.incomplete', name, `Backup ${name} is incomplete: ${why}`, why)];
 }
 
 const failedEvent = (name: string, error: string): EventDraft =>
@@ -81,7 +81,7 @@ export async function recordFailure(
   try {
     await ports.update(context, (tx) => recordBackup(tx, result, ports));
   } catch (cause) {
-    ports.log.warn({ reason: errorMessage(cause), backup: error }, 'could not record a failed backup');
+    ports.log.warn({ reason: errorMessage(cause), backup: error }, 'failed to record a backup failure');
   }
 }
 
@@ -96,7 +96,7 @@ export async function checkBackup(operation: BackupOperation, known: BackupRecor
   // The record of a backup that was found in the destination does not describe its history.
   const state = await destination.checkState(name, known.history).catch((error: unknown) => {
     if (isSwarmError(error, 'not_found') && known.nodeId !== ports.nodeId) {
-      throw new SwarmError('not_found', `${errorMessage(error)}; another manager made it`);
+      throw new SwarmError('not_found', `${errorMessage(error)}; another manager created it`);
     }
     if (!isSwarmError(error, 'data_loss')) {
       throw error;
@@ -162,12 +162,15 @@ export function findBackup(tx: ReadTx, name: string | undefined, needsImages = f
     const what = [name, needsImages ? 'with images' : undefined]
       .filter((part) => part !== undefined)
       .join(' ');
-    throw new SwarmError('not_found', `there is no backup ${what || 'yet'}; "swarm backup ls" lists them`);
+    throw new SwarmError(
+      'not_found',
+      `${what === '' ? 'no backup found' : `no backup ${what} found`}; list backups with "swarm backup ls"`,
+    );
   }
   if (found.place !== place) {
     throw new SwarmError(
       'failed_precondition',
-      `${found.name} is in the former destination ${found.place}; copy its files to ${place}`,
+      `${found.name} is in the previous destination ${found.place}; copy its files to ${place}`,
     );
   }
   return found;

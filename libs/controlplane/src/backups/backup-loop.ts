@@ -129,7 +129,7 @@ export class BackupLoop implements LeaderDuty {
     if (job === undefined) {
       throw new SwarmError(
         'not_found',
-        `backup job ${id} not found; it is old, or the leader has changed. See "swarm backup ls"`,
+        `backup job ${id} not found; it has expired, or the leader has changed. See "swarm backup ls"`,
       );
     }
     return job;
@@ -187,7 +187,7 @@ export class BackupLoop implements LeaderDuty {
       .then(
         () => true,
         (error: unknown) => {
-          log.warn({ reason: errorMessage(error) }, 'scheduled backup work failed');
+          log.warn({ reason: errorMessage(error) }, 'scheduled backup job failed');
           return this.#ports.view((tx) => tx.get('backupPlan', plan.id)) === undefined;
         },
       )
@@ -245,7 +245,7 @@ export class BackupLoop implements LeaderDuty {
     await this.#operate(term, { plan }, async (operation) => {
       await applyRetention(operation, await reconcileRecords(operation));
     }).catch((error: unknown) => {
-      ports.log.warn({ reason: errorMessage(error) }, 'could not remove expired backups');
+      ports.log.warn({ reason: errorMessage(error) }, 'failed to remove expired backups');
     });
     if (record.error !== undefined) {
       Object.assign(job ?? {}, { backup: record });

@@ -99,7 +99,7 @@ export class ClusterBackups implements LeaderDuty {
         if (!isSame || !isListed) {
           throw new SwarmError(
             'failed_precondition',
-            `${title} does not return the test file that was written there`,
+            `${title} did not return the test file that was written to it`,
           );
         }
         return [...(storage.warnings?.() ?? [])];

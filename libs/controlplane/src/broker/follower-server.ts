@@ -43,7 +43,7 @@ export class FollowerServer {
     const nodeId = channel.peer?.nodeId;
     // The transport lets only managers here; a broken rule there must not open the API.
     if (nodeId === undefined || channel.peer?.role !== 'manager' || !this.#ports.isManager(nodeId)) {
-      channel.close(1008, 'only managers may come here');
+      channel.close(1008, 'only managers may use this endpoint');
       return;
     }
     if (channel.query['kind'] === 'stream') {
@@ -81,7 +81,7 @@ export class FollowerServer {
 
   #assertLeader(): void {
     if (!this.#ports.isLeader()) {
-      throw new SwarmError('not_leader', 'this manager is not the leader any more');
+      throw new SwarmError('not_leader', 'this manager is no longer the leader');
     }
   }
 
@@ -90,7 +90,7 @@ export class FollowerServer {
     try {
       message = decodeFrame(FollowerMessage, frame);
     } catch (error) {
-      this.#ports.log.error({ nodeId, err: errorMessage(error) }, 'frame of a manager was refused');
+      this.#ports.log.error({ nodeId, err: errorMessage(error) }, 'rejected a frame from a manager');
       channel.close(1008, 'frame refused');
       return;
     }
@@ -122,11 +122,11 @@ export class FollowerServer {
       }
       const handler = this.#ports.handler();
       if (handler === undefined) {
-        throw new SwarmError('unavailable', 'the API of the leader is just starting; try again');
+        throw new SwarmError('unavailable', "the leader's API is still starting; try again");
       }
       const answer: ForwardedAnswer = await handler(toRequest(message), nodeId);
       if (answer.body.byteLength > FORWARD_BODY_BYTES_MAX) {
-        throw new SwarmError('too_large', 'the answer is over 10 MiB; ask for less');
+        throw new SwarmError('too_large', 'the response exceeds 10 MiB; request less data');
       }
       return { t: 'answer', id, status: answer.status, headers: { ...answer.headers }, body: answer.body };
     } catch (error) {

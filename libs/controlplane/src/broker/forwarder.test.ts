@@ -45,7 +45,7 @@ test('the leader is sent the id by which the log is watched, also when the calle
   const { forwarder, fates, sent, waits } = aForwarder();
   const outcome = expect(forwarder.forward(REQUEST)).rejects.toMatchObject({
     message:
-      'the leader was lost before it answered; the change was made at least in part, so look before trying again',
+      'lost the connection to the leader before it responded; the change was applied at least in part, so check the current state before retrying',
   });
   await settled();
   const requestId = sent[0]?.headers['x-request-id'] ?? 'none was sent';
@@ -72,7 +72,7 @@ test('the log is not asked for ever', async () => {
   const outcome = expect(forwarder.forward(REQUEST)).rejects.toMatchObject({
     code: 'unavailable',
     message:
-      'the leader was lost before it answered; the change may or may not have been made, so look before trying again',
+      'lost the connection to the leader before it responded; the change may or may not have been applied, so check the current state before retrying',
     details: {},
   });
   await settled();

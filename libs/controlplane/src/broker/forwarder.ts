@@ -61,20 +61,24 @@ export class Forwarder {
 function lostAnswerError(fate: RequestFate, cause: SwarmError): SwarmError {
   switch (fate) {
     case 'notMade':
-      return new SwarmError('unavailable', 'the leader was lost and the change was not made; try again', {
-        cause,
-        details: { isSent: false },
-      });
+      return new SwarmError(
+        'unavailable',
+        'lost the connection to the leader, and the change was not applied; try again',
+        {
+          cause,
+          details: { isSent: false },
+        },
+      );
     case 'made':
       return new SwarmError(
         'unavailable',
-        'the leader was lost before it answered; the change was made at least in part, so look before trying again',
+        'lost the connection to the leader before it responded; the change was applied at least in part, so check the current state before retrying',
         { cause },
       );
     case 'unknown':
       return new SwarmError(
         'unavailable',
-        'the leader was lost before it answered; the change may or may not have been made, so look before trying again',
+        'lost the connection to the leader before it responded; the change may or may not have been applied, so check the current state before retrying',
         { cause },
       );
   }

@@ -35,7 +35,7 @@ export class HostClient {
   ): Promise<HostAnswer<Q['ask']>> {
     const late = new SwarmError(
       'deadline_exceeded',
-      `no answer within ${String(Math.round(timeoutMs / 1000))} seconds`,
+      `no response within ${String(Math.round(timeoutMs / 1000))} seconds`,
     );
     let answer: Readable | undefined;
     const given = { isUp: false };
@@ -58,7 +58,7 @@ export class HostClient {
       for await (const chunk of answer as AsyncIterable<Buffer>) {
         bytes += chunk.byteLength;
         if (bytes > ANSWER_BYTES_MAX) {
-          throw new SwarmError('too_large', 'the node has more to tell than fits into an answer');
+          throw new SwarmError('too_large', "the node's response is too large");
         }
         chunks.push(chunk);
       }
@@ -96,7 +96,7 @@ export class HostClient {
       if (isFrameRejected(error)) {
         throw new SwarmError(
           'unimplemented',
-          'the leader runs an older version that cannot tell what is on hosts: upgrade it',
+          'the leader is too old to manage the containers, images and volumes of nodes; upgrade it',
           { cause: error },
         );
       }
@@ -145,7 +145,7 @@ function toAnswer<Q extends HostQuestion>(question: Q, text: string): HostAnswer
   }
   const parsed = HOST_ANSWERS[question.ask].safeParse(value);
   if (!parsed.success) {
-    throw new SwarmError('data_loss', `the node's answer is not understood: ${parsed.error.message}`);
+    throw new SwarmError('data_loss', `invalid response from the node: ${parsed.error.message}`);
   }
   return parsed.data as HostAnswer<Q['ask']>;
 }

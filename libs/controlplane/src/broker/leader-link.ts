@@ -81,10 +81,10 @@ export class LeaderLink {
    */
   async forward(request: ForwardedRequest, term: number): Promise<ForwardedAnswer> {
     if ((request.body?.byteLength ?? 0) > FORWARD_BODY_BYTES_MAX) {
-      throw new SwarmError('too_large', 'the request body is over 10 MiB');
+      throw new SwarmError('too_large', 'the request body exceeds 10 MiB');
     }
     if (this.#pending.size >= REQUESTS_MAX) {
-      throw new SwarmError('resource_exhausted', 'too many requests wait for the leader; try again');
+      throw new SwarmError('resource_exhausted', 'too many requests are waiting for the leader; try again');
     }
     const channel = await this.#connect().catch((error: unknown) => {
       throw new SwarmError('unavailable', errorMessage(error), { cause: error, details: { isSent: false } });
@@ -97,7 +97,7 @@ export class LeaderLink {
         reject(
           new SwarmError(
             'deadline_exceeded',
-            'the leader did not answer within 30 s; the change may still come',
+            'the leader did not respond within 30s; the change may still be applied',
           ),
         );
       }, REQUEST_TIMEOUT_MS);
@@ -123,7 +123,7 @@ export class LeaderLink {
   stop(): void {
     this.#isStopped = true;
     this.#leader = undefined;
-    this.#drop('this manager stops');
+    this.#drop('this manager is stopping');
   }
 
   #drop(reason: string): void {
@@ -137,7 +137,7 @@ export class LeaderLink {
       reject(
         new SwarmError(
           'unavailable',
-          `the answer of the leader is unknown: ${reason}; read the state and try again`,
+          `no response from the leader: ${reason}; check the current state before retrying`,
           { details: { isSent: true } },
         ),
       );
@@ -150,7 +150,7 @@ export class LeaderLink {
       if (this.#leader !== undefined && !this.#isStopped) {
         this.#ports.log.debug(
           { leader: this.#leader.addr, err: errorMessage(error) },
-          'leader was not reached',
+          'failed to connect to the leader',
         );
         this.#retry = setTimeout(() => {
           this.#connectInBackground();
@@ -162,7 +162,7 @@ export class LeaderLink {
   async #connect(): Promise<Channel> {
     const leader = this.#leader;
     if (leader === undefined) {
-      throw new SwarmError('unavailable', 'no leader is known right now; try again in a moment');
+      throw new SwarmError('unavailable', 'the cluster has no leader; try again in a moment');
     }
     if (this.#channel?.isOpen === true) {
       return this.#channel;
@@ -177,7 +177,7 @@ export class LeaderLink {
     const channel = await this.#ports.dial(leader);
     if (this.#leader !== leader) {
       channel.close();
-      throw new SwarmError('unavailable', 'the leader changed meanwhile; try again');
+      throw new SwarmError('unavailable', 'the leader changed during the request; try again');
     }
     this.#channel = channel;
     channel.onFrame((frame) => {
@@ -217,7 +217,7 @@ export class LeaderLink {
         pending.resolve({ status: message.status, headers: message.headers, body: message.body });
       }
     } catch (error) {
-      this.#ports.log.error({ err: errorMessage(error) }, 'frame of the leader was refused');
+      this.#ports.log.error({ err: errorMessage(error) }, 'rejected a frame from the leader');
       channel.close(1008, 'frame refused');
     }
   }

@@ -40,12 +40,12 @@ export class LeaderStreams {
       title: nodeTitle(tx, nodeId),
     }));
     if (node === undefined) {
-      throw new SwarmError('not_found', `there is no node ${nodeId}`);
+      throw new SwarmError('not_found', `node ${nodeId} not found`);
     }
     if (sessionLevelOf(node.description) < HOST_SESSION_LEVEL) {
       throw new SwarmError(
         'unimplemented',
-        `${title} has a Skep that cannot tell what is on its host: upgrade Skep there`,
+        `Skep on ${title} is too old for remote access to its containers, images and volumes; upgrade that node`,
       );
     }
     const merged = new MergedStream({ endsWithSources: true });
@@ -68,14 +68,14 @@ export class LeaderStreams {
     if (task.nodeId === undefined || (task.status.state !== 'running' && !mayHaveEnded)) {
       throw new SwarmError(
         'failed_precondition',
-        `task ${task.id} is ${task.status.state}: commands can be run in running tasks only`,
+        `task ${task.id} is ${task.status.state}; commands can only run in running tasks`,
       );
     }
     const node = this.#ports.view((tx) => tx.get('node', task.nodeId ?? ''));
     if (request.shell !== undefined && sessionLevelOf(node?.description) < SHELL_SESSION_LEVEL) {
       throw new SwarmError(
         'unimplemented',
-        'the node of this task has a Skep that keeps no shells: upgrade it',
+        "Skep on this task's node is too old for resumable exec sessions; upgrade that node",
       );
     }
     const merged = new MergedStream({ endsWithSources: true });
@@ -93,7 +93,7 @@ export class LeaderStreams {
     if (!hasContainer(task) && !request.follow) {
       throw new SwarmError(
         'failed_precondition',
-        `task ${task.id} is ${task.status.state}: it has no output yet`,
+        `task ${task.id} is ${task.status.state} and has no logs yet`,
       );
     }
     // Ends with the task's output; a task that has not started yet is waited for.

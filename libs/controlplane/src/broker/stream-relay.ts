@@ -130,7 +130,7 @@ class RemoteStream implements StreamChannel {
   #drain(): void {
     if (this.#disconnectReason !== undefined && this.#onItem !== undefined) {
       this.#channel.resume();
-      this.finish(new SwarmError('unavailable', `the leader ended the stream: ${this.#disconnectReason}`));
+      this.finish(new SwarmError('unavailable', `the leader closed the stream: ${this.#disconnectReason}`));
     }
   }
 

@@ -128,11 +128,15 @@ async function checkedRequest(csrPem: string): Promise<Pkcs10CertificateRequest>
       return csr;
     }
   } catch (error) {
-    throw new SwarmError('invalid_argument', `csrPem: not a certificate request: ${errorMessage(error)}`, {
-      cause: error,
-    });
+    throw new SwarmError(
+      'invalid_argument',
+      `csrPem: invalid certificate signing request: ${errorMessage(error)}`,
+      {
+        cause: error,
+      },
+    );
   }
-  throw new SwarmError('invalid_argument', 'csrPem: the signature does not fit its key');
+  throw new SwarmError('invalid_argument', 'csrPem: the signature does not match the public key');
 }
 
 /**
@@ -229,14 +233,14 @@ export function readIdentity(certificatePem: string): CertificateIdentity {
   try {
     certificate = new NodeCertificate(certificatePem);
   } catch (error) {
-    throw new SwarmError('unauthenticated', `not a certificate: ${errorMessage(error)}`, { cause: error });
+    throw new SwarmError('unauthenticated', `invalid certificate: ${errorMessage(error)}`, { cause: error });
   }
   const nodeId = subjectField(certificate.subject, 'CN');
   const clusterId = subjectField(certificate.subject, 'O');
   const unit = subjectField(certificate.subject, 'OU');
   const role = unit === ROLE_UNITS.manager ? 'manager' : unit === ROLE_UNITS.worker ? 'worker' : undefined;
   if (nodeId === '' || clusterId === '' || role === undefined) {
-    throw new SwarmError('unauthenticated', 'the certificate names no node, role or cluster');
+    throw new SwarmError('unauthenticated', 'the certificate has no node ID, role or cluster ID');
   }
   return { nodeId, role, clusterId, expiresAtMs: certificate.validToDate.getTime() };
 }

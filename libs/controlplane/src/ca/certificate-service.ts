@@ -58,7 +58,7 @@ export class CertificateService {
     const { peer, remoteAddress } = channel;
     this.#answerOne(channel, (request) => {
       if (peer === undefined) {
-        throw new SwarmError('unauthenticated', 'a node certificate is needed to renew it');
+        throw new SwarmError('unauthenticated', 'renewal requires a node certificate');
       }
       return this.#renew(request, peer, remoteAddress);
     });
@@ -78,7 +78,7 @@ export class CertificateService {
     } catch (error) {
       this.#ports.log.warn(
         { from: channel.remoteAddress, nodeId: channel.peer?.nodeId, err: errorMessage(error) },
-        'certificate was refused',
+        'certificate request rejected',
       );
       return { t: 'refused', error: toWireError(error) };
     }
@@ -140,8 +140,8 @@ export class CertificateService {
     }
     if (peer.isExpired === true && !mayRenewExpired(node, peer.certificatePem)) {
       throw notFitting(
-        `this certificate of node ${nodeId} has expired, and a newer one was issued since. ` +
-          'If the host has lost that one, run "swarm leave --force" on it and join again',
+        `this certificate of node ${nodeId} has expired, and a newer one has been issued. ` +
+          'If the host has lost the newer certificate, run "swarm leave --force" on it and join again',
       );
     }
     // The role is what the store says, whatever the old certificate was.
@@ -172,7 +172,7 @@ export class CertificateService {
   }
 
   #answer(cluster: Cluster, issued: IssuedCertificate, { nodeId, role }: Grant): CertificateAnswer {
-    this.#ports.log.info({ nodeId, role, expiresAtMs: issued.expiresAtMs }, 'certificate was issued');
+    this.#ports.log.info({ nodeId, role, expiresAtMs: issued.expiresAtMs }, 'certificate issued');
     return {
       t: 'certificate',
       nodeId,

@@ -23,7 +23,7 @@ async function readOptional(path: string): Promise<string | undefined> {
     if ((error as NodeJS.ErrnoException).code === 'ENOENT') {
       return undefined;
     }
-    throw new SwarmError('failed_precondition', `${path} cannot be read: ${errorMessage(error)}`, {
+    throw new SwarmError('failed_precondition', `cannot read ${path}: ${errorMessage(error)}`, {
       cause: error,
     });
   }
@@ -35,7 +35,7 @@ export async function readNodeKey(nodeDir: string): Promise<string> {
   if (key === undefined) {
     throw new SwarmError(
       'failed_precondition',
-      `${join(nodeDir, NODE_FILE.key)} is missing: swarmd makes it`,
+      `${join(nodeDir, NODE_FILE.key)} is missing; start swarmd to create it`,
     );
   }
   return key;
@@ -67,7 +67,7 @@ async function readJson<S extends z.ZodType>(path: string, schema: S): Promise<z
   try {
     return schema.parse(JSON.parse(text));
   } catch (error) {
-    throw new SwarmError('data_loss', `${path} is damaged: ${errorMessage(error)}`, { cause: error });
+    throw new SwarmError('data_loss', `${path} is corrupt: ${errorMessage(error)}`, { cause: error });
   }
 }
 

@@ -16,7 +16,7 @@ export function readAgentFrame(channel: Channel, frame: Uint8Array, log: Logger)
   try {
     return decodeFrame(AgentMessage, frame);
   } catch (error) {
-    log.warn({ nodeId: channel.peer?.nodeId, err: errorMessage(error) }, 'agent frame was refused');
+    log.warn({ nodeId: channel.peer?.nodeId, err: errorMessage(error) }, 'rejected a frame from an agent');
     channel.close(1008, errorMessage(error).slice(0, 100));
     return undefined;
   }

@@ -171,7 +171,7 @@ export class CloneGuard {
     const node = this.#node(nodeId);
     const isListed = cloneAddresses(node).includes(cloneAddr);
     if (!isListed) {
-      this.#ports.log.warn({ nodeId, addr, cloneAddr }, 'refused a second host with the identity of a node');
+      this.#ports.log.warn({ nodeId, addr, cloneAddr }, 'rejected a second host with the identity of a node');
     }
     if (!isConfirmed) {
       return;

@@ -149,7 +149,7 @@ export class Dispatcher {
     const answer = this.#notLeader();
     for (const session of this.#sessions.values()) {
       session.post(answer);
-      session.close('this manager is not the leader any more');
+      session.close('this manager is no longer the leader');
       this.#flow.leave(session);
     }
     this.#sessions.clear();
@@ -193,7 +193,7 @@ export class Dispatcher {
   accept(channel: Channel): void {
     const peer = channel.peer;
     if (peer === undefined) {
-      channel.close(1008, 'a node certificate is needed');
+      channel.close(1008, 'a node certificate is required');
       return;
     }
     if (this.#isLeading && !this.clones.isKnownClone(channel)) {
@@ -213,7 +213,7 @@ export class Dispatcher {
           session = greeted;
         });
       } else if (message !== undefined) {
-        channel.close(1008, 'hello must come first');
+        channel.close(1008, 'the first frame must be hello');
       }
     };
     channel.onFrame((frame) => {
@@ -268,7 +268,7 @@ export class Dispatcher {
       return undefined;
     }
     if (hello.v !== SESSION_PROTOCOL_VERSION) {
-      channel.close(1008, `session protocol ${String(hello.v)} is not spoken here; upgrade swarmd`);
+      channel.close(1008, `session protocol ${String(hello.v)} is not supported; upgrade swarmd`);
       return undefined;
     }
     try {
@@ -279,14 +279,11 @@ export class Dispatcher {
       return this.#register(channel, peer, { epoch, level: sessionLevelOf(hello.description) });
     } catch (error) {
       if (isSwarmError(error, 'not_found')) {
-        this.#ports.log.info({ nodeId: peer.nodeId }, 'removed node was turned away');
+        this.#ports.log.info({ nodeId: peer.nodeId }, 'rejected a removed node');
         channel.send(encodeFrame({ t: 'removed' } satisfies ManagerMessage));
         channel.close(1000, 'this node was removed from the cluster');
       } else {
-        this.#ports.log.warn(
-          { nodeId: peer.nodeId, err: errorMessage(error) },
-          'node could not be registered',
-        );
+        this.#ports.log.warn({ nodeId: peer.nodeId, err: errorMessage(error) }, 'failed to register node');
         channel.send(encodeFrame(this.#notLeader()));
         channel.close(1013, 'try again');
       }
@@ -338,14 +335,14 @@ export class Dispatcher {
 
   #handle(session: AgentSession, channel: Channel, message: AgentMessage): void {
     if (this.#sessions.get(session.nodeId) !== session) {
-      channel.close(1000, 'this session is over');
+      channel.close(1000, 'this session is closed');
       return;
     }
     this.#liveness.beat(session.nodeId, this.#ports.clock.monotonicMs());
     switch (message.t) {
       case 'hello':
       case 'whoLeads':
-        channel.close(1008, 'hello was said already');
+        channel.close(1008, 'duplicate hello frame');
         return;
       case 'heartbeat':
         session.answerHeartbeat();
@@ -398,7 +395,7 @@ export class Dispatcher {
           // The agent keeps the report and sends it again to whoever leads then.
           this.#ports.log.warn(
             { nodeId: session.nodeId, err: errorMessage(error) },
-            'report was not committed',
+            'failed to commit a status report',
           );
           session.close('the report could not be committed');
         }
@@ -469,7 +466,7 @@ export class Dispatcher {
     const isRestarting = (nodeId: string): boolean => this.#ports.view((tx) => isInstalling(tx, nodeId));
     const graceMs = this.#ports.view(silenceMs);
     for (const silent of this.#liveness.takeSilent(clock.monotonicMs(), { own, isRestarting, graceMs })) {
-      this.#end(this.#sessions.get(silent.nodeId), 'no heartbeat came in time');
+      this.#end(this.#sessions.get(silent.nodeId), 'heartbeat timed out');
       void markDown(this.#ports, silent, 'heartbeat failure');
     }
   }

@@ -22,7 +22,7 @@ export function storeDescription(
   ports
     .update(systemContext(ports), (tx) => tx.patch('node', nodeId, { description }))
     .catch((error: unknown) => {
-      ports.log.warn({ nodeId, err: errorMessage(error) }, 'description was not stored');
+      ports.log.warn({ nodeId, err: errorMessage(error) }, 'failed to store the node description');
     });
 }
 
@@ -46,6 +46,9 @@ export function recordShellEnd(
   ports
     .update({ ...context, audit }, () => undefined)
     .catch((error: unknown) => {
-      ports.log.warn({ nodeId, err: errorMessage(error) }, 'the end of a shell is not on record');
+      ports.log.warn(
+        { nodeId, err: errorMessage(error) },
+        'failed to write the end of an exec session to the audit log',
+      );
     });
 }

@@ -78,7 +78,7 @@ export async function markDown(ports: Ports, { nodeId, epoch }: SilentNode, mess
       (tx) => markNodeDown(tx, nodeId, { message, epoch }),
     );
   } catch (error) {
-    ports.log.warn({ nodeId, err: errorMessage(error) }, 'node could not be marked down');
+    ports.log.warn({ nodeId, err: errorMessage(error) }, 'failed to mark node as down');
   }
 }
 

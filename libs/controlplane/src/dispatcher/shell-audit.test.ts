@@ -9,9 +9,9 @@ const ended = { t: 'shellEnded', taskId: 't1', ownerName: 'user:ada', why: 'exit
 test('the end of a shell names whose it was and how it ended', () => {
   expect(shellEndAudit(ended, { ...one, task })).toMatchObject({
     target: { name: 'web.2' },
-    detail: 'the shell of user:ada ended: with code 3',
+    detail: 'exec session of user:ada ended: exit code 3',
   });
-  expect(shellEndAudit({ ...ended, why: 'left' }, { ...one, task })?.detail).toMatch(/nobody came back/);
+  expect(shellEndAudit({ ...ended, why: 'left' }, { ...one, task })?.detail).toMatch(/no client reconnected/);
 });
 
 test('a node says nothing of the tasks of others', () => {
@@ -24,10 +24,10 @@ test('in a container that is of no task, the container and its node are named', 
   expect(shellEndAudit({ ...rest, container: 'db' }, { ...one, task: undefined })).toEqual({
     action: 'container.execEnd',
     target: { kind: 'container', name: 'db' },
-    detail: 'on worker-1: the shell of user:ada ended: with code 3',
+    detail: 'on worker-1: exec session of user:ada ended: exit code 3',
     detailParts: [
       { code: 'onNode', params: { what: 'worker-1' } },
-      { code: 'text', params: { what: 'the shell of user:ada ended: with code 3' } },
+      { code: 'text', params: { what: 'exec session of user:ada ended: exit code 3' } },
     ],
   });
 });

@@ -13,12 +13,12 @@ interface Teller {
 /** The end of a shell as the audit tells it; undefined for a task that is not the node's: it has nothing to say of it. */
 export function shellEndAudit(ended: ShellEnded, { nodeId, node, task }: Teller): AuditDraft | undefined {
   const how = {
-    exit: `with code ${String(ended.exitCode ?? 0)}`,
+    exit: `exit code ${String(ended.exitCode ?? 0)}`,
     closed: 'closed',
-    left: 'nobody came back to it',
-    stopped: 'the node restarted its Skep',
+    left: 'no client reconnected',
+    stopped: 'the agent restarted',
   }[ended.why];
-  const detail = `the shell of ${ended.ownerName} ended: ${how}`;
+  const detail = `exec session of ${ended.ownerName} ended: ${how}`;
   if (ended.container !== undefined) {
     return {
       action: 'container.execEnd',

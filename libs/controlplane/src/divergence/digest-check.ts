@@ -69,7 +69,7 @@ export class DigestCheck {
       this.#judged.add(key);
       log.error(
         { nodeId, logIndex, digest: byNode.get(nodeId), digestOfOthers: verdict.digest },
-        'the state of a manager differs from that of the others at the same log index; it is told to stop',
+        'the state of a manager has diverged from the others at the same log index; stopping that manager',
       );
       this.#ports.diverged(nodeId, logIndex, verdict);
     }

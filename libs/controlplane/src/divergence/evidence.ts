@@ -64,9 +64,9 @@ function refusal(message: string): SwarmError {
 function messageOf({ raftDir, nodeId, logIndex }: Divergence): string {
   const folder = join(raftDir, FOLDER);
   return (
-    `the state of this manager differs from that of the others at log index ${String(logIndex)}, so it has stopped. ` +
-    `Nothing of the cluster is lost: the others go on. The evidence is in ${folder} (${REPORT} and the state), the log in ` +
-    `${join(raftDir, 'wal')}; keep a copy for a bug report. To make this host a manager again: on another manager ` +
-    `"swarm node rm --force ${nodeId}", here "swarm leave --force", then join with a manager token`
+    `this manager has stopped because its state diverged from the other managers at log index ${String(logIndex)}. ` +
+    `No cluster data is lost: the other managers keep running. Diagnostics are in ${folder} (${REPORT} and the state), and the Raft log is in ` +
+    `${join(raftDir, 'wal')}; keep a copy for a bug report. To make this host a manager again, run ` +
+    `"swarm node rm --force ${nodeId}" on another manager and "swarm leave --force" on this host, then join with a manager token`
   );
 }

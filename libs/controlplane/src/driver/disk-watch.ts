@@ -18,9 +18,9 @@ export interface DiskWatchOptions {
 const ASK_AGAIN_TICKS = 600;
 
 const SAID: Readonly<Record<DiskState, string>> = {
-  ok: 'the disk of the log takes writes again; this manager may lead again',
-  slow: 'the disk of the log stalls; this manager hands its leadership over if another one keeps up',
-  full: 'the disk of the log is full; this manager cannot lead until there is room',
+  ok: 'the Raft log disk has recovered; this manager can be leader again',
+  slow: 'the Raft log disk is slow; this manager transfers leadership if another manager is up to date',
+  full: 'the Raft log disk is full; this manager cannot be leader until space is freed',
 };
 
 /**

@@ -56,9 +56,12 @@ export class GroupAdmin {
       return;
     }
     if (this.#admitted === undefined) {
-      throw new SwarmError('unavailable', 'this manager is just starting; try again');
+      throw new SwarmError('unavailable', 'this manager is still starting; try again');
     }
-    throw new SwarmError('permission_denied', `node ${nodeId} is not to be a manager; promote it first`);
+    throw new SwarmError(
+      'permission_denied',
+      `node ${nodeId} does not have the manager role; promote it first`,
+    );
   }
 
   /** Answers a question of another manager. */
@@ -78,7 +81,10 @@ export class GroupAdmin {
     }
     this.#assertAdmitted(peer.nodeId);
     const joining: Member = { raftId: this.#options.newRaftId(), nodeId: peer.nodeId, addr: request.addr };
-    this.#options.logger.info({ peer: peer.nodeId, addr: request.addr }, 'a manager asked to join');
+    this.#options.logger.info(
+      { peer: peer.nodeId, addr: request.addr },
+      'received a join request from a manager',
+    );
     await this.#change({ kind: 'change', change: planJoin(node.membership, joining) });
     return { raftId: joining.raftId, members: [...node.membership.members] };
   }
@@ -126,11 +132,14 @@ export class GroupAdmin {
     const isDone = (): boolean => {
       const status = node.status();
       if (status.term !== term && status.applied < logIndex) {
-        throw new SwarmError('unavailable', 'the leadership changed before the membership change was made');
+        throw new SwarmError('unavailable', 'the leader changed before the membership change was applied');
       }
       return status.applied >= logIndex && !isJoint(status.membership);
     };
-    const late = ['deadline_exceeded', 'the membership change was not confirmed in time'] as const;
+    const late = [
+      'deadline_exceeded',
+      'timed out waiting for the membership change to be committed',
+    ] as const;
     loop.requests.add(MEMBERSHIP_TICKS, { isDone, answer, late });
     loop.schedule();
   }
@@ -155,13 +164,13 @@ export class GroupAdmin {
       return;
     }
     if (target === undefined || !voters.some((item) => item.raftId === target)) {
-      throw new SwarmError('failed_precondition', 'no other manager can take over the leadership');
+      throw new SwarmError('failed_precondition', 'no other manager can become the leader');
     }
     node.transferLeadership(target);
     loop.requests.add(TRANSFER_TICKS, {
       isDone: () => node.term > term && node.leaderId !== 0 && node.leaderId !== node.raftId,
       answer,
-      late: ['deadline_exceeded', 'the other manager did not take over the leadership in time'],
+      late: ['deadline_exceeded', 'the leadership transfer timed out'],
     });
     loop.schedule();
   }
@@ -211,10 +220,13 @@ export class GroupAdmin {
     told
       .then(
         () => {
-          logger.info({ addr }, 'told the managers the new address of this one');
+          logger.info({ addr }, "sent this manager's new address to the other managers");
         },
         (error: unknown) => {
-          logger.warn({ err: error }, 'could not tell the managers the new address; trying again');
+          logger.warn(
+            { err: error },
+            "failed to send this manager's new address to the other managers; retrying",
+          );
         },
       )
       .finally(() => {

@@ -23,7 +23,7 @@ export interface JoinGroupOptions {
 export async function joinGroup(options: JoinGroupOptions): Promise<ManagerAnswer> {
   const { peers, advertiseAddr, clusterId, tls, logger } = options;
   let hint: string | undefined;
-  let reason = 'no manager is known';
+  let reason = 'no manager address is available';
   for (let attempt = 0; attempt < ATTEMPTS_MAX && peers.length > 0; attempt += 1) {
     const addr = hint ?? peers[attempt % peers.length] ?? '';
     try {
@@ -33,7 +33,7 @@ export async function joinGroup(options: JoinGroupOptions): Promise<ManagerAnswe
         throw error;
       }
       reason = errorMessage(error);
-      logger.info({ addr, reason }, 'a manager could not take this one in yet');
+      logger.info({ addr, reason }, 'failed to join through a manager; retrying');
       const leaderAddr = isSwarmError(error, 'not_leader') ? error.details['leaderAddr'] : undefined;
       hint = typeof leaderAddr === 'string' && leaderAddr !== addr ? leaderAddr : undefined;
     }
@@ -41,5 +41,5 @@ export async function joinGroup(options: JoinGroupOptions): Promise<ManagerAnswe
       await new Promise((resolve) => setTimeout(resolve, ATTEMPT_DELAY_MS));
     }
   }
-  throw new SwarmError('unavailable', `no manager took this one in: ${reason}`);
+  throw new SwarmError('unavailable', `failed to join the Raft group: ${reason}`);
 }

@@ -52,13 +52,13 @@ export class KeyRotation {
         keys.forgetOldKeys(dataDir);
         logger.info(
           { keyId },
-          'log and snapshots are sealed with the new data key; the old one is forgotten',
+          're-encrypted the Raft log and snapshots with the new data key; deleted the old key',
         );
       }
     } catch (error) {
       logger.warn(
         { keyId, err: errorMessage(error) },
-        'could not seal everything with the new data key; the old one is kept, and the next start tries again',
+        'failed to re-encrypt with the new data key; keeping the old key and retrying at the next start',
       );
     }
   }

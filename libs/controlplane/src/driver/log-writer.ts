@@ -147,7 +147,7 @@ export class LogWriter {
     this.#writeCount += 1;
     const durMs = Math.round(nowMs - startedMs);
     if (durMs > SLOW_WRITE_MS) {
-      this.#options.logger.warn({ durMs }, 'the disk was slow to write the log');
+      this.#options.logger.warn({ durMs }, 'slow write to the Raft log');
     }
   }
 

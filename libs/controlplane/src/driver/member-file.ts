@@ -40,7 +40,7 @@ export function readMemberFile(dataDir: string): MemberFile | undefined {
   if (!parsed.success) {
     throw new SwarmError(
       'data_loss',
-      `${path} is damaged; put back a copy, or remove this manager and join again`,
+      `${path} is corrupt; restore a copy, or remove this manager and join it again`,
     );
   }
   return parsed.data;

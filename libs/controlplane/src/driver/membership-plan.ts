@@ -41,10 +41,7 @@ export function planMembershipRequest(view: MembershipView, request: MembershipR
   }
   if (!isVoter(next.value, view.leaderId)) {
     // It would stop leading the moment it knows, and whoever should follow it might not know yet.
-    throw new SwarmError(
-      'failed_precondition',
-      'this manager leads and cannot take itself out; hand the leadership over first',
-    );
+    throw new SwarmError('failed_precondition', 'the leader cannot remove itself; transfer leadership first');
   }
   assertQuorumRemains(view, next.value);
   return change;
@@ -82,8 +79,8 @@ function assertQuorumRemains(view: MembershipView, next: Membership): void {
   if (losesVoter && reachable < needed) {
     throw new SwarmError(
       'failed_precondition',
-      `this would leave ${String(next.voters.length)} managers of which ${String(reachable)} can be reached, and ` +
-        `${String(needed)} are needed; bring an unreachable manager back, or remove it first`,
+      `this would leave ${String(next.voters.length)} managers with ${String(reachable)} reachable, but ` +
+        `quorum requires ${String(needed)}; bring an unreachable manager back online, or remove it first`,
     );
   }
 }

@@ -79,7 +79,7 @@ class RaftClient implements RaftHandle {
 
   async start(options: RaftStartOptions): Promise<void> {
     if (this.#worker !== undefined) {
-      throw new SwarmError('failed_precondition', 'this Raft handle was started before; make a new one');
+      throw new SwarmError('failed_precondition', 'this Raft client was already started; create a new one');
     }
     const { port1, port2 } = new MessageChannel();
     this.channels.attach(port1);
@@ -100,7 +100,7 @@ class RaftClient implements RaftHandle {
       );
     });
     worker.on('exit', () => {
-      this.#fail(new SwarmError('unavailable', 'the Raft thread has ended'));
+      this.#fail(new SwarmError('unavailable', 'the Raft thread has exited'));
     });
     await new Promise<void>((resolve, reject) => {
       this.#starting = { resolve, reject };
@@ -199,7 +199,7 @@ class RaftClient implements RaftHandle {
     return new Promise((resolve, reject) => {
       const timer = setTimeout(() => {
         this.#proposals.delete(id);
-        const message = `the managers did not confirm the change within ${String(timeoutMs)} ms; it may still be made`;
+        const message = `the managers did not confirm the change within ${String(timeoutMs)} ms; it may still be applied`;
         reject(new SwarmError('deadline_exceeded', message));
       }, timeoutMs);
       this.#proposals.set(id, { resolve, reject, timer });
@@ -217,7 +217,7 @@ class RaftClient implements RaftHandle {
       );
     }
     return this.#proposals.size >= PROPOSALS_MAX
-      ? new SwarmError('resource_exhausted', 'too many changes wait to be confirmed; try again')
+      ? new SwarmError('resource_exhausted', 'too many changes are waiting to be committed; try again')
       : undefined;
   }
 
@@ -261,7 +261,7 @@ class RaftClient implements RaftHandle {
       return;
     }
     this.#onSnapshotNeeded(logIndex).then(answer, (error: unknown) => {
-      this.#logger.error({ err: error, logIndex }, 'could not make a snapshot');
+      this.#logger.error({ err: error, logIndex }, 'failed to create a snapshot');
       answer(undefined);
     });
   }
@@ -346,7 +346,7 @@ class RaftClient implements RaftHandle {
     this.#isStopping = true;
     const ended = once(worker, 'exit');
     const late = setTimeout(() => {
-      this.#logger.warn('the Raft thread did not stop in time; ending it');
+      this.#logger.warn('the Raft thread did not stop in time; terminating it');
       void worker.terminate();
     }, STOP_TIMEOUT_MS);
     await this.#ask({ op: 'stop' }).catch(() => undefined);

@@ -174,7 +174,7 @@ describe('three managers over TLS', { timeout: 90_000 }, () => {
     await leader.handle.changeMembership({ kind: 'remove', nodeId: gone });
     expect(leader.handle.status().members).toHaveLength(2);
     const itself = await errorOf(leader.handle.changeMembership({ kind: 'remove', nodeId: leader.nodeId }));
-    expect(itself.message).toContain('hand the leadership over first');
+    expect(itself.message).toContain('transfer leadership first');
     const removed = group.members.get(gone);
     await until('it knows', () => removed?.handle.status().isRemoved === true);
     await leader.handle.propose(Buffer.from('x'), TIMEOUT);
@@ -195,7 +195,7 @@ describe('three managers over TLS', { timeout: 90_000 }, () => {
     });
     const refused = await errorOf(leader.handle.changeMembership({ kind: 'demote', nodeId: live }));
     expect(refused.code).toBe('failed_precondition');
-    expect(refused.message).toContain('2 managers of which 1 can be reached, and 2 are needed');
+    expect(refused.message).toContain('2 managers with 1 reachable, but quorum requires 2');
     await leader.handle.changeMembership({ kind: 'remove', nodeId: away });
     await leader.handle.changeMembership({ kind: 'demote', nodeId: live });
     await leader.handle.propose(Buffer.from('alone'), TIMEOUT);

@@ -131,7 +131,7 @@ export class RaftLoop {
     if (this.#ticksWithoutLeadership > this.#options.electionTicks * 2 && this.#proposals.size > 0) {
       const lost = new SwarmError(
         'unavailable',
-        'this manager lost the leadership before the change was confirmed; it may or may not have been made',
+        'this manager lost leadership before the change was confirmed; it may or may not have been applied',
       );
       this.#reject(this.#proposals.takeAll(), lost);
     }
@@ -190,7 +190,7 @@ export class RaftLoop {
     if (error.code === 'unavailable' && this.disk === 'full') {
       return new SwarmError(
         'unavailable',
-        `${error.message}; the disk of this manager is full, make room on it`,
+        `${error.message}; the disk of this manager is full, free some space on it`,
       );
     }
     const leader = this.#node.membership.members.find((item) => item.raftId === this.#node.leaderId);
@@ -290,7 +290,7 @@ export class RaftLoop {
     this.#node.pauseHandOut(this.#deliveries.isFull);
     this.#options.post({ op: 'committed', packed, snapshot: undefined, resolved });
     if (lost.length > 0) {
-      const replaced = 'another change was committed in the place of this one; it was not made';
+      const replaced = 'the change was not applied: another change was committed at its log index';
       this.#reject(lost, new SwarmError('unavailable', replaced));
     }
   }
@@ -300,7 +300,7 @@ export class RaftLoop {
       this.#gathering.flush();
       const { meta, data } = ready.snapshot;
       const { logIndex } = meta;
-      this.#options.logger.info({ logIndex, sizeBytes: data.length }, 'installed a snapshot of the leader');
+      this.#options.logger.info({ logIndex, sizeBytes: data.length }, 'installed a snapshot from the leader');
       const packed = packEntries([]);
       // Copied, not transferred: the core may still need it.
       const copy = { logIndex, data: new Uint8Array(data) };

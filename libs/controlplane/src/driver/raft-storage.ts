@@ -45,7 +45,10 @@ export async function openStorage(
   const newest = snapshots.loadNewest();
   const { wal, image } = await Wal.open({ folder: join(options.dataDir, 'wal'), keys });
   if (wal.repairedBytes > 0) {
-    logger.warn({ bytes: wal.repairedBytes }, 'wiped the tail of the log that a crash had cut short');
+    logger.warn(
+      { bytes: wal.repairedBytes },
+      'truncated an incomplete record that a crash left at the end of the Raft log',
+    );
   }
   const entries = image.entriesAfter(newest?.meta);
   const reset = image.resetTo(newest?.meta);
@@ -125,11 +128,11 @@ function assertOwnFolder(
   if (file === undefined && !isEmpty) {
     throw new SwarmError(
       'data_loss',
-      `${dataDir} holds a log and no member.json; restore the folder from a backup`,
+      `${dataDir} contains a Raft log but no member.json; restore the directory from a backup`,
     );
   }
   if (file === undefined && (origin.kind === 'restart' || origin.kind === 'forceNewCluster')) {
-    throw new SwarmError('failed_precondition', `${dataDir} holds no manager state to start from`);
+    throw new SwarmError('failed_precondition', `${dataDir} contains no manager state`);
   }
 }
 

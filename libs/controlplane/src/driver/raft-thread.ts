@@ -173,7 +173,7 @@ class RaftThread {
         if (!this.#isRemoved) {
           this.#logger.error(
             {},
-            'the cluster goes on without this manager: it takes no more changes and leads nobody',
+            'this manager was removed from the cluster; it no longer accepts changes and cannot be leader',
           );
           this.#removal.set({ isLastLeader: this.#ledTerm === this.#node.term });
           this.#standDown();
@@ -281,7 +281,7 @@ class RaftThread {
     if (signature !== this.#lastSignature || this.#ticks % STATUS_REPEAT_TICKS === 0) {
       if (signature !== this.#lastSignature) {
         const { term, role, leader } = status;
-        this.#logger.info({ term, role, leader: leader?.nodeId }, 'the state of the group changed');
+        this.#logger.info({ term, role, leader: leader?.nodeId }, 'Raft state changed');
       }
       this.#lastSignature = signature;
       post({ op: 'status', status });
@@ -351,7 +351,7 @@ class RaftThread {
   }
 
   #setAddress(addr: string): void {
-    this.#logger.info({ addr, was: this.#self.addr }, 'this manager has another address');
+    this.#logger.info({ addr, was: this.#self.addr }, 'the address of this manager changed');
     this.#self = { ...this.#self, addr };
     this.#ownAddress.set(addr);
     this.#transport.reconnect();

@@ -48,11 +48,7 @@ export class ReadRequests {
       this.#waiting.set(id, ticks + 1);
       if (ticks >= TIMEOUT_TICKS) {
         this.#waiting.delete(id);
-        this.#answer(
-          id,
-          0,
-          new SwarmError('unavailable', 'the managers have no leader that a majority follows'),
-        );
+        this.#answer(id, 0, new SwarmError('unavailable', 'the cluster has no leader with a quorum'));
       } else if (ticks > 0 && ticks % RETRY_TICKS === 0) {
         this.#ask(id);
       }

@@ -97,7 +97,7 @@ export class SnapshotKeeper {
         }
         // The log still holds everything; it only grows until a later snapshot finds room.
         this.#notBefore = logIndex + Math.ceil(this.#options.intervalEntries / 10);
-        logger.error({ logIndex, err: error }, 'could not save a snapshot: the disk is full');
+        logger.error({ logIndex, err: error }, 'failed to save a snapshot: the disk is full');
       } finally {
         this.#isSaving = false;
       }

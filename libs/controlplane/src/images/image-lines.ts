@@ -39,7 +39,7 @@ export class ImageLines {
   accept(channel: Channel): void {
     const nodeId = channel.peer?.nodeId ?? '';
     if ([...this.all()].filter((line) => line.nodeId === nodeId).length >= LINES_PER_NODE_MAX) {
-      channel.close(1013, `a node may ask for ${String(LINES_PER_NODE_MAX)} images at once`);
+      channel.close(1013, `a node may request at most ${String(LINES_PER_NODE_MAX)} images at a time`);
       return;
     }
     this.#lastId += 1;
@@ -55,7 +55,7 @@ export class ImageLines {
     channel.onFrame((frame) => {
       questions += 1;
       if (questions > QUESTIONS_MAX) {
-        channel.close(1008, 'too many questions; connect again');
+        channel.close(1008, 'too many requests; reconnect');
         return;
       }
       clearTimeout(timer);
@@ -67,6 +67,6 @@ export class ImageLines {
 
 function closeLater(channel: Channel): NodeJS.Timeout {
   return setTimeout(() => {
-    channel.close(1000, 'no question came');
+    channel.close(1000, 'idle timeout');
   }, IDLE_MS).unref();
 }

@@ -82,7 +82,7 @@ test('an image is nowhere only once every node has told, and one that is down ha
   has('n2', anImage('a'));
   expect(find(lineOf('n1'), 'app', search)).toMatchObject({ t: 'nodes' });
   cluster.run((tx) => tx.patch('node', 'n2', { status: { state: 'down', addr: '' } }));
-  expect(() => find(lineOf('n1'), 'app', search)).toThrow('no node has app any more');
+  expect(() => find(lineOf('n1'), 'app', search)).toThrow('image app is no longer on any node');
 });
 
 test('a node that never tells is waited for no longer than it takes', () => {

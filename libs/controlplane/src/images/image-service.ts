@@ -70,10 +70,7 @@ export class ImageService {
     try {
       return this.answer(line, decodeFrame(ImageQuestion, frame));
     } catch (error) {
-      this.#ports.log.debug(
-        { nodeId: line.nodeId, err: errorMessage(error) },
-        'a question about images was refused',
-      );
+      this.#ports.log.debug({ nodeId: line.nodeId, err: errorMessage(error) }, 'rejected an image request');
       return { t: 'refused', error: toWireError(error) };
     }
   }
@@ -164,7 +161,7 @@ export class ImageService {
       case 'giveUp':
         throw new SwarmError(
           'not_found',
-          `no node has ${name.text} any more, and its registry does not give it`,
+          `image ${name.text} is no longer on any node and cannot be pulled from its registry`,
           { details: { reason: 'image.gone', params: { ref: name.text } } },
         );
     }

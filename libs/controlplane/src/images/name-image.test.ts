@@ -45,7 +45,7 @@ test('a name of several images is refused with who has which, and what to do', (
   const copies = [aCopy('n2', 'aaaaaaaaaaaaaaaa'), aCopy('n1', 'aaaaaaaaaaaaaaaa'), aCopy('n3', 'b')];
   const title = (id: string): string => `host-${id}`;
   expect(() => nameImage(readImageName('app'), copies, title)).toThrow(
-    'app means different images on different nodes: aaaaaaaaaaaa on host-n1, host-n2; b on host-n3; ' +
-      'name it by its digest, or give all nodes the one you mean: swarm image push --from NODE --all-nodes app',
+    'app refers to different images on different nodes: aaaaaaaaaaaa on host-n1, host-n2; b on host-n3; ' +
+      'specify the image by digest, or copy the correct one to all nodes: swarm image push --from NODE --all-nodes app',
   );
 });

@@ -50,8 +50,8 @@ export function ambiguousImage(
   const images = some(each, NAMESAKES_TOLD_MAX, '; ');
   return new SwarmError(
     'failed_precondition',
-    `${text} means different images on different nodes: ${images}; ` +
-      `name it by its digest, or give all nodes the one you mean: swarm image push --from NODE --all-nodes ${text}`,
+    `${text} refers to different images on different nodes: ${images}; ` +
+      `specify the image by digest, or copy the correct one to all nodes: swarm image push --from NODE --all-nodes ${text}`,
     { details: { reason: 'image.ambiguous', params: { ref: text, images } } },
   );
 }

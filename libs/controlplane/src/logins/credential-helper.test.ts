@@ -38,8 +38,8 @@ test('an identity token is told by its user name', async () => {
 
 test.each([
   ['a refusal', 'echo "credentials not found in native keychain"; exit 1', /keychain$/],
-  ['silence', 'exit 3', /ended with 3$/],
-  ['something else', 'echo secret-looking text', /its answer is no login$/],
+  ['silence', 'exit 3', /exited with code 3$/],
+  ['something else', 'echo secret-looking text', /its output is not valid credentials$/],
 ])('%s is told in the words of the helper', async (_, script, expected) => {
   install('failing', script);
   await expect(askHelper('failing', 'registry.example.com')).rejects.toThrow(expected);
@@ -47,6 +47,6 @@ test.each([
 
 test('one that is not there is named', async () => {
   await expect(askHelper('nosuch', 'registry.example.com')).rejects.toThrow(
-    'docker-credential-nosuch gave no login: it is not installed',
+    'docker-credential-nosuch returned no credentials: it is not installed',
   );
 });

@@ -31,11 +31,12 @@ export async function askHelper(name: string, registry: string): Promise<Registr
   if (code !== 0) {
     // Helpers say on the standard output why they refuse.
     const why = output.trim().split('\n')[0]?.slice(0, 200) ?? '';
-    throw refusal(program, why === '' ? `it ended with ${String(code ?? 'a signal')}` : why);
+    const exit = code === null ? 'it was killed by a signal' : `it exited with code ${String(code)}`;
+    throw refusal(program, why === '' ? exit : why);
   }
   const answer = HelperAnswer.safeParse(parseJson(output));
   if (!answer.success) {
-    throw refusal(program, 'its answer is no login');
+    throw refusal(program, 'its output is not valid credentials');
   }
   const { Username, Secret } = answer.data;
   return Username === TOKEN_USER ? { identityToken: Secret } : { username: Username, password: Secret };
@@ -74,7 +75,7 @@ function run(program: string, input: string): Promise<Ended> {
 }
 
 function refusal(program: string, why: string): SwarmError {
-  return new SwarmError('failed_precondition', `${program} gave no login: ${why}`);
+  return new SwarmError('failed_precondition', `${program} returned no credentials: ${why}`);
 }
 
 function parseJson(text: string): unknown {

@@ -55,10 +55,12 @@ const credentials = { username: 'ada', password: 'pw' };
 test('the login goes to the node that has to pull, and to no other', async () => {
   const { ask, run } = aCluster([{ credentials }]);
   expect(await ask()).toEqual({ t: 'login', login: { id: 'l0', credentials } });
-  await expect(ask({}, 'n2')).rejects.toThrow('no task of this node needs');
-  await expect(ask({ image: 'registry.example.com/other' })).rejects.toThrow('no task of this node needs');
+  await expect(ask({}, 'n2')).rejects.toThrow('no task on this node currently needs');
+  await expect(ask({ image: 'registry.example.com/other' })).rejects.toThrow(
+    'no task on this node currently needs',
+  );
   run((tx) => tx.patch('task', 't1', { desiredState: 'shutdown' }));
-  await expect(ask()).rejects.toThrow('no task of this node needs');
+  await expect(ask()).rejects.toThrow('no task on this node currently needs');
 });
 
 test('after a refusal the next one is given, until none is left', async () => {

@@ -54,7 +54,7 @@ export class LoginService {
     try {
       return await this.answer(nodeId, decodeFrame(PullLoginRequest, frame));
     } catch (error) {
-      this.#ports.log.info({ nodeId, err: errorMessage(error) }, 'no login was given');
+      this.#ports.log.info({ nodeId, err: errorMessage(error) }, 'failed to provide registry credentials');
       return { t: 'refused', error: toWireError(error) };
     }
   }
@@ -74,7 +74,10 @@ export class LoginService {
       };
       try {
         const credentials = login.credentials ?? (await this.#fromHelper(login));
-        this.#ports.log.debug({ nodeId, taskId: request.taskId, loginId: login.id }, 'login was given');
+        this.#ports.log.debug(
+          { nodeId, taskId: request.taskId, loginId: login.id },
+          'sent registry credentials',
+        );
         this.#ports.audit(use);
         return { t: 'login', login: { id: login.id, credentials } };
       } catch (error) {
@@ -100,7 +103,7 @@ export class LoginService {
         !isTerminalState(task.status.state) &&
         compareTaskStates(task.desiredState, 'running') <= 0;
       if (!isNeeded) {
-        throw new SwarmError('permission_denied', `no task of this node needs ${image} now`);
+        throw new SwarmError('permission_denied', `no task on this node currently needs ${image}`);
       }
       return loginsFor(tx, { serviceId: task.serviceId, image }).filter(({ id }) => !refused.includes(id));
     });

@@ -187,7 +187,7 @@ describe('restarts', () => {
       const loop = crashLoopOf(cluster.tasks(id)[0]!, cluster.nowMs);
       expect(loop?.count).toBeGreaterThanOrEqual(8);
       expect(cluster.nowMs - loop!.sinceMs).toBeGreaterThan(20_000);
-      expect(looping).toEqual([expect.stringMatching(/^web\.1: ended 3 times within 6/)]);
+      expect(looping).toEqual([expect.stringMatching(/^web\.1: exited 3 times in 6/)]);
     },
   );
 
@@ -219,8 +219,8 @@ describe('restarts', () => {
     expect(tasks.filter((task) => task.status.reason?.code === 'run.maxattempts')).toHaveLength(1);
     // Each event names whom it is about: the feed shows many services side by side.
     expect(messages.filter((message) => message.startsWith('web.1: '))).toHaveLength(5);
-    expect(messages).toContainEqual(expect.stringMatching(/^web\.1: ended 3 times within/));
-    expect(messages).toContain('web: gave up after 3 attempts');
+    expect(messages).toContainEqual(expect.stringMatching(/^web\.1: exited 3 times in/));
+    expect(messages).toContain('web: stopped restarting after 3 attempts');
   });
 
   test.each([

@@ -195,7 +195,7 @@ export class ControlLoops {
       picker: this.#picker,
       newId: this.#ports.newId,
       onProblem: (problem) => {
-        this.#ports.log.warn(problem, 'nothing left to allocate');
+        this.#ports.log.warn(problem, 'allocation failed');
       },
     });
   }
@@ -207,7 +207,10 @@ export class ControlLoops {
       return;
     }
     this.#failures += 1;
-    this.#ports.log.debug({ failures: this.#failures }, 'a turn was overtaken; looking at everything anew');
+    this.#ports.log.debug(
+      { failures: this.#failures },
+      'reconcile pass was not committed; starting a full reconciliation',
+    );
     this.#rebuild();
   }
 

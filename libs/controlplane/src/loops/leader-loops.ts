@@ -32,9 +32,9 @@ export function leaderLoops(ports: LoopPorts, timers: Timers = processTimers): L
           () => !isRefused,
           (error: unknown) => {
             if (isSwarmError(error)) {
-              ports.log.debug({ code: error.code, err: error.message }, 'the loops could not write');
+              ports.log.debug({ code: error.code, err: error.message }, 'the control loops failed to write');
             } else {
-              ports.log.error({ err: errorMessage(error) }, 'a turn of the loops failed');
+              ports.log.error({ err: errorMessage(error) }, 'reconcile pass failed');
             }
             return false;
           },
@@ -44,7 +44,7 @@ export function leaderLoops(ports: LoopPorts, timers: Timers = processTimers): L
           onDone(isOk);
         })
         .catch((error: unknown) => {
-          ports.log.error({ err: errorMessage(error) }, 'the loops failed');
+          ports.log.error({ err: errorMessage(error) }, 'the control loops failed');
         });
     },
   });

@@ -34,7 +34,7 @@ test('the history travels with the state, and a version without histories reads 
 
 test('a wrong passphrase is told from damage', async () => {
   const file = await sealBackup(state, about, PASSPHRASE);
-  await expect(openBackup(file, 'another passphrase')).rejects.toThrow(/passphrase: it is not the one/);
+  await expect(openBackup(file, 'another passphrase')).rejects.toThrow(/passphrase: incorrect passphrase/);
   for (const at of [12, 40, Math.floor(file.length / 2), file.length - 1]) {
     const damaged = Buffer.from(file);
     damaged[at] = (damaged[at] ?? 0) ^ 1;
@@ -45,12 +45,14 @@ test('a wrong passphrase is told from damage', async () => {
 });
 
 test('what is no backup, or a newer one, is refused by name', async () => {
-  await expect(openBackup(Buffer.from('something else entirely'), PASSPHRASE)).rejects.toThrow(/no backup/);
+  await expect(openBackup(Buffer.from('something else entirely'), PASSPHRASE)).rejects.toThrow(
+    /not a cluster backup/,
+  );
   const file = await sealBackup(state, about, PASSPHRASE);
   const newer = Buffer.from(file.subarray(0, file.length - 32));
   newer.write('"version":9', newer.indexOf('"version":1'));
   const summed = Buffer.concat([newer, createHash('sha256').update(newer).digest()]);
-  await expect(openBackup(summed, PASSPHRASE)).rejects.toThrow(/form 9/);
+  await expect(openBackup(summed, PASSPHRASE)).rejects.toThrow(/format 9/);
 });
 
 test('a short passphrase is refused', async () => {
@@ -70,7 +72,9 @@ test('a piece of a volume opens as that piece alone', async () => {
     { clusterId: 'c2' },
     { createdAtMs: 8 },
   ]) {
-    await expect(openVolumePart(file, key, { ...wanted, ...other })).rejects.toThrow(/another one lies/);
+    await expect(openVolumePart(file, key, { ...wanted, ...other })).rejects.toThrow(
+      /replaced by a different one/,
+    );
   }
-  await expect(openBackup(file, PASSPHRASE)).rejects.toThrow(/a piece of the volume data of h1/);
+  await expect(openBackup(file, PASSPHRASE)).rejects.toThrow(/part of volume data on h1/);
 });

@@ -104,7 +104,7 @@ export class BackupKey {
     if (this.#passphrase.length < BACKUP_PASSPHRASE_LENGTH_MIN) {
       throw new SwarmError(
         'invalid_argument',
-        `passphrase: it must have at least ${String(BACKUP_PASSPHRASE_LENGTH_MIN)} characters: the backup holds every secret of the cluster`,
+        `passphrase: must have at least ${String(BACKUP_PASSPHRASE_LENGTH_MIN)} characters, because the backup contains every secret of the cluster`,
       );
     }
   }
@@ -181,13 +181,13 @@ export async function openBackup(file: Uint8Array, passphrase: string): Promise<
   if (archive !== undefined) {
     throw new SwarmError(
       'invalid_argument',
-      'file: it holds volume or image data; the cluster state is in the file that ends in .backup',
+      'file: this file contains volume or image data; the cluster state is in the file that ends in .backup',
     );
   }
   if (part !== undefined) {
     throw new SwarmError(
       'invalid_argument',
-      `file: it holds a piece of the volume ${part.volume} of ${part.node}; the state of the cluster is in the file that ends in .backup`,
+      `file: this file contains part of volume ${part.volume} on ${part.node}; the cluster state is in the file that ends in .backup`,
     );
   }
   return opened;
@@ -211,7 +211,7 @@ export async function openVolumePart(
     clusterId === wanted.clusterId &&
     createdAtMs === (wanted.createdAtMs ?? createdAtMs);
   if (!isWanted) {
-    throw new SwarmError('data_loss', 'file: another one lies in its place');
+    throw new SwarmError('data_loss', 'file: the file was replaced by a different one');
   }
   return { data, isLast: part.isLast, createdAtMs };
 }
@@ -243,7 +243,7 @@ export async function openBackupFile(file: Uint8Array, secret: BackupKey): Promi
       decipher.final(),
     ]);
   } catch (error) {
-    throw new SwarmError('invalid_argument', 'passphrase: it is not the one this backup was made with', {
+    throw new SwarmError('invalid_argument', 'passphrase: incorrect passphrase for this backup', {
       cause: error,
     });
   }
@@ -258,10 +258,7 @@ function takeApart(file: Buffer): {
 } {
   const start = MAGIC.length + LENGTH_BYTES;
   if (!file.subarray(0, MAGIC.length).equals(MAGIC)) {
-    throw new SwarmError(
-      'invalid_argument',
-      'file: this is no backup of a cluster; make one with: swarm backup',
-    );
+    throw new SwarmError('invalid_argument', 'file: not a cluster backup; create one with "swarm backup"');
   }
   const body = file.subarray(0, file.length - CHECKSUM_BYTES);
   const headBytes = body.length < start ? HEADER_BYTES_MAX : body.readUInt32BE(MAGIC.length);
@@ -269,7 +266,7 @@ function takeApart(file: Buffer): {
   if (!isWhole || !sha256(body).equals(file.subarray(body.length))) {
     throw new SwarmError(
       'data_loss',
-      'file: the backup is damaged (its checksum does not fit); copy it again, or take another one',
+      'file: the backup is damaged (checksum mismatch); copy it again, or use another backup',
     );
   }
   const head = body.subarray(start, start + headBytes);
@@ -285,7 +282,7 @@ function readHeader(head: Buffer): BackupHeader {
   ) {
     throw new SwarmError(
       'unimplemented',
-      `file: the backup has form ${String(value.version)}, this version knows ${String(ARCHIVE_VERSION)}; use the version that made it`,
+      `file: the backup has format ${String(value.version)}, but this version of Skep supports format ${String(ARCHIVE_VERSION)}; use the version that created it`,
     );
   }
   return backupHeader.parse(value);

@@ -17,7 +17,10 @@ export function readClusterImage(data: Uint8Array): ClusterImage {
   store.restore(data);
   const cluster = store.view().cluster();
   if (cluster === undefined) {
-    throw new SwarmError('data_loss', 'the state holds no cluster: it was saved before the cluster was made');
+    throw new SwarmError(
+      'data_loss',
+      'the saved state contains no cluster: it was saved before the cluster was created',
+    );
   }
   const { certificatePem, keyPem } = cluster.ca;
   return {

@@ -26,7 +26,7 @@ export async function finishForcedStart(
       audit: (names: string) => ({
         action: 'cluster.force-new',
         target: { kind: 'cluster' },
-        detail: `managers given up: ${names}`,
+        detail: `removed managers: ${names}`,
       }),
     },
     (tx) =>
@@ -34,5 +34,8 @@ export async function finishForcedStart(
         .map(({ id, description }) => description?.hostname ?? id)
         .join(', '),
   );
-  options.log.warn({ givenUp: value }, 'this manager goes on alone; the others were given up');
+  options.log.warn(
+    { givenUp: value },
+    'forced a new cluster with this manager only; removed the other managers',
+  );
 }

@@ -41,7 +41,7 @@ export class KeyLock {
       .catch((error: unknown) => {
         log.warn(
           { err: errorMessage(error) },
-          'data key is not wrapped as the cluster wants it yet; trying again',
+          'failed to apply the autolock setting to the data key; retrying',
         );
       })
       .finally(() => {
@@ -62,7 +62,9 @@ export class KeyLock {
     this.#current = key;
     log.info(
       {},
-      key === undefined ? 'data key is on disk as it is' : 'data key on disk is wrapped by the unlock key',
+      key === undefined
+        ? 'data key is stored unencrypted (autolock is off)'
+        : 'data key is encrypted with the unlock key',
     );
   }
 

@@ -16,25 +16,23 @@ export function managerAdvice(managers: readonly AdvisedManager[]): readonly str
   const advice: string[] = [];
   if (total === 2) {
     advice.push(
-      'two managers are worse than one: when either is lost, nothing can be changed any more. Add a third (swarm join-token manager), or demote one (swarm node demote)',
+      'two managers have no fault tolerance: if either fails, the cluster loses quorum. Add a third (swarm join-token manager), or demote one (swarm node demote)',
     );
   } else if (total > 2 && total % 2 === 0) {
     advice.push(
-      `${String(total)} managers bear the loss of no more than ${String(total - 1)} do. Add one more (swarm node promote), or demote one (swarm node demote)`,
+      `${String(total)} managers tolerate no more failures than ${String(total - 1)}. Add one (swarm node promote), or demote one (swarm node demote)`,
     );
   }
   if (total > 7) {
-    advice.push(
-      `${String(total)} managers make every change slower; three or five are enough for any cluster`,
-    );
+    advice.push(`${String(total)} managers slow down every change; three or five are enough for any cluster`);
   }
   for (const name of lost) {
     advice.push(
-      `${name} does not answer. Bring it back, or take it out and join another in its place: swarm node rm --force ${name}`,
+      `${name} is unreachable. Bring it back online, or remove it and join a replacement: swarm node rm --force ${name}`,
     );
   }
   if (lost.length > 0 && spare === 0) {
-    advice.push('no further manager may be lost: with one less nothing can be changed any more');
+    advice.push('no fault tolerance left: if another manager fails, the cluster loses quorum');
   }
   return advice;
 }

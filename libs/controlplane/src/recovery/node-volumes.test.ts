@@ -103,6 +103,6 @@ test('an agent that does not know volumes is named and asked nothing', () => {
   });
   expect(() => {
     assertVolumesKnown(tx);
-  }).toThrow(/that of worker-1: upgrade Skep there/);
-  expect(() => volumes.save('n1', 'data')).toThrow(/worker-1 has a Skep that gives no volumes/);
+  }).toThrow(/on all nodes: upgrade worker-1, then/);
+  expect(() => volumes.save('n1', 'data')).toThrow(/Skep on worker-1 is too old for volume backups/);
 });

@@ -39,7 +39,7 @@ export function assertVolumesKnown(tx: ReadTx): void {
   if (old.length > 0) {
     throw new SwarmError(
       'failed_precondition',
-      `volumes in backups need a newer Skep than that of ${old.join(', ')}: upgrade Skep there, then try again`,
+      `volume backups require a newer version of Skep on all nodes: upgrade ${old.join(', ')}, then try again`,
       { details: { nodes: old } },
     );
   }
@@ -52,7 +52,7 @@ export function nodeVolumes(ports: Ports): NodeVolumes {
       title: nodeTitle(tx, nodeId),
     }));
     if (node === undefined) {
-      throw new SwarmError('not_found', `there is no node ${nodeId}`);
+      throw new SwarmError('not_found', `node ${nodeId} not found`);
     }
     if (node.status.state !== 'ready') {
       throw new SwarmError('unavailable', `${title} is ${node.status.state}`);
@@ -60,7 +60,7 @@ export function nodeVolumes(ports: Ports): NodeVolumes {
     if (!givesVolumes(node)) {
       throw new SwarmError(
         'failed_precondition',
-        `${title} has a Skep that gives no volumes: upgrade Skep there`,
+        `Skep on ${title} is too old for volume backups; upgrade that node`,
       );
     }
     return pipeOf(ports.openOnNode(nodeId, request));

@@ -203,7 +203,7 @@ describe('auto-lock', () => {
         raftDir,
         newUnlockKey((count) => new Uint8Array(count)),
       ),
-    ).toThrow(/not the one/);
+    ).toThrow(/incorrect unlock key/);
     expect(() => unlockFolder(raftDir, 'nonsense')).toThrow(/unlock key/);
     const back = await made.restart(nodeId, { keyEncryptionKey: unlockFolder(raftDir, key) });
     await eventually('it is back', () => back.status().leader !== undefined);

@@ -54,7 +54,7 @@ export function soleSurvivorEntries(stored: StoredState, self: Member): readonly
   if (!membership.members.some(({ raftId }) => raftId === self.raftId)) {
     throw new SwarmError(
       'failed_precondition',
-      'this manager is not part of the group its log tells of: it was removed. Begin from another manager, or restore a backup',
+      'this manager was removed from the cluster, according to its Raft log. Recover from another manager, or restore a backup',
     );
   }
   const known = membership.members.find(({ raftId }) => raftId === self.raftId);

@@ -18,7 +18,7 @@ export function parseUnlockKey(text: string): Uint8Array {
   if (!PATTERN.test(trimmed)) {
     throw new SwarmError(
       'invalid_argument',
-      `unlock key: this is not one; it begins with ${PREFIX} and has 43 characters after that`,
+      `unlock key: invalid format; expected ${PREFIX} followed by 43 characters`,
     );
   }
   return new Uint8Array(Buffer.from(trimmed.slice(PREFIX.length), 'base64'));
@@ -40,7 +40,7 @@ export function replaceUnlockKey(tx: WriteTx, cluster: Cluster, randomBytes: Ran
   if (cluster.unlockKey === undefined) {
     throw new SwarmError(
       'failed_precondition',
-      'managers are not locked: there is no unlock key to replace; turn the lock on with: swarm update --autolock=true',
+      'autolock is disabled, so there is no unlock key to rotate; enable it with "swarm update --autolock=true"',
     );
   }
   const unlockKey = newUnlockKey(randomBytes);

@@ -9,7 +9,7 @@ export async function untilLeading(manager: Pick<ControlPlane, 'status'>): Promi
   const deadlineMs = performance.now() + FIRST_LEADER_TIMEOUT_MS;
   while (!manager.status().isLeader) {
     if (performance.now() > deadlineMs) {
-      throw new SwarmError('unavailable', 'the new cluster has elected no leader in time');
+      throw new SwarmError('unavailable', 'timed out waiting for the new cluster to elect a leader');
     }
     await new Promise((resolve) => setTimeout(resolve, 10));
   }

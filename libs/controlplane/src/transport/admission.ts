@@ -51,10 +51,10 @@ export function admit(guest: Introduction, own: Doorkeeper): Admission {
     return refuse(CLOSE_POLICY, 'this manager is stopping');
   }
   if (guest.version !== String(RAFT_WIRE_VERSION)) {
-    return refuse(CLOSE_POLICY, `this manager speaks version ${String(RAFT_WIRE_VERSION)}`);
+    return refuse(CLOSE_POLICY, `this manager requires Raft protocol version ${String(RAFT_WIRE_VERSION)}`);
   }
   if (!Number.isSafeInteger(from) || from <= 0) {
-    return refuse(CLOSE_POLICY, 'from is not a raft id');
+    return refuse(CLOSE_POLICY, '"from" is not a valid raft id');
   }
   const known = own.members.find((member) => member.raftId === from);
   const isOfOlderGroup = begunMs !== undefined && begunMs < (own.begunMs ?? 0) && known === undefined;
@@ -62,10 +62,10 @@ export function admit(guest: Introduction, own: Doorkeeper): Admission {
     return refuse(CLOSE_REMOVED, REMOVED_REASON);
   }
   if (guest.to !== own.raftId) {
-    return refuse(CLOSE_POLICY, 'another member is at this address now');
+    return refuse(CLOSE_POLICY, 'this address belongs to another member');
   }
   if (known !== undefined && known.nodeId !== guest.nodeId) {
-    return refuse(CLOSE_POLICY, 'the certificate is not the one of this member');
+    return refuse(CLOSE_POLICY, 'the certificate does not belong to this member');
   }
   const isNews = begunMs !== undefined && (own.begunMs === undefined || begunMs > own.begunMs);
   return isNews ? { isWelcome: true, begunMs } : { isWelcome: true };

@@ -66,7 +66,7 @@ class BridgedChannel implements Channel {
     }
     this.#unsentBytes += frame.length;
     if (this.#unsentBytes > QUEUE_BYTES_MAX) {
-      this.close(CLOSE_OVERLOADED, 'too much is queued');
+      this.close(CLOSE_OVERLOADED, 'send queue is full');
       return false;
     }
     // A copy: the frame may be a part of a larger buffer, or sent on other channels as well.

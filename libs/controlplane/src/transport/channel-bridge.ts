@@ -111,8 +111,8 @@ export class ChannelBridge {
 
   #send(id: number, channel: Bridged, data: Uint8Array): void {
     if (channel.socket.bufferedAmount > QUEUE_BYTES_MAX) {
-      this.#logger.warn({ channelId: id }, 'closed a channel whose other end does not read');
-      channel.socket.close(CLOSE_OVERLOADED, 'too much is queued');
+      this.#logger.warn({ channelId: id }, 'closed a channel because the peer is not reading');
+      channel.socket.close(CLOSE_OVERLOADED, 'send queue is full');
       return;
     }
     channel.socket.send(data, () => {

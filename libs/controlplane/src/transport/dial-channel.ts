@@ -88,7 +88,7 @@ class SocketChannel implements Channel {
       this.#afterSend();
     });
     if (this.#socket.bufferedAmount > QUEUE_BYTES_MAX) {
-      this.close(CLOSE_OVERLOADED, 'too much is queued');
+      this.close(CLOSE_OVERLOADED, 'send queue is full');
       return false;
     }
     this.#wantsDrain ||= this.#socket.bufferedAmount > HIGH_WATER_BYTES;

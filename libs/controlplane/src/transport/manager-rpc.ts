@@ -62,7 +62,7 @@ export function serveManagerRequest(
     const run = async (): Promise<ManagerAnswer> => {
       const request = requestSchema.safeParse(decodeCbor(data));
       if (!request.success || peer === undefined) {
-        throw new SwarmError('invalid_argument', 'not a request between managers');
+        throw new SwarmError('invalid_argument', 'invalid manager request');
       }
       return answer(request.data, peer);
     };
@@ -99,14 +99,14 @@ export async function askManager(
   try {
     return await new Promise<ManagerAnswer>((resolve, reject) => {
       signal.addEventListener('abort', () => {
-        reject(new Error('no answer in time'));
+        reject(new Error('timed out'));
       });
       socket.on('open', () => {
         socket.send(encodeCbor(request));
       });
       socket.on('error', reject);
       socket.on('close', () => {
-        reject(new Error('the connection ended without an answer'));
+        reject(new Error('the connection closed without a response'));
       });
       socket.on('message', (data: Buffer) => {
         // What a listener throws would end the thread, not this promise.
@@ -121,7 +121,7 @@ export async function askManager(
     if (error instanceof SwarmError) {
       throw error;
     }
-    throw new SwarmError('unavailable', `manager ${target.addr} cannot be asked: ${errorMessage(error)}`, {
+    throw new SwarmError('unavailable', `request to manager ${target.addr} failed: ${errorMessage(error)}`, {
       cause: error,
     });
   } finally {

@@ -82,7 +82,7 @@ export class ManagerServer {
       this.#onUpgrade(request, socket, head);
     });
     this.#server.on('tlsClientError', (error) => {
-      options.logger.debug({ err: error }, 'refused a connection in the TLS handshake');
+      options.logger.debug({ err: error }, 'TLS handshake failed');
     });
   }
 
@@ -97,7 +97,7 @@ export class ManagerServer {
     });
     this.#server.removeAllListeners('error');
     this.#server.on('error', (error) => {
-      this.#options.logger.error({ err: error }, 'the manager port failed');
+      this.#options.logger.error({ err: error }, 'the manager port listener failed');
     });
     return this.#server.address() as AddressInfo;
   }
@@ -135,7 +135,7 @@ export class ManagerServer {
   #rulesOf(path: string): ServerPath {
     const rules = this.#options.pathOf(path);
     if (rules === undefined) {
-      throw new SwarmError('not_found', `nothing is served at ${path}`);
+      throw new SwarmError('not_found', `unknown path ${path}`);
     }
     return rules;
   }
@@ -147,7 +147,7 @@ export class ManagerServer {
     const { clusterId, tls } = this.#options;
     const peer = peerOf(socket, { clusterId, caPem: tls.caPem, takesExpired: rules.takesExpired() });
     if (peer === undefined && !rules.isOpenToAll) {
-      throw new SwarmError('unauthenticated', `${path} needs a client certificate of this cluster`);
+      throw new SwarmError('unauthenticated', `${path} requires a client certificate of this cluster`);
     }
     if (peer !== undefined && !rules.roles.includes(peer.role)) {
       throw new SwarmError('permission_denied', `a ${peer.role} may not use ${path}`);
@@ -157,7 +157,7 @@ export class ManagerServer {
 
   #refuse(socket: Duplex, path: string, error: unknown): void {
     const code = isSwarmError(error) ? error.code : 'internal';
-    this.#options.logger.warn({ path, code, err: error }, 'refused a connection to the manager port');
+    this.#options.logger.warn({ path, code, err: error }, 'rejected a connection to the manager port');
     const status = STATUS_OF[code] ?? '500 Internal Server Error';
     const body = errorMessage(error);
     socket.end(

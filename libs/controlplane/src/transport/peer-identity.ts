@@ -21,7 +21,7 @@ export function identityOf(certificate: PeerCertificate): ChannelPeer {
   if (typeof nodeId !== 'string' || typeof clusterId !== 'string' || role === undefined) {
     throw new SwarmError(
       'unauthenticated',
-      'the certificate is not one of a node: it needs CN, O and an OU of swarm-manager or swarm-worker',
+      'not a node certificate: it must have a CN, an O, and an OU of swarm-manager or swarm-worker',
     );
   }
   const certificatePem = new X509Certificate(certificate.raw).toString();
@@ -50,18 +50,18 @@ export function peerOf(
   if (!socket.authorized && !isExpired) {
     throw new SwarmError(
       'unauthenticated',
-      `the certificate is not signed by this cluster's authority (${String(socket.authorizationError)})`,
+      `the certificate is not signed by this cluster's CA (${String(socket.authorizationError)})`,
     );
   }
   const peer = { ...identityOf(certificate), ...(isExpired ? { isExpired } : {}) };
   if (isExpired && !expected.takesExpired) {
     throw new SwarmError(
       'unauthenticated',
-      `the certificate of node ${peer.nodeId} expired on ${certificate.valid_to}; it is renewed first`,
+      `the certificate of node ${peer.nodeId} expired on ${certificate.valid_to}; it must be renewed first`,
     );
   }
   if (peer.clusterId !== expected.clusterId) {
-    throw new SwarmError('unauthenticated', `the certificate is one of cluster ${peer.clusterId}`);
+    throw new SwarmError('unauthenticated', `the certificate belongs to another cluster (${peer.clusterId})`);
   }
   return peer;
 }

@@ -93,11 +93,11 @@ export class PeerLink {
     const socket = this.#socket;
     await new Promise<void>((resolve, reject) => {
       if (socket?.readyState !== WebSocket.OPEN) {
-        reject(new Error('the link is down'));
+        reject(new Error('not connected'));
         return;
       }
       const onClose = (): void => {
-        reject(new Error('the link broke'));
+        reject(new Error('the connection was lost'));
       };
       socket.once('close', onClose);
       socket.send(frame, (error) => {
@@ -145,7 +145,7 @@ export class PeerLink {
     });
     socket.on('close', (code, reason) => {
       if (code === CLOSE_CLONED) {
-        this.#noteError(`refused as a clone: ${reason.toString()}`);
+        this.#noteError(`rejected as a clone: ${reason.toString()}`);
       }
       this.#onClose(socket, code);
     });
@@ -156,7 +156,7 @@ export class PeerLink {
       const { to, linkClass, logger } = this.#options;
       logger.warn(
         { peer: to.nodeId, addr: to.addr, linkClass, reason: message },
-        'lost the link to a manager',
+        'lost the connection to a manager',
       );
     }
     this.#lastError = message;

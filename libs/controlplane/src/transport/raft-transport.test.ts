@@ -211,7 +211,7 @@ describe('two managers', { timeout: 60_000 }, () => {
     clone.transport.setMembers(members, []);
     await until('the clone is refused', () => {
       clone.transport.send([{ ...heartbeat, from: 2, to: 1 }]);
-      return warnings.filter((line) => line.includes('refused as a clone')).length === 2;
+      return warnings.filter((line) => line.includes('rejected as a clone')).length === 2;
     });
     await until('the original still gets the messages', () => {
       one.transport.send([heartbeat]);

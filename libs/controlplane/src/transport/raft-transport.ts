@@ -202,7 +202,7 @@ export class RaftTransport {
       this.#options.logger.info({ ...facts, sizeBytes: data.length }, 'sent a snapshot to a manager');
       this.#options.onSnapshotSent(message.to, true);
     } catch (error) {
-      this.#options.logger.warn({ ...facts, err: error }, 'could not send a snapshot to a manager');
+      this.#options.logger.warn({ ...facts, err: error }, 'failed to send a snapshot to a manager');
       this.#options.onSnapshotSent(message.to, false);
     }
   }
@@ -220,7 +220,7 @@ export class RaftTransport {
       socket.resume();
       if (original !== undefined) {
         const facts = { peer: peer?.nodeId, addr: original.remoteAddress, cloneAddr: remoteAddress };
-        this.#options.logger.warn(facts, 'refused a second host with the identity of a manager');
+        this.#options.logger.warn(facts, 'rejected a second host with the identity of a manager');
         socket.close(CLOSE_CLONED, `this manager is already connected from ${original.remoteAddress}`);
       } else if (socket.readyState === socket.OPEN) {
         this.#serve(accepted);
@@ -232,7 +232,10 @@ export class RaftTransport {
     const { socket, query, peer } = accepted;
     const admission = this.#admit(query, peer?.nodeId ?? '');
     if (!admission.isWelcome) {
-      this.#options.logger.warn({ peer: peer?.nodeId, reason: admission.reason }, 'refused a manager');
+      this.#options.logger.warn(
+        { peer: peer?.nodeId, reason: admission.reason },
+        'rejected a connection from a manager',
+      );
       socket.close(admission.code, admission.reason);
       return;
     }
@@ -251,7 +254,10 @@ export class RaftTransport {
           frame.kind === 'messages' ? frame.messages : [snapshots.add(frame)].filter((m) => m !== undefined);
         this.#options.onMessages(messages.filter((message) => this.#isAddressed(message, from)));
       } catch (error) {
-        this.#options.logger.warn({ peer: peer?.nodeId, err: error }, 'a manager sent a damaged frame');
+        this.#options.logger.warn(
+          { peer: peer?.nodeId, err: error },
+          'received a malformed frame from a manager',
+        );
         socket.close(CLOSE_POLICY, errorMessage(error).slice(0, 100));
       }
     });

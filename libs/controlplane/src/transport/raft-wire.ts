@@ -66,7 +66,7 @@ export function decodeRaftFrame(bytes: Uint8Array): RaftFrame {
   const reader = new ByteReader(bytes);
   const kind = KINDS[reader.byte()];
   if (kind === undefined) {
-    throw new SwarmError('data_loss', 'raft frame of an unknown kind; the sender may be newer');
+    throw new SwarmError('data_loss', 'unknown raft frame type; the sender may run a newer version');
   }
   switch (kind) {
     case 'messages':

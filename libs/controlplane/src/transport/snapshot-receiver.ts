@@ -25,7 +25,7 @@ export class SnapshotReceiver {
       case 'snapshotPart':
         this.#sizeBytes += frame.data.length;
         if (this.#message === undefined || this.#sizeBytes > this.#expectedBytes) {
-          throw new SwarmError('data_loss', 'a part of a snapshot came out of place');
+          throw new SwarmError('data_loss', 'received a snapshot chunk out of order');
         }
         this.#parts.push(frame.data);
         return undefined;
@@ -36,7 +36,7 @@ export class SnapshotReceiver {
 
   #begin(message: Message, sizeBytes: number): void {
     if (sizeBytes > SNAPSHOT_BYTES_MAX || message.type !== 'snapshot') {
-      throw new SwarmError('too_large', `a snapshot of ${String(sizeBytes)} bytes is not taken`);
+      throw new SwarmError('too_large', `a snapshot of ${String(sizeBytes)} bytes exceeds the size limit`);
     }
     this.#message = message;
     this.#parts = [];
@@ -47,7 +47,7 @@ export class SnapshotReceiver {
   #end(): Message {
     const message = this.#message;
     if (message?.type !== 'snapshot' || this.#sizeBytes !== this.#expectedBytes) {
-      throw new SwarmError('data_loss', 'a snapshot ended before all of it came');
+      throw new SwarmError('data_loss', 'received an incomplete snapshot');
     }
     const data = Buffer.concat(this.#parts);
     this.#message = undefined;

@@ -76,12 +76,12 @@ function problemOf(socket: TLSSocket, caPem: string, expected: ExpectedManager):
 function identityProblem(certificate: PeerCertificate, expected: ExpectedManager): SwarmError | undefined {
   const peer = identityOf(certificate);
   if (peer.role !== 'manager' || peer.clusterId !== expected.clusterId) {
-    return new SwarmError('unauthenticated', 'the other end is not a manager of this cluster');
+    return new SwarmError('unauthenticated', 'the peer is not a manager of this cluster');
   }
   if (expected.nodeId !== undefined && peer.nodeId !== expected.nodeId) {
     return new SwarmError(
       'unauthenticated',
-      `node ${peer.nodeId} answers at the address of node ${expected.nodeId}`,
+      `expected node ${expected.nodeId} at this address, but found node ${peer.nodeId}`,
     );
   }
   return undefined;

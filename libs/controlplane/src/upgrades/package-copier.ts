@@ -61,7 +61,10 @@ export class PackageCopier {
         await this.#copy(wanted, manager);
         return;
       } catch (error) {
-        log.debug({ from: manager.nodeId, err: errorMessage(error) }, 'the package was not to be had there');
+        log.debug(
+          { from: manager.nodeId, err: errorMessage(error) },
+          'failed to copy the package from a manager',
+        );
       }
     }
   }
@@ -122,7 +125,7 @@ function asker(channel: Channel): (digest: string, offset: number) => Promise<Ui
       throw fromErrorRecord(answer.error as ErrorRecord);
     }
     if (answer.t !== 'part' || answer.data.byteLength === 0) {
-      throw new SwarmError('data_loss', 'the manager has less of the package than it should');
+      throw new SwarmError('data_loss', "the manager's copy of the package is incomplete");
     }
     return answer.data;
   };

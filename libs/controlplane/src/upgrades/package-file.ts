@@ -60,7 +60,7 @@ function controlFacts(archive: Buffer): PackageFacts {
     new RegExp(`^${name}:[ \\t]*(.*)$`, 'm').exec(control)?.[1]?.trim() ?? '';
   const architecture = field('Architecture');
   if (field('Package') !== 'skep') {
-    throw notOurs(`it is the package ${JSON.stringify(field('Package'))}`);
+    throw notOurs(`the package name is ${JSON.stringify(field('Package'))}`);
   }
   if (architecture !== 'amd64' && architecture !== 'arm64') {
     throw notOurs(`its architecture is ${JSON.stringify(architecture)}`);
@@ -72,13 +72,13 @@ async function inspectTarball(path: string): Promise<PackageFacts> {
   const folder = nameAt(await unpack({ path, start: 0 }, TAR_BLOCK_BYTES), 0);
   const [, version, machine] = TARBALL_FOLDER.exec(folder) ?? [];
   if (version === undefined || (machine !== 'x64' && machine !== 'arm64')) {
-    throw notOurs('it is neither a .deb nor the tarball');
+    throw notOurs('it is neither a .deb nor a Skep tarball');
   }
   return { kind: 'tar', architecture: ARCHITECTURES[machine], version };
 }
 
 function notOurs(why: string): SwarmError {
-  return new SwarmError('invalid_argument', `the file is no package of Skep: ${why}`);
+  return new SwarmError('invalid_argument', `the file is not a Skep package: ${why}`);
 }
 
 function nameAt(archive: Buffer, offset: number): string {

@@ -60,14 +60,14 @@ describe('a package tells what it is', () => {
     const path = join(folder, 'other');
     const refusal = async (): Promise<string> => inspectPackage(path).then(String, String);
     makeDeb(path, { Package: 'nginx' }, 'gzip');
-    expect(await refusal()).toContain('no package of Skep: it is the package "nginx"');
+    expect(await refusal()).toContain('not a Skep package: the package name is "nginx"');
     makeDeb(path, { Architecture: 'all' }, 'gzip');
     expect(await refusal()).toContain('its architecture is "all"');
     makeTarball(path, 'nginx-1.27', '--gzip');
-    expect(await refusal()).toContain('neither a .deb nor the tarball');
+    expect(await refusal()).toContain('neither a .deb nor a Skep tarball');
     for (const content of ['', 'text', '!<arch>\n', '!<arch>\ndebian-binary', '\u001f\u008bbroken']) {
       writeFileSync(path, content, 'latin1');
-      expect(await refusal()).toContain('no package of Skep');
+      expect(await refusal()).toContain('not a Skep package');
     }
   });
 });
@@ -102,11 +102,13 @@ describe('the shelf', () => {
 
   test('keeps nothing of what is not the file that was said, or no package', async () => {
     const data = file();
-    await expect(write(data, 0, data.length, 'f'.repeat(64))).rejects.toThrow('another digest');
-    await expect(write(Buffer.from('text'), 0, 4)).rejects.toThrow('no package of Skep');
+    await expect(write(data, 0, data.length, 'f'.repeat(64))).rejects.toThrow(
+      'digest of the uploaded file does not match',
+    );
+    await expect(write(Buffer.from('text'), 0, 4)).rejects.toThrow('not a Skep package');
     const digest = digestOf(data);
     await expect(shelf.write({ digest, sizeBytes: 10, offset: 0, data })).rejects.toThrow(
-      'larger than was said',
+      'larger than its declared size',
     );
     expect(await write(data, 0, data.length)).toHaveProperty('package');
   });

@@ -66,7 +66,7 @@ export class PackageShelf {
     }
     if (heldBytes + data.byteLength > sizeBytes) {
       rmSync(path, { force: true });
-      throw new SwarmError('invalid_argument', 'the file is larger than was said: begin again');
+      throw new SwarmError('invalid_argument', 'the file is larger than its declared size; upload it again');
     }
     if (heldBytes === 0) {
       this.#makeRoom(sizeBytes);
@@ -104,7 +104,10 @@ export class PackageShelf {
   async #finish(path: string, { digest, sizeBytes }: PackagePart): Promise<UpgradePackage> {
     try {
       if ((await sha256Of(path)) !== digest) {
-        throw new SwarmError('invalid_argument', 'the file arrived with another digest: send it again');
+        throw new SwarmError(
+          'invalid_argument',
+          'the digest of the uploaded file does not match; upload it again',
+        );
       }
       const found: UpgradePackage = { digest, sizeBytes, ...(await inspectPackage(path)) };
       renameSync(path, this.#path(digest, 'package'));
@@ -128,7 +131,7 @@ export class PackageShelf {
     if (bavail * bsize < sizeBytes + SPARE_BYTES) {
       throw new SwarmError(
         'resource_exhausted',
-        `the leader has no room for the package: it needs ${formatBytes(sizeBytes + SPARE_BYTES)} free on the disk of ${this.#folder}`,
+        `not enough disk space on the leader for the package: ${formatBytes(sizeBytes + SPARE_BYTES)} must be free in ${this.#folder}`,
       );
     }
   }

@@ -115,13 +115,13 @@ test('a node is called, fetches, installs, and is told of as upgraded; another l
   for (let index = 0; index < 3; index += 1) {
     await next.look();
   }
-  expect(events).toEqual(['Node host-n1 runs 0.2.0', 'The upgrade is done']);
+  expect(events).toEqual(['Node host-n1 upgraded to 0.2.0', 'Upgrade completed']);
   expect(await next.answer('n1', report())).toEqual({ t: 'order', order: { do: 'end' } });
 });
 
 test('a node reads only what it was told to fetch, and a follower names the leader', async () => {
   const read = { t: 'read' as const, digest: DEB.digest, offset: 0 };
-  await expect(aKeeper().answer('n1', read)).rejects.toThrow('not to fetch');
+  await expect(aKeeper().answer('n1', read)).rejects.toThrow('no pending upgrade');
   await expect(aKeeper({ isLeader: false }).answer('n1', report())).rejects.toMatchObject({
     code: 'not_leader',
     details: { leaderAddr: '10.0.0.1:2377' },
@@ -141,7 +141,7 @@ test('managers read any package of the upgrade, from any manager that has it', a
     expect(await aKeeper({ isLeader }).answer('m2', read)).toEqual({ t: 'part', data: Buffer.from('file') });
   }
   const other = { ...read, digest: 'b'.repeat(64) };
-  await expect(aKeeper().answer('m2', other)).rejects.toThrow('not to fetch');
+  await expect(aKeeper().answer('m2', other)).rejects.toThrow('no pending upgrade');
   isShelfFull = false;
   await expect(aKeeper().answer('m2', read)).rejects.toMatchObject({ code: 'unavailable' });
 });
@@ -153,7 +153,7 @@ test('a node that says nothing is called again and again, and told of when the t
     clock.advance(1_000);
   }
   expect(called.length).toBeGreaterThan(5);
-  expect(events).toEqual([expect.stringContaining('The upgrade stopped at host-n1: nothing was heard')]);
+  expect(events).toEqual([expect.stringContaining('Upgrade stopped at host-n1: the node stopped reporting')]);
 });
 
 test('a node whose agent was restarted is called at once', async () => {

@@ -102,7 +102,7 @@ export class UpgradeKeeper implements LeaderDuty {
 
   #copyPackages(): void {
     this.#ports.copyPackages().catch((error: unknown) => {
-      this.#ports.log.warn({ err: errorMessage(error) }, 'the packages of the upgrade were not copied');
+      this.#ports.log.warn({ err: errorMessage(error) }, 'failed to copy the upgrade packages');
     });
   }
 
@@ -120,7 +120,7 @@ export class UpgradeKeeper implements LeaderDuty {
         await this.#advance();
       }
     } catch (error) {
-      this.#ports.log.warn({ err: errorMessage(error) }, 'the upgrade did not take its next step');
+      this.#ports.log.warn({ err: errorMessage(error) }, 'failed to advance the upgrade');
     } finally {
       this.#isBusy = false;
     }
@@ -132,7 +132,7 @@ export class UpgradeKeeper implements LeaderDuty {
     let isAnswering = false;
     channel.onFrame((frame) => {
       if (isAnswering) {
-        channel.close(1008, 'one question at a time');
+        channel.close(1008, 'only one request at a time is allowed');
         return;
       }
       isAnswering = true;
@@ -162,7 +162,7 @@ export class UpgradeKeeper implements LeaderDuty {
       return { t: 'order', order };
     }
     if (order.do !== 'fetch' || order.package.digest !== question.digest) {
-      throw new SwarmError('permission_denied', 'this node is not to fetch that package now');
+      throw new SwarmError('permission_denied', 'this node has no pending upgrade to that package');
     }
     return this.#read(nodeId, question);
   }
@@ -249,7 +249,7 @@ function eventsOf(tx: ReadTx, before: Upgrade, after: Upgrade): EventDraft[] {
     const version = packageOf(after, node)?.version ?? '';
     const was = former.get(node.nodeId);
     if (node.failure !== undefined && was?.failure === undefined) {
-      const message = `The upgrade stopped at ${name}: ${node.failure}`.slice(0, 1_000);
+      const message = `Upgrade stopped at ${name}: ${node.failure}`.slice(0, 1_000);
       const attributes = { why: node.failure.slice(0, 1_000) };
       return [{ action: 'upgrade.paused', severity: 'error', target, message, attributes }];
     }
@@ -259,7 +259,7 @@ function eventsOf(tx: ReadTx, before: Upgrade, after: Upgrade): EventDraft[] {
             action: 'node.upgraded',
             severity: 'info',
             target,
-            message: `Node ${name} runs ${version}`,
+            message: `Node ${name} upgraded to ${version}`,
             attributes: { version },
           },
         ]
@@ -273,7 +273,7 @@ function eventsOf(tx: ReadTx, before: Upgrade, after: Upgrade): EventDraft[] {
           action: 'upgrade.done',
           severity: 'info',
           target: { kind: 'upgrade', id: after.run },
-          message: 'The upgrade is done',
+          message: 'Upgrade completed',
         },
       ];
 }

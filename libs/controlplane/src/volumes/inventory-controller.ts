@@ -155,7 +155,7 @@ export class InventoryController implements LeaderDuty {
         this.#wake(RESERVATION_MS);
       }
     } catch (error) {
-      ports.log.debug({ err: errorMessage(error) }, 'volume records were not written');
+      ports.log.debug({ err: errorMessage(error) }, 'failed to write volume records');
       work.nodeIds.forEach((nodeId) => this.#work.nodeIds.add(nodeId));
       this.#work.isRewriteDue ||= work.isRewriteDue;
       this.#work.isAdoptionDue ||= work.isAdoptionDue;
@@ -209,7 +209,7 @@ export class InventoryController implements LeaderDuty {
         recordDirectory(tx, path, found);
       });
     } catch (error) {
-      ports.log.debug({ path, err: errorMessage(error) }, 'the search for a data directory failed');
+      ports.log.debug({ path, err: errorMessage(error) }, 'failed to search the nodes for a data directory');
       this.#wake(RETRY_MS);
     } finally {
       this.#searching.delete(path);

@@ -188,7 +188,7 @@ export class TransferController implements LeaderDuty {
     } catch (error) {
       this.#ports.log.debug(
         { transferId: transfer.id, err: errorMessage(error) },
-        'a transfer phase was not written',
+        'failed to write a transfer phase',
       );
       delayMs = WRITE_RETRY_MS;
     }
@@ -227,7 +227,7 @@ export class TransferController implements LeaderDuty {
     try {
       await this.#ports.ask(nodeId, { ask: 'discardTransfer', transferId });
     } catch (error) {
-      this.#ports.log.debug({ nodeId, transferId, err: errorMessage(error) }, 'a transfer was not discarded');
+      this.#ports.log.debug({ nodeId, transferId, err: errorMessage(error) }, 'failed to discard a transfer');
     }
     this.#discarding.delete(key);
   }
@@ -243,7 +243,7 @@ export class TransferController implements LeaderDuty {
           expired.map(({ id }) => tx.remove('volumeTransfer', id)),
         )
         .catch((error: unknown) => {
-          ports.log.debug({ err: errorMessage(error) }, 'old transfers were not removed');
+          ports.log.debug({ err: errorMessage(error) }, 'failed to remove old transfers');
         });
     }
   }

@@ -51,7 +51,7 @@ async function stage(backups: Parts['backups'], request: StageRequest): Promise<
   if (copy === undefined) {
     throw new SwarmError(
       'not_found',
-      `volume ${sourceName} of ${backup.node} is no longer in ${backup.name}`,
+      `volume ${sourceName} on ${backup.node} is no longer in ${backup.name}`,
     );
   }
   return backups.stage(copy, to, {

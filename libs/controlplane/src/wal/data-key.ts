@@ -78,7 +78,7 @@ export class DataKeys {
       opened.set(item.keyId, createSecretKey(item.isWrapped ? unwrap(bytes, wrappingKey) : bytes));
     }
     if (!opened.has(file.currentKeyId)) {
-      throw new SwarmError('data_loss', `${FILE_NAME} in ${dataDir} does not hold its current key`);
+      throw new SwarmError('data_loss', `${FILE_NAME} in ${dataDir} does not contain its current key`);
     }
     return new DataKeys(opened, file.currentKeyId, wrappingKey);
   }
@@ -133,7 +133,7 @@ export class DataKeys {
     try {
       return openWith(this.#key(keyId), sealed, label);
     } catch (error) {
-      throw new SwarmError('data_loss', `sealed bytes cannot be opened: ${errorMessage(error)}`, {
+      throw new SwarmError('data_loss', `decryption failed: ${errorMessage(error)}`, {
         cause: error,
       });
     }
@@ -142,7 +142,7 @@ export class DataKeys {
   #key(keyId: number): KeyObject {
     const key = this.#keys.get(keyId);
     if (key === undefined) {
-      throw new SwarmError('data_loss', `${FILE_NAME} does not hold key ${String(keyId)}`);
+      throw new SwarmError('data_loss', `${FILE_NAME} does not contain key ${String(keyId)}`);
     }
     return key;
   }
@@ -165,7 +165,7 @@ function parseKeyFile(text: string, dataDir: string): z.infer<typeof keyFileSche
   } catch (error) {
     throw new SwarmError(
       'data_loss',
-      `${FILE_NAME} in ${dataDir} is damaged; put back a copy of it, or remove this manager and join it again`,
+      `${FILE_NAME} in ${dataDir} is corrupt; restore a copy, or remove this manager and join it again`,
       { cause: error },
     );
   }
@@ -175,14 +175,14 @@ function unwrap(wrapped: Buffer, wrappingKey: Uint8Array | undefined): Buffer {
   if (wrappingKey === undefined) {
     throw new SwarmError(
       'failed_precondition',
-      'this manager is locked: its data key is wrapped; give the unlock key',
+      'this manager is locked: its data key is encrypted; provide the unlock key',
       { details: { isLocked: true } },
     );
   }
   try {
     return openWith(wrappingKey, wrapped, WRAP_LABEL);
   } catch (error) {
-    throw new SwarmError('failed_precondition', 'the unlock key is not the one of this cluster', {
+    throw new SwarmError('failed_precondition', 'incorrect unlock key for this cluster', {
       cause: error,
       details: { isLocked: true },
     });
@@ -239,7 +239,7 @@ function sealWith(
 
 function openWith(key: KeyObject | Uint8Array, sealed: Uint8Array, label: Uint8Array): Buffer {
   if (sealed.length < SEAL_OVERHEAD_BYTES) {
-    throw new SwarmError('data_loss', 'sealed bytes are too short');
+    throw new SwarmError('data_loss', 'ciphertext is truncated');
   }
   const nonce = sealed.subarray(0, NONCE_BYTES);
   const decipher = createDecipheriv(ALGORITHM, key, nonce, { authTagLength: TAG_BYTES });

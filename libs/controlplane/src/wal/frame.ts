@@ -120,7 +120,7 @@ export function openFrame(keys: Sealer, file: FrameFile, frame: FoundFrame): Buf
   } catch (error) {
     throw new SwarmError(
       'data_loss',
-      `record ${String(frame.sequence)} is whole but its seal does not open; is data-key.json of this manager?`,
+      `record ${String(frame.sequence)} is intact but cannot be decrypted; check that data-key.json belongs to this manager`,
       { cause: error },
     );
   }

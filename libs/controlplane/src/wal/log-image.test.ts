@@ -60,19 +60,19 @@ describe('the oldest segment that is left', () => {
   test('is refused without a snapshot that covers what is missing', () => {
     expect(() => imageOf([...records, ...later]).entriesAfter(undefined)).toThrow('there is no snapshot');
     expect(() => imageOf([...records, ...later]).entriesAfter(snapshotAt(20, 10))).toThrow(
-      'begins after entry',
+      'starts after index',
     );
   });
 
   test('still has no gaps', () => {
     expect(() => imageOf([start(42, 9), append(entry(31, 10)), append(entry(33, 10))])).toThrow(
-      'does not follow',
+      'out of sequence',
     );
-    expect(() => imageOf([start(42, 9), append(entry(44, 10))])).toThrow('does not follow');
+    expect(() => imageOf([start(42, 9), append(entry(44, 10))])).toThrow('out of sequence');
   });
 });
 
 test('nothing replaces entries that a snapshot stands for', () => {
   const reset: WalRecord = { ...start(42, 9), kind: 'reset' };
-  expect(() => imageOf([reset, append(entry(31, 10))])).toThrow('does not follow');
+  expect(() => imageOf([reset, append(entry(31, 10))])).toThrow('out of sequence');
 });

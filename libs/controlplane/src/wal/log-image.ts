@@ -28,7 +28,7 @@ export class LogImage {
       if (this.#base === undefined) {
         this.#base = record.position;
       } else if (this.last.logIndex !== record.position.logIndex || this.last.term !== record.position.term) {
-        throw new SwarmError('data_loss', 'a segment does not begin where the one before it ended');
+        throw new SwarmError('data_loss', 'a segment does not start where the previous one ends');
       }
     }
     for (const entry of record.entries) {
@@ -48,7 +48,7 @@ export class LogImage {
       return;
     }
     if (place < 0 || place > this.#entries.length) {
-      throw new SwarmError('data_loss', `entry ${String(entry.logIndex)} does not follow the ones before it`);
+      throw new SwarmError('data_loss', `entry ${String(entry.logIndex)} is out of sequence`);
     }
     this.#entries.length = place;
     this.#entries.push(entry);
@@ -72,7 +72,7 @@ export class LogImage {
       if (baseIndex > 0) {
         throw new SwarmError(
           'data_loss',
-          `the log begins at ${String(baseIndex + 1)} and there is no snapshot`,
+          `the log starts at index ${String(baseIndex + 1)} and there is no snapshot`,
         );
       }
       return this.#entries;
@@ -80,7 +80,7 @@ export class LogImage {
     if (baseIndex > snapshot.logIndex) {
       throw new SwarmError(
         'data_loss',
-        `the log begins after entry ${String(baseIndex)}, the newest snapshot is of ${String(snapshot.logIndex)}`,
+        `the log starts after index ${String(baseIndex)}, but the newest snapshot is at index ${String(snapshot.logIndex)}`,
       );
     }
     return this.#leadsTo(snapshot) ? this.#entries.slice(snapshot.logIndex - baseIndex) : [];

@@ -57,11 +57,11 @@ export function readSegment(file: Buffer, options: SegmentReadOptions): SegmentC
   }
   const tornBytes = trailingBytes(file, offset);
   if (tornBytes > 0 && !options.isLast) {
-    throw damaged(options.path, offset, 'a record is damaged and later segments follow');
+    throw damaged(options.path, offset, 'a record is corrupt and later segments follow');
   }
   const later = tornBytes > 0 ? findFrame(file, offset + 1) : undefined;
   if (later !== undefined && later.frame.sequence >= (sequence ?? 0)) {
-    throw damaged(options.path, offset, 'a record is damaged and whole records follow it');
+    throw damaged(options.path, offset, 'a record is corrupt and intact records follow it');
   }
   return { records, endOffset: offset, nextSequence: sequence ?? 1, tornBytes };
 }
@@ -79,9 +79,9 @@ function trailingBytes(file: Buffer, offset: number): number {
 function damaged(path: string, offset: number, reason: string): SwarmError {
   return new SwarmError(
     'data_loss',
-    `the log of this manager is damaged: ${path}, byte ${String(offset)}: ${reason}. Nothing was changed. ` +
+    `the Raft log of this manager is corrupt: ${path}, byte ${String(offset)}: ${reason}. Nothing was changed. ` +
       'If a majority of the other managers is healthy, remove this manager from the cluster, delete its data ' +
-      'folder and join it again; if not, restore the folder from a backup.',
+      'directory and join it again; otherwise, restore the directory from a backup.',
     { details: { path, offset } },
   );
 }

@@ -47,7 +47,7 @@ describe('a snapshot folder', () => {
     snapshots.removeOld();
     expect(readdirSync(join(folder, 'snapshots'))).toHaveLength(2);
     expect(snapshots.load({ logIndex: 3, term: 2 }).meta.logIndex).toBe(3);
-    expect(() => snapshots.load({ logIndex: 1, term: 2 })).toThrow('there is no snapshot');
+    expect(() => snapshots.load({ logIndex: 1, term: 2 })).toThrow('no longer exists');
   });
 
   test('refuses damage and cut files, saying what to do', async () => {
@@ -64,7 +64,7 @@ describe('a snapshot folder', () => {
       (file: Buffer): Buffer => file.subarray(0, 0),
     ]) {
       writeFileSync(path, spoil(Buffer.from(whole)));
-      expect(() => snapshots.loadNewest()).toThrow(/is damaged: .*join it again/s);
+      expect(() => snapshots.loadNewest()).toThrow(/is corrupt: .*join it again/s);
     }
   });
 });
@@ -78,7 +78,7 @@ describe('data keys', () => {
     const sealed = keys.seal(Buffer.from('hello'), label);
     keys.save(folder, wrapping);
     expect(() => DataKeys.openOrCreate(folder, undefined)).toThrow('this manager is locked');
-    expect(() => DataKeys.openOrCreate(folder, new Uint8Array(32))).toThrow('not the one of this cluster');
+    expect(() => DataKeys.openOrCreate(folder, new Uint8Array(32))).toThrow('incorrect unlock key');
     const opened = DataKeys.openOrCreate(folder, wrapping);
     expect(opened.open(opened.currentKeyId, sealed, label).toString()).toBe('hello');
     opened.save(folder, undefined);
@@ -88,15 +88,15 @@ describe('data keys', () => {
   test('open nothing that was moved or changed', () => {
     const keys = DataKeys.openOrCreate(folder, undefined);
     const sealed = keys.seal(Buffer.from('hello'), Buffer.from('wal:1'));
-    expect(() => keys.open(1, sealed, Buffer.from('wal:2'))).toThrow('cannot be opened');
+    expect(() => keys.open(1, sealed, Buffer.from('wal:2'))).toThrow('decryption failed');
     sealed[15] = (sealed[15] ?? 0) ^ 1;
-    expect(() => keys.open(1, sealed, Buffer.from('wal:1'))).toThrow('cannot be opened');
-    expect(() => keys.open(2, sealed, Buffer.from('wal:1'))).toThrow('cannot be opened');
+    expect(() => keys.open(1, sealed, Buffer.from('wal:1'))).toThrow('decryption failed');
+    expect(() => keys.open(2, sealed, Buffer.from('wal:1'))).toThrow('decryption failed');
   });
 
   test('damaged are refused, saying what to do', () => {
     DataKeys.openOrCreate(folder, undefined);
     writeFileSync(join(folder, 'data-key.json'), '{"version":1');
-    expect(() => DataKeys.openOrCreate(folder, undefined)).toThrow('put back a copy of it');
+    expect(() => DataKeys.openOrCreate(folder, undefined)).toThrow('restore a copy');
   });
 });

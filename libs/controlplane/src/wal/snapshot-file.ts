@@ -73,7 +73,7 @@ export class SnapshotFolder {
   load(meta: Pick<SnapshotMeta, 'logIndex' | 'term'>): Snapshot {
     const name = snapshotName(meta.logIndex, meta.term);
     if (!this.#names().includes(name)) {
-      throw new SwarmError('not_found', `there is no snapshot ${name} any more`);
+      throw new SwarmError('not_found', `snapshot ${name} no longer exists`);
     }
     return this.#load(join(this.#folder, name));
   }
@@ -103,9 +103,9 @@ export class SnapshotFolder {
     } catch (error) {
       throw new SwarmError(
         'data_loss',
-        `the snapshot ${path} is damaged: ${errorMessage(error)}. If a majority of the other managers is healthy, ` +
-          'remove this manager from the cluster, delete its data folder and join it again; if not, restore the ' +
-          'folder from a backup.',
+        `the snapshot ${path} is corrupt: ${errorMessage(error)}. If a majority of the other managers is healthy, ` +
+          'remove this manager from the cluster, delete its data directory and join it again; otherwise, restore the ' +
+          'directory from a backup.',
         { cause: error, details: { path } },
       );
     }
@@ -117,7 +117,7 @@ export class SnapshotFolder {
     for (let sequence = 0; offset < file.length; sequence += 1) {
       const frame = frameAt(file, offset);
       if (frame?.sequence !== sequence) {
-        throw new SwarmError('data_loss', `byte ${String(offset)} does not begin part ${String(sequence)}`);
+        throw new SwarmError('data_loss', `expected part ${String(sequence)} at byte ${String(offset)}`);
       }
       chunks.push(openFrame(this.#keys, 'snapshot', frame));
       offset = frame.endOffset;
@@ -128,7 +128,7 @@ export class SnapshotFolder {
     reader.end();
     const data = Buffer.concat(chunks);
     if (data.length !== sizeBytes) {
-      throw new SwarmError('data_loss', `it holds ${String(data.length)} of ${String(sizeBytes)} bytes`);
+      throw new SwarmError('data_loss', `it contains ${String(data.length)} of ${String(sizeBytes)} bytes`);
     }
     return { meta, data };
   }

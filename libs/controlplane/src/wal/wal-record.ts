@@ -64,7 +64,10 @@ export function decodeRecords(bytes: Uint8Array): readonly WalRecord[] {
   while (reader.remainingBytes > 0) {
     const kind = KINDS[reader.byte()];
     if (kind === undefined) {
-      throw new SwarmError('data_loss', 'log record of an unknown kind; it may come from a newer version');
+      throw new SwarmError(
+        'data_loss',
+        'unknown log record type; it may have been written by a newer version',
+      );
     }
     const position = kind === 'append' ? undefined : { logIndex: reader.uint(), term: reader.uint() };
     const entries = reader.list(() => readEntry(reader));

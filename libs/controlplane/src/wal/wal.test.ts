@@ -157,7 +157,7 @@ describe('what was written', () => {
     keys = DataKeys.openOrCreate(folder, undefined);
     const error = await refusal();
     expect(error.code).toBe('data_loss');
-    expect(error.message).toContain('its seal does not open');
+    expect(error.message).toContain('cannot be decrypted');
   });
 });
 
@@ -221,14 +221,14 @@ describe('damage in the middle is refused, saying where and what to do', () => {
     expect(error.message).toContain(
       `${path}, byte ${String(frames(path).length > 0 ? error.details['offset'] : '')}`,
     );
-    expect(error.message).toContain('delete its data folder and join it again');
+    expect(error.message).toContain('delete its data directory and join it again');
   });
 
   test('a flipped bit in the length of a record', async () => {
     await fill(8);
     const path = segments()[0] ?? '';
     flip(path, (frames(path)[2] ?? 0) + 6);
-    expect((await refusal()).message).toContain('whole records follow it');
+    expect((await refusal()).message).toContain('intact records follow it');
   });
 
   test('in a segment that is not the last', async () => {
@@ -248,7 +248,7 @@ describe('damage in the middle is refused, saying where and what to do', () => {
     await fill(60);
     const path = segments()[1] ?? '';
     truncateSync(path, frames(path).at(-1) ?? 0);
-    expect((await refusal()).message).toMatch(/is missing|does not begin where/);
+    expect((await refusal()).message).toMatch(/is missing|does not start where/);
   });
 
   test('leaves the files as they are', async () => {
@@ -281,7 +281,7 @@ describe('snapshots and the log', () => {
     await wal.close();
     const { image } = await open();
     expect(() => image.entriesAfter({ logIndex: 3, term: 1, membership })).toThrow(
-      'the newest snapshot is of 3',
+      'the newest snapshot is at index 3',
     );
     expect(() => image.entriesAfter(undefined)).toThrow('there is no snapshot');
   });

@@ -39,7 +39,7 @@ function checkExpression(expression: Expression, around: Surroundings): Fields |
     case 'call': {
       const known = ['and', 'or', ...Object.keys(FUNCTIONS), ...Object.keys(around.functions)];
       if (!known.includes(expression.name)) {
-        refuse(`function "${expression.name}" is unknown; there are ${known.sort().join(', ')}`);
+        refuse(`unknown function "${expression.name}"; available functions: ${known.sort().join(', ')}`);
       }
       expression.args.forEach((arg) => checkExpression(arg, around));
       return null;
@@ -59,7 +59,7 @@ function fieldsBelow(fields: Fields | null, names: readonly string[]): Fields | 
     const inner = around === null ? null : Object.hasOwn(around, name) ? around[name] : undefined;
     return inner === undefined
       ? refuse(
-          `there is no field .${name}; there are ${Object.keys(around ?? {})
+          `unknown field .${name}; available fields: ${Object.keys(around ?? {})
             .map((one) => `.${one}`)
             .join(', ')}`,
         )

@@ -62,7 +62,7 @@ function printf(format: unknown, ...args: readonly unknown[]): string {
     if (verb === '%') {
       return '%';
     }
-    const text = FORMATS[verb]?.(args[next], precision) ?? refuse(`printf knows no ${all}`);
+    const text = FORMATS[verb]?.(args[next], precision) ?? refuse(`printf does not support ${all}`);
     next += 1;
     const size = Math.min(Number(width), 1000);
     return flags.includes('-') ? text.padEnd(size) : text.padStart(size, flags.includes('0') ? '0' : ' ');

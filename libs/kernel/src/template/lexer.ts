@@ -66,7 +66,7 @@ function endOf(text: string, from: number): number {
       return match.index;
     }
   }
-  return refuse(`"${text.slice(from - 2, from + 20)}" has no }}`);
+  return refuse(`unclosed action "${text.slice(from - 2, from + 20)}": missing }}`);
 }
 
 const TOKEN =
@@ -79,12 +79,12 @@ function tokensOf(text: string): Token[] {
     TOKEN.lastIndex = position;
     const match = TOKEN.exec(text);
     if (match === null) {
-      return refuse(`"${text.slice(position, position + 40).trim()}" is not understood`);
+      return refuse(`invalid syntax at "${text.slice(position, position + 40).trim()}"`);
     }
     position = TOKEN.lastIndex;
     tokens.push(tokenOf(match));
   }
-  return tokens.length === 0 ? refuse('{{}} is empty') : tokens;
+  return tokens.length === 0 ? refuse('empty action {{}}') : tokens;
 }
 
 function tokenOf([, quoted, number, variable, field, word, sign = '']: RegExpExecArray): Token {
@@ -110,6 +110,6 @@ function unquote(text: string): string {
   try {
     return JSON.parse(text.replaceAll('\t', '\\t')) as string;
   } catch {
-    return refuse(`${text.slice(0, 40)} is no text`);
+    return refuse(`invalid string ${text.slice(0, 40)}`);
   }
 }

@@ -34,7 +34,7 @@ export type Node =
 export function parseTemplate(template: string, progress: Progress): Node[] {
   const reader = new Reader(cut(template, progress), progress);
   const nodes = reader.nodes();
-  return reader.next === undefined ? nodes : refuse(`{{${reader.next}}} without a beginning`);
+  return reader.next === undefined ? nodes : refuse(`unexpected {{${reader.next}}}`);
 }
 
 const NOT_THERE = new Set(['define', 'template', 'block']);
@@ -81,7 +81,7 @@ class Reader {
     if (word === 'break' || word === 'continue') {
       return this.#loops > 0 ? { kind: word, line } : refuse(`{{${word}}} outside of {{range}}`);
     }
-    return NOT_THERE.has(word) ? refuse(`{{${word}}} is not known here`) : statement(tokens, line);
+    return NOT_THERE.has(word) ? refuse(`{{${word}}} is not supported`) : statement(tokens, line);
   }
 
   #block(kind: 'if' | 'with' | 'range', tokens: readonly Token[]): Node {
@@ -99,7 +99,7 @@ class Reader {
       otherwise = this.nodes();
     }
     if (this.next !== 'end') {
-      refuse(`{{${kind}}}${line === this.#progress.line ? '' : ` of line ${String(line)}`} has no {{end}}`);
+      refuse(`{{${kind}}}${line === this.#progress.line ? '' : ` on line ${String(line)}`} has no {{end}}`);
     }
     this.next = undefined;
     return { kind, line, names, value, then, otherwise };
@@ -136,7 +136,7 @@ function pipeline(tokens: readonly Token[]): Expression {
       refuse('only a function can follow |');
     }
   }
-  return value ?? refuse('a value is missing');
+  return value ?? refuse('missing value');
 }
 
 /** The commands of a pipeline: cut at each `|` that is not in parentheses. */
@@ -173,7 +173,7 @@ function operands(tokens: readonly Token[]): Expression[] {
     const before = values.at(-1);
     const previous = tokens[at - 1];
     if (token.kind === 'sign') {
-      const end = token.text === '(' ? closing(tokens, at) : refuse(`${token.text} is out of place`);
+      const end = token.text === '(' ? closing(tokens, at) : refuse(`unexpected ${token.text}`);
       values.push(pipeline(tokens.slice(at + 1, end)));
       at = end;
     } else if (token.kind === 'literal') {
@@ -207,5 +207,5 @@ function closing(tokens: readonly Token[], from: number): number {
       return at;
     }
   }
-  return refuse('a ) is missing');
+  return refuse('missing )');
 }

@@ -45,31 +45,33 @@ describe('templates', () => {
   });
 
   test.each([
-    ['{{.Name', /has no }}/],
-    ['{{nope .ID}}', /function "nope" is unknown/],
-    ['{{constructor .ID}}', /function "constructor" is unknown/],
+    ['{{.Name', /missing }}/],
+    ['{{nope .ID}}', /unknown function "nope"/],
+    ['{{constructor .ID}}', /unknown function "constructor"/],
     ['{{if .ID}}x', /no \{\{end\}\}/],
-    ['{{end}}', /without a beginning/],
+    ['{{end}}', /unexpected \{\{end\}\}/],
     ['{{}}', /empty/],
     ['{{.ID "x"}}', /cannot take arguments/],
     ['{{.ID | .Spec}}', /only a function/],
-    ['{{% x}}', /not understood/],
+    ['{{% x}}', /invalid syntax/],
     ['{{break}}', /outside of \{\{range\}\}/],
-    ['{{define "a"}}{{end}}', /\{\{define\}\} is not known here/],
-    ['{{if 1}}'.repeat(50_000), /nested too deep/],
+    ['{{define "a"}}{{end}}', /\{\{define\}\} is not supported/],
+    ['{{if 1}}'.repeat(50_000), /nesting is too deep/],
   ])('%s is refused', (template, reason) => {
     expect(() => compileTemplate(template)).toThrow(reason);
   });
 
   test('a mistyped field names those that are there', () => {
-    expect(() => compileTemplate('{{.Nmae}}')(SERVICE)).toThrow(/no field \.Nmae; there are \.id, \.spec/);
+    expect(() => compileTemplate('{{.Nmae}}')(SERVICE)).toThrow(
+      /unknown field \.Nmae; available fields: \.id, \.spec/,
+    );
   });
 
   test.each([
-    ['one\n{{if .ID}}\n{{nope}}{{end}}', 'it, line 3: function "nope" is unknown'],
-    ['{{/* one\ntwo */}}\n{{if .ID}}\n\n', 'it, line 5: {{if}} of line 3 has no {{end}}'],
-    ['\n{{end}}', 'it, line 2: {{end}} without a beginning'],
-    ['\n\n{{.ID', 'it, line 3: "{{.ID" has no }}'],
+    ['one\n{{if .ID}}\n{{nope}}{{end}}', 'it, line 3: unknown function "nope"'],
+    ['{{/* one\ntwo */}}\n{{if .ID}}\n\n', 'it, line 5: {{if}} on line 3 has no {{end}}'],
+    ['\n{{end}}', 'it, line 2: unexpected {{end}}'],
+    ['\n\n{{.ID', 'it, line 3: unclosed action "{{.ID": missing }}'],
   ])('%j is refused at its line', (template, reason) => {
     expect(() => compileTemplate(template)).toThrow(reason);
   });
@@ -80,16 +82,20 @@ describe('templates', () => {
     expect(
       read('{{.Node.ID}}{{$.Node.Labels.a}}{{with .Node}}{{.ID}}{{range .Labels}}{{.x}}{{end}}{{end}}'),
     ).toBeTypeOf('function');
-    expect(() => read('{{if false}}{{.Node.Id}}{{end}}')).toThrow('no field .Id; there are .ID, .Labels');
-    expect(() => read('{{with .Node}}{{.Name}}{{end}}')).toThrow('no field .Name');
-    expect(() => read('{{range .Node.Labels}}{{$.Task}}{{end}}')).toThrow('no field .Task; there are .Node');
+    expect(() => read('{{if false}}{{.Node.Id}}{{end}}')).toThrow(
+      'unknown field .Id; available fields: .ID, .Labels',
+    );
+    expect(() => read('{{with .Node}}{{.Name}}{{end}}')).toThrow('unknown field .Name');
+    expect(() => read('{{range .Node.Labels}}{{$.Task}}{{end}}')).toThrow(
+      'unknown field .Task; available fields: .Node',
+    );
   });
 
   test.each([
-    ['{{range 1000}}{{range 2000}}{{end}}{{end}}', 'it: takes too many steps'],
-    ['{{range 2000000}}{{end}}', 'it: takes too many steps'],
-    ['{{$x := "aaaa"}}{{range 99}}{{$x = print $x $x}}{{end}}', 'it: makes too long a text'],
-    ['{{$x := printf "%1000s" ""}}{{range 5000}}{{$x}}{{end}}', 'it: makes too long a text'],
+    ['{{range 1000}}{{range 2000}}{{end}}{{end}}', 'it: too many evaluation steps'],
+    ['{{range 2000000}}{{end}}', 'it: too many evaluation steps'],
+    ['{{$x := "aaaa"}}{{range 99}}{{$x = print $x $x}}{{end}}', 'it: output is too long'],
+    ['{{$x := printf "%1000s" ""}}{{range 5000}}{{$x}}{{end}}', 'it: output is too long'],
   ])('%s comes to an end', (template, reason) => {
     expect(() => compileTemplate(template)({})).toThrow(reason);
   });

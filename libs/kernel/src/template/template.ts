@@ -38,7 +38,7 @@ export function compileTemplate(text: string, options: TemplateOptions): Templat
     } catch (error) {
       const problem =
         error instanceof RangeError
-          ? 'is nested too deep'
+          ? 'nesting is too deep'
           : error instanceof TemplateProblem && error.message;
       if (problem === false) {
         throw error;
@@ -88,7 +88,7 @@ class Variables {
     if (this.#own.has(name)) {
       return this;
     }
-    return this.#outer === undefined ? refuse(`variable ${name} is unknown`) : this.#outer.#homeOf(name);
+    return this.#outer === undefined ? refuse(`undefined variable ${name}`) : this.#outer.#homeOf(name);
   }
 }
 
@@ -116,18 +116,18 @@ class Filling {
     this.#length += this.#measured(text).length;
     this.#parts.push(text);
     if (this.#length > LENGTH_MAX) {
-      refuse('makes too long a text');
+      refuse('output is too long');
     }
   }
 
   #measured<T>(value: T): T {
-    return typeof value === 'string' && value.length > LENGTH_MAX ? refuse('makes too long a text') : value;
+    return typeof value === 'string' && value.length > LENGTH_MAX ? refuse('output is too long') : value;
   }
 
   #step(): void {
     this.#steps += 1;
     if (this.#steps > STEPS_MAX) {
-      refuse('takes too many steps');
+      refuse('too many evaluation steps');
     }
   }
 
@@ -202,7 +202,7 @@ class Filling {
   /** Lists by number, mappings by key, and a number counts from 0. */
   #itemsOf(value: unknown): readonly (readonly [unknown, unknown])[] {
     if (typeof value === 'number') {
-      const count = value > STEPS_MAX ? refuse('takes too many steps') : Math.max(0, Math.floor(value));
+      const count = value > STEPS_MAX ? refuse('too many evaluation steps') : Math.max(0, Math.floor(value));
       return Array.from({ length: count }, (_, index) => [index, index]);
     }
     if (value === null || typeof value !== 'object') {
@@ -228,7 +228,7 @@ class Filling {
         }
         const [first] = expression.names;
         if (scope.isTop && first !== undefined && keyOf(scope.data, first) === undefined) {
-          refuse(`there is no field .${first}; there are ${fieldsOf(scope.data).join(', ')}`);
+          refuse(`unknown field .${first}; available fields: ${fieldsOf(scope.data).join(', ')}`);
         }
         return expression.names.reduce(fieldOf, scope.data) ?? this.#options.missing;
       }

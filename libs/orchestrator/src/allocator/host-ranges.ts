@@ -14,7 +14,7 @@ export interface HostRange {
 /** What is known of the hosts' own networks: their addresses, and the networks that they tell of. */
 export function hostRanges(tx: ReadTx): HostRange[] {
   return tx.list('node').flatMap((node) => {
-    const owner = `the host ${node.description?.hostname ?? node.id}`;
+    const owner = `host ${node.description?.hostname ?? node.id}`;
     const addresses = [hostOf(node.status.addr), node.dataPathAddr ?? ''].map((address) => `${address}/32`);
     const told = (node.description?.engine.labels?.[HOST_NETWORKS_LABEL] ?? '').split(',');
     return rangesOf([...addresses, ...told], owner);

@@ -69,7 +69,7 @@ export function chooseSubnets(
     if (clash !== undefined) {
       return fail(
         'failed_precondition',
-        `subnet ${config.subnet} overlaps ${describeRange(clash)}, which containers would hide; choose another subnet`,
+        `subnet ${config.subnet} overlaps ${describeRange(clash)}, which containers could then not reach; choose another subnet`,
         { details: { subnet: config.subnet } },
       );
     }
@@ -147,7 +147,7 @@ function firstFree(
  */
 export function assertValidIpam(spec: NetworkSpec): void {
   if (spec.ipv6 === true) {
-    throw new SwarmError('unimplemented', 'IPv6 networks are not supported yet; leave out enable_ipv6');
+    throw new SwarmError('unimplemented', 'IPv6 networks are not supported yet; remove enable_ipv6');
   }
   const driver = spec.ipam?.driver;
   if (driver !== undefined && driver !== '' && driver !== 'default') {
@@ -165,10 +165,7 @@ function assertValidConfig(config: IpamConfig): void {
   const text = config.subnet ?? '';
   const subnet = parsePrefix(text) ?? refuse(`invalid subnet ${text}`);
   if (subnet.family === 6) {
-    throw new SwarmError(
-      'unimplemented',
-      `IPv6 networks are not supported yet; leave out the subnet ${text}`,
-    );
+    throw new SwarmError('unimplemented', `IPv6 networks are not supported yet; remove the subnet ${text}`);
   }
   if (subnet.prefixLength > 29) {
     refuse(`subnet ${text} is too small; use /29 or larger`);

@@ -40,7 +40,7 @@ export function choosePorts(tx: ReadTx, service: Service): Result<PortConfig[]> 
     if (publishedPort === undefined) {
       return fail(
         'resource_exhausted',
-        `no port from ${String(DYNAMIC_PORT_FIRST)} to ${String(DYNAMIC_PORT_LAST)} is free for ${port.protocol}`,
+        `no free ${port.protocol} port in the range ${String(DYNAMIC_PORT_FIRST)}-${String(DYNAMIC_PORT_LAST)}`,
       );
     }
     taken.add(keyOf(port.protocol, publishedPort));

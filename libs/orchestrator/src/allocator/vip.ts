@@ -100,7 +100,7 @@ function fixedAddress(
   const pool = (network.ipam ?? []).find((config) => addressProblem(wanted, [config]) === undefined);
   const owner = tx.ownerOfAddress(network.id, wanted);
   return pool === undefined || (owner !== undefined && owner.id !== service.id)
-    ? fail('failed_precondition', `network ${network.spec.name} cannot give the address ${wanted}`, {
+    ? fail('failed_precondition', `cannot allocate the address ${wanted} on network ${network.spec.name}`, {
         details: { network: network.spec.name, networkId: network.id },
       })
     : ok(`${wanted}/${pool.subnet.split('/')[1] ?? ''}`);

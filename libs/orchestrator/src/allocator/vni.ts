@@ -22,12 +22,12 @@ export function chooseVni(
     const owner = tx.ownerOfVni(vni);
     return owner === undefined
       ? ok(vni)
-      : fail('failed_precondition', `VXLAN id ${String(vni)} is in use by network ${owner.id}`);
+      : fail('failed_precondition', `VXLAN ID ${String(vni)} is in use by network ${owner.id}`);
   }
   for (let vni = VNI_FIRST; vni <= VNI_LAST; vni += 1) {
     if (tx.ownerOfVni(vni) === undefined) {
       return ok(vni);
     }
   }
-  return fail('resource_exhausted', 'no VXLAN id is free');
+  return fail('resource_exhausted', 'no VXLAN ID is available');
 }

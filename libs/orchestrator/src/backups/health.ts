@@ -22,7 +22,7 @@ export function missingBackupParts(record: Pick<BackupRecord, 'volumes' | 'image
       error,
     })),
     ...images.map(({ name, error }) => ({ part: `image ${name}`, error })),
-    { part: 'the history', error: history?.error },
+    { part: 'history database', error: history?.error },
   ].flatMap(({ part, error }) => (error === undefined ? [] : [`${part}: ${error}`]));
 }
 

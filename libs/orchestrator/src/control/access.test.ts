@@ -27,7 +27,7 @@ describe('the cluster', () => {
     store.run((tx) => setSetupLink(tx, undefined));
     expect(store.view.cluster()?.setup).toBeUndefined();
     expect(store.refusal((tx) => createCluster(tx, { ...cluster, id: 'c2' }, store))).toBe(
-      'already_exists: the cluster object is there already',
+      'already_exists: the cluster object already exists',
     );
   });
 });
@@ -37,7 +37,7 @@ describe('access', () => {
     const store = new TestStore();
     const admin = store.run((tx) => createUser(tx, { name: 'ann', role: 'admin', passwordHash: 'h' }, store));
     expect(store.refusal((tx) => updateUser(tx, { user: 'ann', role: 'viewer' }))).toBe(
-      'failed_precondition: user ann is the last administrator; make another user one first',
+      'failed_precondition: user ann is the last administrator; give another user the admin role first',
     );
     expect(store.refusal((tx) => removeUser(tx, 'ann'))).toMatch(/^failed_precondition/);
     store.run((tx) => createUser(tx, { name: 'bob', role: 'admin', passwordHash: 'h' }, store));

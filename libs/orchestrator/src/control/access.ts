@@ -61,7 +61,7 @@ export function updateUser(tx: WriteTx, input: UpdateUserInput): User {
 export function setPasswordLink(tx: WriteTx, ref: string, link: NonNullable<User['link']>): User {
   const user = resolveUser(tx, ref);
   if (user.disabled === true) {
-    throw new SwarmError('failed_precondition', `user ${user.name} is disabled; enable them first`);
+    throw new SwarmError('failed_precondition', `user ${user.name} is disabled; enable the user first`);
   }
   return tx.patch('user', user.id, { link });
 }
@@ -106,7 +106,7 @@ function assertAdminLeft(tx: ReadTx, before: User, after: User | undefined): voi
   if (others.length === 0) {
     throw new SwarmError(
       'failed_precondition',
-      `user ${before.name} is the last administrator; make another user one first`,
+      `user ${before.name} is the last administrator; give another user the admin role first`,
     );
   }
 }
@@ -129,14 +129,14 @@ const LOCAL_OWNER = 'local';
 /** @throws SwarmError `name_conflict` when the owner has a token of that name, `invalid_argument` for a past end. */
 export function createApiToken(tx: WriteTx, input: CreateApiTokenInput, env: ControlEnv): ApiToken {
   if (input.expiresAtMs <= tx.nowMs) {
-    throw new SwarmError('invalid_argument', 'the token would be expired already; choose a later end');
+    throw new SwarmError('invalid_argument', 'the expiry of the token must be in the future');
   }
   if (input.role === 'metrics') {
-    assertManagerLevel(tx, MASKING_LEVEL, 'tokens with the role metrics');
+    assertManagerLevel(tx, MASKING_LEVEL, 'tokens with the metrics role');
   }
   const id = env.newId();
   if (input.ownerId === undefined && tx.list('apiToken').some((token) => isLocalNamed(token, input.name))) {
-    throw new SwarmError('name_conflict', `an API token named ${input.name} exists already`, {
+    throw new SwarmError('name_conflict', `an API token named ${input.name} already exists`, {
       details: { kind: 'apiToken', name: input.name },
     });
   }

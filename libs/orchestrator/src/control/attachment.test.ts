@@ -70,9 +70,9 @@ test('an address can be asked for, and is refused with the reason', () => {
   const world = new World();
   expect(world.tell('n1', aContainer('a', { address: '10.20.0.6' }))).toEqual(['10.20.0.6/29']);
   const wishes: [string, string][] = [
-    ['10.20.0.6', 'is taken by container a; choose another, or leave it out'],
+    ['10.20.0.6', 'is in use by container a; choose another address, or omit it'],
     ['10.20.0.2', "is reserved for printer by the network's aux_addresses; choose another"],
-    ['10.30.0.2', "is not in the network's subnet 10.20.0.0/29; choose one from there"],
+    ['10.30.0.2', "is not in the network's subnet 10.20.0.0/29; choose an address in that subnet"],
   ];
   for (const [address, reason] of wishes) {
     expect(world.tell('n2', aContainer('b', { address }))).toEqual([
@@ -127,7 +127,7 @@ test('nothing is written that a manager of an earlier version cannot read', () =
   } as const;
   world.run((tx) => tx.patch('node', 'old', { manager }));
   expect(world.tell('n1', aContainer('web'))).toEqual([
-    'failed_precondition: containers on cluster networks need newer managers than host-old: upgrade Skep there, then try again',
+    'failed_precondition: standalone containers on overlay networks require a newer version of Skep on all managers: upgrade host-old, then try again',
   ]);
   expect(world.view.list('attachment')).toEqual([]);
 });

@@ -151,7 +151,7 @@ function addressFor(
   if (attachable !== true) {
     throw new SwarmError('permission_denied', `network ${name} not manually attachable`);
   }
-  assertManagerLevel(tx, ATTACHMENTS_LEVEL, 'containers on cluster networks');
+  assertManagerLevel(tx, ATTACHMENTS_LEVEL, 'standalone containers on overlay networks');
   if (network.ipam === undefined) {
     throw new SwarmError('failed_precondition', `network ${name} has no subnet yet; try again in a moment`);
   }
@@ -178,7 +178,7 @@ function fixedAddress(tx: ReadTx, network: Network, wanted: string): string {
   }
   const owner = tx.ownerOfAddress(network.id, wanted);
   if (owner !== undefined) {
-    throw refuse(`is taken by ${titleOfOwner(tx, owner)}; choose another, or leave it out`);
+    throw refuse(`is in use by ${titleOfOwner(tx, owner)}; choose another address, or omit it`);
   }
   const pool = configs.find((config) => addressProblem(wanted, [config]) === undefined);
   return `${wanted}/${pool?.subnet.split('/')[1] ?? ''}`;

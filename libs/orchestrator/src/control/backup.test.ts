@@ -34,7 +34,7 @@ test('is refused while a manager would pass over it, by its name', () => {
     }),
   );
   expect(store.refusal((tx) => setBackupPlan(tx, { ...plan, passphrase }, store))).toMatch(
-    /^failed_precondition: backups on a schedule need newer managers than old-one/,
+    /^failed_precondition: scheduled backups require a newer version of Skep on all managers: upgrade old-one/,
   );
 });
 

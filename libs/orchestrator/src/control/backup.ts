@@ -19,14 +19,14 @@ export type BackupPlanInput = Pick<BackupPlan, 'place' | 'timing' | 'keep' | 'vo
  * @throws SwarmError `invalid_argument`, `failed_precondition` while a manager does not know backups.
  */
 export function setBackupPlan(tx: WriteTx, input: BackupPlanInput, env: ControlEnv): BackupPlan {
-  assertManagerLevel(tx, BACKUPS_LEVEL, 'backups on a schedule');
+  assertManagerLevel(tx, BACKUPS_LEVEL, 'scheduled backups');
   if (input.images === true) {
     assertManagerLevel(tx, VOLUMES_LEVEL, 'images in backups');
   }
   const [former] = tx.list('backupPlan');
   const passphrase = input.passphrase ?? former?.passphrase;
   if (passphrase === undefined) {
-    throw invalidField('passphrase', 'give the passphrase that backups are to be sealed with');
+    throw invalidField('passphrase', 'a passphrase is required to encrypt backups');
   }
   clearPlans(tx);
   // Earlier managers do not know `images`, so it is stored only when it is set.

@@ -11,7 +11,9 @@ test('rights of deployers are not changed while a manager would pass over them',
   const { spec } = theCluster(store.view);
   const refusalOf = (deployerRights?: readonly 'host.paths'[]): string =>
     store.refusal((tx) => updateCluster(tx, { spec, deployerRights }));
-  expect(refusalOf(['host.paths'])).toMatch(/^failed_precondition: rights of deployers .* host-m1: upgrade/);
+  expect(refusalOf(['host.paths'])).toMatch(
+    /^failed_precondition: host permissions for deployers .*: upgrade host-m1/,
+  );
   expect(refusalOf()).toBe('not refused');
   store.run((tx) => tx.patch('node', 'm1', { manager: { ...manager, level: 4 } }));
   expect(refusalOf(['host.paths'])).toBe('not refused');

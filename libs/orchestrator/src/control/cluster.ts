@@ -51,7 +51,7 @@ export function createCluster(
 export function theCluster(tx: ReadTx): Cluster {
   const cluster = tx.cluster();
   if (cluster === undefined) {
-    throw new SwarmError('failed_precondition', 'the cluster is not set up yet');
+    throw new SwarmError('failed_precondition', 'the cluster is not initialised yet');
   }
   return cluster;
 }
@@ -107,14 +107,14 @@ export function updateCluster(tx: WriteTx, input: UpdateClusterInput): Cluster {
   }
   const deployerRights = [...new Set(input.deployerRights)].sort();
   if (!isDeepEqual(deployerRights, cluster.deployerRights)) {
-    assertManagerLevel(tx, RIGHTS_LEVEL, 'rights of deployers on the hosts');
+    assertManagerLevel(tx, RIGHTS_LEVEL, 'host permissions for deployers');
   }
   return tx.update('cluster', { ...changed, deployerRights });
 }
 
 function loopbackSetting(tx: ReadTx, restrictLoopback?: boolean): Pick<Cluster, 'restrictLoopback'> {
   if (restrictLoopback === true) {
-    assertManagerLevel(tx, LOOPBACK_LEVEL, 'restrictions on the loopback');
+    assertManagerLevel(tx, LOOPBACK_LEVEL, 'loopback restrictions');
   }
   return restrictLoopback === undefined ? {} : { restrictLoopback };
 }

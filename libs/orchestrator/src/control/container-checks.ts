@@ -13,7 +13,7 @@ export function assertContainer(task: TaskSpec): void {
   if (hostAccess?.utsMode === 'host' && `${hostname}${domainname}` !== '') {
     throw invalidField(
       'task.container.hostname',
-      'a container that shares the names of its node has none of its own: leave out one or the other',
+      'a hostname or domain name cannot be set with the host UTS namespace; remove one of the two settings',
     );
   }
 }
@@ -23,7 +23,7 @@ function assertProcessors({ container: { tuning }, resources }: TaskSpec): void 
   if (field !== undefined && (resources?.limits?.nanoCpus ?? 0) > 0) {
     throw invalidField(
       `task.container.tuning.${field}`,
-      'a limit of processors is a period and quota already: give one or the other',
+      'a CPU limit cannot be combined with a CPU period or quota; set only one of them',
     );
   }
 }
@@ -35,8 +35,8 @@ function assertSwap({ container: { tuning }, resources }: TaskSpec): void {
     throw invalidField(
       'task.container.tuning.memorySwapBytes',
       memoryBytes === 0
-        ? 'memory and swap together are limited only beside a limit of memory: give that too'
-        : 'this is memory and swap together: it cannot be less than the limit of memory',
+        ? 'a swap limit requires a memory limit; set both'
+        : 'the swap limit is the total of memory and swap, so it cannot be less than the memory limit',
     );
   }
 }

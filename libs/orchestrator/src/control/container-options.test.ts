@@ -27,7 +27,7 @@ test.each<Partial<ContainerSpec>>([
   { hostAccess: { appArmorProfile: 'web' } },
   { hostAccess: { systemPaths: 'unconfined' } },
 ])('%j needs upgraded managers', (settings) => {
-  expect(() => resolve(6, settings)).toThrow('need newer managers');
+  expect(() => resolve(6, settings)).toThrow('require a newer version of Skep on all managers');
   expect(resolve(7, settings).task.container).toMatchObject(settings);
 });
 

@@ -93,12 +93,12 @@ describe('services', () => {
     [
       'a port on an IPv6 address',
       () => withPorts('b', port(1, { publishMode: 'host', hostIp: '::1' })),
-      'invalid_argument: EndpointSpec: tasks have no IPv6 address that ::1 could lead to; publish the port on an IPv4 address',
+      'invalid_argument: EndpointSpec: cannot publish on ::1 because tasks have no IPv6 address; publish the port on an IPv4 address',
     ],
     [
       'an ingress port on one address',
       () => withPorts('b', port(1, { hostIp: '127.0.0.1' })),
-      'invalid_argument: EndpointSpec: the routing mesh answers on all addresses; publish a port on one address in host mode',
+      'invalid_argument: EndpointSpec: the routing mesh listens on all addresses; use host mode to publish a port on one address',
     ],
     [
       'dnsrr with ingress',
@@ -319,12 +319,12 @@ describe('networks', () => {
     [
       'a bridge',
       { name: 'n', driver: 'bridge' as const },
-      'invalid_argument: invalid driver specified: bridge; cluster networks are overlay',
+      'invalid_argument: invalid driver specified: bridge; cluster networks must use the overlay driver',
     ],
     [
       'IPv6',
       { name: 'n', ipv6: true },
-      'unimplemented: IPv6 networks are not supported yet; leave out enable_ipv6',
+      'unimplemented: IPv6 networks are not supported yet; remove enable_ipv6',
     ],
     ['a name in use', { name: 'Taken' }, 'name_conflict: network with name Taken already exists'],
     [
@@ -340,7 +340,7 @@ describe('networks', () => {
     [
       'an IPv6 subnet',
       { name: 'n', ipam: { configs: [{ subnet: '2001:db8::1/64' }] } },
-      'unimplemented: IPv6 networks are not supported yet; leave out the subnet 2001:db8::1/64',
+      'unimplemented: IPv6 networks are not supported yet; remove the subnet 2001:db8::1/64',
     ],
     [
       'a foreign gateway',
@@ -370,11 +370,11 @@ describe('networks', () => {
     );
     const refusal = (subnet: string) =>
       store.refusal((tx) => createNetwork(tx, { name: 'n', ipam: { configs: [{ subnet }] } }, store));
-    const end = 'which containers would hide; choose another subnet';
+    const end = 'which containers could then not reach; choose another subnet';
     expect(refusal('10.79.9.0/24')).toBe(
-      `failed_precondition: subnet 10.79.9.0/24 overlaps the network 10.79.0.0/16 of the host host-n1, ${end}`,
+      `failed_precondition: subnet 10.79.9.0/24 overlaps the network 10.79.0.0/16 of host host-n1, ${end}`,
     );
-    expect(refusal('10.1.0.0/24')).toContain('overlaps the address 10.1.0.1 of the host host-n1');
+    expect(refusal('10.1.0.0/24')).toContain('overlaps the address 10.1.0.1 of host host-n1');
     // A route to the whole pool leaves no choice but to take a part of it, away from the hosts.
     const { id } = store.run((tx) => createNetwork(tx, { name: 'chosen' }, store));
     store.run((tx) => allocateNetwork(tx, tx.get('network', id)!));

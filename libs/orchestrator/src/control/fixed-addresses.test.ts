@@ -69,9 +69,14 @@ test.each<[string, string, Partial<ServiceSpec>, string]>([
   ['outside the subnet', '10.21.0.3', {}, "on network inner is not in the network's subnet 10.20.0.0/28"],
   ['the gateway', '10.20.0.1', {}, "on network inner is the network's gateway"],
   ['reserved', '10.20.0.2', {}, 'on network inner is reserved for printer'],
-  ['taken by a service', '10.20.0.4', {}, 'on network inner is taken by service web; choose another'],
-  ['taken by a task', '10.20.0.3', {}, 'on network inner is taken by a task of service web; choose another'],
-  ['without a virtual address', '10.20.0.6', { endpoint: { mode: 'dnsrr' } }, 'would be virtual, and with'],
+  ['taken by a service', '10.20.0.4', {}, 'on network inner is in use by service web; choose another'],
+  ['taken by a task', '10.20.0.3', {}, 'on network inner is in use by a task of service web; choose another'],
+  [
+    'without a virtual address',
+    '10.20.0.6',
+    { endpoint: { mode: 'dnsrr' } },
+    'is a virtual IP, which endpoint mode dnsrr',
+  ],
 ])('an address that is %s is refused with the reason', (_name, address, changes, reason) => {
   const world = new World();
   world.create('web', '10.20.0.4');
@@ -101,6 +106,6 @@ test('a network whose subnet nobody chose has no address to ask for, and a servi
   world.addresses();
   world.run((tx) => removeService(tx, 'dns'));
   expect(world.refusal((tx) => createService(tx, world.spec('dns', '10.20.0.3'), world))).toContain(
-    'is taken by service dns, which is being removed',
+    'is in use by service dns, which is being removed',
   );
 });

@@ -14,20 +14,22 @@ export function assertAddresses(tx: ReadTx, spec: ServiceSpec, ownId: string | u
     if (ipv4Address === undefined) {
       return;
     }
-    assertManagerLevel(tx, ADDRESSES_LEVEL, 'addresses that a service asks for');
+    assertManagerLevel(tx, ADDRESSES_LEVEL, 'static IP addresses for services');
     const refuse = (reason: string): SwarmError =>
       invalidField(
         `task.networks[${String(index)}].ipv4Address`,
         `service ${spec.name}: the address ${ipv4Address} ${reason}`,
       );
     if (spec.endpoint?.mode === 'dnsrr') {
-      throw refuse('would be virtual, and with endpoint mode dnsrr there is none; leave out one of them');
+      throw refuse(
+        'is a virtual IP, which endpoint mode dnsrr does not use; remove the address, or use endpoint mode vip',
+      );
     }
     const network = tx.get('network', target);
     const subnets = network === undefined ? [] : subnetsOf(network);
     if (network === undefined || subnets.length === 0) {
       throw refuse(
-        `needs a network with a subnet that was chosen for it; ${network?.spec.name ?? target} has none`,
+        `requires a network with a user-configured subnet; ${network?.spec.name ?? target} has none`,
       );
     }
     const problem = addressProblem(ipv4Address, subnets);
@@ -37,7 +39,7 @@ export function assertAddresses(tx: ReadTx, spec: ServiceSpec, ownId: string | u
     const owner = tx.ownerOfAddress(target, ipv4Address);
     if (owner !== undefined && owner.id !== ownId) {
       throw refuse(
-        `on network ${network.spec.name} is taken by ${titleOfOwner(tx, owner)}; choose another, or one outside the network's ip_range, from which all others are given`,
+        `on network ${network.spec.name} is in use by ${titleOfOwner(tx, owner)}; choose another, preferably outside the network's ip_range, which is used for dynamic allocation`,
       );
     }
   });

@@ -36,7 +36,7 @@ describe('logins of the cluster', () => {
     expect(namesFor(store, `${HOST}/web`)).toEqual(['new']);
     store.run((tx) => removeLogin(tx, id));
     expect(namesFor(store, `${HOST}/web`)).toEqual([]);
-    expect(store.refusal((tx) => removeLogin(tx, id))).toMatch(/^not_found: registry login/);
+    expect(store.refusal((tx) => removeLogin(tx, id))).toMatch(/^not_found: registry credentials/);
   });
 
   test('are refused while a manager would pass over them, by its name', () => {
@@ -53,7 +53,7 @@ describe('logins of the cluster', () => {
     }
     const set = (): string =>
       store.refusal((tx) => setLogin(tx, { registry: HOST, credentials: as('a') }, store));
-    expect(set()).toMatch(/^failed_precondition: .*host-m2: upgrade/);
+    expect(set()).toMatch(/^failed_precondition: .*: upgrade host-m2/);
     expect(set()).not.toContain('host-m1');
     store.run((tx) => tx.patch('node', 'm2', { manager: { ...manager, level: 1 } }));
     expect(set()).toBe('not refused');

@@ -23,7 +23,7 @@ export type LoginInput = Pick<Login, 'registry' | 'repositories' | 'credentials'
  */
 export function setLogin(tx: WriteTx, input: LoginInput, env: ControlEnv): Login {
   if ((input.credentials === undefined) === (input.helper === undefined)) {
-    throw invalidField('credentials', 'give either credentials or the name of a credential helper');
+    throw invalidField('credentials', 'specify either credentials or the name of a credential helper');
   }
   return replaceLogin(tx, { ...input, registry: registryName(input.registry) }, env);
 }
@@ -32,7 +32,7 @@ export function setLogin(tx: WriteTx, input: LoginInput, env: ControlEnv): Login
 export function removeLogin(tx: WriteTx, id: string): Login {
   const login = tx.get('login', id);
   if (login === undefined) {
-    throw new SwarmError('not_found', `registry login ${id} not found`);
+    throw new SwarmError('not_found', `registry credentials ${id} not found`);
   }
   tx.remove('login', id);
   return login;
@@ -93,7 +93,7 @@ const rank = ({ serviceId, repositories }: Login): number =>
 
 /** Made anew each time: earlier managers pass over logins, so no entry may depend on one. */
 function replaceLogin(tx: WriteTx, login: LoginInput & Pick<Login, 'serviceId'>, env: ControlEnv): Login {
-  assertManagerLevel(tx, LOGINS_LEVEL, 'logins to registries');
+  assertManagerLevel(tx, LOGINS_LEVEL, 'registry credentials');
   for (const former of tx.list('login')) {
     const isSame =
       former.registry === login.registry &&

@@ -38,7 +38,7 @@ function managersBelow(tx: ReadTx, level: number): string[] {
 }
 
 /**
- * Call before something new is written. `what` begins the sentence: "logins to registries".
+ * Call before something new is written. `what` begins the sentence: "scheduled backups".
  * @throws SwarmError `failed_precondition` that names the nodes to upgrade.
  */
 export function assertManagerLevel(tx: ReadTx, level: number, what: string): void {
@@ -46,7 +46,7 @@ export function assertManagerLevel(tx: ReadTx, level: number, what: string): voi
   if (old.length > 0) {
     throw new SwarmError(
       'failed_precondition',
-      `${what} need newer managers than ${old.join(', ')}: upgrade Skep there, then try again`,
+      `${what} require a newer version of Skep on all managers: upgrade ${old.join(', ')}, then try again`,
       { details: { nodes: old } },
     );
   }

@@ -25,18 +25,18 @@ export function createNetwork(tx: WriteTx, spec: NetworkSpec, env: ControlEnv): 
   // Docker clients use `default` for the default bridge. Lookups by name ignore case.
   const name = spec.name.toLowerCase();
   if (isPredefinedNetwork(name) || name === 'default') {
-    throw invalidField('name', `${spec.name} is a predefined network of every host; use another name`);
+    throw invalidField('name', `${spec.name} is a predefined network on every host; use another name`);
   }
   if (isEncryptedNetwork(spec.driverOpts)) {
     throw invalidField(
       'driverOpts.encrypted',
-      'encrypted overlay networks are not supported; remove the option, and encrypt the link between the hosts if you need to, for example with WireGuard',
+      'encrypted overlay networks are not supported; remove the option, and encrypt traffic between the hosts if needed, for example with WireGuard',
     );
   }
   if (!isOverlay(spec)) {
     throw invalidField(
       'driver',
-      `invalid driver specified: ${String(spec.driver)}; cluster networks are overlay`,
+      `invalid driver specified: ${String(spec.driver)}; cluster networks must use the overlay driver`,
     );
   }
   if (spec.ingress === true && spec.attachable === true) {

@@ -14,7 +14,7 @@ export function setNotificationChannel(tx: WriteTx, channel: NotificationChannel
   if (others.length >= CHANNELS_MAX) {
     throw new SwarmError(
       'resource_exhausted',
-      `there are ${String(CHANNELS_MAX)} channels for notifications already: remove one first`,
+      `the limit of ${String(CHANNELS_MAX)} notification channels is reached; remove one first`,
     );
   }
   const notificationChannels = [...others, channel].sort((a, b) => (a.name < b.name ? -1 : 1));
@@ -28,7 +28,10 @@ export function removeNotificationChannel(tx: WriteTx, name: string): Notificati
   const channels = cluster.notificationChannels ?? [];
   const channel = channels.find((each) => each.name === name);
   if (channel === undefined) {
-    throw new SwarmError('not_found', `there is no channel ${name}; "swarm notification ls" lists them`);
+    throw new SwarmError(
+      'not_found',
+      `notification channel ${name} not found; list channels with "swarm notification ls"`,
+    );
   }
   const left = channels.filter((each) => each !== channel);
   const { notified, ...rest } = cluster;

@@ -72,7 +72,7 @@ test.each<[UpdateState | undefined]>([[undefined], ['completed'], ['rollback_com
       setState(state);
     }
     expect(store.refusal((tx) => pauseRollout(tx, ada))).toBe(
-      'failed_precondition: service web has no update under way',
+      'failed_precondition: service web has no update in progress',
     );
     expect(store.refusal((tx) => resumeRollout(tx, ada))).toBe(
       'failed_precondition: service web has no paused update',

@@ -34,7 +34,12 @@ export function pauseRollout(tx: WriteTx, input: RolloutInput): Service {
   const state = service.updateStatus?.state;
   return state !== undefined && RESUMED[state] !== undefined
     ? service
-    : move(tx, service, { states: PAUSED, what: 'paused', by: input.by, refusal: 'has no update under way' });
+    : move(tx, service, {
+        states: PAUSED,
+        what: 'paused',
+        by: input.by,
+        refusal: 'has no update in progress',
+      });
 }
 
 /**

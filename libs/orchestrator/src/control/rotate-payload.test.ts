@@ -77,12 +77,12 @@ test.each<[string, { ref: string; data?: Uint8Array; services: string[] }, strin
   [
     'the value it has',
     { ref: 'pw', data: bytes('2'), services: [] },
-    'failed_precondition: secret pw has this value already',
+    'failed_precondition: secret pw already has this value',
   ],
   [
     'a former version',
     { ref: 'pw.1', data: bytes('4'), services: [] },
-    'invalid_argument: secret pw.1 is a former version of pw: rotate pw',
+    'invalid_argument: secret pw.1 is a previous version of pw; rotate pw instead',
   ],
   [
     'a service without it',

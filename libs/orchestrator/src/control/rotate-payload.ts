@@ -42,7 +42,7 @@ export function rotatePayload(
   if (newest !== undefined) {
     throw new SwarmError(
       'invalid_argument',
-      `${kind} ${current.spec.name} is a former version of ${newest}: rotate ${newest}`,
+      `${kind} ${current.spec.name} is a previous version of ${newest}; rotate ${newest} instead`,
       { details: { kind, name: newest } },
     );
   }
@@ -81,7 +81,7 @@ interface AddedVersion {
 function addVersion(tx: WriteTx, kind: PayloadKind, { current, data, env }: AddedVersion): Secret | Config {
   const { spec } = current;
   if (isDeepEqual(current.data, data)) {
-    throw new SwarmError('failed_precondition', `${kind} ${spec.name} has this value already`);
+    throw new SwarmError('failed_precondition', `${kind} ${spec.name} already has this value`);
   }
   retirePayload(tx, kind, current);
   return kind === 'secret' ? createSecret(tx, { spec, data }, env) : createConfig(tx, { spec, data }, env);

@@ -35,7 +35,7 @@ export function resolveServiceSpec(tx: ReadTx, spec: ServiceSpec, ownId?: string
   assertMode(spec);
   assertPorts(spec);
   if (spec.endpoint?.ports?.some(({ hostIp }) => hostIp !== undefined) === true) {
-    assertManagerLevel(tx, ADDRESSES_LEVEL, 'ports on one address of a node');
+    assertManagerLevel(tx, ADDRESSES_LEVEL, 'ports published on a specific host IP');
   }
   if (hasTmpfsOptions(spec.task.container)) {
     assertManagerLevel(tx, VOLUMES_LEVEL, 'tmpfs options');
@@ -108,13 +108,13 @@ function assertPorts(spec: ServiceSpec): void {
     if (port.hostIp !== undefined && port.publishMode === 'ingress') {
       throw invalidField(
         `${path}.hostIp`,
-        'EndpointSpec: the routing mesh answers on all addresses; publish a port on one address in host mode',
+        'EndpointSpec: the routing mesh listens on all addresses; use host mode to publish a port on one address',
       );
     }
     if (port.hostIp?.includes(':') === true) {
       throw invalidField(
         `${path}.hostIp`,
-        `EndpointSpec: tasks have no IPv6 address that ${port.hostIp} could lead to; publish the port on an IPv4 address`,
+        `EndpointSpec: cannot publish on ${port.hostIp} because tasks have no IPv6 address; publish the port on an IPv4 address`,
       );
     }
     if (!isChosen(port)) {

@@ -19,7 +19,7 @@ export function gitOfRevision(
   given: StackGit | undefined,
 ): Pick<Stack, 'git' | 'deployedAtMs'> {
   if (given !== undefined) {
-    assertManagerLevel(tx, GIT_LEVEL, 'stacks that follow git');
+    assertManagerLevel(tx, GIT_LEVEL, 'stacks with Git sync');
   }
   const git = given ?? former?.git;
   return git === undefined ? {} : { git, deployedAtMs: tx.nowMs };
@@ -31,7 +31,7 @@ export function followedGit(tx: ReadTx, name: string): StackGit {
   if (git === undefined) {
     throw new SwarmError(
       'failed_precondition',
-      `stack ${name} follows no git repository; "swarm stack deploy --git ADDRESS ${name}" makes it do so`,
+      `stack ${name} has no Git repository; set one with "swarm stack deploy --git ADDRESS ${name}"`,
     );
   }
   return git;

@@ -244,7 +244,7 @@ describe('stacks', () => {
     const store = new TestStore();
     store.run((tx) => createSecret(tx, { spec: { name: 'demo_pw' }, data: bytes('x') }, store));
     expect(store.refusal((tx) => deployStack(tx, withSecret('y'), store))).toBe(
-      'invalid_argument: secret demo_pw exists with other data and is not of this stack; give yours another name',
+      'invalid_argument: secret demo_pw already exists with different data and does not belong to this stack; use another name',
     );
   });
 
@@ -252,7 +252,7 @@ describe('stacks', () => {
     const store = new TestStore();
     const kept = { ...stack('a', []), secrets: [{ spec: { name: 'demo_pw', labels } }] };
     expect(store.refusal((tx) => deployStack(tx, kept, store))).toBe(
-      'not_found: secret demo_pw is to stay as it is, but there is none; give its data',
+      'not_found: secret demo_pw is marked as unchanged but does not exist; provide its data',
     );
     store.run((tx) => deployStack(tx, stack('a', []), store));
     const { changes } = store.run((tx) => deployStack(tx, kept, store));

@@ -221,7 +221,7 @@ function deployPayload(
     if (data === undefined) {
       throw new SwarmError(
         'not_found',
-        `${kind} ${name} is to stay as it is, but there is none; give its data`,
+        `${kind} ${name} is marked as unchanged but does not exist; provide its data`,
         {
           details: { kind, name },
         },
@@ -247,7 +247,7 @@ function assertOfStack(kind: 'secret' | 'config', { spec }: Secret | Config, sta
   if (spec.labels?.[STACK_LABEL] !== stack) {
     throw new SwarmError(
       'invalid_argument',
-      `${kind} ${spec.name} exists with other data and is not of this stack; give yours another name`,
+      `${kind} ${spec.name} already exists with different data and does not belong to this stack; use another name`,
       { details: { kind, name: spec.name } },
     );
   }

@@ -62,10 +62,10 @@ function findCopy(index: VolumeIndex, { copies, volume, node, backup }: RestoreV
     .sort(newestFirst);
   const [newest] = fitting;
   if (newest === undefined) {
-    const whose = node === undefined ? '' : ` of ${node}`;
+    const whose = node === undefined ? '' : ` on ${node}`;
     throw new SwarmError(
       'not_found',
-      `volume ${volume}${whose} is in no backup${backup === undefined ? '' : ` ${backup}`}`,
+      `volume ${volume}${whose} not found in ${backup === undefined ? 'any backup' : `backup ${backup}`}`,
     );
   }
   // The newest backup lacks the volume of a node that is lost, and that is the one that users usually mean.
@@ -78,7 +78,7 @@ function findCopy(index: VolumeIndex, { copies, volume, node, backup }: RestoreV
     const choice = nodes.map((each) => `${each}/${volume}`).join(', ');
     throw new SwarmError(
       'invalid_argument',
-      `volume: several nodes had one of this name; specify one of: ${choice}`,
+      `volume: this name exists on several nodes; specify one of: ${choice}`,
     );
   }
   return newest;
@@ -196,7 +196,7 @@ export function recoverVolumes(tx: WriteTx, input: RecoverVolumesInput, env: Con
   const lost = node === undefined ? lostCopies(index) : copiesOnNode(lostCopies(index), tx, node);
   if (node !== undefined && lost.length === 0 && readyNodesNamed(tx, node).length > 0) {
     throw precondition(
-      `${node} is up and has no lost volume; to empty it, run "swarm node drain ${node} --move-volumes"`,
+      `${node} is up and has no lost volume; to move its volumes, run "swarm node drain ${node} --move-volumes"`,
     );
   }
   const nodes = NodeSet.fromStore(tx);
@@ -210,8 +210,8 @@ export function recoverVolumes(tx: WriteTx, input: RecoverVolumesInput, env: Con
 function newestBackupOf(index: VolumeIndex, lost: Volume, copies: readonly BackedUpVolume[]): BackedUpVolume {
   const { name, nodeName } = lost;
   if (isDataDirectory(name)) {
-    const remedy = `put its files on another node, then run "swarm volume use ${name} --node NODE"`;
-    throw new SwarmError('not_found', `backups do not include directories; ${remedy}`);
+    const remedy = `copy its files to another node, then run "swarm volume use ${name} --node NODE"`;
+    throw new SwarmError('not_found', `backups do not include bind-mounted directories; ${remedy}`);
   }
   const all = index.copies(name);
   // A volume that was moved is in earlier backups under its former node. That is only certain if no other copy is in use.
@@ -224,8 +224,8 @@ function newestBackupOf(index: VolumeIndex, lost: Volume, copies: readonly Backe
   );
   const copy = fitting.find((each) => isFrom(each, lost)) ?? (isOnlyOne ? formerly[0] : undefined);
   if (copy === undefined) {
-    const remedy = `bring ${nodeName} back, or choose another copy or an empty one with "swarm volume use ${name}"`;
-    throw new SwarmError('not_found', `volume ${name} of ${nodeName} is in no backup; ${remedy}`);
+    const remedy = `bring ${nodeName} back online, or choose another copy or an empty one with "swarm volume use ${name}"`;
+    throw new SwarmError('not_found', `volume ${name} on ${nodeName} not found in any backup; ${remedy}`);
   }
   return copy;
 }

@@ -119,7 +119,7 @@ function assertCanSend(tx: ReadTx, source: Volume, wanted: Node | undefined): vo
   }
   if (isCopyLost(tx, source)) {
     throw precondition(
-      `${nodeName}, which has volume ${name}, is unavailable; bring it back, or restore the volume with "swarm volume restore ${name}"`,
+      `${nodeName}, which has volume ${name}, is unavailable; bring it back online, or restore the volume with "swarm volume restore ${name}"`,
     );
   }
   if (!canTransfer(tx.get('node', nodeId))) {
@@ -131,7 +131,7 @@ function busy(tx: ReadTx, { volumes, toNodeId, backup }: VolumeTransfer): SwarmE
   const names = volumes.map(({ name }) => name).join(', ');
   const verb = backup === undefined ? 'moved' : 'restored';
   return precondition(
-    `volume ${names} is being ${verb} to ${nodeTitle(tx, toNodeId)}; wait for that to end, or cancel it`,
+    `volume ${names} is being ${verb} to ${nodeTitle(tx, toNodeId)}; wait for the transfer to finish, or cancel it`,
   );
 }
 
@@ -209,7 +209,7 @@ export function moveNodeVolumes(tx: WriteTx, input: MoveNodeVolumesInput, env: C
 export function cancelTransfer(tx: WriteTx, ref: string): VolumeTransfer {
   const transfer = resolveTransfer(tx, ref);
   if (!isTransferActive(transfer)) {
-    throw precondition(`the transfer has already ended (${transfer.phase})`);
+    throw precondition(`the transfer has already finished (${transfer.phase})`);
   }
   return tx.patch('volumeTransfer', transfer.id, { isCancelRequested: true });
 }

@@ -160,6 +160,6 @@ export function endRecovery(tx: WriteTx): void {
     action: 'cluster.recovered',
     severity: 'info',
     target: { kind: 'cluster', id: cluster.id, name: cluster.spec.name },
-    message: 'Recovery has ended; scheduled backups resume',
+    message: 'Recovery finished; scheduled backups resumed',
   });
 }

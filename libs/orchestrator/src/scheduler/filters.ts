@@ -145,7 +145,7 @@ const version: Filter = {
   isDynamic: false,
   appliesTo: (demand) => demand.sessionLevel > 0,
   fits: (demand, info) => sessionLevelOf(info.node.description) >= demand.sessionLevel,
-  explain: onNodes('a newer version of Skep needed'),
+  explain: onNodes('newer Skep version required'),
   reason: () => ({ code: 'sched.version' }),
 };
 
@@ -202,7 +202,7 @@ const hostAddress: Filter = {
   isDynamic: false,
   appliesTo: (demand) => (demand.addressHolders ?? []).length > 0,
   fits: (demand, info) => (demand.addressHolders ?? []).every((holders) => holders.has(info.id)),
-  explain: onNodes('the address of a port is that of another node'),
+  explain: onNodes('host IP of a published port not available'),
   reason: (demand) => ({
     code: 'sched.constraint',
     params: { constraint: `address ${demand.hostAddresses.join(', ')}` },

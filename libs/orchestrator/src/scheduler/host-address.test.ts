@@ -51,7 +51,7 @@ test('a port on the address of a node leads its task there', () => {
   expect(place(world(5, 5, 5), 'web', ['10.0.0.2'], 2)).toEqual({
     on: ['h2'],
     because:
-      'no suitable node (the address of a port is that of another node on 2 nodes; host-mode port already in use on 1 node)',
+      'no suitable node (host IP of a published port not available on 2 nodes; host-mode port already in use on 1 node)',
   });
 });
 
@@ -63,7 +63,7 @@ test('an agent that would not understand the address gets no such task', () => {
   expect(place(world(4, 5, 0), 'db', ['127.0.0.1'], 2)).toEqual({
     on: ['h2'],
     because:
-      'no suitable node (a newer version of Skep needed on 2 nodes; host-mode port already in use on 1 node)',
+      'no suitable node (newer Skep version required on 2 nodes; host-mode port already in use on 1 node)',
   });
 });
 

@@ -148,7 +148,10 @@ class Turn {
     }
     return this.#isMoving()
       ? node
-      : { ...node, failure: 'no manager has its package any more: begin again with the files' };
+      : {
+          ...node,
+          failure: 'no manager has the package for this node; start the upgrade again with the package files',
+        };
   }
 
   /** Workers first, then one manager after the other, and the leader when it is the last. */
@@ -174,7 +177,7 @@ class Turn {
       // A manager that was just restarted, or has just been elected, is not in touch with all others at once.
       return this.#isMoving()
         ? node
-        : { ...node, failure: `it has to wait for manager ${others.join(', ')}, which does not answer` };
+        : { ...node, failure: `waiting for manager ${others.join(', ')}, which is unreachable` };
     }
     return { ...this.#to(node, 'installing'), attempt: node.attempt + 1, taskIds: [...seen.taskIds] };
   }
@@ -187,12 +190,12 @@ class Turn {
       return { ...node, failure: report.problem.message };
     }
     if (!isReady) {
-      return { ...node, failure: 'the node went down before it had its package' };
+      return { ...node, failure: 'the node went down before it downloaded the package' };
     }
     const heardMs = Math.max(node.sinceMs, report?.atMs ?? 0);
     return this.#nowMs - heardMs < this.#upgrade.timeoutMs
       ? node
-      : { ...node, failure: 'nothing was heard of it while it was to fetch its package' };
+      : { ...node, failure: 'the node stopped reporting during the package download' };
   }
 
   #followInstallation(node: UpgradeNode, seen: SeenNode): UpgradeNode {
@@ -201,7 +204,7 @@ class Turn {
     if (installation !== undefined && exitCode !== undefined && exitCode !== 0) {
       return {
         ...node,
-        failure: `the installation ended with ${String(exitCode)}: ${installation.words}`.trimEnd(),
+        failure: `the installer exited with code ${String(exitCode)}: ${installation.words}`.trimEnd(),
       };
     }
     const missing = this.#missing(node, seen, exitCode === 0 || !seen.canTell);
@@ -211,7 +214,7 @@ class Turn {
     const words = installation?.words ?? '';
     return this.#isInTime(node)
       ? node
-      : { ...node, failure: words === '' ? missing : `${missing}; the installer said: ${words}` };
+      : { ...node, failure: words === '' ? missing : `${missing}; installer output: ${words}` };
   }
 
   #installationOf(node: UpgradeNode, { report }: SeenNode): UpgradeReport['installation'] {
@@ -223,22 +226,22 @@ class Turn {
   #missing(node: UpgradeNode, seen: SeenNode, isInstalled = true): string | undefined {
     const wanted = packageOf(this.#upgrade, node)?.version ?? '';
     if (!seen.isReady) {
-      return 'the node is down since its installation';
+      return 'the node has been down since the installation';
     }
     if (!isInstalled) {
-      return 'the installation did not end in time';
+      return 'the installation timed out';
     }
     if (!isSameVersion(seen.version, wanted)) {
-      return `the node runs ${seen.version} and not ${wanted}`;
+      return `the node runs ${seen.version} instead of ${wanted}`;
     }
-    return seen.manager?.isWell === false ? 'its manager does not answer' : undefined;
+    return seen.manager?.isWell === false ? 'the manager on this node is unreachable' : undefined;
   }
 
   #watch(node: UpgradeNode, seen: SeenNode): UpgradeNode {
     const lost = (node.taskIds ?? []).flatMap((taskId) => this.#cluster.failureOf(taskId) ?? []);
     if (lost[0] !== undefined) {
       const more = lost.length === 1 ? '' : ` (and ${String(lost.length - 1)} more)`;
-      return { ...node, failure: `a task that ran before has ended: ${lost[0]}${more}` };
+      return { ...node, failure: `a previously running task has stopped: ${lost[0]}${more}` };
     }
     const missing = this.#missing(node, seen);
     if (missing !== undefined) {

@@ -49,7 +49,7 @@ export function beginUpgrade(tx: WriteTx, input: UpgradeInput, env: ControlEnv):
   if (former?.state === 'running') {
     throw new SwarmError(
       'failed_precondition',
-      'an upgrade is under way: follow it by swarm upgrade status, or end it by swarm upgrade cancel',
+      'an upgrade is already in progress; check it with "swarm upgrade status", or cancel it with "swarm upgrade cancel"',
     );
   }
   const plan = planOf(tx, input.packages);
@@ -58,7 +58,7 @@ export function beginUpgrade(tx: WriteTx, input: UpgradeInput, env: ControlEnv):
     const nodes = plan.missing.map(({ name, reason }) => `${name}: ${reason}`).join('\n');
     throw new SwarmError(
       'failed_precondition',
-      `these nodes cannot be upgraded; --skip-missing leaves them as they are:\n${nodes}`,
+      `these nodes cannot be upgraded; use --skip-missing to skip them:\n${nodes}`,
     );
   }
   if (refusal !== undefined) {
@@ -89,7 +89,7 @@ export function beginUpgrade(tx: WriteTx, input: UpgradeInput, env: ControlEnv):
 export function resumeUpgrade(tx: WriteTx, env: ControlEnv): Upgrade {
   const upgrade = theUpgrade(tx);
   if (upgrade?.state !== 'paused') {
-    throw new SwarmError('failed_precondition', 'no upgrade has stopped: there is nothing to resume');
+    throw new SwarmError('failed_precondition', 'there is no stopped upgrade to resume');
   }
   const nodes = upgrade.nodes.map((node) => (node.failure === undefined ? node : again(tx, upgrade, node)));
   const decisions = upgrade.decisions + 1;
@@ -100,7 +100,7 @@ export function resumeUpgrade(tx: WriteTx, env: ControlEnv): Upgrade {
 export function cancelUpgrade(tx: WriteTx, env: ControlEnv): Upgrade {
   const upgrade = theUpgrade(tx);
   if (upgrade === undefined || upgrade.state === 'done' || upgrade.state === 'cancelled') {
-    throw new SwarmError('failed_precondition', 'no upgrade is under way: there is nothing to cancel');
+    throw new SwarmError('failed_precondition', 'there is no upgrade in progress to cancel');
   }
   const decisions = upgrade.decisions + 1;
   return replaceUpgrade(tx, { ...upgrade, state: 'cancelled', decisions }, env);

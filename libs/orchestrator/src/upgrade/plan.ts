@@ -68,11 +68,11 @@ export function planUpgrade(
 /** The package for a node, or why there is none. */
 function packageFor(node: Node, packages: readonly UpgradePackage[]): UpgradePackage | string {
   if (node.status.state !== 'ready') {
-    return 'it is down';
+    return 'the node is down';
   }
   const means = meansOfNode(node);
   if (means === undefined) {
-    return 'its Skep cannot be upgraded from here: it is too old for that, or no .deb and no tarball; install the package on the host';
+    return 'cannot be upgraded remotely: Skep is too old, or was not installed from a .deb or tarball; install the package on the host';
   }
   const machine = node.description?.platform.architecture ?? '';
   const architecture = ARCHITECTURES[machine] ?? machine;
@@ -80,7 +80,7 @@ function packageFor(node: Node, packages: readonly UpgradePackage[]): UpgradePac
     (each) => each.architecture === architecture && (means === 'command' || each.kind === means),
   );
   const wanted = { deb: 'a .deb', tar: 'a tarball', command: 'a package' }[means];
-  return found ?? `it needs ${wanted} for ${architecture}`;
+  return found ?? `requires ${wanted} for ${architecture}`;
 }
 
 function refusalsOf(
@@ -93,15 +93,15 @@ function refusalsOf(
   const touched = managers.filter(({ id }) => ids.has(id));
   const away = managers.filter(({ manager }) => manager?.reachability !== 'reachable').map(nameOfNode);
   return [
-    ...(ids.size === 0 ? ['no node would get another version'] : []),
+    ...(ids.size === 0 ? ['no node would change its version'] : []),
     ...(touched.length > 0 && away.length > 0
       ? [
-          `manager ${away.join(', ')} does not answer: bring it back, or demote it, before another is restarted`,
+          `manager ${away.join(', ')} is unreachable; bring it back online or demote it before upgrading managers`,
         ]
       : []),
     ...(touched.length > 0 && isLocked
       ? [
-          'the managers are locked, and each would wait for the key: switch that off meanwhile by swarm update --autolock=false',
+          'autolock is enabled, so each restarted manager would wait for the unlock key; disable it during the upgrade with "swarm update --autolock=false"',
         ]
       : []),
   ];

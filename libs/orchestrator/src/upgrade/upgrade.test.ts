@@ -234,7 +234,7 @@ describe('an upgrade', () => {
     hosts.begin();
     hosts.elect('m2');
     expect(hosts.finish().state).toBe('paused');
-    expect(hosts.failure).toContain('no manager has its package any more');
+    expect(hosts.failure).toContain('no manager has the package for this node');
     expect(hosts.installed).toEqual([]);
     hosts.elect('m1');
     hosts.begin();
@@ -263,9 +263,9 @@ describe('an upgrade', () => {
 
 describe('an upgrade stops at a node', () => {
   test.each([
-    ['install', 'w1: the installation ended with 100: dpkg: no'],
-    ['old', 'w1: the node runs 0.1.0 and not 0.2.0~rc.1; the installer said: dpkg: no'],
-    ['hangs', 'w1: the installation did not end in time; the installer said: dpkg: no'],
+    ['install', 'w1: the installer exited with code 100: dpkg: no'],
+    ['old', 'w1: the node runs 0.1.0 instead of 0.2.0~rc.1; installer output: dpkg: no'],
+    ['hangs', 'w1: the installation timed out; installer output: dpkg: no'],
   ] as const)('whose installation fails (%s), and leaves the others alone', (fault, said) => {
     hosts.faults.set('w1', fault);
     hosts.begin();
@@ -291,7 +291,7 @@ describe('an upgrade stops at a node', () => {
     hosts.faults.set('w2', 'silent');
     hosts.begin();
     expect(hosts.finish().state).toBe('paused');
-    expect(hosts.failure).toMatch(/^w2: nothing was heard/);
+    expect(hosts.failure).toMatch(/^w2: the node stopped reporting/);
   });
 
   test('that does not come back', () => {
@@ -301,7 +301,7 @@ describe('an upgrade stops at a node', () => {
     }
     hosts.down('w1');
     expect(hosts.finish().state).toBe('paused');
-    expect(hosts.failure).toBe('w1: the node is down since its installation');
+    expect(hosts.failure).toBe('w1: the node has been down since the installation');
   });
 
   test('whose turn comes while it is down', () => {
@@ -321,14 +321,14 @@ describe('an upgrade stops at a node', () => {
     }
     hosts.behind.add('m2');
     expect(hosts.finish().state).toBe('paused');
-    expect(hosts.failure).toBe('m2: its manager does not answer');
+    expect(hosts.failure).toBe('m2: the manager on this node is unreachable');
   });
 
   test('that has to wait for another manager for too long', () => {
     hosts.begin();
     hosts.behind.add('m3');
     expect(hosts.finish().state).toBe('paused');
-    expect(hosts.failure).toBe('m2: it has to wait for manager host-m3, which does not answer');
+    expect(hosts.failure).toBe('m2: waiting for manager host-m3, which is unreachable');
     expect(order()).toEqual(['w1', 'w2']);
   });
 
@@ -362,7 +362,7 @@ describe('an upgrade stops at a node', () => {
     expect(hosts.upgrade.state).toBe('running');
     hosts.run((tx) => tx.setTaskStatus('t1', { state: 'failed', atMs: 0, message: '', err: 'exit 1' }));
     expect(hosts.finish().state).toBe('paused');
-    expect(hosts.failure).toBe('w1: a task that ran before has ended: web.1.t1: exit 1');
+    expect(hosts.failure).toBe('w1: a previously running task has stopped: web.1.t1: exit 1');
     hosts.run((tx) => resumeUpgrade(tx, hosts));
     expect(hosts.finish().state).toBe('done');
   });
@@ -379,7 +379,7 @@ describe('before an upgrade', () => {
     hosts.add('w4');
     hosts.version('w4', OLD, { [UPGRADE_LABEL]: 'tar' });
     expect(refused()).toMatch(
-      /host-w2: it is down\nhost-w3: .*too old.*\nhost-w4: it needs a tarball for amd64$/s,
+      /host-w2: the node is down\nhost-w3: .*too old.*\nhost-w4: requires a tarball for amd64$/s,
     );
     expect(hosts.begin({ skipMissing: true }).leftOut.map(({ nodeId }) => nodeId)).toEqual([
       'w2',
@@ -399,8 +399,10 @@ describe('before an upgrade', () => {
     const { manager } = hosts.view.get('node', 'm2')!;
     hosts.run((tx) => tx.patch('node', 'm2', { manager: { ...manager!, reachability: 'unreachable' } }));
     hosts.down('m2');
-    expect(refused({ skipMissing: true })).toMatch('manager host-m2 does not answer');
-    expect(refused({ packages: [{ ...DEB, version: OLD }], skipMissing: true })).toMatch('no node would get');
+    expect(refused({ skipMissing: true })).toMatch('manager host-m2 is unreachable');
+    expect(refused({ packages: [{ ...DEB, version: OLD }], skipMissing: true })).toMatch(
+      'no node would change',
+    );
   });
 
   test('one at a time; a cancelled one leaves the rest as it is, and the way back is another upgrade', () => {
@@ -408,13 +410,13 @@ describe('before an upgrade', () => {
     while (hosts.installed.length < 2) {
       hosts.tick();
     }
-    expect(refused()).toMatch('an upgrade is under way');
+    expect(refused()).toMatch('an upgrade is already in progress');
     expect(hosts.run((tx) => cancelUpgrade(tx, hosts)).state).toBe('cancelled');
     expect(orderFor(hosts.upgrade, 'm1')).toEqual({ do: 'end' });
     hosts.tick();
     expect(hosts.installed).toHaveLength(2);
-    expect(hosts.refusal((tx) => cancelUpgrade(tx, hosts))).toMatch('nothing to cancel');
-    expect(hosts.refusal((tx) => resumeUpgrade(tx, hosts))).toMatch('nothing to resume');
+    expect(hosts.refusal((tx) => cancelUpgrade(tx, hosts))).toMatch('no upgrade in progress to cancel');
+    expect(hosts.refusal((tx) => resumeUpgrade(tx, hosts))).toMatch('no stopped upgrade to resume');
     const back = hosts.begin({ packages: [{ ...DEB, version: OLD }] });
     expect(back.nodes.map(({ nodeId }) => nodeId)).toEqual(['w1', 'w2']);
   });

@@ -79,7 +79,7 @@ function boundSlots(index: VolumeIndex, copies: readonly Volume[]): BoundSlot[] 
 export function obstacleOf(index: VolumeIndex, copy: Volume): string | undefined {
   const { name, nodeName, observed } = copy;
   if (isDataDirectory(name)) {
-    return `${name} is a directory of ${nodeName}; stop its services, copy it to the other node, then run "swarm volume use ${name} --node NODE"`;
+    return `${name} is a host directory on ${nodeName}; stop its services, copy it to the other node, then run "swarm volume use ${name} --node NODE"`;
   }
   if (observed !== undefined && (observed.storage === 'network' || observed.optionsDigest !== undefined)) {
     return `volume ${name} has driver options, so its files are not in the data directory of ${nodeName}`;
@@ -90,7 +90,7 @@ export function obstacleOf(index: VolumeIndex, copy: Volume): string | undefined
     ),
   );
   if (perNode !== undefined) {
-    return `service ${perNode.service.spec.name} uses another volume name on each node`;
+    return `service ${perNode.service.spec.name} uses a different volume name on each node`;
   }
   const global = index.boundServices(copy).find(isGlobal);
   return global === undefined
@@ -154,7 +154,7 @@ function targetProblem(request: TargetRequest, node: Node, isRequested: boolean)
     if (copy.observed !== undefined && mayHaveData(copy) && !mayReplace) {
       const what =
         copy.stale === undefined
-          ? `volume ${copy.name} has files in it already`
+          ? `volume ${copy.name} is not empty`
           : `there is a stale copy of volume ${copy.name}`;
       return new SwarmError(
         'already_exists',
@@ -221,7 +221,7 @@ export function chooseTarget(
     problems.add(problem.message);
   }
   const why = [...problems].slice(0, 3).join('; ') || 'no other node is ready and active';
-  throw precondition(`no node can take volume ${request.names.join(', ')}: ${why}`);
+  throw precondition(`no suitable node for volume ${request.names.join(', ')}: ${why}`);
 }
 
 /** The active transfer that involves one of the volumes on one of the nodes. */
@@ -248,7 +248,9 @@ export function assertNotInTransfer(
 ): void {
   const volumes = [{ name, sourceName: name }];
   if (overlappingTransfer(index.activeTransfers(), { volumes, fromNodeId: nodeId }) !== undefined) {
-    throw precondition(`volume ${name} is being moved or restored; wait for that to end, or cancel it`);
+    throw precondition(
+      `volume ${name} is being moved or restored; wait for the transfer to finish, or cancel it`,
+    );
   }
 }
 
@@ -272,7 +274,7 @@ export function repinWarnings(index: VolumeIndex, transfer: VolumeTransfer): str
     return spec === undefined || from === undefined || to === undefined || repinned(spec, from, to) === spec
       ? []
       : [
-          `the constraint of ${name} changes from ${from.nodeName} to ${nodeTitle(tx, to.id)}; change it in your stack file too`,
+          `the constraint of ${name} changes from ${from.nodeName} to ${nodeTitle(tx, to.id)}; change it in your Compose file too`,
         ];
   });
 }

@@ -142,8 +142,8 @@ describe('a restore', () => {
     cluster.setNode('a', 'down');
     const { skipped } = cluster.run((tx) => recoverVolumes(tx, { copies: [] }, cluster));
     expect(skipped.map(({ reason }) => reason)).toEqual([
-      expect.stringContaining('data of host-a is in no backup'),
-      expect.stringContaining('wal of host-a is in no backup'),
+      expect.stringContaining('data on host-a not found in any backup'),
+      expect.stringContaining('wal on host-a not found in any backup'),
     ]);
   });
 
@@ -175,7 +175,7 @@ describe('a restore', () => {
       'host-b/data, host-a/data',
     );
     expect(cluster.refusal((tx) => restoreVolume(tx, { volume: 'date', copies }, cluster))).toContain(
-      'is in no backup',
+      'not found in any backup',
     );
   });
 });

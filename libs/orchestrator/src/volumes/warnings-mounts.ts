@@ -106,7 +106,7 @@ export function optionWarnings(
     const effect =
       wanted === undefined
         ? `keeps its previous driver options on ${where}`
-        : `has other driver options on ${where}, so tasks are rejected there`;
+        : `has different driver options on ${where}, so tasks are rejected there`;
     const text = `${volumeTitle(claim)} ${effect}; keep the previous options, or use a new volume name`;
     return [warning('options_changed', after, text)];
   });

@@ -101,7 +101,7 @@ function orderWarnings(_index: VolumeIndex, service: Service): VolumeWarning[] {
   const titles = claims.map(volumeTitle).join(' and ');
   const text = isConcurrent
     ? `with start-first, the old and the new task both write to ${titles}, which corrupts most databases; remove the label ${CONCURRENT_WRITES_LABEL} to prevent it`
-    : `start-first is executed as stop-first, because two tasks would write to ${titles}; if that is safe, label the service ${CONCURRENT_WRITES_LABEL}`;
+    : `start-first runs as stop-first, because two tasks would write to ${titles}; if that is safe, label the service ${CONCURRENT_WRITES_LABEL}`;
   return [warning(isConcurrent ? 'concurrent_writes' : 'stop_first', service, text)];
 }
 

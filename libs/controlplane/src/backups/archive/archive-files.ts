@@ -94,7 +94,10 @@ export class ArchiveFiles {
     this.throwIfAborted();
     await this.#options.storage.write(name, file);
     if (!file.equals(await this.read(name))) {
-      throw new SwarmError('data_loss', `${name} differs from what was written when it is read back`);
+      throw new SwarmError(
+        'data_loss',
+        `verification of ${name} failed: the data read back differs from the data written`,
+      );
     }
   }
 

@@ -67,5 +67,5 @@ export function dataFilesOf(clusterId: string, head: ArchiveHead): string[] {
 }
 
 export function describeCopy({ kind, node, name }: CopyId): string {
-  return kind === 'image' ? `image ${name}` : `volume ${name} of ${node}`;
+  return kind === 'image' ? `image ${name}` : `volume ${name} on ${node}`;
 }

@@ -79,7 +79,7 @@ export class SnapshotWriter {
 
   async apply(record: TreeRecord): Promise<void> {
     if (this.#hasEnded) {
-      throw protocolError('a record follows the end');
+      throw protocolError('unexpected record after the end of the snapshot');
     }
     if (record.type === 'progress') {
       const target = this.#target ?? this.#targets[0];
@@ -90,7 +90,7 @@ export class SnapshotWriter {
     } else if (record.type === 'end') {
       this.#hasEnded = true;
     } else if (this.#target === undefined) {
-      throw protocolError('a record belongs to no volume');
+      throw protocolError('a record does not belong to a volume');
     } else {
       await this.#applyTo(this.#target, record);
     }
@@ -186,7 +186,7 @@ export class SnapshotWriter {
     const file = this.#currentFile();
     const length = record.type === 'data' ? record.bytes.byteLength : record.length;
     if (record.offset % CHUNK_BYTES !== 0 || length > CHUNK_BYTES || record.offset + length > file.size) {
-      throw protocolError('a chunk does not fit its file');
+      throw protocolError('a chunk is outside the bounds of its file');
     }
     const chunk =
       record.type === 'data'
@@ -201,7 +201,7 @@ export class SnapshotWriter {
 
   #currentFile(): IndexedEntry {
     if (this.#file?.kind !== 'file') {
-      throw protocolError('data belongs to no file');
+      throw protocolError('data does not belong to a file');
     }
     return this.#file;
   }

@@ -193,7 +193,7 @@ describe('failures', () => {
       expect(await archive.list()).toHaveLength(fault === 'missing' ? 0 : 1);
       await expect(archive.check(backupOf(1), first)).rejects.toMatchObject({
         code: 'data_loss',
-        message: expect.stringContaining('volume data of h1') as string,
+        message: expect.stringContaining('volume data on h1') as string,
       });
       await expect(fixture.restore(1)).rejects.toMatchObject({ code: 'data_loss' });
       expect(await uploadedBy(fixture, 2)).toBeGreaterThan(100_000);
@@ -218,7 +218,7 @@ describe('failures', () => {
     ['ended before it was complete', (records) => records.slice(0, -1)],
     ['the volume is incomplete', (records) => records.toSpliced(-2, 1)],
     ['does not have', inserted({ type: 'chunk', offset: 0, length: 5, sha256: randomBytes(32) })],
-    ['does not fit', inserted({ type: 'data', offset: 0, bytes: randomBytes(6) })],
+    ['outside the bounds of its file', inserted({ type: 'data', offset: 0, bytes: randomBytes(6) })],
     ['no parent', inserted({ type: 'entry', entry: entryOf('a/b'), isFresh: true })],
     ['no target', inserted({ type: 'entry', entry: entryOf('a', { hardLinkTo: 'b' }), isFresh: true })],
   ])('a bad stream leaves no files: %s', async (message, tamper) => {

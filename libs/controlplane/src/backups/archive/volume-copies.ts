@@ -76,7 +76,7 @@ export async function checkTarCopy(
   if (found !== (sizeBytes ?? found)) {
     throw new SwarmError(
       'data_loss',
-      `volume ${copy.name} of ${copy.node}: its size differs from the backup record`,
+      `volume ${copy.name} on ${copy.node}: its size differs from the backup record`,
     );
   }
 }

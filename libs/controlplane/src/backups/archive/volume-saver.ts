@@ -44,7 +44,7 @@ export async function saveVolumes(job: Job): Promise<{ volumes: SavedVolume[]; h
   return {
     volumes: [
       ...saved,
-      ...missing.map((name) => ({ node: '', name, error: 'no node has a local volume of this name' })),
+      ...missing.map((name) => ({ node: '', name, error: 'no node has a local volume with this name' })),
     ],
     ...(hookError === undefined ? {} : { hookError }),
   };

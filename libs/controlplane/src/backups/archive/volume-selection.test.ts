@@ -32,7 +32,7 @@ test('skips anonymous, network, moved and disposable volumes, but saves a dispos
   expect((await fixture.save(1)).volumes.map(({ name }) => name)).toEqual(['data', 'replaced']);
   expect((await fixture.save(2, ['cache', 'nfs'])).volumes).toMatchObject([
     { node: 'h1', name: 'cache', sizeBytes: 0 },
-    { node: '', name: 'nfs', error: 'no node has a local volume of this name' },
+    { node: '', name: 'nfs', error: 'no node has a local volume with this name' },
   ]);
 });
 
