@@ -218,7 +218,7 @@ describe('what people write is honoured', () => {
     ]);
     const file = `${web('configs: [site]')}configs: {site: {file: a.tmpl, template_driver: golang}}\n`;
     expect(read(file, { files: { 'a.tmpl': bytes('one\n{{if .Task}}\n') } }).said).toEqual([
-      'error 5:24 a.tmpl, line 3: {{if}} of line 2 has no {{end}}',
+      'error 5:24 a.tmpl, line 3: {{if}} on line 2 has no {{end}}',
     ]);
     expect(read(configs('x').replace('golang', 'jinja')).said).toEqual(['error 7:22 is not one of golang']);
   });

@@ -100,7 +100,8 @@ export const keyHelp: KeyHelp = {
   'services.volumes.volume.subpath': 'Sous-répertoire du volume à monter',
   'services.volumes.tmpfs.size': 'Taille maximale, par exemple `64m`',
   'services.volumes_from': 'Monte les volumes nommés et les chemins de l’hôte d’un autre service',
-  'services.pull_refresh_after': 'Sans effet ; chaque déploiement résout à nouveau l’image',
+  'services.pull_refresh_after':
+    'Sans effet ; les nœuds vérifient le tag auprès du registre au démarrage d’une tâche',
   'services.pre_start': 'Non pris en charge ; exécutez l’étape comme un service et utilisez `depends_on`',
   'services.tmpfs': 'Systèmes de fichiers en mémoire, par exemple `/run:size=64m`',
   'services.shm_size':
@@ -212,7 +213,8 @@ export const keyHelp: KeyHelp = {
   'services.mem_reservation': 'Réservation de mémoire par tâche',
   'services.pids_limit': 'Nombre maximal de processus et de threads',
   'services.platform': 'Limite le service aux nœuds de cette plateforme, par exemple `linux/arm64`',
-  'services.pull_policy': 'Sans effet ; les nœuds téléchargent l’image si elle est absente',
+  'services.pull_policy':
+    'Sans effet ; les nœuds vérifient le tag auprès du registre au démarrage d’une tâche',
   'services.depends_on': 'Services qui doivent démarrer avant celui-ci',
   'services.depends_on.condition': 'État que la dépendance doit atteindre',
   'services.depends_on.restart':

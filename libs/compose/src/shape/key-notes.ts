@@ -60,7 +60,7 @@ export const SERVICE_NOTES: Notes = {
   platform: quiet('differs', 'tasks are placed only on nodes of that platform'),
   pull_policy: quiet(
     'no effect',
-    'a deploy resolves the tag to a digest, and nodes pull the image if it is missing',
+    'nodes check a tag at the registry when a task starts, and pull an image with a digest only if it is missing',
   ),
   mac_address: OWN_ADDRESS,
   gpus: GPUS,
@@ -73,7 +73,7 @@ export const SERVICE_NOTES: Notes = {
       'mounts the named volumes and host paths of another service; anonymous volumes are rejected',
     ),
   ),
-  pull_refresh_after: quiet('no effect', 'each deploy resolves the image again'),
+  pull_refresh_after: quiet('no effect', 'nodes check a tag at the registry when a task starts'),
   pre_start: refused(
     'is not supported; run the step as a service, and wait for it with depends_on and service_completed_successfully',
   ),
