@@ -72,9 +72,12 @@ const LINKS: Readonly<Partial<Record<OptionName, string>>> = {
   'advertise-addr': '[Address changes](../networking.md#address-changes)',
   'database-url': '[History database](../operations/history.md)',
   'socket-group': '[The local socket](../security.md#the-local-socket)',
-  'insecure-registry': '[Registries](../registries.md)',
-  'image-port': '[Images](../images.md)',
-  'userns-remap': '[Containers](../containers.md)',
+  'insecure-registry': '[Insecure registries](../registries.md#private-cas-and-insecure-registries)',
+  'registry-mirror': '[Mirrors](../registries.md#mirrors)',
+  'https-proxy': '[HTTP proxies](../containers.md#http-proxies)',
+  'image-gc': '[Garbage collection](../images.md#garbage-collection)',
+  'image-port': '[Image port and bandwidth](../images.md#image-port-and-bandwidth)',
+  'userns-remap': '[User namespaces](../containers.md#user-namespaces---userns-remap)',
   'upgrade-command': '[Upgrade](../operations/upgrade.md)',
 };
 

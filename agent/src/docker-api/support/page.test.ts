@@ -13,7 +13,7 @@ const INTRODUCTION = `# Docker Engine API
 <!-- Generated from agent/src/docker-api/support. To update: ${UPDATE} -->
 
 Skep serves Engine API 1.24 to 1.51 on \`/run/skep/docker.sock\`. This page lists the status of each endpoint, request field and
-[driver option](#driver-options). [Clients](../clients.md) describes how to connect.
+[driver option](#driver-options). [Docker clients](../clients.md#docker-clients) describes how to connect.
 
 | Status | Meaning |
 | --- | --- |
