@@ -1,7 +1,7 @@
 import { beforeAll, describe, expect, test, vi } from 'vitest';
 
-import type { ResponseOf } from '@skep/contract';
-import { mustCall, type Host } from '@skep/lab';
+import { createClient, type ResponseOf } from '@skep/contract';
+import { callSocket, mustCall, type Host } from '@skep/lab';
 
 import { LabFixture } from '../integration/lab-fixture.ts';
 import { HostPrograms } from './host-programs.ts';
@@ -121,6 +121,36 @@ describe.each(RELEASES)('a cluster of three $version managers', (release) => {
     await expectReplication();
     await expectIntact();
   });
+
+  if (release.storeLevel > 0) {
+    test('accepts the standard field names under a released leader', async () => {
+      const destination = { type: 'webhook', format: 'slack', url: 'http://127.0.0.1:9/' } as const;
+      const body = { destination, minSeverity: 'error', language: 'en' } as const;
+      const item = {
+        destination: { format: 'slack' },
+        place: { form: 'slack' },
+        minSeverity: 'error',
+        least: 'error',
+      };
+      const path = '/api/v1/cluster/notification-channels/ops';
+      // Today's client, connected to a released manager.
+      const client = createClient(async (request) => {
+        const sent = { ...request, body: JSON.parse(request.body ?? '{}') as unknown };
+        const response = await callSocket(host('h2').paths.apiSocket, sent);
+        return { status: response.status, body: JSON.stringify(response.body) };
+      });
+      await vi.waitFor(async () => {
+        await elect('h2');
+        expect(await mustCall(host('h3').paths.apiSocket, { method: 'PUT', path, body })).toMatchObject({
+          item,
+        });
+        expect(
+          await client.call('putNotificationChannel', { params: { channel: 'ops' }, body }),
+        ).toMatchObject({ item });
+        await mustCall(host('h3').paths.apiSocket, { method: 'DELETE', path });
+      }, EVENTUALLY);
+    });
+  }
 
   if (release.storeLevel === 0) {
     test('rejects a feature that the released managers lack', async () => {

@@ -17,9 +17,9 @@ const task: TaskUsage = {
   nodeName: 'host-2',
   cpuLimit: 4,
   memoryLimitBytes: GIB,
-  use: {
+  usage: {
     atMs: 1_700_000_000_000,
-    everyMs: 10_000,
+    intervalMs: 10_000,
     cpusUsed: 1.5,
     cpuSecondsTotal: 100,
     memoryUsedBytes: GIB / 4,
@@ -70,16 +70,16 @@ test('what nobody knows is not found, nor is anything where no swarm can be aske
 });
 
 test('a task that has not been measured says so, instead of zeros', async () => {
-  const { use: _use, ...unmeasured } = task;
+  const { usage: _usage, ...unmeasured } = task;
   harness.swarm.usage = [unmeasured];
   await harness.makeManager();
   const { status, json } = await harness.call('GET', '/containers/web.1/stats?stream=false');
-  expect([status, json.message]).toEqual([503, expect.stringContaining('not known yet')]);
+  expect([status, json.message]).toEqual([503, expect.stringContaining('no usage data for')]);
 });
 
 test('the managers are asked again only when there is something new, until the task has ended', async () => {
   await harness.makeManager();
-  let nowMs = (task.use?.atMs ?? 0) + 2_000;
+  let nowMs = (task.usage?.atMs ?? 0) + 2_000;
   const stats = await findRemoteStats(harness, 'web.1', () => nowMs);
   harness.swarm.usage = [];
   expect(await stats?.read()).toMatchObject({ pids_stats: { current: 5 } });

@@ -58,7 +58,7 @@ export async function findRemoteStats(
       if (last === undefined) {
         return emptyStatsToDocker(container);
       }
-      const isOld = nowMs() - heardMs > FRESH_PACES * (last.use?.everyMs ?? 0);
+      const isOld = nowMs() - heardMs > FRESH_PACES * (last.usage?.intervalMs ?? 0);
       return isOld ? undefined : toDockerStats(container, last);
     },
   };
@@ -70,9 +70,9 @@ const FRESH_PACES = 3;
 
 /** The managers have nothing new before the next measurement. */
 function dueMs(task: TaskUsage | undefined, nowMs: number): number {
-  const { atMs, everyMs } = task?.use ?? { atMs: 0, everyMs: 0 };
+  const { atMs, intervalMs } = task?.usage ?? { atMs: 0, intervalMs: 0 };
   // The clocks of hosts differ.
-  return Math.min(nowMs + everyMs, Math.max(nowMs + ASK_AGAIN_MS, atMs + everyMs));
+  return Math.min(nowMs + intervalMs, Math.max(nowMs + ASK_AGAIN_MS, atMs + intervalMs));
 }
 
 /** Clients compute the share of CPU from two samples: these are a second apart, at the average of the last measurement. */
@@ -80,40 +80,44 @@ function toDockerStats(
   container: { readonly id: string; readonly name: string },
   task: TaskUsage,
 ): DockerStats | undefined {
-  const { use } = task;
-  if (use === undefined) {
+  const { usage } = task;
+  if (usage === undefined) {
     return undefined;
   }
   const onlineCpus = Math.max(1, Math.ceil(task.cpuLimit ?? 1));
-  const cpuUsageNano = Math.round((use.cpuSecondsTotal ?? 0) * NANO);
+  const cpuUsageNano = Math.round((usage.cpuSecondsTotal ?? 0) * NANO);
   const current: ContainerStats = {
-    timeMs: use.atMs,
+    timeMs: usage.atMs,
     cpuUsageNano,
     cpuUserNano: 0,
     cpuSystemNano: 0,
-    hostCpuNano: use.atMs * 1e6 * onlineCpus,
+    hostCpuNano: usage.atMs * 1e6 * onlineCpus,
     onlineCpus,
     throttledPeriods: 0,
     throttledNano: 0,
-    memoryUsageBytes: use.memoryUsedBytes ?? 0,
+    memoryUsageBytes: usage.memoryUsedBytes ?? 0,
     memoryInactiveFileBytes: 0,
     memoryLimitBytes: task.memoryLimitBytes ?? 0,
     memoryCounters: {},
-    pids: use.pids ?? 0,
+    pids: usage.pids ?? 0,
     pidsLimit: 0,
-    blockReadBytes: use.readBytesTotal ?? 0,
-    blockWriteBytes: use.writtenBytesTotal ?? 0,
+    blockReadBytes: usage.readBytesTotal ?? 0,
+    blockWriteBytes: usage.writtenBytesTotal ?? 0,
     interfaces:
-      use.receivedBytesTotal === undefined
+      usage.receivedBytesTotal === undefined
         ? {}
         : {
-            all: { ...NO_TRAFFIC, receivedBytes: use.receivedBytesTotal, sentBytes: use.sentBytesTotal ?? 0 },
+            all: {
+              ...NO_TRAFFIC,
+              receivedBytes: usage.receivedBytesTotal,
+              sentBytes: usage.sentBytesTotal ?? 0,
+            },
           },
   };
   const before: ContainerStats = {
     ...current,
     timeMs: current.timeMs - 1_000,
-    cpuUsageNano: Math.max(0, cpuUsageNano - Math.round((use.cpusUsed ?? 0) * NANO)),
+    cpuUsageNano: Math.max(0, cpuUsageNano - Math.round((usage.cpusUsed ?? 0) * NANO)),
     hostCpuNano: current.hostCpuNano - NANO * onlineCpus,
   };
   return statsToDocker(container, current, before);
@@ -134,6 +138,6 @@ const NO_TRAFFIC = {
 export function notMeasuredYet(ref: string): SwarmError {
   return new SwarmError(
     'unavailable',
-    `what ${ref} uses is not known yet: its node measures it every few seconds, once its swarmd is of this version`,
+    `no usage data for ${ref} yet: try again in a few seconds, or upgrade its node if it runs an older version of Skep`,
   );
 }

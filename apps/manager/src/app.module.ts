@@ -53,6 +53,7 @@ import { PayloadsController } from './http/payloads/payloads.controller.ts';
 import { PayloadsService } from './http/payloads/payloads.service.ts';
 import { ComparisonsService } from './http/payloads/comparisons.service.ts';
 import { RotationsService } from './http/payloads/rotations.service.ts';
+import { ReleasedNamesInterceptor } from './http/released-names.interceptor.ts';
 import { RegistriesController } from './http/registries/registries.controller.ts';
 import { ServicesController } from './http/services/services.controller.ts';
 import { ImagePins } from './http/services/image-pins.ts';
@@ -241,6 +242,7 @@ export class AppModule {
         { provide: CONSOLE_BUILD, useValue: parts.build },
         { provide: APP_GUARD, useClass: AuthGuard },
         // Always the first, so that it also sees responses relayed from the leader.
+        { provide: APP_INTERCEPTOR, useClass: ReleasedNamesInterceptor },
         { provide: APP_INTERCEPTOR, useClass: MaskingInterceptor },
         { provide: APP_INTERCEPTOR, useClass: LeaderInterceptor },
         { provide: APP_INTERCEPTOR, useClass: LongListInterceptor },

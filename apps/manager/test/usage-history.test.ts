@@ -279,16 +279,16 @@ test('what happened to a service stands at its time', async () => {
   });
   await pass(MINUTE + 10_000);
   const actions = async (query: QueryOf<'getUsageHistory'>): Promise<string[]> =>
-    (await ask(follower, query)).marks.map(({ action }) => action);
+    (await ask(follower, query)).annotations.map(({ action }) => action);
   expect(await actions({ service: 'web' })).toEqual(['task.failed', 'task.oom', 'rollout.completed']);
-  expect((await ask(follower, { task: 'web-1' })).marks[0]).toMatchObject({
+  expect((await ask(follower, { task: 'web-1' })).annotations[0]).toMatchObject({
     message: 'web.1 failed with exit code 3',
     target: { kind: 'task', id: 'web-1' },
     attributes: { service: 'web', slot: '1' },
   });
   expect(await actions({ node: 'manager-1' })).toEqual(['task.oom', 'node.down']);
   expect(await actions({ service: 'web', range: '1m' })).toEqual([]);
-  const [, loss] = (await ask(follower, { service: 'web' })).marks;
+  const [, loss] = (await ask(follower, { service: 'web' })).annotations;
   expect(loss?.message).toMatch(/^web.* ran out of memory$/);
 });
 
@@ -320,15 +320,15 @@ test('a service that reserves far more than it uses is told after a day', async 
   expect(await ask(follower, { service: 'web', range: '24h' })).toMatchObject({
     knownSinceMs: START - 12 * HOUR,
   });
-  expect(await ask(follower, { service: 'web' })).not.toHaveProperty('proposal');
+  expect(await ask(follower, { service: 'web' })).not.toHaveProperty('recommendation');
   cluster.first.handler = () => answerOf(25);
   await pass(MINUTE);
-  expect((await ask(follower, { service: 'web', range: '5m' })).proposal).toEqual({
+  expect((await ask(follower, { service: 'web', range: '5m' })).recommendation).toEqual({
     fromMs: Date.now() - 24 * HOUR,
     untilMs: Date.now(),
-    cpus: { usual: near(0.3), peak: near(0.3), reservation: { now: 4, proposed: 0.4 } },
+    cpus: { p95: near(0.3), peak: near(0.3), reservation: { current: 4, recommended: 0.4 } },
   });
-  expect(await ask(follower, { task: 'web.1' })).not.toHaveProperty('proposal');
+  expect(await ask(follower, { task: 'web.1' })).not.toHaveProperty('recommendation');
 });
 
 test('a leader of an older version has no history, and nobody is bothered with it', async () => {
@@ -337,7 +337,7 @@ test('a leader of an older version has no history, and nobody is bothered with i
   await pass(MINUTE);
   expect(cluster.managers[1]!.forwarded.length).toBeGreaterThan(0);
   expect((await ask(follower)).series).toEqual({});
-  expect(follower.logLines.filter((line) => line.includes('history of use'))).toEqual([]);
+  expect(follower.logLines.filter((line) => line.includes('usage history'))).toEqual([]);
   const stranger = await leader.ask('GET', '/internal/v1/usage-changes', {
     headers: await leader.bearer('viewer'),
   });
@@ -345,13 +345,13 @@ test('a leader of an older version has no history, and nobody is bothered with i
 });
 
 test.each([
-  [{ service: 'web', node: 'x' }, 'query.service: give only one of node, service and task'],
-  [{ range: '5 minutes' }, 'query.range: must be a time such as 90m, 24h or 30d'],
+  [{ service: 'web', node: 'x' }, 'query.service: specify only one of node, service and task'],
+  [{ range: '5 minutes' }, 'query.range: must be a duration such as 90m, 24h or 30d'],
   [{ range: '90d' }, 'query.range: must be from 1m to 31d'],
-  [{ range: '1h', sinceMs: 5 }, 'query.range: give either range, or sinceMs and untilMs'],
-  [{ untilMs: 5 }, 'query.sinceMs: must be given with untilMs'],
+  [{ range: '1h', sinceMs: 5 }, 'query.range: specify either range, or sinceMs and untilMs'],
+  [{ untilMs: 5 }, 'query.sinceMs: is required with untilMs'],
   [{ sinceMs: START + HOUR }, 'query.sinceMs: must be before untilMs, and in the past'],
-  [{ sinceMs: 5 }, 'query.sinceMs: must be in the last 31 days; what was before is not kept'],
+  [{ sinceMs: 5 }, 'query.sinceMs: must be within the retention period of 31 days'],
   [{ points: 501 }, 'query.points: must be at most 500'],
 ] as const)('%j is refused', async (query, message) => {
   await expect(ask(leader, query)).rejects.toMatchObject({ code: 'invalid_argument', message });

@@ -1,10 +1,11 @@
-import { SwarmError, VERSION } from '@skep/kernel';
+import { SwarmError, VERSION, isDeepEqual } from '@skep/kernel';
 
 import type { Endpoint, Method } from './endpoint.ts';
 import {
   API_PREFIX,
   ENDPOINTS,
   type BodyOf,
+  type Endpoints,
   type Operation,
   type ParamsOf,
   type QueryOf,
@@ -12,6 +13,8 @@ import {
 } from './endpoints.ts';
 import { isNewerValue } from './newer-values.ts';
 import { fromProblem } from './problem.ts';
+import type { WithBothNames, WithReleasedNames } from './released-types.ts';
+import { withBothNames, withReleasedNames, withStandardNames } from './renamed-fields.ts';
 
 /** Request header with the version of the client. A client that sends it accepts permission names that it does not know. */
 export const CLIENT_VERSION_HEADER = 'x-skep-client-version';
@@ -57,13 +60,15 @@ type Part<Name extends string, T> = undefined extends T
 
 export type CallInput<O extends Operation> = Part<'params', ParamsOf<O>> &
   Part<'query', QueryOf<O>> &
-  Part<'body', BodyOf<O>> & {
+  Part<'body', BodyOf<O> | WithReleasedNames<Endpoints[O]['body'], BodyOf<O>>> & {
     readonly headers?: Readonly<Record<string, string>>;
     readonly signal?: AbortSignal;
   };
 
 type CallArguments<O extends Operation> =
   Nothing extends CallInput<O> ? [input?: CallInput<O>] : [input: CallInput<O>];
+
+type CallResult<O extends Operation> = WithBothNames<Endpoints[O]['response'], ResponseOf<O>>;
 
 /** One method for every operation of the table: `client.call('scaleService', {params, body})`. */
 export interface Client {
@@ -72,7 +77,7 @@ export interface Client {
    * `data_loss` when the response lacks a required field or has a field of another type. Keys, enum values and union
    * members that a newer manager added are returned unchanged, so callers need a default case for them.
    */
-  call<O extends Operation>(operation: O, ...input: CallArguments<O>): Promise<ResponseOf<O>>;
+  call<O extends Operation>(operation: O, ...input: CallArguments<O>): Promise<CallResult<O>>;
 }
 
 interface AnyInput {
@@ -86,13 +91,26 @@ interface AnyInput {
 /** A client over `transport`. `headers` go with each request (for example `authorization`). */
 export function createClient(transport: Transport, headers: Readonly<Record<string, string>> = {}): Client {
   return {
-    call<O extends Operation>(operation: O, ...[input]: CallArguments<O>): Promise<ResponseOf<O>> {
+    async call<O extends Operation>(operation: O, ...[input]: CallArguments<O>): Promise<CallResult<O>> {
       const endpoint: Endpoint = ENDPOINTS[operation];
-      return new Promise<HttpResponse>((resolve) => {
-        resolve(transport(toHttpRequest(endpoint, input ?? {}, headers)));
-      }).then((response) => fromHttpResponse(endpoint, response) as ResponseOf<O>);
+      const given: AnyInput = input ?? {};
+      let response = await transport(toHttpRequest(endpoint, given, headers));
+      if (hasUnknownKey(response)) {
+        // A manager before 0.3.0 knows only the released names. It has rejected the request, so a retry is safe.
+        const body = withReleasedNames(endpoint.body, given.body);
+        if (!isDeepEqual(body, given.body)) {
+          response = await transport(toHttpRequest(endpoint, { ...given, body }, headers));
+        }
+      }
+      return withBothNames(endpoint.response, fromHttpResponse(endpoint, response)) as CallResult<O>;
     },
   };
+}
+
+function hasUnknownKey({ status, body }: HttpResponse): boolean {
+  return (
+    status === 400 && fromProblem(status, parseJson(body)).fields.some(({ code }) => code === 'unknown_key')
+  );
 }
 
 /** The request for an operation: path with its parameters filled in, query, JSON body. */
@@ -121,8 +139,8 @@ function fillPath(path: string, params: Readonly<Record<string, unknown>>): stri
   return path.replace(/:(\w+)/g, (_, name: string) => {
     const value = params[name];
     if (typeof value !== 'string' || value === '') {
-      throw new SwarmError('invalid_argument', `${name} must be given`, {
-        fields: [{ path: name, code: 'required', message: 'must be given' }],
+      throw new SwarmError('invalid_argument', `${name} is required`, {
+        fields: [{ path: name, code: 'required', message: 'is required' }],
       });
     }
     return encodeURIComponent(value);
@@ -150,7 +168,7 @@ function fromHttpResponse(endpoint: Endpoint, response: HttpResponse): unknown {
   if (endpoint.status === 204) {
     return undefined;
   }
-  const body = parseJson(response.body);
+  const body = withStandardNames(endpoint.response, parseJson(response.body));
   const excerpt = excerptOf(body);
   const parsed = endpoint.response.safeParse(excerpt, { reportInput: true });
   if (!parsed.success) {
@@ -160,7 +178,7 @@ function fromHttpResponse(endpoint: Endpoint, response: HttpResponse): unknown {
     }
     throw new SwarmError(
       'data_loss',
-      `the manager's answer is not understood: ${issue.path.join('.')} ${issue.message}`,
+      `invalid response from the manager: ${issue.path.join('.')} ${issue.message}`,
     );
   }
   return excerpt === body ? parsed.data : body;

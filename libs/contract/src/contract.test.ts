@@ -44,9 +44,9 @@ describe('the table', () => {
 test.each([
   [{ source: 'a' }, undefined],
   [{ revision: 3, reset: true, prune: false }, undefined],
-  [{}, 'source: source must be provided, or the revision to go back to'],
-  [{ revision: 3, source: 'a' }, 'source: a revision has its own text; give source or revision'],
-  [{ revision: 3, files: {} }, 'files: a revision has its own text; give files or revision'],
+  [{}, 'source: specify either source or the revision to roll back to'],
+  [{ revision: 3, source: 'a' }, 'source: source cannot be combined with revision'],
+  [{ revision: 3, files: {} }, 'files: files cannot be combined with revision'],
   [{ revision: 0 }, 'revision: Too small: expected number to be >0'],
 ])('a stack is planned from a text or a revision: %j', (body, refusal) => {
   for (const operation of ['planStack', 'deployStack'] as const) {
@@ -152,7 +152,7 @@ describe('the client', () => {
   test('refuses an empty path parameter before anything is sent', async () => {
     const { requests, client } = recording(200, {});
     await expect(client.call('getService', { params: { service: '' } })).rejects.toThrow(
-      /service must be given/,
+      /service is required/,
     );
     expect(requests).toEqual([]);
   });

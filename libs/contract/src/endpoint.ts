@@ -31,6 +31,8 @@ export interface Endpoint<
   readonly response: R;
   /** A request body as people would write it. */
   readonly example?: z.input<B>;
+  /** Marks the released name and path of a renamed operation. They still work, but are not documented. */
+  readonly aliasOf?: string;
 }
 
 export const NoParams = z.strictObject({});

@@ -24,7 +24,7 @@ export {
   type ResponseOf,
 } from './endpoints.ts';
 export { TokenCreated } from './endpoints/access.ts';
-export { BackupJobView, BackupScheduleView } from './endpoints/backups.ts';
+export { BackupJobView, BackupRecordView, BackupScheduleView } from './endpoints/backups.ts';
 export { MergePatch } from './endpoints/cluster.ts';
 export { ContainerView } from './endpoints/containers.ts';
 export { ImageView } from './endpoints/images.ts';
@@ -83,6 +83,14 @@ export {
 export { FieldChange, Plan, PlanAction, PlanRequest, STACK_SOURCE_BYTES_MAX, StackInput } from './plan.ts';
 export { FieldProblem, PROBLEM_MEDIA_TYPE, Problem, fromProblem, toProblem } from './problem.ts';
 export { Removed } from './query.ts';
+export {
+  releasedNameOf,
+  toRequestPath,
+  toStandardRequest,
+  withBothNames,
+  withReleasedNames,
+  withStandardNames,
+} from './renamed-fields.ts';
 export { SOCKET_CLOSE } from './socket-close.ts';
 export { StackGitSummary, StackGitView } from './stack-git-view.ts';
 export {
@@ -118,6 +126,7 @@ export {
   RaftMemberView,
   RaftView,
   RoleView,
+  type SavedHistoryView,
   SecretView,
   ServiceRevisionView,
   ServiceView,

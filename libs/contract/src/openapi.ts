@@ -9,6 +9,7 @@ import { Plan } from './plan.ts';
 import { RegistryLoginView, ServiceRequest } from './endpoints/registries.ts';
 import { UpgradePlanView, UpgradeView } from './endpoints/upgrade.ts';
 import { PROBLEM_MEDIA_TYPE, Problem } from './problem.ts';
+import { releasedNameOf } from './renamed-fields.ts';
 import {
   AuditView,
   ClusterView,
@@ -73,12 +74,19 @@ export function toOpenApi(): Json {
       io,
       unrepresentable: 'any',
       target: 'draft-2020-12',
+      override: ({ zodSchema, jsonSchema }) => {
+        // The released names are not documented, but a client that validates responses must accept them.
+        if (io === 'output' && hasRenamedField(zodSchema)) {
+          delete jsonSchema.additionalProperties;
+        }
+      },
     }) as Json;
     collectDefinitions(definitions, $defs);
     return redirect(rest) as Json;
   };
   const paths: Record<string, Json> = {};
-  for (const [operationId, endpoint] of Object.entries<Endpoint>(ENDPOINTS)) {
+  const documented = Object.entries<Endpoint>(ENDPOINTS).filter(([, { aliasOf }]) => aliasOf === undefined);
+  for (const [operationId, endpoint] of documented) {
     const path = API_PREFIX + endpoint.path.replace(/:(\w+)/g, '{$1}');
     paths[path] = {
       ...paths[path],
@@ -91,7 +99,7 @@ export function toOpenApi(): Json {
       title: 'Skep',
       version: 'v1',
       description:
-        'REST API of every manager. Times are milliseconds since the epoch, durations nanoseconds. Changes answer the log index `rev` that every manager shows them at. Errors are problem documents (RFC 9457) with a stable `code`.',
+        'The REST API that every manager serves. The suffix of a field names its unit: `Ms` for milliseconds, `Ns` for nanoseconds. Timestamps count from the Unix epoch. A write returns `rev`, the Raft log index from which it is visible on every manager. Errors are problem documents (RFC 9457) with a stable `code`.',
       license: { name: 'Apache-2.0', identifier: 'Apache-2.0' },
     },
     servers: [{ url: '/' }],
@@ -100,11 +108,23 @@ export function toOpenApi(): Json {
     components: {
       schemas: Object.fromEntries(Object.entries(definitions).sort(([a], [b]) => (a < b ? -1 : 1))),
       securitySchemes: {
-        token: { type: 'http', scheme: 'bearer', description: 'An API token made with createToken.' },
-        session: { type: 'apiKey', in: 'cookie', name: '__Host-sid', description: "The console's session." },
+        token: { type: 'http', scheme: 'bearer', description: 'An API token, created with createToken.' },
+        session: {
+          type: 'apiKey',
+          in: 'cookie',
+          name: '__Host-sid',
+          description: 'The session cookie of the console.',
+        },
       },
     },
   };
+}
+
+function hasRenamedField(schema: z.core.$ZodType): boolean {
+  return (
+    schema instanceof z.ZodObject &&
+    Object.values<z.ZodType>(schema.shape).some((field) => releasedNameOf(field) !== undefined)
+  );
 }
 
 type ToSchema = (schema: z.ZodType, io: 'input' | 'output') => Json;
@@ -138,15 +158,15 @@ function toOperation(operationId: string, endpoint: Endpoint, toSchema: ToSchema
     responses: {
       [String(endpoint.status)]:
         endpoint.response === NoContent
-          ? { description: 'Done.' }
+          ? { description: 'Success' }
           : {
-              description: 'Done.',
+              description: 'Success',
               content: {
                 [mediaTypeOf(endpoint.response)]: { schema: toSchema(endpoint.response, 'output') },
               },
             },
       default: {
-        description: 'Refused.',
+        description: 'Error',
         content: { [PROBLEM_MEDIA_TYPE]: { schema: toSchema(Problem, 'output') } },
       },
     },

@@ -3,6 +3,7 @@ import { z } from 'zod';
 import { ServiceSpec } from '@skep/model';
 
 import { FieldProblem } from './problem.ts';
+import { renamedFrom } from './renamed-fields.ts';
 
 /** One changed field: a JSON path in the spec, with the values before and after. Secret values never appear. */
 export const FieldChange = z.strictObject({
@@ -29,7 +30,9 @@ export const PlanAction = z.strictObject({
   tasksRestarted: z.int().nonnegative(),
   tasksStopped: z.int().nonnegative(),
   /** Tasks that would find no node now, and why. */
-  waiting: z.strictObject({ tasks: z.int().positive(), because: z.string() }).optional(),
+  waiting: z
+    .strictObject({ tasks: z.int().positive(), reason: renamedFrom('because', z.string()) })
+    .optional(),
 });
 export type PlanAction = z.infer<typeof PlanAction>;
 
@@ -90,13 +93,13 @@ export function isOneTarget({ value, issues }: z.core.ParsePayload<StackTarget>)
   };
   if (value.revision === undefined) {
     if (value.source === undefined) {
-      refuse('source', 'source must be provided, or the revision to go back to');
+      refuse('source', 'specify either source or the revision to roll back to');
     }
     return;
   }
   for (const key of ['source', 'variables', 'files'] as const) {
     if (value[key] !== undefined) {
-      refuse(key, `a revision has its own text; give ${key} or revision`);
+      refuse(key, `${key} cannot be combined with revision`);
     }
   }
 }

@@ -68,7 +68,10 @@ export function toProblem(
 export function fromProblem(status: number, body: unknown): SwarmError {
   const parsed = ReceivedProblem.safeParse(body);
   if (!parsed.success) {
-    return new SwarmError(codeOfStatus(status), `the manager answered ${String(status)} without a reason`);
+    return new SwarmError(
+      codeOfStatus(status),
+      `the manager returned HTTP ${String(status)} without an error message`,
+    );
   }
   const problem = parsed.data;
   const errors = problem.errors ?? [];

@@ -16,7 +16,7 @@ export const QueryFlag = z
 /** A whole number, in a query as text. */
 export function queryInt(min: number, max: number): z.ZodType<number, number | string> {
   return z
-    .union([z.number(), z.string().regex(/^-?\d+$/, 'must be a whole number')])
+    .union([z.number(), z.string().regex(/^-?\d+$/, 'must be an integer')])
     .transform(Number)
     .pipe(z.int().min(min).max(max));
 }

@@ -2,6 +2,8 @@ import { z } from 'zod';
 
 import { GitCommit, StackGit } from '@skep/model';
 
+import { renamedFrom } from './renamed-fields.ts';
+
 const shape = StackGit.shape;
 
 /** What a list of stacks tells of the repository that one follows. */
@@ -18,7 +20,7 @@ export const StackGitView = z.strictObject({
   ...StackGitSummary.shape,
   paths: shape.paths,
   secret: shape.secret,
-  everyMs: shape.everyMs,
+  pollIntervalMs: renamedFrom('everyMs', shape.everyMs),
   /** Where a webhook calls; host and port are those that reach a manager. */
   webhook: z.strictObject({ path: z.string() }).optional(),
   variables: z.array(z.string()),
@@ -29,10 +31,10 @@ export const StackGitView = z.strictObject({
   deployedAtMs: shape.deployedAtMs,
   /** Somebody deployed another text since; the next commit, or a look that is asked for, takes its place. */
   isReplaced: z.boolean(),
-  /** The leader's last look; absent while it has not looked since it leads. */
-  lookedAtMs: z.int().optional(),
-  /** Absent: it waits for a webhook, or to be asked. */
-  nextLookAtMs: z.int().optional(),
+  /** Absent until the current leader has polled the repository. */
+  lastPollAtMs: renamedFrom('lookedAtMs', z.int().optional()),
+  /** Absent if the stack syncs only by webhook or on request. */
+  nextPollAtMs: renamedFrom('nextLookAtMs', z.int().optional()),
   /** Keys of the SSH server that are trusted, as `ssh-keygen -l` shows them. */
   hostKeys: z.array(z.string()).optional(),
 });

@@ -22,6 +22,7 @@ import {
 } from '@skep/model';
 
 import { PERMISSIONS } from './permission.ts';
+import { renamedFrom } from './renamed-fields.ts';
 import { StackGitSummary } from './stack-git-view.ts';
 import { whyShape } from './why.ts';
 
@@ -44,7 +45,7 @@ export const ClusterView = z.strictObject({
   addressPools: clusterShape.addressPools,
   subnetPrefixLength: clusterShape.subnetPrefixLength,
   dataPathPort: clusterShape.dataPathPort,
-  deployerRights: clusterShape.deployerRights,
+  deployerPermissions: renamedFrom('deployerRights', clusterShape.deployerRights),
   volumeFailover: clusterShape.volumeFailover,
   restrictLoopback: clusterShape.restrictLoopback,
   maskSensitiveValues: clusterShape.maskSensitiveValues,
@@ -60,6 +61,14 @@ export type JoinTokensView = z.infer<typeof JoinTokensView>;
 export const UnlockKeyView = z.strictObject({ unlockKey: z.string().nullable() });
 export type UnlockKeyView = z.infer<typeof UnlockKeyView>;
 
+/** The part of the history that a backup contains. */
+export const SavedHistoryView = z.strictObject({
+  ...SavedHistory.omit({ isCut: true }).shape,
+  /** Older records were omitted. */
+  isTruncated: renamedFrom('isCut', SavedHistory.shape.isCut),
+});
+export type SavedHistoryView = z.infer<typeof SavedHistoryView>;
+
 /** A sealed copy of the cluster's state: a file for `swarm restore`. */
 export const BackupView = z.strictObject({
   clusterId: z.string(),
@@ -72,7 +81,7 @@ export const BackupView = z.strictObject({
   /** The file, in base64. */
   data: z.string(),
   /** What it has of the history; absent: the manager keeps none. */
-  history: SavedHistory.optional(),
+  history: SavedHistoryView.optional(),
 });
 export type BackupView = z.infer<typeof BackupView>;
 
@@ -110,11 +119,11 @@ export const RaftView = z.strictObject({
       slowestWriteMs: z.number().nonnegative().optional(),
     })
     .optional(),
-  /** The cluster goes on without this manager, which takes no more changes. */
-  isLeftBehind: z.boolean().optional(),
+  /** This manager no longer applies the changes that the rest of the cluster commits. */
+  isStalled: renamedFrom('isLeftBehind', z.boolean().optional()),
   members: z.array(RaftMemberView),
-  /** "3 voters, 3 reachable: can lose 1." */
-  sentence: z.string(),
+  /** "3 voters, 3 reachable: fault tolerance 1" */
+  summary: renamedFrom('sentence', z.string()),
   /** What should be done about the managers; empty when all is well. */
   advice: z.array(z.string()),
 });

@@ -2,6 +2,8 @@ import { z } from 'zod';
 
 import { TaskState } from '@skep/model';
 
+import { renamedFrom } from './renamed-fields.ts';
+
 /** What is wrong, since when, and what to do, in the language of the request (`Accept-Language`: en or fr). */
 export const WhyView = z.strictObject({
   /** Stable, for programs. */
@@ -35,7 +37,13 @@ export const ExplainView = z.strictObject({
   /** Of a task that waits for a node: what each one lacks. */
   placement: z
     .strictObject({
-      nodes: z.array(z.strictObject({ id: z.string(), name: z.string(), lacks: z.array(z.string()) })),
+      nodes: z.array(
+        z.strictObject({
+          id: z.string(),
+          name: z.string(),
+          reasons: renamedFrom('lacks', z.array(z.string())),
+        }),
+      ),
       /** The smallest single change after which a node would take it. */
       change: z.string().optional(),
     })

@@ -1,4 +1,5 @@
 import type {
+  BodyOf,
   CallInput,
   ClusterView,
   LogLine,
@@ -23,7 +24,11 @@ import {
 import type { SwarmApi, SwarmLogOptions } from '../swarm-api.ts';
 
 /** What each operation that Docker's routes call does here. */
-type Operations = { readonly [O in Operation]?: (input: CallInput<O>) => ResponseOf<O> };
+type Operations = {
+  readonly [O in Operation]?: (
+    input: Omit<CallInput<O>, 'body'> & { readonly body: BodyOf<O> },
+  ) => ResponseOf<O>;
+};
 
 interface Stored {
   readonly id: string;
@@ -160,7 +165,7 @@ export class FakeSwarm implements SwarmApi {
 
   readonly #operations: Operations = {
     getCluster: () => this.#cluster,
-    patchCluster: ({ query, body: { caForceRotate, ...patch } = {} }) => {
+    patchCluster: ({ query, body: { caForceRotate, ...patch } }) => {
       const next = this.#nextVersion(this.#cluster, query?.version);
       this.#cluster = {
         ...this.#cluster,

@@ -1,5 +1,5 @@
 import type { AuditDetailPart, AuditRecord } from '@skep/model';
-import { tellDetail, type DetailCode } from '@skep/reasons';
+import { storedDetail, type DetailCode } from '@skep/reasons';
 import { LANGUAGES } from '@skep/reasons/languages';
 
 const CHARS_MAX = 2000;
@@ -31,5 +31,5 @@ export function detailFields(detail: AuditDetail | undefined): Pick<AuditRecord,
     return { detail: detail.slice(0, CHARS_MAX) };
   }
   const detailParts = detail.slice(0, PARTS_MAX);
-  return { detail: tellDetail({ detailParts }, LANGUAGES.en).slice(0, CHARS_MAX), detailParts };
+  return { detail: storedDetail(detailParts, LANGUAGES.en).slice(0, CHARS_MAX), detailParts };
 }

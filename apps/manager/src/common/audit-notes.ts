@@ -74,15 +74,15 @@ export class AuditNotes {
           headers: { 'x-request-id': request.requestId, [FROM_HEADER]: request.from },
           principal,
         }),
-        'the leader did not answer in time',
+        'the request to the leader timed out',
       );
       if (status > 299) {
-        throw new Error(`the leader answered ${String(status)}`);
+        throw new Error(`the leader returned HTTP ${String(status)}`);
       }
     } catch (error: unknown) {
       this.logger.warn(
         { action: note.action, actor: principal.id, from: request.from, reason: errorMessage(error) },
-        'not in the audit log',
+        'failed to write the audit entry',
       );
     }
   }

@@ -27,7 +27,7 @@ const parserOf = (limit: number): RequestHandler =>
     // curl sends JSON as a form unless told otherwise; cookies are guarded by a header of their own (auth.guard.ts).
     type: () => true,
     verify: (_request, _response, body, encoding) => {
-      const problem = encoding === 'utf-8' ? shapeProblem(body) : 'the body must be in UTF-8';
+      const problem = encoding === 'utf-8' ? shapeProblem(body) : 'the request body must be UTF-8';
       if (problem !== undefined) {
         throw new SwarmError('invalid_argument', problem);
       }
@@ -120,18 +120,18 @@ function toSwarmError(error: unknown, limit: number): SwarmError {
     case 'entity.too.large':
       return new SwarmError(
         'too_large',
-        `the body is larger than ${limit === BODY_BYTES_MAX ? '4 MiB' : '16 KiB'}`,
+        `the request body is larger than ${limit === BODY_BYTES_MAX ? '4 MiB' : '16 KiB'}`,
       );
     case 'entity.parse.failed':
-      return new SwarmError('invalid_argument', `the body is not valid JSON: ${jsonMessage(error)}`);
+      return new SwarmError('invalid_argument', `the request body is not valid JSON: ${jsonMessage(error)}`);
     case 'entity.verify.failed':
     case 'encoding.unsupported':
     case 'charset.unsupported':
       return new SwarmError('invalid_argument', errorMessage(error));
     case 'request.aborted':
-      return new SwarmError('cancelled', 'the client went away before its body was complete');
+      return new SwarmError('cancelled', 'the client disconnected before it sent the complete request body');
     default:
-      return new SwarmError('invalid_argument', `the body cannot be read: ${errorMessage(error)}`);
+      return new SwarmError('invalid_argument', `failed to read the request body: ${errorMessage(error)}`);
   }
 }
 
@@ -140,7 +140,7 @@ function jsonMessage(error: unknown): string {
   const message = errorMessage(error);
   const place = /at position (\d+)(?: \(line (\d+) column (\d+)\))?/.exec(message);
   if (place === null) {
-    return 'it ends too early';
+    return 'unexpected end of input';
   }
   return place[2] === undefined
     ? `at position ${place[1] ?? ''}`

@@ -10,7 +10,7 @@ const CHANGES_MAX = 200;
 
 /** Paths whose values are told in audit entries; others (environment, commands) may hold what should not be there. */
 const TOLD_VALUES =
-  /^(?:task\.container\.image|mode\.\w+|name|deployerRights|volumeFailover|restrictLoopback|maskSensitiveValues|update\..*|rollback\..*|endpoint\.ports.*)$/;
+  /^(?:task\.container\.image|mode\.\w+|name|deployerPermissions|volumeFailover|restrictLoopback|maskSensitiveValues|update\..*|rollback\..*|endpoint\.ports.*)$/;
 
 /**
  * Fields that differ between two JSON values, by path. Lists of texts are compared as sets of lines, other lists

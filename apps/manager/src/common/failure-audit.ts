@@ -27,7 +27,7 @@ export class FailureAudit {
     if (!isSwarmError(error) || NOT_TOLD.has(error.code) || principal === undefined) {
       return;
     }
-    this.logger.info({ requestId, op: operation, code: error.code }, 'request refused');
+    this.logger.info({ requestId, op: operation, code: error.code }, 'request rejected');
     this.#write(() =>
       this.notes.note(
         principal,
@@ -66,7 +66,7 @@ export class FailureAudit {
     this.#pending += 1;
     write()
       .catch((failure: unknown) => {
-        this.logger.warn({ reason: errorMessage(failure) }, 'refusal not audited');
+        this.logger.warn({ reason: errorMessage(failure) }, 'failed to audit a rejected request');
       })
       .finally(() => {
         this.#pending -= 1;
@@ -113,6 +113,7 @@ const ACTIONS: Partial<Record<Operation, string>> = {
   endRecovery: 'cluster.recover',
   getJoinTokens: 'joinToken.read',
   getUnlockKey: 'unlockKey.read',
+  syncStackGit: 'stackGit.poll',
   lookAtStackGit: 'stackGit.poll',
   makeBackup: 'cluster.backup',
   moveNodeVolumes: 'volume.move',

@@ -59,6 +59,6 @@ function nameOf(host: string | undefined): string {
 function foreignHost(request: Request, hostname: string): SwarmError {
   return new SwarmError(
     'permission_denied',
-    `this manager is not known as "${nameOf(request.headers.host)}"; use its address, localhost or ${hostname}, or a proxy that sends X-Forwarded-Host`,
+    `host name "${nameOf(request.headers.host)}" is not allowed; use the manager's IP address, localhost or ${hostname}, or a proxy that sends X-Forwarded-Host`,
   );
 }

@@ -29,13 +29,13 @@ export function shapeProblem(json: Uint8Array): string | undefined {
     } else if (OPENING.has(byte)) {
       depth += 1;
       if (depth > DEPTH_MAX) {
-        return `the body is nested too deep: it may have ${String(DEPTH_MAX)} levels`;
+        return `the request body is nested too deeply; the limit is ${String(DEPTH_MAX)} levels`;
       }
     } else if (CLOSING.has(byte)) {
       depth -= 1;
     }
   }
   return values > VALUES_MAX
-    ? `the body has ${String(values)} values; it may have ${String(VALUES_MAX)}`
+    ? `the request body has ${String(values)} values; the limit is ${String(VALUES_MAX)}`
     : undefined;
 }

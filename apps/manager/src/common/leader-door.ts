@@ -99,7 +99,7 @@ export class LeaderDoor {
 function noLeader(): SwarmError {
   return new SwarmError(
     'unavailable',
-    'the managers have no leader, because fewer than a majority of them answer; running tasks continue, but nothing can be changed until they return',
+    'the managers have no leader, because fewer than a majority of them are reachable; tasks keep running, but changes fail until quorum is restored',
   );
 }
 

@@ -96,7 +96,7 @@ export class LeaderInterceptor implements NestInterceptor {
       const node = this.controlPlane.view((tx) => tx.get('node', leader.nodeId));
       throw new SwarmError(
         'unimplemented',
-        `the leader runs an older version that cannot ${endpoint.isWrite ? 'do' : 'tell'} this: upgrade ${node === undefined ? leader.addr : nodeName(node)}`,
+        `the leader runs an older version that does not support this request; upgrade ${node === undefined ? leader.addr : nodeName(node)}`,
       );
     }
     return answer;
@@ -106,7 +106,7 @@ export class LeaderInterceptor implements NestInterceptor {
     const { principal, requestId, from: address, isSecure, isForwarded } = contextOf(request);
     if (isForwarded) {
       if (!this.controlPlane.status().isLeader) {
-        throw new SwarmError('not_leader', 'this manager is not the leader any more');
+        throw new SwarmError('not_leader', 'this manager is no longer the leader');
       }
       // One that is just elected does not know everything yet, nor who may do what.
       await this.door.waitForLeader();

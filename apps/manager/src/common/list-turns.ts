@@ -29,9 +29,13 @@ export class ListTurns {
   async take(): Promise<() => void> {
     if (this.#running >= this.#limits.running) {
       if (this.#waiting.length >= this.#limits.waiting) {
-        throw new SwarmError('resource_exhausted', 'too many long lists are asked for at a time; try again', {
-          details: { retryAfterSeconds: RETRY_AFTER_SECONDS },
-        });
+        throw new SwarmError(
+          'resource_exhausted',
+          'too many concurrent requests for large lists; try again',
+          {
+            details: { retryAfterSeconds: RETRY_AFTER_SECONDS },
+          },
+        );
       }
       await new Promise<void>((resolve) => {
         this.#waiting.push(resolve);

@@ -97,5 +97,5 @@ function decodeCursor(text: string): Key {
   } catch {
     // Told below.
   }
-  throw new SwarmError('invalid_argument', 'cursor is not one this list gave');
+  throw new SwarmError('invalid_argument', 'invalid cursor; use the value of "next" from the previous page');
 }

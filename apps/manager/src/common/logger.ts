@@ -43,14 +43,14 @@ export class NestLogger implements LoggerService {
   }
 
   log(message: unknown): void {
-    this.#logger.debug({ detail: message }, 'nest said');
+    this.#logger.debug({ detail: message }, 'HTTP framework message');
   }
 
   warn(message: unknown): void {
-    this.#logger.warn({ detail: message }, 'nest warned');
+    this.#logger.warn({ detail: message }, 'HTTP framework warning');
   }
 
   error(message: unknown, stack?: unknown): void {
-    this.#logger.error({ detail: message, stack }, 'nest failed');
+    this.#logger.error({ detail: message, stack }, 'HTTP framework error');
   }
 }

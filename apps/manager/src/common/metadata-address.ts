@@ -20,6 +20,10 @@ export const lookUpStorage: LookupFunction = (hostname, options, callback) => {
     const isRefused = addresses.some((each) =>
       isMetadataAddress(typeof each === 'string' ? each : each.address),
     );
-    callback(isRefused ? new Error(`${hostname} is an address of a metadata service`) : error, found, family);
+    callback(
+      isRefused ? new Error(`${hostname} resolves to a cloud metadata address`) : error,
+      found,
+      family,
+    );
   });
 };

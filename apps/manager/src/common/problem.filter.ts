@@ -69,13 +69,13 @@ export function toSwarmError(thrown: unknown): SwarmError {
   if (thrown instanceof InvariantError) {
     return new SwarmError(
       'internal',
-      'the manager found itself in a state that must not be; it is in its log',
+      'the manager detected an inconsistent state; see the manager log for details',
     );
   }
   if (thrown instanceof HttpException) {
     return fromHttpException(thrown);
   }
-  return new SwarmError('internal', 'the manager failed on this request; the cause is in its log', {
+  return new SwarmError('internal', 'internal error; see the manager log for details', {
     cause: thrown,
   });
 }

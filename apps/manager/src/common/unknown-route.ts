@@ -6,9 +6,13 @@ const REASON = 'unknown_route';
 
 /** The error for a path that this manager does not serve. Managers of 0.2.0 recognise it by "no such address". */
 export function unknownRoute(): SwarmError {
-  return new SwarmError('not_found', 'no such address; GET /api/v1/openapi.json lists them', {
-    details: { reason: REASON },
-  });
+  return new SwarmError(
+    'not_found',
+    'unknown API route (no such address); GET /api/v1/openapi.json lists all routes',
+    {
+      details: { reason: REASON },
+    },
+  );
 }
 
 /** Whether the body of a 404 response says that the route does not exist, rather than an object. */

@@ -1,7 +1,7 @@
 import type { z } from 'zod';
 
 import { SwarmError, type FieldError } from '@skep/kernel';
-import type { Endpoint } from '@skep/contract';
+import { withStandardNames, type Endpoint } from '@skep/contract';
 import { PLAIN_LIMITS } from '@skep/model';
 
 /** Remarks told of one request at most. */
@@ -35,7 +35,7 @@ export function validate(endpoint: Endpoint, request: RawRequest): Validated {
   const parts = [
     ['params', endpoint.params.safeParse(request.params ?? {}, PARSE_OPTIONS)],
     ['query', endpoint.query.safeParse(query, PARSE_OPTIONS)],
-    ['body', endpoint.body.safeParse(request.body, PARSE_OPTIONS)],
+    ['body', endpoint.body.safeParse(withStandardNames(endpoint.body, request.body), PARSE_OPTIONS)],
   ] as const;
   const errors = parts.flatMap(([part, result]) =>
     result.success ? [] : toFieldErrors(result.error, part === 'body' ? '' : part),
@@ -112,7 +112,7 @@ function* issueErrors(issue: z.core.$ZodIssue, before: readonly PropertyKey[]): 
   yield {
     path: formatPath(path),
     code: isMissing ? 'required' : issue.code,
-    message: isMissing ? 'must be given' : lowerFirst(issue.message),
+    message: isMissing ? 'is required' : lowerFirst(issue.message),
   };
 }
 

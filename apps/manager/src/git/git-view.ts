@@ -26,7 +26,7 @@ export function toGitView(
     ...toGitSummary(git),
     paths: git.paths,
     secret: git.secret,
-    everyMs: git.everyMs,
+    pollIntervalMs: git.everyMs,
     webhook: git.webhookSecret === undefined ? undefined : { path: webhookPath(name) },
     variables: Object.keys(git.variables ?? {}),
     prune: git.isPruneOff !== true,
@@ -34,8 +34,8 @@ export function toGitView(
     setAtMs: git.setAtMs,
     deployedAtMs: git.deployedAtMs,
     isReplaced: git.revision !== revision,
-    lookedAtMs: memory.lookedAtMs,
-    nextLookAtMs: nextMs === undefined ? undefined : Math.max(nowMs, nextMs),
+    lastPollAtMs: memory.lookedAtMs,
+    nextPollAtMs: nextMs === undefined ? undefined : Math.max(nowMs, nextMs),
     hostKeys: git.hostKeys === undefined ? undefined : fingerprintsOf(git.hostKeys),
   });
 }

@@ -49,10 +49,12 @@ export function toClusterView(cluster: Cluster): ClusterView {
     notificationChannels: _channels,
     notified: _notified,
     changedFrom: _changedFrom,
+    deployerRights,
     ...rest
   } = cluster;
   return {
     ...rest,
+    ...(deployerRights === undefined ? {} : { deployerPermissions: deployerRights }),
     ca: defined({
       certificatePem: ca.certificatePem,
       fingerprint: fingerprintOf(ca.certificatePem),

@@ -6,7 +6,7 @@ import { isMetadataAddress } from '../common/metadata-address.ts';
 import { openKeys, sealKeys, type ChannelKeys } from './sealed-keys.ts';
 
 type Body = RequestOf<'putNotificationChannel'>['body'];
-type Place = Body['place'];
+type Place = Body['destination'];
 
 interface Setting {
   readonly name: string;
@@ -20,18 +20,25 @@ interface Setting {
  */
 export function channelOf(
   cluster: Cluster,
-  { place, ...rest }: Body,
+  { destination: place, minSeverity, ...rest }: Body,
   { name, setAtMs, randomBytes }: Setting,
 ): NotificationChannel {
   const former = cluster.notificationChannels?.find((each) => each.name === name);
   const shown = shownPlace(place, former);
   const host = hostOf(shown.host);
   if (isMetadataAddress(host)) {
-    throw refused('place', `must not be ${host}, where clouds tell hosts their credentials`);
+    throw refused('destination', `must not point to ${host}, which is a cloud metadata service`);
   }
   const known = former?.place.type === place.type ? knownKeys(cluster, former) : {};
   const keys = place.type === 'webhook' ? webhookKeys(place, known) : mailKeys(place, { known, former });
-  return defined({ ...rest, name, place: shown, setAtMs, sealed: sealKeys(cluster, keys, randomBytes) });
+  return defined({
+    ...rest,
+    name,
+    place: shown,
+    least: minSeverity,
+    setAtMs,
+    sealed: sealKeys(cluster, keys, randomBytes),
+  });
 }
 
 /** Keys that cannot be read any more are given anew. */
@@ -48,25 +55,25 @@ function shownPlace(place: Place, former: NotificationChannel | undefined): Noti
     const { password: _password, ...shown } = place;
     return defined(shown);
   }
-  const { url, signWith: _signWith, ...shown } = place;
+  const { url, signingKey: _signingKey, format, ...shown } = place;
   const host = url === undefined ? undefined : new URL(url).host;
   const knownHost = former?.place.type === 'webhook' ? former.place.host : undefined;
   if (host === undefined && knownHost === undefined) {
-    throw refused('place.url', 'must be the address that the messages are sent to');
+    throw refused('destination.url', 'is required for a webhook');
   }
-  return defined({ ...shown, host: host ?? knownHost ?? '' });
+  return defined({ ...shown, form: format, host: host ?? knownHost ?? '' });
 }
 
 function webhookKeys(
-  { url, signWith }: Extract<Place, { type: 'webhook' }>,
+  { url, signingKey }: Extract<Place, { type: 'webhook' }>,
   known: ChannelKeys,
 ): ChannelKeys {
   if ((url ?? known.url) === undefined) {
-    throw refused('place.url', 'must be the address that the messages are sent to');
+    throw refused('destination.url', 'is required for a webhook');
   }
   return defined({
     url: url ?? known.url,
-    signWith: signWith === undefined ? known.signWith : (signWith ?? undefined),
+    signWith: signingKey === undefined ? known.signWith : (signingKey ?? undefined),
   });
 }
 
@@ -76,18 +83,21 @@ function mailKeys(
 ): ChannelKeys {
   if (place.username === undefined) {
     if (password !== undefined) {
-      throw refused('place.username', 'must say whose password it is');
+      throw refused('destination.username', 'is required when a password is set');
     }
     return {};
   }
   if (place.security === 'none') {
-    throw refused('place.security', 'must be tls or starttls with a login: others could read the password');
+    throw refused(
+      'destination.security',
+      'must be tls or starttls when a username is set, so that the password is not sent in plaintext',
+    );
   }
   // A password goes to the server that it was given for, and to no other.
   const kept =
     former?.place.type === 'email' && isSameLogin(former.place, place) ? known.password : undefined;
   if ((password ?? kept) === undefined) {
-    throw refused('place.password', `must be that of ${place.username} at ${place.host}`);
+    throw refused('destination.password', `is required for ${place.username} at ${place.host}`);
   }
   return defined({ password: password ?? kept });
 }

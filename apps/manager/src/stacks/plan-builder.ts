@@ -87,7 +87,7 @@ function taskImpact(tx: WriteTx, before: Service | undefined, after: Service | u
     tasksStarted: started,
     tasksRestarted: restarted,
     tasksStopped: stopped,
-    waiting,
+    waiting: waiting && { tasks: waiting.tasks, reason: waiting.because },
   });
 }
 
@@ -99,7 +99,7 @@ function waitingWarnings(actions: readonly PlanAction[]): FieldProblem[] {
           {
             path: 'task.placement',
             code: 'unplaceable',
-            message: `${name}: ${String(waiting.tasks)} task${waiting.tasks === 1 ? '' : 's'} would wait: ${waiting.because}`,
+            message: `${name}: ${String(waiting.tasks)} task${waiting.tasks === 1 ? '' : 's'} would stay pending: ${waiting.reason}`,
           },
         ],
   );

@@ -104,7 +104,7 @@ export class Connection {
   #receive(data: RawData, isBinary: boolean): void {
     if (isBinary) {
       if (this.onBytes === undefined) {
-        throw new SwarmError('invalid_argument', 'this socket takes frames of text only');
+        throw new SwarmError('invalid_argument', 'this WebSocket accepts only text frames');
       }
       this.onBytes(toBytes(data));
       return;
@@ -121,7 +121,7 @@ export class Connection {
     }
     this.#waiting += 1;
     if (this.#waiting > FRAMES_WAITING_MAX) {
-      throw new SwarmError('resource_exhausted', 'too many frames wait for the one before them');
+      throw new SwarmError('resource_exhausted', 'too many frames are queued');
     }
     this.#lastHandled = this.#lastHandled.then(async () => {
       this.#waiting -= 1;

@@ -29,7 +29,10 @@ export class ContainerLogsGateway extends LogSockets {
     opened: (reader: LogReader) => void,
   ): void {
     if (Object.keys(frame.select).length > 0) {
-      throw new SwarmError('invalid_argument', 'select: must be empty, for the address names the container');
+      throw new SwarmError(
+        'invalid_argument',
+        'select: must be empty, because the URL selects the container',
+      );
     }
     const { node = '', container = '' } = params;
     const parts = containerLogs(this.hosts.client, this.hosts.place(node), container);

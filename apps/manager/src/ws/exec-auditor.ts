@@ -45,7 +45,10 @@ export class ExecAuditor {
         principal,
       });
     } catch (error: unknown) {
-      this.logger.warn({ taskId, user: principal.id, reason: errorMessage(error) }, 'exec not audited');
+      this.logger.warn(
+        { taskId, user: principal.id, reason: errorMessage(error) },
+        'failed to audit an exec session',
+      );
     }
   }
 

@@ -51,7 +51,7 @@ export class ExecSession {
   /** @throws SwarmError `failed_precondition` the second time. */
   begin(): void {
     if (this.#isStarted) {
-      throw new SwarmError('failed_precondition', 'start was sent already');
+      throw new SwarmError('failed_precondition', 'start was already sent');
     }
     this.#isStarted = true;
     this.#saidStart();
@@ -75,7 +75,7 @@ export class ExecSession {
       if (error !== undefined) {
         this.tell({ t: 'err', code: this.#codeOf(error), message: error.message });
       } else if (isKept && !this.#hasExited) {
-        this.tell({ t: 'err', code: 'taken', message: 'this shell is open in another window now' });
+        this.tell({ t: 'err', code: 'taken', message: 'this shell was opened in another window' });
       }
       closeWhenRead(this.#socket);
     });

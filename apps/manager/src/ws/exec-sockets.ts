@@ -75,7 +75,7 @@ export abstract class ExecSockets
     if (session?.isKept !== true) {
       throw new SwarmError(
         'failed_precondition',
-        'close ends kept terminals; others end with the connection',
+        'close is only valid with keep: true; other sessions end when the connection closes',
       );
     }
     session.send({ type: 'hangUp' });

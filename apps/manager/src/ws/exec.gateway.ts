@@ -32,7 +32,10 @@ export class ExecGateway extends ExecSockets {
     const task = this.controlPlane.view((tx) => resolveTask(tx, ref));
     // Who comes back hears the last words of a shell that ended with its task.
     if (task.status.state !== 'running' && frame.resume === undefined) {
-      throw new SwarmError('failed_precondition', `task ${task.id} does not run; it is ${task.status.state}`);
+      throw new SwarmError(
+        'failed_precondition',
+        `task ${task.id} is not running; its state is ${task.status.state}`,
+      );
     }
     const { principal } = connection;
     const shell = shellWish(this.controlPlane, frame, { principal, nodeId: task.nodeId });

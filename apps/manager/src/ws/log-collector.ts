@@ -67,7 +67,7 @@ export class LogCollector {
     }
     await new Promise<void>((resolve) => {
       const timer = setTimeout(() => {
-        batch.failed(source, 'did not answer in time; its lines may be missing');
+        batch.failed(source, 'timed out; log lines may be missing');
         channel.close();
         resolve();
       }, COLLECT_MS);

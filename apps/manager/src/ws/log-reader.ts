@@ -274,7 +274,7 @@ export class LogReader {
       this.#unacked += text.length;
     }
     if (socket.bufferedAmount > BUFFERED_MAX) {
-      socket.close(1013, 'the client does not keep up');
+      socket.close(1013, 'the client is too slow');
       this.close();
       return;
     }

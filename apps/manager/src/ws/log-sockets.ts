@@ -43,7 +43,7 @@ export abstract class LogSockets implements OnGatewayConnection<Connection>, OnG
       return;
     }
     if (session.reader !== undefined) {
-      throw new SwarmError('failed_precondition', 'start was sent already');
+      throw new SwarmError('failed_precondition', 'start was already sent');
     }
     session.saidStart();
     this.read(connection, frame, (reader) => {

@@ -54,12 +54,12 @@ export class LogSources {
         ...uniqueIds(tasks.filter(({ serviceId }) => !wanted.has(serviceId))).map((taskId) => ({ taskId })),
       ];
       if (sources.length === 0) {
-        throw new SwarmError('invalid_argument', 'name a service, stack, task or node that has tasks');
+        throw new SwarmError('invalid_argument', 'select a service, stack, task or node that has tasks');
       }
       if (sources.length > SOURCES_MAX) {
         throw new SwarmError(
           'resource_exhausted',
-          `the selection is ${String(sources.length)} sources; at most ${String(SOURCES_MAX)} can be read at once`,
+          `the selection has ${String(sources.length)} log sources; the limit is ${String(SOURCES_MAX)}`,
         );
       }
       return sources;

@@ -111,7 +111,7 @@ export class OpenSockets implements OnApplicationShutdown {
       if (error !== undefined) {
         this.logger.info(
           { actor: open.principal.id, reason: error.message },
-          'socket closed: no right to it',
+          'closed a WebSocket: permission denied',
         );
         dismiss(open, error);
         this.#release(open);
@@ -124,7 +124,7 @@ export class OpenSockets implements OnApplicationShutdown {
       const { role } = this.controlPlane.view((tx) => assertStanding(tx, principal, { access, nowMs }));
       // What is shown to everybody who is signed in depends on the role.
       return access === 'signed-in' && role !== principal.role
-        ? new SwarmError('permission_denied', 'the role has changed; connect again')
+        ? new SwarmError('permission_denied', 'the role has changed; reconnect')
         : undefined;
     } catch (error: unknown) {
       return toSwarmError(error);
@@ -138,11 +138,11 @@ export function whyNoPlace(
   count: { readonly all: number; readonly own: number },
 ): string | undefined {
   if (principal.kind !== 'local' && count.own >= SOCKETS_PER_PERSON_MAX) {
-    return `you have ${String(count.own)} shells, logs and consoles open on this manager; close some first`;
+    return `you have ${String(count.own)} shells, log streams and console tabs open on this manager; close some first`;
   }
   const max = principal.role === 'admin' ? SOCKETS_MAX : SOCKETS_MAX - KEPT_FOR_ADMINS;
   return count.all >= max
-    ? `this manager serves ${String(count.all)} sockets already; try another manager`
+    ? `this manager already serves ${String(count.all)} WebSocket connections; try another manager`
     : undefined;
 }
 
@@ -160,12 +160,12 @@ export function dismiss(
   if (socket.readyState === socket.OPEN) {
     socket.send(JSON.stringify(farewell(error)));
   }
-  cut(socket, CLOSINGS[error.code] ?? { code: 1011, reason: 'the manager failed' });
+  cut(socket, CLOSINGS[error.code] ?? { code: 1011, reason: 'internal error' });
 }
 
 const CLOSINGS: Readonly<Partial<Record<SwarmError['code'], { code: number; reason: string }>>> = {
   unauthenticated: { code: SOCKET_CLOSE.signedOut, reason: 'the session has ended or changed' },
-  permission_denied: { code: SOCKET_CLOSE.forbidden, reason: 'the role does not allow this any more' },
+  permission_denied: { code: SOCKET_CLOSE.forbidden, reason: 'the role no longer has this permission' },
   resource_exhausted: { code: SOCKET_CLOSE.full, reason: 'too many sockets are open' },
 };
 

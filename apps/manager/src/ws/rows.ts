@@ -1,4 +1,11 @@
-import type { StreamOp, StreamRows, StreamTopic, TaskRow } from '@skep/contract';
+import {
+  ClusterView,
+  withBothNames,
+  type StreamOp,
+  type StreamRows,
+  type StreamTopic,
+  type TaskRow,
+} from '@skep/contract';
 import type { Kind, ObjectOf, StoreEvent } from '@skep/controlplane';
 
 import { toClusterView, toConfigView, toSecretView, toStackRow } from '../http/views.ts';
@@ -29,7 +36,7 @@ export const KIND_OF_TOPIC = {
 } as const satisfies Readonly<Record<StreamTopic, Kind>>;
 
 const TO_ROW = {
-  cluster: (object: ObjectOf['cluster']): StreamRows['cluster'] => toClusterView(object),
+  cluster: (object: ObjectOf['cluster']): unknown => withBothNames(ClusterView, toClusterView(object)),
   node: (object: ObjectOf['node']): StreamRows['nodes'] => object,
   service: (object: ObjectOf['service']): StreamRows['services'] => object,
   task: toTaskRow,
@@ -46,7 +53,7 @@ function toTaskRow(task: ObjectOf['task']): TaskRow {
 
 /** The row of a stored object, with nothing that must not leave the managers. */
 export function toRow(kind: keyof typeof TO_ROW, object: ObjectOf[Kind]): Row {
-  return TO_ROW[kind](object as never) as unknown as Row;
+  return TO_ROW[kind](object as never) as Row;
 }
 
 /**

@@ -23,10 +23,7 @@ export function shellWish(
     return undefined;
   }
   if (tty === false) {
-    throw new SwarmError(
-      'invalid_argument',
-      'keep: only a terminal can be kept; leave tty out or set it to true',
-    );
+    throw new SwarmError('invalid_argument', 'keep: requires a terminal; omit tty or set it to true');
   }
   const leaderId = controlPlane.status().leader?.nodeId;
   const isKnown = controlPlane.view((tx) =>

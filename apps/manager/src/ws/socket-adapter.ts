@@ -120,7 +120,7 @@ export class SocketAdapter implements WebSocketAdapter<Door, Connection, SocketO
   /** Closes every socket with "going away". */
   closeAll(): void {
     for (const socket of this.#alive.keys()) {
-      socket.close(1001, 'the manager stops');
+      socket.close(1001, 'the manager is shutting down');
       setTimeout(() => {
         socket.terminate();
       }, 500).unref();
@@ -145,7 +145,7 @@ export class SocketAdapter implements WebSocketAdapter<Door, Connection, SocketO
       .map((door) => ({ door, match: door.pattern.exec(pathname) ?? undefined }))
       .find(({ match }) => match !== undefined);
     if (found === undefined) {
-      throw new SwarmError('not_found', 'no socket at this address');
+      throw new SwarmError('not_found', 'unknown WebSocket route');
     }
     const context = contextOf(request);
     const principal = this.authenticator.authenticate(request);

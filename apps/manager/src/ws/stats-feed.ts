@@ -29,7 +29,7 @@ export class StatsFeed {
   subscribe(frame: Subscribe): void {
     this.unsubscribe(frame.id);
     if (this.#channels.size >= SUBSCRIPTIONS_MAX) {
-      const message = `a client may have ${String(SUBSCRIPTIONS_MAX)} subscriptions`;
+      const message = `the limit is ${String(SUBSCRIPTIONS_MAX)} subscriptions per client`;
       this.#send({ t: 'error', id: frame.id, code: 'resource_exhausted', message });
       return;
     }

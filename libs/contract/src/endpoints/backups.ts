@@ -13,12 +13,41 @@ import {
 
 import { endpoint } from '../endpoint.ts';
 import { QueryFlag, Ref, Removed, changed, page } from '../query.ts';
+import { renamedFrom } from '../renamed-fields.ts';
+import { SavedHistoryView } from '../views.ts';
 
-/** When and where the cluster backs itself up. Nobody reads the passphrase, nor the secret key of the storage. */
+const [Interval, Daily] = BackupTiming.options;
+
+const timingShape = {
+  frequency: renamedFrom(
+    'timing',
+    z.discriminatedUnion('type', [
+      z.strictObject({
+        type: Interval.shape.type,
+        intervalMs: renamedFrom('everyMs', Interval.shape.everyMs),
+      }),
+      Daily,
+    ]),
+  ),
+  retention: renamedFrom('keep', BackupKeep),
+};
+
+/** The result of one backup. */
+export const BackupRecordView = z.strictObject({
+  ...BackupRecord.omit({ place: true }).shape,
+  /** Such as `/mnt/backups` or `s3://bucket/prefix`. */
+  destination: renamedFrom('place', BackupRecord.shape.place),
+  history: SavedHistoryView.optional(),
+});
+export type BackupRecordView = z.infer<typeof BackupRecordView>;
+
+/** The backup schedule, without the passphrase and the secret access key. */
 export const BackupScheduleView = z.strictObject({
-  place: z.discriminatedUnion('type', [BackupFolder, BackupBucket.omit({ secretAccessKey: true })]),
-  timing: BackupTiming,
-  keep: BackupKeep,
+  destination: renamedFrom(
+    'place',
+    z.discriminatedUnion('type', [BackupFolder, BackupBucket.omit({ secretAccessKey: true })]),
+  ),
+  ...timingShape,
   volumes: BackupVolumes.optional(),
   images: z.boolean().optional(),
   setAtMs: z.int(),
@@ -36,7 +65,7 @@ export const BackupJobView = z.object({
   /** Bytes processed so far. */
   bytes: z.number(),
   /** The backup that a completed job made or read. It can still lack volumes, each with its `error`. */
-  backup: BackupRecord.optional(),
+  backup: BackupRecordView.optional(),
   error: z.object({ code: z.string(), message: z.string() }).optional(),
 });
 export type BackupJobView = z.infer<typeof BackupJobView>;
@@ -52,7 +81,7 @@ export const backupEndpoints = {
     method: 'GET',
     path: '/cluster/backup-schedule',
     tag: 'cluster',
-    summary: 'When the cluster backs itself up, where to, and what is kept; null when it does not',
+    summary: 'Get the backup schedule, or null if there is none',
     access: 'cluster.read',
     response: z.strictObject({ schedule: BackupScheduleView.nullable() }),
   }),
@@ -60,12 +89,12 @@ export const backupEndpoints = {
     method: 'PUT',
     path: '/cluster/backup-schedule',
     tag: 'cluster',
-    summary: 'Back the cluster up on a schedule. The leader first tries to write, read and delete there',
+    summary:
+      'Set the backup schedule. The leader first checks that it can write, read and delete at the destination',
     access: 'cluster.backup',
     body: z.strictObject({
-      place: BackupPlace,
-      timing: BackupTiming,
-      keep: BackupKeep,
+      destination: renamedFrom('place', BackupPlace),
+      ...timingShape,
       /** Seals the backups; absent: that of the schedule there is. */
       passphrase: BackupPassphrase.optional(),
       /** Absent: backups hold the state of the cluster alone. */
@@ -75,17 +104,17 @@ export const backupEndpoints = {
     }),
     response: changed(BackupScheduleView),
     example: {
-      place: { type: 'folder', path: '/mnt/backups' },
-      timing: { type: 'daily', at: '03:30', timeZone: 'Europe/Paris' },
-      keep: { daily: 7, weekly: 4 },
-      passphrase: 'a long sentence that you keep elsewhere',
+      destination: { type: 'folder', path: '/mnt/backups' },
+      frequency: { type: 'daily', at: '03:30', timeZone: 'Europe/Paris' },
+      retention: { daily: 7, weekly: 4 },
+      passphrase: 'a long passphrase stored outside the cluster',
     },
   }),
   removeBackupSchedule: endpoint({
     method: 'DELETE',
     path: '/cluster/backup-schedule',
     tag: 'cluster',
-    summary: 'Make no more backups. Those there are stay',
+    summary: 'Remove the backup schedule. Existing backups are kept',
     access: 'cluster.backup',
     response: Removed,
   }),
@@ -93,34 +122,34 @@ export const backupEndpoints = {
     method: 'GET',
     path: '/cluster/backups',
     tag: 'cluster',
-    summary: 'Backups of the schedule, the newest first, and the last failure',
+    summary: 'List backups and the last failed attempt, newest first',
     access: 'cluster.read',
-    response: page(BackupRecord),
+    response: page(BackupRecordView),
   }),
   makeBackup: endpoint({
     method: 'POST',
     path: '/cluster/backups',
     tag: 'cluster',
-    summary: 'Make a backup now, where the schedule has them',
+    summary: 'Create a backup at the destination of the schedule',
     access: 'cluster.backup',
     status: 201,
-    response: z.strictObject({ item: BackupRecord }),
+    response: z.strictObject({ item: BackupRecordView }),
   }),
   checkBackup: endpoint({
     method: 'POST',
     path: '/cluster/backups/check',
     tag: 'cluster',
-    summary: 'Restore drill: fetch a backup, open it, load it aside, and tell what is in it',
+    summary: 'Verify a backup: download it, decrypt it and load it into a temporary store',
     access: 'cluster.backup',
     body: z.strictObject(backupChoice),
-    response: z.strictObject({ item: BackupRecord }),
+    response: z.strictObject({ item: BackupRecordView }),
     example: { name: 'skep-2hq5xk0v4m1n-20261129T033000Z.backup' },
   }),
   startBackupJob: endpoint({
     method: 'POST',
     path: '/cluster/backup-jobs',
     tag: 'cluster',
-    summary: 'Start a backup, a check of a backup, or a restore of its images, and return the job at once',
+    summary: 'Start a job that creates a backup, verifies one or restores its images',
     access: 'cluster.backup',
     status: 201,
     body: z.discriminatedUnion('type', [
@@ -136,7 +165,8 @@ export const backupEndpoints = {
     method: 'GET',
     path: '/cluster/backup-jobs/:job',
     tag: 'cluster',
-    summary: 'Progress and result of a backup job. A change of leader ends the job, which is then not found',
+    summary:
+      'Get the progress and result of a backup job. A leader change ends the job, which then returns 404',
     access: 'cluster.backup',
     isAtLeader: true,
     params: z.strictObject({ job: Ref }),
@@ -158,7 +188,7 @@ export const backupEndpoints = {
     path: '/cluster/backups/restore-volume',
     tag: 'cluster',
     summary:
-      'Bring a volume of a backup back to a node, where it must be missing or empty. Answers after 20 seconds at the latest; the same request follows it until `isDone`',
+      'Restore a volume to a node on which it is missing or empty. Returns within 20 seconds; repeat the request until `isDone` is true',
     access: 'cluster.backup',
     body: z.strictObject({
       volume: z.string().min(1).max(255),
@@ -172,7 +202,7 @@ export const backupEndpoints = {
       toVolume: z
         .string()
         .max(255)
-        .regex(/^[a-zA-Z0-9][a-zA-Z0-9_.-]+$/, 'must be a name for a volume')
+        .regex(/^[a-zA-Z0-9][a-zA-Z0-9_.-]+$/, 'must be a valid volume name')
         .optional(),
       /** Absent: that of the schedule. */
       passphrase: z.string().min(1).max(1024).optional(),

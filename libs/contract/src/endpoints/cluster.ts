@@ -4,18 +4,24 @@ import { NodeRole } from '@skep/model';
 
 import { endpoint } from '../endpoint.ts';
 import { Version, changed } from '../query.ts';
+import { renamedFrom } from '../renamed-fields.ts';
 import { BackupView, ClusterView, JoinTokensView, RaftView, UnlockKeyView } from '../views.ts';
 
 /** A merge patch (RFC 7396): absent keys stay, `null` removes. The result is validated against the object's schema. */
 export const MergePatch = z.record(z.string(), z.unknown());
 export type MergePatch = z.infer<typeof MergePatch>;
 
+/** A merge patch of the cluster's spec and of the settings next to it. The manager validates the result. */
+const ClusterPatch = z.looseObject({
+  deployerPermissions: renamedFrom('deployerRights', z.unknown().optional()),
+});
+
 export const clusterEndpoints = {
   getCluster: endpoint({
     method: 'GET',
     path: '/cluster',
     tag: 'cluster',
-    summary: 'The cluster object',
+    summary: 'Get the cluster and its settings',
     access: 'cluster.read',
     response: ClusterView,
   }),
@@ -24,10 +30,10 @@ export const clusterEndpoints = {
     path: '/cluster',
     tag: 'cluster',
     summary:
-      'Change cluster settings (merge patch of spec, deployerRights, volumeFailover and maskSensitiveValues)',
+      'Update cluster settings with a merge patch of the spec, `deployerPermissions`, `volumeFailover`, `restrictLoopback` and `maskSensitiveValues`',
     access: 'cluster.write',
     query: z.strictObject({ version: Version.optional() }),
-    body: MergePatch,
+    body: ClusterPatch,
     response: changed(ClusterView),
     example: { orchestration: { taskHistoryRetentionLimit: 3 } },
   }),
@@ -35,7 +41,7 @@ export const clusterEndpoints = {
     method: 'GET',
     path: '/cluster/join-tokens',
     tag: 'cluster',
-    summary: 'The tokens by which hosts join',
+    summary: 'Get the join tokens',
     access: 'joinToken.read',
     response: JoinTokensView,
   }),
@@ -43,7 +49,7 @@ export const clusterEndpoints = {
     method: 'POST',
     path: '/cluster/join-tokens/rotate',
     tag: 'cluster',
-    summary: 'Replace the join token of one role; the old one no longer works',
+    summary: 'Rotate the join token of a role. The old token stops working',
     access: 'joinToken.rotate',
     body: z.strictObject({ role: NodeRole }),
     response: JoinTokensView,
@@ -53,7 +59,7 @@ export const clusterEndpoints = {
     method: 'GET',
     path: '/cluster/unlock-key',
     tag: 'cluster',
-    summary: 'The key by which locked managers are unlocked',
+    summary: 'Get the unlock key',
     access: 'unlockKey.read',
     response: UnlockKeyView,
   }),
@@ -62,7 +68,7 @@ export const clusterEndpoints = {
     path: '/cluster/unlock-key/rotate',
     tag: 'cluster',
     summary:
-      'Replace the unlock key; managers that are up wrap their data keys anew at once, others when they are back',
+      'Rotate the unlock key. Running managers re-encrypt their data keys immediately, the others when they reconnect',
     access: 'unlockKey.rotate',
     response: UnlockKeyView,
   }),
@@ -71,18 +77,18 @@ export const clusterEndpoints = {
     path: '/cluster/backup',
     tag: 'cluster',
     summary:
-      'The whole state (secrets, keys and users too) and the history, sealed with a passphrase, as a file for swarm restore',
+      'Download an encrypted backup of the cluster state (including secrets, keys and users) and the history, for `swarm restore`',
     access: 'cluster.backup',
     isWrite: false,
     body: z.strictObject({ passphrase: z.string().min(12).max(1024) }),
     response: BackupView,
-    example: { passphrase: 'a long sentence that you keep elsewhere' },
+    example: { passphrase: 'a long passphrase stored outside the cluster' },
   }),
   getRaft: endpoint({
     method: 'GET',
     path: '/cluster/raft',
     tag: 'cluster',
-    summary: 'Managers, leader, term and log indexes as this manager sees them',
+    summary: 'Get the Raft status of this manager: members, leader, term and log indexes',
     access: 'cluster.read',
     response: RaftView,
   }),
@@ -90,7 +96,7 @@ export const clusterEndpoints = {
     method: 'GET',
     path: '/cluster/raft/progress',
     tag: 'cluster',
-    summary: 'The managers as the leader sees them: also how much of the log each has',
+    summary: 'Get the Raft status of the leader, including the replication progress of each manager',
     access: 'cluster.read',
     isAtLeader: true,
     response: RaftView,
@@ -99,7 +105,7 @@ export const clusterEndpoints = {
     method: 'POST',
     path: '/cluster/raft/transfer',
     tag: 'cluster',
-    summary: 'Hand leadership to another manager',
+    summary: 'Transfer leadership to another manager',
     access: 'cluster.write',
     body: z.strictObject({ node: z.string().min(1).max(256) }),
     response: RaftView,

@@ -33,14 +33,14 @@ const ImageName = z
   .string()
   .min(1)
   .max(1024)
-  .regex(/^[^\s-]\S*$/, 'must be the name of an image, such as nginx:1.27');
+  .regex(/^[^\s-]\S*$/, 'must be an image reference, such as nginx:1.27');
 
 export const imageEndpoints = {
   listImages: endpoint({
     method: 'GET',
     path: '/images',
     tag: 'images',
-    summary: 'Images of all nodes or some, with who has and who uses them',
+    summary: 'List images on all or selected nodes, with the containers and services that use them',
     access: 'node.read',
     query: z.strictObject({
       ...listShape,
@@ -55,7 +55,7 @@ export const imageEndpoints = {
     path: '/images/pull',
     tag: 'images',
     summary:
-      'Pull an image on nodes, with the logins of the cluster, or bring them that of a node (`from`). Answers after 15 seconds at the latest; the same request follows it until every node `isDone`',
+      'Pull an image on nodes with the registry credentials of the cluster, or copy it from the node `from`. Returns within 15 seconds; repeat the request until `isDone` is true for every node',
     access: 'image.write',
     body: z.strictObject({
       image: ImageName,
@@ -84,7 +84,7 @@ export const imageEndpoints = {
     method: 'DELETE',
     path: '/images/:image',
     tag: 'images',
-    summary: 'Remove an image from nodes, by a name (which may leave others of it) or by id',
+    summary: 'Remove an image from nodes by ID, or remove one of its tags',
     access: 'image.write',
     params: z.strictObject({ image: z.string().min(1).max(1024) }),
     query: z.strictObject({

@@ -10,10 +10,22 @@ import {
 
 import { endpoint } from '../endpoint.ts';
 import { Removed, changed } from '../query.ts';
+import { renamedFrom } from '../renamed-fields.ts';
 
-/** Where the cluster tells what happens. Nobody reads a password, a signing key, or more of a webhook than its host. */
+const { least, ...otherFilters } = notificationFilterShape;
+const filterShape = { minSeverity: renamedFrom('least', least), ...otherFilters };
+
+const Webhook = z.strictObject({
+  ...WebhookPlace.omit({ form: true }).shape,
+  format: renamedFrom('form', WebhookPlace.shape.form),
+});
+
+/** A notification channel without its credentials: no password, no signing key, and only the host of a webhook's URL. */
 export const NotificationChannelView = z.strictObject({
-  ...NotificationChannel.omit({ sealed: true }).shape,
+  name: NotificationChannelName,
+  destination: renamedFrom('place', z.discriminatedUnion('type', [Webhook, MailPlace])),
+  ...filterShape,
+  setAtMs: NotificationChannel.shape.setAtMs,
   /** Messages that wait to be sent. */
   waiting: z.int(),
   /** When one arrived last, since this manager leads. */
@@ -31,7 +43,7 @@ export const notificationEndpoints = {
     method: 'GET',
     path: '/cluster/notification-channels',
     tag: 'cluster',
-    summary: 'Where the cluster tells what happens, and whether that arrives',
+    summary: 'List notification channels and their delivery status',
     access: 'cluster.read',
     isAtLeader: true,
     response: z.strictObject({ items: z.array(NotificationChannelView) }),
@@ -40,34 +52,35 @@ export const notificationEndpoints = {
     method: 'PUT',
     path: '/cluster/notification-channels/:channel',
     tag: 'cluster',
-    summary: 'Tell what happens to a webhook or by e-mail. Keys that are left out stay as they were',
+    summary:
+      'Create or update a webhook or email channel. An omitted URL, signing key or password keeps its value',
     access: 'cluster.write',
     params,
     body: z.strictObject({
-      place: z.discriminatedUnion('type', [
-        z.strictObject({
-          ...WebhookPlace.omit({ host: true }).shape,
-          /** Absent: that of the channel there is. */
-          url: z
-            .string()
-            .max(4096)
-            .regex(
-              /^https?:\/\/[^\s@]+$/,
-              'must be an address that begins with https:// and has no login in it',
-            )
-            .refine((url) => URL.canParse(url), 'must be an address such as https://hooks.example.com/team')
-            .optional(),
-          /** Key of the header `x-skep-signature-256`; null: no signature. */
-          signWith: z.string().min(8).max(1024).nullable().optional(),
-        }),
-        z.strictObject({ ...MailPlace.shape, password: z.string().min(1).max(4096).optional() }),
-      ]),
-      ...notificationFilterShape,
+      destination: renamedFrom(
+        'place',
+        z.discriminatedUnion('type', [
+          z.strictObject({
+            ...Webhook.omit({ host: true }).shape,
+            /** Absent: that of the channel there is. */
+            url: z
+              .string()
+              .max(4096)
+              .regex(/^https?:\/\/[^\s@]+$/, 'must be an http:// or https:// URL without credentials')
+              .refine((url) => URL.canParse(url), 'must be a URL such as https://hooks.example.com/team')
+              .optional(),
+            /** Key of the header `x-skep-signature-256`; null: no signature. */
+            signingKey: renamedFrom('signWith', z.string().min(8).max(1024).nullable().optional()),
+          }),
+          z.strictObject({ ...MailPlace.shape, password: z.string().min(1).max(4096).optional() }),
+        ]),
+      ),
+      ...filterShape,
     }),
     response: changed(NotificationChannelView),
     example: {
-      place: { type: 'webhook', form: 'slack', url: 'https://hooks.example.com/services/team' },
-      least: 'warning',
+      destination: { type: 'webhook', format: 'slack', url: 'https://hooks.example.com/services/team' },
+      minSeverity: 'warning',
       language: 'en',
     },
   }),
@@ -75,7 +88,7 @@ export const notificationEndpoints = {
     method: 'DELETE',
     path: '/cluster/notification-channels/:channel',
     tag: 'cluster',
-    summary: 'Tell a channel nothing more',
+    summary: 'Remove a notification channel',
     access: 'cluster.write',
     params,
     response: Removed,
@@ -84,7 +97,7 @@ export const notificationEndpoints = {
     method: 'POST',
     path: '/cluster/notification-channels/:channel/test',
     tag: 'cluster',
-    summary: 'Send one message now; refused with what went wrong',
+    summary: 'Send a test notification. Returns the delivery error if it fails',
     access: 'cluster.write',
     params,
     response: z.strictObject({ item: NotificationChannelView }),

@@ -22,7 +22,8 @@ export const pruneEndpoints = {
     method: 'GET',
     path: '/prune',
     tag: 'nodes',
-    summary: 'What nobody uses on the nodes, and what its removal frees: stopped containers, images, volumes',
+    summary:
+      'List stopped containers, unused images and unused volumes, with the space that pruning would reclaim',
     access: 'node.read',
     query: z.strictObject({
       /** Ids or names; absent: all nodes. */
@@ -45,7 +46,7 @@ export const pruneEndpoints = {
     method: 'POST',
     path: '/prune',
     tag: 'nodes',
-    summary: 'Remove things of a plan, and nothing else: what is used by now stays',
+    summary: 'Remove the listed items of a prune plan, except those that are now in use',
     // With the right to remove what is named: `container.write`, `image.write`, `volume.write`.
     access: 'node.read',
     body: z.strictObject({

@@ -31,8 +31,7 @@ export const registryEndpoints = {
     method: 'GET',
     path: '/registry-logins',
     tag: 'registries',
-    summary:
-      'Logins to registries, without passwords: those of the cluster, and those that came with a service',
+    summary: 'List the registry credentials of the cluster and of services, without passwords',
     access: 'secret.read',
     query: z.strictObject(listShape),
     response: page(RegistryLoginView),
@@ -41,7 +40,7 @@ export const registryEndpoints = {
     method: 'POST',
     path: '/registry-logins',
     tag: 'registries',
-    summary: 'Set the login for all services with images of a registry, in place of the one before',
+    summary: 'Set the credentials for a registry. They apply to all services and replace earlier credentials',
     access: 'cluster.write',
     status: 201,
     body: z.strictObject({
@@ -62,7 +61,7 @@ export const registryEndpoints = {
     method: 'DELETE',
     path: '/registry-logins/:login',
     tag: 'registries',
-    summary: 'Remove a login, by its id. Containers that run go on',
+    summary: 'Remove registry credentials by ID. Running containers are not affected',
     access: 'cluster.write',
     params: z.strictObject({ login: Ref }),
     response: Removed,

@@ -4,6 +4,7 @@ import { CONFIG_BYTES_MAX, ConfigSpec, Labels, NetworkSpec, SECRET_BYTES_MAX, Se
 
 import { endpoint } from '../endpoint.ts';
 import { QueryList, Ref, Removed, Version, changed, listShape, page } from '../query.ts';
+import { renamedFrom } from '../renamed-fields.ts';
 import {
   ConfigDataView,
   ConfigView,
@@ -44,7 +45,7 @@ function rotation(what: string, bytesMax: number) {
     })
     .refine(
       ({ data, services = [] }) => data !== undefined || services.length > 0,
-      'give the new data, services that are to get the newest version, or both',
+      'specify the new data, the services to update, or both',
     );
 }
 
@@ -54,7 +55,7 @@ function rotated<T extends z.ZodType>(view: T) {
     /** Those that were updated. */
     services: z.array(ServiceView),
     /** Those that still have a former version. */
-    behind: z.array(z.object({ id: z.string(), name: z.string() })),
+    outdatedServices: renamedFrom('behind', z.array(z.object({ id: z.string(), name: z.string() }))),
   });
 }
 
@@ -63,7 +64,7 @@ export const networkEndpoints = {
     method: 'GET',
     path: '/networks',
     tag: 'networks',
-    summary: 'Cluster networks',
+    summary: 'List cluster networks',
     access: 'network.read',
     query: z.strictObject({ ...listShape, ...stackFilter, driver: QueryList.optional() }),
     response: page(NetworkView),
@@ -83,7 +84,7 @@ export const networkEndpoints = {
     method: 'GET',
     path: '/networks/:network',
     tag: 'networks',
-    summary: 'One network, by id or name',
+    summary: 'Get a network by ID or name',
     access: 'network.read',
     params: z.strictObject({ network: Ref }),
     response: NetworkView,
@@ -92,7 +93,7 @@ export const networkEndpoints = {
     method: 'GET',
     path: '/networks/:network/containers',
     tag: 'networks',
-    summary: 'Containers of any host on a cluster network that are no tasks, by name',
+    summary: 'List the standalone containers on a cluster network, on all nodes',
     access: 'network.read',
     params: z.strictObject({ network: Ref }),
     response: z.object({ items: z.array(NetworkContainerView) }),
@@ -113,7 +114,7 @@ export const secretEndpoints = {
     method: 'GET',
     path: '/secrets',
     tag: 'secrets',
-    summary: 'Names and labels of secrets; their data cannot be read',
+    summary: 'List secrets, without their data',
     access: 'secret.read',
     query: z.strictObject({ ...listShape, ...stackFilter }),
     response: page(SecretView),
@@ -133,7 +134,7 @@ export const secretEndpoints = {
     method: 'GET',
     path: '/secrets/:secret',
     tag: 'secrets',
-    summary: 'One secret without its data, by id or name',
+    summary: 'Get a secret by ID or name, without its data',
     access: 'secret.read',
     params: z.strictObject({ secret: Ref }),
     response: SecretView,
@@ -142,8 +143,7 @@ export const secretEndpoints = {
     method: 'PATCH',
     path: '/secrets/:secret',
     tag: 'secrets',
-    summary:
-      'Replace the labels of a secret; nothing else of it can change, and data that differs is refused',
+    summary: 'Replace the labels of a secret. Any other change is rejected',
     access: 'secret.write',
     params: z.strictObject({ secret: Ref }),
     query: VersionQuery,
@@ -156,7 +156,7 @@ export const secretEndpoints = {
     path: '/secrets/:secret/rotate',
     tag: 'secrets',
     summary:
-      'Make a new version under the same name, and update services to the newest; the one before stays for the others',
+      'Rotate a secret and update services to the new value. The other services keep the previous value',
     access: 'secret.write',
     params: z.strictObject({ secret: Ref }),
     body: rotation('secret', SECRET_BYTES_MAX),
@@ -168,7 +168,7 @@ export const secretEndpoints = {
     path: '/secrets/:secret/compare',
     tag: 'secrets',
     summary:
-      'Whether a secret has this value, or that of another secret or version; at most 20 a minute, each in the audit log',
+      'Compare a secret with a value or another secret. Audited, and limited to 20 requests per minute',
     access: 'secret.write',
     isAtLeader: true,
     params: z.strictObject({ secret: Ref }),
@@ -180,7 +180,7 @@ export const secretEndpoints = {
       })
       .refine(
         ({ data, secret }) => (data === undefined) !== (secret === undefined),
-        'give data, or the secret to compare with',
+        'specify either data or a secret to compare with',
       ),
     response: z.object({ isEqual: z.boolean() }),
     example: { data: 'aHVudGVyMw==' },
@@ -201,7 +201,7 @@ export const configEndpoints = {
     method: 'GET',
     path: '/configs',
     tag: 'configs',
-    summary: 'Names and labels of configs',
+    summary: 'List configs, without their data',
     access: 'config.read',
     query: z.strictObject({ ...listShape, ...stackFilter }),
     response: page(ConfigView),
@@ -221,7 +221,7 @@ export const configEndpoints = {
     method: 'GET',
     path: '/configs/:config',
     tag: 'configs',
-    summary: 'One config with its data in base64, by id or name',
+    summary: 'Get a config by ID or name, with its data in base64',
     access: 'config.read',
     params: z.strictObject({ config: Ref }),
     response: ConfigDataView,
@@ -230,7 +230,7 @@ export const configEndpoints = {
     method: 'PATCH',
     path: '/configs/:config',
     tag: 'configs',
-    summary: 'Replace the labels of a config; nothing else of it can change',
+    summary: 'Replace the labels of a config. Any other change is rejected',
     access: 'config.write',
     params: z.strictObject({ config: Ref }),
     query: VersionQuery,
@@ -243,7 +243,7 @@ export const configEndpoints = {
     path: '/configs/:config/rotate',
     tag: 'configs',
     summary:
-      'Make a new version under the same name, and update services to the newest; the one before stays for the others',
+      'Rotate a config and update services to the new value. The other services keep the previous value',
     access: 'config.write',
     params: z.strictObject({ config: Ref }),
     body: rotation('config', CONFIG_BYTES_MAX),

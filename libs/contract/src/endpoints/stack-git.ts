@@ -5,6 +5,7 @@ import { ObjectName, PayloadName } from '@skep/model';
 import { endpoint } from '../endpoint.ts';
 import { Plan } from '../plan.ts';
 import { Removed, changed } from '../query.ts';
+import { renamedFrom } from '../renamed-fields.ts';
 import { StackGitView } from '../stack-git-view.ts';
 
 const StackParams = z.strictObject({ stack: ObjectName });
@@ -16,15 +17,15 @@ const Variables = z.record(z.string().min(1).max(256), z.string().max(65_536));
 
 const settingsShape = {
   /** `https://git.example/team/shop.git`, `ssh://git@git.example/team/shop.git` or `git@git.example:team/shop.git`; no credentials. */
-  address: z.string().min(1, 'the address of the repository must be given').max(2048),
+  address: z.string().min(1, 'the repository URL is required').max(2048),
   /** A branch, a tag or a commit. Absent: the branch that the server names. */
   ref: z.string().min(1).max(256).optional(),
   /** Compose files in the repository; several are laid one over the other. Absent: `compose.yaml` or what else compose looks for. */
   paths: z.array(z.string().min(1).max(4096)).min(1).max(16).optional(),
   /** Name of a cluster secret with `user:token`, a token, or an SSH key. */
   secret: PayloadName.optional(),
-  /** Looks for new commits so often. Absent: not by itself. */
-  everyMs: z.int().min(MINUTE_MS).max(WEEK_MS).optional(),
+  /** Absent: the repository is not polled. */
+  pollIntervalMs: renamedFrom('everyMs', z.int().min(MINUTE_MS).max(WEEK_MS).optional()),
   /** Values for `${NAME}` in the files; they are kept, and nobody reads them. */
   variables: Variables.optional(),
   /** Whether services that the files no longer name are removed. Default true. */
@@ -52,12 +53,23 @@ export type StackGitDeployed = z.infer<typeof StackGitDeployed>;
 
 const exampleAddress = 'https://git.example/team/shop.git';
 
+const syncStackGit = endpoint({
+  method: 'POST',
+  path: '/stacks/:stack/git/sync',
+  tag: 'stacks',
+  summary: 'Sync a stack with its Git repository. Deploys a new commit, or replaces a manual deploy',
+  access: 'stack.write',
+  params: StackParams,
+  body: z.strictObject({ reset }).optional(),
+  response: StackGitDeployed,
+});
+
 export const stackGitEndpoints = {
   getStackGit: endpoint({
     method: 'GET',
     path: '/stacks/:stack/git',
     tag: 'stacks',
-    summary: 'The git repository that a stack follows, and how far it got; null when it follows none',
+    summary: 'Get the Git sync settings and status of a stack, or null if it has none',
     access: 'stack.read',
     isAtLeader: true,
     params: StackParams,
@@ -68,7 +80,7 @@ export const stackGitEndpoints = {
     path: '/stacks/:stack/git',
     tag: 'stacks',
     summary:
-      'Deploy a stack from a git repository and remember where from. When that fails, nothing is changed or remembered',
+      'Deploy a stack from a Git repository and enable Git sync. If the deploy fails, nothing is changed',
     access: 'stack.write',
     params: StackParams,
     body: z.strictObject({
@@ -78,16 +90,21 @@ export const stackGitEndpoints = {
       reset,
     }),
     response: StackGitDeployed,
-    example: { address: exampleAddress, ref: 'main', paths: ['deploy/compose.yaml'], everyMs: 300_000 },
+    example: {
+      address: exampleAddress,
+      ref: 'main',
+      paths: ['deploy/compose.yaml'],
+      pollIntervalMs: 300_000,
+    },
   }),
   planStackGit: endpoint({
     method: 'POST',
     path: '/stacks/:stack/git/plan',
     tag: 'stacks',
-    summary: 'What deploying from a git repository would do, with errors in the files as blockers',
+    summary: 'Plan a deploy from a Git repository. Errors in the files are returned in `blockers`',
     access: 'stack.write',
     params: StackParams,
-    body: z.strictObject({ ...settingsShape, reset }).omit({ everyMs: true }),
+    body: z.strictObject({ ...settingsShape, reset }).omit({ pollIntervalMs: true }),
     response: Plan,
     example: { address: exampleAddress, ref: 'main' },
   }),
@@ -96,7 +113,7 @@ export const stackGitEndpoints = {
     path: '/stacks/:stack/git',
     tag: 'stacks',
     summary:
-      'Change how a stack follows its repository. What is not given stays, null takes it away; other files are deployed at once',
+      'Update the Git sync settings of a stack. Omitted fields are unchanged, and null clears a field. A change of source deploys immediately',
     access: 'stack.write',
     params: StackParams,
     body: z.strictObject({
@@ -104,7 +121,7 @@ export const stackGitEndpoints = {
       ref: settingsShape.ref.nullable(),
       paths: settingsShape.paths.nullable(),
       secret: settingsShape.secret.nullable(),
-      everyMs: settingsShape.everyMs.nullable(),
+      pollIntervalMs: settingsShape.pollIntervalMs.nullable(),
       variables: settingsShape.variables.nullable(),
       prune: settingsShape.prune,
       /** `true` makes a new secret, `false` ends the webhook. */
@@ -113,23 +130,15 @@ export const stackGitEndpoints = {
       forgetHostKey: z.boolean().optional(),
     }),
     response: StackGitDeployed,
-    example: { everyMs: null, webhook: true },
+    example: { pollIntervalMs: null, webhook: true },
   }),
-  lookAtStackGit: endpoint({
-    method: 'POST',
-    path: '/stacks/:stack/git/look',
-    tag: 'stacks',
-    summary: 'Look at the repository now, and deploy what is new or was replaced by hand',
-    access: 'stack.write',
-    params: StackParams,
-    body: z.strictObject({ reset }).optional(),
-    response: StackGitDeployed,
-  }),
+  syncStackGit,
+  lookAtStackGit: { ...syncStackGit, path: '/stacks/:stack/git/look', aliasOf: 'syncStackGit' },
   removeStackGit: endpoint({
     method: 'DELETE',
     path: '/stacks/:stack/git',
     tag: 'stacks',
-    summary: 'Follow the repository no more. The stack stays as it is',
+    summary: 'Disable Git sync. The stack keeps running',
     access: 'stack.write',
     params: StackParams,
     response: Removed,

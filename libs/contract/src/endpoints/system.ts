@@ -40,7 +40,7 @@ export const systemEndpoints = {
     method: 'GET',
     path: '/events',
     tag: 'history',
-    summary: 'Cluster events, newest first',
+    summary: 'List cluster events, newest first',
     access: 'event.read',
     query: z.strictObject({
       ...historyShape,
@@ -60,7 +60,7 @@ export const systemEndpoints = {
     method: 'GET',
     path: '/audit',
     tag: 'history',
-    summary: 'Who changed what, from where, with what outcome, newest first (needs the history database)',
+    summary: 'List audit log entries, newest first. Requires the history database',
     access: 'audit.read',
     query: z.strictObject({
       ...historyShape,
@@ -73,7 +73,7 @@ export const systemEndpoints = {
     method: 'GET',
     path: '/health',
     tag: 'system',
-    summary: 'State of the manager that answers: quorum, lag, database',
+    summary: 'Get the health of this manager: quorum, replication lag and database',
     access: 'signed-in',
     response: HealthView,
   }),

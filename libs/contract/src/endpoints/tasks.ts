@@ -22,7 +22,7 @@ export const taskEndpoints = {
     method: 'GET',
     path: '/tasks',
     tag: 'tasks',
-    summary: 'Tasks, newest first in each slot, with those that ended as far as they are kept',
+    summary: 'List tasks, including the task history, newest first in each slot',
     access: 'task.read',
     query: z.strictObject({
       ...listShape,
@@ -49,7 +49,7 @@ export const taskEndpoints = {
     method: 'GET',
     path: '/tasks/:task/explain',
     tag: 'tasks',
-    summary: 'What is wrong with the task, since when, what led to it, and what to do',
+    summary: 'Diagnose a task: the problem, its start time, its cause and a remedy',
     access: 'task.read',
     params: z.strictObject({ task: Ref }),
     response: ExplainView,
@@ -58,7 +58,7 @@ export const taskEndpoints = {
     method: 'GET',
     path: '/tasks/:task',
     tag: 'tasks',
-    summary: 'One task',
+    summary: 'Get a task',
     access: 'task.read',
     params: z.strictObject({ task: Ref }),
     response: TaskView,
@@ -67,7 +67,7 @@ export const taskEndpoints = {
     method: 'GET',
     path: '/tasks/:task/probes',
     tag: 'tasks',
-    summary: 'The last health checks of a task with what they wrote, as its node keeps them',
+    summary: 'Get the recent health checks of a task with their output',
     access: 'task.logs',
     params: z.strictObject({ task: Ref }),
     response: z.object({
@@ -80,7 +80,7 @@ export const taskEndpoints = {
     path: '/logs',
     tag: 'logs',
     summary:
-      'Last lines of the tasks of services, stacks or nodes, merged by time (to follow: the socket /logs/stream)',
+      'Get the last log lines of services, stacks, tasks or nodes, merged by time. To follow logs, use the WebSocket /logs/stream',
     access: 'task.logs',
     query: z.strictObject({
       service: QueryList.optional(),

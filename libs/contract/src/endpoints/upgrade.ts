@@ -3,6 +3,7 @@ import { z } from 'zod';
 import { PackageDigest, Upgrade, UpgradeNode, UpgradePackage } from '@skep/model';
 
 import { endpoint } from '../endpoint.ts';
+import { renamedFrom } from '../renamed-fields.ts';
 
 /** Bytes of a package in one request, before they are written as text. */
 export const UPLOAD_PART_BYTES = 2 * 1024 * 1024;
@@ -10,7 +11,7 @@ export const UPLOAD_PART_BYTES = 2 * 1024 * 1024;
 /** A file in the leader's hands, perhaps with parts missing. */
 const PackageUpload = z.object({
   /** Where the next part begins. */
-  heldBytes: z.int().nonnegative(),
+  receivedBytes: renamedFrom('heldBytes', z.int().nonnegative()),
   /** There once the file is whole: what it says of itself. */
   package: UpgradePackage.optional(),
 });
@@ -31,7 +32,7 @@ export const UpgradePlanView = z.object({
   /** Nodes that cannot be upgraded. */
   missing: z.array(z.object({ nodeId: z.string(), name: z.string(), reason: z.string() })),
   /** Why it cannot be begun; empty when it can. */
-  refusals: z.array(z.string()),
+  blockers: renamedFrom('refusals', z.array(z.string())),
 });
 export type UpgradePlanView = z.infer<typeof UpgradePlanView>;
 
@@ -43,11 +44,13 @@ export const UpgradeView = z.object({
       name: z.string(),
       /** What it runs now. */
       version: z.string(),
-      /** What it is to run. */
-      wanted: z.string(),
+      targetVersion: renamedFrom('wanted', z.string()),
     }),
   ),
-  leftOut: z.array(z.object({ nodeId: z.string(), name: z.string(), reason: z.string() })),
+  skipped: renamedFrom(
+    'leftOut',
+    z.array(z.object({ nodeId: z.string(), name: z.string(), reason: z.string() })),
+  ),
 });
 export type UpgradeView = z.infer<typeof UpgradeView>;
 
@@ -58,7 +61,7 @@ export const upgradeEndpoints = {
     method: 'GET',
     path: '/upgrade',
     tag: 'upgrade',
-    summary: 'The last upgrade of the cluster, and how far each node is',
+    summary: 'Get the latest cluster upgrade and the progress of each node',
     access: 'cluster.read',
     response: z.object({
       rev: z.int(),
@@ -70,7 +73,7 @@ export const upgradeEndpoints = {
     method: 'PUT',
     path: '/upgrade/packages/:digest',
     tag: 'upgrade',
-    summary: 'Give the leader a package in parts; the digest is the SHA-256 of the whole file',
+    summary: 'Upload a package to the leader in chunks. `digest` is the SHA-256 of the complete file',
     access: 'cluster.write',
     isAtLeader: true,
     params: z.strictObject({ digest: PackageDigest }),
@@ -89,7 +92,7 @@ export const upgradeEndpoints = {
     method: 'POST',
     path: '/upgrade/plan',
     tag: 'upgrade',
-    summary: 'What an upgrade to packages would do, and what stands in its way; changes nothing',
+    summary: 'Plan an upgrade and list its blockers, without changing anything',
     access: 'cluster.write',
     isAtLeader: true,
     body: z.strictObject({ packages: Packages }),
@@ -100,8 +103,7 @@ export const upgradeEndpoints = {
     method: 'POST',
     path: '/upgrade',
     tag: 'upgrade',
-    summary:
-      'Upgrade the nodes one after the other, the leader last; one that has stopped is given up for it',
+    summary: 'Start a rolling upgrade, with the leader last. Replaces a paused upgrade',
     access: 'cluster.write',
     isAtLeader: true,
     status: 201,
@@ -123,7 +125,7 @@ export const upgradeEndpoints = {
     method: 'POST',
     path: '/upgrade/resume',
     tag: 'upgrade',
-    summary: 'Go on where the upgrade has stopped, and try again what failed',
+    summary: 'Resume a paused upgrade and retry the failed steps',
     access: 'cluster.write',
     isAtLeader: true,
     response: UpgradeAnswer,
@@ -132,7 +134,7 @@ export const upgradeEndpoints = {
     method: 'POST',
     path: '/upgrade/cancel',
     tag: 'upgrade',
-    summary: 'End the upgrade: nodes that have the new version keep it, the others what they have',
+    summary: 'Cancel the upgrade. Each node keeps the version that it runs',
     access: 'cluster.write',
     isAtLeader: true,
     response: UpgradeAnswer,

@@ -2,6 +2,7 @@ import { z } from 'zod';
 
 import { endpoint } from '../endpoint.ts';
 import { Ref, queryInt } from '../query.ts';
+import { renamedFrom } from '../renamed-fields.ts';
 
 const HOUR_MS = 3_600_000;
 const UNITS_MS = { m: 60_000, h: HOUR_MS, d: 24 * HOUR_MS } as const;
@@ -46,11 +47,14 @@ export const UsageMark = z.object({
 export type UsageMark = z.infer<typeof UsageMark>;
 
 /** What it is now, left out where it is nothing, and what it should be. */
-const Change = z.object({ now: z.number().optional(), proposed: z.number() });
+const Change = z.object({
+  current: renamedFrom('now', z.number().optional()),
+  recommended: renamedFrom('proposed', z.number()),
+});
 
 export const ResourceProposal = z.object({
   /** Of the largest task: what it stayed below for 95 % of the time, and its highest peak. */
-  usual: z.number(),
+  p95: renamedFrom('usual', z.number()),
   peak: z.number(),
   reservation: Change.optional(),
   limit: Change.optional(),
@@ -84,16 +88,16 @@ export const UsageHistoryView = z.object({
   /** What they may use: their limits together, where all have one; of nodes what the hosts have. */
   limit: Amounts,
   /** The oldest first; of many the newest. */
-  marks: z.array(UsageMark),
+  annotations: renamedFrom('marks', z.array(UsageMark)),
   /** Of services whose use in the last day lies far from what they reserve, or at their limit. */
-  proposal: UsageProposal.optional(),
+  recommendation: renamedFrom('proposal', UsageProposal.optional()),
 });
 export type UsageHistoryView = z.infer<typeof UsageHistoryView>;
 
 /** `90m`, `24h`, `30d` in milliseconds. */
 const Range = z
   .string()
-  .regex(/^\d{1,5}[mhd]$/, 'must be a time such as 90m, 24h or 30d')
+  .regex(/^\d{1,5}[mhd]$/, 'must be a duration such as 90m, 24h or 30d')
   .transform((text) => Number(text.slice(0, -1)) * UNITS_MS[text.slice(-1) as keyof typeof UNITS_MS])
   .refine((ms) => ms >= UNITS_MS.m && ms <= USAGE_HISTORY_MAX_MS, 'must be from 1m to 31d');
 
@@ -104,7 +108,8 @@ export const usageHistoryEndpoints = {
     method: 'GET',
     path: '/usage/history',
     tag: 'usage',
-    summary: 'What the cluster, a node, a service or a task has used over time, with what happened to it',
+    summary:
+      'Get the resource usage of the cluster, a node, a service or a task over time, annotated with events',
     access: 'cluster.read',
     query: z
       .strictObject({
@@ -123,16 +128,16 @@ export const usageHistoryEndpoints = {
         ({ node, service, task }) => [node, service, task].filter((ref) => ref !== undefined).length < 2,
         {
           path: ['service'],
-          message: 'give only one of node, service and task',
+          message: 'specify only one of node, service and task',
         },
       )
       .refine(({ range, sinceMs, untilMs }) => range === undefined || (sinceMs ?? untilMs) === undefined, {
         path: ['range'],
-        message: 'give either range, or sinceMs and untilMs',
+        message: 'specify either range, or sinceMs and untilMs',
       })
       .refine(({ sinceMs, untilMs }) => sinceMs !== undefined || untilMs === undefined, {
         path: ['sinceMs'],
-        message: 'must be given with untilMs',
+        message: 'is required with untilMs',
       }),
     response: UsageHistoryView,
   }),

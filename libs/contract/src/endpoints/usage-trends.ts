@@ -29,7 +29,7 @@ export const usageTrendEndpoints = {
     path: '/usage/trends',
     tag: 'usage',
     summary:
-      'What nodes, services or the tasks of a service have used in the last hour, in a few values each',
+      'List a few samples of the last hour of resource usage for nodes, services or the tasks of a service',
     access: 'cluster.read',
     query: z
       .strictObject({
@@ -40,7 +40,7 @@ export const usageTrendEndpoints = {
       })
       .refine((query) => (query.of === 'tasks') === (query.service !== undefined), {
         path: ['service'],
-        message: 'must be given with of=tasks, and only then',
+        message: 'is required with of=tasks, and not allowed otherwise',
       }),
     response: UsageTrendsView,
   }),

@@ -4,6 +4,7 @@ import { NodeState } from '@skep/model';
 
 import { endpoint } from '../endpoint.ts';
 import { QueryList, listShape, page } from '../query.ts';
+import { renamedFrom } from '../renamed-fields.ts';
 
 /** What is left out is not known: not counted by the host, not measured yet, or not told for some time. */
 const figure = z.number().nonnegative().optional();
@@ -11,7 +12,7 @@ const figure = z.number().nonnegative().optional();
 const measured = {
   /** Time of the measurement, and the time until the next: who asks at this pace can draw a line. */
   atMs: z.int(),
-  everyMs: z.int(),
+  intervalMs: renamedFrom('everyMs', z.int()),
 };
 
 /** Averages since the measurement before. */
@@ -42,29 +43,32 @@ export const TaskUsage = z.object({
   /** What it may use: its own limits, or all that its node has. */
   cpuLimit: figure,
   memoryLimitBytes: figure,
-  use: z
-    .object({
-      ...measured,
-      ...containers,
-      /** Since the container started. */
-      cpuSecondsTotal: figure,
-      receivedBytesTotal: figure,
-      sentBytesTotal: figure,
-      readBytesTotal: figure,
-      writtenBytesTotal: figure,
-      oomKillsTotal: figure,
-    })
-    .optional(),
+  usage: renamedFrom(
+    'use',
+    z
+      .object({
+        ...measured,
+        ...containers,
+        /** Since the container started. */
+        cpuSecondsTotal: figure,
+        receivedBytesTotal: figure,
+        sentBytesTotal: figure,
+        readBytesTotal: figure,
+        writtenBytesTotal: figure,
+        oomKillsTotal: figure,
+      })
+      .optional(),
+  ),
 });
 export type TaskUsage = z.infer<typeof TaskUsage>;
 
 export const ServiceUsage = z.object({
   id: z.string(),
   name: z.string(),
-  /** Running tasks, and those of them that `use` is the sum of. */
+  /** Running tasks, and those of them that `usage` is the sum of. */
   tasks: z.int(),
   tasksMeasured: z.int(),
-  use: z.object({ ...measured, ...containers }).optional(),
+  usage: renamedFrom('use', z.object({ ...measured, ...containers }).optional()),
 });
 export type ServiceUsage = z.infer<typeof ServiceUsage>;
 
@@ -78,24 +82,27 @@ export const NodeUsage = z.object({
   memoryReservedBytes: z.int(),
   memoryTotalBytes: z.int(),
   /** Of the whole host, with all that is no task. */
-  use: z
-    .object({
-      ...measured,
-      cpus: figure,
-      cpusUsed: figure,
-      load1: figure,
-      load5: figure,
-      load15: figure,
-      memoryBytes: figure,
-      memoryUsedBytes: figure,
-      /** Of the file system that holds images, containers and volumes. */
-      diskBytes: figure,
-      diskUsedBytes: figure,
-      files: figure,
-      filesUsed: figure,
-      ...traffic,
-    })
-    .optional(),
+  usage: renamedFrom(
+    'use',
+    z
+      .object({
+        ...measured,
+        cpus: figure,
+        cpusUsed: figure,
+        load1: figure,
+        load5: figure,
+        load15: figure,
+        memoryBytes: figure,
+        memoryUsedBytes: figure,
+        /** Of the file system that holds images, containers and volumes. */
+        diskBytes: figure,
+        diskUsedBytes: figure,
+        files: figure,
+        filesUsed: figure,
+        ...traffic,
+      })
+      .optional(),
+  ),
 });
 export type NodeUsage = z.infer<typeof NodeUsage>;
 
@@ -128,7 +135,7 @@ export const usageEndpoints = {
     method: 'GET',
     path: '/usage/nodes',
     tag: 'usage',
-    summary: 'What nodes use now: processors, memory, disk, network',
+    summary: 'List the current CPU, memory, disk and network usage of nodes',
     access: 'node.read',
     isAtLeader: true,
     query: z.strictObject({ ...listShape, sort: sortBy(NODE_USE_NAMES) }),
@@ -138,7 +145,7 @@ export const usageEndpoints = {
     method: 'GET',
     path: '/usage/services',
     tag: 'usage',
-    summary: 'What the running tasks of services use now, summed up',
+    summary: 'List the current resource usage of services, summed over their running tasks',
     access: 'service.read',
     isAtLeader: true,
     query: z.strictObject({ ...listShape, sort: sortBy(CONTAINER_USE_NAMES) }),
@@ -148,7 +155,7 @@ export const usageEndpoints = {
     method: 'GET',
     path: '/usage/tasks',
     tag: 'usage',
-    summary: 'What running tasks use now',
+    summary: 'List the current resource usage of running tasks',
     access: 'task.read',
     isAtLeader: true,
     query: z.strictObject({

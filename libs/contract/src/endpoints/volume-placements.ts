@@ -38,7 +38,8 @@ export const volumePlacementEndpoints = {
     method: 'GET',
     path: '/volume-placements',
     tag: 'volumes',
-    summary: 'Which nodes hold each named volume and data directory, and which services are bound to them',
+    summary:
+      'List the nodes that hold each named volume and data directory, and the services that are bound to them',
     access: 'node.read',
     /** Exact names of volumes; ids or names of nodes and services. */
     query: z.strictObject({

@@ -52,7 +52,7 @@ export const volumeTransferEndpoints = {
     method: 'GET',
     path: '/volume-transfers',
     tag: 'volumes',
-    summary: 'Active moves and restores of volumes, and those that ended in the last day, newest first',
+    summary: 'List active volume moves and restores, and those that ended in the last day, newest first',
     access: 'node.read',
     isAtLeader: true,
     response: page(VolumeTransferView),
@@ -61,7 +61,7 @@ export const volumeTransferEndpoints = {
     method: 'GET',
     path: '/volume-transfers/:transfer',
     tag: 'volumes',
-    summary: 'Phase and progress of a move or restore',
+    summary: 'Get the phase and progress of a move or restore',
     access: 'node.read',
     isAtLeader: true,
     params,
@@ -72,7 +72,7 @@ export const volumeTransferEndpoints = {
     path: '/volume-transfers',
     tag: 'volumes',
     summary:
-      'Start to move a volume and its services to another node. The same request returns the active move',
+      'Start moving a volume and its services to another node. Repeating the request returns the active move',
     access: 'volume.write',
     status: 201,
     body: z.strictObject({
@@ -91,7 +91,7 @@ export const volumeTransferEndpoints = {
     method: 'POST',
     path: '/nodes/:node/move-volumes',
     tag: 'volumes',
-    summary: 'Start to move every volume of a node that a replicated service or job is bound to',
+    summary: 'Start moving every volume of a node that a replicated service or job is bound to',
     access: 'volume.write',
     params: z.strictObject({ node: Ref }),
     body: z.strictObject({
@@ -108,7 +108,7 @@ export const volumeTransferEndpoints = {
     path: '/volume-transfers/restore',
     tag: 'volumes',
     summary:
-      'Start to restore a volume from a backup. If its node is down or removed, its services follow it',
+      'Start restoring a volume from a backup. If its node is down or removed, its services move with it',
     access: 'cluster.backup',
     status: 201,
     body: z.strictObject({
@@ -123,7 +123,7 @@ export const volumeTransferEndpoints = {
       toVolume: z
         .string()
         .max(255)
-        .regex(/^[a-zA-Z0-9][a-zA-Z0-9_.-]+$/, 'must be a name for a volume')
+        .regex(/^[a-zA-Z0-9][a-zA-Z0-9_.-]+$/, 'must be a valid volume name')
         .optional(),
       /** Overwrite a volume that has data. Its services stop for the switch. */
       replace: z.boolean().optional(),
@@ -136,7 +136,7 @@ export const volumeTransferEndpoints = {
     method: 'POST',
     path: '/volume-transfers/:transfer/cancel',
     tag: 'volumes',
-    summary: 'Cancel a move or restore. Services stay where they were',
+    summary: 'Cancel a move or restore. Services stay on their current nodes',
     access: 'volume.write',
     params,
     response: changed(VolumeTransferView),
@@ -145,7 +145,7 @@ export const volumeTransferEndpoints = {
     method: 'POST',
     path: '/cluster/recovery',
     tag: 'cluster',
-    summary: 'Start to restore every lost volume from its newest backup, and move its services to it',
+    summary: 'Start restoring every lost volume from its newest backup, and move its services with it',
     access: 'cluster.backup',
     body: z.strictObject({
       /** Only the volumes of this lost node. */
@@ -163,7 +163,7 @@ export const volumeTransferEndpoints = {
     method: 'DELETE',
     path: '/cluster/recovery',
     tag: 'cluster',
-    summary: 'Resume scheduled backups after a restore of the cluster, although some volumes are still lost',
+    summary: 'Resume scheduled backups after a cluster restore, even if some volumes are still lost',
     access: 'cluster.backup',
     response: Removed,
   }),

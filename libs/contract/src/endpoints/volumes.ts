@@ -3,6 +3,7 @@ import { z } from 'zod';
 import { Bytes, endpoint } from '../endpoint.ts';
 import { HostUserView, OnNode, hostPage, onNode } from '../host-lists.ts';
 import { QueryFlag, QueryList, Ref, listShape } from '../query.ts';
+import { renamedFrom } from '../renamed-fields.ts';
 
 /** A volume of one node: volumes of one name on several nodes have nothing in common but that. */
 export const VolumeView = z.object({
@@ -46,7 +47,7 @@ export const volumeEndpoints = {
     method: 'GET',
     path: '/volumes',
     tag: 'volumes',
-    summary: 'Volumes of all nodes or some, with who uses them',
+    summary: 'List volumes on all or selected nodes, with the containers that use them',
     access: 'node.read',
     query: z.strictObject({
       ...listShape,
@@ -62,7 +63,7 @@ export const volumeEndpoints = {
     method: 'DELETE',
     path: '/volumes/:volume',
     tag: 'volumes',
-    summary: 'Remove a volume and all that is in it; fails while a container other than an ended task has it',
+    summary: 'Remove a volume and its data. Fails if a container other than an exited task uses it',
     access: 'volume.write',
     params,
     query: OnNode,
@@ -72,7 +73,7 @@ export const volumeEndpoints = {
     method: 'GET',
     path: '/volumes/:volume/files',
     tag: 'volumes',
-    summary: 'What is in a folder of a volume, by name',
+    summary: 'List the files in a directory of a volume',
     access: 'volume.read',
     params,
     query: z.strictObject({ node: Ref, path: path.optional() }),
@@ -80,14 +81,14 @@ export const volumeEndpoints = {
       path: z.string(),
       items: z.array(VolumeFileView),
       /** The folder has more than the 10,000 entries that are told. */
-      isCut: z.boolean(),
+      isTruncated: renamedFrom('isCut', z.boolean()),
     }),
   }),
   downloadVolumeFile: endpoint({
     method: 'GET',
     path: '/volumes/:volume/file',
     tag: 'volumes',
-    summary: 'A file of a volume, as it is',
+    summary: 'Download a file from a volume',
     access: 'volume.read',
     params,
     query: z.strictObject({ node: Ref, path: path.min(1) }),
@@ -98,7 +99,7 @@ export const volumeEndpoints = {
     path: '/volumes/:volume/file',
     tag: 'volumes',
     summary:
-      'Make a file in a volume, or replace one, which keeps its owner and mode. The body is the content; the old file stays until all has come',
+      'Upload the request body as a file to a volume. An existing file is replaced atomically and keeps its owner and mode',
     access: 'volume.write',
     // Any manager takes the content and passes it on as it comes.
     isWrite: false,
@@ -111,7 +112,7 @@ export const volumeEndpoints = {
     method: 'GET',
     path: '/volumes/:volume/archive',
     tag: 'volumes',
-    summary: 'A tar of a volume, or of one folder of it',
+    summary: 'Download a volume, or one of its directories, as a tar archive',
     access: 'volume.read',
     params,
     query: z.strictObject({ node: Ref, path: path.optional() }),

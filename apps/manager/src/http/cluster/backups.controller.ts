@@ -11,7 +11,7 @@ import {
   type UpdateContext,
 } from '@skep/controlplane';
 import { defined, type Clock } from '@skep/kernel';
-import { backupPlaceTitle, type BackupPlace, type BackupPlan, type BackupRecord } from '@skep/model';
+import { backupPlaceTitle, type BackupPlan, type BackupRecord } from '@skep/model';
 
 import { AuditNotes } from '../../common/audit-notes.ts';
 import { From, Handles, Input } from '../../common/endpoint.decorator.ts';
@@ -20,6 +20,7 @@ import type { Caller } from '../../common/request-context.ts';
 import { within } from '../../common/within.ts';
 import { Writer, toUpdateContext } from '../../common/writer.ts';
 import { CLOCK, CONTROL_PLANE } from '../../tokens.ts';
+import { toJobView, toRecordView, toScheduleSettings, toStoredTiming } from './backup-views.ts';
 
 /** Shorter than the 30 seconds for which a follower waits for the leader. */
 const RESPONSE_MS = 25_000;
@@ -48,13 +49,14 @@ export class BackupsController {
     @Input() { body }: RequestOf<'putBackupSchedule'>,
     @From() caller: Caller,
   ): Promise<ResponseOf<'putBackupSchedule'>> {
+    const { destination, frequency, retention, ...rest } = body;
     if (body.volumes !== undefined) {
       this.controlPlane.view(assertVolumesKnown);
     }
     const warnings = await within(
       RESPONSE_MS,
-      this.controlPlane.backups.probe(body.place),
-      `${backupPlaceTitle(body.place)} did not respond within 25 seconds; nothing was changed`,
+      this.controlPlane.backups.probe(destination),
+      `${backupPlaceTitle(destination)} did not respond within 25 seconds; nothing was changed`,
     );
     const { value, rev } = await this.writer.write(
       caller,
@@ -63,7 +65,12 @@ export class BackupsController {
         target,
         detail: ({ place }: BackupPlan) => `to ${backupPlaceTitle(place)}`,
       },
-      (tx) => setBackupPlan(tx, body, this.ids),
+      (tx) =>
+        setBackupPlan(
+          tx,
+          { ...rest, place: destination, timing: toStoredTiming(frequency), keep: retention },
+          this.ids,
+        ),
     );
     return { rev, item: this.#toView(value), ...(warnings.length === 0 ? {} : { warnings }) };
   }
@@ -78,20 +85,23 @@ export class BackupsController {
 
   @Handles('listBackups')
   list(): ResponseOf<'listBackups'> {
-    return this.controlPlane.view((tx) => ({ items: newestFirst(tx.list('backup')), rev: tx.logIndex }));
+    return this.controlPlane.view((tx) => ({
+      items: newestFirst(tx.list('backup')).map(toRecordView),
+      rev: tx.logIndex,
+    }));
   }
 
   @Handles('makeBackup')
   async make(@From() caller: Caller): Promise<ResponseOf<'makeBackup'>> {
     await this.#auditBackup(caller);
     const { done } = this.controlPlane.backups.startJob({ type: 'backup' });
-    return { item: await within(RESPONSE_MS, done, STILL_RUNNING) };
+    return { item: toRecordView(await within(RESPONSE_MS, done, STILL_RUNNING)) };
   }
 
   @Handles('checkBackup')
   async check(@Input() { body }: RequestOf<'checkBackup'>): Promise<ResponseOf<'checkBackup'>> {
     const { done } = this.controlPlane.backups.startJob({ type: 'check', ...body });
-    return { item: await within(RESPONSE_MS, done, STILL_RUNNING) };
+    return { item: toRecordView(await within(RESPONSE_MS, done, STILL_RUNNING)) };
   }
 
   @Handles('startBackupJob')
@@ -116,12 +126,12 @@ export class BackupsController {
         },
       );
     }
-    return { item: job };
+    return { item: toJobView(job) };
   }
 
   @Handles('getBackupJob')
   job(@Input() { params }: RequestOf<'getBackupJob'>): ResponseOf<'getBackupJob'> {
-    return { item: this.controlPlane.backups.job(params.job) };
+    return { item: toJobView(this.controlPlane.backups.job(params.job)) };
   }
 
   @Handles('removeBackup')
@@ -146,26 +156,9 @@ export class BackupsController {
   }
 
   #toView(plan: BackupPlan): BackupScheduleView {
-    const { place, timing, keep, volumes, images, createdAtMs } = plan;
     const nextAtMs = nextBackupTime(plan, this.clock.nowMs());
-    return defined({
-      place: withoutSecret(place),
-      timing,
-      keep,
-      volumes,
-      images,
-      setAtMs: createdAtMs,
-      nextAtMs,
-    });
+    return { ...toScheduleSettings(plan), setAtMs: plan.createdAtMs, nextAtMs };
   }
-}
-
-function withoutSecret(place: BackupPlace): BackupScheduleView['place'] {
-  if (place.type === 'folder') {
-    return place;
-  }
-  const { secretAccessKey: _secret, ...shown } = place;
-  return shown;
 }
 
 const target = { kind: 'backupSchedule' };

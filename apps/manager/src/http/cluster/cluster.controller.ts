@@ -19,24 +19,20 @@ import { RaftReporter } from './raft-reporter.ts';
 
 /** The settings that are not part of the spec. */
 const ExtraSettings = Cluster.pick({
-  deployerRights: true,
   volumeFailover: true,
   restrictLoopback: true,
   maskSensitiveValues: true,
   caForceRotate: true,
-});
+}).extend({ deployerPermissions: Cluster.shape.deployerRights });
 
 function settingsOf({
   spec,
-  deployerRights,
+  deployerPermissions,
   volumeFailover,
   restrictLoopback,
   maskSensitiveValues,
-}: Pick<
-  Cluster,
-  'spec' | 'deployerRights' | 'volumeFailover' | 'restrictLoopback' | 'maskSensitiveValues'
->): unknown {
-  return { ...spec, deployerRights, volumeFailover, restrictLoopback, maskSensitiveValues };
+}: ClusterView): unknown {
+  return { ...spec, deployerPermissions, volumeFailover, restrictLoopback, maskSensitiveValues };
 }
 
 @Controller()
@@ -59,10 +55,16 @@ export class ClusterController {
     @Input() { query, body }: RequestOf<'patchCluster'>,
     @From() caller: Caller,
   ): Promise<ResponseOf<'patchCluster'>> {
-    const { deployerRights, volumeFailover, restrictLoopback, maskSensitiveValues, caForceRotate, ...patch } =
-      body;
-    const extra = validateValue(ExtraSettings, {
-      deployerRights,
+    const {
+      deployerPermissions,
+      volumeFailover,
+      restrictLoopback,
+      maskSensitiveValues,
+      caForceRotate,
+      ...patch
+    } = body;
+    const { deployerPermissions: deployerRights, ...extra } = validateValue(ExtraSettings, {
+      deployerPermissions,
       volumeFailover,
       restrictLoopback,
       maskSensitiveValues,
@@ -74,11 +76,11 @@ export class ClusterController {
       {
         action: 'cluster.update',
         target: (cluster) => ({ kind: 'cluster', id: cluster.id, name: cluster.spec.name }),
-        detail: (cluster) => summarize(fieldChanges(before, settingsOf(cluster))),
+        detail: (cluster) => summarize(fieldChanges(before, settingsOf(toClusterView(cluster)))),
       },
       (tx) => {
         const spec = validateValue(ClusterSpec, mergePatch(theCluster(tx).spec, patch));
-        const cluster = updateCluster(tx, { spec, ...extra, ...versionOf(query) });
+        const cluster = updateCluster(tx, { spec, deployerRights, ...extra, ...versionOf(query) });
         return settleUnlockKey(tx, cluster, this.randomBytes);
       },
     );

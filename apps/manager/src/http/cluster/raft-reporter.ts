@@ -44,9 +44,9 @@ export class RaftReporter {
       appliedIndex: status.appliedRev,
       disk: status.disk,
       log: status.log,
-      ...(status.isLeftBehind === true ? { isLeftBehind: true } : {}),
+      ...(status.isLeftBehind === true ? { isStalled: true } : {}),
       members,
-      sentence: sentenceOf(members, hasQuorum),
+      summary: summaryOf(members, hasQuorum),
       advice: [
         ...managerAdvice(
           members.map(({ name, reachability }) => ({ name, isReachable: reachability !== 'unreachable' })),
@@ -71,8 +71,8 @@ export class RaftReporter {
 }
 
 const LEFT_BEHIND =
-  'the cluster goes on without this manager, which takes no more changes. Its host becomes a worker by itself as soon as ' +
-  'it reaches the others; if it does not, run "swarm leave --force" on it and join again';
+  'this manager no longer receives changes from the cluster. The node is demoted to a worker automatically when ' +
+  'it reaches the other managers; if that does not happen, run "swarm leave --force" on it and join again';
 
 /** What to do about the disk that this manager's log is on. */
 function diskAdvice(disk: ControlPlaneStatus['disk']): string[] {
@@ -81,11 +81,11 @@ function diskAdvice(disk: ControlPlaneStatus['disk']): string[] {
       return [];
     case 'slow':
       return [
-        'the disk of this manager is slow to write, so another one leads if it can. Move its data to a faster disk',
+        'disk writes on this manager are slow, so it transfers leadership when possible. Move its data to a faster disk',
       ];
     case 'full':
       return [
-        'the disk of this manager is full: it waits, and leads no more if another can. Make room on it',
+        'the disk of this manager is full, so it stops writing and transfers leadership when possible. Free disk space on it',
       ];
   }
 }
@@ -110,13 +110,13 @@ function toMember(
   });
 }
 
-function sentenceOf(members: readonly RaftMemberView[], hasQuorum: boolean): string {
+function summaryOf(members: readonly RaftMemberView[], hasQuorum: boolean): string {
   const voters = members.filter(({ role }) => role === 'voter').length;
   const reachable = members.filter(({ reachability }) => reachability !== 'unreachable').length;
   const majority = Math.floor(voters / 2) + 1;
   const known = `${String(voters)} ${voters === 1 ? 'voter' : 'voters'}`;
   if (!hasQuorum) {
-    return `${known}, no leader: nothing can be changed until ${String(majority)} answer each other`;
+    return `${known}, no leader: changes fail until ${String(majority)} can reach each other`;
   }
-  return `${known}, ${String(reachable)} reachable: can lose ${String(Math.max(0, reachable - majority))}`;
+  return `${known}, ${String(reachable)} reachable: fault tolerance ${String(Math.max(0, reachable - majority))}`;
 }

@@ -12,6 +12,7 @@ import type { Caller } from '../../common/request-context.ts';
 import { Writer } from '../../common/writer.ts';
 import { HistorySaver } from '../../history/history-saver.ts';
 import { CLOCK, CONTROL_PLANE, RANDOM_BYTES } from '../../tokens.ts';
+import { toHistoryView } from './backup-views.ts';
 
 /** What is needed on a bad day: the unlock key, and a copy of the state. */
 @Controller()
@@ -54,7 +55,7 @@ export class RecoveryController {
       sizeBytes: file.byteLength,
       sha256: createHash('sha256').update(file).digest('hex'),
       data: Buffer.from(file).toString('base64'),
-      ...(history.saved === undefined ? {} : { history: history.saved }),
+      ...(history.saved === undefined ? {} : { history: toHistoryView(history.saved) }),
     };
   }
 }

@@ -158,7 +158,7 @@ function placementOf(tx: ReadTx, task: Task, reader: Reader): ExplainView['place
     nodes: fits.map((fit) => ({
       id: fit.node.id,
       name: nodeName(fit.node),
-      lacks: lacksOf(fit, reader),
+      reasons: lacksOf(fit, reader),
     })),
     change: smallestChange(fits, {
       service: service.spec.name,

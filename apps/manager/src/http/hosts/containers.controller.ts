@@ -85,7 +85,7 @@ export class ContainersController {
     await new Promise<void>((resolve, reject) => {
       const timer = setTimeout(() => {
         channel.close();
-        reject(new SwarmError('deadline_exceeded', 'the node did not answer in time'));
+        reject(new SwarmError('deadline_exceeded', 'the request to the node timed out'));
       }, LOGS_MS);
       channel.onClose((error) => {
         clearTimeout(timer);

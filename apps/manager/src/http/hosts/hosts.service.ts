@@ -153,6 +153,9 @@ export function reasonNotToAsk({
     return { code: 'down', reason: `the node is ${status.state}` };
   }
   return sessionLevelOf(description) < HOST_SESSION_LEVEL
-    ? { code: 'version', reason: 'its Skep is too old to tell what is on its host: upgrade it' }
+    ? {
+        code: 'version',
+        reason: 'its Skep version is too old to list containers, images and volumes; upgrade the node',
+      }
     : undefined;
 }

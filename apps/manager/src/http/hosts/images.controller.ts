@@ -115,7 +115,7 @@ export class ImagesController {
       refusals.set(nodeId, new SwarmError('deadline_exceeded', reason));
     }
     for (const { nodeId, need } of needed.filter(({ id }) => !remaining.has(id))) {
-      const message = `${need} needs ${ref}, and no registry or other node would have it (must be forced)`;
+      const message = `${need} needs ${ref}, and no registry or other node has it (must be forced)`;
       refusals.set(nodeId, new SwarmError('failed_precondition', message));
     }
     return refusals;
@@ -128,7 +128,7 @@ export class ImagesController {
     });
     const [silent] = missing;
     if (from !== ANY_NODE && silent !== undefined) {
-      throw new SwarmError('unavailable', `${silent.node} cannot give ${image}: ${silent.reason}`);
+      throw new SwarmError('unavailable', `${silent.node} cannot provide ${image}: ${silent.reason}`);
     }
     return exactImage(image, answers);
   }
@@ -139,7 +139,7 @@ export class ImagesController {
     if (level < IMAGES_SESSION_LEVEL) {
       throw new SwarmError(
         'failed_precondition',
-        'its Skep is too old to get images from other nodes: upgrade it',
+        'its Skep version is too old to pull images from other nodes; upgrade the node',
       );
     }
   }

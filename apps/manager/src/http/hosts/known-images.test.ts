@@ -25,7 +25,7 @@ test('an image of a registry is asked for as the registry has it, whatever platf
 test('builds for different platforms are no namesakes in a list; who gets which is for people to say', () => {
   const found = [on('a', imageOf('1', {})), on('b', imageOf('2', { architecture: 'arm64' }))];
   expect(ambiguousTags(found)).toEqual(new Set());
-  expect(() => exactImage('app', found)).toThrow(/1 on a; 2 on b\. Say whose is meant/);
+  expect(() => exactImage('app', found)).toThrow(/1 on a; 2 on b\. Select the source node/);
 });
 
 test('a name with its digest is exact already, and gives no tag', () => {
@@ -37,13 +37,13 @@ test('a name with its digest is exact already, and gives no tag', () => {
 
 test('a node whose agent does not tell manifests gives nothing that no registry has', () => {
   const old = on('a', imageOf('1', { manifest: undefined }));
-  expect(() => exactImage('app', [old])).toThrow(/Skep of a is too old to give app:latest/);
+  expect(() => exactImage('app', [old])).toThrow(/Skep version on a is too old to share app:latest/);
   expect(exactImage('app', [old, on('b', imageOf('1', {}))])).toMatchObject({ image: 'app@sha256:m-1' });
 });
 
 test('a refusal stays short however many nodes mean something else', () => {
   const found = Array.from({ length: 40 }, (_, at) => on(`node-${String(at)}`, imageOf(String(at), {})));
   expect(ambiguousTags(found)).toEqual(new Set(['app:latest']));
-  expect(() => exactImage('app', found)).toThrow(/: 0 on node-0; .*; 4 on node-4; 35 more\. Say/);
+  expect(() => exactImage('app', found)).toThrow(/: 0 on node-0; .*; 4 on node-4; 35 more\. Select/);
   expect(() => exactImage('app', [on('a')])).toThrow('a has no app:latest');
 });

@@ -42,14 +42,14 @@ export function exactImage(name: string, found: readonly ImagesOfNode[]): ExactI
     const whose = only !== undefined && others.length === 0 ? `${only.at.node} has no` : 'no node has';
     throw new SwarmError(
       'not_found',
-      `${whose} ${shown}. Nodes get from others what one of them has; to send an image to a registry, use docker push`,
+      `${whose} ${shown}. This command copies images between nodes; to push an image to a registry, use docker push`,
       { details: { reason: 'image.unknown' } },
     );
   }
   if (isAmbiguous(copies)) {
     throw new SwarmError(
       'failed_precondition',
-      `${shown} means different images on different nodes: ${tellApart(copies)}. Say whose is meant: --from NODE`,
+      `${shown} refers to different images on different nodes: ${tellApart(copies)}. Select the source node with --from NODE`,
       { details: { reason: 'image.ambiguous' } },
     );
   }
@@ -67,7 +67,7 @@ export function exactImage(name: string, found: readonly ImagesOfNode[]): ExactI
   if (image === undefined) {
     throw new SwarmError(
       'failed_precondition',
-      `the Skep of ${nodesOf(copies)} is too old to give ${shown} to other nodes: upgrade it`,
+      `the Skep version on ${nodesOf(copies)} is too old to share ${shown} with other nodes; upgrade it`,
     );
   }
   return { image, tag: shown };

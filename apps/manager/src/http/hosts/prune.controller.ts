@@ -110,7 +110,7 @@ export class PruneController {
     const result = { ...place, kind, id };
     try {
       if (endMs - performance.now() < BEGIN_MS_MIN) {
-        throw new SwarmError('deadline_exceeded', 'not begun, for the others took long: ask again');
+        throw new SwarmError('deadline_exceeded', 'skipped because the request timed out; try again');
       }
       await this.#removeUnused({ nodeId: place.nodeId, endMs }, { kind, id });
       await this.hosts.note(caller, place, {
@@ -151,11 +151,11 @@ export class PruneController {
   async #removeImage(work: Work, id: string): Promise<void> {
     const image = (await this.#ask(work, { ask: 'images' })).find((one) => one.id === id);
     if (image === undefined) {
-      throw new SwarmError('not_found', 'it is not there any more');
+      throw new SwarmError('not_found', 'it no longer exists');
     }
     const [user] = image.usedBy;
     if (user !== undefined) {
-      throw new SwarmError('failed_precondition', `the container ${user.name} has it by now`);
+      throw new SwarmError('failed_precondition', `it is now in use by container ${user.name}`);
     }
     const need = this.hosts.view(imageNeeds)(image);
     if (need !== undefined) {

@@ -69,7 +69,7 @@ export class VolumesController {
     const { nodeId } = this.hosts.place(query.node);
     const path = clean(query.path);
     const { files, isCut } = await this.hosts.ask(nodeId, { ask: 'files', volume: params.volume, path });
-    return { path, items: files, isCut };
+    return { path, items: files, isTruncated: isCut };
   }
 
   @Handles('downloadVolumeFile')
@@ -195,7 +195,7 @@ function begun(content: Readable): Promise<void> {
       }
     };
     const left = (): void => {
-      settle(new SwarmError('cancelled', 'the client went away before the first byte'));
+      settle(new SwarmError('cancelled', 'the client disconnected before the download started'));
     };
     content.on('readable', settle).on('end', settle).on('error', settle).on('close', left);
   });

@@ -21,7 +21,7 @@ export function asKnownNow(node: Node, { selfId, leaderlessSinceMs }: Knowledge)
     ...node.status,
     state: 'unknown',
     sinceMs: leaderlessSinceMs,
-    message: `the managers have no leader; before that the node was ${node.status.state}`,
+    message: `the managers have no leader; the last known state of the node is ${node.status.state}`,
   } as const;
   return {
     ...node,

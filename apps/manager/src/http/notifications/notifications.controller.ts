@@ -17,6 +17,7 @@ import { Writer } from '../../common/writer.ts';
 import { channelOf } from '../../notifications/channel-input.ts';
 import { NotificationDuty } from '../../notifications/notification-duty.ts';
 import { CLOCK, CONTROL_PLANE, RANDOM_BYTES } from '../../tokens.ts';
+import { toChannelSettings } from './channel-view.ts';
 
 /** Where the cluster tells what happens. */
 @Controller()
@@ -83,8 +84,8 @@ export class NotificationsController {
     return { item: this.#toView(tested) };
   }
 
-  #toView({ sealed: _sealed, ...channel }: NotificationChannel): NotificationChannelView {
-    return defined({ ...channel, ...this.duty.stateOf(channel.name) });
+  #toView(channel: NotificationChannel): NotificationChannelView {
+    return defined({ ...toChannelSettings(channel), ...this.duty.stateOf(channel.name) });
   }
 }
 

@@ -41,7 +41,7 @@ export class ComparisonsService {
     if (retryAfterSeconds !== undefined) {
       throw new SwarmError(
         'resource_exhausted',
-        `at most ${String(PER_MINUTE)} comparisons a minute; try again in ${String(retryAfterSeconds)} s`,
+        `the limit is ${String(PER_MINUTE)} comparisons per minute; try again in ${String(retryAfterSeconds)} s`,
         { details: { retryAfterSeconds } },
       );
     }

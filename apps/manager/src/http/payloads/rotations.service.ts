@@ -24,7 +24,9 @@ import { toConfigView, toSecretView, toServiceView } from '../views.ts';
 
 type PayloadKind = 'secret' | 'config';
 type Body = RequestOf<'rotateSecret'>['body'];
-type Rotated = Pick<ResponseOf<'rotateSecret'>, 'rev' | 'services' | 'behind'> & { readonly id: string };
+type Rotated = Pick<ResponseOf<'rotateSecret'>, 'rev' | 'services' | 'outdatedServices'> & {
+  readonly id: string;
+};
 
 /** New versions of secrets and configs, and the services that get them. */
 @Injectable()
@@ -82,7 +84,10 @@ export class RotationsService {
         const service = tx.get('service', after.id);
         return service === undefined ? [] : [toServiceView(tx, service)];
       }),
-      behind: servicesBehind(tx, kind, value.payload).map(({ id, spec }) => ({ id, name: spec.name })),
+      outdatedServices: servicesBehind(tx, kind, value.payload).map(({ id, spec }) => ({
+        id,
+        name: spec.name,
+      })),
     }));
   }
 }

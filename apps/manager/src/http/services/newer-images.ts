@@ -56,7 +56,10 @@ export class NewerImages {
         detail: coded('pulled'),
         toSpec: (spec) => {
           if (tagOf(spec.task.container.image) !== tag) {
-            throw new SwarmError('version_conflict', `service ${spec.name} got another image meanwhile`);
+            throw new SwarmError(
+              'version_conflict',
+              `the image of service ${spec.name} changed during the request; try again`,
+            );
           }
           const container = { ...spec.task.container, image };
           return { ...spec, task: { ...spec.task, container } };
@@ -104,12 +107,12 @@ function find(tx: ReadTx, ref: string): Found {
   if (tag === undefined) {
     throw new SwarmError(
       'failed_precondition',
-      `the image of service ${service.spec.name} is given by its digest alone, which never changes: update it to a tag`,
+      `the image of service ${service.spec.name} has a digest but no tag, so there is no newer version to pull; update the service to a tag`,
     );
   }
   const asker = askerOf(tx, service.id);
   if (asker === undefined) {
-    throw new SwarmError('failed_precondition', 'no node is ready to ask the registry');
+    throw new SwarmError('failed_precondition', 'no node is ready to query the registry');
   }
   const running = runningTasksOf(tx, service.id);
   return { service, tag, runningTasks: running.map(({ id }) => id), taskNodes: nodesOf(running), asker };

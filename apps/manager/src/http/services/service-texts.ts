@@ -83,5 +83,5 @@ export class ServiceTexts {
 
 /** Its lines are not those that people have before them. */
 function ofTextBefore({ path, code, message }: FieldProblem): FieldProblem {
-  return { path, code, message: `in the text before the change: ${path}: ${message}` };
+  return { path, code, message: `in the original Compose file: ${path}: ${message}` };
 }

@@ -36,12 +36,20 @@ export class StackGitController {
     return this.service.update(params.stack, body, caller);
   }
 
-  @Handles('lookAtStackGit')
-  look(
-    @Input() { params, body }: RequestOf<'lookAtStackGit'>,
+  @Handles('syncStackGit')
+  sync(
+    @Input() { params, body }: RequestOf<'syncStackGit'>,
     @From() caller: Caller,
-  ): Promise<ResponseOf<'lookAtStackGit'>> {
+  ): Promise<ResponseOf<'syncStackGit'>> {
     return this.service.look(params.stack, body?.reset, caller);
+  }
+
+  @Handles('lookAtStackGit')
+  syncByReleasedPath(
+    @Input() request: RequestOf<'syncStackGit'>,
+    @From() caller: Caller,
+  ): Promise<ResponseOf<'syncStackGit'>> {
+    return this.sync(request, caller);
   }
 
   @Handles('removeStackGit')

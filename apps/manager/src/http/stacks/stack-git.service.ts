@@ -45,12 +45,13 @@ export class StackGitService {
 
   /** Deploys from a repository and follows it from then on; a webhook that is there stays, with its secret. */
   async deploy(name: string, body: PutBody, caller: Caller): Promise<StackGitDeployed> {
-    const { prune, webhook, reset, ...place } = body;
+    const { prune, webhook, reset, pollIntervalMs, ...place } = body;
     const former = this.controlPlane.view((tx) => tx.byName('stack', name)?.git);
     const isSameServer = former?.address === body.address;
     const webhookSecret = webhook === false ? undefined : (former?.webhookSecret ?? this.#newSecret(webhook));
     const settings = defined<GitSettings>({
       ...place,
+      everyMs: pollIntervalMs,
       hostKeys: isSameServer ? former.hostKeys : undefined,
       isPruneOff: prune === false ? true : undefined,
       webhookSecret,
@@ -63,10 +64,11 @@ export class StackGitService {
   /** Changes what is given; other files are deployed at once, so that what does not work is not kept. */
   async update(name: string, body: PatchBody, caller: Caller): Promise<StackGitDeployed> {
     const former = this.controlPlane.view((tx) => followedGit(tx, name));
-    const { prune, webhook, forgetHostKey, ...given } = body;
+    const { prune, webhook, forgetHostKey, pollIntervalMs, ...given } = body;
     const webhookSecret = webhook === false ? undefined : (this.#newSecret(webhook) ?? former.webhookSecret);
     const changes = {
       ...Object.fromEntries(Object.entries(given).map(([key, value]) => [key, value ?? undefined])),
+      ...(pollIntervalMs === undefined ? {} : { everyMs: pollIntervalMs ?? undefined }),
       ...(prune === undefined ? {} : { isPruneOff: prune ? undefined : true }),
       ...(forgetHostKey === true || (body.address ?? former.address) !== former.address
         ? { hostKeys: undefined }
@@ -75,8 +77,7 @@ export class StackGitService {
       ...this.#setBy(caller),
     };
     const shown = webhook === true ? webhookSecret : undefined;
-    const { everyMs: _everyMs, ...ofFiles } = given;
-    if (Object.keys(ofFiles).length > 0 || prune !== undefined || forgetHostKey === true) {
+    if (Object.keys(given).length > 0 || prune !== undefined || forgetHostKey === true) {
       const settings = defined<GitSettings>({ ...former, ...changes });
       const deployed = await this.deployer.deploy({ name, caller, limitMs: LIMIT_MS, settings });
       return this.#answer(name, deployed, shown);
@@ -120,7 +121,10 @@ export class StackGitService {
   #answer(name: string, deployed: Partial<GitDeployed> | undefined, secret?: string): StackGitDeployed {
     const item = this.get(name);
     if (item === null) {
-      throw new SwarmError('cancelled', `stack ${name} was told to follow git no more meanwhile`);
+      throw new SwarmError(
+        'cancelled',
+        `stack ${name} was disconnected from its Git repository during the request`,
+      );
     }
     const path = webhookPath(name);
     return defined({

@@ -151,7 +151,7 @@ export class StacksService {
   ): Promise<ResponseOf<'deployStack'>> {
     const { prune, reset, revision } = body;
     const message =
-      body.message ?? (revision === undefined ? undefined : `back to revision ${String(revision)}`);
+      body.message ?? (revision === undefined ? undefined : `rollback to revision ${String(revision)}`);
     const { stack, errors, warnings } = await this.wanted.read(name, body);
     if (stack === undefined) {
       throw composeError(errors);
@@ -290,7 +290,7 @@ export class StacksService {
   /** For a text that comes from elsewhere than the repository that the stack follows. */
   #gitWarnings(name: string): FieldProblem[] {
     const git = this.controlPlane.view((tx) => tx.byName('stack', name)?.git);
-    const message = `stack ${name} follows ${git?.address ?? ''}: the next commit there takes the place of this text; "swarm stack git ${name} --stop" ends that`;
+    const message = `stack ${name} syncs from ${git?.address ?? ''}: the next commit will overwrite this deploy; run "swarm stack git ${name} --stop" to stop syncing`;
     return git === undefined ? [] : [{ path: '', code: FOLLOWS_GIT, message }];
   }
 
@@ -389,8 +389,8 @@ function secretWarnings({ secrets }: StackSpecs, actions: readonly PlanAction[])
     .map(({ name }) => name);
   const message =
     names.length === 1
-      ? `secret ${listNames(names)} exists; other data for it makes a new version, and restarts the services that use it`
-      : `secrets ${listNames(names)} exist; other data for one makes a new version, and restarts the services that use it`;
+      ? `secret ${listNames(names)} already exists; a different value rotates it and restarts the services that use it`
+      : `secrets ${listNames(names)} already exist; a different value rotates the secret and restarts the services that use it`;
   return names.slice(0, 1).map((path) => ({ path, code: 'secret_exists', message }));
 }
 
@@ -400,7 +400,7 @@ function addressDoubts(tx: WriteTx, name: string): FieldProblem[] {
     strangeHostAddresses(tx, spec).map((address) => ({
       path: 'endpoint.ports',
       code: 'unknown_address',
-      message: `${spec.name}: no node is known to have the address ${address}, on which ports are to be opened; tasks cannot start on nodes without it`,
+      message: `${spec.name}: ports are published on ${address}, but no node reports this address; tasks cannot start on nodes without it`,
     })),
   );
 }
@@ -413,7 +413,7 @@ function assertPlan(planId: string | undefined, actions: readonly PlanAction[]):
   if (now.planId !== planId) {
     throw new SwarmError(
       'version_conflict',
-      'the cluster changed since this was planned; look at the new plan',
+      'the cluster changed after the plan was created; review the new plan',
       {
         details: { reason: 'plan.stale', planId: now.planId },
       },

@@ -92,7 +92,7 @@ export class WantedStacks {
       warnings: gone.map((what) => ({
         path: what,
         code: 'text_gone',
-        message: `${what} keeps its present text: that of revision ${String(revision)} is gone`,
+        message: `${what} keeps its current value, because the value of revision ${String(revision)} is no longer stored`,
       })),
     };
   }
@@ -114,7 +114,7 @@ export class WantedStacks {
       if (!isSwarmError(error, 'unavailable')) {
         throw error;
       }
-      const message = `revision ${String(revision)} is in the history database alone: ${error.message}`;
+      const message = `revision ${String(revision)} is stored only in the history database: ${error.message}`;
       throw new SwarmError('unavailable', message, { cause: error, details: error.details });
     }
   }
@@ -206,7 +206,7 @@ function assertSize(source: string): void {
   if (bytes > STACK_SOURCE_BYTES_MAX) {
     throw new SwarmError(
       'too_large',
-      `the stack text is ${String(bytes)} bytes; it may have ${String(STACK_SOURCE_BYTES_MAX)}`,
+      `the Compose file is ${String(bytes)} bytes; the limit is ${String(STACK_SOURCE_BYTES_MAX)}`,
       { fields: [{ path: 'source', code: 'too_large', message: 'is too long' }] },
     );
   }

@@ -47,22 +47,23 @@ export class WebhookController {
     const sender = networkOf(from);
     const waitSeconds = this.#limit.waitSeconds(sender, this.clock.nowMs());
     if (waitSeconds !== undefined) {
-      throw new SwarmError('resource_exhausted', 'too many calls without the right secret; try again later', {
-        details: { retryAfterSeconds: waitSeconds },
-      });
+      throw new SwarmError(
+        'resource_exhausted',
+        'too many requests with an invalid webhook secret; try again later',
+        {
+          details: { retryAfterSeconds: waitSeconds },
+        },
+      );
     }
     const secret = this.controlPlane.view((tx) => tx.byName('stack', name)?.git?.webhookSecret);
     const isProven = await proves(request, secret ?? this.#none);
     if (!isProven || secret === undefined) {
       this.#limit.refused(sender, this.clock.nowMs());
-      this.logger.info({ requestId, from, stack: name.slice(0, 64) }, 'webhook refused');
-      throw new SwarmError(
-        'permission_denied',
-        'the call does not prove that it knows the secret of a webhook',
-      );
+      this.logger.info({ requestId, from, stack: name.slice(0, 64) }, 'webhook request rejected');
+      throw new SwarmError('permission_denied', 'missing or invalid webhook signature or token');
     }
     if (isForwarded && !this.controlPlane.status().isLeader) {
-      throw new SwarmError('not_leader', 'this manager is not the leader any more');
+      throw new SwarmError('not_leader', 'this manager is no longer the leader');
     }
     const answer = await this.door.forward({
       method: 'POST',
@@ -72,7 +73,7 @@ export class WebhookController {
     if (answer === undefined) {
       this.watch.ask(name);
     } else if (answer.status > 299) {
-      throw new SwarmError('unavailable', 'the managers cannot look now; try again soon');
+      throw new SwarmError('unavailable', 'the managers cannot sync the stack now; try again later');
     }
   }
 }
@@ -95,7 +96,7 @@ function signed(request: IncomingMessage, secret: string): Promise<string> {
       bytes += chunk.length;
       if (bytes > BODY_BYTES_MAX) {
         request.removeAllListeners('data').resume();
-        reject(new SwarmError('too_large', 'the body is larger than 25 MiB'));
+        reject(new SwarmError('too_large', 'the request body is larger than 25 MiB'));
         return;
       }
       signature.update(chunk);
@@ -105,7 +106,7 @@ function signed(request: IncomingMessage, secret: string): Promise<string> {
     });
     request.once('error', reject);
     request.once('close', () => {
-      reject(new SwarmError('cancelled', 'the caller went away before its body was complete'));
+      reject(new SwarmError('cancelled', 'the client disconnected before it sent the complete request body'));
     });
   });
 }

@@ -44,14 +44,14 @@ export class MetricsService implements OnApplicationShutdown {
     this.#gauges = new GaugeSet(registers);
     this.#requests = new Histogram({
       name: 'skep_http_request_seconds',
-      help: 'Time to answer API requests.',
+      help: 'Duration of API requests, in seconds.',
       labelNames: ['operation', 'status'],
       buckets: [0.001, 0.005, 0.01, 0.05, 0.1, 0.5, 1, 5],
       registers,
     });
     this.#refusals = new Counter({
       name: 'skep_http_refusals_total',
-      help: 'Refused API requests by error code.',
+      help: 'Total API requests that failed, by error code.',
       labelNames: ['code'],
       registers,
     });
@@ -60,7 +60,7 @@ export class MetricsService implements OnApplicationShutdown {
     });
     const failures = new Counter({
       name: 'skep_task_failures_total',
-      help: 'Tasks that failed or were refused by their node, by reason, since this manager started.',
+      help: 'Total tasks that failed or were rejected by their node since this manager started, by reason.',
       labelNames: ['reason'],
       registers,
     });
@@ -75,7 +75,7 @@ export class MetricsService implements OnApplicationShutdown {
     });
     const changes = new Counter({
       name: 'skep_raft_leader_changes_total',
-      help: 'New leaders that this manager has seen since it started.',
+      help: 'Total leader changes seen by this manager since it started.',
       registers,
     });
     let last = controlPlane.status().leader?.nodeId;

@@ -48,14 +48,14 @@ export class TokensService {
     if (principal.kind === 'token') {
       throw new SwarmError(
         'permission_denied',
-        'a token cannot make tokens: sign in to the console or with swarm login, or ask on a manager host',
+        'an API token cannot create tokens; sign in to the console, use swarm login, or run the command on a manager',
       );
     }
     const isMore = ROLE_PERMISSIONS[body.role].some((permission) => !roleHolds(principal.role, permission));
     if (isMore) {
       throw new SwarmError(
         'permission_denied',
-        `a ${principal.role} cannot make a token with the role ${body.role}`,
+        `the role ${principal.role} cannot create a token with the role ${body.role}`,
       );
     }
     const credential = newCredential(TOKEN_PREFIX, this.randomBytes);
@@ -72,7 +72,7 @@ export class TokensService {
         if (own.length >= TOKENS_PER_OWNER_MAX) {
           throw new SwarmError(
             'resource_exhausted',
-            `${String(TOKENS_PER_OWNER_MAX)} tokens exist; remove some first`,
+            `the limit of ${String(TOKENS_PER_OWNER_MAX)} tokens per user is reached; remove a token first`,
           );
         }
         const expiresAtMs = tx.nowMs + body.days * DAY_MS;
@@ -101,7 +101,7 @@ export class TokensService {
         throw new SwarmError('not_found', `API token ${ref} not found`);
       }
       if (caller.principal.kind === 'token' && token.id !== caller.principal.tokenId) {
-        throw new SwarmError('permission_denied', 'a token can remove itself, and no other token');
+        throw new SwarmError('permission_denied', 'an API token can remove only itself');
       }
       return removeApiToken(tx, token.id);
     });

@@ -55,9 +55,7 @@ export class UpgradeLeadership implements OnApplicationBootstrap, OnApplicationS
 
   async #takeOver(): Promise<void> {
     const { hostname } = this.config;
-    this.logger.info(
-      'the leader knows nothing of the upgrade under way: this manager asks for the leadership',
-    );
+    this.logger.info('the leader is too old to continue the upgrade; requesting leadership');
     try {
       await this.controlPlane.forward({
         method: 'POST',
@@ -72,7 +70,7 @@ export class UpgradeLeadership implements OnApplicationBootstrap, OnApplicationS
       });
     } catch (error) {
       // The connection to the former leader may end before its answer is here.
-      this.logger.debug({ err: errorMessage(error) }, 'the former leader did not answer');
+      this.logger.debug({ err: errorMessage(error) }, 'the previous leader did not respond');
     }
   }
 }

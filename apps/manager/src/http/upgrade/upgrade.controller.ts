@@ -39,11 +39,16 @@ export class UpgradeController {
   }
 
   @Handles('uploadUpgradePackage')
-  upload(
+  async upload(
     @Input() { params, body }: RequestOf<'uploadUpgradePackage'>,
   ): Promise<ResponseOf<'uploadUpgradePackage'>> {
     const data = Buffer.from(body.data, 'base64');
-    return this.controlPlane.packages.write({ ...body, digest: params.digest, data });
+    const { heldBytes, ...state } = await this.controlPlane.packages.write({
+      ...body,
+      digest: params.digest,
+      data,
+    });
+    return { receivedBytes: heldBytes, ...state };
   }
 
   @Handles('planUpgrade')
@@ -54,7 +59,7 @@ export class UpgradeController {
       return {
         nodes: nodes.map((node) => defined({ ...node })),
         missing: [...missing],
-        refusals: [...refusals],
+        blockers: [...refusals],
       };
     });
   }
@@ -102,7 +107,7 @@ export class UpgradeController {
       if (found === undefined) {
         throw new SwarmError(
           'failed_precondition',
-          `the leader does not have the package ${digest.slice(0, 12)}: send it first`,
+          `the leader does not have the package ${digest.slice(0, 12)}; upload it first`,
         );
       }
       return found;
@@ -119,8 +124,8 @@ function toView(tx: ReadTx, upgrade: Upgrade): UpgradeView {
       ...node,
       name: nodeTitle(tx, node.nodeId),
       version: tx.get('node', node.nodeId)?.description?.engine.version ?? '',
-      wanted: packages.find(({ digest }) => digest === node.package)?.version ?? '',
+      targetVersion: packages.find(({ digest }) => digest === node.package)?.version ?? '',
     })),
-    leftOut: leftOut.map((node) => ({ ...node, name: nodeTitle(tx, node.nodeId) })),
+    skipped: leftOut.map((node) => ({ ...node, name: nodeTitle(tx, node.nodeId) })),
   };
 }

@@ -21,11 +21,11 @@ export function usageOfNode(tx: ReadTx, usage: UsageView, node: Node): NodeUsage
       0,
     ),
     memoryTotalBytes: node.description?.resources.memoryBytes ?? 0,
-    use: measured === undefined ? undefined : useOfNode(measured),
+    usage: measured === undefined ? undefined : useOfNode(measured),
   });
 }
 
-export function useOfNode(measured: NonNullable<ReturnType<UsageView['node']>>): NodeUsage['use'] {
+export function useOfNode(measured: NonNullable<ReturnType<UsageView['node']>>): NodeUsage['usage'] {
   const { figures, perSecond } = measured;
   const { cpus, load1, load5, load15, memoryBytes, diskBytes, files } = figures;
   return defined({
@@ -64,11 +64,11 @@ export function usageOfTask(tx: ReadTx, usage: UsageView, task: Task): TaskUsage
     nodeName: node === undefined ? (task.nodeId ?? '') : nodeName(node),
     cpuLimit: has === undefined ? undefined : (nanoCpus || has.nanoCpus) / NANO,
     memoryLimitBytes: memoryBytes || has?.memoryBytes,
-    use: useOfTask(usage, task),
+    usage: useOfTask(usage, task),
   });
 }
 
-function useOfTask(usage: UsageView, task: Task): TaskUsage['use'] {
+function useOfTask(usage: UsageView, task: Task): TaskUsage['usage'] {
   const measured = usage.task(task.nodeId ?? '', task.id);
   if (measured === undefined) {
     return undefined;
@@ -105,13 +105,13 @@ export function usageOfService(tx: ReadTx, usage: UsageView, service: Service): 
     name: service.spec.name,
     tasks: running.length,
     tasksMeasured: uses.length,
-    use:
+    usage:
       uses.length === 0
         ? undefined
         : defined({
             // As old as the oldest of them.
             atMs: Math.min(...uses.map(({ atMs }) => atMs)),
-            everyMs: Math.max(...uses.map(({ everyMs }) => everyMs)),
+            intervalMs: Math.max(...uses.map(({ intervalMs }) => intervalMs)),
             ...Object.fromEntries(sums),
           }),
   });
@@ -121,6 +121,9 @@ export function isRunning({ status }: Task): boolean {
   return status.state === 'running';
 }
 
-function timesOf({ atMs, everyMs }: Measured<object>): { readonly atMs: number; readonly everyMs: number } {
-  return { atMs, everyMs };
+function timesOf({ atMs, everyMs }: Measured<object>): {
+  readonly atMs: number;
+  readonly intervalMs: number;
+} {
+  return { atMs, intervalMs: everyMs };
 }

@@ -46,13 +46,13 @@ export class UsageHistoryService {
       ...lines(target, steps ?? { first: span.fromMs, stepMs: 1 }),
       reserved: target.reserved,
       limit: target.limit,
-      marks: await this.marks.of(target, span),
-      proposal: kind === 'service' ? this.#propose(id) : undefined,
+      annotations: await this.marks.of(target, span),
+      recommendation: kind === 'service' ? this.#propose(id) : undefined,
     });
   }
 
   /** From the last day, whatever time is asked for. */
-  #propose(serviceId: string): UsageHistoryView['proposal'] {
+  #propose(serviceId: string): UsageHistoryView['recommendation'] {
     const untilMs = this.clock.nowMs();
     const fromMs = untilMs - DAY_MS;
     const steps = this.keeper.history.read('service', serviceId, { fromMs, untilMs, nowMs: untilMs });
@@ -83,7 +83,7 @@ export class UsageHistoryService {
     const hours = await this.hours.read(kind, key, span).catch((error: unknown) => {
       this.logger.warn(
         { err: errorMessage(error) },
-        'a chart has the last day alone: the database was not read',
+        'failed to read usage history from the database; showing only the last day',
       );
       return undefined;
     });
@@ -117,7 +117,7 @@ function spanOf(
     throw refuse('query.sinceMs', 'must be before untilMs, and in the past');
   }
   if (fromMs < nowMs - USAGE_HISTORY_MAX_MS - RANGE_MS) {
-    throw refuse('query.sinceMs', 'must be in the last 31 days; what was before is not kept');
+    throw refuse('query.sinceMs', 'must be within the retention period of 31 days');
   }
   return { fromMs, untilMs: until };
 }

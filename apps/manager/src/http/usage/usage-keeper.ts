@@ -83,7 +83,7 @@ export class UsageKeeper implements OnApplicationBootstrap, OnApplicationShutdow
       const isPassing = error instanceof SwarmError && PASSING.has(error.code);
       this.logger[isPassing || err === this.#lastError ? 'debug' : 'warn'](
         { err },
-        'the history of use was not brought up to date',
+        'failed to update the usage history',
       );
       this.#lastError = err;
     } finally {

@@ -59,7 +59,7 @@ export class UsageMarks {
         defined<UsageMark>({ atMs, action, severity, message, target, attributes }),
       );
     } catch (error: unknown) {
-      this.logger.debug({ err: errorMessage(error) }, 'a chart has no marks: the history was not read');
+      this.logger.debug({ err: errorMessage(error) }, 'failed to read the events for a usage chart');
       return [];
     }
   }

@@ -43,11 +43,11 @@ test('a reservation of many times the use is lowered, with room for the peak', (
   expect(proposeResources(day({ cpus: 0.2, peakCpus: 1.9, peakMib: 200 }), facts({ reserved }))).toEqual({
     fromMs: 1,
     untilMs: 2,
-    cpus: { usual: 0.2, peak: 1.9, reservation: { now: 2, proposed: 0.25 } },
+    cpus: { p95: 0.2, peak: 1.9, reservation: { current: 2, recommended: 0.25 } },
     memoryBytes: {
-      usual: 50 * MIB,
+      p95: 50 * MIB,
       peak: 200 * MIB,
-      reservation: { now: 2048 * MIB, proposed: 240 * MIB },
+      reservation: { current: 2048 * MIB, recommended: 240 * MIB },
     },
   });
 });
@@ -56,7 +56,7 @@ test('who uses much and reserves nothing should reserve it', () => {
   expect(proposeResources(day({ memoryMib: 500 }), facts())).toEqual({
     fromMs: 1,
     untilMs: 2,
-    memoryBytes: { usual: 500 * MIB, peak: 500 * MIB, reservation: { proposed: 640 * MIB } },
+    memoryBytes: { p95: 500 * MIB, peak: 500 * MIB, reservation: { recommended: 640 * MIB } },
   });
 });
 
@@ -75,7 +75,7 @@ test('a limit that is in the way is raised, and never lowered', () => {
   expect(proposal).toEqual({
     fromMs: 1,
     untilMs: 2,
-    memoryBytes: { usual: 100 * MIB, peak: 250 * MIB, limit: { now: 256 * MIB, proposed: 384 * MIB } },
+    memoryBytes: { p95: 100 * MIB, peak: 250 * MIB, limit: { current: 256 * MIB, recommended: 384 * MIB } },
   });
 });
 
@@ -88,7 +88,7 @@ test('a task that was killed wanted more than was measured', () => {
       killedAtBytes: 256 * MIB,
     }),
   );
-  expect(proposal?.memoryBytes?.limit).toEqual({ now: 256 * MIB, proposed: 384 * MIB });
+  expect(proposal?.memoryBytes?.limit).toEqual({ current: 256 * MIB, recommended: 384 * MIB });
 });
 
 test('a proposal that was taken is not followed by the next', () => {
@@ -101,15 +101,17 @@ test('a proposal that was taken is not followed by the next', () => {
 test('nobody is told to reserve more than a limit or any node has', () => {
   const large = day({ cpus: 7.9, memoryMib: 900 });
   expect(proposeResources(large, facts({ limit: { memoryBytes: 1010 * MIB } }))).toMatchObject({
-    cpus: { reservation: { proposed: 8 } },
-    memoryBytes: { reservation: { proposed: 1010 * MIB } },
+    cpus: { reservation: { recommended: 8 } },
+    memoryBytes: { reservation: { recommended: 1010 * MIB } },
   });
 });
 
 test('before a node has told what it has, there is no such bound', () => {
   const reserved = { cpus: 4 };
   const largestNode = { cpus: 0, memoryBytes: 0 };
-  expect(proposeResources(day({}), facts({ reserved, largestNode }))?.cpus?.reservation?.proposed).toBe(0.15);
+  expect(proposeResources(day({}), facts({ reserved, largestNode }))?.cpus?.reservation?.recommended).toBe(
+    0.15,
+  );
 });
 
 test('nothing is proposed for services that are young or fail often', () => {

@@ -79,7 +79,7 @@ function judge(
   const isFar = liesFar(kind, wanted, reserved);
   return isFar || allowed > limit
     ? defined({
-        usual,
+        p95: usual,
         peak,
         reservation: isFar ? change(reserved, wanted) : undefined,
         limit: allowed > limit ? change(limit, allowed) : undefined,
@@ -92,8 +92,8 @@ function liesFar(kind: Kind, one: number, other: number): boolean {
   return Math.abs(one - other) >= WORTH[kind] && Math.max(one, other) >= FAR * Math.min(one, other);
 }
 
-function change(now: number, proposed: number): { readonly now?: number; readonly proposed: number } {
-  return now === 0 ? { proposed } : { now, proposed };
+function change(current: number, recommended: number): ResourceProposal['limit'] {
+  return current === 0 ? { recommended } : { current, recommended };
 }
 
 /** To what people would write: 0.05 CPUs, 16 MiB, and larger steps for more. */

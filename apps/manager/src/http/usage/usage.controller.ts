@@ -119,7 +119,7 @@ export class UsageController {
       throw unknownRoute();
     }
     if (!this.controlPlane.status().isLeader) {
-      throw new SwarmError('not_leader', 'this manager is not the leader any more');
+      throw new SwarmError('not_leader', 'this manager is no longer the leader');
     }
   }
 }
@@ -140,7 +140,7 @@ function runningTasks(
 }
 
 interface Used {
-  readonly use?: object | undefined;
+  readonly usage?: object | undefined;
 }
 
 /** A page by name, of which only what is shown is measured; or the largest of all by one figure. */
@@ -154,8 +154,8 @@ function toUsagePage<T, U extends Used>(
     const page = toPage(items, query, by.facts);
     return { ...page, items: page.items.map(by.measure) };
   }
-  const size = ({ use }: U): number => {
-    const value = new Map<string, unknown>(Object.entries(use ?? {})).get(sort);
+  const size = ({ usage }: U): number => {
+    const value = new Map<string, unknown>(Object.entries(usage ?? {})).get(sort);
     return typeof value === 'number' ? value : -1;
   };
   return {

@@ -34,12 +34,12 @@ export class UsageService {
     }
     try {
       const asked = this.controlPlane.forward({ method: 'GET', path: USAGE_METRICS_PATH, headers: {} });
-      const answer = await within(ANSWER_MS, asked, 'the leader did not answer in time');
+      const answer = await within(ANSWER_MS, asked, 'the request to the leader timed out');
       return answer.status === 200
         ? (JSON.parse(Buffer.from(answer.body).toString('utf8')) as UsageMetrics[])
         : [];
     } catch (error: unknown) {
-      this.logger.debug({ err: errorMessage(error) }, 'the leader did not tell what nodes and tasks use');
+      this.logger.debug({ err: errorMessage(error) }, 'failed to get resource usage from the leader');
       return [];
     }
   }

@@ -126,7 +126,7 @@ export class UsersService {
     if (kind !== 'user' || user === undefined) {
       throw new SwarmError(
         'failed_precondition',
-        'only people with an account have settings; sign in with a password',
+        'only user accounts have settings; sign in with a password',
       );
     }
     const { password } = body;
