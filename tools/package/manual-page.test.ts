@@ -40,6 +40,10 @@ test('help becomes a page with a name, sections, and a paragraph for each flag',
   ]);
 });
 
+test('a section title can have two words', () => {
+  expect(page('tool: works\n\nExit codes:\n  0  success')).toContain('.SH EXIT CODES\n.TP\n.B 0\nsuccess');
+});
+
 test('text is never taken for a command of the page', () => {
   const lines = page("tool: works\n\n.hidden C:\\x\n'quoted' words").split('\n');
   expect(lines).toContain(String.raw`\&.hidden C:\ex`);

@@ -33,7 +33,7 @@ export function manualPage({ name, section, version, description, help }: Manual
 }
 
 function describe(line: string): string[] {
-  const title = /^(\w+):$/.exec(line)?.[1];
+  const title = /^([A-Z]\w*(?: \w+)?):$/.exec(line)?.[1];
   if (title !== undefined) {
     return [`.SH ${title.toUpperCase()}`];
   }

@@ -40,7 +40,7 @@ describe('the command line', () => {
 
   test.each(Object.entries(EXAMPLES))('the examples of %s are taken by its parser', (path, lines) => {
     for (const line of lines) {
-      const words = (/swarm (.*)$/.exec(line)?.[1] ?? '').split(' ');
+      const words = (/swarm ([^)]*)/.exec(line)?.[1] ?? '').split(' ');
       const names = path.split(' ');
       expect(words.slice(0, names.length)).toEqual(names);
       const command = names.reduce<Command | undefined>(
@@ -70,11 +70,14 @@ describe('info', () => {
   });
 
   test.each([
-    [['host.network', 'host.paths'], 'deployers have host.network, host.paths on the hosts'],
-    [[], 'deployers have none on the hosts'],
-    [null, 'deployers may reach into the hosts; "swarm update --deployer-rights none" ends that'],
-  ])('tells what deployers may do to the hosts: %j', (deployerRights, text) => {
-    expect(renderInfo({ deployerRights })).toBe(`Rights:   ${text}`);
+    [['host.network', 'host.paths'], 'host permissions of deployers: host.network, host.paths'],
+    [[], 'host permissions of deployers: none'],
+    [
+      null,
+      'deployers have unrestricted host access; "swarm update --deployer-permissions none" restricts it',
+    ],
+  ])('tells what deployers may do to the hosts: %j', (deployerPermissions, text) => {
+    expect(renderInfo({ deployerPermissions })).toBe(`RBAC:     ${text}`);
   });
 });
 
@@ -240,7 +243,7 @@ describe('output', () => {
     });
     expect(text).toContain('~ update service web\n    mode.replicas: 1 → 3');
     expect(text).not.toContain('keep network front');
-    expect(text).toContain('(--reset brings back the file):\n    front mode.replicas: 5, the file says 2\n');
+    expect(text).toContain('(use --reset to revert it):\n    front mode.replicas: 5 (Compose file: 2)\n');
     expect(text).toContain('blocked: port 80 is taken');
   });
 });

@@ -25,6 +25,8 @@ import { registerUpgrade } from './commands/upgrade/upgrade.ts';
 import { registerVolume } from './commands/volume/volume.ts';
 import { registerWhy } from './commands/why.ts';
 import { addExamples } from './examples.ts';
+import { GENERAL_HELP } from './usage/general-help.ts';
+import { acceptLegacyNames } from './usage/legacy-names.ts';
 import { allowSwitchValues } from './usage/switches.ts';
 import { guardUsage } from './usage/usage.ts';
 import { checkValues } from './usage/values.ts';
@@ -39,18 +41,14 @@ export function createProgram(): Command {
     .description('Skep: deploy services to a cluster of hosts')
     .option(
       '-H, --host <address>',
-      'unix:///run/skep/skep.sock (default) or https://manager:8377; also SKEP_HOST',
+      'socket or manager to connect to, such as https://manager:8377 (default: the current context, or unix:///run/skep/skep.sock)',
     )
-    .option('--token <token>', 'API token; also SKEP_TOKEN')
-    .option('--ca-file <file>', "the cluster's root certificate; also SKEP_CA_FILE")
-    .option('--context <name>', 'a context other than the one in use; also SKEP_CONTEXT')
-    .version(VERSION, '-v, --version')
+    .option('--token <token>', 'API token (default: from the context)')
+    .option('--ca-file <file>', 'root CA certificate of the cluster (default: from the context)')
+    .option('--context <name>', 'context to use (default: the current context)')
+    .version(VERSION, '-v, --version', 'print the client version')
     .enablePositionalOptions()
-    .addHelpText(
-      'after',
-      '\nExit codes: 0 done, 1 internal error, 2 invalid input, 3 not found, 4 exists already, 5 changed meanwhile,\n' +
-        '6 not possible now, 7 not allowed, 8 limit reached, 9 unavailable, 10 not supported, 11 data damaged, 130 cancelled.',
-    );
+    .addHelpText('after', GENERAL_HELP);
   registerCluster(program);
   registerSettings(program);
   registerRecovery(program);
@@ -94,6 +92,7 @@ export function createProgram(): Command {
   }
   checkValues(program);
   allowSwitchValues(program);
+  acceptLegacyNames(program);
   guardUsage(program);
   return program;
 }

@@ -39,13 +39,17 @@ export function collect(value: string, previous: readonly string[] | undefined):
 }
 
 /** Flags of every list. */
-export function addListOptions(command: Command, id = 'ids'): Command {
+export function addListOptions(command: Command, id = 'IDs'): Command {
   return command
-    .option('-q, --quiet', `only ${id}`)
-    .option('--format <form>', "table, json, or a Go template such as '{{.Name}}'", 'table');
+    .option('-q, --quiet', `print only ${id}`)
+    .option('--format <format>', "output format: table, json, or a Go template such as '{{.Name}}'", 'table');
 }
 
 /** The flag of everything that shows objects whole. */
 export function addFormatOption(command: Command): Command {
-  return command.option('-f, --format <form>', "json, or a Go template such as '{{.ID}}'", 'json');
+  return command.option(
+    '-f, --format <format>',
+    "output format: json, or a Go template such as '{{.ID}}'",
+    'json',
+  );
 }

@@ -13,7 +13,7 @@ export async function askSecret(message: string): Promise<string> {
   }
   const answer = await askPassword({ message });
   if (isCancel(answer)) {
-    throw new SwarmError('cancelled', 'nothing was given');
+    throw new SwarmError('cancelled', 'cancelled at the prompt');
   }
   return answer;
 }

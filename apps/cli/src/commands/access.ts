@@ -10,15 +10,16 @@ import { action, addFormatOption, addListOptions } from '../run.ts';
 import { askSecret } from '../secret-input.ts';
 
 const ROLES = 'viewer|operator|deployer|admin';
-const LINK_HELP = 'print a link by which they choose a password themselves; it works once, for 3 days';
-const ROLE_HELP = 'viewer reads, operator also scales and restarts, deployer also deploys, admin does all';
+const LINK_HELP = 'print a single-use link for the user to set a password (valid for 3 days)';
+const ROLE_HELP =
+  'viewer can read, operator can also scale and restart, deployer can also deploy, admin has full access';
 
 /** `swarm user ...` and `swarm token ...`: who may use the API and the console. */
 export function registerAccess(program: Command): void {
-  const user = program.command('user').description('users: who may sign in');
+  const user = program.command('user').description('manage users');
   registerUserLists(user);
   registerUserChanges(user);
-  registerTokens(program.command('token').description('tokens: keys for programs that use the API'));
+  registerTokens(program.command('token').description('manage API tokens'));
 }
 
 function registerUserLists(user: Command): void {
@@ -43,7 +44,7 @@ function registerUserLists(user: Command): void {
       );
     }),
   );
-  addFormatOption(user.command('inspect <user...>').description('show users whole')).action(
+  addFormatOption(user.command('inspect <user...>').description('show detailed information on users')).action(
     action<ListOptions>(async ({ connection, options, args }) => {
       const found = args.map((name) => connection.client.call('getUser', { params: { user: name } }));
       printObjects(await Promise.all(found), options);
@@ -54,55 +55,55 @@ function registerUserLists(user: Command): void {
 function registerUserChanges(user: Command): void {
   user
     .command('create <user>')
-    .description('create a user; the password is asked for, or read from standard input')
-    .option(`--role <${ROLES}>`, ROLE_HELP, 'viewer')
+    .description('create a user (prompts for the password, or reads it from stdin)')
+    .option(`--role <${ROLES}>`, `role: ${ROLE_HELP}`, 'viewer')
     .option('--link', LINK_HELP)
     .action(
       action<{ role: UserRole; link?: boolean }>(async ({ connection, options, args }) => {
         const [name = ''] = args;
         const { role, link } = options;
         const body =
-          link === true ? { name, role } : { name, role, password: await askSecret(`Password of ${name}`) };
+          link === true ? { name, role } : { name, role, password: await askSecret(`Password for ${name}`) };
         await connection.client.call('createUser', { body });
         print(link === true ? await passwordLink(connection, name) : name);
       }),
     );
   user
     .command('update <user>')
-    .description('change role or password of a user, or shut them out for a while')
-    .option(`--role <${ROLES}>`, ROLE_HELP)
-    .option('--password', 'set a new password: it is asked for, or read from standard input')
+    .description('update the role or password of a user, or disable the user')
+    .option(`--role <${ROLES}>`, `role: ${ROLE_HELP}`)
+    .option('--password', 'set a new password (prompts for it, or reads it from stdin)')
     .option('--link', LINK_HELP)
     .option(
-      '--end-sessions',
-      'end their browser sessions and CLI logins, and list their remaining API tokens',
+      '--revoke-sessions',
+      "revoke the user's browser sessions and CLI logins, and list the remaining API tokens",
     )
-    .option('--disable', 'end their sessions and let them in no more')
-    .option('--enable', 'let them in again')
+    .option('--disable', 'disable the user and revoke their sessions')
+    .option('--enable', 'enable a disabled user')
     .action(
       action<UserChange>(async ({ connection, options, args }) => {
         const [name = ''] = args;
-        const { role, password, disable, enable, link, endSessions } = options;
+        const { role, password, disable, enable, link, revokeSessions } = options;
         if (disable === true && enable === true) {
-          throw new SwarmError('invalid_argument', '--disable and --enable exclude each other');
+          throw new SwarmError('invalid_argument', '--disable and --enable cannot be used together');
         }
         const isDisabled = disable === true ? true : enable === true ? false : undefined;
         const body = defined<RequestOf<'patchUser'>['body']>({
           role,
           disabled: isDisabled,
-          password: password === true ? await askSecret(`New password of ${name}`) : undefined,
+          password: password === true ? await askSecret(`New password for ${name}`) : undefined,
         });
         const isChanged = Object.keys(body).length > 0;
-        if (!isChanged && link !== true && endSessions !== true) {
+        if (!isChanged && link !== true && revokeSessions !== true) {
           throw new SwarmError(
             'invalid_argument',
-            'say what to change: --role, --password, --link, --end-sessions, --disable or --enable',
+            'nothing to update; use --role, --password, --link, --revoke-sessions, --disable or --enable',
           );
         }
         if (isChanged) {
           await connection.client.call('patchUser', { params: { user: name }, body });
         }
-        if (endSessions === true) {
+        if (revokeSessions === true) {
           const ended = await connection.client.call('endUserSessions', { params: { user: name } });
           remainingTokenNotes(name, ended.remainingTokens).forEach((line) => {
             note(line);
@@ -113,7 +114,7 @@ function registerUserChanges(user: Command): void {
     );
   user
     .command('rm <user...>')
-    .description('remove users with their sessions and tokens')
+    .description('remove users, with their sessions and API tokens')
     .action(
       action(async ({ connection, args }) => {
         for (const name of args) {
@@ -127,13 +128,13 @@ function registerUserChanges(user: Command): void {
 function remainingTokenNotes(user: string, tokens: readonly TokenView[] | undefined): string[] {
   if (tokens === undefined) {
     return [
-      'The leader runs an older version, which does not end CLI logins. Remove them with "swarm token rm".',
+      'The leader runs an older version, which does not revoke CLI logins. Remove them with "swarm token rm".',
     ];
   }
   const lines = tokens.map(({ id, name, role }) => `  ${shortId(id)}  ${name} (${role})`);
   return lines.length === 0
     ? []
-    : [`These API tokens of ${user} still work; "swarm token rm ID" removes one:`, ...lines];
+    : [`These API tokens of ${user} are still valid. Remove one with "swarm token rm ID":`, ...lines];
 }
 
 async function passwordLink({ client }: Connection, user: string): Promise<string> {
@@ -145,7 +146,7 @@ interface UserChange {
   readonly role?: UserRole;
   readonly password?: boolean;
   readonly link?: boolean;
-  readonly endSessions?: boolean;
+  readonly revokeSessions?: boolean;
   readonly disable?: boolean;
   readonly enable?: boolean;
 }
@@ -153,18 +154,16 @@ interface UserChange {
 function registerTokens(token: Command): void {
   token
     .command('create <name>')
-    .description('create a token; it is shown this once')
-    .option(`--role <metrics|${ROLES}>`, `metrics reads only /metrics, ${ROLE_HELP}`, 'viewer')
-    .option('--days <days>', 'how long it lasts', '90')
+    .description('create an API token and print it once')
+    .option(`--role <metrics|${ROLES}>`, `role: metrics can read only /metrics, ${ROLE_HELP}`, 'viewer')
+    .option('--days <days>', 'number of days until the token expires', '90')
     .action(
       action<{ role: Role; days: string }>(async ({ connection, options, args }) => {
         const body = { name: args[0] ?? '', role: options.role, days: Number(options.days) };
         print((await connection.client.call('createToken', { body })).token);
       }),
     );
-  addListOptions(
-    token.command('ls').description('list tokens: your own, or all for an administrator'),
-  ).action(
+  addListOptions(token.command('ls').description('list your API tokens (an admin sees all tokens)')).action(
     action<ListOptions>(async ({ connection, options }) => {
       const { items } = await connection.client.call('listTokens', {});
       printList<TokenView>(
@@ -186,7 +185,7 @@ function registerTokens(token: Command): void {
   );
   token
     .command('rm <token...>')
-    .description('remove tokens: they no longer work on any manager')
+    .description('revoke API tokens')
     .action(
       action(async ({ connection, args }) => {
         for (const name of args) {

@@ -28,7 +28,7 @@ export interface PassphraseFlag {
 export function addPassphraseOption(command: Command): Command {
   return command.option(
     '--passphrase-file <file>',
-    'passphrase of the backup (default: that of the schedule)',
+    'read the backup passphrase from a file (default: the passphrase of the schedule)',
   );
 }
 
@@ -90,7 +90,7 @@ async function untilJobEnds(
     });
   } catch (error) {
     throw isSwarmError(error, 'not_found')
-      ? new SwarmError('unavailable', `a change of leader interrupted the ${title}; run the command again`)
+      ? new SwarmError('unavailable', `a leader change interrupted the ${title}; run the command again`)
       : error;
   } finally {
     progress.line.clear();
@@ -110,7 +110,7 @@ export async function restoreImages(
   const backup = await runBackupJob(client, { type: 'restore-images', ...choice }, { quiet, fallback });
   const images = backup?.images ?? [];
   const name = backup?.name ?? 'the backup';
-  print(images.length === 0 ? `There are no images in ${name}.` : `Restored the images of ${name}:`);
+  print(images.length === 0 ? `No images found in ${name}.` : `Restored the images of ${name}:`);
   for (const image of images) {
     print(`  ${image.name}${image.error === undefined ? '' : `: not in the backup: ${image.error}`}`);
   }

@@ -3,17 +3,17 @@ import { expect, test } from 'vitest';
 import { describeHistory, describeSchedule, toSchedule } from './backup.ts';
 
 test('a folder each night, with what is kept when nobody says', () => {
-  expect(toSchedule({ at: '03:30', timeZone: 'Europe/Paris', folder: '/mnt/backups' })).toEqual({
-    place: { type: 'folder', path: '/mnt/backups' },
-    timing: { type: 'daily', at: '03:30', timeZone: 'Europe/Paris' },
-    keep: { last: 3, daily: 7, weekly: 4, monthly: 6 },
+  expect(toSchedule({ at: '03:30', timeZone: 'Europe/Paris', directory: '/mnt/backups' })).toEqual({
+    destination: { type: 'folder', path: '/mnt/backups' },
+    frequency: { type: 'daily', at: '03:30', timeZone: 'Europe/Paris' },
+    retention: { last: 3, daily: 7, weekly: 4, monthly: 6 },
   });
 });
 
 test('a bucket every six hours', () => {
-  const flags = { every: '6h', s3: 'https://s3.example.com/', bucket: 'skep', accessKey: 'AK' };
+  const flags = { interval: '6h', s3: 'https://s3.example.com/', bucket: 'skep', accessKey: 'AK' };
   expect(toSchedule({ ...flags, pathStyle: true, prefix: 'a/', keepLast: '5' })).toEqual({
-    place: {
+    destination: {
       type: 's3',
       endpoint: 'https://s3.example.com',
       region: 'us-east-1',
@@ -23,42 +23,48 @@ test('a bucket every six hours', () => {
       secretAccessKey: '',
       isPathStyle: true,
     },
-    timing: { type: 'interval', everyMs: 21_600_000 },
-    keep: { last: 5 },
+    frequency: { type: 'interval', intervalMs: 21_600_000 },
+    retention: { last: 5 },
   });
 });
 
 test('with volumes, of all names or of some', () => {
-  const flags = { every: '6h', folder: '/mnt/b' };
+  const flags = { interval: '6h', directory: '/mnt/b' };
   expect(toSchedule({ ...flags, volumes: true }).volumes).toBe('all');
   expect(toSchedule({ ...flags, volumes: 'data,uploads' }).volumes).toEqual(['data', 'uploads']);
   expect(toSchedule(flags)).not.toHaveProperty('volumes');
 });
 
 test.each([
-  [{ folder: '/a' }, /--every 6h or --at/],
-  [{ folder: '/a', every: '6h', at: '03:30' }, /--every 6h or --at/],
-  [{ every: '6h' }, /--folder .* or --s3/],
-  [{ every: '6h', folder: '/a', s3: 'https://a' }, /--folder .* or --s3/],
-  [{ every: '6h', s3: 'https://a', bucket: 'b' }, /--access-key/],
-  [{ every: '6h', s3: 'https://a', bucket: 'b', accessKey: 'k', s3Ca: '/no/such/file' }, /--s3-ca: /],
+  [{ directory: '/a' }, /--interval 6h or --at/],
+  [{ directory: '/a', interval: '6h', at: '03:30' }, /--interval 6h or --at/],
+  [{ interval: '6h' }, /--directory .* or --s3/],
+  [{ interval: '6h', directory: '/a', s3: 'https://a' }, /--directory .* or --s3/],
+  [{ interval: '6h', s3: 'https://a', bucket: 'b' }, /--access-key/],
+  [{ interval: '6h', s3: 'https://a', bucket: 'b', accessKey: 'k', s3Ca: '/no/such/file' }, /--s3-ca: /],
 ])('%j lacks something', (options, wanted) => {
   expect(() => toSchedule(options)).toThrow(wanted);
 });
 
 test('a schedule in sentences', () => {
   const at = Date.parse('2026-12-01T03:30:00Z');
-  const view = { ...toSchedule({ every: '6h', folder: '/mnt/b', keepDaily: '7' }), setAtMs: 0, nextAtMs: at };
-  expect(describeSchedule({ ...view, place: { type: 'folder', path: '/mnt/b' } }, at - 60_000)).toBe(
-    'Backups go to the folder /mnt/b of the manager that leads, every 6h.\nKept: 7 daily.\n' +
-      'Next: 2026-12-01T03:30:00.000Z, in 1m.',
+  const view = {
+    ...toSchedule({ interval: '6h', directory: '/mnt/b', keepDaily: '7' }),
+    setAtMs: 0,
+    nextAtMs: at,
+  };
+  expect(describeSchedule({ ...view, destination: { type: 'folder', path: '/mnt/b' } }, at - 60_000)).toBe(
+    'Destination: /mnt/b on the leader\nSchedule:    every 6h\nRetention:   7 daily\n' +
+      'Next backup: 2026-12-01T03:30:00.000Z (in 1m)',
   );
 });
 
 test('what a backup has of the history', () => {
   const sinceMs = Date.parse('2026-01-02T03:04:05Z');
   expect(describeHistory({ records: 7, sinceMs })).toBe('7 records, since 2026-01-02T03:04:05.000Z');
-  expect(describeHistory({ records: 7, sinceMs, isCut: true })).toMatch(/; older ones were left out$/);
+  expect(describeHistory({ records: 7, sinceMs, isTruncated: true })).toMatch(
+    /; older records were omitted$/,
+  );
   expect(describeHistory({ records: 0 })).toBe('0 records');
   expect(describeHistory({ records: 0, error: 'it is down' })).toBe('not saved: it is down');
 });

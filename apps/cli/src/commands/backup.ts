@@ -28,10 +28,10 @@ type Backup = ResponseOf<'listBackups'>['items'][number];
 type Schedule = BodyOf<'putBackupSchedule'>;
 
 interface ScheduleOptions {
-  readonly every?: string;
+  readonly interval?: string;
   readonly at?: string;
   readonly timeZone?: string;
-  readonly folder?: string;
+  readonly directory?: string;
   readonly s3?: string;
   readonly bucket?: string;
   readonly region?: string;
@@ -57,16 +57,16 @@ export function registerScheduledBackups(backup: Command): void {
   registerSchedule(backup);
   backup
     .command('unschedule')
-    .description('make no more backups by schedule; those there are stay')
+    .description('remove the backup schedule and keep the existing backups')
     .action(
       action(async ({ connection }) => {
         await connection.client.call('removeBackupSchedule', {});
-        print('The cluster backs itself up no more.');
+        print('Backup schedule removed.');
       }),
     );
   registerRun(backup);
   addListOptions(
-    backup.command('ls').description('list backups of the schedule, and the last failure'),
+    backup.command('ls').description('list scheduled backups and the last failure'),
     'names',
   ).action(
     action<ListOptions>(async ({ connection, options }) => {
@@ -75,7 +75,7 @@ export function registerScheduledBackups(backup: Command): void {
       printList<Backup>(
         {
           items,
-          header: ['NAME', 'MADE', 'SIZE', 'VOLUMES', 'UPLOADED', 'CHECKED', 'PLACE', 'STATE'],
+          header: ['NAME', 'CREATED', 'SIZE', 'VOLUMES', 'UPLOADED', 'CHECKED', 'DESTINATION', 'STATE'],
           row: (item) => [
             item.name,
             ago(item.endedAtMs, nowMs),
@@ -83,10 +83,12 @@ export function registerScheduledBackups(backup: Command): void {
             describeVolumes(item),
             describeUploaded(item),
             ago(item.checkedAtMs, nowMs),
-            item.place,
+            item.destination,
             backupState(item),
           ],
           id: ({ name }) => name,
+          // Template fields of 0.2.0.
+          fields: (item) => ({ Made: ago(item.endedAtMs, nowMs), Place: item.destination }),
         },
         options,
       );
@@ -101,14 +103,15 @@ export function registerScheduledBackups(backup: Command): void {
 function registerRun(backup: Command): void {
   backup
     .command('run')
-    .description('make a backup now, at the destination of the schedule')
-    .option('-q, --quiet', 'no progress')
+    .description('create a backup now, at the destination of the schedule')
+    .option('-q, --quiet', 'suppress progress output')
     .action(
       action<{ quiet?: boolean }>(async ({ connection: { client }, options }) => {
         const fallback = (): Promise<{ item: Backup }> => client.call('makeBackup', {});
         const item = required(await runBackupJob(client, { type: 'backup' }, { ...options, fallback }));
-        const made = missingParts(item).length === 0 ? 'Made and checked' : 'Made the incomplete backup';
-        print(`${made} ${item.name} in ${item.place} (${formatBytes(item.sizeBytes ?? 0)}).`);
+        const made =
+          missingParts(item).length === 0 ? 'Created and verified backup' : 'Created incomplete backup';
+        print(`${made} ${item.name} in ${item.destination} (${formatBytes(item.sizeBytes ?? 0)}).`);
         (item.volumes ?? []).forEach((each) => print(`  ${each.node}/${each.name}: ${describeSaved(each)}`));
         (item.images ?? []).forEach((each) => print(`  image ${each.name}: ${describeSaved(each)}`));
         if (item.history !== undefined) {
@@ -130,35 +133,47 @@ function registerSchedule(backup: Command): void {
   backup
     .command('schedule')
     .description(
-      'back the cluster up by itself, to a folder of the managers or to storage that speaks S3; shows the schedule when no flag is given',
+      'schedule backups to a directory or to S3-compatible storage; without options, show the schedule',
     )
-    .option('--every <duration>', 'time between backups, such as 6h')
-    .option('--at <hh:mm>', 'once a day, at this time')
-    .option('--time-zone <name>', 'of --at, such as Europe/Paris (default: that of this host)')
-    .option('--folder <path>', "folder on every manager's host, or a network mount")
-    .option('--s3 <url>', 'server that speaks S3, such as https://s3.eu-west-1.amazonaws.com')
-    .option('--bucket <name>', 'bucket on it')
-    .option('--region <name>', 'its region (default us-east-1)')
-    .option('--prefix <text>', 'what all names in the bucket begin with, such as skep/')
-    .option('--access-key <text>', 'id of the access key')
-    .option('--secret-key-file <file>', 'where the secret key is; it is asked for without')
+    .option('--interval <duration>', 'time between backups, such as 6h')
+    .option('--at <hh:mm>', 'back up daily at this time')
+    .option('--time-zone <name>', 'time zone for --at, such as Europe/Paris (default: the local time zone)')
     .option(
-      '--path-style',
-      'the bucket is in the path and not in the host name; most self-hosted servers want it so',
+      '--directory <path>',
+      'destination directory, which must exist on every manager, such as a network mount',
     )
-    .option('--s3-ca <file>', 'certificate of the authority that the server has its own from')
-    .option('--keep-last <count>', 'keep the newest backups')
-    .option('--keep-daily <count>', 'keep the newest of each of so many days')
-    .option('--keep-weekly <count>', 'keep the newest of each of so many weeks')
-    .option('--keep-monthly <count>', 'keep the newest of each of so many months')
+    .option('--s3 <url>', 'S3 endpoint, such as https://s3.eu-west-1.amazonaws.com')
+    .option('--bucket <name>', 'S3 bucket')
+    .option('--region <name>', 'S3 region (default: us-east-1)')
+    .option('--prefix <text>', 'S3 key prefix, such as skep/')
+    .option('--access-key <text>', 'S3 access key ID')
+    .option('--secret-key-file <file>', 'read the S3 secret key from a file (default: prompt)')
+    .option('--path-style', 'use path-style addressing, which most self-hosted S3 servers require')
+    .option('--s3-ca <file>', 'CA certificate of the S3 server')
+    .option(
+      '--keep-last <count>',
+      `number of most recent backups to keep (default: ${String(KEEP.last)}, if no --keep option is set)`,
+    )
+    .option(
+      '--keep-daily <count>',
+      `number of daily backups to keep (default: ${String(KEEP.daily)}, if no --keep option is set)`,
+    )
+    .option(
+      '--keep-weekly <count>',
+      `number of weekly backups to keep (default: ${String(KEEP.weekly)}, if no --keep option is set)`,
+    )
+    .option(
+      '--keep-monthly <count>',
+      `number of monthly backups to keep (default: ${String(KEEP.monthly)}, if no --keep option is set)`,
+    )
     .option(
       '--volumes [names]',
-      'volumes of all nodes as well, or those with these names, such as data,uploads',
+      'include the volumes of all nodes, or only the named ones, such as data,uploads',
     )
-    .option('--images', 'include the images that services need and no registry holds')
+    .option('--images', 'include service images that are not in a registry')
     .option(
       '--passphrase-file <file>',
-      'what backups are sealed with; without, the passphrase of the schedule there is, or it is asked for',
+      'read the encryption passphrase from a file (default: keep the current passphrase, or prompt)',
     )
     .action(
       action<ScheduleOptions>(async ({ connection: { client }, options }) => {
@@ -169,15 +184,18 @@ function registerSchedule(backup: Command): void {
         }
         const plain = toSchedule(options);
         const secrets = await readSecrets(options, schedule !== null);
-        const { place } = plain;
+        const { destination } = plain;
         const body: Schedule = {
           ...plain,
           ...(secrets.passphrase === undefined ? {} : { passphrase: secrets.passphrase }),
-          place: place.type === 's3' ? { ...place, secretAccessKey: secrets.secretKey ?? '' } : place,
+          destination:
+            destination.type === 's3'
+              ? { ...destination, secretAccessKey: secrets.secretKey ?? '' }
+              : destination,
         };
         const { item } = await client.call('putBackupSchedule', { body });
         print(describeSchedule(item, Date.now()));
-        note('The place was tried, and the first backup is being made: swarm backup ls');
+        note('The destination is writable and the first backup has started. Check it with: swarm backup ls');
       }),
     );
 }
@@ -187,8 +205,8 @@ function registerCheck(backup: Command): void {
     .command('check [name]')
     .description('verify that a backup can be restored, and list its contents (default: the newest)');
   addPassphraseOption(check)
-    .option('--json', 'the result as JSON')
-    .option('-q, --quiet', 'no progress')
+    .option('--json', 'print the result as JSON')
+    .option('-q, --quiet', 'suppress progress output')
     .action(
       action<PassphraseFlag & { json?: boolean; quiet?: boolean }>(
         async ({ connection: { client }, options, args }) => {
@@ -201,7 +219,7 @@ function registerCheck(backup: Command): void {
             printJson(item);
             return;
           }
-          print(`${item.name} can be restored. In it, at index ${String(item.rev)}:`);
+          print(`${item.name} can be restored. Contents at Raft index ${String(item.rev)}:`);
           Object.entries(item.contents ?? {}).forEach(([kind, count]) =>
             print(`  ${kind}: ${String(count)}`),
           );
@@ -221,8 +239,8 @@ function registerCheck(backup: Command): void {
 function registerRemove(backup: Command): void {
   backup
     .command('rm <name...>')
-    .description('delete backups')
-    .option('-f, --force', 'also delete the newest good backup, or the newest copy of a volume')
+    .description('remove backups')
+    .option('-f, --force', 'allow removing the newest good backup, or the newest copy of a volume')
     .action(
       action<{ force?: boolean }>(async ({ connection, options, args }) => {
         for (const name of args) {
@@ -239,9 +257,12 @@ function registerRemove(backup: Command): void {
 function registerRestoreImages(backup: Command): void {
   const command = backup
     .command('restore-images [name]')
-    .description('load the images of a backup (default: the newest)')
-    .option('--node <name>', 'node that loads them; other nodes get them from there (default: the leader)')
-    .option('-q, --quiet', 'no progress');
+    .description('restore the images of a backup (default: the newest)')
+    .option(
+      '--node <name>',
+      'node that loads the images; other nodes fetch them from it (default: the leader)',
+    )
+    .option('-q, --quiet', 'suppress progress output');
   addPassphraseOption(command).action(
     action<PassphraseFlag & { node?: string; quiet?: boolean }>(({ connection, options, args }) =>
       restoreImages(
@@ -289,69 +310,78 @@ function missingParts({ volumes = [], images = [], history }: Backup): string[] 
 
 function warnIfIncomplete(backup: Backup): void {
   const missing = missingParts(backup);
-  noteWarnings(missing.length === 0 ? [] : [`the backup is incomplete: it lacks ${missing.join(', ')}`]);
+  noteWarnings(missing.length === 0 ? [] : [`the backup is incomplete: missing ${missing.join(', ')}`]);
 }
 
 function backupState(backup: Backup): string {
   const missing = missingParts(backup);
   const more = missing.length > 2 ? ` and ${String(missing.length - 2)} more` : '';
-  const state = missing.length === 0 ? 'good' : `incomplete: lacks ${missing.slice(0, 2).join(', ')}${more}`;
+  const state =
+    missing.length === 0 ? 'good' : `incomplete: missing ${missing.slice(0, 2).join(', ')}${more}`;
   return backup.error ?? (backup.isKeptForVolumes === true ? 'kept for volumes' : state);
 }
 
 /** What a backup has of the history, or why it has none. */
-export function describeHistory({ records, sinceMs, isCut, error }: NonNullable<Backup['history']>): string {
+export function describeHistory({
+  records,
+  sinceMs,
+  isTruncated,
+  error,
+}: NonNullable<Backup['history']>): string {
   if (error !== undefined) {
     return `not saved: ${error}`;
   }
   const since = sinceMs === undefined ? '' : `, since ${new Date(sinceMs).toISOString()}`;
-  return `${String(records)} records${since}${isCut === true ? '; older ones were left out' : ''}`;
+  return `${String(records)} records${since}${isTruncated === true ? '; older records were omitted' : ''}`;
 }
 
-type PlainSchedule = Pick<Schedule, 'timing' | 'keep' | 'volumes' | 'images'> & {
-  readonly place: Schedule['place'];
+type PlainSchedule = Pick<Schedule, 'frequency' | 'retention' | 'volumes' | 'images'> & {
+  readonly destination: Schedule['destination'];
 };
 
 /** What the flags say, without secrets. @throws SwarmError `invalid_argument` that names the flag. */
 export function toSchedule(options: ScheduleOptions): PlainSchedule {
   const { volumes } = options;
   return defined<PlainSchedule>({
-    place: toPlace(options),
-    timing: toTiming(options),
-    keep: toKeep(options),
+    destination: toPlace(options),
+    frequency: toTiming(options),
+    retention: toKeep(options),
     volumes: volumes === true ? 'all' : volumes?.split(',').filter((name) => name !== ''),
     images: options.images === true ? true : undefined,
   });
 }
 
-function toTiming({ every, at, timeZone }: ScheduleOptions): Schedule['timing'] {
-  if ((every === undefined) === (at === undefined)) {
-    throw new SwarmError('invalid_argument', 'say when: either --every 6h or --at 03:30');
+function toTiming({ interval, at, timeZone }: ScheduleOptions): Schedule['frequency'] {
+  if ((interval === undefined) === (at === undefined)) {
+    throw new SwarmError(
+      'invalid_argument',
+      'specify exactly one of --interval and --at, such as --interval 6h or --at 03:30',
+    );
   }
   if (at !== undefined) {
     const zone = timeZone ?? Intl.DateTimeFormat().resolvedOptions().timeZone;
     return { type: 'daily', at, timeZone: zone };
   }
-  const duration = parseDurationMs(every ?? '');
+  const duration = parseDurationMs(interval ?? '');
   if (!duration.ok) {
     throw duration.error;
   }
-  return { type: 'interval', everyMs: Math.round(duration.value) };
+  return { type: 'interval', intervalMs: Math.round(duration.value) };
 }
 
-function toPlace(options: ScheduleOptions): Schedule['place'] {
-  const { folder, s3, bucket, region = 'us-east-1', prefix, accessKey, pathStyle, s3Ca } = options;
-  if ((folder === undefined) === (s3 === undefined)) {
+function toPlace(options: ScheduleOptions): Schedule['destination'] {
+  const { directory, s3, bucket, region = 'us-east-1', prefix, accessKey, pathStyle, s3Ca } = options;
+  if ((directory === undefined) === (s3 === undefined)) {
     throw new SwarmError(
       'invalid_argument',
-      'say where to: either --folder /mnt/backups or --s3 https://...',
+      'specify exactly one destination: --directory /mnt/backups or --s3 https://...',
     );
   }
-  if (folder !== undefined) {
-    return { type: 'folder', path: folder };
+  if (directory !== undefined) {
+    return { type: 'folder', path: directory };
   }
   if (bucket === undefined || accessKey === undefined) {
-    throw new SwarmError('invalid_argument', '--s3 needs --bucket and --access-key as well');
+    throw new SwarmError('invalid_argument', '--s3 requires --bucket and --access-key');
   }
   const caPem = s3Ca === undefined ? undefined : read('--s3-ca', s3Ca);
   return {
@@ -367,14 +397,14 @@ function toPlace(options: ScheduleOptions): Schedule['place'] {
   };
 }
 
-function toKeep({ keepLast, keepDaily, keepWeekly, keepMonthly }: ScheduleOptions): Schedule['keep'] {
+function toKeep({ keepLast, keepDaily, keepWeekly, keepMonthly }: ScheduleOptions): Schedule['retention'] {
   const given = Object.entries({
     last: keepLast,
     daily: keepDaily,
     weekly: keepWeekly,
     monthly: keepMonthly,
   }).flatMap(([rule, count]) => (count === undefined ? [] : [[rule, Number(count)] as const]));
-  return given.length === 0 ? KEEP : (Object.fromEntries(given) as Schedule['keep']);
+  return given.length === 0 ? KEEP : (Object.fromEntries(given) as Schedule['retention']);
 }
 
 async function readSecrets(
@@ -386,40 +416,39 @@ async function readSecrets(
   if (asksPassphrase && asksKey && !process.stdin.isTTY) {
     throw new SwarmError(
       'invalid_argument',
-      'only one secret can come from standard input: give --passphrase-file or --secret-key-file',
+      'only one secret can be read from stdin; use --passphrase-file or --secret-key-file',
     );
   }
   const secretKey = asksKey
     ? await askSecret('Secret key: ')
     : secretKeyFile && readLine('--secret-key-file', secretKeyFile);
   const passphrase = asksPassphrase
-    ? await askSecret('Passphrase for the backups: ')
+    ? await askSecret('Backup passphrase: ')
     : passphraseFile && readLine('--passphrase-file', passphraseFile);
   return { secretKey, passphrase };
 }
 
 /** A schedule in sentences. */
 export function describeSchedule(
-  { place, timing, keep, volumes, images, nextAtMs }: BackupScheduleView,
+  { destination, frequency, retention, volumes, images, nextAtMs }: BackupScheduleView,
   nowMs: number,
 ): string {
   const where =
-    place.type === 'folder'
-      ? `the folder ${place.path} of the manager that leads`
-      : `s3://${place.bucket}/${place.prefix ?? ''} at ${place.endpoint}`;
+    destination.type === 'folder'
+      ? `${destination.path} on the leader`
+      : `s3://${destination.bucket}/${destination.prefix ?? ''} at ${destination.endpoint}`;
   const when =
-    timing.type === 'daily'
-      ? `daily at ${timing.at} (${timing.timeZone})`
-      : `every ${formatDurationMs(timing.everyMs)}`;
-  const rules = Object.entries(keep).map(([rule, count]) => `${String(count)} ${rule}`);
+    frequency.type === 'daily'
+      ? `daily at ${frequency.at} (${frequency.timeZone})`
+      : `every ${formatDurationMs(frequency.intervalMs)}`;
+  const rules = Object.entries(retention).map(([rule, count]) => `${String(count)} ${rule}`);
   return [
-    `Backups go to ${where}, ${when}.`,
-    ...(volumes === undefined
-      ? []
-      : [`With volumes: ${volumes === 'all' ? 'those of all nodes' : volumes.join(', ')}.`]),
-    ...(images === true ? ['With images: those that no registry holds.'] : []),
-    `Kept: ${rules.join(', ')}.`,
-    `Next: ${new Date(nextAtMs).toISOString()}, in ${formatDurationMs(Math.max(0, nextAtMs - nowMs))}.`,
+    `Destination: ${where}`,
+    `Schedule:    ${when}`,
+    ...(volumes === undefined ? [] : [`Volumes:     ${volumes === 'all' ? 'all' : volumes.join(', ')}`]),
+    ...(images === true ? ['Images:      those that are not in a registry'] : []),
+    `Retention:   ${rules.join(', ')}`,
+    `Next backup: ${new Date(nextAtMs).toISOString()} (in ${formatDurationMs(Math.max(0, nextAtMs - nowMs))})`,
   ].join('\n');
 }
 

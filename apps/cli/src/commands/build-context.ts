@@ -56,10 +56,7 @@ export async function openContext(
 
 function assertDirectory(context: string): void {
   if (!statSync(context, { throwIfNoEntry: false })?.isDirectory()) {
-    throw new SwarmError(
-      'invalid_argument',
-      `${context} is not a directory, nor the URL of a git repository`,
-    );
+    throw new SwarmError('invalid_argument', `build context ${context} is not a directory or a Git URL`);
   }
 }
 
@@ -69,7 +66,7 @@ function insideOf(context: string, file: string): string {
   if (path.startsWith('..') || isAbsolute(path)) {
     throw new SwarmError(
       'invalid_argument',
-      `--file ${file} is outside of ${context}: put it into the context`,
+      `--file ${file} is outside the build context ${context}; move it into the context`,
     );
   }
   return path;
@@ -99,7 +96,7 @@ export function packDirectory(directory: string, above?: Above): Readable {
     if (code === 0) {
       output.end();
     } else {
-      output.destroy(new SwarmError('failed_precondition', `cannot pack ${directory}: ${said.trim()}`));
+      output.destroy(new SwarmError('failed_precondition', `cannot archive ${directory}: ${said.trim()}`));
     }
   });
   output.once('close', () => tar.kill());

@@ -36,7 +36,7 @@ export function parseSecrets(
       const parts = partsOf(flag);
       const id = parts.get('id') ?? parts.get('') ?? '';
       if (id === '') {
-        throw refuse('--secret', flag, 'give it an id, as in id=npm,src=.npmrc');
+        throw refuse('--secret', flag, 'id is required, as in id=npm,src=.npmrc');
       }
       const path = parts.get('src') ?? parts.get('source');
       const variable = parts.get('env') ?? (path === undefined ? id : undefined);
@@ -45,11 +45,11 @@ export function parseSecrets(
         return [id, { text }];
       }
       if (parts.has('env')) {
-        throw refuse('--secret', flag, `the variable ${parts.get('env') ?? ''} is not set`);
+        throw refuse('--secret', flag, `environment variable ${parts.get('env') ?? ''} is not set`);
       }
       const file = path ?? id;
       if (!existsSync(file)) {
-        throw refuse('--secret', flag, `there is no file ${file}`);
+        throw refuse('--secret', flag, `file ${file} not found`);
       }
       return [id, { path: file }];
     }),
@@ -64,10 +64,18 @@ export function parseAgents(flags: readonly string[], environment: Environment):
       const [id, given] = equals < 0 ? [flag, undefined] : [flag.slice(0, equals), flag.slice(equals + 1)];
       const path = given ?? environment['SSH_AUTH_SOCK'];
       if (path === undefined || path === '') {
-        throw refuse('--ssh', flag, 'no ssh-agent runs here; start one and ssh-add your key');
+        throw refuse(
+          '--ssh',
+          flag,
+          'SSH_AUTH_SOCK is not set; start ssh-agent and add your key with ssh-add',
+        );
       }
       if (statSync(path, { throwIfNoEntry: false })?.isSocket() !== true) {
-        throw refuse('--ssh', flag, `${path} is not the socket of an ssh-agent; add the key to one: ssh-add`);
+        throw refuse(
+          '--ssh',
+          flag,
+          `${path} is not an ssh-agent socket; start ssh-agent and add your key with ssh-add`,
+        );
       }
       return [id, path];
     }),
@@ -84,7 +92,7 @@ export function parseOutput(flag: string): BuildOutput {
   const type = parts.get('type');
   const path = parts.get('dest') ?? (type === 'tar' ? '-' : '');
   if ((type !== 'local' && type !== 'tar') || path === '') {
-    throw refuse('--output', flag, 'take type=local,dest=DIRECTORY or type=tar,dest=FILE');
+    throw refuse('--output', flag, 'expected type=local,dest=DIRECTORY or type=tar,dest=FILE');
   }
   return { kind: type === 'tar' ? 'tar' : 'directory', path };
 }
@@ -101,7 +109,7 @@ export function parseContexts(flags: readonly string[]): ReadonlyMap<string, str
       const equals = flag.indexOf('=');
       const where = flag.slice(equals + 1);
       if (equals < 1 || where === '') {
-        throw refuse('--build-context', flag, 'write it as NAME=DIRECTORY');
+        throw refuse('--build-context', flag, 'expected NAME=DIRECTORY');
       }
       if (!isElsewhere(where) && statSync(where, { throwIfNoEntry: false })?.isDirectory() !== true) {
         throw refuse('--build-context', flag, `${where} is not a directory`);

@@ -59,7 +59,7 @@ export function answersTo(offers: BuildOffers): ReadonlyMap<string, GrpcMethod> 
   const agentOf = (id: string): string => {
     const socket = offers.agents.get(id === '' ? 'default' : id);
     if (socket === undefined) {
-      throw new GrpcError(GRPC.notFound, `no ssh-agent was given for ${id}`);
+      throw new GrpcError(GRPC.notFound, `no SSH agent was provided for ${id}; use --ssh`);
     }
     return socket;
   };
@@ -69,7 +69,7 @@ export function answersTo(offers: BuildOffers): ReadonlyMap<string, GrpcMethod> 
       answering(SESSION.idRequest, SESSION.secret, ({ id }) => {
         const source = offers.secrets.get(id);
         if (source === undefined) {
-          throw new GrpcError(GRPC.notFound, `no secret was given for ${id}`);
+          throw new GrpcError(GRPC.notFound, `secret ${id} was not provided; use --secret`);
         }
         return { data: 'text' in source ? Buffer.from(source.text) : readFileSync(source.path) };
       }),
@@ -95,7 +95,7 @@ export function answersTo(offers: BuildOffers): ReadonlyMap<string, GrpcMethod> 
         const name = (call.metadata['urlpath']?.[0] ?? '').slice(1);
         const directory = offers.contexts.get(decodeURIComponent(name));
         if (directory === undefined || isElsewhere(directory)) {
-          throw new GrpcError(GRPC.notFound, `there is no context ${name}`);
+          throw new GrpcError(GRPC.notFound, `build context ${name} not found`);
         }
         for await (const data of packDirectory(directory) as AsyncIterable<Buffer>) {
           await call.send(CONTROL.bytes.encode({ data }));
@@ -106,7 +106,7 @@ export function answersTo(offers: BuildOffers): ReadonlyMap<string, GrpcMethod> 
       '/moby.filesync.v1.FileSend/DiffCopy',
       async (call) => {
         if (offers.output === undefined) {
-          throw new GrpcError(GRPC.notFound, 'no output was asked for');
+          throw new GrpcError(GRPC.notFound, 'no output was requested');
         }
         const { target, ended } = openOutput(offers.output);
         await pipeline(openTunnel(call), target);
@@ -132,7 +132,7 @@ function openOutput(output: BuildOutput): { readonly target: Writable; readonly 
       if (code === 0) {
         resolve();
       } else {
-        reject(new SwarmError('failed_precondition', `the files could not be written to ${output.path}`));
+        reject(new SwarmError('failed_precondition', `cannot extract the build output to ${output.path}`));
       }
     });
   });

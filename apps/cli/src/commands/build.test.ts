@@ -38,7 +38,9 @@ test('a directory becomes an archive, and the Dockerfile is named relative to it
   const bytes = await buffer(sent.archive ?? Readable.from([]));
   expect(isArchive(bytes)).toBe(true);
   expect(bytes.includes('FROM scratch')).toBe(true);
-  await expect(openContext(directory, '/etc/passwd', Readable.from([]))).rejects.toThrow('is outside of');
+  await expect(openContext(directory, '/etc/passwd', Readable.from([]))).rejects.toThrow(
+    'is outside the build context',
+  );
   await expect(openContext('/nosuch', undefined, Readable.from([]))).rejects.toThrow('is not a directory');
 });
 

@@ -48,37 +48,40 @@ export function registerBuild(program: Command): void {
   program
     .command('build <context>')
     .description(
-      'build an image on this host from a directory, an archive or Dockerfile on standard input (-), or a git URL',
+      'build an image on this host from a directory, a Git URL, or an archive or Dockerfile on stdin (-)',
     )
-    .option('-t, --tag <name>', 'name of the image (repeat)', collect)
-    .option('-f, --file <path>', 'the Dockerfile (Dockerfile in the context)')
-    .option('--build-arg <key=value>', 'value of an ARG (repeat)', collect)
-    .option('--label <key=value>', 'label of the image (repeat)', collect)
-    .option('--target <stage>', 'last stage to build')
-    .option('--platform <platform>', 'such as linux/amd64')
-    .option('--network <mode>', 'network of RUN: bridge, none, host, or a network')
-    .option('--add-host <name:ip>', 'line of /etc/hosts (repeat)', collect)
-    .option('--no-cache', 'do every step anew')
-    .option('--cache-from <image>', 'image on this host whose steps count as done (repeat)', collect)
-    .option('--pull', 'fetch base images even when they are here')
+    .option('-t, --tag <name>', 'image name and optional tag (repeatable)', collect)
+    .option('-f, --file <path>', 'path to the Dockerfile (default: Dockerfile in the context)')
+    .option('--build-arg <key=value>', 'set a build argument (repeatable)', collect)
+    .option('--label <key=value>', 'set an image label (repeatable)', collect)
+    .option('--target <stage>', 'target build stage')
+    .option('--platform <platform>', 'target platform, such as linux/amd64')
+    .option('--network <mode>', 'network for RUN instructions: bridge, none, host, or a network name')
+    .option('--add-host <name:ip>', 'add an entry to /etc/hosts (repeatable)', collect)
+    .option('--no-cache', 'do not use the build cache')
+    .option('--cache-from <image>', 'local image to use as a cache source (repeatable)', collect)
+    .option('--pull', 'always pull base images')
     .option(
       '--secret <id=source>',
-      'for RUN --mount=type=secret: id=npm,src=.npmrc or id=token,env=TOKEN (repeat)',
+      'secret for RUN --mount=type=secret: id=npm,src=.npmrc or id=token,env=TOKEN (repeatable)',
       collect,
     )
     .option(
       '--ssh <agent>',
-      'your ssh-agent for RUN --mount=type=ssh: default, or id=socket (repeat)',
+      'SSH agent for RUN --mount=type=ssh: default, or id=socket (repeatable)',
       collect,
     )
     .option(
-      '--build-context <name=place>',
-      'further directory, git URL or docker-image://… for COPY --from=name (repeat)',
+      '--build-context <name=source>',
+      'additional context for COPY --from=name: a directory, a Git URL or docker-image://IMAGE (repeatable)',
       collect,
     )
-    .option('-o, --output <place>', 'write the files of the image to a directory, or as type=tar,dest=FILE')
-    .option('--iidfile <path>', 'write the id of the image to a file')
-    .option('-q, --quiet', 'print the id of the image only')
+    .option(
+      '-o, --output <output>',
+      'export the files of the image to a directory, or to an archive with type=tar,dest=FILE',
+    )
+    .option('--iidfile <path>', 'write the image ID to a file')
+    .option('-q, --quiet', 'print only the image ID')
     .action(
       action<BuildFlags>(async ({ connection, options, args }) => {
         const [where = '.'] = args;

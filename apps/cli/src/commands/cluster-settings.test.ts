@@ -25,12 +25,15 @@ test.each([
   ['host.paths, host.network', ['host.paths', 'host.network']],
   ['all', ['host.paths', 'host.privileges', 'host.network']],
   ['none', []],
-])('deployers get the rights %s', (deployerRights, expected) => {
-  expect(settingsPatch({ deployerRights })).toEqual({ ok: true, value: { deployerRights: expected } });
+])('deployers get the rights %s', (deployerPermissions, expected) => {
+  expect(settingsPatch({ deployerPermissions })).toEqual({
+    ok: true,
+    value: { deployerPermissions: expected },
+  });
 });
 
 test('a right that there is not is refused with those that there are', () => {
-  expect(() => settingsPatch({ deployerRights: 'paths' })).toThrow(
-    '"paths" is not a right; write some of host.paths, host.privileges, host.network with commas between them, or all, or none',
+  expect(() => settingsPatch({ deployerPermissions: 'paths' })).toThrow(
+    'unknown permission "paths"; use all, none, or a comma-separated list of host.paths, host.privileges, host.network',
   );
 });

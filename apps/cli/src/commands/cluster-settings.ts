@@ -11,7 +11,7 @@ import { printUnlockKey } from './recovery.ts';
 interface SettingsOptions {
   readonly autolock?: string;
   readonly certExpiry?: string;
-  readonly deployerRights?: string;
+  readonly deployerPermissions?: string;
   readonly dispatcherHeartbeat?: string;
   readonly maskSensitiveValues?: string;
   readonly restrictLoopback?: string;
@@ -25,19 +25,16 @@ const NS_PER_MS = 1_000_000;
 export function registerSettings(program: Command): void {
   program
     .command('update')
-    .description('change settings of the cluster')
+    .description('update the cluster settings')
+    .option('--autolock <true|false>', 'require the unlock key when a manager restarts')
+    .option('--cert-expiry <duration>', 'validity period of node certificates (initially 90 days)')
     .option(
-      '--autolock <true|false>',
-      'true: managers need the unlock key after each start; false: they do not',
-    )
-    .option('--cert-expiry <duration>', 'how long certificates of nodes are valid (90 days at first)')
-    .option(
-      '--deployer-rights <rights>',
-      `what services of deployers may do to the hosts: ${HostRight.options.join(',')}, or some of them, all, none`,
+      '--deployer-permissions <permissions>',
+      `host permissions of the deployer role: all, none, or a comma-separated list of ${HostRight.options.join(', ')}`,
     )
     .option(
       '--dispatcher-heartbeat <duration>',
-      'how often nodes say that they are there; after three that did not come, their tasks are replaced (1s at first)',
+      'node heartbeat interval; tasks are rescheduled after 3 missed heartbeats (initially 1s)',
     )
     .option(
       '--mask-sensitive-values <true|false>',
@@ -45,12 +42,12 @@ export function registerSettings(program: Command): void {
     )
     .option(
       '--restrict-loopback <true|false>',
-      "require host.network for git servers and registries on a host's loopback",
+      'require the host.network permission for Git servers and registries on a loopback address',
     )
-    .option('--task-history-limit <number>', 'how many former tasks are kept for each replica')
+    .option('--task-history-limit <number>', 'number of tasks to retain per slot (initially 5)')
     .option(
       '--volume-failover <true|false>',
-      'when the node of a volume is unavailable, start its tasks elsewhere without the data (true), or wait (false)',
+      "when a volume's node is unavailable, start its tasks on another node without the data (true), or wait (false)",
     )
     .action(
       action<SettingsOptions>(async ({ connection, options }) => {
@@ -65,12 +62,12 @@ export function registerSettings(program: Command): void {
 
 /** The merge patch of the cluster's spec that flags ask for. */
 export function settingsPatch(options: SettingsOptions): Result<Record<string, unknown>> {
-  const { autolock, certExpiry, deployerRights, dispatcherHeartbeat, taskHistoryLimit, volumeFailover } =
+  const { autolock, certExpiry, deployerPermissions, dispatcherHeartbeat, taskHistoryLimit, volumeFailover } =
     options;
   const patch: Record<string, unknown> = defined({
     autoLockManagers: autolock === undefined ? undefined : autolock === 'true',
     ca: certExpiry === undefined ? undefined : { nodeCertExpiryNs: nanoseconds(certExpiry) },
-    deployerRights: deployerRights === undefined ? undefined : parseHostRights(deployerRights),
+    deployerPermissions: deployerPermissions === undefined ? undefined : parseHostRights(deployerPermissions),
     dispatcher:
       dispatcherHeartbeat === undefined ? undefined : { heartbeatPeriodNs: nanoseconds(dispatcherHeartbeat) },
     maskSensitiveValues:
@@ -82,7 +79,7 @@ export function settingsPatch(options: SettingsOptions): Result<Record<string, u
   });
   return Object.keys(patch).length > 0
     ? ok(patch)
-    : fail('invalid_argument', 'no setting is named; swarm update --help lists them');
+    : fail('invalid_argument', 'nothing to update; see "swarm update --help" for the settings');
 }
 
 const switchOf = (text?: string): boolean | undefined => (text === undefined ? undefined : text === 'true');

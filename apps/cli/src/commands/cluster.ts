@@ -23,19 +23,19 @@ interface InitOptions {
 export function registerCluster(program: Command): void {
   program
     .command('init')
-    .description('make this host the first manager of a new cluster')
-    .option('--advertise-addr <ip-or-interface>', 'address other hosts reach this one by')
-    .option('--listen-addr <ip:port>', 'where the manager port listens (default 0.0.0.0:2377)')
+    .description('create a cluster with this host as its first manager')
+    .option('--advertise-addr <ip-or-interface>', 'address to advertise to other nodes')
+    .option('--listen-addr <ip:port>', 'listen address for cluster traffic (default: 0.0.0.0:2377)')
     .option(
       '--data-path-addr <ip-or-interface>',
-      'address for traffic between containers, when it is another',
+      'address for overlay traffic (default: the advertised address)',
     )
-    .option('--data-path-port <udp-port>', 'UDP port for overlay traffic (default 4789)', Number)
-    .option('--availability <active|pause|drain>', 'whether it gets tasks', 'active')
-    .option('--autolock', 'managers need an unlock key after each start')
+    .option('--data-path-port <udp-port>', 'UDP port for overlay traffic (default: 4789)', Number)
+    .option('--availability <active|pause|drain>', 'availability of the node', 'active')
+    .option('--autolock', 'require an unlock key when a manager restarts')
     .option(
       '--force-new-cluster',
-      'go on alone from the state of this manager, when the others are lost for good',
+      'recover from a lost quorum: make this manager the only manager, with its current state',
     )
     .action(
       action<InitOptions>(async ({ connection, options }) => {
@@ -45,35 +45,37 @@ export function registerCluster(program: Command): void {
           return;
         }
         const made = (await connection.local('POST', '/local/v1/init', wanted)) as { nodeId?: string };
-        print(`This host is now the first manager of a new cluster (node ${made.nodeId ?? ''}).\n`);
+        print(`Cluster initialized: this node (${made.nodeId ?? ''}) is now a manager.\n`);
         if (autolock === true) {
           await connection.client.call('patchCluster', { body: { autoLockManagers: true } });
           const { unlockKey } = await connection.client.call('getUnlockKey', {});
-          print(`Managers are locked. Keep this key: swarm unlock asks for it.\n\n    ${unlockKey ?? ''}\n`);
+          print(
+            `Autolock is enabled. Store this key safely; "swarm unlock" requires it after a manager restarts:\n\n    ${unlockKey ?? ''}\n`,
+          );
         }
         const tokens = await connection.client.call('getJoinTokens', {});
         const { nodeAddr = '', managers } = await hostInfo(connection);
-        print('To add a worker, run there:\n');
+        print('To add a worker, run this command on its host:\n');
         print(
           `    swarm join --token ${tokens.worker} ${managers?.[0]?.addr ?? formatHostPort(nodeAddr, 2377)}\n`,
         );
-        print('For a manager: swarm join-token manager');
+        print('To add a manager, run: swarm join-token manager');
         const setup = await connection.client.call('createSetupToken', {});
         print(
-          `Console: https://${formatHostPort(nodeAddr, 8377)}/setup#token=${setup.token}  (works once, for 30 minutes)`,
+          `Console: https://${formatHostPort(nodeAddr, 8377)}/setup#token=${setup.token}  (single use, expires in 30 minutes)`,
         );
       }),
     );
   program
     .command('join <address>')
-    .description('join this host to a cluster')
-    .requiredOption('--token <token>', 'join token: swarm join-token worker|manager on a manager')
-    .option('--advertise-addr <ip-or-interface>', 'address other hosts reach this one by')
+    .description('join a cluster as a worker or manager')
+    .requiredOption('--token <token>', 'join token, as shown by "swarm join-token" on a manager')
+    .option('--advertise-addr <ip-or-interface>', 'address to advertise to other nodes')
     .option(
       '--data-path-addr <ip-or-interface>',
-      'address for traffic between containers, when it is another',
+      'address for overlay traffic (default: the advertised address)',
     )
-    .option('--availability <active|pause|drain>', 'whether it gets tasks', 'active')
+    .option('--availability <active|pause|drain>', 'availability of the node', 'active')
     .action(
       action<InitOptions & { token: string }>(async ({ connection, options, args }) => {
         const [address = ''] = args;
@@ -88,14 +90,14 @@ export function registerCluster(program: Command): void {
 function registerLeave(program: Command): void {
   program
     .command('leave')
-    .description('take this host out of its cluster')
-    .option('-f, --force', 'also as a manager, whatever becomes of the cluster')
+    .description('leave the cluster')
+    .option('-f, --force', 'leave even if this node is a manager, which can cause a loss of quorum')
     .option('-y, --yes', 'do not prompt when services have data on this host')
     .action(
       action<{ force?: boolean; yes?: boolean }>(async ({ connection, options }) => {
         if (options.force === true && (await hostInfo(connection)).state === 'inactive') {
           // A host that was removed while it was away leaves by itself when it learns of it: then all is done.
-          note('This host is in no cluster: there is nothing to leave.');
+          note('This host is not part of a cluster.');
           return;
         }
         await confirmHostData(connection, { question: 'Leave the cluster anyway?', yes: options.yes });
@@ -118,26 +120,26 @@ async function forceNewCluster(
   if (advertiseAddr === undefined || advertiseAddr === '') {
     throw new SwarmError(
       'failed_precondition',
-      'this host is in no cluster: there is nothing to go on from. A backup is restored by: swarm restore',
+      'this host is not part of a cluster, so --force-new-cluster has no state to use; to restore a backup, run "swarm restore"',
     );
   }
   await connection.local('POST', '/local/v1/init', { ...options, advertiseAddr });
-  print('This host is now the only manager; services, tasks, secrets and workers are as they were.');
-  print('The managers that were lost count as workers and take that role when they come back.');
-  print('Add managers until there are three: swarm join-token manager, or swarm node promote <node>');
+  print('This node is now the only manager. Services, tasks, secrets and workers are unchanged.');
+  print('The lost managers are demoted, and rejoin as workers if they return.');
+  print('For fault tolerance, add two managers: swarm join-token manager, or swarm node promote <node>');
 }
 
 function registerTokens(program: Command): void {
   program
     .command('join-token <role>')
-    .description('show the command by which a worker or manager joins')
-    .option('-q, --quiet', 'only the token')
-    .option('--rotate', 'make a new token; the old one no longer works')
+    .description('show or rotate the join token for the worker or manager role')
+    .option('-q, --quiet', 'print only the token')
+    .option('--rotate', 'generate a new token and invalidate the old one')
     .action(
       action<{ quiet?: boolean; rotate?: boolean }>(async ({ connection, options, args }) => {
         const role = args[0] === 'manager' ? 'manager' : args[0] === 'worker' ? 'worker' : undefined;
         if (role === undefined) {
-          throw new SwarmError('invalid_argument', `"${args[0] ?? ''}" is no role; use worker or manager`);
+          throw new SwarmError('invalid_argument', `invalid role "${args[0] ?? ''}"; use worker or manager`);
         }
         const tokens =
           options.rotate === true
@@ -150,18 +152,20 @@ function registerTokens(program: Command): void {
         const { members } = await connection.client.call('getRaft', {});
         const address =
           members.find(({ isLeader }) => isLeader)?.addr ?? members[0]?.addr ?? '<manager>:2377';
-        print(`To add a ${role}, run there:\n\n    swarm join --token ${tokens[role]} ${address}\n`);
+        print(
+          `To add a ${role}, run this command on its host:\n\n    swarm join --token ${tokens[role]} ${address}\n`,
+        );
         if (role === 'manager' && members.length === 1) {
           print(
-            'Add two, not one: with two managers the loss of either stops every change. Three bear the loss of one.',
+            'Add two managers: a cluster with 2 managers loses quorum if either fails, and one with 3 tolerates 1 failure.',
           );
         }
       }),
     );
   program
     .command('ca')
-    .description("show the cluster's root certificate")
-    .option('--fingerprint', 'only its SHA-256')
+    .description('show the root CA certificate of the cluster')
+    .option('--fingerprint', 'print only the SHA-256 fingerprint')
     .action(
       action<{ fingerprint?: boolean }>(async ({ connection, options }) => {
         const { ca } = await connection.client.call('getCluster', {});
@@ -172,8 +176,8 @@ function registerTokens(program: Command): void {
     );
   program
     .command('info')
-    .description('what this host is: node, role, cluster')
-    .option('--format <form>', "text, json, or a Go template such as '{{.State}}'", 'text')
+    .description('show the node, role and cluster state of this host')
+    .option('--format <format>', "output format: text, json, or a Go template such as '{{.State}}'", 'text')
     .action(
       action<{ format: string }>(async ({ connection, options }) => {
         const info = await hostInfoOfCluster(connection);
@@ -196,7 +200,7 @@ export function renderInfo(info: HostInfo): string {
     ['Node', info.nodeId],
     ['Address', info.nodeAddr],
     ['Managers', (info.managers ?? []).map(({ addr }) => addr).join(', ')],
-    ['Rights', info.deployerRights === undefined ? undefined : rightsText(info.deployerRights)],
+    ['RBAC', info.deployerPermissions === undefined ? undefined : rightsText(info.deployerPermissions)],
     ['Volumes', info.volumeFailover === undefined ? undefined : failoverText(info.volumeFailover)],
     ['Recovery', info.recovery && 'waiting for volumes; run "swarm recover"'],
     ['Error', info.error],
@@ -216,6 +220,6 @@ function failoverText(isEnabled: boolean): string {
 
 function rightsText(rights: readonly string[] | null): string {
   return rights === null
-    ? 'deployers may reach into the hosts; "swarm update --deployer-rights none" ends that'
-    : `deployers have ${rights.length === 0 ? 'none' : rights.join(', ')} on the hosts`;
+    ? 'deployers have unrestricted host access; "swarm update --deployer-permissions none" restricts it'
+    : `host permissions of deployers: ${rights.length === 0 ? 'none' : rights.join(', ')}`;
 }

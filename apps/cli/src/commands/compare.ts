@@ -10,22 +10,20 @@ import { readBytes } from './read-bytes.ts';
 export function registerCompare(noun: Command): void {
   noun
     .command('compare <name> [file]')
-    .description(
-      'tell whether a secret has the value of a file, or of another secret; - or no file reads standard input. Fails when it has not',
-    )
-    .option('--with <name>', 'another secret, or a former version such as db_password.1')
+    .description('compare a secret with a file, stdin or another secret; exit with code 1 if they differ')
+    .option('--with <name>', 'compare with another secret, or with a previous value such as db_password.1')
     .action(
       action<{ readonly with?: string }>(async ({ connection, options, args }) => {
         const [name = '', file] = args;
         const { with: other } = options;
         if (other !== undefined && file !== undefined) {
-          throw new SwarmError('invalid_argument', 'give a file or --with, not both');
+          throw new SwarmError('invalid_argument', 'a file and --with cannot be used together');
         }
         const { isEqual } = await connection.client.call('compareSecret', {
           params: { secret: name },
           body: other === undefined ? { data: readBytes(file ?? '-').toString('base64') } : { secret: other },
         });
-        print(isEqual ? 'the same value' : 'another value');
+        print(isEqual ? 'values match' : 'values differ');
         process.exitCode = isEqual ? 0 : 1;
       }),
     );

@@ -1,12 +1,13 @@
 import type { Command } from 'commander';
 
 import { print } from '../output.ts';
+import { visibleCommands, visibleOptions } from '../usage/tree.ts';
 
 /** `swarm completion`: a bash script that completes nouns, verbs and flags. */
 export function registerCompletion(program: Command): void {
   program
     .command('completion')
-    .description('print a bash completion script: source <(swarm completion)')
+    .description('print the bash completion script')
     .action(() => {
       print(renderCompletion(program));
     });
@@ -14,14 +15,21 @@ export function registerCompletion(program: Command): void {
 
 /** The script: one case per noun, made from the commands themselves. */
 export function renderCompletion(program: Command): string {
-  const nouns = program.commands.map((command) => command.name());
+  const nouns = visibleCommands(program).map((command) => command.name());
   const cases = program.commands
     .filter(({ commands }) => commands.length > 0)
-    .map((noun) => `    ${noun.name()}) words="${noun.commands.map((verb) => verb.name()).join(' ')}" ;;`);
+    .map(
+      (noun) =>
+        `    ${noun.name()}) words="${visibleCommands(noun)
+          .map((verb) => verb.name())
+          .join(' ')}" ;;`,
+    );
   const flags = program.commands.flatMap((noun) =>
-    [noun, ...noun.commands].map((command) => {
+    [noun, ...visibleCommands(noun)].map((command) => {
       const path = command === noun ? noun.name() : `${noun.name()} ${command.name()}`;
-      const names = command.options.map((option) => option.long ?? '').filter((name) => name !== '');
+      const names = visibleOptions(command)
+        .map((option) => option.long ?? '')
+        .filter((name) => name !== '');
       // A command without verbs has an argument or a flag in the place of the verb.
       const rest = command === noun && noun.commands.length === 0 ? '" "*' : '';
       return `    "${path}"${rest}) flags="${names.join(' ')}" ;;`;

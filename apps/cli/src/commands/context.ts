@@ -26,7 +26,7 @@ interface LoginOptions {
 
 /** `swarm context ...` and `swarm login`. */
 export function registerContext(program: Command): void {
-  const context = program.command('context').description('contexts: clusters this command line knows');
+  const context = program.command('context').description('manage contexts (saved cluster connections)');
   addListOptions(context.command('ls').description('list contexts'), 'names').action(
     (options: ListOptions) => {
       const { current, contexts } = readContexts();
@@ -46,21 +46,18 @@ export function registerContext(program: Command): void {
   );
   context
     .command('use <name>')
-    .description('use this context from now on')
+    .description('set the current context')
     .action((name: string) => {
       const file = readContexts();
       if (name !== DEFAULT_CONTEXT && file.contexts[name] === undefined) {
-        throw new SwarmError(
-          'not_found',
-          `context "${name}" does not exist; swarm context ls shows what there is`,
-        );
+        throw new SwarmError('not_found', `context "${name}" does not exist; see "swarm context ls"`);
       }
       writeContexts({ ...file, current: name });
       print(name);
     });
   context
     .command('rm <name>')
-    .description('forget a context and its token')
+    .description('remove a context and its stored token')
     .action((name: string) => {
       const file = readContexts();
       const { [name]: removed, ...contexts } = file.contexts;
@@ -72,15 +69,15 @@ export function registerContext(program: Command): void {
     });
   program
     .command('login <url>')
-    .description('sign in to a manager and keep a token for it in a context')
-    .requiredOption('-u, --user <name>', 'user name')
-    .option('--password-stdin', 'read the password from standard input')
+    .description('sign in to a manager and save an API token in a context')
+    .requiredOption('-u, --user <name>', 'username')
+    .option('--password-stdin', 'read the password from stdin')
     .option(
       '--ca-fingerprint <sha256>',
-      'trust the cluster whose CA has this fingerprint (swarm ca --fingerprint)',
+      'expected fingerprint of the cluster CA, as shown by "swarm ca --fingerprint" (default: prompt)',
     )
-    .option('--name <name>', 'name of the context (default: the host of the URL)')
-    .option('--days <days>', 'how long the token lasts', '30')
+    .option('--name <name>', 'context name (default: the host in the URL)')
+    .option('--days <days>', 'number of days until the token expires', '30')
     .action((url: string, options: LoginOptions) => logIn(url, options));
 }
 
@@ -89,7 +86,7 @@ async function logIn(url: string, options: LoginOptions): Promise<void> {
   if (target.kind !== 'tls') {
     throw new SwarmError(
       'invalid_argument',
-      'a socket needs no sign-in; give the https:// address of a manager',
+      'a Unix socket does not require sign-in; use the https:// URL of a manager',
     );
   }
   const caPem = target.url.startsWith('https:')
@@ -122,7 +119,7 @@ async function logIn(url: string, options: LoginOptions): Promise<void> {
   if (session.statusCode >= 400) {
     throw new SwarmError(
       'unauthenticated',
-      (JSON.parse(text) as { detail?: string }).detail ?? 'sign-in was refused',
+      (JSON.parse(text) as { detail?: string }).detail ?? 'sign-in failed',
     );
   }
   const cookie = [session.headers['set-cookie'] ?? []]
@@ -151,7 +148,9 @@ async function logIn(url: string, options: LoginOptions): Promise<void> {
       [name]: defined({ host: target.url, token, caPem }),
     },
   });
-  print(`Signed in as ${options.user} (${role}); context ${name} is in use for ${options.days} days.`);
+  print(
+    `Signed in as ${options.user} (${role}). The current context is ${name}; its token expires in ${options.days} days.`,
+  );
 }
 
 /** The CA the manager shows, when its fingerprint is the given one or a person says yes to it. */
@@ -162,20 +161,23 @@ async function trustedCa(url: URL, fingerprint: string | undefined): Promise<str
     if (!hasFingerprint(root, fingerprint)) {
       throw new SwarmError(
         'unauthenticated',
-        `--ca-fingerprint: the manager's CA has fingerprint ${actual}, not the one given`,
+        `--ca-fingerprint does not match: the manager's CA has fingerprint ${actual}`,
       );
     }
     return root.toString();
   }
   if (!process.stdin.isTTY) {
-    throw new SwarmError('unauthenticated', `give --ca-fingerprint; the manager shows ${actual}`);
+    throw new SwarmError(
+      'unauthenticated',
+      `--ca-fingerprint is required without a terminal; the manager's CA has fingerprint ${actual}`,
+    );
   }
   const answer = await confirm({
-    message: `The manager shows a CA with fingerprint\n  ${actual}\nDo you trust it?`,
+    message: `The manager's CA has this fingerprint:\n  ${actual}\nDo you trust it?`,
     initialValue: false,
   });
   if (isCancel(answer) || !answer) {
-    throw new SwarmError('cancelled', 'not trusted');
+    throw new SwarmError('cancelled', 'sign-in cancelled: the CA is not trusted');
   }
   return root.toString();
 }
@@ -213,7 +215,7 @@ async function readPassword(isStdin: boolean): Promise<string> {
   }
   const answer = await askPassword({ message: 'Password' });
   if (isCancel(answer)) {
-    throw new SwarmError('cancelled', 'no password given');
+    throw new SwarmError('cancelled', 'cancelled at the password prompt');
   }
   return answer;
 }

@@ -3,10 +3,11 @@ import type { Finding } from './volume/doctor.ts';
 
 /** A hint for upgraded clusters, where deployers without `host.network` can still name servers on a host's loopback. */
 export async function checkLoopback({ client }: Pick<Connection, 'client'>): Promise<Finding[]> {
-  const { restrictLoopback, deployerRights } = await client.call('getCluster', {});
-  if (restrictLoopback !== undefined || deployerRights?.includes('host.network') !== false) {
+  const { restrictLoopback, deployerPermissions } = await client.call('getCluster', {});
+  if (restrictLoopback !== undefined || deployerPermissions?.includes('host.network') !== false) {
     return [];
   }
-  const text = `access: deployers can use git servers and registries on the hosts' loopback; to require host.network for that, run "swarm update --restrict-loopback=true"`;
+  const text =
+    'access: deployers can use Git servers and registries on loopback addresses; to require host.network for that, run "swarm update --restrict-loopback=true"';
   return [{ isOk: true, isHint: true, text }];
 }

@@ -29,7 +29,10 @@ test('a missing session and network problems fail the host check', () => {
   expect(
     checkHostNetwork({ state: 'active', isConnected: false, managers, networkProblems: ['port 80'] }),
   ).toEqual([
-    { isOk: false, text: 'this host: no session with the leader; check that it reaches 10.0.0.1:2377' },
+    {
+      isOk: false,
+      text: 'this host: not connected to the leader; check that this host can reach 10.0.0.1:2377',
+    },
     { isOk: false, text: 'this host: port 80' },
   ]);
   expect(checkHostNetwork({ state: 'active', isConnected: true })).toEqual([]);

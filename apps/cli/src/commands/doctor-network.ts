@@ -40,7 +40,7 @@ export function checkHostNetwork(info: HostInfo): Finding[] {
   const { state, isConnected, networkProblems = [] } = info;
   const texts = [
     ...(state === 'active' && isConnected === false
-      ? [`no session with the leader; check that it reaches ${managersOf(info)}`]
+      ? [`not connected to the leader; check that this host can reach ${managersOf(info)}`]
       : []),
     ...networkProblems,
   ];

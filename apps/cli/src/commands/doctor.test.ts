@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { judgeBackups } from './doctor.ts';
 
 const DAY = 86_400_000;
-const meta = { id: 'b', version: 1, createdAtMs: 0, updatedAtMs: 0, place: '/mnt/b', nodeId: 'n' };
+const meta = { id: 'b', version: 1, createdAtMs: 0, updatedAtMs: 0, destination: '/mnt/b', nodeId: 'n' };
 const good = { ...meta, name: 'good', endedAtMs: 9 * DAY, rev: 5 };
 const failed = { ...meta, name: 'failed', endedAtMs: 10 * DAY, error: 'no room', failures: 2 };
 

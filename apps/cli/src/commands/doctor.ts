@@ -30,7 +30,7 @@ const LOOKS: Readonly<Record<string, Look>> = {
     const raft = await client.call('getRaft', {});
     return [
       ...raft.advice.map((text) => ({ isOk: false, text: `managers: ${text}` })),
-      { isOk: raft.hasQuorum, text: `managers: ${raft.sentence}` },
+      { isOk: raft.hasQuorum, text: `managers: ${raft.summary}` },
     ];
   },
   nodes: async ({ client }) => {
@@ -125,7 +125,7 @@ async function lookAtHost(connection: Connection): Promise<readonly Finding[]> {
       {
         isOk: true,
         isHint: true,
-        text: `cluster at ${connection.target.url}; run doctor on a host to check that host`,
+        text: `connected to ${connection.target.url}; to check a host, run "swarm doctor" on it`,
       },
     ];
   }
@@ -144,7 +144,7 @@ async function lookAtHost(connection: Connection): Promise<readonly Finding[]> {
 
 async function lookAtServices(connection: Connection): Promise<readonly Finding[]> {
   if (!(await connection.client.call('getRaft', {})).hasQuorum) {
-    return [{ isOk: false, text: 'services: not known while the managers have no leader' }];
+    return [{ isOk: false, text: 'services: state unknown, because the managers have no leader' }];
   }
   const [{ items }, tasks] = await Promise.all([
     connection.client.call('listServices', {}),
@@ -172,9 +172,7 @@ async function lookAtServices(connection: Connection): Promise<readonly Finding[
     {
       isOk: bad.length === 0,
       text:
-        bad.length === 0
-          ? `services: all ${String(items.length)} complete`
-          : `services: not complete: ${names}`,
+        bad.length === 0 ? `services: all ${String(items.length)} healthy` : `services: degraded: ${names}`,
     },
   ];
 }
@@ -223,9 +221,12 @@ export function judgeBackups(
     text: `backups: ${text}`,
   }));
   if (last !== undefined) {
-    return [...problems, { isOk: true, text: `backups: the last was made ${ago(last.endedAtMs, nowMs)}` }];
+    return [
+      ...problems,
+      { isOk: true, text: `backups: last backup completed ${ago(last.endedAtMs, nowMs)}` },
+    ];
   }
-  const text = `backups: ${isScheduled ? 'none yet' : 'none are scheduled; "swarm backup schedule" does it'}`;
+  const text = `backups: ${isScheduled ? 'none yet' : 'not scheduled; run "swarm backup schedule"'}`;
   return [
     ...problems,
     nowMs - bornMs < NO_BACKUP_MS ? { isOk: true, isHint: true, text } : { isOk: false, text },
@@ -238,7 +239,7 @@ function missingParts(backup: ResponseOf<'listBackups'>['items'][number] | undef
     ...volumes.map(({ node, name, error }) => ({ part: `volume ${node}/${name}`, error })),
     ...images.map(({ name, error }) => ({ part: `image ${name}`, error })),
     { part: 'the history', error: history?.error },
-  ].flatMap(({ part, error }) => (error === undefined ? [] : `the last lacks ${part}: ${error}`));
+  ].flatMap(({ part, error }) => (error === undefined ? [] : `the last backup is missing ${part}: ${error}`));
 }
 
 /** Jobs run until they are done; that none of their tasks runs is no fault. */

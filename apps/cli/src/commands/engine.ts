@@ -34,7 +34,7 @@ const when = (value: unknown): string => (typeof value === 'number' ? ago(value 
 const NOUNS: readonly EngineNoun[] = [
   {
     noun: 'container',
-    description: 'containers of this host, those of tasks included',
+    description: 'manage the containers on this host, including those of tasks',
     listPath: '/containers/json?all=1',
     header: ['ID', 'NAME', 'IMAGE', 'STATUS', 'CREATED'],
     row: (item) => [
@@ -50,7 +50,7 @@ const NOUNS: readonly EngineNoun[] = [
   },
   {
     noun: 'image',
-    description: 'images of this host',
+    description: 'manage the images on this host',
     listPath: '/images/json',
     header: ['ID', 'REFERENCE', 'SIZE', 'CREATED'],
     row: (item) => [
@@ -84,11 +84,11 @@ function registerNoun(program: Command, noun: EngineNoun): Command {
     command
       .command(noun.isFoundByName === true ? 'ls [name...]' : 'ls')
       .description(
-        `list ${noun.noun}s, of this host unless nodes are named` +
-          (noun.isFoundByName === true ? '; with a name: where it is' : ''),
+        `list the ${noun.noun}s on this host or on other nodes` +
+          (noun.isFoundByName === true ? '; with a name, show which nodes have the image' : ''),
       )
-      .option('--all-nodes', 'those of every node')
-      .option('--node <name>', 'those of this node (repeatable)', collect),
+      .option('--all-nodes', `list the ${noun.noun}s on all nodes`)
+      .option('--node <name>', `list the ${noun.noun}s on this node (repeatable)`, collect),
   ).action(
     action<NodeOptions>(async ({ connection, options, args }) => {
       if (asksNodes(options) || args.length > 0) {
@@ -99,7 +99,9 @@ function registerNoun(program: Command, noun: EngineNoun): Command {
       printList({ items, header: noun.header, row: noun.row, id: noun.id }, options);
     }),
   );
-  addFormatOption(command.command('inspect <name...>').description(`show ${noun.noun}s whole`)).action(
+  addFormatOption(
+    command.command('inspect <name...>').description(`show detailed information on ${noun.noun}s`),
+  ).action(
     action<ListOptions>(async ({ connection, options, args }) => {
       const found = args.map((name) => connection.engine('GET', noun.inspectPath(name)));
       printObjects(await Promise.all(found), options);
@@ -108,7 +110,7 @@ function registerNoun(program: Command, noun: EngineNoun): Command {
   command
     .command('rm <name...>')
     .description(`remove ${noun.noun}s`)
-    .option('-f, --force', 'also when in use')
+    .option('-f, --force', `remove the ${noun.noun} even if it is in use`)
     .action(
       action<{ force?: boolean }>(async ({ connection, options, args }) => {
         for (const name of args) {
@@ -131,9 +133,9 @@ interface PullLine {
 function registerImagePull(image: Command): void {
   image
     .command('pull <image>')
-    .description('fetch an image to this host; nodes fetch those of their tasks by themselves')
-    .option('--platform <platform>', 'such as linux/amd64')
-    .option('-q, --quiet', 'no progress')
+    .description('pull an image to this host (nodes pull the images of their tasks automatically)')
+    .option('--platform <platform>', 'platform to pull, such as linux/amd64')
+    .option('-q, --quiet', 'suppress progress output')
     .action(
       action<{ platform?: string; quiet?: boolean }>(async ({ connection, options, args }) => {
         const [name = ''] = args;

@@ -21,13 +21,13 @@ export function registerExec(program: Command): void {
   program
     .command('exec <task> [command...]')
     .description(
-      'run a command (or a shell) inside a running task, on any node; a service name takes its first task',
+      'run a command or a shell in a running task on any node; a service name selects its first task',
     )
-    .option('-i, --interactive', 'pass standard input on')
-    .option('-t, --tty', 'with a terminal')
-    .option('-u, --user <name>', 'as this user')
-    .option('-w, --workdir <path>', 'in this folder')
-    .option('-e, --env <name=value>', 'environment variable', collect)
+    .option('-i, --interactive', 'keep stdin open')
+    .option('-t, --tty', 'allocate a pseudo-TTY')
+    .option('-u, --user <name>', 'user name or UID, with an optional :group')
+    .option('-w, --workdir <path>', 'working directory in the container')
+    .option('-e, --env <name=value>', 'set an environment variable (repeatable)', collect)
     .action(
       action<ExecOptions>(async ({ connection, options, args }) => {
         const [name = '', ...command] = args;
@@ -107,7 +107,7 @@ function execute(connection: Connection, taskId: string, options: Execution): Pr
       }
     });
     socket.on('error', (error) =>
-      reject(new SwarmError('unavailable', `the connection to the task broke: ${error.message}`)),
+      reject(new SwarmError('unavailable', `lost the connection to the task: ${error.message}`)),
     );
     socket.on('close', () => resolve(exitCode));
   }).finally(() => {

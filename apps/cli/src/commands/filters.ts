@@ -9,7 +9,7 @@ import { pairOf } from './service/parse.ts';
 export function addFilterOption(command: Command, keys: readonly string[]): Command {
   return command.option(
     '--filter <filter>',
-    `only some: ${keys.map((key) => `${key}=`).join(', ')}`,
+    `filter by ${keys.join(', ')}, as key=value (repeatable)`,
     collect,
   );
 }
@@ -25,7 +25,7 @@ export function toQuery(
     if (value === undefined || !keys.includes(key)) {
       throw new SwarmError(
         'invalid_argument',
-        `--filter "${filter}": use ${keys.map((each) => `${each}=`).join(', ')}`,
+        `invalid --filter "${filter}"; use ${keys.map((each) => `${each}=`).join(', ')}`,
       );
     }
     query[key] = [...(query[key] ?? []), value];

@@ -21,7 +21,7 @@ export async function findTask(
     items.find((task) => `${task.serviceName}.${String(task.slot)}` === name) ??
     items.find(({ serviceName }) => serviceName === name);
   if (found === undefined) {
-    const hint = (await scaledAway(client, name)) ?? 'swarm service ps shows the tasks of a service';
+    const hint = (await scaledAway(client, name)) ?? '"swarm service ps" lists the tasks of a service';
     throw new SwarmError('not_found', `no ${isRunning ? 'running ' : ''}task "${name}"; ${hint}`);
   }
   return found;
@@ -33,7 +33,7 @@ async function scaledAway(client: Connection['client'], name: string): Promise<s
   const [, service, slot] = /^(.+)\.(\d+)$/.exec(name) ?? [];
   if (service === undefined) {
     return /^[a-z\d]{12,}$/.test(name)
-      ? `${removed}, and so does the task history limit; swarm service ps shows the remaining tasks`
+      ? `${removed}, and so does the task history limit; "swarm service ps" lists the remaining tasks`
       : undefined;
   }
   const { items } = await client.call('listServices', { query: { name: [service] } });

@@ -25,7 +25,7 @@ export async function printHostList(
   const query = options.node === undefined ? {} : { node: [...options.node] };
   const missing = await PRINTERS[noun](client, query, options, names);
   for (const { node, reason } of missing) {
-    note(`${node} is missing: ${reason}`);
+    note(`warning: node ${node} is not listed: ${reason}`);
   }
 }
 
@@ -39,8 +39,10 @@ type Printer = (
 const PRINTERS: Readonly<Record<HostNoun, Printer>> = {
   container: async (client, query, options) => {
     const { items, missing } = await client.call('listContainers', { query });
-    const header = ['ID', 'NAME', 'NODE', 'IMAGE', 'STATE', 'OF', 'CREATED'];
-    printList({ items, header, row: containerRow, id: ({ id }) => shortId(id) }, options);
+    const header = ['ID', 'NAME', 'NODE', 'IMAGE', 'STATE', 'OWNER', 'CREATED'];
+    // `Of` is the template field of 0.2.0.
+    const fields = (item: ContainerView): Record<string, string> => ({ Of: ownerOf(item) });
+    printList({ items, header, row: containerRow, id: ({ id }) => shortId(id), fields }, options);
     return missing;
   },
   image: async (client, query, options, names) => {
@@ -50,7 +52,7 @@ const PRINTERS: Readonly<Record<HostNoun, Printer>> = {
     const header = ['ID', 'REFERENCE', 'SIZE', 'NODES', 'SERVICES', 'REGISTRY', 'AMBIGUOUS'];
     printList({ items, header, row: imageRow, id: ({ id }) => shortDigest(id) }, options);
     for (const name of names.filter((each) => !items.some((image) => isCalled(image, each)))) {
-      note(`no node has ${name}`);
+      note(`image ${name} not found on any node`);
     }
     if (options.format === 'table' && options.quiet !== true) {
       tellAmbiguous(items).forEach(note);
@@ -59,16 +61,17 @@ const PRINTERS: Readonly<Record<HostNoun, Printer>> = {
   },
 };
 
+function ownerOf({ task, compose }: ContainerView): string {
+  if (task !== undefined) {
+    return `service ${task.serviceName}`;
+  }
+  return compose === undefined ? '' : `compose ${compose.project}`;
+}
+
 function containerRow(container: ContainerView): string[] {
-  const { id, name, node, image, state, exitCode, task, compose, createdAtMs } = container;
-  const owner =
-    task !== undefined
-      ? `service ${task.serviceName}`
-      : compose === undefined
-        ? ''
-        : `compose ${compose.project}`;
+  const { id, name, node, image, state, exitCode, createdAtMs } = container;
   const shown = state === 'exited' ? `exited (${String(exitCode)})` : state;
-  return [shortId(id), name, node, image, shown, owner, ago(createdAtMs, Date.now())];
+  return [shortId(id), name, node, image, shown, ownerOf(container), ago(createdAtMs, Date.now())];
 }
 
 function imageRow(image: ImageView): string[] {

@@ -13,7 +13,7 @@ export function parseHostRights(text: string): readonly HostRight[] {
     if (!right.success) {
       throw new SwarmError(
         'invalid_argument',
-        `"${word}" is not a right; write some of ${KNOWN} with commas between them, or all, or none`,
+        `unknown permission "${word}"; use all, none, or a comma-separated list of ${KNOWN}`,
       );
     }
     return right.data;

@@ -27,6 +27,6 @@ export function tellAmbiguous(images: readonly ImageView[]): string[] {
       return names.length === 0 ? [] : [{ id, names }];
     });
     const told = meant.map(({ id, names }) => `${shortDigest(id)} on ${names.join(', ')}`).join('; ');
-    return `${tag} means different images: ${told}. To have one everywhere: swarm image push --from NODE --all-nodes ${tag}`;
+    return `${tag} refers to different images: ${told}. To use one image on all nodes: swarm image push --from NODE --all-nodes ${tag}`;
   });
 }

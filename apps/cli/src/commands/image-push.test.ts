@@ -42,7 +42,7 @@ test('nodes are followed until each has the image; one that failed is named, and
     [{ ...b, error: { code: 'resource_exhausted', message: 'the disk is full' } }],
   );
   const { said, printed, code } = await run('--node', 'a', '--node', 'b', 'app:1');
-  expect(said).toBe('a has it\nb: 25%\nb does not have it: the disk is full\n');
+  expect(said).toBe('a: done\nb: 25%\nb: failed: the disk is full\n');
   expect([printed, code]).toEqual(['', 1]);
   expect(asked).toEqual([
     { image: 'app:1', from: '*', nodes: ['a', 'b'] },
@@ -65,7 +65,7 @@ const image = (id: string, node: string): ImageView => ({
 
 test('a tag with two meanings is told once, with whose is which', () => {
   expect(tellAmbiguous([image('aaaa', 'one'), image('bbbb', 'two')])).toEqual([
-    'app:1 means different images: aaaa on one; bbbb on two. To have one everywhere: swarm image push --from NODE --all-nodes app:1',
+    'app:1 refers to different images: aaaa on one; bbbb on two. To use one image on all nodes: swarm image push --from NODE --all-nodes app:1',
   ]);
 });
 

@@ -20,25 +20,26 @@ type Pull = ResponseOf<'pullImage'>['nodes'][number];
 export function registerImagePush(image: Command): void {
   image
     .command('push <image>')
-    .description(
-      'bring an image that is on a node to others, without a registry (to send it to one: docker push)',
+    .description('copy an image from one node to other nodes (to push to a registry, use "docker push")')
+    .option('--node <name>', 'target node (repeatable)', collect)
+    .option('--all-nodes', 'copy to all nodes')
+    .option(
+      '--from <node>',
+      'source node; required if the name refers to different images on different nodes',
     )
-    .option('--node <name>', 'to this node (repeatable)', collect)
-    .option('--all-nodes', 'to every node')
-    .option('--from <name>', 'the node whose image is meant, where the name means different ones')
-    .option('-q, --quiet', 'no progress')
+    .option('-q, --quiet', 'suppress progress output')
     .action(
       action<PushOptions>(async ({ connection, options, args }) => {
         const [name = ''] = args;
         if ((options.node === undefined) === (options.allNodes !== true)) {
           throw new SwarmError(
             'invalid_argument',
-            `say which nodes get ${name}: --node NODE, or --all-nodes. To send it to a registry: docker push ${name}`,
+            `specify the target nodes for ${name} with either --node or --all-nodes. To push to a registry: docker push ${name}`,
           );
         }
         const failed = await bring(connection.client, name, options);
         if (failed.length > 0) {
-          failed.forEach(({ node, error }) => note(`${node} does not have it: ${error?.message ?? ''}`));
+          failed.forEach(({ node, error }) => note(`${node}: failed: ${error?.message ?? ''}`));
           process.exitCode = 1;
           return;
         }
@@ -59,7 +60,7 @@ async function bring(client: Client, image: string, options: PushOptions): Promi
       failed.push(...nodes.filter(({ error }) => error !== undefined));
       nodes
         .filter(({ isDone, error }) => isDone && error === undefined)
-        .forEach(({ node }) => line.end(`${node} has it`));
+        .forEach(({ node }) => line.end(`${node}: done`));
       const going = nodes.filter(({ isDone }) => !isDone);
       if (going.length === 0) {
         return failed;

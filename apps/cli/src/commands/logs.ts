@@ -28,13 +28,13 @@ interface LogsOptions {
 /** `logs <name>` below a noun: of a service or a whole stack; by itself also of a task. */
 export function registerLogs(parent: Command, kind: 'service' | 'stack' | 'any'): void {
   parent
-    .command('logs <name>')
-    .description(kind === 'any' ? 'logs of a service or task' : `logs of all tasks of a ${kind}`)
-    .option('-f, --follow', 'stay and print what comes')
-    .option('-n, --tail <lines>', 'begin with this many lines per task (default: all)')
-    .option('--since <time>', 'lines after a time (2026-01-31T10:00:00Z) or of the last 10m')
-    .option('-t, --timestamps', 'show the time of each line')
-    .option('--raw', 'lines as they are, without the task in front')
+    .command(`logs <${kind === 'any' ? 'service-or-task' : kind}>`)
+    .description(`show the logs of a ${kind === 'any' ? 'service or task' : kind}`)
+    .option('-f, --follow', 'follow the log output')
+    .option('-n, --tail <lines>', 'number of most recent lines to show per task (default: all)')
+    .option('--since <time>', 'show logs since a timestamp (2026-01-31T10:00:00Z) or for a duration (10m)')
+    .option('-t, --timestamps', 'show timestamps')
+    .option('--raw', 'do not prefix lines with the task name')
     .action(
       action<LogsOptions>(async ({ connection, options, args }) => {
         const [name = ''] = args;
@@ -75,7 +75,7 @@ function parseSince(text: string): number {
   if (Number.isNaN(time)) {
     throw new SwarmError(
       'invalid_argument',
-      `--since "${text}" is neither a duration such as 10m nor a time`,
+      `invalid --since "${text}"; use a duration such as 10m, or a timestamp such as 2026-01-31T10:00:00Z`,
     );
   }
   return Math.max(0, Math.round(time));
@@ -113,12 +113,12 @@ function streamLogs(connection: Connection, start: StartFrame, options: LogsOpti
       reject(
         new SwarmError(
           response.statusCode === 503 ? 'unavailable' : 'failed_precondition',
-          `the manager refused the log stream (${String(response.statusCode)})`,
+          `the manager rejected the log request (HTTP ${String(response.statusCode)})`,
         ),
       );
     });
     socket.on('error', (error) =>
-      reject(new SwarmError('unavailable', `the log stream broke: ${error.message}`)),
+      reject(new SwarmError('unavailable', `the log stream failed: ${error.message}`)),
     );
     socket.on('close', () => resolve());
   }).finally(() => process.off('SIGINT', stop));

@@ -37,22 +37,28 @@ interface CreateOptions extends WantedShape {
 export function registerMachineCreate(machine: Command): void {
   machine
     .command('create [name]')
-    .description('make a machine, start it, and let docker and swarm use it')
-    .option('--cpus <cpus>', 'its processors (default: half of this computer, up to 4)')
-    .option('--memory <bytes>', 'its memory, such as 4g (default: a quarter of this computer, 2g to 8g)')
-    .option('--disk <bytes>', 'how large its disk can grow (default: 60g)')
+    .description('create and start a machine, and make it the current context of docker and swarm')
+    .option('--cpus <cpus>', "number of CPUs (default: half of this computer's CPUs, at most 4)")
+    .option(
+      '--memory <bytes>',
+      "memory size, such as 4g (default: a quarter of this computer's memory, from 2g to 8g)",
+    )
+    .option('--disk <bytes>', 'maximum disk size (default: 60g)')
     .option(
       '--share <path>',
-      'folder that containers can mount by its own path, :ro to read only; none for none (default: your home)',
+      'directory to share with the machine at the same path; append :ro for read-only, or use "none" (repeatable; default: your home directory)',
       collect,
     )
     .option(
       '--listen <ip>',
-      'where published ports answer on this computer; 0.0.0.0 is for everybody near you',
+      'local address for published ports; 0.0.0.0 exposes them to your network',
       '127.0.0.1',
     )
-    .option('--image <file>', 'image that npm run package -- --only machine made (default: the newest found)')
-    .option('--no-use', 'leave docker and swarm with the contexts that they use')
+    .option(
+      '--image <file>',
+      'machine image, built by "npm run package -- --only machine" (default: the newest one found)',
+    )
+    .option('--no-use', 'do not change the current context of docker and swarm')
     .action(async (name: string | undefined, options: CreateOptions) => {
       await createMachine(name ?? DEFAULT_MACHINE, options);
     });
@@ -66,7 +72,7 @@ async function createMachine(name: string, options: CreateOptions): Promise<void
   if (!isSharing && options.share !== undefined && options.share[0] !== 'none') {
     throw new SwarmError(
       'unimplemented',
-      '--share: qemu shares no folders on Windows; copy files with docker cp, or build them into images',
+      '--share is not supported on Windows, where QEMU cannot share directories; use "docker cp", or add the files to an image',
     );
   }
   const folders = isSharing ? sharedFolders(options.share, homedir()) : [];
@@ -80,7 +86,7 @@ async function createMachine(name: string, options: CreateOptions): Promise<void
   makeMachineFolder(name);
   const interruption = new AbortController();
   const interrupt = (): void => {
-    interruption.abort(new SwarmError('cancelled', `machine "${name}" was not made`));
+    interruption.abort(new SwarmError('cancelled', `creation of machine "${name}" was cancelled`));
   };
   process.once('SIGINT', interrupt).once('SIGTERM', interrupt);
   const record: MachineRecord = {
@@ -95,7 +101,7 @@ async function createMachine(name: string, options: CreateOptions): Promise<void
   try {
     await withTime(
       (time) => {
-        progress.show(`Unpacking the disk of ${name} (${time})`);
+        progress.show(`Extracting the disk image of ${name} (${time})`);
       },
       () =>
         unpackImage({
@@ -146,14 +152,14 @@ export async function startAndUse(
   const connection = connect({ kind: 'socket', socketPath: machineSockets(name).skep });
   let consolePath = '';
   if (options.isNew === true) {
-    progress.show(`Making ${name} a swarm`);
+    progress.show(`Initializing the cluster on ${name}`);
     await beginSwarm(connection);
     const { token } = await connection.client.call('createSetupToken', {});
     consolePath = `/setup#token=${token}`;
   }
   progress.clear();
   const isDocker = options.isUsed && useContexts(name);
-  print(`Machine "${name}" runs with ${ACCELERATOR_NAMES[choice.accelerator]}.`);
+  print(`Machine "${name}" is running (${ACCELERATOR_NAMES[choice.accelerator]}).`);
   sayHowToGoOn(name, { ...options, isDocker, consoleUrl: `${consoleOf(status)}${consolePath}` });
 }
 
@@ -181,12 +187,12 @@ function sayHowToGoOn(
   told: { readonly isUsed: boolean; readonly isDocker: boolean; readonly consoleUrl: string },
 ): void {
   if (!told.isUsed) {
-    print(`For one shell: eval "$(swarm machine env ${name})"`);
+    print(`To use it in this shell: eval "$(swarm machine env ${name})"`);
   } else if (told.isDocker) {
-    print('docker and swarm use it now: try docker ps, or swarm node ls.');
+    print('It is now the current context of docker and swarm. Try "docker ps" or "swarm node ls".');
   } else {
     print(
-      'swarm uses it now: try swarm node ls. The docker command is not installed; any client of it works too:',
+      'It is now the current context of swarm. Try "swarm node ls". The docker CLI is not installed; to connect another Docker client, run:',
     );
     print(`eval "$(swarm machine env ${name})"`);
   }
@@ -194,7 +200,7 @@ function sayHowToGoOn(
   const host = process.env['DOCKER_HOST'] ?? process.env['DOCKER_CONTEXT'];
   if (told.isDocker && host !== undefined) {
     note(
-      `DOCKER_HOST or DOCKER_CONTEXT is set in this shell to ${host}, which wins over docker's context: unset it.`,
+      `DOCKER_HOST or DOCKER_CONTEXT is set to ${host} in this shell and overrides the docker context. Unset it to use the machine.`,
     );
   }
 }

@@ -36,27 +36,25 @@ import { registerMachineCreate, startAndUse } from './machine-create.ts';
 
 /** `swarm machine ...`: a small Linux machine with Skep in it, on a laptop. */
 export function registerMachine(program: Command): void {
-  const machine = program
-    .command('machine')
-    .description('machines: Skep in a small virtual machine of this computer');
+  const machine = program.command('machine').description('manage local virtual machines that run Skep');
   registerMachineCreate(machine);
   machine
     .command('start [name]')
-    .description('switch a machine on; everything that ran in it runs again')
-    .option('--no-use', 'leave docker and swarm with the contexts that they use')
+    .description('start a machine and its workloads')
+    .option('--no-use', 'do not change the current context of docker and swarm')
     .action(async (given: string | undefined, { use }: { use: boolean }) => {
       const name = nameOf(given);
       requireRecord(name);
       if (readStatus(name)?.phase === 'running') {
-        note(`Machine "${name}" runs already.`);
+        note(`Machine "${name}" is already running.`);
         return;
       }
       await startAndUse(name, { isUsed: use });
     });
   machine
     .command('stop [name]')
-    .description('switch a machine off; what is on its disk stays')
-    .option('-f, --force', 'cut its power, when it does not answer')
+    .description('stop a machine and keep its disk')
+    .option('-f, --force', 'power off immediately, without a clean shutdown')
     .action(async (given: string | undefined, { force = false }: { force?: boolean }) => {
       const name = nameOf(given);
       requireRecord(name);
@@ -67,7 +65,7 @@ export function registerMachine(program: Command): void {
       if (ran) {
         print(name);
       } else {
-        note(`Machine "${name}" was off.`);
+        note(`Machine "${name}" is already stopped.`);
       }
     });
   registerSsh(machine);
@@ -76,7 +74,7 @@ export function registerMachine(program: Command): void {
   registerRm(machine);
   machine
     .command('keep <name> <accelerator>', { hidden: true })
-    .description('run a machine: what start leaves in the background')
+    .description('run the background process of a machine (used by "machine start")')
     .action((name: string, accelerator: string) => keepMachine(name, accelerator as Accelerator));
 }
 
@@ -93,7 +91,7 @@ function requireRunning(name: string): MachineStatus {
   if (status?.phase !== 'running') {
     throw new SwarmError(
       'failed_precondition',
-      `machine "${name}" is off: start it with swarm machine start ${name}`,
+      `machine "${name}" is not running; start it with "swarm machine start ${name}"`,
     );
   }
   return status;
@@ -102,7 +100,7 @@ function requireRunning(name: string): MachineStatus {
 function registerSsh(machine: Command): void {
   machine
     .command('ssh [name] [command...]')
-    .description('open a shell in a machine, or run a command there')
+    .description('open a shell or run a command in a machine')
     .passThroughOptions()
     .action(async (first: string | undefined, rest: readonly string[]) => {
       const isNamed = first !== undefined && readRecord(first) !== undefined;
@@ -115,7 +113,7 @@ function registerSsh(machine: Command): void {
       process.exitCode = await new Promise<number>((resolve, reject) => {
         ssh.on('error', ({ message }) => {
           reject(
-            new SwarmError('failed_precondition', `ssh does not run: ${message}; install OpenSSH's client`),
+            new SwarmError('failed_precondition', `cannot run ssh: ${message}; install the OpenSSH client`),
           );
         });
         ssh.on('close', (code) => {
@@ -128,9 +126,9 @@ function registerSsh(machine: Command): void {
 function registerEnv(machine: Command): void {
   machine
     .command('env [name]')
-    .description('print what makes docker and swarm of one shell go to a machine')
-    .option(`--shell <${SHELLS.join('|')}>`, 'for this shell (default: yours)')
-    .option('-u, --unset', 'print what takes it back')
+    .description('print the shell commands that point docker and swarm at a machine')
+    .option(`--shell <${SHELLS.join('|')}>`, 'shell syntax (default: detected)')
+    .option('-u, --unset', 'print the commands that unset the variables')
     .action((given: string | undefined, options: { shell?: Shell; unset?: boolean }) => {
       const name = nameOf(given);
       requireRecord(name);
@@ -165,7 +163,7 @@ interface Row {
 
 function registerLs(machine: Command): void {
   addListOptions(
-    machine.command('ls').description('list machines, with the ports that they give'),
+    machine.command('ls').description('list machines and their published ports'),
     'names',
   ).action((options: ListOptions) => {
     const items = machineNames().map(rowOf);
@@ -180,11 +178,11 @@ function registerLs(machine: Command): void {
           record === undefined ? '' : formatBytes(record.memoryBytes),
           record === undefined ? '' : `${usedDisk(name)} of ${formatBytes(record.diskBytes)}`,
           record?.version ?? '',
-          (status?.published ?? [])
-            .map((port) => `${keyOf(port)}${port.problem === undefined ? '' : ' (not here)'}`)
-            .join(', '),
+          portsOf(status, 'not forwarded'),
         ],
         id: ({ name }) => name,
+        // Templates keep the text of 0.2.0.
+        fields: ({ status }) => ({ Ports: portsOf(status, 'not here') }),
       },
       options,
     );
@@ -195,6 +193,12 @@ function registerLs(machine: Command): void {
         .forEach(({ problem }) => problem !== undefined && note(problem));
     }
   });
+}
+
+function portsOf(status: MachineStatus | undefined, problemNote: string): string {
+  return (status?.published ?? [])
+    .map((port) => `${keyOf(port)}${port.problem === undefined ? '' : ` (${problemNote})`}`)
+    .join(', ');
 }
 
 function rowOf(name: string): Row {
@@ -217,8 +221,8 @@ function usedDisk(name: string): string {
 function registerRm(machine: Command): void {
   machine
     .command('rm <name...>')
-    .description('remove machines with everything in them: containers, images, volumes')
-    .option('-f, --force', 'without a question, and as they are: their power is cut')
+    .description('remove machines, with their containers, images and volumes')
+    .option('-f, --force', 'do not prompt for confirmation')
     .action(async (names: readonly string[], { force = false }: { force?: boolean }) => {
       for (const name of names) {
         if (!machineNames().includes(name)) {
@@ -245,7 +249,7 @@ async function askFirst(name: string): Promise<void> {
   if (!process.stdin.isTTY) {
     throw new SwarmError(
       'failed_precondition',
-      `everything in machine "${name}" would be lost: say that you want it with --force`,
+      `removing machine "${name}" deletes all its data; add --force to confirm`,
     );
   }
   const answer = await confirm({
@@ -253,6 +257,6 @@ async function askFirst(name: string): Promise<void> {
     initialValue: false,
   });
   if (isCancel(answer) || !answer) {
-    throw new SwarmError('cancelled', `machine "${name}" stays`);
+    throw new SwarmError('cancelled', `machine "${name}" was not removed`);
   }
 }

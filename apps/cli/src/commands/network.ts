@@ -23,19 +23,17 @@ interface CreateOptions {
 
 /** `swarm network ...` */
 export function registerNetwork(program: Command): void {
-  const network = program
-    .command('network')
-    .description('networks: services on one network find each other by name');
+  const network = program.command('network').description('manage overlay networks');
   network
     .command('create <name>')
     .description('create an overlay network')
-    .option('-d, --driver <name>', 'overlay, the driver of networks across hosts', 'overlay')
-    .option('--subnet <cidr>', 'address range (default: the next free one)', collect)
-    .option('--gateway <ip>', 'address kept for the hosts')
-    .option('--internal', 'no way out')
-    .option('--attachable', 'plain containers may join')
-    .option('-o, --opt <key=value>', 'driver option', collect)
-    .option('-l, --label <key=value>', 'label', collect)
+    .option('-d, --driver <name>', 'network driver; only overlay is supported', 'overlay')
+    .option('--subnet <cidr>', 'subnet in CIDR notation (repeatable; default: the next free subnet)', collect)
+    .option('--gateway <ip>', 'gateway address of the first subnet')
+    .option('--internal', 'restrict external access')
+    .option('--attachable', 'allow standalone containers to attach')
+    .option('-o, --opt <key=value>', 'set a driver option (repeatable)', collect)
+    .option('-l, --label <key=value>', 'set a label (repeatable)', collect)
     .action(
       action<CreateOptions>(async ({ connection, options, args }) => {
         const { item } = await connection.client.call('createNetwork', {
@@ -44,7 +42,7 @@ export function registerNetwork(program: Command): void {
         print(item.id);
       }),
     );
-  const ls = network.command('ls').description('list networks of the cluster');
+  const ls = network.command('ls').description('list the networks of the cluster');
   addListOptions(addFilterOption(ls, FILTERS)).action(
     action<ListOptions & { filter?: string[] }>(async ({ connection, options }) => {
       const query = toQuery(options.filter, FILTERS);
@@ -66,7 +64,9 @@ export function registerNetwork(program: Command): void {
       );
     }),
   );
-  addFormatOption(network.command('inspect <network...>').description('show networks whole')).action(
+  addFormatOption(
+    network.command('inspect <network...>').description('show detailed information on networks'),
+  ).action(
     action<ListOptions>(async ({ connection, options, args }) => {
       printObjects(
         await Promise.all(
@@ -78,7 +78,7 @@ export function registerNetwork(program: Command): void {
   );
   network
     .command('rm <network...>')
-    .description('remove networks that no service uses')
+    .description('remove networks that are not in use')
     .action(
       action(async ({ connection, args }) => {
         for (const name of args) {
@@ -94,7 +94,7 @@ export function toSpec(name: string, options: CreateOptions): NetworkSpec {
   if (options.driver !== 'overlay') {
     throw new SwarmError(
       'invalid_argument',
-      `--driver ${options.driver}: networks of the cluster have the driver overlay; make one of this host alone with docker network create`,
+      `--driver ${options.driver} is not supported: cluster networks use the overlay driver; create a local network with "docker network create"`,
     );
   }
   const configs = (options.subnet ?? []).map((subnet, index) => ({

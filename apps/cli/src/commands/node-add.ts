@@ -32,14 +32,14 @@ export function registerNodeAdd(node: Command): void {
   addListOptions(
     node
       .command('add <ssh://user@host...>')
-      .description('install Skep on hosts by ssh, and make them nodes')
-      .option('--manager', 'make them managers')
-      .option('--label <key=value>', 'give them a label', collect)
-      .option('--availability <active|pause|drain>', 'whether they get tasks (default: active)')
-      .option('--advertise-addr <ip-or-interface>', 'address other hosts reach them by')
-      .option('-i, --identity <file>', 'private key for ssh (default: as ssh is configured)')
-      .option('--package <file>', '.deb or tarball to install (default: the installation of this command)')
-      .option('--start-command <command>', 'what starts swarmd there, on hosts without systemd'),
+      .description('install Skep on hosts over SSH and join them to the cluster')
+      .option('--manager', 'join as managers')
+      .option('--label <key=value>', 'set a node label (repeatable)', collect)
+      .option('--availability <active|pause|drain>', 'availability of the nodes (default: active)')
+      .option('--advertise-addr <ip-or-interface>', 'address to advertise to other nodes')
+      .option('-i, --identity <file>', 'SSH private key (default: from your SSH configuration)')
+      .option('--package <file>', '.deb or tarball to install (default: a copy of the local installation)')
+      .option('--start-command <command>', 'command that starts swarmd on hosts without systemd'),
   ).action(
     action<AddOptions>(async ({ connection, options, args }) => {
       const addresses = args.map(parseSshAddress);
@@ -47,7 +47,7 @@ export function registerNodeAdd(node: Command): void {
       if (addresses.length > 1 && advertiseAddr !== undefined && /^[\d.]+$|:/.test(advertiseAddr)) {
         throw new SwarmError(
           'invalid_argument',
-          `--advertise-addr ${advertiseAddr} can be one host's only; name the interface, such as eth0, or add one at a time`,
+          `--advertise-addr ${advertiseAddr} cannot apply to several hosts; use an interface name such as eth0, or add one host at a time`,
         );
       }
       const { added, failures } = await addHosts(connection, addresses, options);
@@ -66,7 +66,7 @@ export function registerNodeAdd(node: Command): void {
   );
   node
     .command('join-by-request', { hidden: true })
-    .description('join this host to a cluster as standard input says: what node add runs there')
+    .description('join a cluster with the request on stdin (used by "node add")')
     .action(
       action(async ({ connection }) => {
         // As a body, so that the token stands in no command line.

@@ -61,11 +61,11 @@ export async function warnOfManagers(
   const { items } = await connection.client.call('listNodes', { query: { role: 'manager' } });
   if (items.length === 2) {
     say(
-      'Warning: with two managers the loss of either stops every change. Promote a third, or demote one: swarm node promote|demote',
+      'Warning: a cluster with 2 managers loses quorum if either fails. Promote a third or demote one: swarm node promote|demote',
     );
   } else if (items.length % 2 === 0) {
     say(
-      `Warning: ${String(items.length)} managers bear the loss of no more than ${String(items.length - 1)} do; an odd number is better.`,
+      `Warning: ${String(items.length)} managers tolerate no more failures than ${String(items.length - 1)}. Use an odd number of managers.`,
     );
   }
 }

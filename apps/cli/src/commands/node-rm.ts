@@ -23,14 +23,14 @@ interface RemoveOptions {
 export function registerNodeRm(node: Command): void {
   node
     .command('rm <node...>')
-    .description('remove nodes that are down, or with --uninstall any node, and Skep from its host')
-    .option('-f, --force', 'remove them whatever their state')
+    .description('remove nodes that are down; with --uninstall, remove any node and uninstall Skep')
+    .option('-f, --force', 'remove the nodes in any state')
     .option(
       '--uninstall',
-      'move the tasks away, leave the swarm, and uninstall Skep by ssh; after a node may stand ssh://user@host',
+      'drain the node, remove it and uninstall Skep over SSH; an ssh://user@host argument after a node sets its address',
     )
-    .option('--purge', 'with --uninstall: delete all data there too, volumes included')
-    .option('-i, --identity <file>', 'with --uninstall: private key for ssh')
+    .option('--purge', 'with --uninstall: also delete all Skep data on the host, including volumes')
+    .option('-i, --identity <file>', 'with --uninstall: SSH private key')
     .option('-y, --yes', 'do not prompt when services have data on the node')
     .action(
       action<RemoveOptions>(async ({ connection, options, args }) => {
@@ -44,7 +44,7 @@ export function registerNodeRm(node: Command): void {
         if (word !== undefined) {
           throw new SwarmError(
             'invalid_argument',
-            `${word} needs --uninstall, which removes Skep from the host`,
+            `${word} requires --uninstall, which removes Skep from the host`,
           );
         }
         for (const name of args) {

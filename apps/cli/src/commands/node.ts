@@ -35,16 +35,18 @@ interface DrainOptions extends WaitFlags {
   readonly yes?: boolean;
 }
 
-const YES = 'do not prompt when services have data on a node that is drained';
+const YES = 'do not prompt when services have data on a drained node';
 
 /** `swarm node ...` */
 export function registerNode(program: Command): void {
-  const node = program.command('node').description('nodes: the hosts of the cluster');
+  const node = program.command('node').description('manage nodes');
   registerLs(node);
   registerUpdate(node);
   registerDrain(node);
   addFormatOption(
-    node.command('inspect <node...>').description('show nodes whole; self is the node that answers'),
+    node
+      .command('inspect <node...>')
+      .description('show detailed information on nodes ("self" is the connected manager)'),
   ).action(
     action<ListOptions>(async ({ connection, options, args }) => {
       const found = args.map((name) => connection.client.call('getNode', { params: { node: name } }));
@@ -59,8 +61,8 @@ export function registerNode(program: Command): void {
     ),
   );
   for (const [verb, operation, description] of [
-    ['promote', 'promoteNode', 'make workers managers'],
-    ['demote', 'demoteNode', 'make managers workers'],
+    ['promote', 'promoteNode', 'promote workers to managers'],
+    ['demote', 'demoteNode', 'demote managers to workers'],
   ] as const) {
     node
       .command(`${verb} <node...>`)
@@ -98,11 +100,14 @@ function registerLs(node: Command): void {
 function registerUpdate(node: Command): void {
   node
     .command('update <node>')
-    .description('change labels, availability or role of a node')
-    .option('--availability <active|pause|drain>', 'pause: no new tasks; drain: move tasks away')
-    .option('--role <worker|manager>', 'what the node is to be')
-    .option('--label-add <key=value>', 'add or change a label', collect)
-    .option('--label-rm <key>', 'remove a label', collect)
+    .description('update the labels, availability or role of a node')
+    .option(
+      '--availability <active|pause|drain>',
+      'availability: pause accepts no new tasks, drain also reschedules running tasks',
+    )
+    .option('--role <worker|manager>', 'role of the node')
+    .option('--label-add <key=value>', 'add or update a label (repeatable)', collect)
+    .option('--label-rm <key>', 'remove a label (repeatable)', collect)
     .option('-y, --yes', YES)
     .action(
       action<UpdateOptions>(async ({ connection, options, args }) => {
@@ -134,24 +139,24 @@ function registerUpdate(node: Command): void {
 function registerDrain(node: Command): void {
   const drain = node
     .command('drain <node...>')
-    .description('move the tasks of nodes elsewhere, and give them no new ones')
+    .description('move tasks off nodes and stop scheduling new tasks on them')
     .option('--move-volumes', 'move the volumes of their services first')
-    .option('--to <name>', 'with --move-volumes: target node (default: chosen by the scheduler)')
+    .option('--to <node>', 'with --move-volumes: target node (default: chosen by the scheduler)')
     .option('--replace', 'with --move-volumes: overwrite unused copies on the target node')
     .option('-y, --yes', YES);
-  addWaitFlags(drain, 'until their tasks have ended').action(
+  addWaitFlags(drain, 'for the tasks to stop').action(
     action<DrainOptions>(async ({ connection, options, args }) => {
       await (options.moveVolumes === true ? drainWithVolumes : drainTasks)(connection, args, options);
       const tasks = async () =>
         (await connection.client.call('listTasks', { query: { node: [...args], limit: 10_000 } })).items;
       await untilEnded(connection, { what: args.join(', '), tasks }, options);
-      args.forEach((name) => print(`${name} ${options.detach === true ? 'drains' : 'drained'}`));
+      args.forEach((name) => print(`${name} ${options.detach === true ? 'draining' : 'drained'}`));
       await warnOfHomeless(connection);
     }),
   );
   node
     .command('activate <node...>')
-    .description('give nodes tasks again, after drain or pause')
+    .description('resume scheduling on drained or paused nodes')
     .action(
       action(async ({ connection, args }) => {
         for (const name of args) {
@@ -191,7 +196,10 @@ async function drainWithVolumes(
   const { client } = connection;
   const { to, replace } = options;
   if (to !== undefined && names.includes(to)) {
-    throw new SwarmError('invalid_argument', `--to ${to}: this node is to be drained`);
+    throw new SwarmError(
+      'invalid_argument',
+      `--to ${to}: the target node cannot be one of the drained nodes`,
+    );
   }
   await requirePlacements(client);
   for (const node of names) {
@@ -210,6 +218,8 @@ async function warnOfHomeless({ client }: Connection): Promise<void> {
   const reason = reasonOf(items);
   if (reason !== undefined) {
     const text = tell(reason, { reader: terminalReader(Date.now()) });
-    note(`Warning: ${String(items.length)} tasks find no other node: ${text}`);
+    note(
+      `Warning: ${String(items.length)} ${items.length === 1 ? 'task' : 'tasks'} cannot be scheduled on another node: ${text}`,
+    );
   }
 }

@@ -7,20 +7,20 @@ const mail = { smtp: 'mail.example.com', from: 'skep@example.com', to: ['ops@exa
 test('a webhook is told of warnings, in the language of the terminal, unless flags say else', () => {
   const url = 'https://hooks.example.com/x';
   expect(toChannel({ webhook: 'slack' }, { url }, 'fr')).toEqual({
-    place: { type: 'webhook', form: 'slack', url },
-    least: 'warning',
+    destination: { type: 'webhook', format: 'slack', url },
+    minSeverity: 'warning',
     language: 'fr',
   });
   const chosen = {
     webhook: 'json',
-    least: 'error',
+    minSeverity: 'error',
     language: 'en',
-    about: ['node'],
+    kind: ['node'],
     stack: ['shop'],
   } as const;
   expect(toChannel(chosen, {}, 'fr')).toEqual({
-    place: { type: 'webhook', form: 'json' },
-    least: 'error',
+    destination: { type: 'webhook', format: 'json' },
+    minSeverity: 'error',
     language: 'en',
     kinds: ['node'],
     stacks: ['shop'],
@@ -36,15 +36,15 @@ test.each([
   ],
   [{ smtp: 'fd00::1' }, { host: 'fd00::1', port: 587 }],
   [{ smtp: '[fd00::1]:25' }, { host: 'fd00::1', port: 25 }],
-] as const)('a mail server with %j', (options, place) => {
-  expect(toChannel({ ...mail, ...options }, {}, 'en').place).toMatchObject(place);
+] as const)('a mail server with %j', (options, destination) => {
+  expect(toChannel({ ...mail, ...options }, {}, 'en').destination).toMatchObject(destination);
 });
 
 test.each([
   [{}, /--webhook, or --smtp/],
   [{ ...mail, webhook: 'json' }, /--webhook, or --smtp/],
   [{ smtp: 'mail.example.com' }, /--from and --to/],
-  [{ ...mail, smtp: 'mail.example.com:smtp' }, /--smtp: "mail.example.com:smtp" is not an address/],
+  [{ ...mail, smtp: 'mail.example.com:smtp' }, /--smtp: "mail.example.com:smtp" is not a valid address/],
 ] as const)('%j is refused', (options, message) => {
   expect(() => toChannel(options, {}, 'en')).toThrow(message);
 });

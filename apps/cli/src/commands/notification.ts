@@ -12,31 +12,31 @@ import { askSecret } from '../secret-input.ts';
 import { terminalLanguage } from '../terminal-reader.ts';
 
 type Body = BodyOf<'putNotificationChannel'>;
-type Place = Body['place'];
-type Form = Extract<Place, { type: 'webhook' }>['form'];
+type Place = Body['destination'];
+type Form = Extract<Place, { type: 'webhook' }>['format'];
 type Security = Extract<Place, { type: 'email' }>['security'];
 
 export interface ChannelOptions {
   readonly webhook?: Form;
   readonly urlFile?: string;
-  readonly signWithFile?: string;
+  readonly signingKeyFile?: string;
   readonly smtp?: string;
   readonly security?: Security;
   readonly username?: string;
   readonly passwordFile?: string;
   readonly from?: string;
   readonly to?: readonly string[];
-  readonly trust?: string;
-  readonly least?: Body['least'];
+  readonly caFile?: string;
+  readonly minSeverity?: Body['minSeverity'];
   readonly language?: Body['language'];
-  readonly about?: readonly string[];
+  readonly kind?: readonly string[];
   readonly stack?: readonly string[];
 }
 
 /** Secrets of a channel: from files, or typed. */
 export interface ChannelSecrets {
   readonly url?: string | undefined;
-  readonly signWith?: string | undefined;
+  readonly signingKey?: string | undefined;
   readonly password?: string | undefined;
   readonly caPem?: string | undefined;
 }
@@ -47,10 +47,10 @@ const PORTS: Readonly<Record<Security, number>> = { tls: 465, starttls: 587, non
 export function registerNotification(program: Command): void {
   const noun = program
     .command('notification')
-    .description('notifications: webhooks and mail addresses that are told what happens in the cluster');
+    .description('manage notification channels (webhooks and email)');
   registerSet(noun);
   addListOptions(
-    noun.command('ls').description('list channels, and whether messages arrive'),
+    noun.command('ls').description('list notification channels and their delivery status'),
     'names',
   ).action(
     action<ListOptions>(async ({ connection, options }) => {
@@ -59,15 +59,22 @@ export function registerNotification(program: Command): void {
       printList<NotificationChannelView>(
         {
           items,
-          header: ['NAME', 'TO', 'FROM', 'SENT', 'STATE'],
+          header: ['NAME', 'DESTINATION', 'MIN SEVERITY', 'LAST SENT', 'STATUS'],
           row: (item) => [
             item.name,
             placeTitle(item),
-            item.least,
+            item.minSeverity,
             ago(item.sentAtMs, nowMs),
-            item.error ?? (item.waiting > 0 ? `${String(item.waiting)} waiting` : 'well'),
+            statusOf(item, 'ok'),
           ],
           id: ({ name }) => name,
+          // Template fields of 0.2.0.
+          fields: (item) => ({
+            To: placeTitle(item),
+            From: item.minSeverity,
+            Sent: ago(item.sentAtMs, nowMs),
+            State: statusOf(item, 'well'),
+          }),
         },
         options,
       );
@@ -75,16 +82,16 @@ export function registerNotification(program: Command): void {
   );
   noun
     .command('test <channel>')
-    .description('send one message now; says what went wrong when it does not arrive')
+    .description('send a test message to a notification channel')
     .action(
       action(async ({ connection, args: [channel = ''] }) => {
         const { item } = await connection.client.call('testNotificationChannel', { params: { channel } });
-        print(`A message was sent to ${placeTitle(item)}.`);
+        print(`Test message sent to ${placeTitle(item)}.`);
       }),
     );
   noun
     .command('rm <channel...>')
-    .description('tell channels nothing more')
+    .description('remove notification channels')
     .action(
       action(async ({ connection, args }) => {
         for (const channel of args) {
@@ -95,35 +102,46 @@ export function registerNotification(program: Command): void {
     );
 }
 
-function placeTitle({ place }: NotificationChannelView): string {
-  return place.type === 'webhook' ? `${place.form} webhook at ${place.host}` : place.to.join(', ');
+function statusOf({ error, waiting }: NotificationChannelView, healthy: string): string {
+  return error ?? (waiting > 0 ? `${String(waiting)} waiting` : healthy);
+}
+
+function placeTitle({ destination }: NotificationChannelView): string {
+  return destination.type === 'webhook'
+    ? `${destination.format} webhook at ${destination.host}`
+    : destination.to.join(', ');
 }
 
 function registerSet(noun: Command): void {
   noun
     .command('set <channel>')
     .description(
-      'tell a webhook or mail addresses what happens; the address of a webhook and the password of a mail server are ' +
-        'asked for, or read from standard input',
+      'create or replace a notification channel (prompts for the webhook URL or SMTP password, or reads it from stdin)',
     )
-    .option('--webhook <json|slack|discord>', 'form of the messages; Mattermost takes those of Slack')
-    .option('--url-file <file>', 'where the address of the webhook is')
-    .option('--sign-with-file <file>', 'key that signs what is sent to the webhook')
-    .option('--smtp <domain>', 'mail server, with its port if that is not the usual one')
-    .option('--security <tls|starttls|none>', 'of the mail server (default starttls)')
-    .option('--username <name>', 'account at the mail server')
-    .option('--password-file <file>', 'where its password is')
-    .option('--from <text>', 'who writes')
-    .option('--to <text>', 'who is written to; may be given more than once', collect)
-    .option('--trust <file>', 'certificate of the authority that the server has its own from')
-    .option('--least <info|warning|error>', 'tell nothing less grave (default warning)')
-    .option('--language <en|fr>', 'of the messages (default: that of this terminal)')
     .option(
-      `--about <${NotificationKind.options.join('|')}>`,
-      'only about this kind; may be given more than once',
+      '--webhook <json|slack|discord>',
+      'send to a webhook in this message format (use slack for Mattermost)',
+    )
+    .option('--url-file <file>', 'read the webhook URL from a file')
+    .option('--signing-key-file <file>', 'sign webhook requests with the key in a file (HMAC-SHA256)')
+    .option(
+      '--smtp <host:port>',
+      'send email through this SMTP server (default port: 587 for starttls, 465 for tls, 25 for none)',
+    )
+    .option('--security <tls|starttls|none>', 'SMTP connection security (default: starttls)')
+    .option('--username <name>', 'SMTP username')
+    .option('--password-file <file>', 'read the SMTP password from a file')
+    .option('--from <email>', 'sender address')
+    .option('--to <email>', 'recipient address (repeatable)', collect)
+    .option('--ca-file <file>', 'CA certificate of the webhook or SMTP server')
+    .option('--min-severity <info|warning|error>', 'lowest severity to send (default: warning)')
+    .option('--language <en|fr>', 'language of the messages (default: from your locale)')
+    .option(
+      `--kind <${NotificationKind.options.join('|')}>`,
+      'send only alerts of this kind (repeatable)',
       collect,
     )
-    .option('--stack <name>', 'of services, only those of this stack; may be given more than once', collect)
+    .option('--stack <name>', 'send service alerts only for this stack (repeatable)', collect)
     .action(
       action<ChannelOptions>(async ({ connection, options, args: [channel = ''] }) => {
         const { items } = await connection.client.call('listNotificationChannels', {});
@@ -131,7 +149,7 @@ function registerSet(noun: Command): void {
         const secrets = await readSecrets(options, former);
         const body = toChannel(options, secrets, terminalLanguage());
         await connection.client.call('putNotificationChannel', { params: { channel }, body });
-        print(`${channel} is told what happens. Try it: swarm notification test ${channel}`);
+        print(`Notification channel ${channel} saved. Test it with: swarm notification test ${channel}`);
       }),
     );
 }
@@ -141,34 +159,37 @@ async function readSecrets(
   options: ChannelOptions,
   former: NotificationChannelView | undefined,
 ): Promise<ChannelSecrets> {
-  const { webhook, urlFile, signWithFile, smtp, username, passwordFile, trust } = options;
-  const isUrlWanted = webhook !== undefined && urlFile === undefined && former?.place.type !== 'webhook';
+  const { webhook, urlFile, signingKeyFile, smtp, username, passwordFile, caFile } = options;
+  const isUrlWanted =
+    webhook !== undefined && urlFile === undefined && former?.destination.type !== 'webhook';
   const isPasswordWanted =
     smtp !== undefined &&
     username !== undefined &&
     passwordFile === undefined &&
     !isSameAccount(options, former);
   return {
-    url: isUrlWanted ? await askSecret('Address of the webhook') : lineOf(urlFile),
-    signWith: lineOf(signWithFile),
-    password: isPasswordWanted ? await askSecret(`Password of ${username} at ${smtp}`) : lineOf(passwordFile),
-    caPem: trust === undefined ? undefined : textOf(trust),
+    url: isUrlWanted ? await askSecret('Webhook URL') : lineOf(urlFile),
+    signingKey: lineOf(signingKeyFile),
+    password: isPasswordWanted
+      ? await askSecret(`Password for ${username} at ${smtp}`)
+      : lineOf(passwordFile),
+    caPem: caFile === undefined ? undefined : textOf(caFile),
   };
 }
 
 /** Whether the channel has the password of this account already: managers give it to no other server. */
 function isSameAccount(
-  { smtp = '', security = 'starttls', username, trust }: ChannelOptions,
+  { smtp = '', security = 'starttls', username, caFile }: ChannelOptions,
   former: NotificationChannelView | undefined,
 ): boolean {
   const server = parseHostPort(smtp);
   return (
-    former?.place.type === 'email' &&
+    former?.destination.type === 'email' &&
     server.ok &&
-    former.place.host === server.value.host &&
-    former.place.port === (server.value.port ?? PORTS[security]) &&
-    former.place.username === username &&
-    former.place.caPem === (trust === undefined ? undefined : textOf(trust))
+    former.destination.host === server.value.host &&
+    former.destination.port === (server.value.port ?? PORTS[security]) &&
+    former.destination.username === username &&
+    former.destination.caPem === (caFile === undefined ? undefined : textOf(caFile))
   );
 }
 
@@ -176,7 +197,7 @@ function textOf(path: string): string {
   try {
     return readFileSync(path, 'utf8');
   } catch (error) {
-    throw new SwarmError('invalid_argument', `${path} cannot be read: ${errorMessage(error)}`, {
+    throw new SwarmError('invalid_argument', `cannot read ${path}: ${errorMessage(error)}`, {
       cause: error,
     });
   }
@@ -192,18 +213,27 @@ export function toChannel(
   secrets: ChannelSecrets,
   terminal: Body['language'],
 ): Body {
-  const { webhook, smtp, least = 'warning', language = terminal, about, stack } = options;
+  const { webhook, smtp, minSeverity = 'warning', language = terminal, kind, stack } = options;
   if ((webhook === undefined) === (smtp === undefined)) {
-    throw new SwarmError('invalid_argument', 'say who is told: --webhook, or --smtp with --from and --to');
+    throw new SwarmError(
+      'invalid_argument',
+      'specify exactly one destination: --webhook, or --smtp with --from and --to',
+    );
   }
-  const place = webhook === undefined ? toMailPlace(options, secrets) : toWebhook(webhook, secrets);
+  const destination = webhook === undefined ? toMailPlace(options, secrets) : toWebhook(webhook, secrets);
   // The flag takes no others.
-  const kinds = about as Body['kinds'];
-  return defined({ place, least, language, kinds, stacks: stack === undefined ? undefined : [...stack] });
+  const kinds = kind as Body['kinds'];
+  return defined({
+    destination,
+    minSeverity,
+    language,
+    kinds,
+    stacks: stack === undefined ? undefined : [...stack],
+  });
 }
 
-function toWebhook(form: Form, { url, signWith, caPem }: ChannelSecrets): Place {
-  return defined({ type: 'webhook' as const, form, url, signWith, caPem });
+function toWebhook(format: Form, { url, signingKey, caPem }: ChannelSecrets): Place {
+  return defined({ type: 'webhook' as const, format, url, signingKey, caPem });
 }
 
 function toMailPlace(
@@ -211,7 +241,7 @@ function toMailPlace(
   { password, caPem }: ChannelSecrets,
 ): Place {
   if (from === undefined || to === undefined) {
-    throw new SwarmError('invalid_argument', 'say who writes to whom: --from and --to');
+    throw new SwarmError('invalid_argument', '--smtp requires --from and --to');
   }
   const server = parseHostPort(smtp);
   if (!server.ok) {

@@ -22,13 +22,12 @@ interface PayloadItem {
 
 /** `swarm secret ...` and `swarm config ...`: the same verbs for both. */
 export function registerPayload(program: Command, kind: 'secret' | 'config'): void {
-  const what = kind === 'secret' ? 'secrets: values only tasks can read' : 'configs: files for tasks';
-  const noun = program.command(kind).description(what);
+  const noun = program.command(kind).description(`manage ${kind}s`);
   noun
     .command('create <name> [file]')
-    .description(`create a ${kind} from a file; - or nothing reads standard input`)
-    .option('-l, --label <key=value>', 'label', collect)
-    .option('--template-driver <golang|none>', 'fill the text in for each task, as a Go template')
+    .description(`create a ${kind} from a file, or from stdin if the file is - or omitted`)
+    .option('-l, --label <key=value>', 'set a label (repeatable)', collect)
+    .option('--template-driver <golang|none>', 'render the content as a Go template for each task')
     .action(
       action<{ label?: string[]; templateDriver?: 'golang' | 'none' }>(
         async ({ connection, options, args }) => {
@@ -81,8 +80,8 @@ function registerInspectAndRm(noun: Command, kind: 'secret' | 'config'): void {
     .command('inspect <name...>')
     .description(
       kind === 'secret'
-        ? 'show what is known of secrets; never their value'
-        : 'show configs whole, data in base64',
+        ? 'show detailed information on secrets, without their values'
+        : 'show detailed information on configs, with their data in base64',
     );
   addFormatOption(inspect).action(
     action<ListOptions>(async ({ connection: { client }, options, args }) => {
@@ -100,7 +99,7 @@ function registerInspectAndRm(noun: Command, kind: 'secret' | 'config'): void {
   );
   noun
     .command('rm <name...>')
-    .description(`remove ${kind}s that no service uses`)
+    .description(`remove ${kind}s that are not in use`)
     .action(
       action(async ({ connection: { client }, args }) => {
         for (const name of args) {

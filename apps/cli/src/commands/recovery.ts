@@ -30,15 +30,15 @@ export function registerRecovery(program: Command): void {
 function registerLock(program: Command): void {
   program
     .command('unlock-key')
-    .description('show the key that locked managers are unlocked with')
-    .option('-q, --quiet', 'only the key')
-    .option('--rotate', 'make a new key; managers that are down still need the old one')
+    .description('show or rotate the unlock key')
+    .option('-q, --quiet', 'print only the key')
+    .option('--rotate', 'generate a new key; managers that are down still require the old key')
     .action(
       action<{ quiet?: boolean; rotate?: boolean }>(async ({ connection, options }) => {
         if (options.rotate === true) {
           await connection.client.call('rotateUnlockKey', {});
           if (options.quiet !== true) {
-            print('The unlock key was replaced. Keep the old one until every manager has been up once.\n');
+            print('Unlock key rotated. Keep the old key until every manager has been online once.\n');
           }
         }
         await printUnlockKey(connection, options.quiet);
@@ -46,9 +46,7 @@ function registerLock(program: Command): void {
     );
   program
     .command('unlock')
-    .description(
-      'unlock the manager of this host, which was started locked; the key is asked for, or read from stdin',
-    )
+    .description('unlock the manager on this host (prompts for the key, or reads it from stdin)')
     .action(
       action(async ({ connection }) => {
         await connection.local('POST', '/local/v1/unlock', { key: await askSecret('Unlock key: ') });
@@ -61,14 +59,14 @@ export async function printUnlockKey(connection: Connection, isQuiet = false): P
   if (unlockKey === null) {
     throw new SwarmError(
       'failed_precondition',
-      'managers are not locked: there is no unlock key; turn the lock on with: swarm update --autolock=true',
+      'autolock is disabled, so no unlock key is set; enable it with "swarm update --autolock=true"',
     );
   }
   print(
     isQuiet
       ? unlockKey
-      : `To unlock a manager after it restarts, run on its host "swarm unlock" and give this key:\n\n    ${unlockKey}\n\n` +
-          'Keep it somewhere else: without it a locked manager cannot be started again.',
+      : `To unlock a manager after it restarts, run "swarm unlock" on its host and enter this key:\n\n    ${unlockKey}\n\n` +
+          'Store the key outside the cluster. Without it, a locked manager cannot start.',
   );
 }
 
@@ -76,12 +74,9 @@ function registerBackup(program: Command): void {
   const backup = program
     .command('backup <file>')
     .description(
-      'save the whole state of the cluster, secrets and keys too, and its history, in a file sealed with a passphrase',
+      'back up the cluster state, secrets, keys and history to an encrypted file, or manage scheduled backups',
     )
-    .option(
-      '--passphrase-file <file>',
-      'where the passphrase is; it is asked for, or read from stdin, without',
-    )
+    .option('--passphrase-file <file>', 'read the passphrase from a file (default: prompt, or read stdin)')
     .action(
       action<PassphraseOptions>(async ({ connection, options, args }) => {
         const [path = ''] = args;
@@ -91,14 +86,19 @@ function registerBackup(program: Command): void {
         });
         const file = Buffer.from(data, 'base64');
         if (createHash('sha256').update(file).digest('hex') !== sha256) {
-          throw new SwarmError('data_loss', 'the backup was damaged on its way; make it again');
+          throw new SwarmError(
+            'data_loss',
+            'the backup was corrupted in transit (checksum mismatch); run the command again',
+          );
         }
         try {
           writeFileSync(path, file, { mode: 0o600, flag: 'wx' });
         } catch (error) {
-          throw new SwarmError('failed_precondition', `${path} cannot be written: ${errorMessage(error)}`);
+          throw new SwarmError('failed_precondition', `cannot write ${path}: ${errorMessage(error)}`);
         }
-        print(`Saved the state of index ${String(rev)} in ${path} (${String(sizeBytes)} bytes).`);
+        print(
+          `Saved the cluster state at Raft index ${String(rev)} to ${path} (${String(sizeBytes)} bytes).`,
+        );
         if (history !== undefined) {
           print(`History: ${describeHistory(history)}.`);
         }
@@ -107,14 +107,11 @@ function registerBackup(program: Command): void {
   registerScheduledBackups(backup);
   program
     .command('restore <file>')
-    .description('begin the cluster of a backup anew, with this host as its only manager')
-    .option(
-      '--passphrase-file <file>',
-      'where the passphrase is; it is asked for, or read from stdin, without',
-    )
-    .requiredOption('--advertise-addr <ip>', 'address other hosts reach this one by')
-    .option('--listen-addr <ip:port>', 'where the manager port listens (default 0.0.0.0:2377)')
-    .option('--data-path-addr <ip>', 'address for traffic between containers, when it is another')
+    .description('restore a cluster from a backup, with this host as its only manager')
+    .option('--passphrase-file <file>', 'read the passphrase from a file (default: prompt, or read stdin)')
+    .requiredOption('--advertise-addr <ip>', 'address to advertise to other nodes')
+    .option('--listen-addr <ip:port>', 'listen address for cluster traffic (default: 0.0.0.0:2377)')
+    .option('--data-path-addr <ip>', 'address for overlay traffic (default: the advertised address)')
     .action(
       action<RestoreOptions>(async ({ connection, options, args }) => {
         const [path = ''] = args;
@@ -124,16 +121,16 @@ function registerBackup(program: Command): void {
         await connection.localFile(`/local/v1/restore?${query.toString()}`, createReadStream(path), {
           'x-skep-passphrase': Buffer.from(passphrase).toString('base64'),
         });
-        print('The cluster was restored; this host is its only manager. Next:');
+        print('Cluster restored. This host is its only manager. Next steps:');
         print(
-          '  - hosts that are still part of it come back by themselves when this host has the address of a',
+          '  - Existing nodes reconnect automatically if this host has the address of a previous manager.',
         );
         print(
-          '    manager they know; on others: swarm leave --force, then join again (swarm join-token worker)',
+          '    Otherwise, run "swarm leave --force" on each node and join it again (swarm join-token worker).',
         );
-        print('  - add managers until there are three: swarm join-token manager');
+        print('  - Add two managers for fault tolerance: swarm join-token manager');
         print(
-          '  - services with data wait for their volumes, and scheduled backups are suspended until then.',
+          '  - Services with data wait for their volumes, and scheduled backups are suspended until then.',
         );
         print('    When the nodes have joined, restore the volumes and images of lost nodes: swarm recover');
         print('    (--dry-run shows the plan; --finish ends the recovery without the remaining volumes)');

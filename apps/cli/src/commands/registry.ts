@@ -34,12 +34,10 @@ interface LoginOptions {
 
 /** `swarm registry ...`: who the cluster is to private registries. */
 export function registerRegistry(program: Command): void {
-  const noun = program
-    .command('registry')
-    .description('registries: logins that services pull their images with');
+  const noun = program.command('registry').description('manage registry credentials');
   registerLogin(noun);
   registerLogout(noun);
-  addListOptions(noun.command('ls').description('list logins; nobody is shown a password')).action(
+  addListOptions(noun.command('ls').description('list registry credentials, without passwords')).action(
     action<ListOptions>(async ({ connection, options }) => {
       const { items } = await connection.client.call('listRegistryLogins', {});
       const nowMs = Date.now();
@@ -48,18 +46,22 @@ export function registerRegistry(program: Command): void {
         : undefined;
       const serviceOf = (id: string): string =>
         services?.items.find((service) => service.id === id)?.spec.name ?? shortId(id);
+      const scopeOf = ({ serviceId }: RegistryLoginView): string =>
+        serviceId === undefined ? 'all services' : serviceOf(serviceId);
       printList<RegistryLoginView>(
         {
           items,
-          header: ['ID', 'REGISTRY', 'ACCOUNT', 'FOR', 'SET'],
+          header: ['ID', 'REGISTRY', 'ACCOUNT', 'SCOPE', 'CREATED'],
           row: (item) => [
             shortId(item.id),
             titleOf(item),
             item.helper === undefined ? (item.username ?? 'token') : `docker-credential-${item.helper}`,
-            item.serviceId === undefined ? 'all services' : serviceOf(item.serviceId),
+            scopeOf(item),
             ago(item.createdAtMs, nowMs),
           ],
           id: ({ id }) => id,
+          // Template fields of 0.2.0.
+          fields: (item) => ({ For: scopeOf(item), Set: ago(item.createdAtMs, nowMs) }),
         },
         options,
       );
@@ -71,25 +73,27 @@ function registerLogin(noun: Command): void {
   noun
     .command('login <registry>')
     .description(
-      'log the whole cluster in to a registry, or to the repositories below a path of it; ' +
-        'the password is asked for, or read from standard input',
+      'store cluster-wide credentials for a registry or a repository prefix (prompts for the password, or reads it from stdin)',
     )
-    .option('-u, --username <name>', 'account at the registry')
+    .option('-u, --username <name>', 'registry username')
     .option(
       '--credential-helper <name>',
-      'for logins that end after hours: managers ask the program docker-credential-<name> on their host',
+      'get short-lived credentials by running docker-credential-NAME on the managers',
     )
     .action(
       action<LoginOptions>(async ({ connection, options, args }) => {
         const place = parsePlace(args[0] ?? '');
         const { username, credentialHelper: helper } = options;
         if ((username === undefined) === (helper === undefined)) {
-          throw new SwarmError('invalid_argument', 'say who logs in: --username, or --credential-helper');
+          throw new SwarmError(
+            'invalid_argument',
+            'specify exactly one of --username and --credential-helper',
+          );
         }
         const credentials =
           username === undefined
             ? undefined
-            : { username, password: await askSecret(`Password of ${username} at ${place.registry}`) };
+            : { username, password: await askSecret(`Password for ${username} at ${place.registry}`) };
         if (credentials !== undefined) {
           await checkLogin(connection, place.registry, credentials);
         }
@@ -107,7 +111,7 @@ async function checkLogin(
   credentials: { readonly username: string; readonly password: string },
 ): Promise<void> {
   if (connection.target.kind !== 'socket') {
-    note('The password was not tried: that needs a host of the cluster.');
+    note('The credentials were not verified. To verify them, run the command on a node.');
     return;
   }
   await connection.engine('POST', '/auth', { ...credentials, serveraddress: registry });
@@ -116,7 +120,7 @@ async function checkLogin(
 function registerLogout(noun: Command): void {
   noun
     .command('logout <registry...>')
-    .description('forget logins of the cluster, by registry or id; what runs goes on, later pulls have none')
+    .description('remove registry credentials by registry or ID; running tasks are not affected')
     .action(
       action(async ({ connection: { client }, args }) => {
         const { items } = await client.call('listRegistryLogins', {});
@@ -126,10 +130,7 @@ function registerLogout(noun: Command): void {
             items.find((item) => item.serviceId === undefined && titleOf(item) === title) ??
             items.find(({ id }) => id === wanted || shortId(id) === wanted);
           if (found === undefined) {
-            throw new SwarmError(
-              'not_found',
-              `there is no login to ${wanted}; "swarm registry ls" lists them`,
-            );
+            throw new SwarmError('not_found', `no credentials found for ${wanted}; see "swarm registry ls"`);
           }
           await client.call('removeRegistryLogin', { params: { login: found.id } });
           print(titleOf(found));

@@ -14,27 +14,29 @@ interface RotateFlags extends WaitFlags {
   readonly continue?: boolean;
 }
 
-type Rotated = Pick<ResponseOf<'rotateSecret'>, 'services' | 'behind'>;
+type Rotated = Pick<ResponseOf<'rotateSecret'>, 'services' | 'outdatedServices'>;
 
 /** `swarm secret rotate` and `swarm config rotate`. */
 export function registerRotate(noun: Command, kind: 'secret' | 'config'): void {
   const command = noun
     .command('rotate <name> [file]')
-    .description(
-      `give a ${kind} a new value, and update the services that use it, one after the other; - or no file reads standard input`,
-    )
-    .option('--service <name>', 'update only this service (may be given several times)', collect)
-    .option('--continue', 'no new value: update the services that still have a former one');
-  addWaitFlags(command, 'for one service before the next').action(
+    .description(`replace the value of a ${kind} from a file or stdin, and update its services one at a time`)
+    .option('--service <name>', 'update only this service (repeatable)', collect)
+    .option('--continue', 'resume a rotation: update the services that still use a previous value');
+  addWaitFlags(command, 'for each service before updating the next').action(
     action<RotateFlags>(async ({ connection, options, args }) => {
       const [name = '', file] = args;
       if (options.continue === true && file !== undefined) {
-        throw new SwarmError('invalid_argument', '--continue takes no file: it makes no new value');
+        throw new SwarmError(
+          'invalid_argument',
+          '--continue cannot be used with a file, because it does not set a new value',
+        );
       }
       const rotate = (body: BodyOf<'rotateSecret'>): Promise<Rotated> =>
         ask(connection, { kind, name, body });
       const data = options.continue === true ? undefined : readBytes(file ?? '-').toString('base64');
-      const left = data === undefined ? undefined : (await rotate({ data })).behind.map((each) => each.name);
+      const left =
+        data === undefined ? undefined : (await rotate({ data })).outdatedServices.map((each) => each.name);
       if (data !== undefined) {
         print(name);
       }
@@ -58,7 +60,9 @@ async function updateInTurn(
     } catch (error) {
       const rest = services.slice(index + 1);
       if (rest.length > 0) {
-        note(`not updated, they keep the former value: ${rest.join(', ')}; --continue goes on with them`);
+        note(
+          `these services still use the previous value: ${rest.join(', ')}; use --continue to update them`,
+        );
       }
       throw error;
     }

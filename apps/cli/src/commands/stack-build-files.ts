@@ -51,10 +51,7 @@ function offersOf({ contexts, ssh, secrets }: BuildRecipe, folder: string): Buil
 
 function existing(path: string): string {
   if (!existsSync(path)) {
-    throw new SwarmError(
-      'invalid_argument',
-      `there is no file ${path}, which is to be a secret of the build`,
-    );
+    throw new SwarmError('invalid_argument', `build secret file ${path} not found`);
   }
   return path;
 }

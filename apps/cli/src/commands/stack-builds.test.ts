@@ -131,8 +131,8 @@ describe('a deploy', () => {
     expect(archives[1]?.includes('FROM outside')).toBe(true);
     expect(archives[1]?.includes('node_modules\n\n.swarm.Dockerfile\n')).toBe(true);
     expect(said).toBe(
-      'building web (shop:1)\n  nothing new: every step is in the cache\n' +
-        'building other (shop-other)\n  nothing new: every step is in the cache\n',
+      'building web (shop:1)\n  up to date: all steps are cached\n' +
+        'building other (shop-other)\n  up to date: all steps are cached\n',
     );
   });
 
@@ -142,7 +142,7 @@ describe('a deploy', () => {
       { errorDetail: { message: "The command 'make' returned a non-zero code: 2" } },
     ];
     await expect(deploy({ lines })).rejects.toThrow(
-      "web could not be built, and nothing was deployed: The command 'make' returned",
+      "failed to build web, so nothing was deployed: The command 'make' returned",
     );
     expect(said).toContain('Step 1/2 : FROM busybox\n');
     expect(asked.filter((path) => path.startsWith('/build?'))).toHaveLength(1);
@@ -153,12 +153,12 @@ describe('a deploy', () => {
     [
       'managers that know no digests of builds',
       { warnings: [{ path: 'services.web.build', message: 'build: nothing is built here' }] },
-      'the managers are too old to run what is built here',
+      'the managers are too old to run locally built images',
     ],
     [
       'a manager elsewhere',
       { isRemote: true },
-      'web, other would be built, which takes a host: run this on one',
+      'cannot build web, other over a remote connection; run the command on a node',
     ],
   ])('builds nothing for %s', async (_name, host, message) => {
     await expect(deploy(host)).rejects.toThrow(message);
@@ -183,7 +183,7 @@ describe('without a build', () => {
   test('a plan says what would be built', () => {
     tellBuilds(read());
     expect(said).toBe(
-      'a deploy builds web from ./web: shop:1\na deploy builds other from ./other: shop-other\n',
+      'a deploy will build web from ./web: shop:1\na deploy will build other from ./other: shop-other\n',
     );
   });
 });

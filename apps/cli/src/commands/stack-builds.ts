@@ -52,7 +52,7 @@ export async function withBuiltImages(
       if (reference === undefined) {
         throw new SwarmError(
           'failed_precondition',
-          `this host does not tell the digest of ${name}, which it has built: upgrade Skep here, then deploy again`,
+          `this host does not report the digest of the built image ${name}; upgrade Skep on this host, then deploy again`,
         );
       }
       built.set(name, reference);
@@ -86,7 +86,7 @@ export async function withPresentImages({ connection, stack, input }: Deploy): P
 /** What a deploy would build. */
 export function tellBuilds({ builds }: StackInput): void {
   for (const { services, images, recipe } of builds) {
-    note(`a deploy builds ${services.join(', ')} from ${recipe.context}: ${images.join(', ')}`);
+    note(`a deploy will build ${services.join(', ')} from ${recipe.context}: ${images.join(', ')}`);
   }
 }
 
@@ -106,7 +106,7 @@ function assertEngine({ target }: Connection, builds: readonly StackBuild[]): vo
     const services = builds.flatMap((build) => build.services).join(', ');
     throw new SwarmError(
       'failed_precondition',
-      `${services} would be built, which takes a host: run this on one of the cluster, without --host and --context; or build and push elsewhere, then deploy with --no-build`,
+      `cannot build ${services} over a remote connection; run the command on a node, without --host and --context, or build and push the images and deploy with --no-build`,
     );
   }
 }
@@ -127,7 +127,7 @@ async function rehearse({ connection, stack, input }: Deploy, how: object): Prom
   if (warnings.some(isLegacyBuildWarning)) {
     throw new SwarmError(
       'failed_precondition',
-      'the managers are too old to run what is built here: upgrade Skep there; or push the images, then deploy with --no-build',
+      'the managers are too old to run locally built images; upgrade them, or push the images and deploy with --no-build',
     );
   }
 }
@@ -190,10 +190,10 @@ async function runBuild(
       }
     }
     if (id === '') {
-      throw new SwarmError('unavailable', 'the host ended the build without a word');
+      throw new SwarmError('unavailable', 'the build ended without an image or an error');
     }
     if (!isQuiet && !steps.isShown) {
-      note('  nothing new: every step is in the cache');
+      note('  up to date: all steps are cached');
     }
     return id;
   } catch (error) {
@@ -201,7 +201,7 @@ async function runBuild(
     const code = isSwarmError(error) ? error.code : 'failed_precondition';
     throw new SwarmError(
       code,
-      `${build.services.join(', ')} could not be built, and nothing was deployed: ${errorMessage(error)}`,
+      `failed to build ${build.services.join(', ')}, so nothing was deployed: ${errorMessage(error)}`,
       { cause: error },
     );
   } finally {

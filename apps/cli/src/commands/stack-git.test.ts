@@ -19,26 +19,29 @@ test('flags become the place of the files', () => {
     secret: 'repo',
     variables: { TAG: '1=2', COMPOSE_PROFILES: 'x' },
   });
-  expect(readFollowing({ every: '5m', webhook: true })).toEqual({ everyMs: 300_000, webhook: true });
+  expect(readFollowing({ pollInterval: '5m', webhook: true })).toEqual({
+    pollIntervalMs: 300_000,
+    webhook: true,
+  });
 });
 
 test.each([
-  [{ ref: 'main' }, /need --git/],
-  [{ webhook: true }, /need --git/],
-  [{ git: ADDRESS, composeFile: ['a.yaml'] }, /--path, not -c/],
-  [{ git: ADDRESS, message: 'why' }, /leave --message out/],
+  [{ ref: 'main' }, /require --git/],
+  [{ webhook: true }, /require --git/],
+  [{ git: ADDRESS, composeFile: ['a.yaml'] }, /-c cannot be used with --git; use --path/],
+  [{ git: ADDRESS, message: 'why' }, /--message cannot be used with --git/],
 ])('%j does not fit', (options, why) => {
   expect(() => readGitPlace(options)).toThrow(why);
 });
 
 test('changes name only what is given, and null takes away', () => {
-  expect(readChanges({ json: true, now: true })).toEqual({});
-  expect(readChanges({ every: false, gitSecret: false, webhook: false })).toEqual({
-    everyMs: null,
+  expect(readChanges({ json: true, sync: true })).toEqual({});
+  expect(readChanges({ pollInterval: false, gitSecret: false, webhook: false })).toEqual({
+    pollIntervalMs: null,
     secret: null,
     webhook: false,
   });
-  expect(() => readChanges({ every: '5s' })).toThrow(/a minute or more/);
+  expect(() => readChanges({ pollInterval: '5s' })).toThrow(/at least 1m/);
 });
 
 test('what a stack follows, in lines', () => {
@@ -49,7 +52,7 @@ test('what a stack follows, in lines', () => {
     error: { message: 'there is no secret repo', sinceMs: 0 },
     paths: ['deploy/compose.yaml'],
     secret: 'repo',
-    everyMs: 300_000,
+    pollIntervalMs: 300_000,
     webhook: { path: '/api/v1/stacks/shop/git/webhook' },
     variables: [],
     prune: true,
@@ -57,18 +60,18 @@ test('what a stack follows, in lines', () => {
     setAtMs: 0,
     deployedAtMs: 0,
     isReplaced: true,
-    lookedAtMs: 60_000,
-    nextLookAtMs: 360_000,
+    lastPollAtMs: 60_000,
+    nextPollAtMs: 360_000,
   };
   expect(describeGit(git, 120_000)).toBe(`repository: ${ADDRESS}
-reference:  main
+ref:        main
 files:      deploy/compose.yaml
 commit:     3f2c1a9 Sell tea, deployed 2m ago
-looks:      every 5m and by webhook
-last look:  1m ago, next in 4m
+auto-sync:  every 5m and on webhook
+last check: 1m ago, next in 4m
 webhook:    /api/v1/stacks/shop/git/webhook
 secret:     repo
 set up by:  ada, 2m ago
-error:      there is no secret repo (since 2m)
-note:       another text was deployed since; the next commit, or --now, takes its place`);
+error:      there is no secret repo (for 2m)
+note:       the stack was deployed from another source; the next commit or --sync replaces that deploy`);
 });

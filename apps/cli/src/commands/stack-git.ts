@@ -16,15 +16,15 @@ export interface GitOptions {
   readonly path?: readonly string[];
   readonly ref?: string;
   readonly gitSecret?: string;
-  readonly every?: string;
+  readonly pollInterval?: string;
   readonly webhook?: boolean;
 }
 
-interface ChangeOptions extends Omit<GitOptions, 'every' | 'gitSecret'> {
-  /** False: `--no-every`. */
-  readonly every?: string | false;
+interface ChangeOptions extends Omit<GitOptions, 'pollInterval' | 'gitSecret'> {
+  /** False: `--no-poll-interval`. */
+  readonly pollInterval?: string | false;
   readonly gitSecret?: string | false;
-  readonly now?: boolean;
+  readonly sync?: boolean;
   readonly reset?: boolean;
   readonly stop?: boolean;
   readonly forgetHostKey?: boolean;
@@ -38,46 +38,49 @@ export function withGitOptions(command: Command): Command {
   return command
     .option(
       '--git <repository>',
-      'take the files from this repository: https://..., or git@host:path for SSH',
+      'read the Compose files from a Git repository: https://... or git@host:path',
     )
-    .option('--path <path>', 'compose file in the repository; several as with -c (with --git)', collect)
-    .option('--ref <name>', 'branch, tag or commit (with --git; default: the branch that the server names)')
-    .option('--git-secret <name>', 'cluster secret with user:token, a token or an SSH key (with --git)');
+    .option('--path <path>', 'with --git: Compose file in the repository (repeatable)', collect)
+    .option('--ref <name>', 'with --git: branch, tag or commit (default: the default branch)')
+    .option('--git-secret <name>', 'with --git: secret that contains user:token, a token or an SSH key');
 }
 
 export function withFollowOptions(command: Command): Command {
   return command
-    .option('--every <duration>', 'look for new commits so often, and deploy them: 5m (with --git)')
-    .option('--webhook', 'print an address and a secret for a webhook that deploys each push (with --git)');
+    .option(
+      '--poll-interval <duration>',
+      'with --git: check for new commits at this interval and deploy them, such as 5m',
+    )
+    .option('--webhook', 'with --git: create a webhook that deploys each push, and print its URL and secret');
 }
 
 /** What a deploy or plan from git sends; undefined when the files are here. @throws SwarmError for flags that do not fit. */
 export function readGitPlace(
   options: GitOptions & FileOptions & { message?: string },
 ): BodyOf<'planStackGit'> | undefined {
-  const { git, path, ref, gitSecret, every, webhook, composeFile, message, build } = options;
+  const { git, path, ref, gitSecret, pollInterval, webhook, composeFile, message, build } = options;
   if (git === undefined) {
-    if ([path, ref, gitSecret, every, webhook].some((flag) => flag !== undefined)) {
+    if ([path, ref, gitSecret, pollInterval, webhook].some((flag) => flag !== undefined)) {
       throw new SwarmError(
         'invalid_argument',
-        '--path, --ref, --git-secret, --every and --webhook need --git with the address of the repository; "swarm stack git" changes what a stack follows',
+        '--path, --ref, --git-secret, --poll-interval and --webhook require --git; to change the Git sync of a stack, use "swarm stack git"',
       );
     }
     return undefined;
   }
   if (composeFile !== undefined) {
-    const message = 'files come from --git or from here: name those in the repository with --path, not -c';
+    const message = '-c cannot be used with --git; use --path to select files in the repository';
     throw new SwarmError('invalid_argument', message);
   }
   if (build === true) {
     const message =
-      '--build needs the files here, as managers build nothing: check the repository out, and deploy its files with -c';
+      '--build cannot be used with --git, because managers do not build images; clone the repository and deploy with -c';
     throw new SwarmError('invalid_argument', message);
   }
   if (message !== undefined) {
     throw new SwarmError(
       'invalid_argument',
-      'the message of a deploy from git is its commit: leave --message out',
+      '--message cannot be used with --git, because the commit provides the deploy message',
     );
   }
   const variables = givenVariables(options);
@@ -105,10 +108,13 @@ function givenVariables(options: FileOptions): Record<string, string> {
 
 /** How a stack is to follow the repository. */
 export function readFollowing({
-  every,
+  pollInterval,
   webhook,
-}: GitOptions): Pick<BodyOf<'deployStackGit'>, 'everyMs' | 'webhook'> {
-  return defined({ everyMs: every === undefined ? undefined : readEvery(every), webhook });
+}: GitOptions): Pick<BodyOf<'deployStackGit'>, 'pollIntervalMs' | 'webhook'> {
+  return defined({
+    pollIntervalMs: pollInterval === undefined ? undefined : readEvery(pollInterval),
+    webhook,
+  });
 }
 
 /** Deploys from a repository, which the stack follows from then on. */
@@ -127,7 +133,9 @@ function printDeployed({ item, plan, webhook }: StackGitDeployed): void {
   print(`commit ${commitOf(item)}`);
   if (webhook !== undefined) {
     print(`webhook: ${webhook.url}\nsecret:  ${webhook.secret}`);
-    note('The secret is shown only now. Behind a proxy the address begins with the name of the proxy.');
+    note(
+      'The secret is shown only once. If the managers are behind a proxy, use the host of the proxy in the URL.',
+    );
   }
 }
 
@@ -135,34 +143,35 @@ function printDeployed({ item, plan, webhook }: StackGitDeployed): void {
 export function registerGit(stack: Command): void {
   stack
     .command('git <stack>')
-    .description('show the git repository that a stack follows, or change how it does')
-    .option('--now', 'look now, and deploy what is new')
-    .option('--reset', 'look now, and undo what others changed since the last deploy')
-    .option('--every <duration>', 'look so often: 5m')
-    .option('--no-every', 'look on no schedule')
-    .option('--ref <name>', 'follow another branch or tag')
-    .option('--path <path>', 'take other compose files of the repository', collect)
-    .option('--git-secret <name>', 'take other credentials')
-    .option('--no-git-secret', 'take none: the repository is public')
-    .option('--webhook', 'make a webhook, or a new secret for the one there is')
-    .option('--no-webhook', 'end the webhook')
-    .option('--forget-host-key', 'trust the key that the SSH server has now')
-    .option('--stop', 'follow it no more; the stack stays')
-    .option('--json', 'as JSON')
+    .description('show or change the Git sync of a stack')
+    .option('--sync', 'check the repository now and deploy new commits')
+    .option('--reset', 'sync now and revert drift')
+    .option('--poll-interval <duration>', 'check for new commits at this interval, such as 5m')
+    .option('--no-poll-interval', 'disable polling')
+    .option('--ref <name>', 'set the branch, tag or commit')
+    .option('--path <path>', 'set the Compose files in the repository (repeatable)', collect)
+    .option('--git-secret <name>', 'set the secret that contains the Git credentials')
+    .option('--no-git-secret', 'access the repository without credentials')
+    .option('--webhook', 'create a webhook, or rotate the secret of the existing webhook')
+    .option('--no-webhook', 'remove the webhook')
+    .option('--forget-host-key', 'discard the stored SSH host key and trust the current key of the server')
+    .option('--stop', 'stop syncing; the stack keeps running')
+    .option('--json', 'print the Git sync status as JSON')
     .action(
       action<ChangeOptions>(async ({ connection: { client }, options, args }) => {
         const params = { stack: args[0] ?? '' };
         const changes = readChanges(options);
         if (options.stop === true) {
           await client.call('removeStackGit', { params });
-          print(`${params.stack} stays as it is, and follows git no more.`);
+          print(`Git sync stopped for ${params.stack}. The stack is unchanged.`);
           return;
         }
         if (Object.keys(changes).length > 0) {
           printDeployed(await client.call('updateStackGit', { params, body: changes }));
         }
-        const { now, reset } = options;
-        if (now === true || reset === true) {
+        const { sync, reset } = options;
+        if (sync === true || reset === true) {
+          // Not syncStackGit: managers of 0.2.0 do not have it.
           printDeployed(await client.call('lookAtStackGit', { params, body: defined({ reset }) }));
         } else if (Object.keys(changes).length === 0) {
           const { git } = await client.call('getStackGit', { params });
@@ -177,14 +186,15 @@ export function registerGit(stack: Command): void {
 }
 
 function followsNone(stack: string): string {
-  return `${stack} follows no git repository; "swarm stack deploy --git ADDRESS ${stack}" makes it do so.`;
+  return `Stack ${stack} has no Git sync. To set it up, run "swarm stack deploy --git URL ${stack}".`;
 }
 
 /** What the flags of `swarm stack git` ask to change. */
 export function readChanges(options: ChangeOptions): Changes {
-  const { every, ref, path, gitSecret, webhook, forgetHostKey } = options;
+  const { pollInterval, ref, path, gitSecret, webhook, forgetHostKey } = options;
   return defined({
-    everyMs: every === undefined ? undefined : every === false ? null : readEvery(every),
+    pollIntervalMs:
+      pollInterval === undefined ? undefined : pollInterval === false ? null : readEvery(pollInterval),
     ref,
     paths: path === undefined ? undefined : [...path],
     secret: gitSecret === false ? null : gitSecret,
@@ -198,7 +208,7 @@ function readEvery(text: string): number {
   if (!parsed.ok || parsed.value < 60_000) {
     throw new SwarmError(
       'invalid_argument',
-      `--every: "${text}" must be a duration of a minute or more, such as 5m`,
+      `--poll-interval "${text}" must be a duration of at least 1m, such as 5m`,
     );
   }
   return parsed.value;
@@ -206,32 +216,34 @@ function readEvery(text: string): number {
 
 /** For people: where from, how far, and what is wrong. */
 export function describeGit(git: StackGitView, nowMs: number): string {
-  const looked = git.lookedAtMs === undefined ? 'not since the leader changed' : ago(git.lookedAtMs, nowMs);
+  const looked =
+    git.lastPollAtMs === undefined ? 'none since the last leader change' : ago(git.lastPollAtMs, nowMs);
   const next =
-    git.nextLookAtMs === undefined
+    git.nextPollAtMs === undefined
       ? ''
-      : `, next in ${formatDurationMs(Math.max(1000, git.nextLookAtMs - nowMs))}`;
-  const every = git.everyMs === undefined ? undefined : `every ${formatDurationMs(git.everyMs)}`;
+      : `, next in ${formatDurationMs(Math.max(1000, git.nextPollAtMs - nowMs))}`;
+  const every =
+    git.pollIntervalMs === undefined ? undefined : `every ${formatDurationMs(git.pollIntervalMs)}`;
   const lines: readonly (readonly [string, string | undefined])[] = [
     ['repository', git.address],
-    ['reference', git.ref ?? 'the default branch'],
+    ['ref', git.ref ?? 'default branch'],
     ['files', git.paths.join(', ')],
     ['commit', `${commitOf(git)}, deployed ${ago(git.deployedAtMs, nowMs)}`],
     [
-      'looks',
-      [every, git.webhook && 'by webhook'].filter((way) => way !== undefined).join(' and ') || 'when asked',
+      'auto-sync',
+      [every, git.webhook && 'on webhook'].filter((way) => way !== undefined).join(' and ') || 'off',
     ],
-    ['last look', `${looked}${next}`],
+    ['last check', `${looked}${next}`],
     ['webhook', git.webhook?.path],
     ['secret', git.secret],
     ['variables', git.variables.length === 0 ? undefined : git.variables.join(', ')],
     ['host keys', git.hostKeys?.join(', ')],
     ['set up by', `${git.setBy}, ${ago(git.setAtMs, nowMs)}`],
-    ['error', git.error && `${git.error.message} (since ${formatDurationMs(nowMs - git.error.sinceMs)})`],
+    ['error', git.error && `${git.error.message} (for ${formatDurationMs(nowMs - git.error.sinceMs)})`],
     [
       'note',
       git.isReplaced
-        ? 'another text was deployed since; the next commit, or --now, takes its place'
+        ? 'the stack was deployed from another source; the next commit or --sync replaces that deploy'
         : undefined,
     ],
   ];

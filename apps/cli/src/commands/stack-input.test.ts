@@ -90,7 +90,7 @@ describe('what is sent of a stack', () => {
     });
     expect(text(files['conf.d/'])).toContain(`"path":"more/b.sh","size":1,"mode":${String(0o755)}`);
     printDeferred(told);
-    expect(said).toMatch(/these host paths keep their services .*: \S+ \(web\), /);
+    expect(said).toMatch(/these host paths pin their services .*: \S+ \(web\), /);
   });
 
   test('a variable is taken from the command, then from outside, then from .env', () => {
@@ -135,7 +135,7 @@ describe('what is sent of a stack', () => {
     });
     const composeFile = [at('a.yaml'), at('b.yaml')];
     expect(() => readInput('shop', { composeFile })).toThrow(
-      `${at('b.yaml')}:5:5: error: services.web.colour: colour is not known here`,
+      `${at('b.yaml')}:5:5: error: services.web.colour: unknown key colour`,
     );
     expect(said).toContain(`${at('b.yaml')}:4:5: warning: services.web.storage_opt: `);
   });

@@ -59,12 +59,12 @@ function renderAction({ op, kind, name, changes }: PlanAction): string[] {
 function renderDrift(actions: readonly PlanAction[]): string[] {
   const lines = actions.flatMap(({ name, drift = [] }) =>
     drift.map(
-      ({ path, before, after }) => `    ${name} ${path}: ${short(before)}, the file says ${short(after)}`,
+      ({ path, before, after }) => `    ${name} ${path}: ${short(before)} (Compose file: ${short(after)})`,
     ),
   );
   return lines.length === 0
     ? []
-    : ['changed since the last deploy, and kept (--reset brings back the file):', ...lines];
+    : ['drift since the last deploy is kept (use --reset to revert it):', ...lines];
 }
 
 function short(value: unknown): string {

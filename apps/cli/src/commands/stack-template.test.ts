@@ -6,8 +6,8 @@ import { answersOf, findTemplate } from './stack-template.ts';
 
 test('a name that is not there has a proposal', () => {
   expect(findTemplate('gitea').title).toBe('Gitea');
-  expect(() => findTemplate('gitee')).toThrow('--template: there is no "gitee"; did you mean gitea?');
-  expect(() => findTemplate('something')).toThrow('swarm template ls lists them');
+  expect(() => findTemplate('gitee')).toThrow('template "gitee" not found; did you mean gitea?');
+  expect(() => findTemplate('something')).toThrow('see "swarm template ls"');
 });
 
 test('a stack that is there keeps its secrets and answers; flags count more', () => {

@@ -28,15 +28,17 @@ type Values = Readonly<Record<string, string>>;
 export function registerTemplate(program: Command): void {
   const template = program
     .command('template')
-    .description('templates: popular programs for swarm stack deploy --template');
+    .description('browse application templates for "swarm stack deploy --template"');
   addListOptions(template.command('ls').description('list templates'), 'names').action(
     (options: ListOptions) => {
       printList<Template>(
         {
           items: TEMPLATES,
-          header: ['NAME', 'PROGRAM', 'DESCRIPTION'],
+          header: ['NAME', 'APPLICATION', 'DESCRIPTION'],
           row: ({ name, title, about }) => [name, title, about.en],
           id: ({ name }) => name,
+          // Template field of 0.2.0.
+          fields: ({ title }) => ({ Program: title }),
         },
         options,
       );
@@ -44,7 +46,7 @@ export function registerTemplate(program: Command): void {
   );
   template
     .command('show <template>')
-    .description('print the compose file of a template, with its questions')
+    .description('print the Compose file and the parameters of a template')
     .action((name: string) => {
       printExactly(withQuestions(findTemplate(name)));
     });
@@ -57,15 +59,15 @@ export function findTemplate(name: string): Template {
       name,
       TEMPLATES.map((template) => template.name),
     );
-    const remedy = near.length === 0 ? 'swarm template ls lists them' : `did you mean ${near.join(' or ')}?`;
-    throw new SwarmError('not_found', `--template: there is no "${name}"; ${remedy}`);
+    const remedy = near.length === 0 ? 'see "swarm template ls"' : `did you mean ${near.join(' or ')}?`;
+    throw new SwarmError('not_found', `template "${name}" not found; ${remedy}`);
   }
   return found;
 }
 
 function withQuestions({ about, questions, source }: Template): string {
   const lines = questions.map(({ name, ask, kind, fallback, example }) => {
-    const value = fallback ?? (kind === 'secret' || kind === 'password' ? 'made anew' : (example ?? ''));
+    const value = fallback ?? (kind === 'secret' || kind === 'password' ? 'generated' : (example ?? ''));
     return `#   ${name}: ${ask.en}${value === '' ? '' : ` (${value})`}`;
   });
   return `# ${about.en}\n${lines.join('\n')}\n${source}`;
@@ -91,10 +93,7 @@ export async function readTemplate(
     return undefined;
   }
   if (options.composeFile !== undefined || options.git !== undefined) {
-    throw new SwarmError(
-      'invalid_argument',
-      '--template brings its own compose file; leave out -c and --git',
-    );
+    throw new SwarmError('invalid_argument', '--template cannot be used with -c or --git');
   }
   const template = findTemplate(options.template);
   const [nodes, stacks] = [await client.call('listNodes', {}), await client.call('listStacks', {})];
@@ -124,14 +123,17 @@ export function answersOf(
 async function askFor(questions: readonly Question[]): Promise<Values> {
   if (questions.length > 0 && !process.stdin.isTTY) {
     const lines = questions.map(({ name, ask, example }) => `-e ${name}=${example ?? '...'}: ${ask.en}`);
-    throw new SwarmError('invalid_argument', `the template needs to know more:\n${lines.join('\n')}`);
+    throw new SwarmError(
+      'invalid_argument',
+      `required template parameters are missing:\n${lines.join('\n')}`,
+    );
   }
   const answers: [string, string][] = [];
   for (const { name, ask, example } of questions) {
     const answer = await askText({
       message: ask.en,
       ...(example === undefined ? {} : { placeholder: example }),
-      validate: (value) => ((value ?? '').trim() === '' ? 'this is needed' : undefined),
+      validate: (value) => ((value ?? '').trim() === '' ? 'a value is required' : undefined),
     });
     if (isCancel(answer)) {
       throw new SwarmError('cancelled', 'nothing was deployed');

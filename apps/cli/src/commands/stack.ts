@@ -39,17 +39,15 @@ const REVISIONS_MAX = 100;
 
 /** `swarm stack ...` */
 export function registerStack(program: Command): void {
-  const stack = program
-    .command('stack')
-    .description('stacks: services, networks, secrets and configs from one file');
+  const stack = program.command('stack').description('manage stacks');
   registerDeployAndPlan(stack);
   registerRollback(stack);
   registerShowing(stack);
   registerRevisions(stack);
   registerGit(stack);
   registerLogs(stack, 'stack');
-  const rm = stack.command('rm <stack...>').description('remove stacks; their volumes remain');
-  addWaitFlags(rm, 'until the tasks have ended').action(
+  const rm = stack.command('rm <stack...>').description('remove stacks and keep their volumes');
+  addWaitFlags(rm, 'for the tasks to stop').action(
     action<WaitFlags>(async ({ connection, options, args }) => {
       const removed: ServiceView[] = [];
       const names: string[] = [];
@@ -73,22 +71,30 @@ export function registerStack(program: Command): void {
   );
 }
 
-const RESET = 'bring back to the file what was changed by other means since the last deploy';
+const RESET = 'revert drift: undo changes made outside the Compose file since the last deploy';
 
 function withFileOptions(command: Command): Command {
   return command
     .option(
       '-c, --compose-file <path>',
-      'compose file, - for standard input; several are laid one over the other (default: COMPOSE_FILE, or compose.yaml and compose.override.yaml)',
+      'Compose file, or - for stdin; later files override earlier ones (repeatable; default: COMPOSE_FILE, or compose.yaml and compose.override.yaml)',
       collect,
     )
-    .option('--template <name>', 'take a popular program in place of a file; swarm template ls lists them')
-    .option('-e, --env <name=value>', 'value for ${NAME} in the file (default: the environment)', collect)
-    .option('--env-file <path>', 'file of further values (default: .env beside the compose file)', collect)
-    .option('--profile <name>', 'deploy the services of this profile too', collect)
-    .option('--build', 'build what the file says under build, on this host (the default)')
-    .option('--no-build', 'build nothing, and run the images that are there')
-    .option('--no-prune', 'keep services that the file no longer names')
+    .option('--template <name>', 'use an application template instead of a file (see "swarm template ls")')
+    .option(
+      '-e, --env <name=value>',
+      'set a variable for interpolation; overrides the environment (repeatable)',
+      collect,
+    )
+    .option(
+      '--env-file <path>',
+      'read variables from a file (repeatable; default: .env in the directory of the Compose file)',
+      collect,
+    )
+    .option('--profile <name>', 'enable a Compose profile (repeatable)', collect)
+    .option('--build', 'build the images of services that have a build section, on this host (default)')
+    .option('--no-build', 'use existing images instead of building')
+    .option('--no-prune', 'keep services that are no longer in the Compose file')
     .option('--reset', RESET);
 }
 
@@ -111,7 +117,13 @@ function registerDeployAndPlan(stack: Command): void {
   for (const verb of ['plan', 'diff']) {
     withGitOptions(
       withFileOptions(
-        stack.command(`${verb} <stack>`).description('show what a deploy would change, and change nothing'),
+        stack
+          .command(`${verb} <stack>`)
+          .description(
+            verb === 'plan'
+              ? 'preview the changes of a deploy'
+              : 'preview the changes of a deploy (same as "stack plan")',
+          ),
       ),
     ).action(
       action<PlanOptions>(async ({ connection, options, args }) => {
@@ -137,11 +149,11 @@ function registerDeployAndPlan(stack: Command): void {
       withFileOptions(
         stack
           .command('deploy <stack>')
-          .description('create or change a stack from a compose file, here or in a git repository'),
+          .description('create or update a stack from Compose files, a Git repository or a template'),
       ),
     ),
-  ).option('-m, --message <text>', 'why, for the history');
-  addWaitFlags(deploy, 'until the tasks run').action(
+  ).option('-m, --message <text>', 'deploy message for the stack history');
+  addWaitFlags(deploy, 'for the services to converge').action(
     action<DeployOptions>(async ({ connection, options, args }) => {
       const [name = ''] = args;
       const template = await readTemplate(connection, name, options);
@@ -174,7 +186,7 @@ function registerDeployAndPlan(stack: Command): void {
 
 interface RollbackOptions extends WaitFlags {
   readonly revision?: string;
-  readonly plan?: boolean;
+  readonly dryRun?: boolean;
   readonly message?: string;
   readonly reset?: boolean;
 }
@@ -182,12 +194,15 @@ interface RollbackOptions extends WaitFlags {
 function registerRollback(stack: Command): void {
   const rollback = stack
     .command('rollback <stack>')
-    .description('bring back an earlier revision of a stack')
-    .option('--revision <number>', 'which one, from the history (default: the one before the present)')
-    .option('--plan', 'show what it would change, and change nothing')
-    .option('-m, --message <text>', 'why, for the history')
+    .description('roll back a stack to an earlier revision')
+    .option(
+      '--revision <number>',
+      'revision, as listed by "swarm stack history" (default: the previous revision)',
+    )
+    .option('--dry-run', 'show the plan without applying it')
+    .option('-m, --message <text>', 'deploy message for the stack history')
     .option('--reset', RESET);
-  addWaitFlags(rollback, 'until the tasks run').action(
+  addWaitFlags(rollback, 'for the services to converge').action(
     action<RollbackOptions>(async ({ connection, options, args }) => {
       const [name = ''] = args;
       const { client } = connection;
@@ -197,7 +212,7 @@ function registerRollback(stack: Command): void {
           ? revisionBefore(await client.call('getStack', { params }))
           : parseRevision(options.revision);
       const body = { revision, ...howOf(options) };
-      if (options.plan === true) {
+      if (options.dryRun === true) {
         tellPlan(await client.call('planStack', { params, body }));
         return;
       }
@@ -212,10 +227,7 @@ function registerRollback(stack: Command): void {
 
 function revisionBefore({ name, revision }: StackView): number {
   if (revision === 1) {
-    throw new SwarmError(
-      'failed_precondition',
-      `this is the first revision of ${name}: there is none before it`,
-    );
+    throw new SwarmError('failed_precondition', `stack ${name} has no previous revision`);
   }
   return revision - 1;
 }
@@ -223,7 +235,7 @@ function revisionBefore({ name, revision }: StackView): number {
 function parseRevision(text: string): number {
   const revision = Number(text);
   if (!/^\d+$/.test(text) || revision < 1 || !Number.isSafeInteger(revision)) {
-    const message = `--revision: "${text}" is no revision; swarm stack history lists them by number`;
+    const message = `invalid --revision "${text}"; use a revision number from "swarm stack history"`;
     throw new SwarmError('invalid_argument', message);
   }
   return revision;
@@ -272,7 +284,10 @@ function registerShowing(stack: Command): void {
 }
 
 function registerRevisions(stack: Command): void {
-  addListOptions(stack.command('history <stack>').description('list the revisions of a stack')).action(
+  addListOptions(
+    stack.command('history <stack>').description('list the revisions of a stack'),
+    'revision numbers',
+  ).action(
     action<ListOptions>(async ({ connection, options, args }) => {
       const { items } = await connection.client.call('listStackRevisions', {
         params: { stack: args[0] ?? '' },
@@ -297,7 +312,7 @@ function registerRevisions(stack: Command): void {
   );
   stack
     .command('export <stack>')
-    .description('print a compose file that makes the stack as it runs now')
+    .description('print the current state of a stack as a Compose file')
     .action(
       action(async ({ connection, args }) => {
         const { source } = await connection.client.call('exportStack', { params: { stack: args[0] ?? '' } });
@@ -306,9 +321,9 @@ function registerRevisions(stack: Command): void {
     );
   stack
     .command('config <stack>')
-    .description('show the text a stack was deployed from')
-    .option('--revision <number>', 'an older one')
-    .option('--json', 'with its data, as JSON')
+    .description('print the Compose file that a stack was deployed from')
+    .option('--revision <number>', 'revision to print (default: the current revision)')
+    .option('--json', 'print the file and its deploy data as JSON')
     .action(
       action<{ revision?: string; json?: boolean }>(async ({ connection, options, args }) => {
         const view = await connection.client.call('getStackSource', {

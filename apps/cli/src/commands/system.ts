@@ -27,24 +27,24 @@ export function registerSystem(program: Command): void {
   addFormatFlag(
     program
       .command('events')
-      .description('what happened in the cluster, oldest first')
-      .option('-f, --follow', 'stay and print what comes')
-      .option('-n, --limit <count>', 'how many to begin with', '50'),
-    'table, json (one a line), or a Go template',
+      .description('show cluster events, oldest first')
+      .option('-f, --follow', 'follow new events')
+      .option('-n, --limit <count>', 'number of most recent events to show', '50'),
+    'table, json (one object per line), or a Go template',
   ).action(action<EventsOptions>(({ connection, options }) => printEvents(connection, options)));
   registerTop(program);
   addFormatFlag(
-    program.command('version').description('version of this command and of the cluster it talks to'),
+    program.command('version').description('show the client and server versions'),
     'table, json, or a Go template',
   ).action(action<ListOptions>(({ connection, options }) => printVersions(connection, options)));
   program
     .command('doctor')
-    .description('check this host and the cluster; exit code 1 when something is wrong')
+    .description('check the health of this host and the cluster; exit with code 1 if a check fails')
     .action(action(({ connection }) => examine(connection)));
 }
 
 function addFormatFlag(command: Command, forms: string): Command {
-  return command.option('--format <form>', forms, 'table');
+  return command.option('--format <format>', `output format: ${forms}`, 'table');
 }
 
 async function printVersions(connection: Connection, { format = 'table' }: ListOptions): Promise<void> {
@@ -56,7 +56,7 @@ async function printVersions(connection: Connection, { format = 'table' }: ListO
   }
   print(`Client: ${VERSION}`);
   if ('error' in server) {
-    throw new SwarmError('unavailable', `the version of the server is not known: ${server.error}`);
+    throw new SwarmError('unavailable', `cannot get the server version: ${server.error}`);
   }
   print(`Server: ${server.version} (${server.node})`);
 }

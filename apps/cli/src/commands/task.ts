@@ -24,10 +24,7 @@ export interface TaskListOptions extends ListOptions {
 
 export function addTaskListOptions(command: Command): Command {
   return addListOptions(
-    addFilterOption(command, FILTERS).option(
-      '--no-trunc',
-      'whole ids, and errors in the words of the engine',
-    ),
+    addFilterOption(command, FILTERS).option('--no-trunc', 'show full IDs and raw errors'),
   );
 }
 
@@ -143,11 +140,11 @@ function capital(text: string): string {
 
 /** `swarm task ...`, and `swarm ps`. */
 export function registerTask(program: Command): void {
-  const task = program.command('task').description('tasks: one attempt each to fill a place of a service');
+  const task = program.command('task').description('list and inspect tasks');
   addTaskListOptions(task.command('ls').description('list the tasks of the cluster')).action(
     action<TaskListOptions>(({ connection, options }) => printTasks(connection, {}, options)),
   );
-  addFormatOption(task.command('inspect <task...>').description('show tasks whole')).action(
+  addFormatOption(task.command('inspect <task...>').description('show detailed information on tasks')).action(
     action<ListOptions>(async ({ connection, options, args }) => {
       const tasks = args.map((id) => connection.client.call('getTask', { params: { task: id } }));
       printObjects(await Promise.all(tasks), options);
@@ -156,7 +153,7 @@ export function registerTask(program: Command): void {
   addTaskListOptions(
     program
       .command('ps [service...]')
-      .description('list the tasks of services (default: all that should run)'),
+      .description('list the tasks of services (default: all tasks whose desired state is running)'),
   ).action(
     action<TaskListOptions>(async ({ connection, options, args }) => {
       if (args.length > 0) {

@@ -67,8 +67,8 @@ export function reservedPercent({ memoryReservedBytes, memoryTotalBytes }: NodeU
   return memoryTotalBytes === 0 ? 0 : Math.round((memoryReservedBytes / memoryTotalBytes) * 100);
 }
 
-function busyShare({ use }: NodeUsage): number | undefined {
-  return use?.cpusUsed === undefined || use.cpus === undefined ? undefined : use.cpusUsed / use.cpus;
+function busyShare({ usage }: NodeUsage): number | undefined {
+  return usage?.cpusUsed === undefined || usage.cpus === undefined ? undefined : usage.cpusUsed / usage.cpus;
 }
 
 export const NODE_COLUMNS: readonly Column<NodeUsage>[] = [
@@ -76,19 +76,19 @@ export const NODE_COLUMNS: readonly Column<NodeUsage>[] = [
   { title: 'STATE', value: ({ state }) => state },
   { title: 'TASKS', value: ({ tasks }) => tasks },
   { title: 'CPU', value: busyShare, cell: (node) => percent(busyShare(node) ?? 0) },
-  { title: 'LOAD', value: ({ use }) => use?.load1, cell: ({ use }) => use?.load1?.toFixed(2) },
+  { title: 'LOAD', value: ({ usage }) => usage?.load1, cell: ({ usage }) => usage?.load1?.toFixed(2) },
   {
     title: 'MEMORY',
-    value: ({ use }) => use?.memoryUsedBytes,
-    cell: ({ use }) => share(use?.memoryUsedBytes, use?.memoryBytes),
+    value: ({ usage }) => usage?.memoryUsedBytes,
+    cell: ({ usage }) => share(usage?.memoryUsedBytes, usage?.memoryBytes),
   },
   {
     title: 'DISK',
-    value: ({ use }) => use?.diskUsedBytes,
-    cell: ({ use }) => share(use?.diskUsedBytes, use?.diskBytes),
+    value: ({ usage }) => usage?.diskUsedBytes,
+    cell: ({ usage }) => share(usage?.diskUsedBytes, usage?.diskBytes),
   },
-  rate('RECEIVED', ({ use }) => use?.receivedBytesPerSecond),
-  rate('SENT', ({ use }) => use?.sentBytesPerSecond),
+  rate('RECEIVED', ({ usage }) => usage?.receivedBytesPerSecond),
+  rate('SENT', ({ usage }) => usage?.sentBytesPerSecond),
   {
     title: 'MEMORY RESERVED',
     value: reservedPercent,
@@ -98,15 +98,15 @@ export const NODE_COLUMNS: readonly Column<NodeUsage>[] = [
 
 /** What services and tasks have in common. */
 interface Used {
-  readonly use?: ServiceUsage['use'];
+  readonly usage?: ServiceUsage['usage'];
 }
 
 /** As in `docker stats`: 100 % is one processor. */
 const CPU: Column<Used> = {
   title: 'CPU',
   figure: 'cpusUsed',
-  value: ({ use }) => use?.cpusUsed,
-  cell: ({ use }) => percent(use?.cpusUsed ?? 0),
+  value: ({ usage }) => usage?.cpusUsed,
+  cell: ({ usage }) => percent(usage?.cpusUsed ?? 0),
 };
 
 const FLOWS: readonly Column<Used>[] = [
@@ -114,11 +114,11 @@ const FLOWS: readonly Column<Used>[] = [
   flow('SENT', 'sentBytesPerSecond'),
   flow('READ', 'readBytesPerSecond'),
   flow('WRITTEN', 'writtenBytesPerSecond'),
-  { title: 'PIDS', figure: 'pids', value: ({ use }) => use?.pids },
+  { title: 'PIDS', figure: 'pids', value: ({ usage }) => usage?.pids },
 ];
 
 function flow(title: string, figure: ContainerFigure): Column<Used> {
-  return { ...rate(title, ({ use }: Used) => use?.[figure]), figure };
+  return { ...rate(title, ({ usage }: Used) => usage?.[figure]), figure };
 }
 
 export const SERVICE_COLUMNS: readonly Column<ServiceUsage>[] = [
@@ -127,8 +127,8 @@ export const SERVICE_COLUMNS: readonly Column<ServiceUsage>[] = [
   CPU,
   {
     title: 'MEMORY',
-    value: ({ use }) => use?.memoryUsedBytes,
-    cell: ({ use }) => formatBytes(use?.memoryUsedBytes ?? 0),
+    value: ({ usage }) => usage?.memoryUsedBytes,
+    cell: ({ usage }) => formatBytes(usage?.memoryUsedBytes ?? 0),
   },
   ...FLOWS,
 ];
@@ -140,8 +140,8 @@ export const TASK_COLUMNS: readonly Column<TaskUsage>[] = [
   {
     title: 'MEMORY',
     figure: 'memoryUsedBytes',
-    value: ({ use }) => use?.memoryUsedBytes,
-    cell: ({ use, memoryLimitBytes }) => share(use?.memoryUsedBytes, memoryLimitBytes),
+    value: ({ usage }) => usage?.memoryUsedBytes,
+    cell: ({ usage, memoryLimitBytes }) => share(usage?.memoryUsedBytes, memoryLimitBytes),
   },
   ...FLOWS,
 ];

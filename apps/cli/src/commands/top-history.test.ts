@@ -22,7 +22,7 @@ function history(
     series: { cpusUsed: line(cpus), memoryUsedBytes: line(cpus.map((value) => value && 100 * MIB)) },
     reserved: {},
     limit: {},
-    marks: [],
+    annotations: [],
     ...more,
   };
 }
@@ -84,24 +84,30 @@ test('a line for each service: the busiest first, with its average and its peak'
 });
 
 test('below it stands what should be reserved, with the command', async () => {
-  const proposal = {
+  const recommendation = {
     fromMs: 0,
     untilMs: 1,
-    cpus: { usual: 0.2, peak: 0.91, reservation: { now: 2, proposed: 0.25 } },
-    memoryBytes: { usual: 200 * MIB, peak: 250 * MIB, limit: { now: 256 * MIB, proposed: 384 * MIB } },
+    cpus: { p95: 0.2, peak: 0.91, reservation: { current: 2, recommended: 0.25 } },
+    memoryBytes: { p95: 200 * MIB, peak: 250 * MIB, limit: { current: 256 * MIB, recommended: 384 * MIB } },
   };
-  const web = history('web', [0.1], { proposal });
+  const web = history('web', [0.1], { recommendation });
   await showHistory(client([web]), 'services', DAY, {});
   expect(printed.split('\n').slice(3)).toEqual([
-    'web, by its largest task in the last day:',
-    '  CPUs: reserve 0.25 instead of 2; it used at most 0.2 for 95 % of the time, and 0.91 at its peak',
-    '  memory: allow 384 MiB instead of 256 MiB; it used at most 200 MiB for 95 % of the time, and 250 MiB at its peak',
+    'Recommendation for web, based on its busiest task in the last 24 hours:',
+    '  CPUs: reserve 0.25 instead of 2; 95th percentile 0.2, peak 0.91',
+    '  memory: limit to 384 MiB instead of 256 MiB; 95th percentile 200 MiB, peak 250 MiB',
     '  swarm service update --reserve-cpu 0.25 --limit-memory 384m web',
     '',
   ]);
   printed = '';
   await showHistory(client([web]), 'services', DAY, { format: 'json' });
-  expect(JSON.parse(printed)).toEqual([web]);
+  // Scripts of 0.2.0 read `marks` and `proposal`.
+  const proposal = {
+    ...recommendation,
+    cpus: { usual: 0.2, peak: 0.91, reservation: { now: 2, proposed: 0.25 } },
+    memoryBytes: { usual: 200 * MIB, peak: 250 * MIB, limit: { now: 256 * MIB, proposed: 384 * MIB } },
+  };
+  expect(JSON.parse(printed)).toEqual([{ ...web, marks: [], proposal }]);
 });
 
 test('managers of an older version say so', async () => {
@@ -112,7 +118,7 @@ test('a time is given as everywhere', () => {
   expect(rangeOf('1h30m')).toBe('90m');
   expect(rangeOf('31d')).toBe('44640m');
   for (const wrong of ['yesterday', '5s', '32d', '']) {
-    expect(() => rangeOf(wrong)).toThrow(`--since "${wrong}": use a time from 1m to 31d`);
+    expect(() => rangeOf(wrong)).toThrow(`--since "${wrong}"; use a duration from 1m to 31d`);
   }
 });
 

@@ -31,7 +31,9 @@ export async function showHistory(
   const range = rangeOf(since);
   const targets = await targetsOf(client, what, names);
   if (targets.length > LINES_MAX) {
-    note(`the first ${String(LINES_MAX)} of ${String(targets.length)} ${what}: name those that you want`);
+    note(
+      `showing the first ${String(LINES_MAX)} of ${String(targets.length)} ${what}; specify names to see others`,
+    );
   }
   const found = await histories(client, targets.slice(0, LINES_MAX), range);
   const columns = columnsOf(what);
@@ -54,7 +56,10 @@ export function rangeOf(since: string): string {
   const parsed = parseDurationMs(since);
   const minutes = parsed.ok ? Math.round(parsed.value / MINUTE_MS) : 0;
   if (minutes < 1 || minutes > MINUTES_MAX) {
-    throw new SwarmError('invalid_argument', `--since "${since}": use a time from 1m to 31d, such as 24h`);
+    throw new SwarmError(
+      'invalid_argument',
+      `invalid --since "${since}"; use a duration from 1m to 31d, such as 24h`,
+    );
   }
   return `${String(minutes)}m`;
 }
@@ -88,7 +93,7 @@ async function histories(
   if (found.length === 0 && targets.length > 0) {
     throw new SwarmError(
       'unimplemented',
-      'these managers do not keep what was used: upgrade them, or leave --since away',
+      'the managers are too old to record usage history; upgrade them, or omit --since',
     );
   }
   return found;
@@ -159,11 +164,11 @@ export function sparkline(values: readonly (number | null)[]): string {
 }
 
 /** What a service should reserve instead, why, and the command that does it. */
-export function adviceOf({ target, proposal }: UsageHistoryView): string[] {
-  if (proposal === undefined) {
+export function adviceOf({ target, recommendation }: UsageHistoryView): string[] {
+  if (recommendation === undefined) {
     return [];
   }
-  const { cpus, memoryBytes } = proposal;
+  const { cpus, memoryBytes } = recommendation;
   const lines = [
     ...sentences('CPUs', cpus, String, 'cpu'),
     ...sentences('memory', memoryBytes, formatBytes, 'memory'),
@@ -171,7 +176,7 @@ export function adviceOf({ target, proposal }: UsageHistoryView): string[] {
   const flags = [...flagsOf('cpu', cpus), ...flagsOf('memory', memoryBytes)];
   return [
     '',
-    `${target.name}, by its largest task in the last day:`,
+    `Recommendation for ${target.name}, based on its busiest task in the last 24 hours:`,
     ...lines.map((line) => `  ${line}`),
     `  swarm service update ${flags.join(' ')} ${target.name}`,
   ];
@@ -179,33 +184,37 @@ export function adviceOf({ target, proposal }: UsageHistoryView): string[] {
 
 function sentences(
   name: string,
-  proposal: ResourceProposal | undefined,
+  recommendation: ResourceProposal | undefined,
   format: (value: number) => string,
   kind: 'cpu' | 'memory',
 ): string[] {
-  if (proposal === undefined) {
+  if (recommendation === undefined) {
     return [];
   }
-  const { usual, peak, reservation, limit } = proposal;
+  const { p95, peak, reservation, limit } = recommendation;
   const shown = (value: number): string =>
     format(kind === 'cpu' ? Number(value.toFixed(2)) : Math.round(value));
-  const used = `it used at most ${shown(usual)} for 95 % of the time, and ${shown(peak)} at its peak`;
+  const used = `95th percentile ${shown(p95)}, peak ${shown(peak)}`;
   const changes = [
     ...(reservation === undefined
       ? []
-      : [`reserve ${shown(reservation.proposed)} instead of ${shown(reservation.now ?? 0)}`]),
-    ...(limit === undefined ? [] : [`allow ${shown(limit.proposed)} instead of ${shown(limit.now ?? 0)}`]),
+      : [`reserve ${shown(reservation.recommended)} instead of ${shown(reservation.current ?? 0)}`]),
+    ...(limit === undefined
+      ? []
+      : [`limit to ${shown(limit.recommended)} instead of ${shown(limit.current ?? 0)}`]),
   ];
   return [`${name}: ${changes.join(', ')}; ${used}`];
 }
 
-function flagsOf(kind: 'cpu' | 'memory', proposal: ResourceProposal | undefined): string[] {
+function flagsOf(kind: 'cpu' | 'memory', recommendation: ResourceProposal | undefined): string[] {
   const valueOf = (value: number): string =>
     kind === 'cpu' ? String(value) : `${String(Math.ceil(value / 2 ** 20))}m`;
   return [
-    ...(proposal?.reservation === undefined
+    ...(recommendation?.reservation === undefined
       ? []
-      : [`--reserve-${kind} ${valueOf(proposal.reservation.proposed)}`]),
-    ...(proposal?.limit === undefined ? [] : [`--limit-${kind} ${valueOf(proposal.limit.proposed)}`]),
+      : [`--reserve-${kind} ${valueOf(recommendation.reservation.recommended)}`]),
+    ...(recommendation?.limit === undefined
+      ? []
+      : [`--limit-${kind} ${valueOf(recommendation.limit.recommended)}`]),
   ];
 }

@@ -5,7 +5,7 @@ import { API_PREFIX, createClient, type Client, type NodeUsage, type TaskUsage }
 import { load } from './top.ts';
 
 const GIB = 2 ** 30;
-const measured = { atMs: 1_700_000_000_000, everyMs: 10_000 };
+const measured = { atMs: 1_700_000_000_000, intervalMs: 10_000 };
 
 const NODES: readonly NodeUsage[] = [
   { id: 'n2', name: 'host-2', state: 'down', tasks: 0, memoryReservedBytes: 0, memoryTotalBytes: 0 },
@@ -16,7 +16,7 @@ const NODES: readonly NodeUsage[] = [
     tasks: 12,
     memoryReservedBytes: GIB,
     memoryTotalBytes: 4 * GIB,
-    use: {
+    usage: {
       ...measured,
       cpus: 4,
       cpusUsed: 1,
@@ -28,9 +28,9 @@ const NODES: readonly NodeUsage[] = [
   },
 ];
 
-function task(name: string, use?: Partial<NonNullable<TaskUsage['use']>>): TaskUsage {
+function task(name: string, usage?: Partial<NonNullable<TaskUsage['usage']>>): TaskUsage {
   const facts = { id: name, name, serviceId: 's', serviceName: 'web', nodeId: 'n1', nodeName: 'host-1' };
-  return use === undefined ? facts : { ...facts, use: { ...measured, ...use } };
+  return usage === undefined ? facts : { ...facts, usage: { ...measured, ...usage } };
 }
 
 let asked: string[];

@@ -38,10 +38,13 @@ export function registerTop(program: Command): void {
   addListOptions(
     program
       .command('top [nodes|services|tasks] [name...]')
-      .description('what nodes, services or tasks use now; on a terminal until Ctrl-C')
-      .option('--sort <name>', 'sort by this column, such as cpu or memory')
-      .option('--since <duration>', 'what was used in the last 24h, and what services should reserve instead')
-      .option('--no-stream', 'print once'),
+      .description('show live resource usage of nodes (default), services or tasks')
+      .option('--sort <column>', 'sort by a column, such as cpu or memory')
+      .option(
+        '--since <duration>',
+        'show the usage history for a period such as 24h, with recommended reservations',
+      )
+      .option('--no-stream', 'print once instead of refreshing'),
     'names',
   ).action(
     action<TopOptions>(({ connection: { client }, options, args: [what = 'nodes', ...names] }) => {
@@ -152,7 +155,7 @@ async function readNodes(client: Client, query: { readonly name?: string[] }): P
     if (!isSwarmError(error, 'not_found') && !isSwarmError(error, 'unimplemented')) {
       throw error;
     }
-    note(`what nodes use is not known before all managers are upgraded: ${errorMessage(error)}`);
+    note(`node usage is unavailable until all managers are upgraded: ${errorMessage(error)}`);
   }
   const [nodes, tasks] = await Promise.all([
     client.call('listNodes', { query }),

@@ -75,7 +75,9 @@ function columns(rows: readonly Row[], indent: string): string[] {
 
 function nodeRows(placement: Report['placement'], { texts }: Reader): Row[] {
   const more = (count: number): string => texts.labels.more.replace('{count}', String(count));
-  const groups = groupByLacks(placement?.nodes ?? []);
+  const groups = groupByLacks(
+    (placement?.nodes ?? []).map(({ name, reasons }) => ({ name, lacks: reasons })),
+  );
   const rows = groups.slice(0, NODE_LINES_MAX).map(({ nodes, lacks }): Row => {
     const rest = nodes.length - NAMES_MAX;
     const names = nodes.slice(0, NAMES_MAX).join(', ');

@@ -65,11 +65,11 @@ const explained = {
   lines: [],
   placement: {
     nodes: [
-      { id: 'node-1', name: 'h1', lacks: ['Is drained.', 'Does not match node.labels.disk==ssd.'] },
+      { id: 'node-1', name: 'h1', reasons: ['Is drained.', 'Does not match node.labels.disk==ssd.'] },
       ...['h2', 'h3', 'h4', 'h5', 'h6'].map((name) => ({
         id: name,
         name,
-        lacks: ['Does not match node.labels.disk==ssd.'],
+        reasons: ['Does not match node.labels.disk==ssd.'],
       })),
     ],
     change: "swarm service update --constraint-rm 'node.labels.disk==ssd' db",
@@ -89,7 +89,7 @@ const running: Task = {
 
 const raft = {
   ...{ nodeId: 'node-1', leaderId: 'node-1', isLeader: true, term: 1, commitIndex: 1, appliedIndex: 1 },
-  ...{ disk: 'ok', members: [], sentence: '', advice: [] },
+  ...{ disk: 'ok', members: [], summary: '', advice: [] },
 };
 
 let nodes = [node];
@@ -164,7 +164,7 @@ describe('swarm why', () => {
   test('says of a service what is wrong, since when, what to do, and the last lines', async () => {
     const text = await swarm('why', 'web');
     expect(text).toContain(
-      'web: Down, 0 of 1 running. Out of memory: it used more than its limit of 64 MiB.',
+      'web: Down, 0 of 1 running. Out of memory: the container exceeded its limit of 64 MiB.',
     );
     expect(text).toMatch(/Since +\d\d:\d\d \(3m/);
     expect(text).toMatch(/Exit code +137, killed/);
@@ -173,10 +173,10 @@ describe('swarm why', () => {
   });
   test('speaks French where the terminal does', async () => {
     vi.stubEnv('LC_ALL', 'fr_FR.UTF-8');
-    expect(await swarm('why', 'web.1')).toMatch(/^web\.1: Mémoire épuisée/);
+    expect(await swarm('why', 'web.1')).toMatch(/^web\.1: Mémoire insuffisante/);
   });
   test('knows nodes, and says when all is well', async () => {
-    expect(await swarm('why', 'node-1')).toBe('node-1: All is well.\n');
+    expect(await swarm('why', 'node-1')).toBe('node-1: No issues found.\n');
   });
   test.each(['node-1', 'web', 'web.1'])('reports a data path failure that affects %s', async (name) => {
     const params = { peers: 'h1 (10.0.0.1)', peerIds: 'node-1', address: '10.0.0.2', port: '4789' };
@@ -211,32 +211,32 @@ describe('swarm why', () => {
     vi.stubEnv('LC_ALL', 'C');
     printed = '';
     const text = await swarm('why', 'db.1');
-    expect(text).toMatch(/^db\.1: No node matches node\.labels\.disk==ssd\./);
+    expect(text).toMatch(/^db\.1: No node satisfies the constraint node\.labels\.disk==ssd\./);
     expect(text).toMatch(
-      /\n +Smallest change +swarm service update --constraint-rm 'node.labels.disk==ssd' db\n/,
+      /\n +Suggested fix +swarm service update --constraint-rm 'node.labels.disk==ssd' db\n/,
     );
     expect(text).toMatch(
-      /What each node lacks\n +h2, h3, h4, h5 and 1 more {2}Does not match node.labels.disk==ssd.\n +h1 +Is drained. Does/,
+      /Reasons by node\n +h2, h3, h4, h5 and 1 more {2}Does not match node.labels.disk==ssd.\n +h1 +Is drained. Does/,
     );
   });
   test('says the sentence alone where the manager is older', async () => {
     isNew = false;
     const text = await swarm('why', 'db.1');
-    expect(text).toMatch(/^db\.1: No node matches/);
-    expect(text).not.toContain('What each node lacks');
+    expect(text).toMatch(/^db\.1: No node satisfies/);
+    expect(text).not.toContain('Reasons by node');
   });
   test('names what it looked for', async () => {
-    await expect(swarm('why', 'nobody')).rejects.toThrow(/no service, task or node "nobody"/);
+    await expect(swarm('why', 'nobody')).rejects.toThrow(/no service, task or node named "nobody"/);
   });
 });
 
 describe('swarm service ps', () => {
   test('says the sentence, and with --no-trunc or a template what the engine said', async () => {
-    expect(await swarm('service', 'ps', 'web')).toContain('Out of memory: it used more');
+    expect(await swarm('service', 'ps', 'web')).toContain('Out of memory: the container exceeded');
     printed = '';
     const whole = await swarm('service', 'ps', '--no-trunc', 'web');
     expect(whole).toContain('task: non-zero exit (137): out of memory');
-    expect(whole).not.toContain('it used more');
+    expect(whole).not.toContain('the container exceeded');
     printed = '';
     expect(await swarm('service', 'ps', '--format', '{{.Error}}', 'web')).toBe(
       'task: non-zero exit (137): out of memory\n',

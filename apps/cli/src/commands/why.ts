@@ -52,8 +52,12 @@ interface Answer {
 export function registerWhy(program: Command): void {
   program
     .command('why <name>')
-    .description('say what is wrong with a service, task or node, since when, and what to do')
-    .option('--format <form>', "text, json, or a Go template such as '{{.why.headline}}'", 'text')
+    .description('diagnose a service, task or node, and suggest a fix')
+    .option(
+      '--format <format>',
+      "output format: text, json, or a Go template such as '{{.why.headline}}'",
+      'text',
+    )
     .action(
       action<{ readonly format: string }>(async ({ connection, options, args }) => {
         const nowMs = Date.now();
@@ -95,7 +99,7 @@ async function answerTo(
   if (node === undefined) {
     throw new SwarmError(
       'not_found',
-      `there is no service, task or node "${name}"; swarm service ls, swarm ps and swarm node ls show what there is`,
+      `no service, task or node named "${name}"; see "swarm service ls", "swarm ps" and "swarm node ls"`,
     );
   }
   const finding = nodeTrouble(node, nodes);

@@ -70,10 +70,7 @@ function chosenContext(options: GlobalOptions): Context | undefined {
   }
   const context = contexts[name];
   if (context === undefined) {
-    throw new SwarmError(
-      'not_found',
-      `context "${name}" does not exist; swarm context ls shows what there is`,
-    );
+    throw new SwarmError('not_found', `context "${name}" does not exist; see "swarm context ls"`);
   }
   return context;
 }
@@ -141,7 +138,7 @@ export function connect(target: Target): Connection {
 function onThisHost(): never {
   throw new SwarmError(
     'failed_precondition',
-    'this command acts on this host; run it there, without --host https://...',
+    'this command requires the local socket; run it on the host, without --host https://... or a remote context',
   );
 }
 
@@ -257,15 +254,15 @@ export function readPlain(status: number, text: string): unknown {
   }
   const problem = (body ?? {}) as { code?: string; detail?: string; message?: string };
   const code = CODE_OF[status] ?? 'failed_precondition';
-  throw new SwarmError(code, problem.detail ?? problem.message ?? `the host answered ${String(status)}`);
+  throw new SwarmError(code, problem.detail ?? problem.message ?? `the host returned HTTP ${String(status)}`);
 }
 
 function unreachable(target: Target, error: unknown): SwarmError {
   const where = target.kind === 'socket' ? target.socketPath : target.url;
   const remedy =
     target.kind === 'socket'
-      ? 'is swarmd running on this host, and may you use the socket (group skep)?'
-      : 'check the address, and the certificate with --ca-file or swarm login';
+      ? 'check that swarmd is running and that you are root or in the group set by its socket-group setting'
+      : 'check the address, and provide the CA certificate with --ca-file or "swarm login"';
   return new SwarmError('unavailable', `cannot reach ${where}: ${errorMessage(error)}; ${remedy}`, {
     cause: error,
   });

@@ -33,7 +33,7 @@ export function readContexts(): ContextFile {
   try {
     return JSON.parse(readFileSync(path, 'utf8')) as ContextFile;
   } catch (error) {
-    throw new SwarmError('data_loss', `${path} is not valid JSON; mend it or remove it`, { cause: error });
+    throw new SwarmError('data_loss', `${path} is not valid JSON; fix or remove the file`, { cause: error });
   }
 }
 

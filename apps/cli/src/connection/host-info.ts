@@ -17,6 +17,8 @@ export interface HostInfo {
   readonly networkProblems?: readonly string[];
   readonly managers?: readonly { readonly nodeId: string; readonly addr: string }[];
   /** What the cluster lets deployers do to the hosts, as a manager tells it; null where it was never set. */
+  readonly deployerPermissions?: readonly string[] | null;
+  /** The same under its name in 0.2.0, for scripts that read `swarm info --format`. */
   readonly deployerRights?: readonly string[] | null;
   /** Whether tasks start without their data when its node is unavailable. Only managers know it. */
   readonly volumeFailover?: boolean;
@@ -37,13 +39,19 @@ export async function hostInfoOfCluster(connection: Connection): Promise<HostInf
   }
   try {
     const {
-      deployerRights = null,
+      deployerPermissions = null,
       volumeFailover = true,
       recovery,
     } = await connection.client.call('getCluster', {
       signal: AbortSignal.timeout(ANSWER_MS),
     });
-    return { ...info, deployerRights, volumeFailover, ...(recovery === undefined ? {} : { recovery }) };
+    return {
+      ...info,
+      deployerPermissions,
+      deployerRights: deployerPermissions,
+      volumeFailover,
+      ...(recovery === undefined ? {} : { recovery }),
+    };
   } catch {
     // What this host is can be told all the same.
     return info;

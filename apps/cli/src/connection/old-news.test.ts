@@ -9,5 +9,5 @@ test('old news are named as such, once', () => {
   expect(told).toEqual([]);
   news.look('2026-01-02T03:04:05.000Z');
   news.look('2026-01-02T03:04:05.000Z');
-  expect(told).toEqual([expect.stringContaining('known at 2026-01-02T03:04:05.000Z')]);
+  expect(told).toEqual([expect.stringContaining('last known state as of 2026-01-02T03:04:05.000Z')]);
 });

@@ -12,8 +12,8 @@ export class OldNews {
     if (typeof knownUntil === 'string' && !this.#isTold) {
       this.#isTold = true;
       this.#tell(
-        `Warning: the managers have no leader, so this is what was known at ${knownUntil}. Nothing can be changed until a ` +
-          'majority of them answers; "swarm doctor" says which are missing.',
+        `Warning: the managers have no leader, so this is the last known state as of ${knownUntil}. Changes are rejected until ` +
+          'quorum is restored. Run "swarm doctor" to see which managers are unreachable.',
       );
     }
   }

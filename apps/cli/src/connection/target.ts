@@ -21,7 +21,7 @@ export function parseHost(text: string): Target {
   } catch {
     throw new SwarmError(
       'invalid_argument',
-      `--host "${text}" is no address; write unix:///run/skep/skep.sock or https://manager:8377`,
+      `invalid --host "${text}"; use unix:///run/skep/skep.sock or https://manager:8377`,
     );
   }
   const isLoopback = /^(127\.|localhost$|\[::1\]$)/.test(url.hostname);

@@ -49,9 +49,9 @@ test('a token from the flag, the environment or the context is sent on the local
 
 test('only the token of an administrator reaches the host and its engine', async () => {
   const viewer = connect(resolveTarget({ host, token: 'viewer' }));
-  await expect(viewer.local('POST', '/local/v1/leave')).rejects.toThrow('requires the role admin');
-  await expect(viewer.engine('DELETE', '/volumes/v')).rejects.toThrow('requires the role admin');
-  await expect(viewer.engineStream('/build', undefined)).rejects.toThrow('requires the role admin');
+  await expect(viewer.local('POST', '/local/v1/leave')).rejects.toThrow('requires the admin role');
+  await expect(viewer.engine('DELETE', '/volumes/v')).rejects.toThrow('requires the admin role');
+  await expect(viewer.engineStream('/build', undefined)).rejects.toThrow('requires the admin role');
   expect(new Set(paths)).toEqual(new Set(['/api/v1/me']));
   await connect(resolveTarget({ host, token: 'admin' })).local('POST', '/local/v1/leave');
   expect(paths.at(-1)).toBe('/local/v1/leave');

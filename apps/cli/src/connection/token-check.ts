@@ -51,7 +51,7 @@ async function assertAdmin(client: Client, isBeforeCluster: boolean): Promise<vo
   if (me !== undefined && me.role !== 'admin') {
     throw new SwarmError(
       'permission_denied',
-      `this command acts on the host and requires the role admin; the token ${me.name} has the role ${me.role}`,
+      `this command acts on the host and requires the admin role; token ${me.name} has the ${me.role} role`,
     );
   }
 }

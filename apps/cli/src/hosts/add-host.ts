@@ -58,7 +58,7 @@ export async function addHost(host: RemoteHost, plan: AddPlan): Promise<NodeView
       return untilReady(nodeId, plan);
     };
     const node = await (plan.role === 'manager' ? plan.oneByOne(becomeNode) : becomeNode());
-    plan.say(host, `ready, as node ${node.description?.hostname ?? node.id}`);
+    plan.say(host, `ready as node ${node.description?.hostname ?? node.id}`);
     return node;
   } catch (error) {
     throw stepError(step, error);
@@ -75,16 +75,16 @@ async function look(host: RemoteHost, plan: AddPlan): Promise<HostFacts> {
   if (obstacles.length > 0) {
     throw new SwarmError(
       'failed_precondition',
-      `the host cannot become a node yet:\n${obstacles.map((line) => `  - ${line}`).join('\n')}`,
+      `the host does not meet the requirements:\n${obstacles.map((line) => `  - ${line}`).join('\n')}`,
     );
   }
   const place = `${facts.system}, ${facts.machine}, Linux ${facts.kernel}`;
-  plan.say(host, isOurs(facts, plan) ? `${place}; it is a node of this swarm already` : place);
+  plan.say(host, isOurs(facts, plan) ? `${place}; already a node of this cluster` : place);
   const unreached = plan.managers.filter((manager) => !facts.reached.includes(manager));
   if (unreached.length > 0) {
     plan.say(
       host,
-      `Warning: it does not reach the managers ${unreached.join(', ')}; open their ports for it`,
+      `Warning: the host cannot reach the managers at ${unreached.join(', ')}; open these ports in the firewall`,
     );
   }
   return facts;
@@ -92,7 +92,7 @@ async function look(host: RemoteHost, plan: AddPlan): Promise<HostFacts> {
 
 async function install(host: RemoteHost, { source, say }: AddPlan): Promise<void> {
   if (source === undefined) {
-    throw new SwarmError('failed_precondition', 'there is no package; give one by --package');
+    throw new SwarmError('failed_precondition', 'no package to install; specify one with --package');
   }
   const { about, file } = source;
   const made = await file();
@@ -114,7 +114,7 @@ async function join(host: RemoteHost, plan: AddPlan, facts: HostFacts): Promise<
   const answer = await host.run(JOIN, { variables: { request: JSON.stringify(request) } });
   const { nodeId } = JSON.parse(lastLine(answer)) as HostInfo;
   if (nodeId === undefined) {
-    throw new SwarmError('internal', 'swarmd joined, and does not say as which node');
+    throw new SwarmError('internal', 'swarmd joined the cluster but did not return a node ID');
   }
   return nodeId;
 }
@@ -161,7 +161,7 @@ async function untilNode(
       if (isDone(node)) {
         return node;
       }
-      state = node.status.state === 'ready' ? 'no reachable manager' : node.status.state;
+      state = node.status.state === 'ready' ? 'not reachable as a manager' : node.status.state;
       state += node.status.message === undefined ? '' : ` (${node.status.message})`;
     } catch (error) {
       if (!isSwarmError(error) || !['not_found', 'unavailable'].includes(error.code)) {
@@ -170,7 +170,10 @@ async function untilNode(
       state = error.message;
     }
     if (performance.now() > endMs) {
-      throw new SwarmError('deadline_exceeded', `node ${nodeId} is ${state}; swarm doctor may tell why`);
+      throw new SwarmError(
+        'deadline_exceeded',
+        `timed out: node ${nodeId} is ${state}; run "swarm doctor" for details`,
+      );
     }
     await delay(POLL_MS);
   }

@@ -2,12 +2,12 @@ import { SwarmError, errorMessage, isSwarmError } from '@skep/kernel';
 
 /** The steps by which a host becomes a node: what is done, and what is there when it fails. */
 const STEPS = {
-  connect: ['connecting', 'nothing was changed there'],
-  look: ['looking at it', 'nothing was changed there'],
-  install: ['installing Skep', 'packages that Skep needs may be installed there, it is not'],
-  start: ['starting swarmd', 'Skep is installed there, in no swarm'],
-  join: ['joining', 'Skep is installed there and runs, in no swarm'],
-  wait: ['waiting for the node', 'it has joined'],
+  connect: ['connecting', 'the host was not changed'],
+  look: ['checking the host', 'the host was not changed'],
+  install: ['installing Skep', 'Skep is not installed, but some of its dependencies may be'],
+  start: ['starting swarmd', 'Skep is installed, but the host has not joined'],
+  join: ['joining', 'Skep is installed and running, but the host has not joined'],
+  wait: ['waiting for the node', 'the host has joined'],
 } as const;
 
 export type AddStep = keyof typeof STEPS;
@@ -18,7 +18,7 @@ export function stepError(step: AddStep, error: unknown): SwarmError {
   const code = isSwarmError(error) ? error.code : 'internal';
   return new SwarmError(
     code,
-    `${doing} failed: ${errorMessage(error)}\n(${left}; run the same command again to go on)`,
+    `${doing} failed: ${errorMessage(error)}\n(${left}; run the same command again to resume)`,
     { cause: error },
   );
 }

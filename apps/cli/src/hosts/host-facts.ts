@@ -38,7 +38,7 @@ export function readHostFacts(text: string): HostFacts {
   const bytes = (name: string): number => Number(facts.get(name) ?? 0) * 1024;
   return {
     clockS: Number(facts.get('clock') ?? 0),
-    system: facts.get('system') ?? 'an unknown system',
+    system: facts.get('system') ?? 'unknown system',
     machine: facts.get('machine') ?? '',
     kernel: facts.get('kernel') ?? '',
     hasSystemd: facts.has('systemd'),

@@ -153,7 +153,7 @@ describe('installing', () => {
   test('refuses what did not arrive whole', async () => {
     program('apt-get');
     const said = await onHost(INSTALL, { name: 'skep.deb', size: '10' }, 'half');
-    expect(said).toMatchObject({ status: 1, stderr: 'the package did not arrive whole\n' });
+    expect(said).toMatchObject({ status: 1, stderr: 'the package upload is incomplete\n' });
     expect(calls()).toEqual([]);
   });
 

@@ -90,12 +90,12 @@ reason() {
  * Nothing of it is left when that fails, but for packages of the distribution that were installed before it.
  */
 export const INSTALL = `${FAIL}
-folder=$(mktemp -d /var/tmp/skep-package.XXXXXX) || fail "no folder can be made in /var/tmp"
+folder=$(mktemp -d /var/tmp/skep-package.XXXXXX) || fail "cannot create a directory in /var/tmp"
 trap 'rm -rf "$folder"' EXIT
 trap 'exit 129' HUP INT TERM
 log=$folder/log
-cat >"$folder/$name" || fail "the package could not be written to /var/tmp"
-[ "$(wc -c <"$folder/$name")" -eq "$size" ] || fail "the package did not arrive whole"
+cat >"$folder/$name" || fail "cannot write the package to /var/tmp"
+[ "$(wc -c <"$folder/$name")" -eq "$size" ] || fail "the package upload is incomplete"
 
 # Other packages are never removed for it, and changed configuration stays. New servers often upgrade themselves first.
 with_apt() {
@@ -111,9 +111,9 @@ install_deb() {
 
 # install.sh names the command that brings what is missing.
 install_archive() {
-  tar -xf "$folder/$name" -C "$folder" || fail "the archive cannot be unpacked"
+  tar -xf "$folder/$name" -C "$folder" || fail "cannot extract the archive"
   set -- "$folder"/*/install.sh
-  [ -f "$1" ] || fail "there is no install.sh in the archive"
+  [ -f "$1" ] || fail "install.sh not found in the archive"
   sh "$1" </dev/null >"$log" 2>&1 && return
   missing=$(sed -n 's/.*install them first: //p' "$log")
   case "$missing" in
@@ -139,14 +139,14 @@ answers() {
 }
 answers && exit 0
 if [ -n "$start" ]; then
-  sh -c "$start" </dev/null >/dev/null 2>&1 || fail "the command that starts swarmd failed: $start"
+  sh -c "$start" </dev/null >/dev/null 2>&1 || fail "the start command failed: $start"
 else
-  systemctl enable --quiet --now skep.socket skep.service || fail "systemd did not start skep.service: journalctl -u skep"
+  systemctl enable --quiet --now skep.socket skep.service || fail "cannot start skep.service; see journalctl -u skep"
 fi
 tries=60
 until answers; do
   tries=$((tries - 1))
-  [ "$tries" -gt 0 ] || fail "swarmd does not answer: \${start:-journalctl -u skep tells why}"
+  [ "$tries" -gt 0 ] || fail "swarmd is not responding: \${start:-see journalctl -u skep}"
   sleep 1
 done
 `;
@@ -168,7 +168,7 @@ done
 
 /** Removes the programs, by the means they came with; with \`purge\` all data too. */
 export const UNINSTALL = `${FAIL}
-log=$(mktemp) || fail "no file can be made in /tmp"
+log=$(mktemp) || fail "cannot create a file in /tmp"
 trap 'rm -f "$log"' EXIT
 state=$(dpkg-query --show --showformat '\${db:Status-Status}' skep 2>/dev/null)
 case "$state:$purge" in

@@ -121,8 +121,8 @@ describe('adding', () => {
   });
 
   test.each([
-    ['look', /^looking at it failed: no luck\n\(nothing was changed there; run the same command again/],
-    ['start', /^starting swarmd failed.*\n\(Skep is installed there, in no swarm/],
+    ['look', /^checking the host failed: no luck\n\(the host was not changed; run the same command again/],
+    ['start', /^starting swarmd failed.*\n\(Skep is installed, but the host has not joined/],
     ['join', /^joining failed/],
   ])('a failure of %s says what it left', async (step, sentence) => {
     broken = step;
@@ -132,7 +132,7 @@ describe('adding', () => {
   test('nothing is changed on a host that cannot be a node, and all reasons are told', async () => {
     seen = ['docker=active', 'info={"state":"active","nodeId":"theirs"}'];
     await expect(addHost(host, plan())).rejects.toThrow(
-      / {2}- it is node theirs.*\n {2}- Docker's own swarm/,
+      / {2}- the host is node theirs.*\n {2}- Docker Swarm is active/,
     );
     expect(log).toEqual(['look']);
   });
@@ -170,8 +170,8 @@ describe('removing', () => {
   });
 
   test.each([
-    ['another node', 'n3', /is node host-n3, and not n2; nothing was changed/],
-    ['another swarm', 'theirs', /node of another swarm, theirs; nothing was changed/],
+    ['another node', 'n3', /is node host-n3, not n2; nothing was changed/],
+    ['another swarm', 'theirs', /node theirs of another cluster; nothing was changed/],
   ])('a host that belongs to %s is left alone', async (_name, id, sentence) => {
     nodes.set('n3', aNode('n3'));
     seen = [`info={"state":"active","nodeId":"${id}"}`];
@@ -188,7 +188,7 @@ describe('removing', () => {
   test('where ssh does not reach, the rest is told', async () => {
     const connect = (): Promise<never> => Promise.reject(new SwarmError('unavailable', 'No route to host'));
     await expect(removeHost({ node: 'n2' }, { ...plan, connect })).rejects.toThrow(
-      /host-n2 is out of the swarm, but ssh does not reach ssh:\/\/10\.0\.0\.2: No route to host\n.*\n.*swarm leave --force\n.*apt-get purge skep/,
+      /host-n2 was removed from the cluster, but ssh:\/\/10\.0\.0\.2 is not reachable over SSH: No route to host\n.*\n.*swarm leave --force\n.*apt-get purge skep/,
     );
     expect(log).toEqual(['patchNode {"availability":"drain"}', 'removeNode']);
   });

@@ -51,11 +51,11 @@ export function findObstacles(facts: HostFacts, wanted: Wanted, nowS: number): s
 function systemObstacles(facts: HostFacts, { start }: Wanted): string[] {
   const found: string[] = [];
   if (!facts.hasSystemd && start === undefined) {
-    found.push('it does not run systemd: give the command that starts swarmd there by --start-command');
+    found.push('systemd is not running; specify the command that starts swarmd with --start-command');
   }
   if (!facts.hasOverlay) {
     found.push(
-      `its kernel (${facts.kernel}) has no overlayfs, which images are mounted with: install the distribution's usual kernel`,
+      `kernel ${facts.kernel} does not support overlayfs, which images require; install the distribution's standard kernel`,
     );
   }
   if (facts.dataBytes < DATA_BYTES) {
@@ -67,22 +67,22 @@ function systemObstacles(facts: HostFacts, { start }: Wanted): string[] {
 function packageObstacles(facts: HostFacts, { source }: Wanted): string[] {
   if (source === undefined) {
     return [
-      'Skep is not installed there, and this swarm command comes from no installation that could be copied: give a package by --package',
+      'Skep is not installed on the host, and there is no local installation to copy; specify a package with --package',
     ];
   }
   const found: string[] = [];
   if (source.machine !== undefined && source.machine !== facts.machine) {
     found.push(
-      `it is ${facts.machine}, and what would be installed is for ${source.machine}: give a package for it by --package`,
+      `the host is ${facts.machine}, but the package is for ${source.machine}; specify a matching package with --package`,
     );
   }
   if (source.kind === 'deb' && facts.installer !== 'apt-get') {
-    found.push(`${facts.system} takes no .deb: give the tarball (skep-*.tar.xz) by --package`);
+    found.push(`${facts.system} cannot install a .deb; specify the tarball (skep-*.tar.xz) with --package`);
   }
   if (facts.means !== undefined && facts.means !== source.kind) {
     const [there, other] = facts.means === 'deb' ? ['.deb', 'tarball'] : ['tarball', '.deb'];
     found.push(
-      `Skep ${facts.skep ?? ''} came there as a ${there}, which a ${other} cannot upgrade: give a ${there} by --package, or uninstall it first`,
+      `Skep ${facts.skep ?? ''} was installed from a ${there}, which a ${other} cannot upgrade; specify a ${there} with --package, or uninstall Skep first`,
     );
   }
   if (facts.programBytes < PROGRAM_BYTES) {
@@ -92,22 +92,24 @@ function packageObstacles(facts: HostFacts, { source }: Wanted): string[] {
 }
 
 function tooFull(folder: string, free: number, needed: number): string {
-  return `${folder} has ${formatBytes(free)} free and needs ${formatBytes(needed)}: make room`;
+  return `${folder} has ${formatBytes(free)} free, but ${formatBytes(needed)} is required; free up disk space`;
 }
 
 function swarmObstacles(facts: HostFacts, { managers }: Wanted): string[] {
   const found: string[] = [];
   if (isMember(facts)) {
     found.push(
-      `it is node ${facts.info?.nodeId ?? ''} of another swarm: take it out there first, by swarm leave on that host`,
+      `the host is node ${facts.info?.nodeId ?? ''} of another cluster; run "swarm leave" on it first`,
     );
   }
   if (facts.isInDockerSwarm) {
-    found.push("Docker's own swarm runs there and has the same ports: docker swarm leave on that host");
+    found.push(
+      'Docker Swarm is active on the host and uses the same ports; run "docker swarm leave" on it first',
+    );
   }
   if (facts.reached.length === 0) {
     found.push(
-      `it reaches no manager (${managers.join(', ')}): open that port for it, in both hosts' firewalls and between them`,
+      `the host cannot reach any manager (${managers.join(', ')}); open the port in the firewalls on and between the hosts`,
     );
   }
   return found;
@@ -118,7 +120,7 @@ function clockObstacles(thereS: number, nowS: number): string[] {
   return difference <= CLOCK_DIFFERENCE_S
     ? []
     : [
-        `its clock is ${formatDurationMs(difference * 1000)} ${thereS > nowS ? 'ahead of' : 'behind'} the one here: ` +
-          'set the wrong one, best by timedatectl set-ntp true',
+        `the host's clock is ${formatDurationMs(difference * 1000)} ${thereS > nowS ? 'ahead of' : 'behind'} the local clock; ` +
+          'synchronize the clocks, for example with "timedatectl set-ntp true"',
       ];
 }

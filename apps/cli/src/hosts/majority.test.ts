@@ -19,7 +19,7 @@ test.each(['Lr', 'Lrr', 'xLr', 'lL'])('of %s the first can go', (letters) => {
 test.each([
   ['L', /only manager/],
   ['Ll', /only manager/],
-  ['rLx', /1 of 2 managers would answer, and 2 must/],
+  ['rLx', /1 of 2 managers would be reachable, and quorum requires 2/],
 ])('of %s it cannot', (letters, why) => {
   expect(whyNeeded(members(letters), '0')).toMatch(why);
 });

@@ -10,12 +10,12 @@ export function whyNeeded(members: readonly Member[], nodeId: string): string | 
   }
   const others = voters.filter((member) => member.nodeId !== nodeId);
   if (others.length === 0) {
-    return 'it is the only manager: promote another node first, or end the swarm by swarm leave --force on that host';
+    return 'it is the only manager; promote another node first, or dissolve the cluster with "swarm leave --force" on that host';
   }
   const answering = others.filter(({ isLeader, reachability }) => isLeader || reachability === 'reachable');
   const needed = Math.floor(others.length / 2) + 1;
   return answering.length >= needed
     ? undefined
-    : `without it ${String(answering.length)} of ${String(others.length)} managers would answer, and ${String(needed)} must: ` +
-        'bring the others back first; swarm doctor says which are missing';
+    : `without it, ${String(answering.length)} of ${String(others.length)} managers would be reachable, and quorum requires ${String(needed)}; ` +
+        'recover the unreachable managers first (see "swarm doctor")';
 }

@@ -46,7 +46,7 @@ export function givenPackage(path: string): PackageSource {
   if (about === undefined) {
     throw new SwarmError(
       'invalid_argument',
-      `--package ${path} is neither a .deb nor a tarball of Skep; npm run package makes both`,
+      `--package ${path} is not a Skep .deb or tarball; "npm run package" builds both`,
     );
   }
   const file = { path, size: statSync(path).size };
@@ -100,7 +100,7 @@ export async function pack(
   } catch (error) {
     throw new SwarmError(
       'failed_precondition',
-      `this installation could not be packed: ${errorMessage(error)}; give a package by --package`,
+      `cannot package the local installation: ${errorMessage(error)}; specify a package with --package`,
       { cause: error },
     );
   } finally {

@@ -43,7 +43,7 @@ export async function removeHost(target: Target, plan: RemovePlan): Promise<void
   if (address === undefined) {
     throw new SwarmError(
       'not_found',
-      `there is no node "${target.node ?? ''}"; to remove Skep from its host all the same, add where that is: ssh://user@host`,
+      `node "${target.node ?? ''}" not found; to uninstall Skep from its host anyway, add the address as ssh://user@host`,
     );
   }
   let host: RemoteHost;
@@ -76,16 +76,20 @@ async function removeReached(host: RemoteHost, what: Named, plan: RemovePlan): P
     await takeOut(node, plan);
   }
   if (isMember(facts)) {
-    plan.say('leaving the swarm');
+    plan.say('leaving the cluster');
     // A host that was removed leaves by itself when it learns of it, if it ever runs again.
     await host.run(LEAVE).catch((error: unknown) => {
-      plan.say(`Warning: it could not leave: ${errorMessage(error)}`);
+      plan.say(`Warning: failed to leave the cluster: ${errorMessage(error)}`);
     });
   }
   if (node !== undefined) {
     await removeNode(node, plan);
   }
-  plan.say(plan.isPurge ? 'removing Skep and all its data' : 'removing Skep; its data stay in /var/lib/skep');
+  plan.say(
+    plan.isPurge
+      ? 'uninstalling Skep and deleting its data'
+      : 'uninstalling Skep; its data remains in /var/lib/skep',
+  );
   await host.run(UNINSTALL, { variables: { purge: plan.isPurge ? '--purge' : '' } });
 }
 
@@ -121,8 +125,8 @@ async function nodeOn(
   throw new SwarmError(
     'failed_precondition',
     running === undefined
-      ? `${where} is a node of another swarm, ${id}; nothing was changed`
-      : `${where} is node ${running.description?.hostname ?? id}, and not ${target.node ?? ''}; nothing was changed`,
+      ? `${where} is node ${id} of another cluster; nothing was changed`
+      : `${where} is node ${running.description?.hostname ?? id}, not ${target.node ?? ''}; nothing was changed`,
   );
 }
 
@@ -136,25 +140,25 @@ async function takeOut(node: NodeView, { connection, isForced, say, confirm }: R
   ]);
   const why = whyNeeded(members, node.id);
   if (why !== undefined) {
-    throw new SwarmError('failed_precondition', `the swarm needs this manager: ${why}`);
+    throw new SwarmError('failed_precondition', `cannot remove this manager: ${why}`);
   }
   if (self.id === node.id) {
     throw new SwarmError(
       'failed_precondition',
-      'this command talks to the very manager that is to go: talk to another, by --host or a context',
+      'cannot remove the manager that this command is connected to; connect to another manager with --host or --context',
     );
   }
   await confirm?.(node.id);
   await client.call('patchNode', { params, body: { availability: 'drain' } });
   if (!isForced && node.status.state !== 'down') {
-    say('moving its tasks elsewhere');
+    say('draining the node');
     const what = node.description?.hostname ?? node.id;
     const tasks = async () =>
       (await client.call('listTasks', { query: { node: [node.id], limit: 10_000 } })).items;
     await untilEnded(connection, { what, tasks }, {});
   }
   if (node.manager !== undefined || node.spec.role === 'manager') {
-    say('taking its vote as a manager');
+    say('demoting the manager');
     await client.call('demoteNode', { params });
     await untilDemoted(node.id, connection);
   }
@@ -165,7 +169,10 @@ async function untilDemoted(nodeId: string, { client }: Connection): Promise<voi
   const node = () => patiently(() => client.call('getNode', { params: { node: nodeId } }));
   while ((await node()).manager !== undefined) {
     if (performance.now() > endMs) {
-      throw new SwarmError('deadline_exceeded', 'it is still a manager; swarm doctor may tell why');
+      throw new SwarmError(
+        'deadline_exceeded',
+        'timed out waiting for the manager to be demoted; run "swarm doctor" for details',
+      );
     }
     await delay(POLL_MS);
   }
@@ -191,10 +198,12 @@ interface Unreached {
 /** What is to be done by hand on a host that ssh does not reach. */
 export function leftToDo(address: SshAddress, { error, named, isPurge }: Unreached): string {
   const done =
-    named === undefined ? '' : `${named.description?.hostname ?? named.id} is out of the swarm, but `;
+    named === undefined
+      ? ''
+      : `${named.description?.hostname ?? named.id} was removed from the cluster, but `;
   return [
-    `${done}ssh does not reach ${renderSshAddress(address)}: ${errorMessage(error)}`,
-    'Left to do on that host, as root:',
+    `${done}${renderSshAddress(address)} is not reachable over SSH: ${errorMessage(error)}`,
+    'To finish, run these commands on that host as root:',
     '    swarm leave --force',
     `    apt-get ${isPurge ? 'purge' : 'remove'} skep`,
     `    (installed from a tarball: sh /usr/lib/skep/install.sh --uninstall${isPurge ? ' --purge' : ''})`,

@@ -13,14 +13,14 @@ test.each([
 });
 
 test.each([
-  ['root@h1', /no address for ssh/],
+  ['root@h1', /prefix is missing/],
   ['ssh://', /host is missing/],
   ['ssh://root:secret@h1', /password/],
-  ['ssh://-oProxyCommand=x', /is no host/],
-  ['ssh://-l@h1', /is no user/],
-  ['ssh://h1:0', /is no port/],
-  ['ssh://h1:ssh', /is no port/],
-  ['ssh://h1/srv', /more than a host/],
+  ['ssh://-oProxyCommand=x', /invalid host/],
+  ['ssh://-l@h1', /invalid user/],
+  ['ssh://h1:0', /invalid port/],
+  ['ssh://h1:ssh', /invalid port/],
+  ['ssh://h1/srv', /unexpected text after the host/],
 ])('%s is refused', (text, why) => {
   expect(() => parseSshAddress(text)).toThrow(why);
 });

@@ -22,27 +22,27 @@ export function parseSshAddress(text: string): SshAddress {
   const refuse = (why: string): never => {
     throw new SwarmError(
       'invalid_argument',
-      `"${text}": ${why}; write ssh://user@host or ssh://user@host:port`,
+      `invalid SSH address "${text}": ${why}; use ssh://user@host or ssh://user@host:port`,
     );
   };
   const parts = /^ssh:\/\/(?:([^@/]*)@)?(\[[\da-f:.%\w]+\]|[^:/[\]@]*)(?::([^/]*))?\/?$/i.exec(text);
   if (parts === null) {
-    return refuse(isSshAddress(text) ? 'more than a host' : 'no address for ssh');
+    return refuse(isSshAddress(text) ? 'unexpected text after the host' : 'the ssh:// prefix is missing');
   }
   const [, user, bracketed = '', port] = parts;
   const host = bracketed.replace(/^\[|\]$/g, '');
   if (user?.includes(':') === true) {
-    return refuse('a password does not belong into a command line; ssh asks for it, or takes a key');
+    return refuse('a password is not allowed in the address (ssh prompts for it, or uses a key)');
   }
   // What begins with a dash would be a flag of ssh.
   if (!/^[\w][\w.:%-]*$/.test(host)) {
-    return refuse(host === '' ? 'the host is missing' : `"${host}" is no host`);
+    return refuse(host === '' ? 'the host is missing' : `invalid host "${host}"`);
   }
   if (user !== undefined && !/^[\w][\w.@\\-]*$/.test(user)) {
-    return refuse(`"${user}" is no user`);
+    return refuse(`invalid user "${user}"`);
   }
   if (port !== undefined && !(/^\d{1,5}$/.test(port) && Number(port) >= 1 && Number(port) <= 65_535)) {
-    return refuse(`"${port}" is no port`);
+    return refuse(`invalid port "${port}"`);
   }
   return {
     host,

@@ -111,7 +111,7 @@ test.each([
   ['WARNING: REMOTE HOST IDENTIFICATION HAS CHANGED!', /ssh-keygen -R h1/],
   ['ada@h1: Permission denied (publickey).', /--identity.*"ssh -p 22 ada@h1"/],
   ['ssh: connect to host h1 port 22: Connection refused', /Connection refused$/],
-  ['', /without a word/],
+  ['', /without an error message/],
 ])('"%s" is answered with a remedy', (said, remedy) => {
   expect(sshRemedy(said, { address: { user: 'ada', host: 'h1', port: 22 }, isInteractive: true })).toMatch(
     remedy,

@@ -88,7 +88,7 @@ export class SshHost implements RemoteHost {
     master.stderr.on('data', (chunk: Buffer) => said.push(chunk.toString()));
     let failure: string | undefined;
     master.once('error', (error) => {
-      failure = `ssh cannot be started: ${errorMessage(error)}; install the package openssh-client`;
+      failure = `cannot run ssh: ${errorMessage(error)}; install the openssh-client package`;
     });
     master.once('close', () => {
       failure ??= said.join('').trim();
@@ -116,7 +116,7 @@ export class SshHost implements RemoteHost {
     if (privilege === 'none') {
       throw new SwarmError(
         'permission_denied',
-        'this user is not root, and there is no sudo; use ssh://root@..., or install sudo',
+        'the user is not root and sudo is not installed; use ssh://root@..., or install sudo',
       );
     }
     this.#privilege = privilege;
@@ -127,7 +127,7 @@ export class SshHost implements RemoteHost {
         return;
       }
       if (tries === 2 || !/try again|incorrect|no password/i.test(stderr)) {
-        throw new SwarmError('permission_denied', `sudo refuses: ${lastLines(stderr)}`);
+        throw new SwarmError('permission_denied', `sudo failed: ${lastLines(stderr)}`);
       }
     }
   }
@@ -138,7 +138,10 @@ export class SshHost implements RemoteHost {
       return stdout;
     }
     throw status === SSH_FAILED
-      ? new SwarmError('unavailable', `the connection was lost: ${lastLines(stderr) || 'ssh says no more'}`)
+      ? new SwarmError(
+          'unavailable',
+          `the connection was lost: ${lastLines(stderr) || 'no error output from ssh'}`,
+        )
       : new SwarmError('failed_precondition', lastLines(stderr) || `exit code ${String(status)}`);
   }
 
@@ -195,20 +198,20 @@ export function sshRemedy(
   said: string,
   { address, isInteractive }: { readonly address: SshAddress; readonly isInteractive: boolean },
 ): string {
-  const text = lastLines(said) || 'ssh ended without a word';
+  const text = lastLines(said) || 'ssh exited without an error message';
   const sentence = text.replace(/\.$/, '');
   const command = `ssh ${[
     ...(address.port === undefined ? [] : ['-p', String(address.port)]),
     address.user === undefined ? address.host : `${address.user}@${address.host}`,
   ].join(' ')}`;
   if (/REMOTE HOST IDENTIFICATION HAS CHANGED/.test(said)) {
-    return `the host's key is another than last time: ask why before you trust it; then ssh-keygen -R ${address.host}`;
+    return `the SSH host key has changed; verify the new key, then run "ssh-keygen -R ${address.host}"`;
   }
   if (!isInteractive && /host key verification failed/i.test(said)) {
-    return `${sentence}; without a terminal nobody can be asked whether to trust the host: run "${command}" once`;
+    return `${sentence}; the host key cannot be confirmed without a terminal, so run "${command}" once first`;
   }
   if (/permission denied/i.test(said)) {
-    return `${sentence}; give the key by --identity, or make "${command}" work first`;
+    return `${sentence}; specify a key with --identity, or check that "${command}" works`;
   }
   return text;
 }

@@ -15,11 +15,13 @@ export function passwordForAll(): AskPassword {
     if (!isInteractive()) {
       throw new SwarmError(
         'permission_denied',
-        'sudo asks for a password there, and there is no terminal to ask on: log in as root, or allow sudo without one (NOPASSWD)',
+        'sudo requires a password, but there is no terminal to prompt on; log in as root, or configure passwordless sudo (NOPASSWD)',
       );
     }
     if (known === undefined || isAgain) {
-      known = await askSecret(`Password for sudo on ${host}${isAgain ? ' (the last one was wrong)' : ''}`);
+      known = await askSecret(
+        `Password for sudo on ${host}${isAgain ? ' (incorrect password, try again)' : ''}`,
+      );
     }
     return known;
   };

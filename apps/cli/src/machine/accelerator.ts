@@ -11,17 +11,17 @@ const PROBE_TIMEOUT_MS = 20_000;
 /** What people are told, by accelerator. */
 export const ACCELERATOR_NAMES: Readonly<Record<Accelerator, string>> = {
   kvm: 'KVM',
-  hvf: "Apple's hypervisor",
-  whpx: 'the Windows hypervisor',
+  hvf: 'Hypervisor.framework',
+  whpx: 'Windows Hypervisor Platform',
   tcg: 'software emulation',
 };
 
 /** What helps where the accelerator of the system does not work. */
 const REMEDIES: Readonly<Record<Accelerator, string>> = {
-  kvm: 'switch virtualization on in the firmware, and join the group that owns /dev/kvm (sudo usermod -aG kvm $USER)',
-  hvf: 'macOS must be allowed to run virtual machines, which it is not inside of one',
-  whpx: 'switch on the Windows feature "Windows Hypervisor Platform"',
-  tcg: 'the image is for another processor than this computer has',
+  kvm: 'enable virtualization in the firmware, and join the group that owns /dev/kvm (sudo usermod -aG kvm $USER)',
+  hvf: 'run macOS directly on the hardware, not in a virtual machine',
+  whpx: 'enable the Windows feature "Windows Hypervisor Platform"',
+  tcg: 'use an image for the CPU architecture of this computer',
 };
 
 export interface Choice {
@@ -36,7 +36,7 @@ export function qemuRemedy(os: NodeJS.Platform, architecture: ImageArchitecture)
     case 'darwin':
       return 'brew install qemu';
     case 'win32':
-      return 'winget install SoftwareFreedomConservancy.QEMU, and add its folder to the PATH';
+      return 'winget install SoftwareFreedomConservancy.QEMU, and add its directory to PATH';
     default:
       return architecture === 'amd64'
         ? 'sudo apt install qemu-system-x86, or qemu-system-x86-core with dnf'
@@ -84,7 +84,7 @@ function works(architecture: ImageArchitecture, accelerator: Accelerator): Promi
       reject(
         new SwarmError(
           'failed_precondition',
-          `${program} does not run (${message}); machines need it: ${qemuRemedy(process.platform, architecture)}`,
+          `cannot run ${program} (${message}); install QEMU: ${qemuRemedy(process.platform, architecture)}`,
         ),
       );
     });

@@ -18,7 +18,7 @@ export function checkContexts(name: string): void {
   if (other !== undefined && other.host !== hostOf(name)) {
     throw new SwarmError(
       'already_exists',
-      `there is a context "${name}" for ${other.host}: choose another name, or remove it with swarm context rm ${name}`,
+      `context "${name}" already exists for ${other.host}; choose another name, or remove it with "swarm context rm ${name}"`,
     );
   }
   checkDockerContext(name);

@@ -44,7 +44,7 @@ describe.skipIf(!hasDocker())('the contexts of the docker command', () => {
 
   test('keep those of others', () => {
     spawnSync('docker', ['context', 'create', '--description', 'mine', '--docker', 'host=unix:///x', 'work']);
-    expect(() => checkDockerContext('work')).toThrow(/is not ours/);
+    expect(() => checkDockerContext('work')).toThrow(/was not created by Skep/);
     removeDockerContext('work');
     expect(list()).toContain('work');
   });

@@ -67,7 +67,7 @@ export function checkDockerContext(name: string): void {
   if (description !== undefined && description !== DESCRIPTION) {
     throw new SwarmError(
       'already_exists',
-      `docker has a context "${name}" that is not ours: choose another name, or remove it with docker context rm ${name}`,
+      `Docker context "${name}" already exists and was not created by Skep; choose another name, or remove it with "docker context rm ${name}"`,
     );
   }
 }

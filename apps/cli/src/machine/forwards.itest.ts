@@ -67,7 +67,7 @@ test.skipIf(!hasQemu)('qemu opens and closes ports of the laptop, and tells whic
       { ...open, protocol: 'udp' },
       { ...busy, isLocal: false },
     ] as const;
-    const problem = expect.stringContaining('taken by another program') as string;
+    const problem = expect.stringContaining('already in use on this computer') as string;
     expect(await forwards.become(wanted)).toEqual([wanted[0], wanted[1], { ...wanted[2], problem }]);
     expect(await monitor.command('info usernet')).toMatch(
       new RegExp(`127\\.0\\.0\\.1 ${String(open.port)} `),

@@ -58,7 +58,7 @@ export class Forwards {
       return portProblem(port.port, server.code, process.platform);
     }
     if (port.protocol === 'udp') {
-      return `port ${String(port.port)}/udp is published on the machine's own 127.0.0.1: publish it without an address`;
+      return `port ${String(port.port)}/udp is published on 127.0.0.1 in the machine and cannot be forwarded; publish it without a host address`;
     }
     const { server, code } = await listenOn(this.#listen, port.port, (client) => {
       this.#pass(`tcp ${port.port}`).then(

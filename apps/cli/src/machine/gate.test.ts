@@ -50,7 +50,7 @@ describe('the gate', () => {
       }),
     );
     await expect(passGate({ port, secret: Buffer.alloc(32, 8) }, 'docker')).rejects.toThrow(
-      'the machine does not answer',
+      'the machine is not responding',
     );
     expect(asked).toEqual([]);
   });

@@ -111,12 +111,12 @@ export function passGate(
     });
     const refuse = (why: string): void => {
       raw.destroy();
-      reject(new SwarmError('unavailable', `the machine does not answer: ${why}`));
+      reject(new SwarmError('unavailable', `the machine is not responding: ${why}`));
     };
-    secured.setTimeout(LINE_TIMEOUT_MS, () => refuse('it took too long'));
+    secured.setTimeout(LINE_TIMEOUT_MS, () => refuse(`timed out after ${String(LINE_TIMEOUT_MS / 1000)}s`));
     raw.on('error', ({ message }) => refuse(message));
     secured.on('error', ({ message }: Error) => refuse(message));
-    secured.on('close', () => refuse('it closed the connection'));
+    secured.on('close', () => refuse('connection closed'));
     secured.on('secureConnect', () => {
       secured.setTimeout(0);
       secured.write(`${destination}\n`);

@@ -61,7 +61,7 @@ function makeKey(path: string): string {
   if (status !== 0) {
     throw new SwarmError(
       'failed_precondition',
-      `ssh-keygen made no key: ${error?.message ?? stderr.trim()}; install OpenSSH's client`,
+      `ssh-keygen failed: ${error?.message ?? stderr.trim()}; install the OpenSSH client`,
     );
   }
   return readFileSync(`${path}.pub`, 'utf8');

@@ -46,7 +46,7 @@ describe('an image for machines', () => {
 
   test('is the newest of the first folder that has one', () => {
     expect(findImage(['/nowhere', folder], 'amd64')).toBe(path);
-    expect(() => findImage([folder], 'arm64')).toThrow(/--image <file>/);
+    expect(() => findImage([folder], 'arm64')).toThrow(/specify one with --image/);
     const times: Record<string, number> = {
       'skep-machine_1_amd64.tar': 1,
       'skep-machine_2_amd64.tar': 2,
@@ -58,7 +58,7 @@ describe('an image for machines', () => {
   });
 
   test('is no other file', async () => {
-    await expect(readImage(join(folder, 'vmlinuz'))).rejects.toThrow('is no image for machines');
-    await expect(readImage(join(folder, 'missing.tar'))).rejects.toThrow('there is no such file');
+    await expect(readImage(join(folder, 'vmlinuz'))).rejects.toThrow('is not a machine image');
+    await expect(readImage(join(folder, 'missing.tar'))).rejects.toThrow('file not found');
   });
 });

@@ -38,8 +38,8 @@ export function findImage(folders: readonly string[], architecture: ImageArchite
   }
   throw new SwarmError(
     'not_found',
-    `there is no image for machines (skep-machine_*_${architecture}.tar) in ${folders.join(' or ')}: ` +
-      'give it with --image <file>; the project makes one by npm run package -- --only machine',
+    `no machine image (skep-machine_*_${architecture}.tar) found in ${folders.join(' or ')}; ` +
+      'specify one with --image, or build one with "npm run package -- --only machine"',
   );
 }
 
@@ -63,14 +63,14 @@ export function imageFolders(program: string): readonly string[] {
 /** What an image says it is. @throws SwarmError `invalid_argument` for a file that is none. */
 export async function readImage(path: string): Promise<MachineImage> {
   const refuse = (why: string): SwarmError =>
-    new SwarmError('invalid_argument', `${path} is no image for machines: ${why}`);
+    new SwarmError('invalid_argument', `${path} is not a machine image: ${why}`);
   if (!existsSync(path)) {
-    throw refuse('there is no such file');
+    throw refuse('file not found');
   }
   const member = readMember(path, 'machine.json');
   const json = await text(member.output);
   await member.end.catch((error: unknown) => {
-    throw refuse(error instanceof Error ? error.message : 'it cannot be read');
+    throw refuse(error instanceof Error ? error.message : 'cannot read the file');
   });
   const { version, architecture } = JSON.parse(json) as Omit<MachineImage, 'path'>;
   return { path, version, architecture };
@@ -87,7 +87,7 @@ function readMember(path: string, member: string) {
         done();
       } else {
         void words.then((said) => {
-          reject(new Error(said.trim().split('\n')[0] ?? `tar ended with code ${String(code)}`));
+          reject(new Error(said.trim().split('\n')[0] ?? `tar exited with code ${String(code)}`));
         });
       }
     });
@@ -109,7 +109,7 @@ export async function unpackImage(work: {
   if (bavail * bsize < ROOM_BYTES) {
     throw new SwarmError(
       'resource_exhausted',
-      `${folder} has ${formatBytes(bavail * bsize)} left, and a machine begins with ${formatBytes(ROOM_BYTES)}: make room, or set XDG_DATA_HOME to a folder on a larger disk`,
+      `${folder} has ${formatBytes(bavail * bsize)} free, but a machine requires ${formatBytes(ROOM_BYTES)}; free up disk space, or set XDG_DATA_HOME to a directory on a larger disk`,
     );
   }
   for (const name of ['vmlinuz', 'initrd']) {

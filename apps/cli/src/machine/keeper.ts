@@ -128,7 +128,10 @@ function endOf(qemu: ChildProcess): Promise<{ readonly code: number; readonly wo
       resolve({ code: 1, words: message });
     });
     qemu.on('close', (code, signal) => {
-      resolve({ code: code ?? 1, words: words.trim() || `qemu was ended by ${signal ?? 'nobody'}` });
+      resolve({
+        code: code ?? 1,
+        words: words.trim() || `QEMU exited with ${signal ?? `code ${String(code)}`}`,
+      });
     });
   });
 }

@@ -64,7 +64,7 @@ describe('a machine', () => {
     const made = await swarm('machine', 'create', '--cpus', '1', '--memory', '1g');
     expect(made.stderr).toContain('software emulation');
     expect(made).toMatchObject({ code: 0 });
-    expect(made.stdout).toMatch(/^Machine "skep" runs with software emulation\.\n/);
+    expect(made.stdout).toMatch(/^Machine "skep" is running \(software emulation\)\.\n/);
     expect(made.stdout).toMatch(/https:\/\/localhost:\d+\/setup#token=once\n/);
     expect(await swarm('machine', 'create')).toMatchObject({
       code: 4,
@@ -101,7 +101,7 @@ describe('a machine', () => {
   test('says what is missing before it makes anything', async () => {
     expect(await swarm('machine', 'create', '--share', '/nowhere')).toMatchObject({
       code: 2,
-      stderr: expect.stringContaining('--share /nowhere: there is no such folder') as string,
+      stderr: expect.stringContaining('--share /nowhere: directory not found') as string,
     });
     expect(await swarm('machine', 'start', 'other')).toMatchObject({
       code: 3,

@@ -36,10 +36,10 @@ export interface Progress {
 }
 
 const PHASES: Readonly<Record<MachineStatus['phase'], string>> = {
-  booting: 'Linux boots',
-  starting: 'Skep starts',
-  running: 'it runs',
-  failed: 'it failed',
+  booting: 'booting Linux',
+  starting: 'starting Skep',
+  running: 'running',
+  failed: 'failed',
 };
 
 /** Starts a machine that is off, and waits until containers can run in it. */
@@ -52,7 +52,7 @@ export async function startMachine(
   const { accelerator, remedy } = choice;
   if (accelerator === 'tcg') {
     progress.end(
-      `Without an accelerator ${ACCELERATOR_NAMES.tcg} does all the work, many times slower. What helps: ${remedy ?? ''}.`,
+      `Hardware acceleration is unavailable, and ${ACCELERATOR_NAMES.tcg} is many times slower. To fix this, ${remedy ?? ''}.`,
     );
   }
   const last = readStatus(name);
@@ -74,7 +74,7 @@ export async function startMachine(
     if (elapsedMs > PATIENCE_MS[accelerator]) {
       throw new SwarmError(
         'deadline_exceeded',
-        `machine "${name}" is not ready after ${formatDurationMs(PATIENCE_MS[accelerator])}. The last that it said:\n${lastLines(join(machineFolder(name), 'boot.log'))}`,
+        `machine "${name}" is not ready after ${formatDurationMs(PATIENCE_MS[accelerator])}. Boot log:\n${lastLines(join(machineFolder(name), 'boot.log'))}`,
       );
     }
     const seconds = secondsOf(elapsedMs);
@@ -122,7 +122,7 @@ export async function stopMachine(
   }
   if (isAlive(status.keeperPid)) {
     if (!isForced) {
-      progress.end(`${name} did not switch itself off; its power is cut.`);
+      progress.end(`${name} did not shut down; forcing power off.`);
     }
     // The keeper sees the end of qemu, and ends too.
     end(status.qemuPid ?? status.keeperPid);
@@ -204,7 +204,7 @@ export function makeMachineFolder(name: string): void {
   if (existsSync(folder)) {
     throw new SwarmError(
       'already_exists',
-      `machine "${name}" exists: start it with swarm machine start ${name}, or remove it with swarm machine rm ${name}`,
+      `machine "${name}" already exists; start it with "swarm machine start ${name}", or remove it with "swarm machine rm ${name}"`,
     );
   }
   mkdirSync(folder, { recursive: true, mode: 0o700 });
@@ -212,5 +212,5 @@ export function makeMachineFolder(name: string): void {
 
 function lastLines(path: string): string {
   const log = existsSync(path) ? readFileSync(path, 'utf8') : '';
-  return log.trim().split('\n').slice(-LOG_LINES).join('\n') || 'nothing';
+  return log.trim().split('\n').slice(-LOG_LINES).join('\n') || '(no output)';
 }

@@ -31,5 +31,5 @@ test('the monitor matches answers to orders, whatever qemu says between them', a
   input.removeAllListeners();
   const last = monitor.execute('quit');
   output.end();
-  await expect(last).rejects.toThrow('qemu has ended');
+  await expect(last).rejects.toThrow('QEMU exited');
 });

@@ -27,7 +27,7 @@ export class Monitor {
       })
       .on('close', () => {
         this.#waiting.forEach(({ reject }) => {
-          reject(new SwarmError('unavailable', 'qemu has ended'));
+          reject(new SwarmError('unavailable', 'QEMU exited'));
         });
         this.#waiting.clear();
       });
@@ -64,7 +64,7 @@ export class Monitor {
     if (message.error === undefined) {
       asked.resolve(message.return);
     } else {
-      asked.reject(new SwarmError('internal', `qemu: ${message.error.desc ?? 'it refused'}`));
+      asked.reject(new SwarmError('internal', `qemu: ${message.error.desc ?? 'command failed'}`));
     }
   }
 }

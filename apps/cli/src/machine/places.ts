@@ -34,7 +34,7 @@ export function machineSockets(name: string): MachineSockets {
   if (process.platform !== 'win32' && Buffer.byteLength(sockets.docker) > SOCKET_PATH_MAX) {
     throw new SwarmError(
       'failed_precondition',
-      `${sockets.docker} is too long for the path of a socket: set XDG_DATA_HOME to a shorter folder`,
+      `socket path ${sockets.docker} is too long; set XDG_DATA_HOME to a shorter path`,
     );
   }
   return sockets;
@@ -62,8 +62,8 @@ export function requireRecord(name: string): MachineRecord {
     throw new SwarmError(
       'not_found',
       existsSync(machineFolder(name))
-        ? `machine "${name}" was never finished: remove it with swarm machine rm ${name}, and create it again`
-        : `machine "${name}" does not exist; ${others.length === 0 ? 'make one with swarm machine create' : `there is ${others.join(', ')}`}`,
+        ? `machine "${name}" is incomplete; remove it with "swarm machine rm ${name}" and create it again`
+        : `machine "${name}" does not exist; ${others.length === 0 ? 'create one with "swarm machine create"' : `existing machines: ${others.join(', ')}`}`,
     );
   }
   return record;
@@ -115,7 +115,7 @@ function readJson(path: string): unknown {
   try {
     return JSON.parse(readFileSync(path, 'utf8'));
   } catch (cause) {
-    throw new SwarmError('data_loss', `${path} is damaged; remove the machine and create it again`, {
+    throw new SwarmError('data_loss', `${path} is corrupt; remove the machine and create it again`, {
       cause,
     });
   }

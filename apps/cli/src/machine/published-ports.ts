@@ -72,7 +72,7 @@ function privilegeRemedy(port: number, os: NodeJS.Platform): string {
     case 'linux':
       return `, or allow it with sysctl net.ipv4.ip_unprivileged_port_start=${String(port)}`;
     case 'darwin':
-      return ', or create the machine with --listen 0.0.0.0, for which macOS asks no right';
+      return ', or create the machine with --listen 0.0.0.0, which requires no privileges on macOS';
     default:
       return '';
   }
@@ -82,11 +82,11 @@ function privilegeRemedy(port: number, os: NodeJS.Platform): string {
 export function portProblem(port: number, code: string | undefined, os: NodeJS.Platform): string {
   switch (code) {
     case 'EADDRINUSE':
-      return `port ${String(port)} of this computer is taken by another program: end that, or publish another port`;
+      return `port ${String(port)} is already in use on this computer; stop the program that uses it, or publish another port`;
     case 'EACCES':
-      return `port ${String(port)} needs the administrator's right here: publish one from 1024 on${privilegeRemedy(port, os)}`;
+      return `port ${String(port)} requires administrator privileges on this computer; publish port 1024 or higher${privilegeRemedy(port, os)}`;
     case 'EADDRNOTAVAIL':
-      return `port ${String(port)} cannot be opened: this computer has not the address that the machine was created with (--listen)`;
+      return `port ${String(port)} cannot be opened: the --listen address of the machine is not assigned to this computer`;
     default:
       return `port ${String(port)} cannot be opened on this computer${code === undefined ? '' : ` (${code})`}`;
   }

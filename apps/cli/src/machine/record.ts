@@ -60,13 +60,13 @@ export function checkMachineName(name: string): void {
   if (!/^[a-z][a-z\d]*(-[a-z\d]+)*$/.test(name) || name.length > NAME_LENGTH_MAX) {
     throw new SwarmError(
       'invalid_argument',
-      `"${name}" is no name for a machine: use up to ${String(NAME_LENGTH_MAX)} small letters, digits and single dashes`,
+      `invalid machine name "${name}"; use up to ${String(NAME_LENGTH_MAX)} lowercase letters, digits and single hyphens, starting with a letter`,
     );
   }
   if (name === 'default') {
     throw new SwarmError(
       'invalid_argument',
-      `"default" is the context of this host, in docker as in swarm: choose another name`,
+      'the name "default" is reserved for the local context of docker and swarm; choose another name',
     );
   }
 }

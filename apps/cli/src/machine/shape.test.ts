@@ -26,9 +26,9 @@ describe('the size of a machine', () => {
   test.each([
     [{ cpus: '9' }, /--cpus 9: .* 1 to 8/],
     [{ cpus: '1.5' }, /--cpus 1.5/],
-    [{ memory: '512m' }, /--memory 512m is too little/],
-    [{ memory: '64g' }, /--memory 64g: this computer has 15.5 GiB/],
-    [{ disk: '40' }, /--disk 40 is too little.*such as 8g/],
+    [{ memory: '512m' }, /--memory 512m is too small/],
+    [{ memory: '64g' }, /--memory 64g: this computer has only 15.5 GiB/],
+    [{ disk: '40' }, /--disk 40 is too small.*such as 8g/],
   ])('%j is refused with the reason', (wanted, message) => {
     expect(() => shapeFor(wanted, laptop)).toThrow(message);
   });

@@ -31,7 +31,7 @@ export function shapeFor(
   if (!Number.isInteger(cpus) || cpus < 1 || cpus > host.cpus) {
     throw new SwarmError(
       'invalid_argument',
-      `--cpus ${wanted.cpus ?? ''}: use a whole number from 1 to ${String(host.cpus)}, which this computer has`,
+      `--cpus ${wanted.cpus ?? ''}: use an integer from 1 to ${String(host.cpus)}, the number of CPUs of this computer`,
     );
   }
   const memoryBytes =
@@ -41,7 +41,7 @@ export function shapeFor(
   if (memoryBytes > host.memoryBytes) {
     throw new SwarmError(
       'invalid_argument',
-      `--memory ${wanted.memory ?? formatBytes(memoryBytes)}: this computer has ${formatBytes(host.memoryBytes)}`,
+      `--memory ${wanted.memory ?? formatBytes(memoryBytes)}: this computer has only ${formatBytes(host.memoryBytes)}`,
     );
   }
   const diskBytes = wanted.disk === undefined ? DISK_DEFAULT : sizeOf('--disk', wanted.disk, DISK_MIN);
@@ -53,7 +53,7 @@ function sizeOf(flag: string, text: string, min: number): number {
   if (bytes < min) {
     throw new SwarmError(
       'invalid_argument',
-      `${flag} ${text} is too little: use ${formatBytes(min)} or more, such as 8g`,
+      `${flag} ${text} is too small; use at least ${formatBytes(min)}, such as 8g`,
     );
   }
   // Disks have whole sectors, and qemu takes memory in whole MiB.

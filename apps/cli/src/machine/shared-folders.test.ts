@@ -26,11 +26,11 @@ describe('shared folders', () => {
   });
 
   test.each(['/', '/usr', '/var/lib', '/proc/self', '/tmp'])('%s would hide the machine itself', (path) => {
-    expect(() => sharedFolders([path], home)).toThrow('of its own');
+    expect(() => sharedFolders([path], home)).toThrow('is a system directory');
   });
 
   test('must be there, and be folders', () => {
-    expect(() => sharedFolders([join(home, 'none')], home)).toThrow('there is no such folder');
-    expect(() => sharedFolders([join(home, 'file')], home)).toThrow('there is no such folder');
+    expect(() => sharedFolders([join(home, 'none')], home)).toThrow('directory not found');
+    expect(() => sharedFolders([join(home, 'file')], home)).toThrow('directory not found');
   });
 });

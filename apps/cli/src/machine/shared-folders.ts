@@ -24,13 +24,15 @@ export function sharedFolders(given: readonly string[] | undefined, home: string
       throw new SwarmError('invalid_argument', `--share ${word}: ${why}`);
     };
     if (!isAbsolute(path) || path.includes('\n')) {
-      return refuse('it cannot be named in the machine');
+      return refuse('invalid path');
     }
     if (ITS_OWN.test(path)) {
-      return refuse(`the machine has a ${path} of its own; share a folder below your home`);
+      return refuse(
+        `${path} is a system directory in the machine; share a directory in your home directory instead`,
+      );
     }
     if (statSync(path, { throwIfNoEntry: false })?.isDirectory() !== true) {
-      return refuse('there is no such folder');
+      return refuse('directory not found');
     }
     return { path, isReadOnly: READ_ONLY.test(word) };
   });

@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
 
 import { createProgram } from '../program.ts';
+import { currentName } from './legacy-names.ts';
 import { allCommands, pathOf } from './tree.ts';
 
 /** Commands and flags of version 0.1.0: scripts use them, so they stay. */
@@ -93,11 +94,16 @@ const RELEASED: Readonly<Record<string, string>> = {
   completion: '',
 };
 
+function currentPath(path: string): string {
+  const [noun = '', verb] = path.split(' ');
+  return verb === undefined ? noun : `${noun} ${currentName(noun, verb)}`;
+}
+
 describe('what version 0.1.0 had', () => {
   const commands = new Map(allCommands(createProgram()).map((command) => [pathOf(command), command]));
 
   test.each(Object.entries(RELEASED))('%s is still there with its flags', (path, flags) => {
-    const known = commands.get(path)?.options.flatMap(({ long, short }) => [long, short]);
+    const known = commands.get(currentPath(path))?.options.flatMap(({ long, short }) => [long, short]);
     expect(known).toEqual(expect.arrayContaining(flags.split(' ').filter(Boolean)));
   });
 

@@ -1,4 +1,4 @@
-import type { Command } from 'commander';
+import type { Command, Option } from 'commander';
 
 /** Every command of a tree, the root first. */
 export function allCommands(root: Command): Command[] {
@@ -12,4 +12,17 @@ export function pathOf(command: Command): string {
     names.unshift(each.name());
   }
   return names.join(' ');
+}
+
+/** The subcommands that help lists, without the built-in `help`. */
+export function visibleCommands(parent: Command): Command[] {
+  return parent
+    .createHelp()
+    .visibleCommands(parent)
+    .filter((command) => parent.commands.includes(command));
+}
+
+/** The options that help lists, without the built-in `--help`. */
+export function visibleOptions(command: Command): Option[] {
+  return command.options.filter(({ hidden }) => !hidden);
 }

@@ -24,12 +24,12 @@ function usageError(command: Command, { code, message }: CommanderError): SwarmE
   const path = pathOf(command);
   const name = ['swarm', path].filter((part) => part !== '').join(' ');
   if (code === 'commander.help') {
-    return new SwarmError('invalid_argument', `${name} needs a command; the list is above`);
+    return new SwarmError('invalid_argument', `${name} requires a command; see the list above`);
   }
   const text = message.replace(/^error: /, '').replace(/\.$/, '');
   return new SwarmError(
     'invalid_argument',
-    `${text}${remedyOf(command, path, code, text)}\n(${name} --help shows how)`,
+    `${text}${remedyOf(command, path, code, text)}\nSee "${name} --help".`,
   );
 }
 
@@ -42,7 +42,7 @@ function remedyOf(command: Command, path: string, code: string, text: string): s
       ? didYouMean(
           closest(word, verbs).map((verb) => ['swarm', path, verb].filter((part) => part !== '').join(' ')),
         )
-      : `; type: ${instead}`;
+      : `; try: ${instead}`;
   }
   return code === 'commander.unknownOption' ? flagRemedy(command, path, word) : '';
 }
@@ -60,7 +60,7 @@ function flagRemedy(command: Command, path: string, given: string): string {
   }
   const isGlobal = command.parent !== null && flagsOf(rootOf(command)).includes(flag);
   return isGlobal
-    ? `; it belongs before the command: swarm ${flag} ... ${path}`
+    ? `; global options go before the command: swarm ${flag} ... ${path}`
     : didYouMean(flag.startsWith('--') ? closest(flag, flags) : []);
 }
 

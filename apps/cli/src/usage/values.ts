@@ -28,7 +28,7 @@ type Check = (text: string) => unknown;
 const matches =
   (pattern: RegExp, wanted: string): Check =>
   (text) =>
-    pattern.test(text) ? undefined : `write ${wanted}`;
+    pattern.test(text) ? undefined : `expected ${wanted}`;
 const parses =
   (parse: (text: string) => Result<unknown>): Check =>
   (text) => {
@@ -40,8 +40,8 @@ const between =
   (text) =>
     /^\d+(\.\d+)?$/.test(text) && Number(text) >= min && Number(text) <= max
       ? undefined
-      : `write a number from ${String(min)} to ${String(max)}`;
-const given: Check = (text) => (text.trim() === '' ? 'it is empty' : undefined);
+      : `expected a number from ${String(min)} to ${String(max)}`;
+const given: Check = (text) => (text.trim() === '' ? 'the value must not be empty' : undefined);
 const readable: Check = (text) => {
   try {
     if (text !== '-') {
@@ -49,10 +49,10 @@ const readable: Check = (text) => {
     }
     return undefined;
   } catch (error) {
-    return `it cannot be read: ${errorMessage(error)}`;
+    return `cannot read the file: ${errorMessage(error)}`;
   }
 };
-const form: Check = (text) => {
+const format: Check = (text) => {
   if (!['table', 'json', 'text'].includes(text)) {
     templateOf(text);
   }
@@ -60,9 +60,9 @@ const form: Check = (text) => {
 const time: Check = (text) =>
   parseDurationMs(text).ok || !Number.isNaN(Date.parse(text))
     ? undefined
-    : 'write a duration such as 10m, or a time such as 2026-01-31T10:00:00Z';
+    : 'expected a duration such as 10m, or a timestamp such as 2026-01-31T10:00:00Z';
 const pair = (text: string): void => void keyValues([text]);
-const whole = matches(/^\d{1,15}$/, 'a whole number of 0 or more');
+const whole = matches(/^\d{1,15}$/, 'a non-negative integer');
 
 /**
  * What the value of a flag must be, by the placeholder that help shows for it. A placeholder with bars lists the only
@@ -70,10 +70,12 @@ const whole = matches(/^\d{1,15}$/, 'a whole number of 0 or more');
  */
 export const VALUE_CHECKS: Readonly<Record<string, Check>> = {
   address: parseHost,
-  agent: matches(/^[\w.-]+(=.+)?$/, 'default, or an id with the socket of its agent: work=/run/agent'),
+  agent: matches(/^[\w.-]+(=.+)?$/, 'default, or id=socket such as work=/run/agent'),
+  backup: given,
   bytes: parses(parseBytes),
   capability: matches(/^[a-z_]+$/i, 'a name such as NET_ADMIN'),
-  cidr: matches(/^[\da-f.:]+\/\d{1,3}$/i, 'an address range such as 10.5.0.0/24'),
+  cidr: matches(/^[\da-f.:]+\/\d{1,3}$/i, 'a subnet such as 10.5.0.0/24'),
+  column: given,
   command: wordsOf,
   config: (text) => parseFileFlag(text, '/'),
   count: whole,
@@ -81,41 +83,44 @@ export const VALUE_CHECKS: Readonly<Record<string, Check>> = {
   days: (text) => whole(text) ?? between(1, 366)(text),
   domain: given,
   duration: parses(parseDurationMs),
+  email: given,
   expression: parses(parseConstraint),
   file: readable,
-  form,
+  format,
   group: given,
   'hh:mm': matches(/^([01]\d|2[0-3]):[0-5]\d$/, 'a time of day such as 03:30'),
+  'host:port': given,
   'id=source': (text) => void parseSecrets([text], process.env),
   image: matches(/^[^\s-]\S*$/, 'an image such as nginx:1.27'),
-  ip: (text) => (isIP(text) === 0 ? 'write an IP address' : undefined),
+  ip: (text) => (isIP(text) === 0 ? 'expected an IP address' : undefined),
   'ip:port': matches(/^\S+$/, 'an address such as 0.0.0.0:2377'),
   'ip-or-interface': matches(/^\S+$/, 'an address, or an interface such as eth0'),
   key: given,
   'key=value': pair,
   kind: given,
-  'kind=count': matches(/^[^=\s]+=\d+$/, 'a kind with a number, such as gpu=1'),
+  'kind=count': matches(/^[^=\s]+=\d+$/, 'kind=count, such as gpu=1'),
   lines: matches(/^(\d{1,9}|all)$/, 'a number of lines, or all'),
   filter: matches(/^[^=]+=/, 'a filter such as name=web'),
   mode: given,
   mount: parseMountFlag,
   name: given,
   'name:ip': (text) => void hostLine(text),
-  'name=place': (text) => void parseContexts([text]),
+  'name=source': (text) => void parseContexts([text]),
   'name=value': pair,
-  names: matches(/^[^,\s]+(,[^,\s]+)*$/, 'names with commas between them, such as data,uploads'),
+  names: matches(/^[^,\s]+(,[^,\s]+)*$/, 'a comma-separated list of names, such as data,uploads'),
   network: parseNetworkFlag,
-  number: matches(/^\d{1,15}$/, 'a whole number'),
+  node: given,
+  number: matches(/^\d{1,15}$/, 'an integer'),
   option: given,
+  output: (text) => void parseOutput(text),
   path: given,
-  place: (text) => void parseOutput(text),
+  permissions: parseHostRights,
   platform: matches(/^[a-z\d]+(\/[a-z\d]+){0,2}$/i, 'a platform such as linux/amd64'),
   port: parsePublishFlag,
   ratio: between(0, 1),
-  repository: matches(/^[^\s-]\S*$/, 'an address such as https://git.example/team/shop.git'),
-  rights: parseHostRights,
+  repository: matches(/^[^\s-]\S*$/, 'a Git URL such as https://git.example/team/shop.git'),
   secret: (text) => parseFileFlag(text, ''),
-  sha256: matches(/^(sha256:)?([\da-f]{2}:?){32}$/i, 'the 64 digits that swarm ca --fingerprint shows'),
+  sha256: matches(/^(sha256:)?([\da-f]{2}:?){32}$/i, '64 hex digits, as shown by "swarm ca --fingerprint"'),
   signal: matches(/^(SIG)?[A-Z][A-Z\d+-]*$|^\d{1,2}$/i, 'a signal such as SIGTERM'),
   stage: given,
   strategy: matches(/^(spread=)?(node|engine)\.[\w.-]+$/i, 'spread=node.labels.<key>'),
@@ -125,7 +130,7 @@ export const VALUE_CHECKS: Readonly<Record<string, Check>> = {
   token: given,
   'udp-port': (text) => whole(text) ?? between(1024, 49_151)(text),
   ulimit: parseUlimit,
-  url: matches(/^https?:\/\/[^/\s]+\/?$/, 'a server such as https://s3.example.com'),
+  url: matches(/^https?:\/\/[^/\s]+\/?$/, 'a URL such as https://s3.example.com'),
 };
 
 /** The placeholder of an option: `count` of `--replicas <count>`; undefined for flags without a value. */

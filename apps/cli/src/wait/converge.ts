@@ -156,7 +156,7 @@ class Wait {
       if (dependency !== undefined) {
         return blockedFailure(
           name,
-          verdict.blocked ?? `Its rollout is blocked by ${dependency}, which failed.`,
+          verdict.blocked ?? `The update is blocked by ${dependency}, which failed.`,
         );
       }
     }
@@ -197,7 +197,7 @@ class Wait {
   /** No answer for a moment is no failure of the service; a service that is gone is. */
   #onSilence(error: unknown, nowMs: number): 'waiting' | Failure {
     if (isSwarmError(error) && error.code === 'not_found') {
-      return { code: 'not_found', message: `service ${this.#asked.spec.name}: it was removed meanwhile` };
+      return { code: 'not_found', message: `service ${this.#asked.spec.name}: removed while waiting` };
     }
     if (isSwarmError(error) && ERROR_FACES[error.code].isRetryable && nowMs - this.#heardMs < OUTAGE_MS) {
       return 'waiting';

@@ -19,7 +19,7 @@ describe('tasks on a node that does not answer', () => {
 
   test('keep a node from being drained', async () => {
     await expect(untilEnded(connection, { what: 'worker-2', tasks }, { quiet: true })).rejects.toThrow(
-      'worker-2: 1 task still has to end on worker-2, which does not answer',
+      'worker-2: waiting for 1 task to stop on worker-2 (down)',
     );
   });
 });

@@ -41,10 +41,10 @@ export async function untilEnded(
       (task) => !isTerminalState(task.status.state) && !isWaitingForVolume(task),
     );
     if (left.length === 0) {
-      line.end(`${what}: all tasks ended`);
+      line.end(`${what}: all tasks stopped`);
       return;
     }
-    const text = `${String(left.length)} ${left.length === 1 ? 'task' : 'tasks'} still ${left.length === 1 ? 'has' : 'have'} to end`;
+    const text = `waiting for ${String(left.length)} ${left.length === 1 ? 'task' : 'tasks'} to stop`;
     line.show(`${what}: ${text}`);
     const away = await nodesAway(connection, left);
     const isAway = left.every(({ nodeId }) => nodeId !== undefined && away.has(nodeId));
@@ -52,7 +52,7 @@ export async function untilEnded(
     if (isAway || over !== undefined) {
       line.clear();
       const hosts = [...new Set(left.map(({ nodeId }) => away.get(nodeId ?? '') ?? nodeId ?? ''))].join(', ');
-      const reason = `${what}: ${text} on ${hosts}, which does not answer; that happens when it is back`;
+      const reason = `${what}: ${text} on ${hosts} (down); tasks stop when their node reconnects`;
       if (isAway && isRemoval) {
         note(reason);
         return;

@@ -20,8 +20,8 @@ export function addWaitFlags(command: Command, until: string): Command {
       .option('-d, --detach', `do not wait ${until}`)
       // For those who write out what it does anyway.
       .addOption(new Option('--wait').conflicts('detach').hideHelp())
-      .option('--timeout <duration>', 'wait no longer than this (default: until nothing moves any more)')
-      .option('-q, --quiet', 'no progress')
+      .option('--timeout <duration>', 'maximum time to wait (default: no limit while there is progress)')
+      .option('-q, --quiet', 'suppress progress output')
   );
 }
 

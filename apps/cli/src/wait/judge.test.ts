@@ -80,13 +80,13 @@ describe('a wait', () => {
     expect(look(back, [failed])).toMatchObject({
       state: 'failed',
       code: 'failed_precondition',
-      reason: expect.stringMatching(/rolled back\. web\.1: The program ended with exit code 3\.$/) as string,
+      reason: expect.stringMatching(/rolled back\. web\.1: The container exited with code 3\.$/) as string,
     });
     const going = aService({ specVersion: 6, updateStatus: isStatus('rollback_started') });
     expect(look(going, [failed]).state).toBe('waiting');
     const paused = aService({ updateStatus: isStatus('paused', 'update paused') });
     expect(look(paused, [failed])).toMatchObject({
-      reason: expect.stringMatching(/^Its update is paused\. web\.1: /) as string,
+      reason: expect.stringMatching(/^Update paused\. web\.1: /) as string,
     });
   });
 
@@ -110,10 +110,12 @@ describe('a wait', () => {
     const last = ended(1);
     const gone = aTask('failed', { ...last, status: { ...last.status!, reason } });
     expect(look(aService(), [gone])).toMatchObject({
-      reason: 'web.1: Gave up after 2 attempts. The program ended with exit code 1.',
+      reason: 'web.1: Gave up after 2 attempts. The container exited with code 1.',
     });
     expect(look(aService(), [aTask('complete', ended(0))])).toMatchObject({
-      reason: expect.stringMatching(/^web\.1: Not started again, .* \(any\)\. .*exit code 0/) as string,
+      reason: expect.stringMatching(
+        /^web\.1: Not restarted because of the restart policy \(any\)\. .*exited with code 0/,
+      ) as string,
     });
     const next = aTask('pending', { id: 't2', createdAtMs: 5 });
     expect(look(aService(), [gone, next]).state).toBe('waiting');
@@ -133,9 +135,7 @@ describe('a wait', () => {
     expect(look(aService(), [loop(3)])).toMatchObject({ state: 'waiting', trouble: { kind: 'loops' } });
     expect(look(aService(), [loop(5)])).toMatchObject({
       state: 'failed',
-      reason: expect.stringMatching(
-        /^web\.1: Ended 5 times since .*, the last time with exit code 0/,
-      ) as string,
+      reason: expect.stringMatching(/^web\.1: Exited 5 times since .*, most recently with code 0/) as string,
     });
   });
 
@@ -153,7 +153,7 @@ describe('patience', () => {
   test('ends after the limit, or when nothing has moved for long', () => {
     const limited = new Patience(5000, 0);
     expect(limited.isOver('0/1', { hasReason: true }, 4999)).toBeUndefined();
-    expect(limited.isOver('1/1', { hasReason: true }, 5000)).toBe('not there after 5s');
+    expect(limited.isOver('1/1', { hasReason: true }, 5000)).toBe('timed out after 5s');
     const free = new Patience(undefined, 0);
     expect(free.isOver('0/2', { hasReason: true }, 1000)).toBeUndefined();
     expect(free.isOver('1/2', { hasReason: true }, 50_000)).toBeUndefined();

@@ -60,7 +60,7 @@ export function judge(asked: Asked, found: Facts): Verdict {
       trouble,
     });
   if (view.pendingDelete === true) {
-    return fail('not_found', 'it was removed meanwhile');
+    return fail('not_found', 'removed while waiting');
   }
   const trouble = loopsOf(tasks, nowMs)[0] ?? reasonOf(tasks);
   const cause = failureOf(tasks, asked.specVersion) ?? trouble;
@@ -137,7 +137,7 @@ function judgeChange(
     return stopped('service.rolledBack');
   }
   return isReplaced || JSON.stringify(view.spec.mode) !== JSON.stringify(asked.spec.mode)
-    ? { code: 'version_conflict', reason: 'it was changed again meanwhile, by somebody else' }
+    ? { code: 'version_conflict', reason: 'superseded by another update' }
     : undefined;
 }
 

@@ -32,7 +32,7 @@ export class Patience {
     }
     if (this.#limitMs !== undefined) {
       return nowMs - this.#startedMs >= this.#limitMs
-        ? `not there after ${formatDurationMs(this.#limitMs)}`
+        ? `timed out after ${formatDurationMs(this.#limitMs)}`
         : undefined;
     }
     const patienceMs = state.hasReason ? STUCK_MS : SILENT_MS;

@@ -6,7 +6,7 @@ import type { ServiceSpec } from '@skep/model';
 import { noteWarnings, print } from '../../output.ts';
 import { action, collect } from '../../run.ts';
 import { addWaitFlags, afterChange, type WaitFlags } from '../../wait/flags.ts';
-import { LIST_PARTS, applyLists, changeCapabilities } from './list-parts.ts';
+import { LIST_PARTS, applyLists, changeCapabilities, listHelp } from './list-parts.ts';
 import { environmentOf, parseMode } from './parse.ts';
 import { addSpecFlags, applyTaskFlags, updateConfigOf, type SpecFlags } from './spec-flags.ts';
 
@@ -24,16 +24,23 @@ export function registerServiceCreate(service: Command): void {
   const command = service
     .command('create <image> [command...]')
     .description('create a service')
-    .option('--name <name>', 'service name (default: made from the image)')
-    .option('--replicas <count>', 'number of tasks')
-    .option('--mode <replicated|global|replicated-job|global-job>', 'how many tasks, and whether they end')
-    .option('--max-concurrent <count>', 'tasks of a replicated-job that run at a time')
-    .option('--env-file <file>', 'file of environment variables', collect)
-    .option('--add-host <name:ip>', 'the same as --host', collect);
-  for (const { name, short, value, what } of LIST_PARTS) {
-    command.option(`${short === undefined ? '' : `${short}, `}--${name} <${value}>`, what, collect);
+    .option('--name <name>', 'service name (default: derived from the image name)')
+    .option('--replicas <count>', 'number of tasks (default: 1)')
+    .option('--mode <replicated|global|replicated-job|global-job>', 'service mode (default: replicated)')
+    .option(
+      '--max-concurrent <count>',
+      'maximum number of concurrent tasks of a replicated job (default: --replicas)',
+    )
+    .option('--env-file <file>', 'read environment variables from a file (repeatable)', collect)
+    .option('--add-host <name:ip>', 'same as --host', collect);
+  for (const { name, short, value, what, syntax } of LIST_PARTS) {
+    command.option(
+      `${short === undefined ? '' : `${short}, `}--${name} <${value}>`,
+      listHelp('add', what, syntax),
+      collect,
+    );
   }
-  addWaitFlags(addSpecFlags(command), 'until the tasks run');
+  addWaitFlags(addSpecFlags(command), 'for the service to converge');
   command.action(
     action<CreateFlags>(async ({ connection, options, args }) => {
       const [image = '', ...words] = args;

@@ -31,8 +31,16 @@ export interface ListPart {
   /** What add takes, and what rm does, as help shows it. */
   readonly value: string;
   readonly key: string;
+  /** One item, with its article: `a mount`. */
   readonly what: string;
+  /** Example values for help. */
+  readonly syntax?: string;
   readonly change: (spec: ServiceSpec, change: ListChange) => ServiceSpec;
+}
+
+/** The help of a list flag: `add a mount, such as type=... (repeatable)`. */
+export function listHelp(verb: string, what: string, syntax?: string): string {
+  return `${verb} ${what}${syntax === undefined ? '' : `, such as ${syntax}`} (repeatable)`;
 }
 
 /** Adds items to a list, replacing those of the same key, after removing some. */
@@ -105,7 +113,7 @@ export const LIST_PARTS: readonly ListPart[] = [
     short: '-e',
     value: 'name=value',
     key: 'name',
-    what: 'environment variable',
+    what: 'an environment variable',
     change: inContainer(({ env }, { add, remove }) => ({
       env: edit(env, environmentOf(add, undefined), {
         keyOf: (item) => pairOf(item)[0],
@@ -118,7 +126,8 @@ export const LIST_PARTS: readonly ListPart[] = [
     short: '-p',
     value: 'port',
     key: 'target',
-    what: 'published port: 8080:80, or published=8080,target=80,mode=host',
+    what: 'a published port',
+    syntax: '8080:80 or published=8080,target=80,mode=host',
     change: (spec, { add, remove }) => {
       const ports = edit(spec.endpoint?.ports, add.flatMap(parsePublishFlag), {
         keyOf: ({ targetPort, protocol, publishedPort }) => [targetPort, protocol, publishedPort].join('/'),
@@ -131,7 +140,8 @@ export const LIST_PARTS: readonly ListPart[] = [
     name: 'mount',
     value: 'mount',
     key: 'path',
-    what: 'mount: type=volume,source=data,target=/data',
+    what: 'a mount',
+    syntax: 'type=volume,source=data,target=/data',
     change: inContainer(({ mounts }, { add, remove }) => ({
       mounts: edit(mounts, add.map(parseMountFlag), {
         keyOf: ({ target }) => target,
@@ -143,7 +153,8 @@ export const LIST_PARTS: readonly ListPart[] = [
     name: 'network',
     value: 'network',
     key: 'name',
-    what: 'network to join: a name, or name=...,alias=...',
+    what: 'a network',
+    syntax: 'front or name=front,alias=web',
     change: inTask(({ networks }, { add, remove }) => ({
       networks: edit(networks, add.map(parseNetworkFlag), {
         keyOf: ({ target }) => target,
@@ -155,7 +166,8 @@ export const LIST_PARTS: readonly ListPart[] = [
     name: 'secret',
     value: 'secret',
     key: 'name',
-    what: 'secret: a name, or source=...,target=...,mode=0400',
+    what: 'a secret',
+    syntax: 'key or source=key,target=tls.key,mode=0400',
     change: inContainer(({ secrets }, { add, remove }) => ({
       secrets: edit(
         secrets,
@@ -168,7 +180,8 @@ export const LIST_PARTS: readonly ListPart[] = [
     name: 'config',
     value: 'config',
     key: 'name',
-    what: 'config: a name, or source=...,target=/path',
+    what: 'a config',
+    syntax: 'site or source=site,target=/etc/site.conf',
     change: inContainer(({ configs }, { add, remove }) => ({
       configs: edit(
         configs,
@@ -181,7 +194,8 @@ export const LIST_PARTS: readonly ListPart[] = [
     name: 'constraint',
     value: 'expression',
     key: 'expression',
-    what: 'placement constraint, such as node.role==worker',
+    what: 'a placement constraint',
+    syntax: 'node.role==worker',
     change: inTask(({ placement }, change) => ({
       placement: filled({ ...placement, constraints: editTexts(placement?.constraints, change) }),
     })),
@@ -190,7 +204,8 @@ export const LIST_PARTS: readonly ListPart[] = [
     name: 'placement-pref',
     value: 'strategy',
     key: 'strategy',
-    what: 'placement preference, such as spread=node.labels.zone',
+    what: 'a placement preference',
+    syntax: 'spread=node.labels.zone',
     change: inTask(({ placement }, { add, remove }) => {
       const attributes = (texts: readonly string[]): string[] =>
         texts.map((text) => text.replace(/^spread=/, ''));
@@ -204,21 +219,21 @@ export const LIST_PARTS: readonly ListPart[] = [
     short: '-l',
     value: 'key=value',
     key: 'key',
-    what: 'label of the service',
+    what: 'a service label',
     change: (spec, change) => without({ ...spec, labels: editRecord(spec.labels, change) }),
   },
   {
     name: 'container-label',
     value: 'key=value',
     key: 'key',
-    what: 'label of its containers',
+    what: 'a container label',
     change: inContainer(({ labels }, change) => ({ labels: editRecord(labels, change) })),
   },
   {
     name: 'host',
     value: 'name:ip',
     key: 'name:ip',
-    what: 'line of /etc/hosts',
+    what: 'an /etc/hosts entry',
     change: inContainer(({ hosts }, { add, remove }) => ({
       hosts: edit(hosts, add.map(hostLine), {
         keyOf: (line) => line,
@@ -229,34 +244,35 @@ export const LIST_PARTS: readonly ListPart[] = [
       }),
     })),
   },
-  { name: 'dns', value: 'ip', key: 'ip', what: 'name server', change: dns('nameservers') },
-  { name: 'dns-search', value: 'domain', key: 'domain', what: 'search domain', change: dns('search') },
+  { name: 'dns', value: 'ip', key: 'ip', what: 'a DNS server', change: dns('nameservers') },
+  { name: 'dns-search', value: 'domain', key: 'domain', what: 'a DNS search domain', change: dns('search') },
   {
     name: 'dns-option',
     value: 'option',
     key: 'option',
-    what: 'option of the resolver',
+    what: 'a DNS option',
     change: dns('options'),
   },
   {
     name: 'group',
     value: 'group',
     key: 'group',
-    what: 'further group of the user',
+    what: 'a supplementary group',
     change: inContainer(({ groups }, change) => ({ groups: editTexts(groups, change) })),
   },
   {
     name: 'sysctl',
     value: 'key=value',
     key: 'key',
-    what: 'kernel setting of the container',
+    what: 'a sysctl',
     change: inContainer(({ sysctls }, change) => ({ sysctls: editRecord(sysctls, change) })),
   },
   {
     name: 'ulimit',
     value: 'ulimit',
     key: 'name',
-    what: 'limit of the program: nofile=1024:2048',
+    what: 'a ulimit',
+    syntax: 'nofile=1024:2048',
     change: inContainer(({ ulimits }, { add, remove }) => ({
       ulimits: edit(ulimits, add.map(parseUlimit), {
         keyOf: ({ name }) => name,
@@ -268,7 +284,7 @@ export const LIST_PARTS: readonly ListPart[] = [
     name: 'generic-resource',
     value: 'kind=count',
     key: 'kind',
-    what: 'generic resource that must be free on the node',
+    what: 'a generic resource reservation',
     change: inTask(({ resources }, { add, remove }) => {
       const generic = edit(
         resources?.reservations?.generic,

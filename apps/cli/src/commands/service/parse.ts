@@ -36,7 +36,7 @@ export function numberOf(flag: string, text: string | undefined): number | undef
   }
   const value = Number(text);
   return text.trim() === '' || !Number.isFinite(value) || value < 0
-    ? refuse(`${flag}: "${text}" is not a number of 0 or more`)
+    ? refuse(`${flag}: "${text}" is not a non-negative number`)
     : value;
 }
 
@@ -45,7 +45,7 @@ export function countOf(flag: string, text: string | undefined): number | undefi
   const value = numberOf(flag, text);
   return value === undefined || Number.isSafeInteger(value)
     ? value
-    : refuse(`${flag}: "${text ?? ''}" is not a whole number`);
+    : refuse(`${flag}: "${text ?? ''}" is not an integer`);
 }
 
 /** `key=value`, taken apart at the first sign; without one the value is undefined. */
@@ -59,7 +59,7 @@ export function keyValues(items: readonly string[] | undefined): Record<string, 
   return Object.fromEntries(
     (items ?? []).map((item): [string, string] => {
       const [key, value = ''] = pairOf(item);
-      return key === '' ? refuse(`"${item}" has no key; write key=value`) : [key, value];
+      return key === '' ? refuse(`"${item}" has no key; expected key=value`) : [key, value];
     }),
   );
 }
@@ -71,7 +71,7 @@ function commaPairs(flag: string, text: string, known: readonly string[]): Recor
       const [key, value = 'true'] = pairOf(part);
       return known.includes(key.toLowerCase())
         ? [key.toLowerCase(), value]
-        : refuse(`${flag} "${text}": "${key}" is unknown; use ${known.join(', ')}`);
+        : refuse(`${flag} "${text}": unknown key "${key}"; use ${known.join(', ')}`);
     }),
   );
 }
@@ -190,7 +190,7 @@ export function parseFileFlag(
       gid: pairs['gid'] ?? '0',
       mode: /^[0-7]{1,5}$/.test(mode)
         ? Number.parseInt(mode, 8)
-        : refuse(`${flag} "${text}": mode "${mode}" is not octal, like 0400`),
+        : refuse(`${flag} "${text}": mode "${mode}" must be octal, such as 0400`),
     },
   };
 }
@@ -198,7 +198,7 @@ export function parseFileFlag(
 /** Parses --network: a name, or name=...,alias=...,ip=... with the virtual address that the service is to have. */
 export function parseNetworkFlag(text: string): NetworkAttachmentConfig {
   if (!text.includes('=')) {
-    return text === '' ? refuse('--network needs a name') : { target: text };
+    return text === '' ? refuse('--network requires a name') : { target: text };
   }
   const pairs = commaPairs('--network', text, ['name', 'alias', 'driver-opt', 'ip']);
   const aliases = text
@@ -258,7 +258,7 @@ export function environmentOf(
     const [key, given] = pairOf(item);
     const value = given ?? process.env[key];
     if (key === '') {
-      refuse(`--env "${item}" has no name; write name=value`);
+      refuse(`--env "${item}" has no name; expected name=value`);
     }
     if (value !== undefined) {
       merged.set(key, value);
@@ -271,7 +271,7 @@ function readText(flag: string, file: string): string {
   try {
     return readFileSync(file, 'utf8');
   } catch (error) {
-    return refuse(`${flag} "${file}" cannot be read: ${errorMessage(error)}`);
+    return refuse(`${flag}: cannot read "${file}": ${errorMessage(error)}`);
   }
 }
 
@@ -287,7 +287,7 @@ export function hostLine(text: string): string {
 export function parseUlimit(text: string): NonNullable<ContainerSpec['ulimits']>[number] {
   const match = /^([a-z]+)=(-?\d+)(?::(-?\d+))?$/.exec(text);
   return match === null
-    ? refuse(`--ulimit "${text}" must be name=soft[:hard], like nofile=1024:2048`)
+    ? refuse(`--ulimit "${text}" must be name=soft[:hard], such as nofile=1024:2048`)
     : { name: match[1] ?? '', soft: Number(match[2]), hard: Number(match[3] ?? match[2]) };
 }
 
@@ -303,7 +303,7 @@ export function wordsOf(text: string): string[] {
     WORD_PART.lastIndex = position;
     const match = WORD_PART.exec(text);
     if (match === null) {
-      isInWord = /\s/.test(text[position] ?? '') ? false : refuse(`"${text}": a quote is not closed`);
+      isInWord = /\s/.test(text[position] ?? '') ? false : refuse(`"${text}": unterminated quote`);
       position += 1;
       continue;
     }

@@ -10,7 +10,7 @@ import { addWaitFlags, afterChange, type WaitFlags } from '../../wait/flags.ts';
 export function registerRollout(service: Command): void {
   service
     .command('pause <service...>')
-    .description('stop rolling updates where they are; tasks that run go on')
+    .description('pause the rolling updates of services; running tasks are not affected')
     .action(
       action(async ({ connection, args }) => {
         for (const name of args) {
@@ -21,14 +21,14 @@ export function registerRollout(service: Command): void {
     );
   const pull = service
     .command('pull <service...>')
-    .description('deploy what the registry has now under the tag of the image');
-  addWaitFlags(pull, 'until the update is through').action(
+    .description('update services to the image that their tag currently refers to in the registry');
+  addWaitFlags(pull, 'for the update to complete').action(
     action<WaitFlags>(async ({ connection, options, args }) => {
       const updated: ServiceView[] = [];
       for (const name of args) {
         const params = { service: name };
         const { item, isNewer, image } = await connection.client.call('pullService', { params });
-        print(isNewer ? `${name}: ${image}` : `${name}: nothing newer than ${image}`);
+        print(isNewer ? `${name}: ${image}` : `${name}: ${image} is up to date`);
         updated.push(...(isNewer ? [item] : []));
       }
       await afterChange(connection, updated, options);
@@ -36,8 +36,8 @@ export function registerRollout(service: Command): void {
   );
   const resume = service
     .command('resume <service...>')
-    .description('go on with paused updates; what failed before is tried again');
-  addWaitFlags(resume, 'until they are through').action(
+    .description('resume paused updates and retry their failed tasks');
+  addWaitFlags(resume, 'for the updates to complete').action(
     action<WaitFlags>(async ({ connection, options, args }) => {
       const resumed: ServiceView[] = [];
       for (const name of args) {

@@ -35,7 +35,7 @@ const FILTERS = ['name', 'id', 'label', 'mode'];
 
 /** `swarm service ...` */
 export function registerService(program: Command): void {
-  const service = program.command('service').description('services: what runs in the cluster');
+  const service = program.command('service').description('manage services');
   registerServiceCreate(service);
   registerServiceUpdate(service);
   registerLs(service);
@@ -139,7 +139,9 @@ function formatPort({
 }
 
 function registerInspectAndPs(service: Command): void {
-  addFormatOption(service.command('inspect <service...>').description('show services whole')).action(
+  addFormatOption(
+    service.command('inspect <service...>').description('show detailed information on services'),
+  ).action(
     action<ListOptions>(async ({ connection, options, args }) => {
       const found = args.map((name) => connection.client.call('getService', { params: { service: name } }));
       printObjects(await Promise.all(found), options);
@@ -148,8 +150,7 @@ function registerInspectAndPs(service: Command): void {
   service
     .command('export <service>')
     .description(
-      'print a compose file that makes the service as it is now, to read or for a new stack; deployed as the stack that ' +
-        'the service is of, it removes the other services',
+      'print a service as a Compose file; deploying that file to the original stack removes the other services of the stack',
     )
     .action(
       action(async ({ connection, args }) => {
@@ -165,15 +166,16 @@ function registerInspectAndPs(service: Command): void {
 }
 
 function registerScale(service: Command): void {
-  const command = service
-    .command('scale <service=replicas...>')
-    .description('set the number of tasks of services');
-  addWaitFlags(command, 'until the tasks run').action(
+  const command = service.command('scale <service=replicas...>').description('scale replicated services');
+  addWaitFlags(command, 'for the services to converge').action(
     action<WaitFlags>(async ({ connection, options, args }) => {
       const wanted = args.map((text) => {
         const [name = '', count = ''] = text.split(/=(?=[^=]*$)/);
         if (name === '' || count === '') {
-          throw new SwarmError('invalid_argument', `"${text}": write <service>=<replicas>, like web=3`);
+          throw new SwarmError(
+            'invalid_argument',
+            `invalid argument "${text}"; expected <service>=<replicas>, such as web=3`,
+          );
         }
         return { name, replicas: countOf(`"${text}"`, count) ?? 0 };
       });
@@ -196,8 +198,8 @@ function registerScale(service: Command): void {
 function registerRestartAndRm(service: Command): void {
   const restart = service
     .command('restart <service...>')
-    .description('replace every task by a new one, by the update policy');
-  addWaitFlags(restart, 'until it is through').action(
+    .description('replace all tasks of services with a rolling update');
+  addWaitFlags(restart, 'for the restart to complete').action(
     action<WaitFlags>(async ({ connection, options, args }) => {
       const restarted: ServiceView[] = [];
       for (const name of args) {
@@ -207,8 +209,8 @@ function registerRestartAndRm(service: Command): void {
       await afterChange(connection, restarted, options);
     }),
   );
-  const rm = service.command('rm <service...>').description('remove services with their tasks');
-  addWaitFlags(rm, 'until the tasks have ended').action(
+  const rm = service.command('rm <service...>').description('remove services');
+  addWaitFlags(rm, 'for the tasks to stop').action(
     action<WaitFlags>(async ({ connection, options, args }) => {
       const removed: ServiceView[] = [];
       for (const name of args) {

@@ -55,56 +55,74 @@ export interface SpecFlags {
 /** Adds the shared flags to a command. */
 export function addSpecFlags(command: Command): Command {
   command
-    .option('-u, --user <name>', 'user or uid, with :group if wanted')
+    .option('-u, --user <name>', 'user name or UID, with an optional :group')
     .option('-w, --workdir <path>', 'working directory in the container')
-    .option('--hostname <name>', 'host name; templates such as {{.Node.Hostname}} are filled in')
-    .option('--entrypoint <command>', 'overrides the entrypoint of the image')
-    .option('--stop-signal <signal>', 'signal that asks the program to end')
-    .option('--stop-grace-period <duration>', 'time between that signal and SIGKILL (default 10s)')
-    .option('--read-only', 'mount the root file system read-only')
-    .option('--init', 'run an init that forwards signals and reaps')
-    .option('-t, --tty', 'give the program a terminal')
+    .option('--hostname <name>', 'container hostname; supports templates such as {{.Node.Hostname}}')
+    .option('--entrypoint <command>', 'override the entrypoint of the image')
+    .option('--stop-signal <signal>', 'signal that stops the container')
+    .option('--stop-grace-period <duration>', 'time between the stop signal and SIGKILL (default: 10s)')
+    .option('--read-only', 'mount the root filesystem read-only')
+    .option('--init', 'run an init process that forwards signals and reaps zombies')
+    .option('-t, --tty', 'allocate a pseudo-TTY')
     .option('--limit-memory <bytes>', 'memory limit, such as 64m')
     .option('--limit-cpu <cpus>', 'CPU limit, such as 0.5')
-    .option('--limit-pids <count>', 'process limit')
-    .option('--reserve-memory <bytes>', 'memory that must be free on the node')
-    .option('--reserve-cpu <cpus>', 'CPUs that must be free on the node')
-    .option('--replicas-max-per-node <count>', 'at most this many tasks on one node')
-    .option('--restart-condition <none|on-failure|any>', 'when tasks that ended are replaced (default any)')
-    .option('--restart-delay <duration>', 'time between restarts (default 5s)')
-    .option('--restart-max-attempts <count>', 'give up after this many')
-    .option('--restart-window <duration>', 'time in which attempts are counted')
-    .option('--health-cmd <command>', 'command whose exit code 0 means healthy')
-    .option('--health-interval <duration>', 'time between checks')
-    .option('--health-timeout <duration>', 'time one check may take')
-    .option('--health-retries <count>', 'failures in a row that mean unhealthy')
-    .option('--health-start-period <duration>', 'time in which failures do not count')
-    .option('--health-start-interval <duration>', 'time between checks in that time')
+    .option('--limit-pids <count>', 'maximum number of processes')
+    .option('--reserve-memory <bytes>', 'memory reservation, such as 64m')
+    .option('--reserve-cpu <cpus>', 'CPU reservation, such as 0.5')
+    .option('--replicas-max-per-node <count>', 'maximum number of tasks per node (default: unlimited)')
+    .option('--restart-condition <none|on-failure|any>', 'restart policy (default: any)')
+    .option('--restart-delay <duration>', 'delay between restart attempts (default: 5s)')
+    .option('--restart-max-attempts <count>', 'maximum number of restart attempts (default: unlimited)')
+    .option('--restart-window <duration>', 'time window in which restart attempts are counted')
+    .option('--health-cmd <command>', 'health check command; exit code 0 means healthy')
+    .option('--health-interval <duration>', 'time between health checks (default: from the image, or 30s)')
+    .option('--health-timeout <duration>', 'timeout of one health check (default: from the image, or 30s)')
+    .option(
+      '--health-retries <count>',
+      'consecutive failures before the container is unhealthy (default: from the image, or 3)',
+    )
+    .option(
+      '--health-start-period <duration>',
+      'startup period in which failed health checks do not count (default: from the image, or 0s)',
+    )
+    .option(
+      '--health-start-interval <duration>',
+      'time between health checks during the start period (default: from the image, or 5s)',
+    )
     .option('--no-healthcheck', "disable the image's health check")
-    .option('--endpoint-mode <vip|dnsrr>', 'one address for all tasks (default), or that of each task')
-    .option('--cap-add <capability>', 'add a capability', collect)
-    .option('--cap-drop <capability>', 'drop a capability', collect)
-    .option('--log-driver <name>', 'log driver')
-    .option('--log-opt <key=value>', 'log driver option', collect);
+    .option(
+      '--endpoint-mode <vip|dnsrr>',
+      'service discovery: one virtual IP, or DNS round robin (default: vip)',
+    )
+    .option('--cap-add <capability>', 'add a Linux capability (repeatable)', collect)
+    .option('--cap-drop <capability>', 'drop a Linux capability (repeatable)', collect)
+    .option('--log-driver <name>', 'logging driver')
+    .option('--log-opt <key=value>', 'set a logging driver option (repeatable)', collect);
   for (const [phase, what] of [
     ['update', 'an update'],
     ['rollback', 'a rollback'],
   ] as const) {
     command
-      .option(`--${phase}-parallelism <count>`, `tasks that ${what} replaces at a time; 0 for all`)
-      .option(`--${phase}-delay <duration>`, `time between the batches of ${what}`)
+      .option(
+        `--${phase}-parallelism <count>`,
+        `number of tasks that ${what} replaces at a time; 0 replaces all (default: 1)`,
+      )
+      .option(`--${phase}-delay <duration>`, `delay between the batches of ${what} (default: 0s)`)
       .option(
         `--${phase}-monitor <duration>`,
-        `time a task is watched for failure after ${what} (default 5s)`,
+        `time to monitor each task for failure during ${what} (default: 5s)`,
       )
       .option(
         `--${phase}-failure-action <${phase === 'update' ? 'pause|continue|rollback' : 'pause|continue'}>`,
-        `what follows when too many tasks of ${what} fail`,
+        `action when ${what} fails (default: pause)`,
       )
-      .option(`--${phase}-max-failure-ratio <ratio>`, `share of failures that ${what} tolerates, 0 to 1`)
+      .option(
+        `--${phase}-max-failure-ratio <ratio>`,
+        `fraction of tasks that can fail during ${what}, from 0 to 1 (default: 0)`,
+      )
       .option(
         `--${phase}-order <start-first|stop-first>`,
-        'whether the new task or the stop of the old comes first',
+        `order of operations during ${what} (default: stop-first)`,
       );
   }
   return command;

@@ -8,7 +8,7 @@ import type { Connection } from '../../connection/connection.ts';
 import { noteWarnings, print } from '../../output.ts';
 import { action, collect } from '../../run.ts';
 import { addWaitFlags, afterChange, type WaitFlags } from '../../wait/flags.ts';
-import { LIST_PARTS, applyLists, changeCapabilities } from './list-parts.ts';
+import { LIST_PARTS, applyLists, changeCapabilities, listHelp } from './list-parts.ts';
 import { countOf, wordsOf } from './parse.ts';
 import { addSpecFlags, applyTaskFlags, updateConfigOf, type SpecFlags } from './spec-flags.ts';
 
@@ -25,18 +25,18 @@ interface UpdateFlags extends SpecFlags, WaitFlags {
 export function registerServiceUpdate(service: Command): void {
   const command = service
     .command('update <service>')
-    .description('change a service; only what the flags name is changed')
+    .description('update a service; settings that you do not specify keep their current values')
     .option('--image <image>', 'image to run')
-    .option('--args <command>', 'command and arguments')
+    .option('--args <command>', 'set the command arguments')
     .option('--replicas <count>', 'number of tasks')
-    .option('--max-concurrent <count>', 'tasks of a replicated-job that run at a time')
-    .option('--force', 'replace all tasks although nothing changed')
-    .option('--rollback', 'go back to the spec before the last update');
-  for (const { name, value, key, what } of LIST_PARTS) {
-    command.option(`--${name}-add <${value}>`, `add or change: ${what}`, collect);
-    command.option(`--${name}-rm <${key}>`, 'remove it', collect);
+    .option('--max-concurrent <count>', 'maximum number of concurrent tasks of a replicated job')
+    .option('--force', 'replace all tasks even if nothing changed')
+    .option('--rollback', 'roll back to the previous revision');
+  for (const { name, value, key, what, syntax } of LIST_PARTS) {
+    command.option(`--${name}-add <${value}>`, listHelp('add or update', what, syntax), collect);
+    command.option(`--${name}-rm <${key}>`, listHelp('remove', what), collect);
   }
-  addWaitFlags(addSpecFlags(command), 'until the update is through');
+  addWaitFlags(addSpecFlags(command), 'for the update to complete');
   command.action(
     action<UpdateFlags>(async ({ connection, options, args }) => {
       const [name = ''] = args;
@@ -105,7 +105,10 @@ function scaled(mode: ServiceMode, flags: UpdateFlags): ServiceMode {
   const replicas = countOf('--replicas', flags.replicas);
   const atOnce = countOf('--max-concurrent', flags.maxConcurrent);
   if (replicas !== undefined && mode.type !== 'replicated' && mode.type !== 'replicated-job') {
-    throw new SwarmError('invalid_argument', `--replicas: a ${mode.type} service has one task on each node`);
+    throw new SwarmError(
+      'invalid_argument',
+      `--replicas cannot be used with a ${mode.type} service, which runs one task per node`,
+    );
   }
   if (atOnce !== undefined && mode.type !== 'replicated-job') {
     throw new SwarmError('invalid_argument', '--max-concurrent can only be used with a replicated-job');

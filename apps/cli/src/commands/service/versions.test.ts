@@ -18,5 +18,5 @@ test('what the history does not know is left to the manager, older managers give
 });
 
 test('a number that is also the long form of another version is refused with both ways to write it', () => {
-  expect(() => chosenRevision(versions, 3)).toThrow('write 90 for number 3, or 1 for version 3');
+  expect(() => chosenRevision(versions, 3)).toThrow('use 90 for revision number 3, or 1 for revision ID 3');
 });

@@ -13,12 +13,12 @@ interface RollbackOptions extends WaitFlags {
   readonly revision?: string;
 }
 
-/** `swarm service versions` and `rollback`: what a service has been, and the way back to it. */
+/** `swarm service history` and `rollback`: what a service has been, and the way back to it. */
 export function registerVersions(service: Command): void {
   const versions = service
-    .command('versions <service>')
-    .description('versions of a service, newest first (from the history database)');
-  addListOptions(versions, 'numbers').action(
+    .command('history <service>')
+    .description('list the revisions of a service, newest first (requires the history database)');
+  addListOptions(versions, 'revision IDs').action(
     action<ListOptions>(async ({ connection, options, args }) => {
       const { items } = await connection.client.call('listServiceRevisions', {
         params: { service: args[0] ?? '' },
@@ -27,7 +27,7 @@ export function registerVersions(service: Command): void {
       printList(
         {
           items,
-          header: ['NUMBER', 'VERSION', 'IMAGE', 'BY', 'VIA', 'WHEN'],
+          header: ['NUMBER', 'REVISION ID', 'IMAGE', 'BY', 'VIA', 'CREATED'],
           row: ({ number, revision, spec, actor, atMs }) => [
             number === undefined ? '' : String(number),
             String(revision),
@@ -37,6 +37,8 @@ export function registerVersions(service: Command): void {
             ago(atMs, nowMs),
           ],
           id: ({ revision }) => String(revision),
+          // Template fields of 0.1.0 and 0.2.0.
+          fields: ({ revision, atMs }) => ({ Version: String(revision), When: ago(atMs, nowMs) }),
         },
         options,
       );
@@ -44,12 +46,12 @@ export function registerVersions(service: Command): void {
   );
   const rollback = service
     .command('rollback <service>')
-    .description('go back to the spec before the last update, or to an earlier version')
+    .description('roll back a service to the previous or a specified revision')
     .option(
       '--revision <number>',
-      'the version to go back to: its number or its long form in `service versions`',
+      'revision number or ID, as listed by "swarm service history" (default: the previous revision)',
     );
-  addWaitFlags(rollback, 'until it is through').action(
+  addWaitFlags(rollback, 'for the rollback to complete').action(
     action<RollbackOptions>(async ({ connection, options, args }) => {
       const [name = ''] = args;
       const wanted = countOf('--revision', options.revision);
@@ -86,7 +88,7 @@ export function chosenRevision(
   if (byNumber !== undefined && byRevision !== undefined && byNumber !== byRevision) {
     throw new SwarmError(
       'invalid_argument',
-      `--revision ${String(wanted)} may be two versions; write ${String(byNumber.revision)} for number ${String(wanted)}, or ${String(byRevision.number)} for version ${String(wanted)}`,
+      `--revision ${String(wanted)} is ambiguous; use ${String(byNumber.revision)} for revision number ${String(wanted)}, or ${String(byRevision.number)} for revision ID ${String(wanted)}`,
     );
   }
   return (byNumber ?? byRevision)?.revision ?? wanted;

@@ -7,6 +7,16 @@ type UpgradeNode = UpgradeView['nodes'][number];
 const NAMES_MAX = 8;
 
 const STEPS: Readonly<Record<UpgradeNode['step'], string>> = {
+  waiting: 'pending',
+  fetching: 'downloading',
+  ready: 'downloaded',
+  installing: 'installing',
+  watching: 'monitoring',
+  done: 'done',
+};
+
+/** The values of the template field `.State`, as in 0.2.0. */
+export const LEGACY_STEPS: typeof STEPS = {
   waiting: 'waits for its package',
   fetching: 'fetches its package',
   ready: 'has its package',
@@ -15,9 +25,9 @@ const STEPS: Readonly<Record<UpgradeNode['step'], string>> = {
   done: 'done',
 };
 
-/** `stopped: no room`, or what the node does. */
-export function stepOf({ step, failure }: Pick<UpgradeNode, 'step' | 'failure'>): string {
-  return failure === undefined ? STEPS[step] : 'stopped';
+/** The current step of a node, or `stopped` after a failure. */
+export function stepOf({ step, failure }: Pick<UpgradeNode, 'step' | 'failure'>, names = STEPS): string {
+  return failure === undefined ? names[step] : 'stopped';
 }
 
 const plural = (count: number, word: string): string => `${String(count)} ${word}${count === 1 ? '' : 's'}`;
@@ -29,13 +39,13 @@ function namesOf(nodes: readonly UpgradeNode[]): string {
 }
 
 const versionsOf = (nodes: readonly UpgradeNode[]): string =>
-  [...new Set(nodes.map(({ wanted }) => wanted))].join(', ');
+  [...new Set(nodes.map(({ targetVersion }) => targetVersion))].join(', ');
 
 /** What there is to do, said once at the beginning. */
 export function beginningOf({ nodes, parallel }: UpgradeView): string {
   const left = nodes.filter(({ step }) => step !== 'done');
-  const how = parallel === 1 ? 'one after the other' : `workers ${String(parallel)} at a time`;
-  return `${plural(left.length, 'node')} to ${versionsOf(left)}, ${how}: ${namesOf(left)}`;
+  const how = parallel === 1 ? 'one at a time' : `${String(parallel)} workers at a time`;
+  return `Upgrading ${plural(left.length, 'node')} to ${versionsOf(left)}, ${how}: ${namesOf(left)}`;
 }
 
 /** What is under way, in one line. */
@@ -44,37 +54,37 @@ export function progressOf({ nodes, monitorMs }: UpgradeView, nowMs: number): st
   const fetching = nodes.filter(isFetching);
   if (fetching.length > 0) {
     const there = nodes.length - fetching.length;
-    return `${String(there)} of ${plural(nodes.length, 'node')} have their package, nothing is changed yet; missing: ${namesOf(fetching)}`;
+    return `package downloaded on ${String(there)} of ${plural(nodes.length, 'node')}, nothing installed yet; waiting for ${namesOf(fetching)}`;
   }
   const busy = nodes.filter(({ step }) => step === 'installing' || step === 'watching');
   return busy.length === 0
-    ? 'the next node begins when all managers are in touch'
+    ? 'waiting for all managers to be reachable'
     : busy.map((node) => workOf(node, { monitorMs, nowMs })).join(', ');
 }
 
 function workOf(
-  { name, step, wanted, sinceMs }: UpgradeNode,
+  { name, step, targetVersion, sinceMs }: UpgradeNode,
   { monitorMs, nowMs }: { readonly monitorMs: number; readonly nowMs: number },
 ): string {
   const tookMs = nowMs - sinceMs;
   const duration = (ms: number): string => formatDurationMs(Math.max(1_000, ms));
   return step === 'installing'
-    ? `${name} installs ${wanted}, for ${duration(tookMs)}`
-    : `${name} runs ${wanted} and is watched, ${duration(monitorMs - tookMs)} more`;
+    ? `${name}: installing ${targetVersion} (${duration(tookMs)})`
+    : `${name}: monitoring ${targetVersion} (${duration(monitorMs - tookMs)} left)`;
 }
 
 /** The last line of an upgrade that went well. */
 export const endOf = ({ nodes }: UpgradeView): string =>
-  `The upgrade is done: ${plural(nodes.length, 'node')} ${nodes.length === 1 ? 'runs' : 'run'} ${versionsOf(nodes)}`;
+  `Upgrade complete: ${plural(nodes.length, 'node')} ${nodes.length === 1 ? 'runs' : 'run'} ${versionsOf(nodes)}`;
 
 /** A line for each node that is done now and was not before. */
 export function newlyDone(before: ReadonlySet<string>, { nodes }: UpgradeView): readonly string[] {
   const done = nodes.filter(({ step }) => step === 'done');
   return done
     .filter(({ nodeId }) => !before.has(nodeId))
-    .map(({ name, wanted }, index) => {
+    .map(({ name, targetVersion }, index) => {
       const count = done.length - done.filter(({ nodeId }) => !before.has(nodeId)).length + index + 1;
-      return `${name}: runs ${wanted} (${String(count)} of ${String(nodes.length)})`;
+      return `${name}: upgraded to ${targetVersion} (${String(count)} of ${String(nodes.length)})`;
     });
 }
 
@@ -84,26 +94,24 @@ export function whyStopped({ nodes }: UpgradeView): string {
   const begun = nodes.some(({ step }) => step === 'installing' || step === 'watching' || step === 'done');
   return [
     ...failed.map(({ name, failure = '' }) => `the upgrade stopped at ${name}: ${failure}`),
-    begun
-      ? 'The other nodes run as before, old and new versions together.'
-      : 'Nothing was changed on any node.',
-    'Mend it, then: swarm upgrade resume',
-    ...(begun ? ['Or go back: swarm upgrade FILE, with the package of the former version'] : []),
-    'Or leave it as it is: swarm upgrade cancel',
+    begun ? 'The other nodes keep running, with mixed versions.' : 'Nothing was changed on any node.',
+    'After fixing the problem: swarm upgrade resume',
+    ...(begun ? ['To downgrade: swarm upgrade FILE, with the package of the previous version'] : []),
+    'To keep the current versions: swarm upgrade cancel',
   ].join('\n');
 }
 
 /** What `--dry-run` prints. */
-export function renderPlan({ nodes, missing, refusals }: UpgradePlanView): string {
+export function renderPlan({ nodes, missing, blockers }: UpgradePlanView): string {
   const order = nodes.map((node, index) => {
     const next = node.package?.version;
-    const what = next === undefined ? `${node.version}, as it is` : `${node.version} -> ${next}`;
+    const what = next === undefined ? `${node.version} (unchanged)` : `${node.version} -> ${next}`;
     return `${String(index + 1).padStart(3)}. ${node.name}: ${what}`;
   });
   return [
     ...order,
     ...missing.map(({ name, reason }) => `  -  ${name}: not upgraded, ${reason}`),
-    ...(missing.length === 0 ? [] : ['These nodes have to be left out by --skip-missing.']),
-    ...refusals.map((reason) => `It cannot begin now: ${reason}`),
+    ...(missing.length === 0 ? [] : ['Use --skip-missing to upgrade without these nodes.']),
+    ...blockers.map((reason) => `The upgrade cannot start: ${reason}`),
   ].join('\n');
 }

@@ -30,7 +30,9 @@ export async function follow(
   for (;;) {
     const upgrade = await look(client, performance.now() - heardMs < outageMs);
     if (upgrade === 'gone') {
-      line.end('The manager that answers runs a version without swarm upgrade now; see swarm node ls');
+      line.end(
+        'The connected manager now runs a version without "swarm upgrade". Check the versions with "swarm node ls".',
+      );
       return;
     }
     if (upgrade !== undefined) {
@@ -64,7 +66,7 @@ function isOver(upgrade: UpgradeView, line: FollowOptions['line']): boolean {
       throw new SwarmError('failed_precondition', whyStopped(upgrade));
     case 'cancelled':
       line.clear();
-      throw new SwarmError('cancelled', 'the upgrade was cancelled; nodes keep the version that they have');
+      throw new SwarmError('cancelled', 'the upgrade was cancelled; nodes keep their current versions');
   }
 }
 

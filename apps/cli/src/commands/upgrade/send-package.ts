@@ -20,7 +20,7 @@ export async function sendPackage(
 ): Promise<UpgradePackage> {
   const name = basename(path);
   const file = await open(path).catch((error: unknown) => {
-    throw new SwarmError('invalid_argument', `${path} cannot be read: ${errorMessage(error)}`);
+    throw new SwarmError('invalid_argument', `cannot read ${path}: ${errorMessage(error)}`);
   });
   try {
     const { size: sizeBytes } = await file.stat();
@@ -30,7 +30,7 @@ export async function sendPackage(
     const digest = await digestOf(path);
     const buffer = Buffer.alloc(UPLOAD_PART_BYTES);
     for (let offset = 0; ;) {
-      line.show(`${name}: ${String(Math.floor((100 * offset) / sizeBytes))}% sent`);
+      line.show(`${name}: ${String(Math.floor((100 * offset) / sizeBytes))}% uploaded`);
       const { bytesRead } = await file.read(buffer, 0, buffer.length, offset);
       const data = buffer.toString('base64', 0, bytesRead);
       const answer = await client.call('uploadUpgradePackage', {
@@ -40,7 +40,7 @@ export async function sendPackage(
       if (answer.package !== undefined) {
         return answer.package;
       }
-      offset = answer.heldBytes;
+      offset = answer.receivedBytes;
     }
   } catch (error) {
     throw error instanceof SwarmError && error.code === 'invalid_argument' && !error.message.startsWith(path)

@@ -38,7 +38,7 @@ function anUpgrade(state: UpgradeView['state'], steps: readonly Step[], failure?
     parallel: 1,
     monitorMs: 10_000,
     timeoutMs: 0,
-    leftOut: [],
+    skipped: [],
     nodes: steps.map((step, index) => ({
       nodeId: `n${String(index)}`,
       name: `host-${String(index)}`,
@@ -47,7 +47,7 @@ function anUpgrade(state: UpgradeView['state'], steps: readonly Step[], failure?
       sinceMs: 0,
       attempt: 0,
       version: '0.1.0',
-      wanted: '0.2.0',
+      targetVersion: '0.2.0',
       ...(failure !== undefined && step === 'installing' ? { failure } : {}),
     })),
   };
@@ -85,13 +85,13 @@ test('an upgrade is told with a line for each node, through the restart of the m
       anUpgrade('done', ['done', 'done']),
     ),
   ).toEqual([
-    '2 nodes to 0.2.0, one after the other: host-0, host-1.',
-    '1 of 2 nodes have their package, nothing is changed yet; missing: host-1',
-    'host-0 installs 0.2.0, for 4s',
-    'host-0: runs 0.2.0 (1 of 2).',
-    'host-1 runs 0.2.0 and is watched, 6s more',
-    'host-1: runs 0.2.0 (2 of 2).',
-    'The upgrade is done: 2 nodes run 0.2.0.',
+    'Upgrading 2 nodes to 0.2.0, one at a time: host-0, host-1.',
+    'package downloaded on 1 of 2 nodes, nothing installed yet; waiting for host-1',
+    'host-0: installing 0.2.0 (4s)',
+    'host-0: upgraded to 0.2.0 (1 of 2).',
+    'host-1: monitoring 0.2.0 (6s left)',
+    'host-1: upgraded to 0.2.0 (2 of 2).',
+    'Upgrade complete: 2 nodes run 0.2.0.',
   ]);
 });
 
@@ -113,7 +113,7 @@ test('a manager that is still replaying its log after a restart does not end the
 test('one that stops says at which node, why, and what can be done', async () => {
   const [said = ''] = await told(anUpgrade('paused', ['installing', 'ready'], 'dpkg: no'));
   expect(said).toMatch(
-    /stopped at host-0: dpkg: no\n.*\n.*swarm upgrade resume\n.*go back.*\n.*swarm upgrade cancel$/,
+    /stopped at host-0: dpkg: no\n.*\n.*swarm upgrade resume\nTo downgrade.*\n.*swarm upgrade cancel$/,
   );
 });
 
@@ -136,13 +136,15 @@ test('a package goes in parts, from where the leader has it', async () => {
       part.copy(held, body.offset);
       // The first half was sent by an earlier try.
       const end = body.offset === 0 ? UPLOAD_PART_BYTES + 5 : body.offset + part.length;
-      return Promise.resolve(end < data.length ? { heldBytes: end } : { heldBytes: end, package: PACKAGE });
+      return Promise.resolve(
+        end < data.length ? { receivedBytes: end } : { receivedBytes: end, package: PACKAGE },
+      );
     },
   } as unknown as Client;
   expect(await sendPackage(client, path, { show: () => undefined })).toEqual(PACKAGE);
   expect(offsets).toEqual([0, UPLOAD_PART_BYTES + 5]);
   await expect(sendPackage(client, join(folder, 'none'), { show: () => undefined })).rejects.toThrow(
-    'cannot be read',
+    'cannot read',
   );
 });
 
@@ -155,15 +157,15 @@ test('a plan tells the order, who is left out, and what keeps it from beginning'
         { ...node, name: 'worker-2' },
       ],
       missing: [{ ...node, name: 'worker-3', reason: 'it is down' }],
-      refusals: ['no'],
+      blockers: ['no'],
     }),
   ).toBe(
     [
       '  1. worker-1: 0.1.0 -> 0.2.0',
-      '  2. worker-2: 0.1.0, as it is',
+      '  2. worker-2: 0.1.0 (unchanged)',
       '  -  worker-3: not upgraded, it is down',
-      'These nodes have to be left out by --skip-missing.',
-      'It cannot begin now: no',
+      'Use --skip-missing to upgrade without these nodes.',
+      'The upgrade cannot start: no',
     ].join('\n'),
   );
 });

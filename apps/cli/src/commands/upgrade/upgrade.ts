@@ -6,7 +6,7 @@ import { SwarmError, defined, parseDurationMs } from '@skep/kernel';
 import { ago, note, print, printList, type ListOptions } from '../../output.ts';
 import { action, addListOptions } from '../../run.ts';
 import { ProgressLine } from '../../wait/progress-line.ts';
-import { renderPlan, stepOf, whyStopped } from './describe.ts';
+import { LEGACY_STEPS, renderPlan, stepOf, whyStopped } from './describe.ts';
 import { follow } from './follow.ts';
 import { sendPackage } from './send-package.ts';
 
@@ -24,31 +24,32 @@ export function registerUpgrade(program: Command): void {
   const noun = program
     .command('upgrade <file...>')
     .description(
-      'bring all nodes to the version of packages (.deb, tarball), one after the other and the leader last; ' +
-        'containers run on, and an older version is taken as well',
+      'upgrade or downgrade all nodes from packages (.deb or tarball), with the leader last; containers keep running',
     )
-    .option('--parallel <number>', 'workers that are upgraded at one time (1)')
-    .option('--monitor <duration>', 'how long a node has to run well before the next one begins (10s)')
-    .option('--timeout <duration>', 'how long a node may take for a step before the upgrade stops (5m)')
-    .option('--skip-missing', 'leave nodes as they are that are down or cannot be upgraded')
-    .option('--dry-run', 'show the order and what stands in the way, and change nothing')
-    .option('-d, --detach', 'do not wait until all is done')
+    .option('--parallel <number>', 'number of workers to upgrade at a time (default: 1)')
+    .option('--monitor <duration>', 'time a node must stay healthy before the next one starts (default: 10s)')
+    .option('--timeout <duration>', 'timeout for each step on a node (default: 5m)')
+    .option('--skip-missing', 'skip nodes that are down or cannot be upgraded')
+    .option('--dry-run', 'show the upgrade order and any blockers without upgrading')
+    .option('-d, --detach', 'do not wait for the upgrade to complete')
     .action(
       action<UpgradeFlags>(({ connection, options, args }) => upgrade(connection.client, args, options)),
     );
-  addListOptions(noun.command('status').description('how far the last upgrade is, node by node')).action(
+  addListOptions(
+    noun.command('status').description('show the progress of the last upgrade on each node'),
+  ).action(
     action<ListOptions>(async ({ connection, options }) => {
       const { item } = await connection.client.call('getUpgrade');
       if (item === undefined) {
-        throw new SwarmError('not_found', 'there was no upgrade yet; begin one by swarm upgrade FILE');
+        throw new SwarmError('not_found', 'no upgrade found; start one with "swarm upgrade FILE"');
       }
       printStatus(item, options);
     }),
   );
   noun
     .command('resume')
-    .description('go on where an upgrade has stopped, and try again what failed')
-    .option('-d, --detach', 'do not wait until all is done')
+    .description('resume a stopped upgrade and retry the failed step')
+    .option('-d, --detach', 'do not wait for the upgrade to complete')
     .action(
       action<UpgradeFlags>(async ({ connection: { client }, options }) => {
         await client.call('resumeUpgrade');
@@ -57,7 +58,7 @@ export function registerUpgrade(program: Command): void {
     );
   noun
     .command('cancel')
-    .description('end an upgrade: every node keeps the version that it has')
+    .description('cancel an upgrade; nodes keep their current versions')
     .action(
       action(async ({ connection }) => {
         const { item } = await connection.client.call('cancelUpgrade');
@@ -87,8 +88,8 @@ async function upgrade(client: Client, files: readonly string[], options: Upgrad
     skipMissing: options.skipMissing,
   });
   const { item } = await client.call('beginUpgrade', { body });
-  item.leftOut.forEach(({ name, reason }) => {
-    note(`${name} is left out: ${reason}`);
+  item.skipped.forEach(({ name, reason }) => {
+    note(`Skipping ${name}: ${reason}`);
   });
   await afterwards(client, options);
 }
@@ -101,7 +102,7 @@ function durationOf(text: string | undefined): number | undefined {
 
 async function afterwards(client: Client, { detach }: UpgradeFlags): Promise<void> {
   if (detach === true) {
-    note('The upgrade goes on by itself; see swarm upgrade status');
+    note('The upgrade continues in the background. Check it with: swarm upgrade status');
     return;
   }
   await follow(client, { line: new ProgressLine(true) });
@@ -109,14 +110,16 @@ async function afterwards(client: Client, { detach }: UpgradeFlags): Promise<voi
 
 function printStatus(item: UpgradeView, options: ListOptions): void {
   if (options.format === undefined || options.format === 'table') {
-    note(`${item.state}, begun ${ago(item.startedAtMs, Date.now())}`);
+    note(`${item.state}, started ${ago(item.startedAtMs, Date.now())}`);
   }
   printList<UpgradeView['nodes'][number]>(
     {
       items: item.nodes,
-      header: ['NODE', 'STATE', 'RUNS', 'GETS'],
-      row: (node) => [node.name, stepOf(node), node.version, node.wanted],
+      header: ['NODE', 'STATUS', 'VERSION', 'TARGET VERSION'],
+      row: (node) => [node.name, stepOf(node), node.version, node.targetVersion],
       id: ({ nodeId }) => nodeId,
+      // Template fields of 0.2.0.
+      fields: (node) => ({ State: stepOf(node, LEGACY_STEPS), Runs: node.version, Gets: node.targetVersion }),
     },
     options,
   );

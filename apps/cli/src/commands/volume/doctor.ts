@@ -41,7 +41,7 @@ export function checkVolumes(
 
 function recoveryFinding(sinceMs: number, nowMs: number): Finding {
   return problem(
-    `the cluster was restored ${ago(sinceMs, nowMs)} and waits for its volumes, so scheduled backups are suspended; run "swarm recover"`,
+    `the cluster was restored ${ago(sinceMs, nowMs)} and is waiting for its volumes, so scheduled backups are suspended; run "swarm recover"`,
   );
 }
 
@@ -55,7 +55,7 @@ function lostFinding(copy: Copy): Finding {
   const { name, node, nodeState, lastBackup } = copy;
   const remedy =
     lastBackup === undefined
-      ? `no backup of it is known; bring the node back, or forget it with "swarm volume rm ${name} --node ${node}"`
+      ? `it has no known backup; bring the node back, or remove its record with "swarm volume rm ${name} --node ${node}"`
       : `bring the node back, or run "swarm recover ${node}"`;
   return problem(
     `${copyTitle(copy)} is lost (node ${nodeState}; used by ${boundServices(copy).join(', ')}); ${remedy}`,
@@ -93,7 +93,9 @@ function backupHints(copies: readonly Copy[]): Finding[] {
     [...new Set(copies.filter((copy) => copy.type === type).map(({ name }) => name))].join(', ');
   const [volumes, directories] = [namesOf('volume'), namesOf('directory')];
   return [
-    ...(volumes === '' ? [] : [hint(`no backup has ${volumes}; add --volumes to "swarm backup schedule"`)]),
+    ...(volumes === ''
+      ? []
+      : [hint(`no backup includes ${volumes}; add --volumes to "swarm backup schedule"`)]),
     ...(directories === ''
       ? []
       : [

@@ -133,7 +133,7 @@ function resultText({ volumes, backup, from, to, bytes, totalBytes = bytes }: Tr
   const size = totalBytes > 0 ? ` (${formatBytes(totalBytes)})` : '';
   return backup === undefined
     ? `Volume ${volumes.join(', ')} was moved from ${from?.node ?? ''} to ${to.node}${size}.`
-    : `Volume ${volumes.join(', ')} of ${backup} is on ${to.node}${size}.`;
+    : `Volume ${volumes.join(', ')} was restored from ${backup} to ${to.node}${size}.`;
 }
 
 async function printSummary(connection: Connection, transfer: Transfer): Promise<void> {

@@ -23,10 +23,10 @@ const HEADER = ['NAME', 'NODE', 'DRIVER', 'SIZE', 'STATE', 'USED BY', 'LAST BACK
 export function registerVolumeList(volume: Command): void {
   const ls = volume
     .command('ls')
-    .description('list the volumes and data directories of the cluster; on a worker, those of this host')
+    .description('list the volumes and data directories of the cluster (on a worker, only the local volumes)')
     .option('--all-nodes', 'fail if the cluster cannot be listed, instead of listing this host')
-    .option('--node <name>', 'list only this node; self is this host (repeatable)', collect)
-    .option('-s, --size', 'measure the sizes now, which reads every directory');
+    .option('--node <name>', 'list only this node; "self" is this host (repeatable)', collect)
+    .option('-s, --size', 'measure current sizes, which reads every directory');
   addListOptions(ls, 'names').action(
     action<NodeOptions & { size?: boolean }>(async ({ connection, options }) => {
       const query = { nodes: options.node, measure: options.size };
@@ -36,12 +36,12 @@ export function registerVolumeList(volume: Command): void {
         return;
       }
       await printCopies(connection, inventory, options);
-      inventory.missing.forEach(({ node, reason }) => note(`${node} is missing: ${reason}`));
+      inventory.missing.forEach(({ node, reason }) => note(`warning: node ${node} is not listed: ${reason}`));
     }),
   );
   const inspect = volume
     .command('inspect <name...>')
-    .description('show volumes in detail, with all of their copies')
+    .description('show detailed information on volumes and their copies')
     .option('--node <name>', 'show only the copy on this node');
   addFormatOption(inspect).action(
     action<ListOptions & { node?: string }>(async ({ connection, options, args }) => {

@@ -35,16 +35,19 @@ export function registerRecover(program: Command): void {
   const command = program
     .command('recover [node]')
     .description('restore the volumes of lost nodes from backups, and start their services on other nodes')
-    .option('--to <name>', 'target node (default: a ready node of the same name, or chosen by the scheduler)')
-    .option('--dry-run', 'show the plan, and change nothing')
+    .option('--to <node>', 'target node (default: a ready node of the same name, or chosen by the scheduler)')
+    .option('--dry-run', 'show the plan without applying it')
     .addOption(
       new Option(
         '--finish',
-        'end the recovery of a restored cluster although volumes are still lost',
+        'end the recovery of a restored cluster even if volumes are still lost',
       ).conflicts(['to', 'dryRun']),
     )
     .option('-y, --yes', 'do not prompt for confirmation');
-  addWaitFlags(addPassphraseOption(command), 'until the volumes are restored and their services run').action(
+  addWaitFlags(
+    addPassphraseOption(command),
+    'for the volumes to be restored and their services to start',
+  ).action(
     action<RecoverOptions>(async ({ connection, options, args }) => {
       const [node] = args;
       if (options.finish === true && node !== undefined) {

@@ -19,7 +19,7 @@ interface RemoveOptions {
 export function registerVolumeRemove(volume: Command): void {
   volume
     .command('rm <name...>')
-    .description('remove volumes; forget data directories and the copies on lost nodes')
+    .description('remove volumes; for data directories and copies on lost nodes, remove only the record')
     .option('--node <name>', 'remove the copy on this node; required when there are several')
     .option('-f, --force', 'do not prompt for confirmation, and ignore a volume that does not exist')
     .action(
@@ -147,26 +147,28 @@ async function risksOf({ client }: Connection, copy: Copy): Promise<string[]> {
       other.hasData !== false &&
       !isNodeLost(other),
   );
-  return hasOther === true ? bound : [...bound, `${copyTitle(copy)} is the only copy, and no backup has it`];
+  return hasOther === true ? bound : [...bound, `${copyTitle(copy)} is the only copy and has no backup`];
 }
 
 async function forget({ client }: Connection, copy: Copy, { force = false }: RemoveOptions): Promise<void> {
   const { name, nodeId, node, services, lastBackup, state } = copy;
   const isLost = isNodeLost(copy) && state !== 'stale';
   noteWarnings([
-    ...(isLost ? [`${node} is ${copy.nodeState ?? ''}; the cluster will forget that it has ${name}`] : []),
+    ...(isLost
+      ? [`${node} is ${copy.nodeState ?? ''}; the record of its copy of ${name} will be removed`]
+      : []),
     ...(services.length === 0 ? [] : [`${services.join(', ')} may start without the data of ${name}`]),
     ...(isLost && lastBackup !== undefined ? [`to restore it instead: swarm volume restore ${name}`] : []),
   ]);
   if (!force && isLost && !isInteractive()) {
     throw new SwarmError(
       'failed_precondition',
-      `forgetting ${copyTitle(copy)} requires confirmation; add --force`,
+      `removing the record of ${copyTitle(copy)} requires confirmation; add --force`,
     );
   }
   if (!force && (isLost || services.length > 0)) {
-    await confirmOnTerminal(`Forget ${copyTitle(copy)}?`);
+    await confirmOnTerminal(`Remove the record of ${copyTitle(copy)}?`);
   }
   await client.call('forgetVolume', { query: { volume: name, node: nodeId } });
-  note(`Forgot ${copyTitle(copy)}. No files were deleted.`);
+  note(`Removed the record of ${copyTitle(copy)}. No files were deleted.`);
 }

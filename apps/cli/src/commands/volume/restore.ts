@@ -22,13 +22,16 @@ export function registerVolumeRestore(parent: Command, verb: string): void {
   const command = parent
     .command(`${verb} <volume>`)
     .description(
-      'restore a volume from a backup; write NODE/VOLUME when several nodes had a volume of this name',
+      'restore a volume from a backup; use NODE/VOLUME if several nodes had a volume with this name',
     )
-    .option('--from <name>', 'backup to read (default: the newest that has the volume)')
-    .option('--to <name>', 'target node (default: its own node, or another one if that is lost)')
+    .option('--from <backup>', 'backup to restore from (default: the newest that contains the volume)')
+    .option('--to <node>', 'target node (default: the original node, or another node if it is lost)')
     .option('--as <name>', 'restore under another name, without affecting services')
     .option('--replace', 'overwrite a volume that has data; its services stop for the switch');
-  addWaitFlags(addPassphraseOption(command), 'until the volume is restored and its services run').action(
+  addWaitFlags(
+    addPassphraseOption(command),
+    'for the volume to be restored and its services to start',
+  ).action(
     action<RestoreOptions>(async ({ connection, options, args }) => {
       const { client } = connection;
       const [name = ''] = args;
@@ -70,11 +73,11 @@ async function restoreOnOlderManager(
     const state = await client.call('restoreVolume', { body });
     const size = formatBytes(state.sizeBytes);
     if (state.isDone) {
-      print(`Volume ${state.volume} of ${state.backup} is on ${state.node} (${size}).`);
+      print(`Volume ${state.volume} was restored from ${state.backup} to ${state.node} (${size}).`);
       return;
     }
     if (quiet !== true) {
-      note(`${size} so far`);
+      note(`${size} restored`);
     }
   }
 }

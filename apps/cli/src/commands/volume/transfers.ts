@@ -28,10 +28,10 @@ export function registerVolumeMove(volume: Command): void {
   const move = volume
     .command('move <volume>')
     .description('move a volume and its services to another node')
-    .option('--to <name>', 'target node (default: chosen by the scheduler)')
-    .option('--from <name>', 'source node; required when several nodes have a current copy')
+    .option('--to <node>', 'target node (default: chosen by the scheduler)')
+    .option('--from <node>', 'source node; required when several nodes have a current copy')
     .option('--replace', 'overwrite an unused copy on the target node');
-  addWaitFlags(move, 'until the volume is moved and its services run').action(
+  addWaitFlags(move, 'for the volume to move and its services to start').action(
     action<MoveOptions>(async ({ connection, options, args }) => {
       const { to, from, replace } = options;
       await requirePlacements(connection.client);
@@ -48,7 +48,7 @@ export function registerVolumeMove(volume: Command): void {
     .option('--service <name>', 'bind only this service (default: all that mount it)')
     .option('--slot <number>', 'bind only this replica')
     .option('--empty', 'start with an empty volume if the node has no copy');
-  addWaitFlags(use, 'until the services run').action(
+  addWaitFlags(use, 'for the services to start').action(
     action<UseOptions>(async ({ connection, options, args }) => {
       const { node, service, slot, empty } = options;
       await requirePlacements(connection.client);
@@ -68,7 +68,9 @@ export function registerVolumeMove(volume: Command): void {
 /** `swarm volume transfers` and `cancel`. */
 export function registerVolumeTransfers(volume: Command): void {
   addListOptions(
-    volume.command('transfers').description('list active moves and restores, and those of the last day'),
+    volume
+      .command('transfers')
+      .description('list active volume moves and restores, and those of the last 24 hours'),
   ).action(
     action<ListOptions>(async ({ connection, options }) => {
       const header = ['ID', 'TYPE', 'VOLUMES', 'FROM', 'TO', 'PHASE', 'COPIED', 'STARTED', 'ERROR'];
@@ -78,8 +80,8 @@ export function registerVolumeTransfers(volume: Command): void {
   );
   const cancel = volume
     .command('cancel <volume-or-id...>')
-    .description('cancel moves or restores; their services stay where they were');
-  addWaitFlags(cancel, 'until the transfers have ended').action(
+    .description('cancel volume moves or restores; services stay on their original nodes');
+  addWaitFlags(cancel, 'for the transfers to stop').action(
     action<WaitFlags>(async ({ connection, options, args }) => {
       const { client } = connection;
       const all = await listTransfers(client);

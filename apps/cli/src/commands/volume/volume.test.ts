@@ -273,7 +273,7 @@ describe('backups and recovery', () => {
     ...meta,
     id: 'b',
     name: 'b1',
-    place: '/mnt',
+    destination: '/mnt',
     nodeId: 'n',
     endedAtMs: Date.now() - 7_200_000,
   };
@@ -285,15 +285,15 @@ describe('backups and recovery', () => {
     const restore = { type: 'restore', backup: 'b1', from: on('h3') } as const;
     const skipped = [{ volume: '/srv/files', ...on('h3'), reason: 'copy it by hand' }];
     const schedule = {
-      place: { type: 'folder', path: '/mnt' },
-      timing: { type: 'interval', everyMs: 300_000 },
+      destination: { type: 'folder', path: '/mnt' },
+      frequency: { type: 'interval', intervalMs: 300_000 },
     };
     const { swarm, writes } = await fakeManager({
       ...cluster([placed('h3', { ...LOST, name: '/srv/files', type: 'directory' })], { recoverySinceMs: 1 }),
       'POST /cluster/recovery': { rev: 1, items: [transfer(restore).item], skipped, warnings: [] },
       'GET /cluster/backups': { rev: 1, items: [backup] },
       'GET /cluster/backup-schedule': {
-        schedule: { ...schedule, keep: { last: 1 }, images: true, setAtMs: 0, nextAtMs: 0 },
+        schedule: { ...schedule, retention: { last: 1 }, images: true, setAtMs: 0, nextAtMs: 0 },
       },
       'POST /cluster/backup-jobs': job({}),
       'GET /cluster/backup-jobs/j1': job({ state: 'completed', backup }),
@@ -330,7 +330,7 @@ describe('backups and recovery', () => {
     });
     expect((await swarm('backup run')).stdout).toMatch(/incomplete.*1 KiB uploaded.*not saved: hook failed/s);
     expect((await swarm('backup ls')).stdout).toMatch(
-      /1 \(2 KiB\) +1 KiB .*incomplete: lacks volume h2\/b\n.*kept for volumes/,
+      /1 \(2 KiB\) +1 KiB .*incomplete: missing volume h2\/b\n.*kept for volumes/,
     );
   });
 
@@ -351,8 +351,8 @@ describe('backups and recovery', () => {
       'POST /cluster/backups': { item: backup },
       'POST /cluster/backups/restore-volume': restored,
     });
-    expect((await swarm('backup run')).stdout).toContain('Made and checked b1');
-    expect((await swarm('volume restore h2/data')).stdout).toContain('is on h2');
+    expect((await swarm('backup run')).stdout).toContain('Created and verified backup b1');
+    expect((await swarm('volume restore h2/data')).stdout).toContain('restored from b1 to h2');
     expect((await swarm('volume restore data --replace')).exitCode).toBe(10);
     expect((await swarm('volume move data')).exitCode).toBe(10);
     expect((await swarm('doctor')).stdout).not.toContain('volumes');
@@ -375,10 +375,10 @@ describe('doctor', () => {
   ])('%s', (_title, items, more, expected) => {
     const findings = checkVolumes({ rev: 1, items, isFailoverEnabled: false, ...more }, 5000);
     const texts = findings.filter(({ isOk, isHint }) => !isOk || isHint).map(({ text }) => text);
-    expect(texts.filter((text) => !text.includes('no backup has'))).toEqual(
+    expect(texts.filter((text) => !text.includes('no backup includes'))).toEqual(
       expected === undefined ? [] : [expect.stringMatching(expected)],
     );
-    expect(texts.some((text) => text.includes('no backup has'))).toBe(
+    expect(texts.some((text) => text.includes('no backup includes'))).toBe(
       items.some((copy) => copy.state === 'bound' && !copy.lastBackup),
     );
     // Scripts rely on the exit code, so only data that is unavailable fails the check.

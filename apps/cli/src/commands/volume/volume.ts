@@ -13,7 +13,7 @@ import { registerVolumeMove, registerVolumeTransfers } from './transfers.ts';
 
 /** `swarm volume ...` and `swarm recover`. */
 export function registerVolume(program: Command): void {
-  const volume = program.command('volume').description('volumes: where the data of services is stored');
+  const volume = program.command('volume').description('manage volumes');
   registerVolumeList(volume);
   registerVolumeRemove(volume);
   registerVolumeCreate(volume);
@@ -32,10 +32,10 @@ interface VolumeOptions {
 function registerVolumeCreate(volume: Command): void {
   volume
     .command('create [name]')
-    .description('create a volume on this host (default name: a random one)')
-    .option('-d, --driver <name>', 'driver of the volume', 'local')
-    .option('-o, --opt <key=value>', 'driver option', collect)
-    .option('-l, --label <key=value>', 'label', collect)
+    .description('create a volume on this host (default name: random)')
+    .option('-d, --driver <name>', 'volume driver', 'local')
+    .option('-o, --opt <key=value>', 'set a driver option (repeatable)', collect)
+    .option('-l, --label <key=value>', 'set a label (repeatable)', collect)
     .action(
       action<VolumeOptions>(async ({ connection, options, args }) => {
         const made = (await connection.engine(
