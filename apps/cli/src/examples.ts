@@ -179,6 +179,7 @@ export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
   'user rm': ['swarm user rm ada'],
   'token create': ['swarm token create --role deployer --days 90 ci'],
   'token ls': ['swarm token ls'],
+  'setup-link': ['swarm setup-link'],
   'token rm': ['swarm token rm ci'],
   ps: ['swarm ps', 'swarm ps web'],
   version: ['swarm version'],

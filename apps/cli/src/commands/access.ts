@@ -20,6 +20,14 @@ export function registerAccess(program: Command): void {
   registerUserLists(user);
   registerUserChanges(user);
   registerTokens(program.command('token').description('manage API tokens'));
+  program
+    .command('setup-link')
+    .description('print a single-use link that creates an administrator (requires root on a manager)')
+    .action(
+      action(async ({ connection }) => {
+        print((await connection.client.call('createSetupToken', {})).url);
+      }),
+    );
 }
 
 function registerUserLists(user: Command): void {
