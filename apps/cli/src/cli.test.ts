@@ -168,7 +168,28 @@ describe('flags', () => {
     expect(parseMode('global', undefined)).toEqual({ type: 'global' });
   });
 
+  test('volume options imply the local driver, and can be quoted', () => {
+    const mount = parseMountFlag(
+      'dst=/d,volume-opt=type=nfs,"volume-opt=o=addr=a,nfsvers=4","volume-label=a=""b"""',
+    );
+    expect(mount.volume).toEqual({
+      driver: { name: 'local', options: { type: 'nfs', o: 'addr=a,nfsvers=4' } },
+      labels: { a: '"b"' },
+    });
+    expect(parseMountFlag('dst=/a"b').target).toBe('/a"b');
+  });
+
+  test('a network keeps its aliases and driver options', () => {
+    expect(parseNetworkFlag('name=front,alias=a,alias=b,driver-opt=x=y')).toEqual({
+      target: 'front',
+      aliases: ['a', 'b'],
+      driverOpts: { x: 'y' },
+    });
+  });
+
   test.each<[string, () => unknown]>([
+    ['an unterminated quote', () => parseMountFlag('dst=/d,"volume-opt=o=a,b')],
+    ['an empty field', () => parseMountFlag('dst=/d,,ro')],
     ['a mount without target', () => parseMountFlag('type=volume,source=a')],
     ['a wrong bind-recursive', () => parseMountFlag('type=bind,src=/a,dst=/b,bind-recursive=yes')],
     ['a port without target', () => parsePublishFlag('published=80')],

@@ -64,10 +64,25 @@ export function keyValues(items: readonly string[] | undefined): Record<string, 
   );
 }
 
+/** Splits at commas. As in CSV, a field in double quotes can contain commas, and `""` in it is one quote. */
+function csvFields(text: string): string[] {
+  return [...text.matchAll(/(?<=^|,)(?:"((?:[^"]|"")*)"(?=,|$)|[^,]*)/g)].map(
+    ([field, quoted]) => quoted?.replaceAll('""', '"') ?? field,
+  );
+}
+
+/** Every value of a key that can be repeated. */
+function valuesOf(text: string, key: string): string[] {
+  return csvFields(text)
+    .map(pairOf)
+    .filter(([name]) => name.toLowerCase() === key)
+    .map(([, value = '']) => value);
+}
+
 /** `key=value,key=value` of Docker's long flags (--mount, --publish, --secret); every key must be one of `known`. */
 function commaPairs(flag: string, text: string, known: readonly string[]): Record<string, string> {
   return Object.fromEntries(
-    text.split(',').map((part): [string, string] => {
+    csvFields(text).map((part): [string, string] => {
       const [key, value = 'true'] = pairOf(part);
       return known.includes(key.toLowerCase())
         ? [key.toLowerCase(), value]
@@ -121,14 +136,11 @@ function mountOptions(text: string, pairs: Readonly<Record<string, string>>): Pa
   });
   // A label or option may be given several times, so these are read from the text again.
   const listed = (key: string): Record<string, string> | undefined => {
-    const items = text
-      .split(',')
-      .map(pairOf)
-      .filter(([name]) => name === key)
-      .map(([, value = '']) => value);
+    const items = valuesOf(text, key);
     return items.length === 0 ? undefined : keyValues(items);
   };
-  const driver = filled({ name: pairs['volume-driver'], options: listed('volume-opt') });
+  const options = listed('volume-opt');
+  const driver = filled({ name: pairs['volume-driver'] ?? (options && 'local'), options });
   const volume = filled({
     noCopy: isYes(pairs['volume-nocopy']) || undefined,
     subpath: pairs['volume-subpath'],
@@ -201,14 +213,12 @@ export function parseNetworkFlag(text: string): NetworkAttachmentConfig {
     return text === '' ? refuse('--network requires a name') : { target: text };
   }
   const pairs = commaPairs('--network', text, ['name', 'alias', 'driver-opt', 'ip']);
-  const aliases = text
-    .split(',')
-    .map(pairOf)
-    .filter(([key]) => key === 'alias')
-    .map(([, value = '']) => value);
+  const aliases = valuesOf(text, 'alias');
+  const driverOpts = valuesOf(text, 'driver-opt');
   return {
     target: pairs['name'] ?? refuse(`--network "${text}": name is required, as in name=front,alias=web`),
     ...(aliases.length === 0 ? {} : { aliases }),
+    ...(driverOpts.length === 0 ? {} : { driverOpts: keyValues(driverOpts) }),
     ...(pairs['ip'] === undefined ? {} : { ipv4Address: pairs['ip'] }),
   };
 }
