@@ -67,7 +67,7 @@ export async function waitUntil(
   const end = performance.now() + timeoutMs;
   while (!(await condition())) {
     if (performance.now() > end) {
-      throw new SwarmError('deadline_exceeded', `${what}: not so after ${String(timeoutMs)} ms`);
+      throw new SwarmError('deadline_exceeded', `${what}: timed out after ${String(timeoutMs)} ms`);
     }
     await delay(everyMs);
   }

@@ -7,7 +7,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { callSocket, mustCall, run, waitUntil, type LocalAnswer } from '@skep/lab';
 
 import { LabFixture } from './lab-fixture.ts';
-import { readmeCurls } from './readme-examples.ts';
+import { readCurlExamples } from './manual-examples.ts';
 import { ShellClient } from './shell-client.ts';
 
 /** The REST API from outside, its history, and what it says to bad input. */
@@ -82,7 +82,7 @@ afterAll(() => {
   rmSync(folder, { recursive: true, force: true });
 });
 
-describe('README', () => {
+describe('docs/clients.md', () => {
   test('every curl example works as written', async () => {
     const env = {
       ...process.env,
@@ -90,7 +90,7 @@ describe('README', () => {
       TOKEN: readFileSync(fixture.report.admin.tokenFile, 'utf8').trim(),
       IMAGE: fixture.image,
     };
-    const examples = readmeCurls();
+    const examples = readCurlExamples();
     expect(examples.length).toBeGreaterThan(5);
     for (const example of examples) {
       const result = await run(

@@ -7,7 +7,7 @@ import { existsSync, readdirSync } from 'node:fs';
 
 const VERSIONS = '/usr/lib/postgresql';
 
-function binaries(): string {
+export function postgresBinaries(): string {
   const [newest] = readdirSync(VERSIONS).sort((a, b) => Number(b) - Number(a));
   return `${VERSIONS}/${newest ?? ''}/bin`;
 }
@@ -19,7 +19,7 @@ const HOST_MOUNTS = ['/usr', '/lib', '/lib64']
 /** A script that runs `script` as the owner of `/data`. */
 function asPostgres(script: string): string {
   return [
-    `export PATH=$PATH:${binaries()} LC_ALL=C`,
+    `export PATH=$PATH:${postgresBinaries()} LC_ALL=C`,
     'echo postgres:x:70:70::/data:/bin/sh >>/etc/passwd',
     'chown 70:70 /data && chmod 700 /data',
     `exec /usr/bin/setpriv --reuid=70 --regid=70 --clear-groups /bin/sh -ec '${script}'`,
@@ -33,7 +33,7 @@ exec postgres -D /data -k "" -c listen_addresses=0.0.0.0 -c shared_buffers=1MB -
 
 /** Inserts numbered rows and logs each one that the server has acknowledged, while pgbench and checkpoints run. */
 const client = (transactionsPerSecond: number): string => `
-export PATH=$PATH:${binaries()} PGHOST=db PGUSER=postgres PGCONNECT_TIMEOUT=2
+export PATH=$PATH:${postgresBinaries()} PGHOST=db PGUSER=postgres PGCONNECT_TIMEOUT=2
 until [ -f /log/ready ]; do
   pgbench -i -q && psql -qc "create table orders (id int primary key)" && touch /log/ready || sleep 0.2
 done
@@ -97,7 +97,7 @@ export const DISTINCT_SUMS = `select count(distinct coalesce(total, 0)) as sums 
 
 /** The command, inside the client's container, that prints the result of a query. */
 export const psql = (query: string): string[] => [
-  `${binaries()}/psql`,
+  `${postgresBinaries()}/psql`,
   '-h',
   'db',
   '-U',

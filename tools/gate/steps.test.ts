@@ -114,7 +114,10 @@ describe('--changed', () => {
       'libs/compose/src/shape/key-table.test.ts',
     );
     expect(integrationFiles(affected('docs/reference/compose.md'))).toEqual([]);
-    expect(integrationFiles(affected('README.md'))).toContain('tests/integration/api.itest.ts');
+    expect(integrationFiles(affected('docs/clients.md'))).toContain('tests/integration/api.itest.ts');
+    expect(integrationFiles(affected('docs/getting-started.md'))).toEqual([
+      'tests/integration/tutorial.itest.ts',
+    ]);
   });
 
   test.each(['package-lock.json', 'tools/bundle.mjs', 'prisma/schema.prisma'])(

@@ -119,7 +119,7 @@ const SUITES: readonly Suite[] = [
     ...IN_LAB,
     step: 'cluster',
     id: 'cluster-two-hosts',
-    inputs: [...LAB_INPUTS, 'README.md'],
+    inputs: [...LAB_INPUTS, 'docs/clients.md'],
     paths: itests('tests/integration', 'registries', 'api', 'planted-secrets', 'swarm-cli', 'lost-cluster'),
   },
   {
@@ -129,6 +129,12 @@ const SUITES: readonly Suite[] = [
     paths: itests('tests/integration', 'backups', 'database', 'big-lists'),
     // At its full size, big-lists needs all CPUs of a small machine.
     inSoak: { load: 'exclusive' },
+  },
+  {
+    ...IN_LAB,
+    step: 'cluster',
+    inputs: [...LAB_INPUTS, 'docs/getting-started.md'],
+    paths: itests('tests/integration', 'tutorial'),
   },
   { ...IN_LAB, step: 'compatibility', paths: ['tests/compatibility'] },
   {
