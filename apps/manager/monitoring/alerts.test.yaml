@@ -3,7 +3,7 @@ rule_files: [alerts.yaml]
 evaluation_interval: 1m
 
 tests:
-  - name: a cluster in which all is well, while its leader changes once
+  - name: a healthy cluster with one leader change
     interval: 1m
     input_series:
       - { series: 'up{job="skep", instance="a"}', values: '1x60' }
@@ -20,7 +20,7 @@ tests:
       - { series: 'skep_data_filesystem_avail_bytes{instance="a"}', values: '50x60' }
       - { series: 'skep_data_filesystem_size_bytes{instance="a"}', values: '100x60' }
       - { series: 'skep_node_up{instance="a", node="host-1", node_id="n1"}', values: '1x60' }
-      # A manager that is behind for a moment does not count while another one knows better.
+      # A manager that lags briefly is ignored while another one is up to date.
       - { series: 'skep_node_up{instance="b", node="host-1", node_id="n1"}', values: '0x60' }
       - { series: 'skep_service_replicas_wanted{instance="a", service="web"}', values: '3x30 6x30' }
       - { series: 'skep_service_replicas_running{instance="a", service="web"}', values: '3x32 6x28' }
@@ -30,11 +30,11 @@ tests:
           series: 'skep_node_certificate_expiry_timestamp_seconds{node="host-1", node_id="n1"}',
           values: '4e6x60',
         }
-      # One failure, made good ten minutes later.
+      # One failure, followed by a success ten minutes later.
       - { series: 'skep_backup_failures{instance="a"}', values: '0x20 1x10 0x30' }
       - { series: 'skep_history_database_up{instance="a"}', values: '1x60' }
       - { series: 'skep_http_refusals_total{instance="a", code="internal"}', values: '0x60' }
-      # What was killed long ago, and a moment of throttling, are no news.
+      # Old OOM kills and brief throttling raise no alert.
       - {
           series: 'skep_node_filesystem_avail_bytes{instance="a", node="host-1", node_id="n1"}',
           values: '50x60',
@@ -67,7 +67,7 @@ tests:
     promql_expr_test:
       - { expr: 'max_over_time(ALERTS{alertstate="firing"}[1h])', eval_time: 1h, exp_samples: [] }
 
-  - name: a day on which everything fails
+  - name: everything fails
     interval: 1m
     input_series:
       - { series: 'up{job="skep", instance="a"}', values: '0x90' }
@@ -158,24 +158,24 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, service: web }
             exp_annotations:
-              summary: Service web runs 1 tasks, fewer than it should
-              description: '"swarm service ps web" says why.'
+              summary: Service web has fewer running tasks than desired (1 running)
+              description: Run "swarm service ps web" to see the cause.
       - alertname: SkepTaskMemoryNearLimit
         eval_time: 80m
         exp_alerts:
           - exp_labels: { severity: warning, service: web, task: web.1, task_id: t1, node: host-1 }
             exp_annotations:
-              summary: Task web.1 uses 95% of the memory that it may have
-              description: Over its limit it is killed. Raise the limit of service web, or find what grows.
+              summary: Task web.1 uses 95% of its memory limit
+              description: The task is killed if it exceeds the limit. Raise the memory limit of service web, or check for a memory leak.
       - alertname: SkepCertificateEnds
         eval_time: 80m
         exp_alerts:
           - exp_labels: { severity: warning, node: host-1, node_id: n1 }
             exp_annotations:
-              summary: The certificate of node host-1 ends in 1d 0h 40m 0s
-              description: The node was off for weeks, or cannot reach the managers. It renews by itself as soon as it does.
+              summary: The certificate of node host-1 expires in 1d 0h 40m 0s
+              description: The node was offline for weeks, or cannot reach the managers. It renews the certificate automatically when it reconnects.
 
-  - name: no manager answers at all
+  - name: no manager is reachable
     interval: 1m
     input_series:
       - { series: 'up{job="skep", instance="a"}', values: '0x10' }
@@ -185,6 +185,6 @@ tests:
         exp_alerts:
           - exp_labels: { severity: critical }
             exp_annotations:
-              summary: The managers have no leader, or none of them answers
+              summary: The cluster has no leader, or no manager is reachable
               description: >-
-                Tasks go on running, but nothing can be changed and lost ones are not replaced. Run "swarm doctor" on a manager.
+                Tasks keep running, but the cluster accepts no changes and does not replace failed tasks. Run "swarm doctor" on a manager.

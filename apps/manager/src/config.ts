@@ -89,7 +89,7 @@ export function readConfig(args: readonly string[], env: NodeJS.ProcessEnv = pro
   if (ways.filter(Boolean).length > 1) {
     throw new SwarmError(
       'invalid_argument',
-      '--bootstrap, --join, --force-new-cluster and --restore exclude each other',
+      '--bootstrap, --join, --force-new-cluster and --restore are mutually exclusive',
     );
   }
   listenAddress('listen-addr', values['listen-addr']);
@@ -121,7 +121,10 @@ export function readConfig(args: readonly string[], env: NodeJS.ProcessEnv = pro
 function readAdvertiseAddr(text = '', listenAddr: string): { ip: string; addr: string } {
   const ip = hostOf(text);
   if (isIP(ip) === 0) {
-    throw new SwarmError('invalid_argument', '--advertise-addr must be the IP address other hosts reach');
+    throw new SwarmError(
+      'invalid_argument',
+      '--advertise-addr must be an IP address that other hosts can reach',
+    );
   }
   return { ip, addr: withPort(text, listenAddress('listen-addr', listenAddr).port) };
 }

@@ -136,7 +136,7 @@ export class Edge {
         ? undefined
         : new ConsoleFiles(config.consoleDir, config.consolePrevDir);
     if (files !== undefined) {
-      logger.info({ files: files.count, build: files.build }, 'console found');
+      logger.info({ files: files.count, build: files.build }, 'serving the console');
       server.use(files.handle);
     }
     server.use(
@@ -201,7 +201,7 @@ export class Edge {
       logger.info('https certificate renewed');
     });
     server.on('tlsClientError', (error) => {
-      logger.debug({ reason: error.message }, 'tls refused');
+      logger.debug({ reason: error.message }, 'tls handshake failed');
     });
     return server;
   }
@@ -229,7 +229,7 @@ export class Edge {
           status: response.statusCode,
           durMs: Math.round(seconds * 1000),
         },
-        'request answered',
+        'request completed',
       );
     });
   }
@@ -255,9 +255,9 @@ async function listen(
 function reasonOf(error: NodeJS.ErrnoException): string {
   switch (error.code) {
     case 'EADDRINUSE':
-      return 'another process uses it';
+      return 'address already in use';
     case 'EADDRNOTAVAIL':
-      return 'this host has no such address';
+      return 'the address is not assigned to this host';
     case 'EACCES':
       return 'permission denied';
     default:

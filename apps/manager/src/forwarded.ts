@@ -50,7 +50,7 @@ export function answerForwarded(socketPath: string, forwarded: ForwardedRequest)
       },
     );
     request.on('timeout', () => {
-      request.destroy(new SwarmError('deadline_exceeded', 'the leader did not answer in time'));
+      request.destroy(new SwarmError('deadline_exceeded', 'the request to the leader timed out'));
     });
     request.on('error', reject);
     request.end(body);

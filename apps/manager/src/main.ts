@@ -172,7 +172,7 @@ async function stopSignal(): Promise<void> {
 
 main().catch((error: unknown) => {
   process.stderr.write(
-    `${JSON.stringify({ level: 60, component: 'manager', msg: 'manager not started', reason: errorMessage(error) })}\n`,
+    `${JSON.stringify({ level: 60, component: 'manager', msg: 'manager failed to start', reason: errorMessage(error) })}\n`,
   );
   process.exit(1);
 });

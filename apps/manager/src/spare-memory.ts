@@ -80,7 +80,7 @@ async function loadTrim(logger: Pick<Logger, 'debug'>): Promise<() => void> {
     };
   } catch (error: unknown) {
     // Another C library: its memory is its own affair.
-    logger.debug({ reason: errorMessage(error) }, 'free memory is not given back');
+    logger.debug({ reason: errorMessage(error) }, 'cannot release free memory to the system');
     return () => undefined;
   }
 }

@@ -17,7 +17,7 @@ const BACKUP_BYTES_MAX = 2 * 1024 ** 3;
 /** Docker's own sentence, which clients look for. */
 const LOCKED =
   'Swarm is encrypted and needs to be unlocked before it can be used. Please use "docker swarm unlock" to unlock it.';
-const RESTORING = 'this manager waits for the backup it is to begin with: swarm restore <file>';
+const RESTORING = 'this manager is waiting for a backup to restore: swarm restore <file>';
 
 export interface WaitingRoomOptions {
   readonly socketPath: string;
@@ -45,7 +45,7 @@ export class WaitingRoom {
       return undefined;
     }
     writeFileSync(this.#marker, '');
-    logger.warn('manager is locked and waits for the unlock key');
+    logger.warn('manager is locked; waiting for the unlock key');
     const key = await this.#wait('/unlock', LOCKED, async (request) => {
       const { key: given } = JSON.parse((await readBody(request, KEY_BYTES_MAX)).toString()) as {
         key?: unknown;
@@ -53,7 +53,7 @@ export class WaitingRoom {
       return unlockFolder(raftDir, typeof given === 'string' ? given : '');
     });
     rmSync(this.#marker, { force: true });
-    logger.info('manager was unlocked');
+    logger.info('manager unlocked');
     return key;
   }
 
@@ -90,7 +90,7 @@ export class WaitingRoom {
             });
           },
           (error: unknown) => {
-            this.#options.logger.warn({ err: error }, 'what was given to the waiting manager was refused');
+            this.#options.logger.warn({ err: error }, 'rejected an unlock or restore request');
             sendProblem(response, error);
           },
         );
@@ -111,7 +111,7 @@ async function readBody(request: IncomingMessage, bytesMax: number): Promise<Buf
   for await (const chunk of request as AsyncIterable<Buffer>) {
     size += chunk.length;
     if (size > bytesMax) {
-      throw new SwarmError('too_large', `the body is longer than ${String(bytesMax)} bytes`);
+      throw new SwarmError('too_large', `the request body exceeds ${String(bytesMax)} bytes`);
     }
     chunks.push(chunk);
   }
@@ -121,7 +121,7 @@ async function readBody(request: IncomingMessage, bytesMax: number): Promise<Buf
 function sendProblem(response: ServerResponse, thrown: unknown): void {
   const error = isSwarmError(thrown)
     ? thrown
-    : new SwarmError('invalid_argument', 'what was given is not understood', { cause: thrown });
+    : new SwarmError('invalid_argument', 'invalid request body', { cause: thrown });
   const problem = toProblem(error, { requestId: randomUUID(), instance: response.req.url ?? '' });
   response.writeHead(problem.status, { 'content-type': PROBLEM_MEDIA_TYPE });
   response.end(JSON.stringify(problem));

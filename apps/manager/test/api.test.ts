@@ -154,7 +154,7 @@ describe('services', () => {
     const params = { service: 'paused' };
     await expect(client.call('pauseRollout', { params })).rejects.toMatchObject({
       code: 'failed_precondition',
-      message: 'service paused has no update under way',
+      message: 'service paused has no update in progress',
     });
     await client.call('restartService', { params });
     const paused = await client.call('pauseRollout', { params });
@@ -343,7 +343,7 @@ networks:
     const opened = await client.call('planStack', { params: { stack: 'shop' }, body: { source: published } });
     expect(opened.blockers).toEqual([]);
     expect(opened.warnings.map(({ line, message }) => [line, message])).toEqual([
-      [undefined, expect.stringContaining('no node is known to have the address 203.0.113.9')],
+      [undefined, expect.stringContaining('published on 203.0.113.9, but no node reports this address')],
     ]);
 
     const changed = source.replace('busybox:1', 'busybox:2');
@@ -589,7 +589,7 @@ secrets: {key: {file: key.txt}}
     ]);
     expect(JSON.stringify(plan)).not.toContain('PLANTED');
     const { item } = await deploy({ revision: 1, planId: plan.planId });
-    expect(item).toMatchObject({ revision: 3, message: 'back to revision 1' });
+    expect(item).toMatchObject({ revision: 3, message: 'rollback to revision 1' });
     expect(JSON.stringify(item)).not.toContain('packed');
     expect(secretData()).toBe('PLANTED a,page of a, $1');
     expect((await client.call('getStackSource', { params })).source).toBe(text('a'));
@@ -603,7 +603,7 @@ secrets: {key: {file: key.txt}}
     await deploy(revision('d'));
     const late = await client.call('planStack', { params, body: { revision: 3 } });
     expect(late.warnings.map(({ message }) => message)).toEqual([
-      'secret past_key keeps its present text: that of revision 3 is gone',
+      'secret past_key keeps its current value, because the value of revision 3 is no longer stored',
     ]);
     await deploy({ revision: 3 });
     expect(secretData()).toBe('PLANTED d,page of a, $1');

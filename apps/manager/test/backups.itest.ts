@@ -74,7 +74,7 @@ test('what is set is tried, made at once, shown without secrets, and can be rest
 
 test('a place that cannot be used is refused, and nothing is changed', async () => {
   await expect(admin.call('putBackupSchedule', { body: schedule(join(dir, 'missing')) })).rejects.toThrow(
-    /there is no folder/,
+    /directory .* does not exist/,
   );
   const { passphrase: _none, ...without } = schedule();
   await expect(admin.call('putBackupSchedule', { body: without })).rejects.toThrow(/passphrase/);
@@ -89,7 +89,9 @@ test('the drill opens a backup, and finds a damaged one', async () => {
   const name = (await made())[0]?.name ?? '';
   const { item } = await admin.call('checkBackup', { body: {} });
   expect(item).toMatchObject({ name, contents: { cluster: 1 } });
-  await expect(admin.call('checkBackup', { body: { passphrase: 'another' } })).rejects.toThrow(/not the one/);
+  await expect(admin.call('checkBackup', { body: { passphrase: 'another' } })).rejects.toThrow(
+    /incorrect passphrase/,
+  );
   expect((await made())[0]).not.toHaveProperty('error');
   const path = join(dir, name);
   writeFileSync(path, readFileSync(path).subarray(0, 500));
@@ -169,7 +171,7 @@ test('the copy of a lost volume outlives its backup, until a user deletes it', a
   ]);
   withVolumes(volumes);
   const body = { ...schedule(dir, 1), volumes: ['data'] };
-  await expect(admin.call('putBackupSchedule', { body })).rejects.toThrow(/need a newer Skep/);
+  await expect(admin.call('putBackupSchedule', { body })).rejects.toThrow(/require a newer version of Skep/);
   upgradeAgents();
   const foreign = ['photos.zip', 'skep-another-20200101T000000Z.backup'];
   foreign.forEach((name) => {

@@ -62,7 +62,7 @@ test.each<[string, string]>([
     const answer = await ask(operation, raw, admin);
     expect([answer.status, edge.problem(answer).detail]).toEqual([
       400,
-      'the body is nested too deep: it may have 64 levels',
+      'the request body is nested too deeply; the limit is 64 levels',
     ]);
   }
 });
@@ -79,7 +79,7 @@ test('remarks end at a hundred', async () => {
   expect(edge.problem(answer).errors).toHaveLength(100);
   expect(answer.text.length).toBeLessThan(20_000);
   const many = await ask('createService', `{"labels":[${'1,'.repeat(60_000)}1]}`, admin);
-  expect(edge.problem(many).detail).toMatch(/60001 values; it may have 50000/);
+  expect(edge.problem(many).detail).toMatch(/60001 values; the limit is 50000/);
 });
 
 test('a long list of wrong values is a clear refusal', async () => {

@@ -56,11 +56,11 @@ test('a task that waits says why in the language of the request', async () => {
   const { why } = await edge.client(admin).call('getTask', { params });
   expect(why).toMatchObject({
     code: 'sched.constraint',
-    headline: 'No node matches node.labels.disk==nvme.',
+    headline: 'No node satisfies the constraint node.labels.disk==nvme.',
     command: 'swarm node update --label-add disk=nvme NODE',
   });
   const french = await edge.client({ ...admin, ...FRENCH }).call('getTask', { params });
-  expect(french.why?.headline).toBe('Aucun nœud ne satisfait node.labels.disk==nvme.');
+  expect(french.why?.headline).toBe('Aucun nœud ne satisfait la contrainte node.labels.disk==nvme.');
 });
 
 test('lists and services say it too', async () => {
@@ -80,7 +80,7 @@ test('explaining names what each node lacks, and the smallest change', async () 
     taskId: 'waits',
     chain: [{ taskId: 'waits', state: 'pending' }],
     placement: {
-      nodes: [{ id: cluster.first.nodeId, lacks: ['Does not match node.labels.disk==nvme.'] }],
+      nodes: [{ id: cluster.first.nodeId, lacks: ['Does not satisfy node.labels.disk==nvme.'] }],
       change: "swarm service update --constraint-rm 'node.labels.disk==nvme' web",
     },
   });

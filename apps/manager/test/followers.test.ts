@@ -76,7 +76,7 @@ test('a change that the leader is too old for names whom to upgrade', async () =
   const answer = await follower.ask('POST', '/api/v1/secrets/s/rotate', { headers, body: { data: 'eA==' } });
   expect(follower.problem(answer)).toMatchObject({
     code: 'unimplemented',
-    detail: 'the leader runs an older version that cannot do this: upgrade manager-1',
+    detail: 'the leader runs an older version that does not support this request; upgrade manager-1',
   });
 });
 
@@ -186,7 +186,7 @@ test('a request that did not reach the leader is sent again; one that may have i
   const failures = [
     new SwarmError('unavailable', 'not dialled', { details: { isSent: false } }),
     new SwarmError('unavailable', 'not dialled', { details: { isSent: false } }),
-    new SwarmError('not_leader', 'this manager is not the leader any more'),
+    new SwarmError('not_leader', 'this manager is no longer the leader'),
   ];
   manager.forward = (request) => {
     const failure = failures.shift();
@@ -210,7 +210,7 @@ test('a manager says of itself that its disk is full, and what to do', async () 
     disk: 'full',
     log: { slowestWriteMs: 4 },
     advice: expect.arrayContaining([
-      'the disk of this manager is full: it waits, and leads no more if another can. Make room on it',
+      'the disk of this manager is full, so it stops writing and transfers leadership when possible. Free disk space on it',
     ]) as unknown,
   });
   cluster.managers[1]!.disk = 'ok';

@@ -78,7 +78,7 @@ test('reads a SHA-256 repository', async () => {
 test('names the file that exceeds the size limit', async () => {
   server.commit({ 'a.env': 'A=1', 'dump.sql': 'x'.repeat(5 * 1024 * 1024) }, 'First', 'large');
   await expect(readFiles(at(server.address('large')), ['a.env', 'dump.sql'])).rejects.toThrow(
-    /may have 4.* in total, and dump\.sql has 5.*; put large files/,
+    /limited to 4.* in total, and dump\.sql is 5.*; put large files/,
   );
 });
 
@@ -102,5 +102,5 @@ test('checks the address of a redirect before connecting to it', async () => {
   expect(server.asked).toHaveLength(requests);
   expect((await readFiles(refusing(''), ['app.env'])).files.size).toBe(1);
   front.close();
-  await expect(readFiles(refusing(''), [])).rejects.toThrow('does not answer manager-1');
+  await expect(readFiles(refusing(''), [])).rejects.toThrow('manager manager-1 cannot connect to');
 });

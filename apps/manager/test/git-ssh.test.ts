@@ -66,5 +66,7 @@ test('a key opens the repository, and a server with another key than at first is
   // With an address check, ssh connects to the checked address and finds the key under the same name.
   expect(await read(first.hostKeys, () => undefined)).toEqual(first);
   const key = readFileSync(file('other.pub'), 'utf8').split(' ')[1] ?? '';
-  await expect(read(first.hostKeys?.replace(/\S+\n$/, `${key}\n`))).rejects.toThrow(/shows another SSH key/);
+  await expect(read(first.hostKeys?.replace(/\S+\n$/, `${key}\n`))).rejects.toThrow(
+    /SSH host key of .* has changed/,
+  );
 }, 120_000);

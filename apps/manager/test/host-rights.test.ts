@@ -41,8 +41,8 @@ const PRIVILEGED = web({ hostAccess: { privileged: true } });
 
 const params = { service: 'web' };
 const REFUSAL =
-  'web mounts /srv/data of the host, which needs the right host.paths: an administrator can do it, ' +
-  'or give deployers the right with "swarm update --deployer-rights host.paths"';
+  'web mounts host path /srv/data, which requires the permission host.paths: ask an administrator to make this change, ' +
+  'or grant it to deployers with "swarm update --deployer-permissions host.paths"';
 
 /** A cluster that was made by an earlier version. */
 function makeOld(): void {
@@ -76,7 +76,7 @@ describe('in a new cluster', () => {
     ]);
     for (const spec of [WITH_CAPABILITY, WITH_NETWORK, PRIVILEGED]) {
       expect(await outcome(deployer.call('createService', { body: spec }))).toMatch(
-        /^web .* needs the right/,
+        /^web .* requires the permission/,
       );
     }
     expect((await admin.call('listServices')).items).toEqual([]);
@@ -101,7 +101,7 @@ describe('in a new cluster', () => {
     expect(await outcome(operator.call('restartService', { params }))).toBe('ok');
     const patch = { task: { container: { capabilityAdd: ['SYS_ADMIN'] } } };
     expect(await outcome(deployer.call('patchService', { params, body: patch }))).toMatch(
-      /^web has the capability SYS_ADMIN, which needs the right host.privileges/,
+      /^web has the capability SYS_ADMIN, which requires the permission host.privileges/,
     );
     expect(await outcome(deployer.call('removeService', { params }))).toBe('ok');
   });
@@ -111,7 +111,7 @@ describe('in a new cluster', () => {
     await deployer.call('putService', { params, body: web() });
     expect(await outcome(deployer.call('rollbackService', { params }))).toBe(REFUSAL);
     expect(await outcome(operator.call('rollbackService', { params }))).toBe(
-      'web mounts /srv/data of the host, which needs the right host.paths: an administrator can do it',
+      'web mounts host path /srv/data, which requires the permission host.paths: ask an administrator to make this change',
     );
     expect(await outcome(admin.call('rollbackService', { params }))).toBe('ok');
   });
@@ -135,8 +135,8 @@ describe('a cluster of an earlier version', () => {
       expect(await outcome(deployer.call('createService', { body }))).toBe('ok');
     }
     expect(await outcome(deployer.call('createService', { body: PRIVILEGED }))).toBe(
-      'web runs privileged, which needs the right host.privileges: an administrator can do it, or give deployers ' +
-        'the right with "swarm update --deployer-rights host.paths,host.privileges,host.network"',
+      'web runs privileged, which requires the permission host.privileges: ask an administrator to make this change, or grant it ' +
+        'to deployers with "swarm update --deployer-permissions host.paths,host.privileges,host.network"',
     );
     await deployer.call('putService', { params: { service: 'web0' }, body: { ...web(), name: 'web0' } });
     expect(await outcome(operator.call('rollbackService', { params: { service: 'web0' } }))).toBe('ok');
@@ -153,11 +153,11 @@ describe('the setting', () => {
     await give('host.paths');
     expect(await outcome(deployer.call('createService', { body: WITH_PATH }))).toBe('ok');
     expect(await outcome(deployer.call('createService', { body: { ...WITH_NETWORK, name: 'net' } }))).toMatch(
-      /"swarm update --deployer-rights host\.paths,host\.network"$/,
+      /"swarm update --deployer-permissions host\.paths,host\.network"$/,
     );
     await deployer.call('putService', { params, body: web() });
     expect(await outcome(operator.call('rollbackService', { params }))).toMatch(
-      /needs the right host\.paths/,
+      /requires the permission host\.paths/,
     );
   });
 
@@ -171,7 +171,7 @@ describe('the setting', () => {
     const details = cluster.first
       .historyAfter(0)
       .flatMap(({ record }) => (record.type === 'audit' ? [record.detail] : []));
-    expect(details).toContain('deployerRights [] -> ["host.network","host.paths"]');
+    expect(details).toContain('deployerPermissions [] -> ["host.network","host.paths"]');
   });
 
   test('stays when others change, and takes known rights only', async () => {
@@ -200,12 +200,12 @@ describe('a stack', () => {
   ].join('\n');
   const stack = { params: { stack: 'shop' }, body: { source } };
   const sentence =
-    'shop_web mounts /srv/data of the host and mounts /srv/disk of the host, which needs the right host.paths';
+    'shop_web mounts host path /srv/data and mounts host path /srv/disk, which requires the permission host.paths';
 
   test('is refused as a whole, and its plan says so before', async () => {
     const plan = await deployer.call('planStack', stack);
     expect(plan.blockers).toMatchObject([
-      { message: expect.stringMatching(`^${sentence}: an administrator`) as string, line: 4, column: 15 },
+      { message: expect.stringMatching(`^${sentence}: ask an administrator`) as string, line: 4, column: 15 },
     ]);
     expect(plan.actions.map(({ op, name }) => `${op} ${name}`)).toContain('create shop_quiet');
     expect(await outcome(deployer.call('deployStack', stack))).toBe(plan.blockers[0]?.message);
@@ -216,7 +216,7 @@ describe('a stack', () => {
     const plan = await admin.call('planStack', stack);
     expect(plan.blockers).toEqual([]);
     expect(plan.warnings.map(({ message }) => message)).toContain(
-      'host access (host.paths) for shop_web: mounts /srv/data of the host, mounts /srv/disk of the host',
+      'host access (host.paths) for shop_web: mounts host path /srv/data, mounts host path /srv/disk',
     );
     expect(await outcome(admin.call('deployStack', stack))).toBe('ok');
     const again = { ...stack, body: { source: source.replace('image: sample', 'image: other') } };
@@ -234,7 +234,7 @@ test('a plan of one service names what stands in the way, or what it takes', asy
   });
   expect(await admin.call('createPlan', { body })).toMatchObject({
     blockers: [],
-    warnings: [{ message: 'host access (host.paths) for web: mounts /srv/data of the host' }],
+    warnings: [{ message: 'host access (host.paths) for web: mounts host path /srv/data' }],
   });
 });
 
@@ -250,12 +250,12 @@ test("a registry on the host's loopback needs host.network, except in an upgrade
   expect(await create('web', 'localhost:5000/app:1')).toBe('ok');
   await admin.call('patchCluster', { body: { restrictLoopback: true } });
   for (const host of ['localhost', '127.0.0.1:5000', '127.1:80', '0x7f000001:80', 'inner.test:5000']) {
-    expect(await create('other', `${host}/app`)).toContain('needs the right host.network');
+    expect(await create('other', `${host}/app`)).toContain('requires the permission host.network');
   }
   const source = 'services:\n  a: {image: localhost:5000/app}\n';
   for (const operation of ['planStack', 'deployStack'] as const) {
     const asked = deployer.call(operation, { params: { stack: 'shop' }, body: { source } });
-    expect(await outcome(asked)).toContain('needs the right host.network');
+    expect(await outcome(asked)).toContain('requires the permission host.network');
   }
   expect(await create('remote', 'outer.test/app')).toBe('ok');
   const update = (image: string) =>

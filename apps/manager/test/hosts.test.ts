@@ -220,14 +220,17 @@ test('an image that no registry has is brought to others by its digest; of two u
   const body = { image: 'app:1', nodes: ['two', 'three'] };
   const { nodes } = await admin.call('pullImage', { body: { ...body, from: '*' } });
   expect(nodes).toMatchObject([
-    { node: 'two', error: { message: 'its Skep is too old to get images from other nodes: upgrade it' } },
+    {
+      node: 'two',
+      error: { message: 'its Skep version is too old to pull images from other nodes; upgrade the node' },
+    },
     { node: 'three', isDone: true },
   ]);
   const pulls = () => asked.flatMap(({ question }) => (question.ask === 'pullImage' ? [question] : []));
   expect(pulls()).toEqual([{ ask: 'pullImage', image: 'app@sha256:m1', tag: 'app:1', logins: [] }]);
   hosts['four'] = has([other]);
   await expect(admin.call('pullImage', { body: { ...body, from: '*' } })).rejects.toThrow(
-    'app:1 means different images on different nodes: bb on four; aa on one. Say whose is meant: --from NODE',
+    'app:1 refers to different images on different nodes: bb on four; aa on one. Select the source node with --from NODE',
   );
   const { items } = await admin.call('listImages', {});
   expect(items).toMatchObject([
@@ -326,13 +329,13 @@ test('deployers get what the cluster gives them by its rights on hosts', async (
   const deployer = follower.client(await leader.bearer('deployer'));
   const look = () => deployer.call('listVolumeFiles', { params: { volume: 'data' }, query: { node: 'one' } });
   await expect(look()).rejects.toThrow(
-    /can give it to deployers: swarm update --deployer-rights host.paths$/,
+    /can grant it to deployers: swarm update --deployer-permissions host.paths$/,
   );
   cluster.commit((tx) => tx.patch('cluster', cluster.clusterId, { deployerRights: ['host.paths'] }));
-  expect(await look()).toEqual({ path: '/', items: [], isCut: false });
+  expect(await look()).toEqual({ path: '/', items: [], isTruncated: false, isCut: false });
   expect((await deployer.call('getMe')).permissions).toContain('volume.read');
   const start = deployer.call('startContainer', { params: { container: 'db' }, query: { node: 'one' } });
-  await expect(start).rejects.toThrow(/--deployer-rights host.paths,host.privileges$/);
+  await expect(start).rejects.toThrow(/--deployer-permissions host.paths,host.privileges$/);
   const viewer = follower.client(await leader.bearer('viewer'));
   expect((await viewer.call('getMe')).permissions).not.toContain('volume.read');
 });

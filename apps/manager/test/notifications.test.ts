@@ -11,7 +11,7 @@ import { pino } from 'pino';
 import { SMTPServer } from 'smtp-server';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 
-import type { BodyOf, Client } from '@skep/contract';
+import type { CallInput, Client } from '@skep/contract';
 import { setNotificationChannel, theCluster } from '@skep/controlplane';
 
 import { Ids } from '../src/common/ids.ts';
@@ -25,7 +25,7 @@ import { sendWebhook } from '../src/notifications/send-webhook.ts';
 import { FakeCluster } from './fake-cluster.ts';
 import { TestEdge } from './test-edge.ts';
 
-type Channel = BodyOf<'putNotificationChannel'>;
+type Channel = CallInput<'putNotificationChannel'>['body'];
 const PASSWORD = 'correct horse battery';
 const filter = { least: 'info', language: 'en' } as const;
 const randomBytes = (count: number): Uint8Array => crypto.getRandomValues(new Uint8Array(count));
@@ -122,16 +122,18 @@ describe('channels of the API', () => {
     expect(signature).toBe(`sha256=${createHmac('sha256', signWith).update(body).digest('hex')}`);
     expect(JSON.parse(body)).toMatchObject({
       version: 1,
+      status: 'info',
+      test: true,
       state: 'test',
       cluster: 'test',
-      title: 'A test of team',
+      title: 'Test notification for team',
     });
     // What is left out stays as it was.
     await put({ place: { type: 'webhook', form: 'slack' }, ...filter, language: 'fr' });
     await tryOut();
     expect(hook.got[1]).toMatchObject({ path: '/T0/secret-part', signature: expect.any(String) as string });
     expect(JSON.parse(hook.got[1]?.body ?? '')).toEqual({
-      text: expect.stringContaining('Un essai de team') as string,
+      text: expect.stringContaining('Notification de test pour team') as string,
     });
     const viewer = edge.client(await edge.bearer('viewer'));
     const seen = JSON.stringify([
@@ -151,8 +153,8 @@ describe('channels of the API', () => {
   });
 
   test.each([
-    ['fail', /answered 404 \(no_such_hook\): make a new address/],
-    ['redirect', /sends on to 127\.0\.0\.1:\d+: set the address that it leads to/],
+    ['fail', /returned HTTP 404 \(no_such_hook\): create a new webhook URL/],
+    ['redirect', /redirects to 127\.0\.0\.1:\d+: redirects are not followed, so use the final URL/],
   ] as const)('a webhook that answers with %s is told in a sentence', async (answer, sentence) => {
     hook.answer = answer;
     await put({ place: { type: 'webhook', form: 'discord', url: hook.url }, ...filter });
@@ -166,7 +168,7 @@ describe('channels of the API', () => {
     hook.answer = 'repeat';
     const url = `${hook.url}/services/T0/secret-part?token=another%20key`;
     await put({ place: { type: 'webhook', form: 'slack', url }, ...filter });
-    await expect(tryOut()).rejects.toThrow(/answered 404 \(Cannot POST \/…\/T0\/…\?…=…\): make a new/);
+    await expect(tryOut()).rejects.toThrow(/returned HTTP 404 \(Cannot POST \/…\/T0\/…\?…=…\): create a new/);
     const seen = JSON.stringify([await admin.call('listNotificationChannels', {}), edge.logLines]);
     expect(seen).not.toMatch(/secret-part|another/);
   });
@@ -197,13 +199,13 @@ describe('channels of the API', () => {
         ...({ type: 'email', host: '127.0.0.1', port, security: 'starttls', username: 'skep' } as const),
         ...{ from: 'skep@example.com', to: ['ops@example.com'], caPem: tls.cert.toString() },
       };
-      await expect(put({ place, ...filter })).rejects.toThrow(/place\.password must be that of skep/);
+      await expect(put({ place, ...filter })).rejects.toThrow(/place\.password is required for skep/);
       await expect(
         put({ place: { ...place, security: 'none', password: PASSWORD }, ...filter }),
-      ).rejects.toThrow(/others could read the password/);
+      ).rejects.toThrow(/password is not sent in plaintext/);
       await put({ place: { ...place, password: PASSWORD }, ...filter });
       await tryOut();
-      expect(mails[0]).toMatch(/^Subject: \[test\] A test of team\r$/m);
+      expect(mails[0]).toMatch(/^Subject: \[test\] Test notification for team\r$/m);
       expect(mails[0]).toMatch(/^To: ops@example\.com\r$/m);
       // The password stays with its server, and goes to no other.
       await put({ place, ...filter });
@@ -211,10 +213,10 @@ describe('channels of the API', () => {
         /place\.password/,
       );
       await put({ place: { ...place, password: 'another' }, ...filter });
-      await expect(tryOut()).rejects.toThrow(/refuses the login of skep: 535/);
+      await expect(tryOut()).rejects.toThrow(/rejected the credentials of skep: 535/);
       const { caPem: _ca, ...untrusted } = place;
       await put({ place: { ...untrusted, password: PASSWORD }, ...filter });
-      await expect(tryOut()).rejects.toThrow(/certificate that is not trusted/);
+      await expect(tryOut()).rejects.toThrow(/certificate of .* is not trusted/);
       expect(mails).toHaveLength(1);
     } finally {
       await new Promise<void>((resolve) => {
@@ -273,7 +275,7 @@ describe('sending', () => {
     hook.answer = 'hang';
     const sending = { reach: REACH, limitMs: 300 };
     await expect(sendWebhook(place(), { url: hook.url }, message, sending)).rejects.toThrow(
-      'the hook has not answered for 0.3 seconds',
+      'the hook did not respond within 0.3 seconds',
     );
   });
 
@@ -305,7 +307,8 @@ test('a node that is down is told once by all leaders, and so is its return', as
     }
   };
   cluster.commit((tx) => {
-    const body = { place: { type: 'webhook', form: 'json', url: hook.url }, ...filter } as const;
+    const destination = { type: 'webhook', format: 'json', url: hook.url } as const;
+    const body = { destination, minSeverity: filter.least, language: filter.language };
     setNotificationChannel(tx, channelOf(theCluster(tx), body, { name: 'team', setAtMs: 1, randomBytes }));
     for (const id of ['w1', 'w2']) {
       const spec = { name: id, role: 'worker', availability: 'active' } as const;
@@ -315,7 +318,7 @@ test('a node that is down is told once by all leaders, and so is its return', as
   const titles = (): string[] => hook.got.map(({ body }) => (JSON.parse(body) as { title: string }).title);
   await pass(5);
   await until('the first message is there', () => hook.got.length > 0);
-  expect(titles()).toEqual(['2 nodes do not answer']);
+  expect(titles()).toEqual(['2 nodes are down']);
   await until('the use of the address is audited', () => credentialUses.length > 0);
   const target = { kind: 'notificationChannel', name: 'team' };
   expect(credentialUses).toEqual([{ target, sentTo: new URL(hook.url).host }]);
@@ -329,10 +332,10 @@ test('a node that is down is told once by all leaders, and so is its return', as
   });
   await pass(5);
   await until('the second message is there', () => hook.got.length > 1);
-  expect(titles()).toEqual(['2 nodes do not answer', '2 nodes are back']);
+  expect(titles()).toEqual(['2 nodes are down', '2 nodes have recovered']);
   const events = cluster.first
     .historyAfter(0)
     .flatMap(({ record }) => (record.type === 'event' ? record.message : []));
-  expect(events).toEqual(['Told team: 2 nodes do not answer', 'Told team: 2 nodes are back']);
+  expect(events).toEqual(['Sent to team: 2 nodes are down', 'Sent to team: 2 nodes have recovered']);
   expect(JSON.stringify(cluster.first.view((tx) => tx.cluster()))).not.toContain(hook.url);
 });

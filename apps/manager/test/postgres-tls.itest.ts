@@ -126,7 +126,7 @@ test.each<[string, string, RegExp]>([
   ['app@localhost', 'sslmode=verify-full&CA&hostaddr=127.0.0.1', /^tls$/],
   ['app@localhost', 'sslmode=verify-full', /certificate/],
   ['app@localhost', 'sslrootcert=system', /certificate/],
-  ['app@localhost', 'sslrootcert=system&sslmode=require', /needs sslmode=verify-full/],
+  ['app@localhost', 'sslrootcert=system&sslmode=require', /requires sslmode=verify-full/],
   ['app@localhost', 'sslmode=verify-full&sslrootcert=/missing', /sslrootcert must be readable/],
   ['app@localhost', 'sslmode=required', /sslmode must be one of/],
   ['app@localhost', 'sslmode=no-verify', /^tls$/],

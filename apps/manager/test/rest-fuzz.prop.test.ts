@@ -6,7 +6,7 @@ import { testSize } from '@skep/kernel/testing';
 import fc from 'fast-check';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 
-import { ENDPOINTS, Problem, type Endpoint, type Operation } from '@skep/contract';
+import { ENDPOINTS, Problem, withStandardNames, type Endpoint, type Operation } from '@skep/contract';
 
 import { parseGitAddress } from '../src/git/git-address.ts';
 import { FakeCluster } from './fake-cluster.ts';
@@ -58,17 +58,20 @@ function queryOf(endpoint: Endpoint): fc.Arbitrary<string> {
 
 /** Whether a request would reach beyond the test: to an address that chance made up, or into a folder of this machine. */
 function reachesOut(body: unknown): boolean {
-  const { place } = (body ?? {}) as { readonly place?: { readonly path?: unknown } | null };
-  const path = place?.path;
+  const { destination } = (body ?? {}) as { readonly destination?: { readonly path?: unknown } | null };
+  const path = destination?.path;
   return /https?:/i.test(JSON.stringify(body)) || (typeof path === 'string' && existsSync(path));
 }
 
 /** A repository that chance made up is looked for at this very manager, which has none; a mail server, here. */
 function atHome(body: unknown): unknown {
-  const { address, place } = (body ?? {}) as { readonly address?: unknown; readonly place?: unknown };
-  if (typeof place === 'object' && place !== null && 'host' in place) {
+  const { address, destination } = (body ?? {}) as {
+    readonly address?: unknown;
+    readonly destination?: unknown;
+  };
+  if (typeof destination === 'object' && destination !== null && 'host' in destination) {
     const { port } = mailServer.address() as AddressInfo;
-    return { ...(body as object), place: { ...place, host: '127.0.0.1', port } };
+    return { ...(body as object), destination: { ...destination, host: '127.0.0.1', port } };
   }
   return typeof address === 'string' && parseGitAddress(address).ok
     ? { ...(body as object), address: `${edge.origin}/shop.git` }
@@ -109,7 +112,7 @@ async function send(endpoint: Endpoint, { refs, query, body }: FuzzRequest): Pro
   }
   expect(answer.status).toBe(endpoint.status);
   if (answer.status !== 204) {
-    const parsed = endpoint.response.safeParse(answer.json);
+    const parsed = endpoint.response.safeParse(withStandardNames(endpoint.response, answer.json));
     expect(parsed.error?.issues ?? []).toEqual([]);
   }
   return true;

@@ -69,7 +69,7 @@ const signature = (body: string) =>
 test('what cannot be read is refused with a remedy, and nothing is remembered', async () => {
   const body = { address: server.address(), paths: ['deploy'] };
   await expect(admin.call('deployStackGit', { params, body })).rejects.toThrow(
-    /only to those who sign in: put user:token/,
+    /requires authentication, or the repository does not exist: store user:token/,
   );
   await expect(
     admin.call('deployStackGit', { params, body: { ...body, secret: 'repo' } }),
@@ -145,7 +145,7 @@ test('each use of the secret is audited with its host, and polls without a new c
     await until('the poll has ended', async () => (await lookedAt()) !== before, WAIT_MS);
   }
   const missing = { address: server.address('missing'), secret: 'repo' };
-  await expect(admin.call('planStackGit', { params, body: missing })).rejects.toThrow('no such repository');
+  await expect(admin.call('planStackGit', { params, body: missing })).rejects.toThrow('repository not found');
   const sent = `sent to 127.0.0.1:${String(server.port)} (${server.address()}) to`;
   expect(uses().map(({ target, outcome, detail }) => `${target.name} ${outcome} ${detail}`)).toEqual([
     `repo ok ${sent} plan stack shop`,
@@ -177,7 +177,9 @@ test('a git server on the loopback needs host.network, except in an upgraded clu
   const requests = server.asked.length;
   const port = String(server.port);
   for (const host of ['127.0.0.1', 'localhost', '127.1', '0x7f000001', '0.0.0.0', '[::ffff:127.0.0.1]']) {
-    await expect(plan(`http://${host}:${port}/shop.git`)).rejects.toThrow('needs the right host.network');
+    await expect(plan(`http://${host}:${port}/shop.git`)).rejects.toThrow(
+      'requires the permission host.network',
+    );
   }
   const overSsh = { address: `ssh://2130706433:${port}/shop.git` };
   await expect(deployer.call('planStackGit', { params, body: overSsh })).rejects.toThrow('host.network');
@@ -204,7 +206,9 @@ test('a commit that cannot be deployed is told once, and a good one ends that', 
 test('a text deployed by hand stays until somebody asks for the repository again', async () => {
   const body = { source: 'services:\n  web: {image: "web:mine"}\n' };
   expect((await admin.call('planStack', { params, body })).warnings).toMatchObject([{ code: 'follows_git' }]);
-  expect((await admin.call('deployStack', { params, body })).warnings?.[0]).toMatch(/the next commit there/);
+  expect((await admin.call('deployStack', { params, body })).warnings?.[0]).toMatch(
+    /the next commit will overwrite this deploy/,
+  );
   expect(await shown()).toMatchObject({ isReplaced: true, commit: { subject: 'Mend it' } });
   expect((await admin.call('lookAtStackGit', { params })).item.isReplaced).toBe(false);
   expect(imageOf()).toBe('web:3');
@@ -224,7 +228,7 @@ test('changes are kept when they work, and deploys have the rights of who made t
   server.commit({ 'deploy/.env': 'TAG=4\n' }, 'Too late');
   await call({ authorization: `Bearer ${webhook.secret}` });
   await until('it says why it stopped', async () => (await shown()).error !== undefined, WAIT_MS);
-  expect((await shown()).error?.message).toMatch(/API token is not known/);
+  expect((await shown()).error?.message).toMatch(/invalid API token/);
   expect(imageOf()).toBe('web:3');
 });
 

@@ -62,10 +62,12 @@ describe('the role metrics', () => {
   test('and masking require that every manager is upgraded', async () => {
     const manager = { raftId: 2, addr: '127.0.0.1:2378', reachability: 'reachable', level: 6 };
     cluster.commit((tx) => tx.patch('node', cluster.managers[1]!.nodeId, { manager: manager as never }));
-    await expect(leader.token('metrics')).rejects.toThrow('newer managers than manager-2');
+    await expect(leader.token('metrics')).rejects.toThrow(
+      'newer version of Skep on all managers: upgrade manager-2',
+    );
     await expect(
       leader.local().call('patchCluster', { body: { maskSensitiveValues: true } }),
-    ).rejects.toThrow('newer managers');
+    ).rejects.toThrow('newer version of Skep on all managers');
   });
 });
 

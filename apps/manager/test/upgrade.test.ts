@@ -54,7 +54,7 @@ test('an administrator sends a package through any manager, plans, begins and ca
       body: { sizeBytes: file.length, offset, data: file.subarray(offset, end).toString('base64') },
     });
   const body = { packages: [digest] };
-  expect(await upload(0, 50)).toEqual({ heldBytes: 50 });
+  expect(await upload(0, 50)).toEqual({ receivedBytes: 50, heldBytes: 50 });
   await expect(admin.call('planUpgrade', { body })).rejects.toThrow('does not have the package');
   expect(await upload(50, file.length)).toMatchObject({ package: { version: '0.2.0', kind: 'tar' } });
 

@@ -60,7 +60,7 @@ export class Authenticator {
     if (authorization !== undefined) {
       const bearer = /^Bearer +(\S+)$/i.exec(authorization)?.[1];
       if (bearer === undefined) {
-        throw new SwarmError('unauthenticated', 'authorization must be "Bearer <API token>"');
+        throw new SwarmError('unauthenticated', 'the Authorization header must be "Bearer <API token>"');
       }
       return this.#byToken(bearer, context, via);
     }
@@ -73,7 +73,7 @@ export class Authenticator {
     return this.controlPlane.view((tx) => {
       const token = tx.apiTokenBySha256(sha256Of(text));
       if (token === undefined) {
-        throw new SwarmError('unauthenticated', 'the API token is not known; it may have been removed');
+        throw new SwarmError('unauthenticated', 'invalid API token; it may have been removed');
       }
       const owner = tx.get('user', token.ownerId);
       return this.#standing(
@@ -97,7 +97,7 @@ export class Authenticator {
       const session = tx.sessionBySha256(sha256Of(cookie));
       const user = session === undefined ? undefined : tx.get('user', session.userId);
       if (session === undefined || user === undefined) {
-        throw new SwarmError('unauthenticated', 'the session has ended; sign in again');
+        throw new SwarmError('unauthenticated', 'the session has expired or was revoked; sign in again');
       }
       return this.#standing(
         tx,
@@ -135,12 +135,15 @@ export function headerText(request: IncomingMessage, name: string): string | und
 export function assertSameOrigin(request: IncomingMessage, options: { readonly isChange: boolean }): void {
   const origin = headerText(request, 'origin');
   if (origin !== undefined && hostOf(origin) !== headerText(request, 'host')) {
-    throw new SwarmError('permission_denied', `requests from ${origin} are not accepted with a session`);
+    throw new SwarmError(
+      'permission_denied',
+      `cross-origin requests from ${origin} cannot use a session cookie`,
+    );
   }
   if (options.isChange && headerText(request, 'x-requested-with') === undefined) {
     throw new SwarmError(
       'permission_denied',
-      'changes with a session need the header X-Requested-With; programs should use an API token',
+      'changes made with a session cookie require the X-Requested-With header; programs should use an API token',
     );
   }
 }

@@ -56,7 +56,7 @@ export interface HostRemarks {
 type Places = StackSpecs['hostPlaces'];
 
 /** Most compose files mount these, and a user who has the permission has nothing to review. */
-const TIME_ZONE = /^mounts \/etc\/(?:localtime|timezone) of the host$/;
+const TIME_ZONE = /^mounts host path \/etc\/(?:localtime|timezone)$/;
 
 /** The same for a change that is only planned. */
 export function hostRemarks(
@@ -100,27 +100,27 @@ function refusalsOf(tx: ReadTx, demands: readonly HostDemand[], role: Role): Rem
       const wanted = HostRight.options.filter((right) => rights.has(right)).join(',');
       const others =
         role === 'deployer'
-          ? `, or give deployers the right with "swarm update --deployer-rights ${wanted}"`
+          ? `, or grant it to deployers with "swarm update --deployer-permissions ${wanted}"`
           : '';
       return {
         service,
         needs,
-        message: `${sentenceOf(service, needs)}: an administrator can do it${others}`,
+        message: `${sentenceOf(service, needs)}: ask an administrator to make this change${others}`,
       };
     });
 }
 
 const NAMED_MAX = 3;
 
-/** "web mounts /srv/data of the host, which needs the right host.paths" */
+/** "web mounts host path /srv/data, which requires the permission host.paths" */
 function sentenceOf(service: string, needs: readonly HostNeed[]): string {
   const rights = [...new Set(needs.map(({ right }) => right))];
   const what = [...new Set(needs.map((need) => need.what))];
   const named =
     what.length > NAMED_MAX
-      ? [...what.slice(0, NAMED_MAX), `asks for ${String(what.length - NAMED_MAX)} more things`]
+      ? [...what.slice(0, NAMED_MAX), `requests ${String(what.length - NAMED_MAX)} more kinds of host access`]
       : what;
-  return `${service} ${listed(named)}, which needs the right${rights.length > 1 ? 's' : ''} ${listed(rights)}`;
+  return `${service} ${listed(named)}, which requires the permission${rights.length > 1 ? 's' : ''} ${listed(rights)}`;
 }
 
 function listed(items: readonly string[]): string {

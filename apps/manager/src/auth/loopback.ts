@@ -24,8 +24,8 @@ export function mayReachLoopback(tx: ReadTx, principal: Principal, nowMs: number
 export function loopbackRefusal(tx: ReadTx, what: string, path: string): SwarmError {
   const rights = [...new Set([...deployerRightsIn(tx), 'host.network'])].join();
   const message =
-    `${what} is on the host's loopback, which needs the right host.network: an administrator can do it, ` +
-    `or give deployers the right with "swarm update --deployer-rights ${rights}"`;
+    `${what} is on the host's loopback interface, which requires the permission host.network: ask an administrator to make this change, ` +
+    `or grant it to deployers with "swarm update --deployer-permissions ${rights}"`;
   return new SwarmError('permission_denied', message, {
     fields: [{ path, code: 'host.right', message }],
     details: { reason: 'host.right' },

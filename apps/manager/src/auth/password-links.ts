@@ -96,7 +96,7 @@ function userOfLink(tx: ReadTx, digest: string, nowMs: number): User {
   if (user?.link === undefined || user.link.expiresAtMs <= nowMs || user.disabled === true) {
     throw new SwarmError(
       'unauthenticated',
-      'the link is wrong, used or older than 3 days; ask an administrator for another',
+      'the link is invalid, already used or older than 3 days; ask an administrator for a new one',
     );
   }
   return user;

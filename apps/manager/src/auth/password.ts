@@ -39,7 +39,10 @@ export class PasswordHasher {
   async #withTurn<T>(work: () => Promise<T>): Promise<T> {
     if (this.#running >= CONCURRENCY_MAX) {
       if (this.#waiting.length >= WAITING_MAX) {
-        throw new SwarmError('resource_exhausted', 'too many sign-ins at once; try again in a few seconds');
+        throw new SwarmError(
+          'resource_exhausted',
+          'too many concurrent sign-ins; try again in a few seconds',
+        );
       }
       await new Promise<void>((resolve) => this.#waiting.push(resolve));
     }

@@ -36,7 +36,7 @@ export class SessionKeeper {
     this.#underway.add(sessionId);
     this.#extend(context)
       .catch((error: unknown) => {
-        this.logger.debug({ reason: errorMessage(error) }, 'session not extended');
+        this.logger.debug({ reason: errorMessage(error) }, 'failed to extend the session');
       })
       .finally(() => {
         this.#underway.delete(sessionId);

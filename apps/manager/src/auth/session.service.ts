@@ -57,7 +57,7 @@ export class SessionService {
       const why =
         user === undefined ? 'no such account' : isRight ? 'the account is disabled' : 'wrong password';
       this.failures.stranger(context, defined({ action: 'session.create', user }), why);
-      throw new SwarmError('unauthenticated', 'name or password is wrong');
+      throw new SwarmError('unauthenticated', 'incorrect username or password');
     }
     return this.open(user, context);
   }
@@ -163,7 +163,7 @@ export class SessionService {
       },
     );
     if (value === undefined) {
-      throw new SwarmError('unauthenticated', 'the session has ended; sign in again');
+      throw new SwarmError('unauthenticated', 'the session has expired or was revoked; sign in again');
     }
     return value;
   }

@@ -47,7 +47,7 @@ export class SetupService {
     if (caller.principal.kind !== 'local') {
       throw new SwarmError(
         'permission_denied',
-        'set-up links are made on a manager host, by root: swarm setup-link',
+        'only root on a manager host can create a setup link: swarm setup-link',
       );
     }
     const credential = newCredential(TOKEN_PREFIX, this.randomBytes);
@@ -79,7 +79,7 @@ export class SetupService {
       if (setup === undefined || setup.expiresAtMs <= nowMs || !isSameDigest(setup.tokenSha256, digest)) {
         throw new SwarmError(
           'unauthenticated',
-          'the set-up link is wrong, used or older than 30 minutes; print another on a manager host: swarm setup-link',
+          'the setup link is invalid, already used or older than 30 minutes; create a new one on a manager host: swarm setup-link',
         );
       }
     };

@@ -25,7 +25,7 @@ export function standingOf(tx: ReadTx, principal: Principal, nowMs: number): Sta
 function tokenStanding(tx: ReadTx, { tokenId, name }: Principal, nowMs: number): Standing {
   const token = tx.get('apiToken', tokenId ?? '');
   if (token === undefined) {
-    return { ended: 'the API token is not known; it may have been removed' };
+    return { ended: 'invalid API token; it may have been removed' };
   }
   if (token.expiresAtMs <= nowMs) {
     return { ended: `the API token "${name}" has expired` };
@@ -46,7 +46,7 @@ function sessionStanding(tx: ReadTx, { sessionId, userId }: Principal, nowMs: nu
     session.expiresAtMs <= nowMs ||
     session.endsAtMs <= nowMs
   ) {
-    return { ended: 'the session has ended; sign in again' };
+    return { ended: 'the session has expired or was revoked; sign in again' };
   }
   return userStanding(user, user.name);
 }
@@ -105,10 +105,10 @@ export function assertAccess(
     const remedy =
       right === undefined
         ? ''
-        : `; an administrator can give it to deployers: swarm update --deployer-rights ${rights}`;
+        : `; an administrator can grant it to deployers: swarm update --deployer-permissions ${rights}`;
     throw new SwarmError(
       'permission_denied',
-      `${principal.name} has the role ${principal.role}, which does not hold ${access}${remedy}`,
+      `${principal.name} has the role ${principal.role}, which lacks the permission ${access}${remedy}`,
       { details: { permission: access, role: principal.role } },
     );
   }

@@ -58,7 +58,7 @@ export class FolderStorage implements BackupStorage {
       return await readFile(join(this.#path, name));
     } catch (error) {
       throw codeOf(error) === 'ENOENT'
-        ? new SwarmError('not_found', `${name} is not in ${this.#path} on ${this.#hostname}`)
+        ? new SwarmError('not_found', `${name} not found in ${this.#path} on ${this.#hostname}`)
         : this.#problem(error);
     }
   }
@@ -97,15 +97,15 @@ export class FolderStorage implements BackupStorage {
     const where = `${this.#path} on ${this.#hostname}`;
     const user = userInfo().username;
     const sentences: Readonly<Record<string, string>> = {
-      ENOENT: `there is no folder ${where}: make it or mount it, for the user ${user}`,
-      ENOTDIR: `${where} is no folder`,
-      EACCES: `the manager may not write to ${where}: give the folder to the user ${user}`,
-      EPERM: `the manager may not write to ${where}: give the folder to the user ${user}`,
+      ENOENT: `directory ${where} does not exist; create or mount it, and make it writable for the user ${user}`,
+      ENOTDIR: `${where} is not a directory`,
+      EACCES: `permission denied for ${where}; make the directory writable for the user ${user}`,
+      EPERM: `permission denied for ${where}; make the directory writable for the user ${user}`,
       EROFS: `${where} is mounted read-only`,
-      ENOSPC: `there is no room left in ${where}`,
-      EDQUOT: `there is no room left in ${where} for the user ${user}`,
+      ENOSPC: `no space left in ${where}`,
+      EDQUOT: `disk quota exceeded in ${where} for the user ${user}`,
     };
-    const text = sentences[codeOf(error)] ?? `${where} cannot be used: ${errorMessage(error)}`;
+    const text = sentences[codeOf(error)] ?? `cannot use ${where}: ${errorMessage(error)}`;
     return new SwarmError('failed_precondition', text, { cause: error });
   }
 }

@@ -70,10 +70,10 @@ describe.each([
 describe('a folder says what is wrong', () => {
   test('when it is not there, or no folder', async () => {
     await expect(folder(join(dir, 'missing')).write('a', Buffer.from('a'))).rejects.toThrow(
-      /^there is no folder .*missing on manager-1: make it or mount it/,
+      /^directory .*missing on manager-1 does not exist; create or mount it/,
     );
     writeFileSync(join(dir, 'file'), '');
-    await expect(folder(join(dir, 'file')).list('')).rejects.toThrow(/is no folder/);
+    await expect(folder(join(dir, 'file')).list('')).rejects.toThrow(/is not a directory/);
   });
 
   test('and leaves no part of a file behind, nor lets others read one', async () => {
@@ -93,9 +93,9 @@ describe('a bucket says what is wrong', () => {
 
   test('with the words of the server and a remedy', async () => {
     await expect(put({ secretAccessKey: 'wrong' })).rejects.toThrow(
-      /^bucket backups at .* cannot be written to: SignatureDoesNotMatch: No\. \(check the secret key\)$/,
+      /^cannot write to bucket backups at .*: SignatureDoesNotMatch: No\. \(check the secret key\)$/,
     );
-    await expect(put({ bucket: 'other' })).rejects.toThrow(/NoSuchBucket.*make the bucket/);
+    await expect(put({ bucket: 'other' })).rejects.toThrow(/NoSuchBucket.*create the bucket/);
   });
 
   test('when what listens there hangs up', async () => {

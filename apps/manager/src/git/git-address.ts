@@ -13,10 +13,9 @@ export interface GitAddress {
   readonly user?: string;
 }
 
-const SECRET_FIRST =
-  'put user:token into a cluster secret (swarm secret create NAME FILE) and name that one instead';
+const SECRET_FIRST = 'store user:token in a cluster secret and set it as the Git secret of the stack';
 const FORMS = 'https://git.example/team/shop.git or git@git.example:team/shop.git';
-const NOT_REACHED = `must be that of a repository which the managers reach, such as ${FORMS}`;
+const NOT_REACHED = `must be a remote URL that the managers can reach, such as ${FORMS}`;
 /** `[user@]host:path`: the colon comes before any slash. */
 const SCP_LIKE = /^(?:([\w.+-]+)@)?([A-Za-z0-9][\w.-]*|\[[0-9a-fA-F:.]+\]):(?!\/\/)([^\s:].*)$/;
 
@@ -24,7 +23,7 @@ const SCP_LIKE = /^(?:([\w.+-]+)@)?([A-Za-z0-9][\w.-]*|\[[0-9a-fA-F:.]+\]):(?!\/
 export function parseGitAddress(text: string): Result<GitAddress> {
   // eslint-disable-next-line no-control-regex -- They would end a line of git's configuration.
   if (/[\s\u0000-\u001f\u007f"\\]/.test(text)) {
-    return refuse('must have no blanks, quotes or backslashes');
+    return refuse('must not contain whitespace, quotes or backslashes');
   }
   const scp = SCP_LIKE.exec(text);
   if (scp !== null && !text.includes('://')) {
@@ -45,15 +44,15 @@ function ofUrl(url: URL): Result<GitAddress> {
   if (protocol === undefined) {
     return refuse(
       url.protocol === 'git:'
-        ? 'must not begin with git://, which proves neither side; most servers have the same with https://'
+        ? 'must not use git://, which has no authentication; use https:// or SSH'
         : NOT_REACHED,
     );
   }
   if (url.password !== '') {
-    return refuse(`must have no password or token in it: ${SECRET_FIRST}`);
+    return refuse(`must not contain a password or token: ${SECRET_FIRST}`);
   }
   if (url.search !== '' || url.hash !== '' || url.pathname.length < 2 || url.hostname.startsWith('-')) {
-    return refuse(`must end with the path of the repository, as ${FORMS} does`);
+    return refuse(`must end with the repository path, as in ${FORMS}`);
   }
   const named = url.username === '' ? undefined : decodeURIComponent(url.username);
   const user = protocol === 'ssh' ? (named ?? 'git') : named;
@@ -68,10 +67,10 @@ function ofUrl(url: URL): Result<GitAddress> {
 
 function safe(name: string, address: GitAddress): Result<GitAddress> {
   return isMetadataAddress(name)
-    ? refuse(`must not be ${name}, where clouds tell hosts their credentials`)
+    ? refuse(`must not point to ${name}, which is a cloud metadata service`)
     : ok(address);
 }
 
 function refuse(problem: string): Result<never> {
-  return refusedField('address', `the address of the repository ${problem}`);
+  return refusedField('address', `the repository URL ${problem}`);
 }

@@ -42,20 +42,20 @@ export function readCredentials(name: string, data: Uint8Array, address: GitAddr
   const isKey = KEY.test(text);
   if (address.protocol === 'ssh') {
     if (!isKey) {
-      return refuse(`secret ${name} is no private SSH key, which ${address.host} asks for with this address`);
+      return refuse(`secret ${name} is not a private SSH key, which an SSH URL for ${address.host} requires`);
     }
     return isSealed(text)
-      ? refuse(`the SSH key in secret ${name} has a passphrase, which nobody could type: take one without`)
+      ? refuse(`the SSH key in secret ${name} is protected by a passphrase; use a key without one`)
       : ok({ type: 'key', key: `${text}\n` });
   }
   if (isKey) {
     return refuse(
-      `secret ${name} is an SSH key: give the address for SSH (git@${address.host}:...), or a token for this one`,
+      `secret ${name} is an SSH key; use an SSH URL (git@${address.host}:...), or a token with this URL`,
     );
   }
   // eslint-disable-next-line no-control-regex -- git reads them as the end of the value.
   if (text === '' || /[\u0000-\u001f]/.test(text)) {
-    return refuse(`secret ${name} must be one line, user:token or a token, or a private SSH key`);
+    return refuse(`secret ${name} must contain a single line (user:token or a token) or a private SSH key`);
   }
   const colon = text.indexOf(':');
   const password = text.slice(colon + 1);

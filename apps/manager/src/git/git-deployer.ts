@@ -128,7 +128,7 @@ export class GitDeployer {
   async alone<T>(name: string, waitMs: number, work: () => Promise<T>): Promise<T> {
     const former = this.#turns.get(name);
     if (former !== undefined) {
-      const text = `the cluster still looks at the repository of ${name}; try again in a minute`;
+      const text = `a Git sync of stack ${name} is still in progress; try again in a minute`;
       await within(
         waitMs,
         former.catch(() => undefined),
@@ -209,7 +209,7 @@ export class GitDeployer {
     }
     const { actor, requestId } = caller;
     const target = { kind: 'stack', name };
-    const text = `stack ${name} is not what git has: ${message}`;
+    const text = `Git sync of stack ${name} failed: ${message}`;
     const attributes = { why: message };
     const events = [
       { action: 'stack.gitFailed', severity: 'error', target, message: text, attributes } as const,
@@ -220,7 +220,7 @@ export class GitDeployer {
         changeStackGit(tx, name, (git) => ({ ...git, error: { message, sinceMs } }));
       });
     } catch (failure) {
-      this.logger.warn({ stack: name, reason: errorMessage(failure) }, 'error of a git look not noted');
+      this.logger.warn({ stack: name, reason: errorMessage(failure) }, 'failed to record a git sync error');
     }
   }
 }
@@ -242,5 +242,5 @@ function gitState(
 
 /** It was removed or set anew while this was under way. */
 function gone(name: string): SwarmError {
-  return new SwarmError('cancelled', `stack ${name} no longer follows this repository`);
+  return new SwarmError('cancelled', `stack ${name} no longer syncs from this repository`);
 }

@@ -13,7 +13,7 @@ export function isCommitId(ref: string): boolean {
 /** A branch, tag or commit as git would take it. */
 export function checkRef(ref: string): Result<string> {
   if (NOT_IN_REF.test(ref)) {
-    return refusedField('ref', `"${ref}" cannot be the name of a branch or tag`);
+    return refusedField('ref', `"${ref}" is not a valid branch or tag name`);
   }
   return ok(ref);
 }
@@ -25,7 +25,7 @@ export function checkPath(path: string): Result<string> {
   if (path.startsWith('/') || steps.includes('..') || /[\u0000-\u001f]/.test(path)) {
     return refusedField(
       'paths',
-      `"${path}" must be a path in the repository, from its root: deploy/compose.yaml`,
+      `"${path}" must be a path relative to the repository root, such as deploy/compose.yaml`,
     );
   }
   return ok(steps.join('/'));

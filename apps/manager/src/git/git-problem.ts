@@ -14,7 +14,7 @@ export interface GitQuestion {
 type Sentence = (question: GitQuestion) => string;
 
 const HOW_TO_SECRET =
-  'put user:token, a token or an SSH key into a cluster secret (swarm secret create NAME FILE) and name it with --git-secret';
+  'store user:token, a token or an SSH key in a cluster secret and set it as the Git secret of the stack';
 
 const userHint = ({ isUserGuessed }: GitQuestion): string =>
   isUserGuessed === true
@@ -23,14 +23,14 @@ const userHint = ({ isUserGuessed }: GitQuestion): string =>
 
 const refused: Sentence = ({ address: { host }, secret }) =>
   secret === undefined
-    ? `${host} shows this repository, if there is one, only to those who sign in: ${HOW_TO_SECRET}`
-    : `${host} does not let the credentials of secret ${secret} read this repository: see whether they are still valid and may read it`;
+    ? `${host} requires authentication, or the repository does not exist: ${HOW_TO_SECRET}`
+    : `${host} rejected the credentials in secret ${secret}: check that they are still valid and have read access to the repository`;
 
 const unknownHost: Sentence = ({ address: { host }, hostname }) =>
-  `${hostname} knows no host ${host}: see whether the address is right`;
+  `manager ${hostname} cannot resolve ${host}: check the repository URL`;
 
 const unreachable: Sentence = ({ address: { host }, hostname }) =>
-  `${host} does not answer ${hostname}: see whether it runs, and whether the managers may reach it`;
+  `manager ${hostname} cannot connect to ${host}: check that the server is up and reachable from the managers`;
 
 /** The message for a connection that the manager itself failed to make for git. */
 export const connectionProblem = (step: 'resolve' | 'connect', question: GitQuestion): string =>
@@ -40,17 +40,16 @@ export const connectionProblem = (step: 'resolve' | 'connect', question: GitQues
 const SENTENCES: readonly (readonly [RegExp, Sentence])[] = [
   [
     /failed to execute git/,
-    ({ hostname }) => `the manager ${hostname} has no program git: install it there (apt install git)`,
+    ({ hostname }) => `git is not installed on manager ${hostname}: install it (apt install git)`,
   ],
   [
     /cannot run ssh/,
-    ({ hostname }) =>
-      `the manager ${hostname} has no program ssh: install it there (apt install openssh-client)`,
+    ({ hostname }) => `ssh is not installed on manager ${hostname}: install it (apt install openssh-client)`,
   ],
   [
     /REMOTE HOST IDENTIFICATION HAS CHANGED|Host key verification failed/,
     ({ address: { host } }) =>
-      `${host} shows another SSH key than before, so somebody may be in between; if its owner confirms the new one, take it with "swarm stack git STACK --forget-host-key"`,
+      `the SSH host key of ${host} has changed, which may indicate a man-in-the-middle attack; if the server's administrator confirms the new key, trust it in the console or with "swarm stack git STACK --forget-host-key"`,
   ],
   [
     /could not read (?:Username|Password)|Authentication failed|Access denied|error: 40[13]/i,
@@ -61,7 +60,7 @@ const SENTENCES: readonly (readonly [RegExp, Sentence])[] = [
   [
     /(?:certificate|server) verification failed|SSL certificate (?:problem|OpenSSL verify)|certificate verify failed|certificate subject name|Problem with the SSL CA cert/i,
     ({ address: { host }, hostname }) =>
-      `${hostname} does not trust the certificate of ${host}: add the authority that signed it to those of each manager's host (update-ca-certificates)`,
+      `manager ${hostname} does not trust the certificate of ${host}: add its CA to the system trust store on each manager (update-ca-certificates)`,
   ],
   [
     /Failed to connect|Could(?:n't| not) connect|Connection (?:refused|timed out|reset)|No route to host|Network is unreachable|Operation too slow|Empty reply|\b(?:GnuTLS|OpenSSL|TLS|SSL)\b|gnutls_|SSL_/i,
@@ -70,16 +69,17 @@ const SENTENCES: readonly (readonly [RegExp, Sentence])[] = [
   [
     /not found|does not appear to be a git repository|does not exist|error: 404/i,
     (question) =>
-      `${question.address.host} has no such repository${question.secret === undefined ? `, or only for those who sign in: ${HOW_TO_SECRET}` : `, or secret ${question.secret} may not see it${userHint(question)}`}`,
+      `repository not found on ${question.address.host}${question.secret === undefined ? `, or it requires authentication: ${HOW_TO_SECRET}` : `, or secret ${question.secret} has no access to it${userHint(question)}`}`,
   ],
   [
     /not our ref|unadvertised object|no such remote ref/i,
-    ({ address: { host } }) => `${host} does not give this commit by its number: name a branch or a tag`,
+    ({ address: { host } }) =>
+      `${host} does not allow fetching this commit by its hash: use a branch or a tag`,
   ],
   [
     /File too large|No space left|Disk quota/i,
     ({ hostname }) =>
-      `the repository is too large for ${hostname}: put the stack's files into one of their own`,
+      `the repository is too large for manager ${hostname}: move the stack's files to a separate repository`,
   ],
 ];
 
@@ -95,5 +95,5 @@ export function gitProblem(said: string, question: GitQuestion): string {
     .split('\n')
     .map((line) => line.replace(/^(?:fatal|error|remote|ssh): */i, '').trim())
     .filter((line) => line !== '');
-  return `git could not read from ${question.address.host}: ${(lines.at(-1) ?? 'it did not say why').slice(0, 300)}`;
+  return `git could not read from ${question.address.host}: ${(lines.at(-1) ?? 'no error message').slice(0, 300)}`;
 }

@@ -55,7 +55,7 @@ export function runGit({ args, env, input = '', outputBytesMax, signal }: GitCal
         end(
           new SwarmError(
             'too_large',
-            `the repository lists more than ${formatBytes(outputBytesMax)} of names; mount fewer files, or use a smaller repository`,
+            `the file list of the repository exceeds ${formatBytes(outputBytesMax)}; mount fewer files, or use a smaller repository`,
           ),
         );
       } else {

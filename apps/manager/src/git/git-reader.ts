@@ -63,7 +63,7 @@ export class GitReader implements OnApplicationBootstrap, OnApplicationShutdown 
 
   onApplicationBootstrap(): void {
     GitRepository.tidy(this.#prefix).catch((error: unknown) => {
-      this.logger.warn({ reason: errorMessage(error) }, 'old git folders not removed');
+      this.logger.warn({ reason: errorMessage(error) }, 'failed to remove old git directories');
     });
   }
 
@@ -168,8 +168,8 @@ export class GitReader implements OnApplicationBootstrap, OnApplicationShutdown 
   #secretOf(secret: string, address: GitAddress): Secret {
     const found = this.controlPlane.view((tx) => tx.byName('secret', secret));
     if (found === undefined) {
-      const message = `there is no secret ${secret} with the credentials for ${address.host}; make it with "swarm secret create ${secret} FILE"`;
-      const fields = [{ path: 'secret', code: 'not_found', message: 'is not there' }];
+      const message = `secret ${secret} with the credentials for ${address.host} not found; create it with "swarm secret create ${secret} FILE"`;
+      const fields = [{ path: 'secret', code: 'not_found', message: 'does not exist' }];
       throw new SwarmError('failed_precondition', message, { fields });
     }
     unwrap(checkSecretHost(found.spec, address));

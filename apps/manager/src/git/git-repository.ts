@@ -150,8 +150,8 @@ export class GitRepository {
         'not_found',
         ref === undefined
           ? `the repository at ${host} has no commits yet; push one`
-          : `the repository at ${host} has no branch or tag ${ref} (a commit needs its full id)`,
-        { fields: [{ path: 'ref', code: 'not_found', message: 'is not there' }] },
+          : `the repository at ${host} has no branch or tag ${ref} (for a commit, use the full hash)`,
+        { fields: [{ path: 'ref', code: 'not_found', message: 'does not exist' }] },
       );
     }
     return found;
@@ -196,7 +196,7 @@ export class GitRepository {
       .sort((a, b) => b.size - a.size);
     return new SwarmError(
       'too_large',
-      `the files of a stack may have ${formatBytes(FILES_BYTES_MAX)} in total, and ${path} has ${formatBytes(size)}; put large files into an image or a volume`,
+      `the files of a stack are limited to ${formatBytes(FILES_BYTES_MAX)} in total, and ${path} is ${formatBytes(size)}; put large files in an image or a volume`,
     );
   }
 

@@ -49,20 +49,20 @@ describe('an address', () => {
   test.each([
     [
       'https://ann:token@git.example/shop',
-      /no password or token in it: put user:token into a cluster secret/,
+      /not contain a password or token: store user:token in a cluster secret/,
     ],
-    ['git://git.example/shop.git', /must not begin with git:/],
-    ['/srv/git/shop.git', /which the managers reach/],
-    ['file:///srv/git/shop.git', /which the managers reach/],
-    ['ext::sh -c id', /no blanks/],
-    ['ext::id', /which the managers reach/],
-    ['-oProxyCommand=id:x', /which the managers reach/],
-    ['ssh://-oProxyCommand=id/x', /which the managers reach|must end with/],
-    ['https://git.example/shop.git#main', /must end with the path/],
-    ['https://git.example', /must end with the path/],
-    ['https://git.example/a"b', /no blanks, quotes/],
-    ['http://169.254.169.254/latest', /where clouds tell hosts their credentials/],
-    ['git@[fd00:ec2::254]:x', /where clouds tell hosts their credentials/],
+    ['git://git.example/shop.git', /must not use git:/],
+    ['/srv/git/shop.git', /that the managers can reach/],
+    ['file:///srv/git/shop.git', /that the managers can reach/],
+    ['ext::sh -c id', /not contain whitespace/],
+    ['ext::id', /that the managers can reach/],
+    ['-oProxyCommand=id:x', /that the managers can reach/],
+    ['ssh://-oProxyCommand=id/x', /that the managers can reach|must end with/],
+    ['https://git.example/shop.git#main', /must end with the repository path/],
+    ['https://git.example', /must end with the repository path/],
+    ['https://git.example/a"b', /not contain whitespace, quotes/],
+    ['http://169.254.169.254/latest', /which is a cloud metadata service/],
+    ['git@[fd00:ec2::254]:x', /which is a cloud metadata service/],
   ])('%s is none', (text, why) => {
     const result = parseGitAddress(text);
     expect(messageOf(result)).toMatch(why);
@@ -95,10 +95,10 @@ describe('credentials', () => {
     const openssh = Buffer.concat([Buffer.from('openssh-key-v1\0\0\0\0\x0aaes256-ctr', 'latin1')]);
     const sealedOpenssh = `-----BEGIN OPENSSH PRIVATE KEY-----\n${openssh.toString('base64')}\n-----END OPENSSH PRIVATE KEY-----\n`;
     const problems = [
-      [read('PLANTED', ssh), /no private SSH key/],
-      [read(sealed.toString(), ssh), /has a passphrase/],
-      [read(sealedOpenssh, ssh), /has a passphrase/],
-      [read(key), /is an SSH key: give the address for SSH/],
+      [read('PLANTED', ssh), /not a private SSH key/],
+      [read(sealed.toString(), ssh), /protected by a passphrase/],
+      [read(sealedOpenssh, ssh), /protected by a passphrase/],
+      [read(key), /is an SSH key; use an SSH URL/],
       [read('PLANTED\nmore'), /must be one line/],
       [read(''), /must be one line/],
     ] as const;
@@ -202,16 +202,20 @@ test.each([
   [
     "fatal: could not read Username for 'https://git.example': terminal prompts disabled",
     undefined,
-    /only to those who sign in/,
+    /requires authentication/,
   ],
-  ["fatal: Authentication failed for 'https://git.example/shop.git/'", 'repo', /credentials of secret repo/],
-  ['git@git.example: Permission denied (publickey).', 'repo', /credentials of secret repo/],
+  ["fatal: Authentication failed for 'https://git.example/shop.git/'", 'repo', /credentials in secret repo/],
+  ['git@git.example: Permission denied (publickey).', 'repo', /credentials in secret repo/],
   [
     "fatal: unable to access 'x': Could not resolve host: git.example",
     undefined,
-    /^m1 knows no host git\.example/,
+    /^manager m1 cannot resolve git\.example/,
   ],
-  ["fatal: unable to access 'x': Failed to connect to git.example port 443", undefined, /does not answer m1/],
+  [
+    "fatal: unable to access 'x': Failed to connect to git.example port 443",
+    undefined,
+    /manager m1 cannot connect to/,
+  ],
   [
     "fatal: unable to access 'x': server certificate verification failed",
     undefined,
@@ -220,7 +224,7 @@ test.each([
   [
     "remote: Repository not found.\nfatal: repository 'x' not found",
     'repo',
-    /no such repository, or secret repo may not see it/,
+    /repository not found on git\.example, or secret repo has no access to it/,
   ],
   [
     'Host key verification failed.\nfatal: Could not read from remote repository.',
@@ -253,12 +257,12 @@ test.each([
 
 test.each([
   ['Authentication failed', /try a secret with name:token$/],
-  ['GnuTLS recv error (-110): The TLS connection was non-properly terminated.', /does not answer/],
-  ['gnutls_handshake() failed: Error in the pull function.', /does not answer/],
-  ['OpenSSL SSL_connect: SSL_ERROR_SYSCALL in connection to git.example:443', /does not answer/],
+  ['GnuTLS recv error (-110): The TLS connection was non-properly terminated.', /cannot connect to/],
+  ['gnutls_handshake() failed: Error in the pull function.', /cannot connect to/],
+  ['OpenSSL SSL_connect: SSL_ERROR_SYSCALL in connection to git.example:443', /cannot connect to/],
   ['SSL certificate problem: self-signed certificate', /does not trust/],
   ['server verification failed: certificate signer not trusted.', /does not trust/],
-  ['The requested URL returned error: 404', /no such repository/],
+  ['The requested URL returned error: 404', /repository not found/],
 ])('the cause of "%s" is named', (said, message) => {
   const address = { protocol: 'https', host: 'git.example' } as const;
   const question = { address, secret: 'repo', hostname: 'm1', isUserGuessed: true };

@@ -10,7 +10,7 @@ export class GitTime {
 
   constructor(limitMs: number, host: string) {
     const seconds = String(limitMs / 1000);
-    this.#message = `${host} has not sent the stack's files within ${seconds} s: see whether it is slow, or the repository very large`;
+    this.#message = `fetching the stack's files from ${host} timed out after ${seconds}s: the server may be slow, or the repository very large`;
     this.#leftMs = limitMs;
     this.#run();
   }

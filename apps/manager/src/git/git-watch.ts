@@ -78,7 +78,7 @@ export class GitWatch implements OnApplicationBootstrap, OnApplicationShutdown {
         this.logger.info({ stack: name, revision: deployed.item.revision }, 'stack deployed from git');
       }
     } catch (error) {
-      this.logger.warn({ stack: name, reason: errorMessage(error) }, 'stack not deployed from git');
+      this.logger.warn({ stack: name, reason: errorMessage(error) }, 'git sync failed');
     } finally {
       this.#looks -= 1;
     }

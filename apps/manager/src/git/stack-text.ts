@@ -71,7 +71,7 @@ export async function readStackText(
     const found = await readAll(folder, wanted, commit);
     Object.assign(files, Object.fromEntries(found));
     if (tried.size > FILES_MAX || round > ROUNDS_MAX) {
-      throw new SwarmError('too_large', `the stack speaks of more than ${String(FILES_MAX)} files`);
+      throw new SwarmError('too_large', `the stack references more than ${String(FILES_MAX)} files`);
     }
     if (found.length === 0) {
       const text = { name: wish.name, source, ...usedOnly({ variables, files }, reading) };
@@ -117,9 +117,9 @@ async function findTexts(
     if (found === undefined || entry?.type !== 'file') {
       const message =
         path === ''
-          ? `the repository has no ${COMPOSE_FILE_NAMES[0] ?? ''} or docker-compose.yml at its root; name the file with --path`
-          : `the repository has no compose file ${path}`;
-      const fields = [{ path: 'paths', code: 'not_found', message: 'is not there' }];
+          ? `the repository has no ${COMPOSE_FILE_NAMES[0] ?? ''} or docker-compose.yml at its root; specify the path of the Compose file`
+          : `the repository has no Compose file ${path}`;
+      const fields = [{ path: 'paths', code: 'not_found', message: 'does not exist' }];
       throw new SwarmError('not_found', message, { fields });
     }
     return { name: found, text: unwrap(decodeText(entry.data, found)) };

@@ -76,7 +76,7 @@ export class Database implements Statements {
           installation: options.installation,
           logger: options.logger,
           onExit: () => {
-            this.lost('the history database ended and is being started again');
+            this.lost('the history database exited and is restarting');
           },
         }),
       );
@@ -197,7 +197,7 @@ export class Database implements Statements {
       return await work(opened);
     } catch (error: unknown) {
       if (isOutage(error)) {
-        this.lost('the history database does not answer');
+        this.lost('the history database is not responding');
         throw new SwarmError('unavailable', this.#reason, { cause: error, details: { dependency: 'db' } });
       }
       throw error;
@@ -216,7 +216,7 @@ export class Database implements Statements {
     this.#opened = undefined;
     this.#reason = reason;
     if (opened !== undefined) {
-      this.#options.logger.warn({ reason }, 'history database lost');
+      this.#options.logger.warn({ reason }, 'lost the connection to the history database');
       close(opened).catch(() => undefined);
       this.#listeners.forEach((listener) => {
         listener(false);
@@ -235,7 +235,7 @@ export class Database implements Statements {
       await this.rows(sql`SELECT 1`);
       this.#isSlow = performance.now() - startMs > SLOW_MS;
     } catch (error: unknown) {
-      this.#options.logger.debug({ reason: errorMessage(error) }, 'history database not pinged');
+      this.#options.logger.debug({ reason: errorMessage(error) }, 'history database ping failed');
     }
   }
 
@@ -275,7 +275,7 @@ export class Database implements Statements {
       });
     } catch (error: unknown) {
       this.#reason = `the history database is not available: ${withoutPassword(errorMessage(error))}`;
-      logger.warn({ reason: this.#reason }, 'history database not opened');
+      logger.warn({ reason: this.#reason }, 'failed to open the history database');
     }
   }
 }

@@ -96,7 +96,7 @@ export async function checkHistory(
   }
   if (records !== (saved?.records ?? 0)) {
     const [found, wanted] = [String(records), String(saved?.records ?? 0)];
-    throw new SwarmError('data_loss', `the backup has ${found} records of history in place of ${wanted}`);
+    throw new SwarmError('data_loss', `the backup has ${found} history records instead of ${wanted}`);
   }
 }
 
@@ -137,6 +137,6 @@ async function* linesOf(chunks: AsyncIterable<Buffer>): AsyncGenerator<string, v
     held.push(chunk.subarray(from));
   }
   if (held.some(({ length }) => length > 0)) {
-    throw new SwarmError('data_loss', 'its last line is not whole');
+    throw new SwarmError('data_loss', 'its last line is truncated');
   }
 }

@@ -22,5 +22,5 @@ export function parseCursor(text: string): Place {
 }
 
 export function badCursor(): SwarmError {
-  return new SwarmError('invalid_argument', 'cursor is not one this list gave');
+  return new SwarmError('invalid_argument', 'invalid cursor; use the one returned by the previous page');
 }

@@ -161,7 +161,10 @@ export class HistoryReader {
       }),
     );
     if (row === null) {
-      throw new SwarmError('not_found', `revision ${String(revision)} of the service is not in the history`);
+      throw new SwarmError(
+        'not_found',
+        `revision ${String(revision)} of the service not found in the history`,
+      );
     }
     return ServiceSpec.parse(historyCipherOf(this.controlPlane).decrypt(row).spec);
   }
@@ -174,7 +177,7 @@ export class HistoryReader {
       }),
     );
     if (stored === null) {
-      throw new SwarmError('not_found', `revision ${String(revision)} of the stack is not in the history`);
+      throw new SwarmError('not_found', `revision ${String(revision)} of the stack not found in the history`);
     }
     const row = historyCipherOf(this.controlPlane).decrypt(stored);
     return {
@@ -273,10 +276,7 @@ export class HistoryReader {
 function refuseNul(query: HistoryQuery): void {
   const [field] = Object.entries(query).find(([, value]) => String(value).includes('\0')) ?? [];
   if (field !== undefined) {
-    throw new SwarmError(
-      'invalid_argument',
-      `${field}: nothing in the history has the character NUL; leave it out`,
-    );
+    throw new SwarmError('invalid_argument', `${field}: must not contain NUL characters`);
   }
 }
 

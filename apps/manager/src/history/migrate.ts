@@ -23,7 +23,10 @@ export function findMigrationsDir(from: string): string {
       return candidate;
     }
     if (folder === dirname(folder)) {
-      throw new SwarmError('not_found', `no prisma/migrations above ${from}; the installation is not whole`);
+      throw new SwarmError(
+        'not_found',
+        `prisma/migrations not found above ${from}; the installation is incomplete`,
+      );
     }
   }
 }
@@ -92,7 +95,7 @@ function assertSameHistory(rows: readonly AppliedRow[], migrations: readonly Mig
     if (migration === undefined) {
       throw new SwarmError(
         'failed_precondition',
-        `the history database has the migration ${row.migration_name}, which this build does not know: it belongs to a newer Skep`,
+        `the history database has the unknown migration ${row.migration_name}; it was applied by a newer version of Skep`,
       );
     }
     if (migration.sha256 !== row.checksum) {

@@ -54,7 +54,7 @@ export async function cleanRevisions(
     last = end;
   }
   if (count > 0) {
-    logger.info({ revisions: count }, 'secrets taken out of old texts of stacks');
+    logger.info({ revisions: count }, 'removed secrets from old stack revisions');
   }
   return count;
 }

@@ -43,7 +43,7 @@ function guardAuthentication({ connection }: Client, config: ConnectionConfig): 
     }
     const isBound = event === 'readyForQuery' ? isProved : mechanisms.includes('SCRAM-SHA-256-PLUS');
     if (config.requiresChannelBinding === true && (!isBound || config.ssl === false)) {
-      return 'channel_binding=require needs TLS and SCRAM authentication, which the server did not offer';
+      return 'channel_binding=require requires TLS and SCRAM authentication, which the server did not offer';
     }
     return event === 'readyForQuery' && method === 'scram-sha-256' && !isProved
       ? 'the server did not complete SCRAM authentication'

@@ -88,7 +88,7 @@ export class PostgresProcess {
         this.#adopt(leftBehind);
         return;
       }
-      this.#options.logger.warn({ pid: leftBehind }, 'database does not answer and is ended');
+      this.#options.logger.warn({ pid: leftBehind }, 'database is not responding; terminating it');
       await endProcess(leftBehind);
     }
     await this.#spawn();
@@ -128,7 +128,7 @@ export class PostgresProcess {
         { ...this.#identity(), timeout: START_MS_MAX, env: childEnvironment() },
       );
     } catch (error: unknown) {
-      throw new SwarmError('unavailable', `the database cannot be created: ${errorMessage(error)}`, {
+      throw new SwarmError('unavailable', `failed to create the database: ${errorMessage(error)}`, {
         cause: error,
       });
     }
@@ -149,14 +149,14 @@ export class PostgresProcess {
       const text = chunk.toString('utf8').trim();
       lastWords.splice(0, Math.max(0, lastWords.length - 9));
       lastWords.push(text);
-      logger.debug({ detail: text }, 'database said');
+      logger.debug({ detail: text }, 'database output');
     });
     child.on('error', (error) => lastWords.push(error.message));
     child.on('exit', (code, signal) => {
       if (this.#child === child) {
         this.#child = undefined;
         if (!this.#isStopping) {
-          logger.warn({ code, signal, detail: lastWords.join('\n') }, 'database ended');
+          logger.warn({ code, signal, detail: lastWords.join('\n') }, 'database exited');
           this.#options.onExit();
         }
       }
@@ -164,7 +164,7 @@ export class PostgresProcess {
     const endMs = performance.now() + START_MS_MAX;
     while (!(await canConnect(this.address))) {
       if (child.exitCode !== null || child.signalCode !== null || performance.now() > endMs) {
-        throw new SwarmError('unavailable', `the database does not start: ${lastWords.join(' ')}`);
+        throw new SwarmError('unavailable', `the database failed to start: ${lastWords.join(' ')}`);
       }
       await new Promise((resolve) => setTimeout(resolve, 10));
     }
@@ -186,7 +186,7 @@ export class PostgresProcess {
     }
     this.#adoptedPid = pid;
     this.#watchAdopted(pid);
-    this.#options.logger.info({ pid }, 'database adopted');
+    this.#options.logger.info({ pid }, 'reusing the running database process');
   }
 
   #watchAdopted(pid: number): void {
@@ -196,7 +196,7 @@ export class PostgresProcess {
       } else if (!isAlive(pid)) {
         clearInterval(timer);
         this.#adoptedPid = undefined;
-        this.#options.logger.warn({ pid }, 'adopted database ended');
+        this.#options.logger.warn({ pid }, 'reused database process exited');
         this.#options.onExit();
       }
     }, 1000);
@@ -226,7 +226,7 @@ export function postgresInstallation(): string {
   } catch (error: unknown) {
     throw new SwarmError(
       'unavailable',
-      `there is no PostgreSQL for linux-${process.arch} in npm; set DATABASE_URL to a server of your own`,
+      `no embedded PostgreSQL is available for linux-${process.arch}; set DATABASE_URL to an external server`,
       { cause: error },
     );
   }

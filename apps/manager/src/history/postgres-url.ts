@@ -92,13 +92,13 @@ function sslModeOf(parameters: Parameters): SslMode {
     parameters.get('sslmode') ?? bySsl[parameters.get('ssl') ?? ''] ?? (hasFiles ? 'verify-full' : 'prefer');
   const mode = oneOf('sslmode', given === 'no-verify' ? 'require' : given, SSL_MODES);
   if (isSystem && mode !== 'verify-full') {
-    throw invalid(`sslrootcert=system needs sslmode=verify-full, not ${mode}`);
+    throw invalid(`sslrootcert=system requires sslmode=verify-full, not ${mode}`);
   }
   if (
     parameters.get('sslnegotiation') === 'direct' &&
     SSL_MODES.indexOf(mode) < SSL_MODES.indexOf('require')
   ) {
-    throw invalid('sslnegotiation=direct needs sslmode=require or stricter');
+    throw invalid('sslnegotiation=direct requires sslmode=require or stricter');
   }
   return mode;
 }

@@ -96,7 +96,10 @@ export class Projector {
     }, POLICY_CHECK_MS).unref();
     // Also without a database: the file would stay in plaintext until there is one.
     this.#encrypting = this.#restored?.encrypt().catch((error: unknown) => {
-      this.#options.logger.warn({ reason: errorMessage(error) }, 'history of the backup not encrypted yet');
+      this.#options.logger.warn(
+        { reason: errorMessage(error) },
+        'failed to encrypt the history restored from the backup',
+      );
     });
     this.#subscription = this.#options.source.watch({
       onReady: () => {
@@ -162,7 +165,7 @@ export class Projector {
         await this.#cleanOnce();
         await this.#projectAll();
       } catch (error: unknown) {
-        logger.warn({ reason: errorMessage(error) }, 'history not projected');
+        logger.warn({ reason: errorMessage(error) }, 'failed to write to the history database');
         clearTimeout(this.#timer);
         this.#timer = setTimeout(() => {
           this.#timer = undefined;
@@ -223,7 +226,10 @@ export class Projector {
         this.#purgeAtMs =
           performance.now() + (isSwarmError(error, 'unavailable') ? RETRY_MS : PURGE_RETRY_MS);
         if (!this.#isClosed) {
-          logger.warn({ reason: errorMessage(error) }, 'plaintext not yet removed from the history database');
+          logger.warn(
+            { reason: errorMessage(error) },
+            'failed to remove plaintext from the history database',
+          );
         }
       })
       .finally(() => {
@@ -249,7 +255,7 @@ export class Projector {
       return await this.#reader.clean(source, variables);
     } catch (error: unknown) {
       if (isSwarmError(error, 'too_large')) {
-        return { source: '# this text was too large to be read, and is not kept\n', variables: {} };
+        return { source: '# this Compose file was too large to parse and was not stored\n', variables: {} };
       }
       throw error;
     }

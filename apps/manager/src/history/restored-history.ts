@@ -95,7 +95,7 @@ export class RestoredHistory {
       if (!isSwarmError(error, 'data_loss')) {
         throw error;
       }
-      this.#ports.logger.error({ err: error }, 'the rest of the history in the backup is lost');
+      this.#ports.logger.error({ err: error }, 'failed to restore the rest of the history from the backup');
       this.#end();
       return 0;
     }
@@ -117,7 +117,7 @@ export class RestoredHistory {
       reading.count += records.length;
     }
     if (found.length < BATCH_MAX) {
-      this.#ports.logger.info({ records: reading.count }, 'history of the backup is back');
+      this.#ports.logger.info({ records: reading.count }, 'restored the history from the backup');
       this.#end();
     }
     return found.length;

@@ -16,18 +16,18 @@ const notice: Notice = { state: 'problem', kind: 'service', severity: 'error', i
 test('one thing is told with what to do, in the language of the channel', () => {
   expect(messageOf(notice, envelope, readerFor('en'))).toMatchObject({
     title: 'web: Down, 0 of 3 running.',
-    next: 'Look at its tasks.',
+    next: 'Check the service’s tasks.',
     command: 'swarm service ps web',
     things: [{ name: 'web', stack: 'shop', code: 'service.down' }],
   });
   const over: Notice = { ...notice, state: 'over', items: [{ name: 'web' }] };
-  expect(messageOf(over, envelope, readerFor('fr')).title).toBe('web va de nouveau bien');
+  expect(messageOf(over, envelope, readerFor('fr')).title).toBe('web est rétabli');
 });
 
 test('a hundred things are ten lines and a number', () => {
   const items = Array.from({ length: 100 }, (_, index) => down(`s${String(index)}`));
   const { title, lines } = messageOf({ ...notice, items }, envelope, readerFor('en'));
-  expect(title).toBe('100 services are not well');
+  expect(title).toBe('100 services are unhealthy');
   expect(lines).toHaveLength(11);
   expect(lines.at(-1)).toBe('and 90 more');
 });
@@ -40,7 +40,8 @@ test.each(['en', 'fr'] as const)('every kind has its words in %s', (language) =>
         const some: Notice = { state, kind, severity: 'info', items: items.slice(0, count) };
         return messageOf(some, envelope, readerFor(language)).title;
       };
-      expect(titleOf(2)).toMatch(/^2 [^{}]+$/);
+      const isCountFirst = state !== 'over' || kind !== 'disk';
+      expect(titleOf(2)).toMatch(isCountFirst ? /^2 [^{}]+$/ : /^[^{}]+ 2 [^{}]+$/);
       expect(titleOf(1)).toMatch(state === 'over' ? /\ba\b[^{}]*$/ : /^[^{}]+$/);
     }
   }

@@ -46,8 +46,8 @@ export class NotificationDuty implements OnApplicationBootstrap, OnApplicationSh
       send: (name, letter) => this.#send(name, letter),
       nowMs: () => clock.nowMs(),
       onFailure: (name, error) => {
-        logger.warn({ channel: name, reason: error }, 'notification not sent');
-        const message = `Channel ${name} is told nothing: ${error}`.slice(0, 1000);
+        logger.warn({ channel: name, reason: error }, 'failed to send a notification');
+        const message = `Failed to send to channel ${name}: ${error}`.slice(0, 1000);
         void this.#record([
           {
             action: 'notification.failed',
@@ -56,7 +56,10 @@ export class NotificationDuty implements OnApplicationBootstrap, OnApplicationSh
             message,
           },
         ]).catch((reason: unknown) => {
-          logger.warn({ channel: name, reason: errorMessage(reason) }, 'not in the history');
+          logger.warn(
+            { channel: name, reason: errorMessage(reason) },
+            'failed to record a notification failure',
+          );
         });
       },
     });
@@ -90,7 +93,7 @@ export class NotificationDuty implements OnApplicationBootstrap, OnApplicationSh
     try {
       await this.#tell(channels);
     } catch (error) {
-      this.logger.warn({ reason: errorMessage(error) }, 'notifications not decided');
+      this.logger.warn({ reason: errorMessage(error) }, 'failed to evaluate alerts');
     } finally {
       this.#isLooking = false;
     }
@@ -159,7 +162,7 @@ export class NotificationDuty implements OnApplicationBootstrap, OnApplicationSh
               action: 'notification.sent',
               severity: 'info',
               target: { kind: 'notification' },
-              message: `Told ${names.join(', ')}: ${title}`.slice(0, 1000),
+              message: `Sent to ${names.join(', ')}: ${title}`.slice(0, 1000),
             },
           ];
     });
@@ -182,7 +185,10 @@ export class NotificationDuty implements OnApplicationBootstrap, OnApplicationSh
   #channelOf(name: string): NotificationChannel {
     const channel = this.#channels().find((each) => each.name === name);
     if (channel === undefined) {
-      throw new SwarmError('not_found', `there is no channel ${name}; "swarm notification ls" lists them`);
+      throw new SwarmError(
+        'not_found',
+        `notification channel ${name} not found; list channels with "swarm notification ls"`,
+      );
     }
     return channel;
   }
@@ -203,7 +209,7 @@ export class NotificationDuty implements OnApplicationBootstrap, OnApplicationSh
   async #deliver({ name, place, sealed }: NotificationChannel, message: Message): Promise<void> {
     const cluster = this.controlPlane.view((tx) => tx.cluster());
     if (cluster === undefined) {
-      throw new SwarmError('failed_precondition', 'the cluster is not set up yet');
+      throw new SwarmError('failed_precondition', 'the cluster is not initialised yet');
     }
     const keys = openKeys(cluster, sealed);
     const sending = { reach: REACH, limitMs: SEND_MS };

@@ -18,7 +18,7 @@ export function assertReachable(host: string, { isRefused }: Reach): void {
   if (isRefused(host)) {
     throw new SwarmError(
       'invalid_argument',
-      `${host} is where clouds tell hosts their credentials: nothing is sent there`,
+      `${host} is a cloud metadata service; notifications cannot be sent to it`,
     );
   }
 }
@@ -33,8 +33,8 @@ export async function addressOf(host: string, reach: Reach): Promise<string> {
     reach.lookup(host, { all: false }, (error, found) => {
       const address = error !== null ? undefined : typeof found === 'string' ? found : found[0]?.address;
       if (address === undefined) {
-        const why = error?.message ?? 'it has no address';
-        reject(new SwarmError('unavailable', `${host} cannot be found (${why}): check the name`));
+        const why = error?.message ?? 'no address found';
+        reject(new SwarmError('unavailable', `cannot resolve ${host} (${why}): check the hostname`));
       } else {
         resolve(address);
       }

@@ -42,8 +42,12 @@ export function openKeys(cluster: Owner, sealed: string): ChannelKeys {
     const text = Buffer.concat([decipher.update(bytes.subarray(IV_BYTES + TAG_BYTES)), decipher.final()]);
     return ChannelKeys.parse(JSON.parse(text.toString('utf8')));
   } catch (error) {
-    throw new SwarmError('data_loss', 'the keys of this channel cannot be read: set the channel again', {
-      cause: error,
-    });
+    throw new SwarmError(
+      'data_loss',
+      'the credentials of this channel cannot be decrypted: configure the channel again',
+      {
+        cause: error,
+      },
+    );
   }
 }

@@ -53,11 +53,11 @@ test('the greeting and the message id have a domain name', async () => {
 
 test('rejected recipients are named', async () => {
   await expect(send(['ops@example.com', 'gone@example.com'])).rejects.toMatchObject({
-    message: expect.stringContaining('rejected mail for gone@example.com; the other'),
+    message: expect.stringContaining('rejected the email for gone@example.com; the other'),
     details: { isPartlySent: true },
   });
 });
 
 test.each(['tls', 'starttls'] as const)('a server without %s is explained', async (security) => {
-  await expect(send(['ops@example.com'], security)).rejects.toThrow('does not speak TLS this way');
+  await expect(send(['ops@example.com'], security)).rejects.toThrow(/TLS negotiation with .* failed/);
 });

@@ -62,7 +62,7 @@ export async function sendMail(
     ({ rejected } = await within(
       limitMs,
       transport.sendMail(mail),
-      `${host} has not taken the mail within ${String(limitMs / 1000)} seconds`,
+      `${host} did not accept the email within ${String(limitMs / 1000)} seconds`,
     ));
   } catch (error) {
     throw error instanceof SwarmError ? error : mailProblem(place, error);
@@ -72,7 +72,7 @@ export async function sendMail(
   if (rejected.length > 0) {
     throw new SwarmError(
       'failed_precondition',
-      `${formatHostPort(host, port)} rejected mail for ${rejected.join(', ')}; the other recipients received it`,
+      `${formatHostPort(host, port)} rejected the email for ${rejected.join(', ')}; the other recipients received it`,
       { details: { isPartlySent: true } },
     );
   }
@@ -103,23 +103,20 @@ function mailProblem({ host, port, security, username = '' }: MailPlace, error: 
   if (CERTIFICATE_CODE.test(originalCode)) {
     return new SwarmError(
       'failed_precondition',
-      `${at} has a certificate that is not trusted (${said}): give that of its authority`,
+      `the certificate of ${at} is not trusted (${said}): add its CA certificate to the channel`,
     );
   }
   if (code === 'EAUTH') {
-    return new SwarmError('failed_precondition', `${at} refuses the login of ${username}: ${said}`);
+    return new SwarmError('failed_precondition', `${at} rejected the credentials of ${username}: ${said}`);
   }
   if (code === 'EENVELOPE') {
-    return new SwarmError(
-      'failed_precondition',
-      `${at} does not take mail from or to these addresses: ${said}`,
-    );
+    return new SwarmError('failed_precondition', `${at} rejected the sender or the recipients: ${said}`);
   }
   if (code === 'ETLS' || /^(ERR_SSL_|EPROTO$)/.test(originalCode)) {
-    const other = security === 'tls' ? 'STARTTLS (port 587)' : 'TLS from the first byte (port 465)';
-    return new SwarmError('failed_precondition', `${at} does not speak TLS this way: try ${other}`);
+    const other = security === 'tls' ? 'STARTTLS (port 587)' : 'implicit TLS (port 465)';
+    return new SwarmError('failed_precondition', `TLS negotiation with ${at} failed: try ${other}`);
   }
   return response === undefined
-    ? new SwarmError('unavailable', `${at} cannot be reached: ${said}`)
-    : new SwarmError('failed_precondition', `${at} refuses the mail: ${said}`);
+    ? new SwarmError('unavailable', `cannot connect to ${at}: ${said}`)
+    : new SwarmError('failed_precondition', `${at} rejected the email: ${said}`);
 }

@@ -63,8 +63,8 @@ export async function sendWebhook(
     });
   } catch (error) {
     const text = signal.aborted
-      ? `${host} has not answered for ${String(limitMs / 1000)} seconds`
-      : `${host} cannot be reached: ${errorMessage(error)}`;
+      ? `${host} did not respond within ${String(limitMs / 1000)} seconds`
+      : `cannot connect to ${host}: ${errorMessage(error)}`;
     throw new SwarmError('unavailable', text);
   }
   assertTaken(host, { ...answer, text: withoutKeys(answer.text, address) });
@@ -96,12 +96,12 @@ async function readAnswer(response: IncomingMessage): Promise<Answer> {
 }
 
 const REMEDIES: Readonly<Record<number, string>> = {
-  401: 'make a new address there and set it here',
-  403: 'make a new address there and set it here',
-  404: 'make a new address there and set it here',
-  410: 'make a new address there and set it here',
-  400: 'check whether the form of the messages is the one that it takes',
-  429: 'it is tried again later',
+  401: 'create a new webhook URL and update the channel',
+  403: 'create a new webhook URL and update the channel',
+  404: 'create a new webhook URL and update the channel',
+  410: 'create a new webhook URL and update the channel',
+  400: 'check that the channel uses the format that the receiver expects',
+  429: 'rate limited; try again later',
 };
 
 function assertTaken(host: string, { status, location, text }: Answer): void {
@@ -111,7 +111,10 @@ function assertTaken(host: string, { status, location, text }: Answer): void {
   if (status >= 300 && status < 400) {
     // Whoever redirects must not choose where the cluster sends things.
     const to = location !== undefined && URL.canParse(location) ? ` to ${new URL(location).host}` : '';
-    throw new SwarmError('failed_precondition', `${host} sends on${to}: set the address that it leads to`);
+    throw new SwarmError(
+      'failed_precondition',
+      `${host} redirects${to}: redirects are not followed, so use the final URL`,
+    );
   }
   // What a server says is shown in terminals.
   const said = text
@@ -121,6 +124,6 @@ function assertTaken(host: string, { status, location, text }: Answer): void {
   const remedy = REMEDIES[status];
   throw new SwarmError(
     'failed_precondition',
-    `${host} answered ${String(status)}${said === '' ? '' : ` (${said})`}${remedy === undefined ? '' : `: ${remedy}`}`,
+    `${host} returned HTTP ${String(status)}${said === '' ? '' : ` (${said})`}${remedy === undefined ? '' : `: ${remedy}`}`,
   );
 }

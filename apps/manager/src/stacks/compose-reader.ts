@@ -118,7 +118,10 @@ export class ComposeReader implements OnApplicationShutdown {
         this.#giveUp(
           this.#isReady
             ? tooLarge(`took longer than ${String(READ_MS / 1000)} s`)
-            : new SwarmError('unavailable', 'the manager is too busy to read stacks; try again soon'),
+            : new SwarmError(
+                'unavailable',
+                'the manager is too busy to parse Compose files; try again shortly',
+              ),
         );
       },
       this.#isReady ? READ_MS : START_MS,
@@ -144,7 +147,7 @@ export class ComposeReader implements OnApplicationShutdown {
     });
     worker.on('error', (error: unknown) => {
       if (worker === this.#worker) {
-        this.logger.warn({ reason: errorMessage(error) }, 'compose worker ended');
+        this.logger.warn({ reason: errorMessage(error) }, 'compose worker exited');
         this.#giveUp(workerFailure(error));
       }
     });
@@ -153,7 +156,10 @@ export class ComposeReader implements OnApplicationShutdown {
 
   /** Ends the worker with the text that it is stuck on; the next text gets a new one. */
   #giveUp(error: SwarmError): void {
-    this.logger.warn({ reason: error.message, length: this.#present?.size }, 'compose text given up');
+    this.logger.warn(
+      { reason: error.message, length: this.#present?.size },
+      'aborted parsing a compose file',
+    );
     void this.#worker?.terminate();
     this.#end(error);
     this.#next();
@@ -181,22 +187,28 @@ const rankOf = ({ size }: Waiting): number => Math.max(size, ORDINARY_LENGTH);
 /** What a worker that ended means for the text that it was reading. */
 export function workerFailure(error: unknown): SwarmError {
   return error instanceof Error && 'code' in error && error.code === 'ERR_WORKER_OUT_OF_MEMORY'
-    ? tooLarge('took too much memory')
-    : new SwarmError('internal', 'the manager cannot read texts of stacks; the cause is in its log', {
+    ? tooLarge('used too much memory')
+    : new SwarmError('internal', 'the manager failed to parse the Compose file; see its log for the cause', {
         cause: error,
       });
 }
 
 function tooLarge(why: string): SwarmError {
-  return new SwarmError('too_large', `reading the stack's text ${why}; make it smaller, or split the stack`);
+  return new SwarmError('too_large', `parsing the Compose file ${why}; make it smaller, or split the stack`);
 }
 
 function busy(): SwarmError {
-  return new SwarmError('resource_exhausted', 'the manager is busy reading other stacks; try again soon', {
-    details: { retryAfterSeconds: 5 },
-  });
+  return new SwarmError(
+    'resource_exhausted',
+    'the manager is busy parsing other Compose files; try again shortly',
+    {
+      details: { retryAfterSeconds: 5 },
+    },
+  );
 }
 
 function unexpected(answer: ComposeAnswer): Error {
-  return new Error(answer.kind === 'failed' ? answer.reason : `the worker answered ${answer.kind}`);
+  return new Error(
+    answer.kind === 'failed' ? answer.reason : `unexpected response from the compose worker: ${answer.kind}`,
+  );
 }

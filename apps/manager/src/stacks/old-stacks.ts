@@ -44,7 +44,10 @@ export class OldStacks implements OnApplicationShutdown {
         this.#isDone = true;
       })
       .catch((error: unknown) => {
-        this.logger.warn({ reason: errorMessage(error) }, 'old texts of stacks not cleaned yet');
+        this.logger.warn(
+          { reason: errorMessage(error) },
+          'failed to remove secrets from stored compose files',
+        );
       })
       .finally(() => {
         this.#isRunning = false;
@@ -60,7 +63,7 @@ export class OldStacks implements OnApplicationShutdown {
           }
           this.logger.warn(
             { stack: stack.name, reason: errorMessage(error) },
-            'old text of a stack not cleaned',
+            'failed to remove secrets from a stored compose file',
           );
         });
       }
@@ -83,6 +86,6 @@ export class OldStacks implements OnApplicationShutdown {
         }
       },
     );
-    this.logger.info({ stack: name }, 'secrets taken out of the text of a stack');
+    this.logger.info({ stack: name }, 'removed secrets from a stored compose file');
   }
 }

@@ -50,22 +50,22 @@ export class BucketStorage implements BackupStorage {
 
   async write(name: string, file: Uint8Array): Promise<void> {
     const response = await this.#request({ method: 'PUT', key: this.#keyOf(name), body: file });
-    this.#assertOk(response, 'written to');
+    this.#assertOk(response, 'write to');
     // The version is `null` while versioning is suspended.
     this.#isVersioned ||= (response.headers['x-amz-version-id'] ?? 'null') !== 'null';
   }
 
   warnings(): string[] {
-    const warning = `bucket ${this.#bucket.bucket} keeps versions, so deleted backups still use space; add a lifecycle rule that expires noncurrent versions`;
+    const warning = `bucket ${this.#bucket.bucket} has versioning enabled, so deleted backups still use space; add a lifecycle rule that expires noncurrent versions`;
     return this.#isVersioned ? [warning] : [];
   }
 
   async read(name: string): Promise<Uint8Array> {
     const response = await this.#request({ method: 'GET', key: this.#keyOf(name) });
     if (response.status === 404 && codeOf(response) !== 'NoSuchBucket') {
-      throw new SwarmError('not_found', `${name} is not in ${this.#title()}`);
+      throw new SwarmError('not_found', `${name} not found in ${this.#title()}`);
     }
-    this.#assertOk(response, 'read');
+    this.#assertOk(response, 'read from');
     return response.body;
   }
 
@@ -81,7 +81,7 @@ export class BucketStorage implements BackupStorage {
         ...(last === undefined ? {} : { 'start-after': own + last }),
       };
       const response = await this.#request({ method: 'GET', query });
-      this.#assertOk(response, 'listed');
+      this.#assertOk(response, 'list');
       const text = response.body.toString();
       const found = [...text.matchAll(/<Key>([^<]*)<\/Key>/g)].map(([, key = '']) => key.slice(own.length));
       names.push(...found);
@@ -94,7 +94,7 @@ export class BucketStorage implements BackupStorage {
   async remove(name: string): Promise<void> {
     const response = await this.#request({ method: 'DELETE', key: this.#keyOf(name) });
     if (response.status !== 404) {
-      this.#assertOk(response, 'deleted from');
+      this.#assertOk(response, 'delete from');
     }
   }
 
@@ -109,7 +109,10 @@ export class BucketStorage implements BackupStorage {
   async #request(request: S3Request): Promise<S3Response> {
     const url = bucketUrl(this.#bucket, request);
     if (isMetadataAddress(url.hostname)) {
-      throw new SwarmError('invalid_argument', `endpoint: ${url.host} is an address of a metadata service`);
+      throw new SwarmError(
+        'invalid_argument',
+        `endpoint: ${url.host} is the address of a cloud metadata service`,
+      );
     }
     const { nowMs, signal, sleep = (ms) => delay(ms, undefined, { signal }) } = this.#options;
     const { method, body = new Uint8Array() } = request;
@@ -126,7 +129,7 @@ export class BucketStorage implements BackupStorage {
           return response;
         }
         retryAfter = response.headers['retry-after'];
-        failure = this.#errorOf(response, 'used');
+        failure = this.#errorOf(response, 'access');
       } catch (error) {
         failure = this.#connectionError(error);
         if (isLast || !isTransientError(error)) {
@@ -143,7 +146,7 @@ export class BucketStorage implements BackupStorage {
     const isNameError = ['ENOTFOUND', 'ERR_TLS_CERT_ALTNAME_INVALID'].includes(errnoOf(error));
     const hint =
       isNameError && !usesPathStyle(this.#bucket)
-        ? ' (the bucket name is part of the host name; if the server expects it in the path, use --path-style)'
+        ? ' (the bucket name is part of the hostname; if the server expects it in the path, enable path-style addressing in the console or with --path-style)'
         : '';
     const message = `request to S3 endpoint ${this.#bucket.endpoint} failed: ${errorMessage(error)}${hint}`;
     return new SwarmError('unavailable', message, { cause: error });
@@ -187,7 +190,7 @@ export class BucketStorage implements BackupStorage {
     const why = parts.join(': ') || `status ${String(response.status)}`;
     return new SwarmError(
       isTransientResponse(response.status, code) ? 'unavailable' : 'failed_precondition',
-      `${this.#title()} cannot be ${verb}: ${why}${remedyOf(code)}`,
+      `cannot ${verb} ${this.#title()}: ${why}${remedyOf(code)}`,
     );
   }
 }
@@ -216,12 +219,12 @@ export function bucketUrl(
 }
 
 const REMEDIES: Readonly<Record<string, string>> = {
-  AccessDenied: 'allow this key to put, get, delete and list objects there',
+  AccessDenied: 'allow this access key to put, get, delete and list objects in the bucket',
   AuthorizationHeaderMalformed: 'check the region',
   InvalidAccessKeyId: 'check the access key',
-  NoSuchBucket: 'make the bucket, or check its name and whether it belongs in the path',
+  NoSuchBucket: 'create the bucket, or check its name and the path-style addressing setting',
   PermanentRedirect: 'the bucket is in another region',
-  RequestTimeTooSkewed: 'set the clock of the managers',
+  RequestTimeTooSkewed: 'synchronise the clocks of the managers',
   SignatureDoesNotMatch: 'check the secret key',
 };
 
