@@ -157,7 +157,7 @@ describe.each(RELEASES)('a cluster of three $version managers', (release) => {
       await vi.waitFor(async () => {
         await transfer('h3');
         const login = post(host('h3'), '/api/v1/registry-logins', LOGIN);
-        await expect(login).rejects.toThrow('need newer managers than h1, h2');
+        await expect(login).rejects.toThrow('on all managers: upgrade h1, h2');
       }, EVENTUALLY);
     });
 

@@ -66,14 +66,14 @@ const names = async (host: string): Promise<string[]> =>
   (await fixture.swarmOk(host, 'backup', 'ls', '--quiet')).split('\n').filter((name) => name !== '');
 
 test('the first backup is made at once, and can be restored', async () => {
-  const flags = ['--every', '6h', '--folder', folder, '--passphrase-file', passphrase];
-  expect(await fixture.swarmOk('h2', 'backup', 'schedule', ...flags)).toContain(`the folder ${folder}`);
+  const flags = ['--interval', '6h', '--directory', folder, '--passphrase-file', passphrase];
+  expect(await fixture.swarmOk('h2', 'backup', 'schedule', ...flags)).toContain(`directory ${folder}`);
   await waitUntil('there is a backup', async () => (await names('h3')).length === 1, soon);
   expect(readdirSync(folder)).toEqual(await names('h1'));
   expect(await fixture.swarmOk('h3', 'backup', 'check')).toMatch(
     /can be restored.*node: 3.*history: \d+ records, since/s,
   );
-  expect(await fixture.swarmOk('h1', 'doctor')).toMatch(/ok {3}backups: the last was made/);
+  expect(await fixture.swarmOk('h1', 'doctor')).toMatch(/ok {3}backups: last backup completed/);
 });
 
 test('every manager shows what a task on another host really uses', async () => {
@@ -98,7 +98,7 @@ test('every manager shows what a task on another host really uses', async () => 
 test('volumes are in it when asked, and come back to their node or another', async () => {
   // A backup that a new leader makes before all nodes are back lacks their volumes, and is made again: none goes for it.
   const keep = ['--keep-last', '20'];
-  const flags = ['--every', '6h', '--folder', folder, '--volumes', 'data', ...keep];
+  const flags = ['--interval', '6h', '--directory', folder, '--volumes', 'data', ...keep];
   await fixture.swarmOk('h1', 'backup', 'schedule', ...flags);
   await waitUntil('there is another backup', async () => (await names('h3')).length === 2, soon);
   expect(await fixture.swarmOk('h3', 'backup', 'check')).toMatch(/volume h2\/data: 19\.\d MiB/);
@@ -119,7 +119,7 @@ test('volumes are in it when asked, and come back to their node or another', asy
     expect(await fixture.dockerOk(host, ...run)).toMatch(/rows: OK\nrows\n700 70 \.\n\d+ 70 rows$/);
   }
   const again = await fixture.swarm('h1', 'backup', 'restore-volume', 'data');
-  expect(again.stderr).toMatch(/volume data has files in it already/);
+  expect(again.stderr).toMatch(/volume data is not empty/);
 });
 
 test('the next leader makes none twice, and goes on', async () => {
@@ -145,8 +145,8 @@ test('the next leader makes none twice, and goes on', async () => {
 });
 
 test('a folder that is missing is refused in one sentence', async () => {
-  const flags = ['--every', '6h', '--folder', `${folder}/missing`];
+  const flags = ['--interval', '6h', '--directory', `${folder}/missing`];
   const refused = await fixture.swarm('h1', 'backup', 'schedule', ...flags);
-  expect(refused.stderr).toMatch(/there is no folder .*missing on h\d: make it or mount it/);
-  expect(await fixture.swarmOk('h1', 'backup', 'schedule')).toContain(`the folder ${folder} `);
+  expect(refused.stderr).toMatch(/directory .*missing on h\d does not exist; create or mount it/);
+  expect(await fixture.swarmOk('h1', 'backup', 'schedule')).toContain(`directory ${folder} `);
 });

@@ -48,7 +48,7 @@ export function describeDeployOutcomes(
 
       const failed = await version('v3', 1);
       expect(failed, failed.stderr).toMatchObject({ exitCode: 6 });
-      const blocked = `Its rollout is blocked by ${stack}_migrate`;
+      const blocked = `Blocked by dependency ${stack}_migrate`;
       expect(failed.stderr).toContain(`service ${stack}_web: ${blocked}`);
       await until('why reports it', async () =>
         (await swarm('why', `${stack}_web`)).stdout.includes(blocked),

@@ -163,7 +163,7 @@ describe('docker CLI: a service', () => {
       /^made-here:latest@sha256:/,
     );
     // A name that is not here, and in no registry either.
-    expect(await fixture.dockerOk('h4', 'pull', 'made-here')).toContain('other nodes of the cluster');
+    expect(await fixture.dockerOk('h4', 'pull', 'made-here')).toContain('other nodes in the cluster');
     await docker('service', 'rm', 'made');
     await noContainersLeft();
   });

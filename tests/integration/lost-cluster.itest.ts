@@ -33,7 +33,7 @@ beforeAll(async () => {
   writeFileSync(join(folder, 'compose.yaml'), JSON.stringify({ services: { db }, volumes: { data: {} } }));
   await fixture.swarmOk('h1', 'stack', 'deploy', '-c', join(folder, 'compose.yaml'), 'shop');
   await fixture.swarmOk('h1', 'exec', 'shop_db', 'sh', '-c', 'echo orders >/data/orders');
-  const schedule = ['--every', '24h', '--folder', join(folder, 'backups'), '--volumes', '--images'];
+  const schedule = ['--interval', '24h', '--directory', join(folder, 'backups'), '--volumes', '--images'];
   await fixture.swarmOk('h1', 'backup', 'schedule', ...schedule, ...passphrase());
   await fixture.swarmOk('h1', 'backup', 'run');
 }, 200_000);

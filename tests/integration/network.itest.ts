@@ -134,7 +134,7 @@ describe('overlay and mesh', () => {
     await expect.poll(answering, { timeout: 20_000 }).toEqual(['h1', 'h2', 'h3']);
     const refused = await fixture.docker('h1', 'service update --label-add skep.mesh.8081=even who');
     expect(refused.stderr).toContain(
-      'label skep.mesh.8081: the service publishes no port 8081 through the routing mesh',
+      'label skep.mesh.8081: the service does not publish port 8081 through the routing mesh',
     );
   });
 
@@ -186,7 +186,7 @@ describe('overlay and mesh', () => {
   });
 
   test('a published port that a host process holds is reported with its node', async () => {
-    const warning = 'h1 does not serve the published port 2377/tcp';
+    const warning = 'h1 cannot serve published port 2377/tcp';
     const created = await fixture.swarm(
       'h1',
       'service',
@@ -292,7 +292,7 @@ networks:
     const deployed = await fixture.swarm('h1', 'stack', 'deploy', '-c', file, 'own');
     rmSync(folder, { recursive: true });
     expect(deployed.exitCode, deployed.stderr).toBe(0);
-    expect(deployed.stderr).not.toContain('is opened on');
+    expect(deployed.stderr).not.toContain('publishes the port in host mode');
     await fixture.waitReplicas('h1', 'own_db', '1/1');
     await fixture.waitReplicas('h1', 'own_asker', '1/1');
 
@@ -388,7 +388,7 @@ describe('containers that are no tasks', () => {
     expect(await refused('--network', 'shut')).toContain(
       'Could not attach to network shut: rpc error: code = PermissionDenied desc = network shut not manually attachable',
     );
-    expect(await refused('--network', 'open', '--ip', '10.77.0.99')).toContain('is taken by container peer');
+    expect(await refused('--network', 'open', '--ip', '10.77.0.99')).toContain('is in use by container peer');
   });
 
   test('keep their address when they start again, also without a manager, and free it in the end', async () => {
@@ -402,7 +402,7 @@ describe('containers that are no tasks', () => {
     expect(await addressOf('h3', 'box')).toBe(before);
     expect(await page('h3', 'box', 'api')).toBe('api');
     const refused = await fixture.docker('h3', 'network connect open later');
-    expect(refused.stderr).toContain('Could not attach to network open: no manager answers');
+    expect(refused.stderr).toContain('Could not attach to network open: no manager is reachable');
     await fixture.lab.switch.heal();
     const connect = async () => (await fixture.docker('h3', 'network connect open later')).stderr;
     await expect.poll(connect, { timeout: 30_000 }).toBe('');

@@ -60,7 +60,7 @@ async function scheduleBackups(): Promise<void> {
   writeFileSync(join(folder, 'passphrase'), 'PLANTED-passphrase');
   writeFileSync(join(folder, 'key'), 'PLANTED-bucket');
   const flags = [
-    ...['--every', '6h', '--s3', `http://${address}:9000`, '--bucket', 'backups', '--path-style'],
+    ...['--interval', '6h', '--s3', `http://${address}:9000`, '--bucket', 'backups', '--path-style'],
     ...['--region', 'eu-west-1', '--access-key', 'AKIDEXAMPLE', '--secret-key-file', join(folder, 'key')],
     ...['--passphrase-file', join(folder, 'passphrase')],
   ];

@@ -94,7 +94,7 @@ describe('a dead manager', () => {
 
     await fixture.swarmOk('h1', 'node', 'rm', '--force', 'h3');
     await managersReachable('h1', ['h1', 'h2']);
-    expect(await advice()).toMatch(/two managers are worse than one/);
+    expect(await advice()).toMatch(/two managers have no fault tolerance/);
     const token = await fixture.swarmOk('h1', 'join-token', '--quiet', 'manager');
     // The host comes back with the state of the member that was removed, and is turned away with it.
     await fixture.lab.start('h3');
@@ -110,10 +110,10 @@ describe('a backup', () => {
   test('is made on any manager, and refuses what would be unsafe', async () => {
     const file = join(folder, 'cluster.backup');
     const said = await fixture.swarmOk('h2', 'backup', file, '--passphrase-file', join(folder, 'passphrase'));
-    expect(said).toMatch(/Saved the state of index \d+/);
+    expect(said).toMatch(/Saved the cluster state at Raft index \d+/);
     expect(readFileSync(file).includes('from-the-beginning')).toBe(false);
     const again = await fixture.swarm('h2', 'backup', file, '--passphrase-file', join(folder, 'passphrase'));
-    expect(again.stderr).toMatch(/cannot be written/);
+    expect(again.stderr).toMatch(/cannot write /);
     await addConfig('h1', 'after-the-backup');
   });
 });
@@ -136,7 +136,7 @@ describe('auto-lock', () => {
     expect(refused.stderr).toMatch(/Swarm is encrypted and needs to be unlocked/);
     const wrong = await unlock('h2', `${key.slice(0, -4)}AAAA`);
     expect(wrong.exitCode).not.toBe(0);
-    expect(wrong.stderr).toMatch(/unlock key is not the one/);
+    expect(wrong.stderr).toMatch(/incorrect unlock key/);
     const right = await unlock('h2', key);
     expect(right.exitCode, right.stderr).toBe(0);
     await managersReachable('h2', ['h1', 'h2', 'h3']);
@@ -220,7 +220,7 @@ describe('restore', () => {
       join(folder, 'wrong'),
       ...where,
     );
-    expect(wrong.stderr).toMatch(/not the one this backup was made with/);
+    expect(wrong.stderr).toMatch(/incorrect passphrase for this backup/);
     expect(wrong.exitCode).toBe(2);
     const broken = await fixture.swarm(
       'h1',

@@ -142,10 +142,14 @@ test("a service's login that the registry refuses is told as such, and the clust
       '1000',
     ],
   );
-  await waitUntil('a node says why', async () => (await errorsOf('refused')).includes('refused the login'), {
-    timeoutMs: 30_000,
-    everyMs: 200,
-  });
+  await waitUntil(
+    'a node says why',
+    async () => (await errorsOf('refused')).includes('rejected the credentials'),
+    {
+      timeoutMs: 30_000,
+      everyMs: 200,
+    },
+  );
   expect(await login(PASSWORD, '--username', 'ada', host)).toMatchObject({ exitCode: 0 });
   await fixture.waitReplicas('h1', 'refused', '2/2');
   await create('all');

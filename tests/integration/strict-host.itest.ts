@@ -27,7 +27,7 @@ test('a folder that the manager cannot enter is named at once, with the remedy',
   const result = await fixture.swarm('h1', 'init', '--advertise-addr', '10.88.0.1');
   chmodSync(above, 0o755);
   expect(result.exitCode).not.toBe(0);
-  expect(result.stderr).toContain(`may not enter ${above}; allow it by chmod o+x ${above}`);
+  expect(result.stderr).toContain(`cannot access ${above}; run chmod o+x ${above}`);
   // Long before the minute that a slow manager is given.
   expect(performance.now() - started).toBeLessThan(30_000);
 });

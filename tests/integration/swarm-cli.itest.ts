@@ -61,7 +61,7 @@ describe.concurrent('a wait', () => {
     const updated = await swarm('service', 'update', '--args', 'sh -c "exit 7"', 'back');
     expect(updated, updated.stderr).toMatchObject({ exitCode: 6 });
     expect(lastLine(updated)).toMatch(
-      /^error: service back: Its last update was rolled back\. back\.1: The program ended with exit code 7/,
+      /^error: service back: The last update was rolled back\. back\.1: The container exited with code 7/,
     );
     expect(
       await swarmOk('service', 'inspect', '--format', '{{.Spec.Task.Container.Args}}', 'back'),
@@ -74,7 +74,7 @@ describe.concurrent('a wait', () => {
     expect(await swarmOk('stack', 'diff', '-c', bad, 'shop')).toMatch(/~ update service shop_web\n.*exit 9/s);
     const deployed = await swarm('stack', 'deploy', '-c', bad, 'shop');
     expect(deployed, deployed.stderr).toMatchObject({ exitCode: 6 });
-    expect(lastLine(deployed)).toMatch(/^error: service shop_web: .*rolled back\. .*exit code 9/);
+    expect(lastLine(deployed)).toMatch(/^error: service shop_web: .*rolled back\. .*exited with code 9/);
   });
 
   test.for([0, 3])(
@@ -90,7 +90,7 @@ describe.concurrent('a wait', () => {
         `echo tired of ${name}; exit ${String(code)}`,
       );
       expect(made, made.stderr).toMatchObject({ exitCode: 6 });
-      const loop = new RegExp(`${name}\\.1: Ended \\d+ times since .*exit code ${String(code)}`);
+      const loop = new RegExp(`${name}\\.1: Exited \\d+ times since .*with code ${String(code)}`);
       expect(lastLine(made)).toMatch(loop);
       expect(made.stderr).toContain(`  tired of ${name}\n`);
       const [tasks, services, doctor] = await Promise.all([
@@ -112,7 +112,7 @@ describe.concurrent('a wait', () => {
     const made = await create('nowhere', ['--timeout', '2s', '--constraint', 'node.labels.a==b'], 'sleep 9');
     expect(made, made.stderr).toMatchObject({ exitCode: 9 });
     expect(lastLine(made)).toMatch(
-      /^error: service nowhere: not there after 2s: 0\/1 running .*No node matches node\.labels\.a==b/,
+      /^error: service nowhere: timed out after 2s: 0\/1 running .*No node satisfies the constraint node\.labels\.a==b/,
     );
     expect(performance.now() - startedMs).toBeLessThan(20_000);
     await swarmOk('service', 'rm', 'nowhere');
@@ -133,7 +133,7 @@ describe('versions of a service', () => {
       'the history has the update',
       async () => {
         const form = '{{.Number}} {{.Version}} {{json .Spec.Task.Container.Env}}';
-        const list = await swarmOk('service', 'versions', '--format', form, 'back');
+        const list = await swarmOk('service', 'history', '--format', form, 'back');
         versions = list.split('\n').map((line) => line.split(' '));
         return versions[0]?.[2]?.includes('LEVEL=2') === true;
       },
@@ -214,12 +214,12 @@ describe('verbs', () => {
         ],
         ...[fixture.image, 'sleep', '1000'],
       );
-    expect(await swarmOk('info')).toContain('Rights:   deployers have none on the hosts');
+    expect(await swarmOk('info')).toContain('host permissions of deployers: none');
     const refused = await deploy();
     expect(refused).toMatchObject({ exitCode: 7 });
     const [, remedy = ''] =
-      /^error: reader mounts \/etc of the host, .*"swarm (.*)"$/m.exec(refused.stderr) ?? [];
-    expect(remedy, refused.stderr).toBe('update --deployer-rights host.paths');
+      /^error: reader mounts host path \/etc, .*"swarm (.*)"$/m.exec(refused.stderr) ?? [];
+    expect(remedy, refused.stderr).toBe('update --deployer-permissions host.paths');
     await swarmOk(...remedy.split(' '));
     const made = await deploy();
     expect(made, made.stderr).toMatchObject({ exitCode: 0 });
@@ -346,7 +346,7 @@ configs:
       swarm('stack', 'deploy', '-c', beside('compose.yaml'), 'site');
     const first = await deploy();
     expect(first, first.stderr).toMatchObject({ exitCode: 0 });
-    expect(first.stderr).toMatch(/compose\.yaml:8:9: warning: .*nginx\.conf travels with the stack/);
+    expect(first.stderr).toMatch(/compose\.yaml:8:9: warning: .*nginx\.conf is copied into the stack/);
     writeFileSync(beside('nginx.conf'), 'events { changed }\n');
     expect((await deploy()).stdout).toContain('replace config site_nginx.conf');
     rmSync(join(folder, 'site'), { recursive: true });
@@ -386,7 +386,7 @@ describe('a compose file that says how its image is built', () => {
     expect(same, same.stderr).toMatchObject({
       exitCode: 0,
       stdout: expect.stringMatching(/^nothing to change\n/),
-      stderr: expect.stringContaining('nothing new: every step is in the cache'),
+      stderr: expect.stringContaining('up to date: all steps are cached'),
     });
 
     writeFileSync(beside('web/page'), 'two\n');
@@ -407,9 +407,7 @@ describe('a compose file that says how its image is built', () => {
     writeFileSync(beside('web/Dockerfile'), `FROM ${fixture.image}\nRUN echo no such tool; exit 3\n`);
     const failed = await deploy();
     expect(failed).toMatchObject({ exitCode: 6, stdout: '' });
-    expect(failed.stderr).toMatch(
-      /no such tool\n.*web could not be built, and nothing was deployed: .*code: 3/s,
-    );
+    expect(failed.stderr).toMatch(/no such tool\n.*failed to build web, so nothing was deployed: .*code: 3/s);
     expect((await deploy('--no-build')).stdout).toMatch(/^nothing to change\n/);
     expect(await image()).toBe(two);
 
@@ -539,7 +537,7 @@ configs:
     await swarmOk('service', 'scale', 'people_web=2');
     const goodbye = file('people.yaml', text('goodbye'));
     const plan = await swarmOk('stack', 'plan', '-c', goodbye, 'people');
-    expect(plan).toMatch(/^nothing to change\n.*\n +people_web mode\.replicas: 2, the file says 1\n/);
+    expect(plan).toMatch(/^nothing to change\n.*\n +people_web mode\.replicas: 2 \(Compose file: 1\)\n/);
     expect(plan).toMatch(/people_web task\.container\.configs\[0\]\.content: /);
     await swarmOk('stack', 'deploy', '--reset', '-c', goodbye, 'people');
     expect(await swarmOk('exec', 'people_web', 'cat', '/greeting')).toBe('goodbye $HOME');
@@ -558,7 +556,7 @@ configs:
     );
     const removed = await swarm('stack', 'rm', 'people', 'nowhere');
     expect(removed).toMatchObject({ exitCode: 3, stdout: expect.stringMatching(/^people\s*$/) });
-    expect(removed.stderr).toMatch(/people: all tasks ended\n.*Nothing found in stack: nowhere/s);
+    expect(removed.stderr).toMatch(/people: all tasks stopped\n.*Nothing found in stack: nowhere/s);
   });
 });
 
@@ -600,7 +598,7 @@ volumes: { notes: {} }
 
   test('gets what it asks for, and keeps it when Docker’s client changes something else', async () => {
     await swarmOk('stack', 'deploy', '--detach', '-c', file('reach.yaml', text()), 'reach');
-    const failed = /post_start ended with exit code 3: .*: no such table/;
+    const failed = /post_start exited with code 3: .*: no such table/;
     await waitUntil(
       'the hook has failed',
       async () => failed.test(await swarmOk('service', 'ps', '--no-trunc', 'reach_bad')),

@@ -110,7 +110,7 @@ describe('docker swarm init', () => {
 
   test('refuses what it cannot do, and leaves no swarm behind', async () => {
     const flags = ['--advertise-addr', 'eth0', '--external-ca', 'protocol=cfssl,url=https://ca.example'];
-    expect(await refused('h1', 'swarm', 'init', ...flags)).toContain('external certificate authorities');
+    expect(await refused('h1', 'swarm', 'init', ...flags)).toContain('omit --external-ca');
     await expectClean('h1');
   });
 });

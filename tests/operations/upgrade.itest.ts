@@ -131,7 +131,7 @@ beforeAll(async () => {
     async () => {
       const { exitCode, stdout, stderr } = await upgrade('--dry-run', packageOf(NEW));
       told = stdout + stderr;
-      return exitCode === 0 && !told.includes('not upgraded') && !told.includes('cannot begin');
+      return exitCode === 0 && !told.includes('not upgraded') && !told.includes('cannot start');
     },
     // All four start at once, beside another lab.
     { timeoutMs: 180_000, everyMs: 2_000 },
@@ -195,7 +195,7 @@ test('on the way back an installation fails: nothing else is touched, and resume
   writeFileSync(command, '#!/bin/sh\necho "no room on /usr" >&2\nexit 4\n');
   const stopped = await upgrade('--monitor', MONITOR, packageOf(OLD));
   expect(stopped.exitCode).toBe(6);
-  expect(stopped.stderr).toMatch(/stopped at h4: the installation ended with 4: no room on \/usr/);
+  expect(stopped.stderr).toMatch(/stopped at h4: the installer exited with code 4: no room on \/usr/);
   expect(await versions()).toEqual(HOSTS.map(() => NEW));
   writeFileSync(command, script);
   await undisturbed(() => upgrade('resume'));

@@ -80,10 +80,10 @@ async function addAndRemove(): Promise<Record<string, string>> {
 
 const EXPECTED = {
   stranger: expect.stringContaining('run "ssh root@10.9.8.2" once') as string,
-  refused: expect.stringContaining('does not run systemd') as string,
+  refused: expect.stringContaining('systemd is not running') as string,
   added: expect.stringMatching(/^\w{12} +two +ready +active +10\.9\.8\.2/) as string,
   progress: expect.stringMatching(
-    /copying Skep .*installing\|.*joining as worker\|.*ready, as node two\|$/,
+    /copying Skep .*installing\|.*joining as worker\|.*ready as node two\|$/,
   ) as string,
   again: expect.stringMatching(/^\w{12} +two +ready/) as string,
   nodes: '2',
@@ -91,7 +91,7 @@ const EXPECTED = {
   version: VERSION,
   removed: 'two',
   removal: expect.stringMatching(
-    /moving its tasks.*leaving the swarm.*removing Skep and all its data/,
+    /draining the node.*leaving the cluster.*uninstalling Skep and deleting its data/,
   ) as string,
   remaining: '1',
   left: '0',
