@@ -67,7 +67,7 @@ const names = async (host: string): Promise<string[]> =>
 
 test('the first backup is made at once, and can be restored', async () => {
   const flags = ['--interval', '6h', '--directory', folder, '--passphrase-file', passphrase];
-  expect(await fixture.swarmOk('h2', 'backup', 'schedule', ...flags)).toContain(`directory ${folder}`);
+  expect(await fixture.swarmOk('h2', 'backup', 'schedule', ...flags)).toContain(`${folder} on the leader`);
   await waitUntil('there is a backup', async () => (await names('h3')).length === 1, soon);
   expect(readdirSync(folder)).toEqual(await names('h1'));
   expect(await fixture.swarmOk('h3', 'backup', 'check')).toMatch(
@@ -148,5 +148,5 @@ test('a folder that is missing is refused in one sentence', async () => {
   const flags = ['--interval', '6h', '--directory', `${folder}/missing`];
   const refused = await fixture.swarm('h1', 'backup', 'schedule', ...flags);
   expect(refused.stderr).toMatch(/directory .*missing on h\d does not exist; create or mount it/);
-  expect(await fixture.swarmOk('h1', 'backup', 'schedule')).toContain(`directory ${folder} `);
+  expect(await fixture.swarmOk('h1', 'backup', 'schedule')).toContain(`${folder} on the leader`);
 });
