@@ -153,8 +153,8 @@ export const keyHelp: KeyHelp = {
   'services.cpu_quota': 'CFS quota per period in microseconds; `cpus` is simpler',
   'services.cpuset': 'CPUs that the container may run on, such as `0-3`',
   'services.memswap_limit': 'Limit for memory plus swap; -1 is unlimited',
-  'services.mem_swappiness': 'Swappiness of the container, from 0 to 100',
-  'services.oom_kill_disable': '`true`: disable the OOM killer for the container',
+  'services.mem_swappiness': 'Swappiness of the container, from 0 to 100 (cgroup v1 only)',
+  'services.oom_kill_disable': '`true`: disable the OOM killer for the container (cgroup v1 only)',
   'services.oom_score_adj': 'OOM score adjustment, from -1000 to 1000; higher is killed first',
   'services.post_start':
     'Commands to run after the container starts; the task counts as running once they succeed',
@@ -189,7 +189,8 @@ export const keyHelp: KeyHelp = {
   'services.deploy.resources.reservations':
     'Resources reserved per task; the task is only placed on a node that has them available',
   'services.deploy.resources.reservations.pids': 'No effect; use `limits.pids`',
-  'services.deploy.resources.reservations.generic_resources': 'User-defined resources that nodes advertise',
+  'services.deploy.resources.reservations.generic_resources':
+    'User-defined resources; nodes cannot advertise any, so the task stays pending',
   'services.deploy.resources.reservations.generic_resources.discrete_resource_spec':
     'Kind and amount of one resource',
   'services.deploy.resources.reservations.generic_resources.discrete_resource_spec.kind':

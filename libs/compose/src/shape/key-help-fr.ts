@@ -162,8 +162,8 @@ export const keyHelp: KeyHelp = {
   'services.cpu_quota': 'Quota CFS par période en microsecondes ; `cpus` est plus simple',
   'services.cpuset': 'CPU autorisés pour le conteneur, par exemple `0-3`',
   'services.memswap_limit': 'Limite cumulée de la mémoire et du swap ; -1 pour illimité',
-  'services.mem_swappiness': 'Swappiness du conteneur, de 0 à 100',
-  'services.oom_kill_disable': '`true` : désactive l’OOM killer pour le conteneur',
+  'services.mem_swappiness': 'Swappiness du conteneur, de 0 à 100 (cgroup v1 uniquement)',
+  'services.oom_kill_disable': '`true` : désactive l’OOM killer pour le conteneur (cgroup v1 uniquement)',
   'services.oom_score_adj': 'Ajustement du score OOM, de -1000 à 1000 ; le plus élevé est tué en premier',
   'services.post_start':
     'Commandes exécutées après le démarrage du conteneur ; la tâche est considérée comme démarrée une fois qu’elles ont réussi',
@@ -199,7 +199,7 @@ export const keyHelp: KeyHelp = {
     'Ressources réservées par tâche ; la tâche n’est placée que sur un nœud qui en dispose',
   'services.deploy.resources.reservations.pids': 'Sans effet ; utilisez `limits.pids`',
   'services.deploy.resources.reservations.generic_resources':
-    'Ressources personnalisées déclarées par les nœuds',
+    'Ressources personnalisées ; les nœuds ne peuvent pas en déclarer, la tâche reste donc en attente',
   'services.deploy.resources.reservations.generic_resources.discrete_resource_spec':
     'Type et quantité d’une ressource',
   'services.deploy.resources.reservations.generic_resources.discrete_resource_spec.kind':

@@ -21,6 +21,7 @@ const OWN_NAMESPACE = elsewhere(
   changed('partial', 'host is supported; with any other value the container gets a private namespace'),
 );
 const OWN_ADDRESS = ignored('each task gets its address automatically, so connect by service name');
+const CGROUP_V1 = partial('has an effect only on nodes with cgroup v1');
 const NO_MODEL_RUNNER = refused('model runners are not supported; run the model as a service');
 const NO_PAYLOAD_DRIVERS = refused(
   'secret and config drivers are not supported; use file, content or environment',
@@ -87,6 +88,8 @@ export const SERVICE_NOTES: Notes = {
   uts: OWN_NAMESPACE,
   cgroup: OWN_NAMESPACE,
   userns_mode: OWN_NAMESPACE,
+  mem_swappiness: CGROUP_V1,
+  oom_kill_disable: CGROUP_V1,
   isolation: WINDOWS,
   runtime: ignored('tasks use the default runtime of their node'),
   storage_opt: ignored('the writable layer of a container has no quota'),
@@ -180,6 +183,10 @@ export const NETWORK_USE_NOTES: Notes = {
 
 export const RESERVATION_NOTES: Notes = {
   devices: GPUS,
+  generic_resources: quiet(
+    'differs',
+    'nodes cannot advertise generic resources, so a task that reserves one stays pending',
+  ),
   pids: ignored('use limits.pids'),
 };
 
