@@ -24,14 +24,14 @@ const { scale } = flags;
 
 /** What is measured, and how many times faster than Docker it shall be, or within what time. */
 const ROWS = {
-  many: { work: `${String(100 * scale)} replicas RUNNING, one host`, goal: '8x' },
-  update: { work: `forced update of ${String(100 * scale)} replicas, all at once`, goal: '8x' },
-  remove: { work: `removing a service of ${String(100 * scale)} tasks`, goal: '8x' },
-  one: { work: 'one replica, create -> RUNNING', goal: '4x' },
-  overlay: { work: `${String(60 * scale)} replicas on an overlay, 3 managers`, goal: '8x' },
-  write: { work: 'leader host lost -> next write accepted', goal: '1 s' },
-  everyWrite: { work: 'the same, on every surviving manager', goal: '1 s' },
-  moved: { work: 'leader host lost -> its tasks RUNNING elsewhere', goal: '3 s' },
+  many: { work: `start ${String(100 * scale)} replicas on one host`, goal: '8x' },
+  update: { work: `forced update of ${String(100 * scale)} replicas in parallel`, goal: '8x' },
+  remove: { work: `remove a service with ${String(100 * scale)} tasks`, goal: '8x' },
+  one: { work: 'start 1 replica, from request to running', goal: '4x' },
+  overlay: { work: `start ${String(60 * scale)} replicas on an overlay network, 3 managers`, goal: '8x' },
+  write: { work: 'leader failover, until the next write succeeds', goal: '1 s' },
+  everyWrite: { work: 'leader failover, until every manager accepts writes', goal: '1 s' },
+  moved: { work: 'leader failover, until its tasks run on other nodes', goal: '3 s' },
 } as const satisfies Record<string, Pick<BenchFigure, 'work' | 'goal'>>;
 type Key = keyof typeof ROWS;
 type Runs = Partial<Record<Key, readonly number[]>>;

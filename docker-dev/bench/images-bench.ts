@@ -190,7 +190,7 @@ function table(results: readonly Run[]): string {
 
 function figureOf(results: readonly Run[]): BenchFigure {
   return {
-    work: `${String(sizeMb)} MB of an image to ${String(hosts - 1)} hosts`,
+    work: `distribute a ${String(sizeMb)} MB image from node to node, ${String(hosts - 1)} hosts`,
     unit: 's',
     value: median(results.map(({ nodes }) => nodes.tookMs)) / 1000,
     peer: { name: 'registry', value: median(results.map(({ registry }) => registry.tookMs)) / 1000 },

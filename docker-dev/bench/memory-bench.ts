@@ -106,7 +106,7 @@ function table(rows: readonly Row[]): string {
   const line = (cells: readonly string[]): string =>
     cells.map((cell, index) => (index === 0 ? cell.padEnd(34) : cell.padStart(14))).join('');
   return [
-    line(['MB', 'PSS', 'not of files', 'goal']),
+    line(['MB', 'PSS', 'anonymous', 'goal']),
     ...rows.flatMap(({ what, goalMb, programs }) => [
       line([
         what,
@@ -127,7 +127,7 @@ function figuresOf(
   serviceKb: number | undefined,
 ): BenchFigure[] {
   const peer = docker === undefined ? {} : { peer: { name: 'Docker', value: pssOf(docker) } };
-  const service = { work: 'memory of a manager for each service', unit: 'KB', goal: '10 KB' } as const;
+  const service = { work: 'memory of a manager, per service', unit: 'KB', goal: '10 KB' } as const;
   const rows = hosts.map((row): BenchFigure => ({
     work: `memory of a ${row.what}`,
     unit: 'MB',
@@ -153,7 +153,7 @@ try {
     serviceKb === undefined
       ? []
       : [
-          `A manager takes ${serviceKb.toFixed(1)} KB for each of ${String(SERVICES * scale)} services (goal 10).`,
+          `A manager uses ${serviceKb.toFixed(1)} KB per service with ${String(SERVICES * scale)} services (goal 10).`,
         ];
   console.log(
     flags.json

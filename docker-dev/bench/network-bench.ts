@@ -95,12 +95,12 @@ async function measureLatency({ overlay, bare, serviceAddress, client }: Ways): 
   const ask = (way: Way['near'], address: string): Promise<Spread> =>
     traffic(way, ['ask', address, String(ECHO_PORT), count]);
   const rest = await besideEcho(overlay.far, async () => ({
-    'to the task': await ask(overlay.near, overlay.far.address),
-    "by the service's address": await ask(overlay.near, serviceAddress),
-    'from outside, by the port of another host': await ask(client, hostPaths(labPaths(LAB), 1).address),
+    'directly to a task': await ask(overlay.near, overlay.far.address),
+    "through the service's VIP": await ask(overlay.near, serviceAddress),
+    'from outside, through the routing mesh': await ask(client, hostPaths(labPaths(LAB), 1).address),
   }));
   return {
-    'bare VXLAN': await besideEcho(bare.far, () => ask(bare.near, bare.far.address)),
+    'plain VXLAN': await besideEcho(bare.far, () => ask(bare.near, bare.far.address)),
     ...rest,
   };
 }
@@ -138,7 +138,7 @@ async function measure(): Promise<Results> {
 }
 
 const describe = ({ bitsPerSecond, cpuMsPerGb }: Flow): string =>
-  `${gigabits(bitsPerSecond)} Gbit/s with ${cpuMsPerGb.toFixed(0)} ms of processor time for a GB`;
+  `${gigabits(bitsPerSecond)} Gbit/s with ${cpuMsPerGb.toFixed(0)} ms of CPU time per GB`;
 const gigabits = (bits: number): string => (bits / 1e9).toFixed(2);
 const cells = (values: readonly string[]): string => values.map((value) => value.padStart(12)).join('');
 const row = (name: string, ...values: readonly string[]): string => `${name.padEnd(44)}${cells(values)}`;
@@ -146,7 +146,7 @@ const row = (name: string, ...values: readonly string[]): string => `${name.padE
 function table({ throughput, latency, names, changes }: Results): string {
   const lines: string[] = [];
   if (throughput !== undefined) {
-    lines.push(row('host to host', 'overlay', 'bare VXLAN', 'ratio', 'at most'));
+    lines.push(row('host to host', 'overlay', 'plain VXLAN', 'ratio', 'upper bound'));
     for (const [protocol, flows] of Object.entries(throughput)) {
       const medians = (of: (flow: Flow) => number): readonly number[] =>
         COMPARED.map((way) => median(flows[way].map(of)));
@@ -155,30 +155,30 @@ function table({ throughput, latency, names, changes }: Results): string {
       lines.push(row(`${protocol}, Gbit/s`, ...speeds, (least / theirs).toFixed(2)));
       const [cost = 0, bareCost = 0, leastCost = 0] = medians(({ cpuMsPerGb }) => cpuMsPerGb);
       const costs = [cost.toFixed(0), bareCost.toFixed(0), (bareCost / cost).toFixed(2)];
-      lines.push(row(`${protocol}, processor ms for a GB`, ...costs, (bareCost / leastCost).toFixed(2)));
+      lines.push(row(`${protocol}, CPU ms per GB`, ...costs, (bareCost / leastCost).toFixed(2)));
     }
-    lines.push('at most: what a cable into a namespace reaches when nothing decides about its packets');
+    lines.push('upper bound: the ratio of a veth pair that forwards every packet without filtering');
   }
   if (latency !== undefined) {
-    lines.push('', row('connection, request, answer; microseconds', 'median', '99 %'));
+    lines.push('', row('request latency, us', 'median', 'p99'));
     for (const [name, { medianUs, p99Us }] of Object.entries(latency)) {
       lines.push(row(name, medianUs.toFixed(0), p99Us.toFixed(0)));
     }
   }
   if (names !== undefined) {
-    lines.push('', row('names', 'answers/s', 'median, us', '99 %, us'));
+    lines.push('', row('DNS', 'queries/s', 'median, us', 'p99, us'));
     for (const [name, { perSecond, medianUs, p99Us }] of [
-      ['one at a time', names.single],
-      ['ten at once', names.tenAtOnce],
+      ['sequential', names.single],
+      ['10 concurrent', names.tenAtOnce],
     ] as const) {
       lines.push(row(name, perSecond.toFixed(0), medianUs.toFixed(0), p99Us.toFixed(0)));
     }
   }
   if (changes !== undefined) {
     const { services, first, change } = changes;
-    lines.push('', row(`${String(services)} services of 5 tasks; milliseconds`, 'time', 'processor'));
-    lines.push(row('until the first rules stand', first.ms.toFixed(0), first.cpuMs.toFixed(0)));
-    lines.push(row('another task in place of one', change.ms.toFixed(1), change.cpuMs.toFixed(1)));
+    lines.push('', row(`${String(services)} services of 5 tasks, ms`, 'time', 'CPU'));
+    lines.push(row('initial setup', first.ms.toFixed(0), first.cpuMs.toFixed(0)));
+    lines.push(row('replace one task', change.ms.toFixed(1), change.cpuMs.toFixed(1)));
   }
   return lines.join('\n');
 }
@@ -187,31 +187,36 @@ function figuresOf({ throughput, latency, names, changes }: Results): BenchFigur
   const speed = (flows: readonly Flow[]): number => median(flows.map((flow) => flow.bitsPerSecond)) / 1e9;
   const flows = Object.entries(throughput ?? {}).flatMap(
     ([protocol, { overlay, bare, least }]): BenchFigure[] => {
-      const compared = { unit: 'Gbit/s', peer: { name: 'bare VXLAN', value: speed(bare) } } as const;
+      const compared = { unit: 'Gbit/s', peer: { name: 'plain VXLAN', value: speed(bare) } } as const;
       return [
-        { work: `${protocol}, host to host`, value: speed(overlay), ...compared, goal: '0.95x' },
-        { work: `${protocol}, the most that a container could reach`, value: speed(least), ...compared },
+        {
+          work: `${protocol} throughput between two hosts`,
+          value: speed(overlay),
+          ...compared,
+          goal: '0.95x',
+        },
+        { work: `${protocol} throughput, upper bound of a veth pair`, value: speed(least), ...compared },
       ];
     },
   );
   const answers = Object.entries(latency ?? {}).map(([way, { medianUs }]): BenchFigure => {
-    return { work: `connection, request, answer: ${way}`, unit: 'us', value: medianUs };
+    return { work: `request latency: ${way}`, unit: 'us', value: medianUs };
   });
   return [
     ...flows,
     ...answers,
     ...(names === undefined
       ? []
-      : [{ work: 'answers of DNS', unit: '/s', value: names.single.perSecond } as const]),
+      : [{ work: 'DNS queries', unit: '/s', value: names.single.perSecond } as const]),
     ...(changes === undefined
       ? []
       : ([
           {
-            work: `first rules of ${String(changes.services)} services`,
+            work: `initial network setup with ${String(changes.services)} services`,
             unit: 'ms',
             value: changes.first.ms,
           },
-          { work: 'another task in place of one there', unit: 'ms', value: changes.change.ms },
+          { work: 'network update to replace one task', unit: 'ms', value: changes.change.ms },
         ] as const)),
   ];
 }

@@ -135,14 +135,14 @@ class VolumeBench {
     const memory = Math.max(peakMemoryMb(this.#source), peakMemoryMb(this.#target));
     return [
       {
-        work: `${title}: copy for a move`,
+        work: `${title}: copy time of a move`,
         unit: 's',
         value: copySeconds,
         peer: { name: 'tar', value: tarSeconds },
         goal: '0.8x',
       },
-      { work: `${title}: downtime of a move, 1 % changed`, unit: 's', value: downSeconds, goal: '5' },
-      { work: `${title}: freeze for a backup, 1 % changed`, unit: 's', value: frozenSeconds, goal: '2' },
+      { work: `${title}: downtime of a move, 1% changed`, unit: 's', value: downSeconds, goal: '5' },
+      { work: `${title}: freeze time of a backup, 1% changed`, unit: 's', value: frozenSeconds, goal: '2' },
       { work: `${title}: upload of a second backup`, unit: '%', value: 100 * share, goal: '5' },
       { work: `${title}: peak memory of swarmd`, unit: 'MB', value: memory },
     ];

@@ -122,7 +122,7 @@ const SINGLE = {
   },
   network: {
     entry: 'docker-dev/bench/network-bench.ts',
-    summary: 'Compare the overlay with a bare VXLAN; measure latency, DNS and changes in large networks',
+    summary: 'Compare the overlay with plain VXLAN; measure latency, DNS and changes in large networks',
     needsRoot: true,
     options: {
       json,
