@@ -608,7 +608,7 @@ secrets: {key: {file: key.txt}}
     await deploy({ revision: 3 });
     expect(secretData()).toBe('PLANTED d,page of a, $1');
     await expect(deploy({ revision: 40 })).rejects.toMatchObject({
-      message: expect.stringContaining('revision 40 is in the history database alone'),
+      message: expect.stringContaining('revision 40 is stored only in the history database'),
     });
     await client.call('removeStack', { params });
   });

@@ -116,7 +116,7 @@ describe('a right is needed for', () => {
       const needs = hostRightsOf(web({ hostAccess: { [field]: value } }));
       expect(needs).toMatchObject([{ right: 'host.privileges', isNew: true }]);
       expect(needs[0]?.path).toMatch(new RegExp(`^task\\.container\\.hostAccess\\.${field}`));
-      expect(needs[0]?.what).not.toMatch(/^asks for/);
+      expect(needs[0]?.what).not.toMatch(/^sets the host access option/);
     }
   });
 });

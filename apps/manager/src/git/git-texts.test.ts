@@ -99,8 +99,8 @@ describe('credentials', () => {
       [read(sealed.toString(), ssh), /protected by a passphrase/],
       [read(sealedOpenssh, ssh), /protected by a passphrase/],
       [read(key), /is an SSH key; use an SSH URL/],
-      [read('PLANTED\nmore'), /must be one line/],
-      [read(''), /must be one line/],
+      [read('PLANTED\nmore'), /must contain a single line/],
+      [read(''), /must contain a single line/],
     ] as const;
     for (const [result, why] of problems) {
       expect(messageOf(result)).toMatch(why);
