@@ -47,7 +47,7 @@ export class TreeBuilder {
       }
       this.#repeated += built?.pieces ?? 0;
       if (this.#repeated > PIECES_MAX) {
-        throw new RangeError('aliases stand for too much');
+        throw new RangeError('YAML aliases expand to too many nodes');
       }
       return built ?? leaf(this.#scalar(undefined, node));
     }

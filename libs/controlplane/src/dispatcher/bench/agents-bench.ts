@@ -130,7 +130,7 @@ function table({ size, steps }: Result): string {
 
 function figuresOf({ size, steps }: Result): BenchFigure[] {
   return steps.map(({ step, cpuMs, wallMs }) => {
-    const work = `a manager's processor, ${String(size.agents)} agents: ${step}`;
+    const work = `a manager's CPU, ${String(size.agents)} agents: ${step}`;
     return step === 'steady state'
       ? { work, unit: '%', value: (100 * cpuMs) / wallMs }
       : { work, unit: 'ms', value: cpuMs };
