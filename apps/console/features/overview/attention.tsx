@@ -30,7 +30,13 @@ function NodeLine({ problem }: { readonly problem: Extract<Problem, { kind: 'man
           <span className={FAMILY_TEXT[problem.family]}>{label(nodeState(node))}</span>
         </p>
         <p className="text-xs break-words text-muted">
-          {tell(trouble).headline} {trouble.sinceMs === undefined ? null : <RelTime atMs={trouble.sinceMs} />}
+          {tell(trouble).headline}
+          {trouble.sinceMs === undefined ? null : (
+            <>
+              {' '}
+              · <RelTime atMs={trouble.sinceMs} />
+            </>
+          )}
         </p>
       </div>
       <LinkButton href={href}>{t('openNode')}</LinkButton>
@@ -61,7 +67,7 @@ function Line({ problem }: { readonly problem: Problem }) {
             </p>
             {problem.culprit === undefined ? null : (
               <p className="text-xs break-words text-muted">
-                {cause(problem)} <RelTime atMs={problem.culprit.status.atMs} />
+                {cause(problem)} · <RelTime atMs={problem.culprit.status.atMs} />
               </p>
             )}
           </div>

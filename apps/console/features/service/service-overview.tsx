@@ -215,7 +215,9 @@ function RunFacts({ service, summary }: ServiceOverviewProps) {
     <Facts>
       <Fact name={t('image')}>
         <span className="inline-flex max-w-full items-center gap-1">
-          <ImageName image={container.image} max={38} />
+          <span className="truncate">
+            <ImageName image={container.image} max={38} />
+          </span>
           <CopyButton text={container.image} label={t('copyImage')} className="-my-1" />
         </span>
       </Fact>

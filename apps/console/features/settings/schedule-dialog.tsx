@@ -268,7 +268,7 @@ function ContentFields({ form, change }: PartProps) {
 function TimingFields({ form, change }: PartProps) {
   const t = useTranslations('backups');
   return (
-    <Group title={t('when')}>
+    <Group title={t('schedule')}>
       <div className="grid gap-4 sm:grid-cols-[220px_1fr_1fr]">
         <Field label={t('rhythm')}>
           {(control) => (

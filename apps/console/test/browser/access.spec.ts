@@ -100,7 +100,9 @@ test('settings are changed by field, and a lock is not left without its key', as
   await dialog.getByLabel('Last 6 characters of the key').fill(key.slice(-6));
   await kept.click();
   await expect(
-    page.getByRole('region', { name: 'Autolock' }).getByText('Enabled', { exact: true }),
+    page
+      .locator('section', { has: page.getByRole('heading', { name: 'Autolock' }) })
+      .getByText('Enabled', { exact: true }),
   ).toBeVisible();
 
   const before = manager.world.view.cluster()?.joinTokens.worker ?? '';
@@ -125,7 +127,7 @@ test('the managers are told in words, one is made the leader, and the bad day ha
   manager.world.loseQuorum();
   await page.getByRole('alert').getByRole('link', { name: 'Recovery steps' }).click();
   await expect(page.getByRole('heading', { name: 'Recover from quorum loss' })).toBeVisible();
-  await expect(page.getByRole('button', { name: 'Make manager-2 the leader' })).toHaveAttribute(
+  await expect(page.getByRole('button', { name: 'Make leader: manager-2' })).toHaveAttribute(
     'aria-disabled',
     'true',
   );

@@ -278,7 +278,7 @@ test('a service that went back by itself says why, and its versions can be compa
   await expect(rollout).toContainText('was rolled back automatically');
   await expect(rollout).toContainText('The container exited with code 1.');
   await expect(rollout).toContainText('Rolled back automatically');
-  await rollout.getByRole('link', { name: 'View revisions' }).click();
+  await rollout.getByRole('link', { name: 'Revisions' }).click();
   await page.getByRole('button', { name: 'Compare revision 3' }).click();
   const dialog = page.getByRole('dialog', { name: 'Compare revisions of clock' });
   await expect(dialog.getByTitle('task.container.image')).toHaveText('Image');

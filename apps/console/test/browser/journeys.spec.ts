@@ -263,7 +263,7 @@ test('without quorum nothing can be changed, and each control says why', async (
 test('without the history database the audit says so and the rest works', async ({ page, manager }) => {
   manager.history.isDown = true;
   await openLive(page, '/audit');
-  await expect(page.getByText('The history database is unavailable.')).toBeVisible();
+  await expect(page.getByText('The history database is unavailable.', { exact: true })).toBeVisible();
   await page.getByRole('link', { name: /^Services/ }).click();
   await expect(page.getByRole('link', { name: 'shop_web' })).toBeVisible();
 });
@@ -319,12 +319,12 @@ test('logs of all tasks arrive, are labelled, filtered and followed', async ({ p
 test('the language and the theme change at once and are kept', async ({ page }) => {
   await openLive(page, '/me');
   await page.getByLabel('Language').selectOption('fr');
-  await expect(page.getByRole('heading', { name: 'Réglages' })).toBeVisible();
+  await expect(page.getByRole('heading', { name: 'Paramètres' })).toBeVisible();
   await expect(page.locator('html')).toHaveAttribute('lang', 'fr');
   await page.getByLabel('Thème').selectOption('light');
   await expect(page.locator('html')).toHaveAttribute('data-theme', 'light');
   await page.reload();
-  await expect(page.getByRole('heading', { name: 'Réglages' })).toBeVisible();
+  await expect(page.getByRole('heading', { name: 'Paramètres' })).toBeVisible();
   await expect(page.locator('html')).toHaveAttribute('data-theme', 'light');
 });
 

@@ -127,7 +127,7 @@ test.describe('far from Greenwich', () => {
 
   test('who chose UTC reads lines, histogram and fields in it, with their day', async ({ page }) => {
     await openLive(page, '/me');
-    await page.getByLabel('Time', { exact: true }).selectOption('utc');
+    await page.getByLabel('Time format', { exact: true }).selectOption('utc');
     // Fields leave out seconds that are zero.
     const fromMs = new Date(Date.now() - 2 * 86_400_000).setUTCSeconds(15);
     const [from, to] = [new Date(fromMs).toISOString(), new Date(fromMs + 3_600_000).toISOString()];

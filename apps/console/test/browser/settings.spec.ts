@@ -122,7 +122,7 @@ test('who may only look sees all of it, and no button that could fail', async ({
   });
   for (const [path, seen, verbs] of [
     ['cluster', 'Task history limit', /^(edit|enable|show tokens)$/i],
-    ['managers', '3 managers, 3 reachable', /^make .*leader/i],
+    ['managers', '3 managers, 3 reachable', /^make leader/i],
     ['registries', 'docker-credential-ecr-login', /credentials/i],
     ['backups', '/mnt/backups', /^(back up now|edit|disable|verify)/i],
     ['upgrade', 'All 7 nodes run 0.1.0', /upgrade cluster/i],
