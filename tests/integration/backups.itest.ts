@@ -108,7 +108,9 @@ test('volumes are in it when asked, and come back to their node or another', asy
     async () => (await fixture.docker('h2', 'volume', 'rm', 'data')).exitCode === 0,
     soon,
   );
-  expect(await fixture.swarmOk('h3', 'backup', 'restore-volume', 'data')).toContain('is on h2');
+  expect(await fixture.swarmOk('h3', 'backup', 'restore-volume', 'data')).toMatch(
+    /was restored from \S+ to h2/,
+  );
   await fixture.swarmOk('h1', 'backup', 'restore-volume', 'h2/data', '--to', 'h3', '--as', 'copy');
   const look = 'cd /data && sha256sum -c sum && readlink newest && stat -c "%a %u %n" . rows';
   for (const [host, volume] of [

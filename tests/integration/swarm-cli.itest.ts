@@ -552,7 +552,7 @@ configs:
     await swarmOk('stack', 'deploy', '-c', exported, 'people');
     expect(await swarmOk('stack', 'plan', '-c', exported, 'people')).toBe('nothing to change');
     expect(await swarmOk('stack', 'history', 'people')).toMatch(
-      /^REVISION .*\n5 .*\n4 .* back to revision 1\n/,
+      /^REVISION .*\n5 .*\n4 .* rollback to revision 1\n/,
     );
     const removed = await swarm('stack', 'rm', 'people', 'nowhere');
     expect(removed).toMatchObject({ exitCode: 3, stdout: expect.stringMatching(/^people\s*$/) });

@@ -178,7 +178,7 @@ async function undisturbed(work: () => Promise<CommandResult>): Promise<CommandR
 const sorted = (names: readonly string[]): readonly string[] => [...names].sort();
 /** The nodes in the order in which they were upgraded. */
 const orderOf = ({ stderr }: CommandResult): readonly string[] =>
-  stderr.split('\n').flatMap((line) => /^(h\d): runs/.exec(line)?.[1] ?? []);
+  stderr.split('\n').flatMap((line) => /^(h\d): upgraded to /.exec(line)?.[1] ?? []);
 
 test('every host gets the new version, the leader last, and no request is lost', async () => {
   const leader = await fixture.leader('h1');

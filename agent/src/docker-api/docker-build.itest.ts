@@ -172,7 +172,7 @@ describe.skipIf(!hasDockerCli())('docker build', () => {
     }
     expect(await swarm('build', '--secret=id=nobody', context)).toMatchObject({
       code: 2,
-      stderr: expect.stringMatching(/id=nobody: there is no file nobody/),
+      stderr: expect.stringMatching(/id=nobody: file nobody not found/),
     });
   });
 

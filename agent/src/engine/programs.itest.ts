@@ -75,7 +75,7 @@ test('a container that would go without its filter is refused, unless that was a
   fixture = await EngineFixture.create();
   await fixture.loadBusybox();
   await expect(fixture.start(sleeper)).rejects.toThrow(
-    "the container's system calls would not be filtered: crun did not apply a seccomp filter. Install a current crun",
+    "the container's system calls would not be filtered: crun did not apply a seccomp filter. Install a current version of crun",
   );
   expect(await fixture.engine.containers.list()).toEqual([]);
   await fixture.start({ ...sleeper, security: { options: ['seccomp=unconfined'] } });

@@ -154,7 +154,7 @@ describe('migrations', () => {
     expect([...first, ...second]).toEqual(migrations.map(({ name }) => name));
     const changed = migrations.map((migration) => ({ ...migration, sha256: '0'.repeat(64) }));
     await expect(migrate(both[0], changed)).rejects.toThrow(/was changed after it was applied/);
-    await expect(migrate(both[0], [])).rejects.toThrow(/newer Skep/);
+    await expect(migrate(both[0], [])).rejects.toThrow(/newer version of Skep/);
     await Promise.all([...both, admin].map((client) => client.end()));
   });
 
