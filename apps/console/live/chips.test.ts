@@ -3,20 +3,21 @@ import { expect, test } from 'vitest';
 import { areSameChips, chipsOf, countFacts, toggleValue } from './chips.ts';
 import type { Facts } from './filter.ts';
 
-const isName = (value: string) => ['ok', 'go', 'bad', 'warn', 'worker-1', 'worker-2'].includes(value);
+const isName = (value: string) =>
+  ['healthy', 'progressing', 'attention', 'warning', 'worker-1', 'worker-2'].includes(value);
 
 test.each([
-  ['', 'state', 'bad', 'state:bad'],
-  ['state:bad', 'state', 'bad', ''],
-  ['web', 'state', 'bad', 'state:bad web'],
+  ['', 'state', 'attention', 'state:attention'],
+  ['state:attention', 'state', 'attention', ''],
+  ['web', 'state', 'attention', 'state:attention web'],
   // What is half typed stays half typed, at the end.
-  ['"shop w', 'state', 'bad', 'state:bad "shop w'],
-  ['state:bad "shop w', 'state', 'bad', '"shop w'],
-  ['web  state:bad  api', 'state', 'bad', 'web api'],
-  ['state:bad web', 'state', 'go', 'state:bad,go web'],
-  ['state:bad,go web', 'state', 'bad', 'state:go web'],
-  ['STATE=Bad', 'state', 'bad', ''],
-  ['state:"bad" state:bad,ok', 'state', 'bad', 'state:ok'],
+  ['"shop w', 'state', 'attention', 'state:attention "shop w'],
+  ['state:attention "shop w', 'state', 'attention', '"shop w'],
+  ['web  state:attention  api', 'state', 'attention', 'web api'],
+  ['state:attention web', 'state', 'progressing', 'state:attention,progressing web'],
+  ['state:attention,progressing web', 'state', 'attention', 'state:progressing web'],
+  ['STATE=Attention', 'state', 'attention', ''],
+  ['state:"attention" state:attention,healthy', 'state', 'attention', 'state:healthy'],
   ['-node:worker-1', 'node', 'worker-1', ''],
   ['-node:worker-1,worker-2', 'node', 'worker-1', '-node:worker-2'],
   ['-node:worker-1', 'node', 'worker-2', 'node:worker-2 -node:worker-1'],
@@ -28,9 +29,9 @@ test.each([
 });
 
 const rows: readonly Facts[] = [
-  { state: ['Failed', 'bad', 'failed'], stack: 'Shop', node: 'worker-10' },
-  { state: ['Degraded 1/2', 'warn', 'bad'], stack: 'Shop', node: 'worker-10' },
-  { state: ['Healthy', 'ok'], stack: undefined, node: 'worker-10' },
+  { state: ['Failed', 'attention', 'failed'], stack: 'Shop', node: 'worker-10' },
+  { state: ['Degraded 1/2', 'warning', 'attention'], stack: 'Shop', node: 'worker-10' },
+  { state: ['Healthy', 'healthy'], stack: undefined, node: 'worker-10' },
 ];
 const chips = (text: string, all = rows) =>
   chipsOf(countFacts(all, ['state', 'stack', 'node']), text, all.length);
@@ -40,19 +41,19 @@ const told = (text: string, all = rows) =>
   );
 
 test('chips count rows; what nothing has, and what all have, is not offered', () => {
-  expect(told('')).toEqual(['state:ok 1', 'state:bad 2', 'stack:Shop 2']);
+  expect(told('')).toEqual(['state:healthy 1', 'state:attention 2', 'stack:Shop 2']);
   expect(told('', [])).toEqual([]);
 });
 
 test('chips tell what was typed, and stay while it is said though nothing is left of it', () => {
-  expect(told('state:BAD,go -stack:shop web')).toEqual([
-    'state:ok 1',
-    'state:go 0 only',
-    'state:bad 2 only',
+  expect(told('state:ATTENTION,progressing -stack:shop web')).toEqual([
+    'state:healthy 1',
+    'state:progressing 0 only',
+    'state:attention 2 only',
     'stack:Shop 2 not',
   ]);
   expect(told('node:worker-10')).toContain('node:worker-10 3 only');
-  expect(told('node:worker-1 bad')).toEqual(told(''));
+  expect(told('node:worker-1 attention')).toEqual(told(''));
 });
 
 test('of many names those with the most rows are offered, and those that are chosen', () => {

@@ -14,9 +14,9 @@ export interface Chip {
 
 /** Of a hundred stacks or nodes, those with the most rows; the filter suggests the others. */
 const NAMES_MAX = 6;
-const STATES: readonly string[] = ['ok', 'go', 'bad'];
+const STATES: readonly string[] = ['healthy', 'progressing', 'attention'];
 /** Families of states are names even while no row is in them. */
-const FAMILIES: readonly string[] = [...STATES, 'wait', 'warn', 'off'];
+const FAMILIES: readonly string[] = [...STATES, 'waiting', 'warning', 'inactive'];
 
 function countValues(all: readonly Facts[], key: string): ReadonlyMap<string, Counted> {
   const known = key === 'state' ? FAMILIES : [];

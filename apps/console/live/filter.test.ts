@@ -6,7 +6,7 @@ import { matchesFilter, parseFilter } from './filter.ts';
 const facts = {
   name: 'shop_web',
   image: 'registry.example.net/shop/web:8.2',
-  state: ['Healthy', 'ok'],
+  state: ['Healthy', 'healthy'],
   label: ['tier=web', 'team=shop'],
 };
 
@@ -14,21 +14,21 @@ test.each([
   ['', true],
   ['WEB', true],
   ['api', false],
-  ['state:ok', true],
-  ['state:bad', false],
-  ['-state:bad', true],
+  ['state:healthy', true],
+  ['state:attention', false],
+  ['-state:attention', true],
   ['-web', false],
-  ['name:shop state:ok', true],
-  ['name:shop state:bad', false],
+  ['name:shop state:healthy', true],
+  ['name:shop state:attention', false],
   ['image:web:8.2', true],
   ['label:tier=web', true],
   ['"shop web"', false],
   ['name="shop_w"', true],
   ['nothing:there', false],
   ['"unclosed', false],
-  ['state:bad,ok', true],
-  ['-state:bad,ok', false],
-  ['state:bad,', false],
+  ['state:attention,healthy', true],
+  ['-state:attention,healthy', false],
+  ['state:attention,', false],
   ['state:', true],
   ['-state:', true],
   ['name:"shop_web,api"', false],
@@ -47,6 +47,16 @@ test('a whole name means nothing but itself, and a part of one all that have it'
   expect(matches('-node:worker-1', 'worker-10')).toBe(true);
   expect(matches('node:worker', 'worker-10')).toBe(true);
   expect(matches('worker-1', 'worker-10')).toBe(true);
+});
+
+test.each([
+  ['state:ok,go,BAD', ['healthy', 'progressing', 'attention']],
+  ['-state:wait,warn,off', ['waiting', 'warning', 'inactive']],
+  ['kind:plain', ['standalone']],
+  ['name:go', ['go']],
+  ['bad', ['bad']],
+])('%s from a saved link selects %j', (text, values) => {
+  expect(parseFilter(text)[0]?.values).toEqual(values);
 });
 
 test('any text is a filter', () => {

@@ -1,7 +1,7 @@
 /** One condition of the filter language: free text, or `key:value` and `key=value`; a leading `-` turns it round. */
 export interface Term {
   readonly key: string | undefined;
-  /** Any of them will do: `state:go,bad`. */
+  /** Any of them will do: `state:progressing,attention`. */
   readonly values: readonly string[];
   readonly isNegated: boolean;
   /** Where it stands in the text. */
@@ -26,6 +26,17 @@ const TERM = /(-)?(?:([\w.]+|label\.[\w./-]+)[:=])?(?:"([^"]*)"?|(\S+))/gu;
 const OPEN_KEY = /^(?:[\w.]+|label\.[\w./-]+)[:=]$/u;
 const LABEL = 'label.';
 
+/** Values that saved links from Skep 0.2 contain, by `key:value`. */
+const ALIASES: ReadonlyMap<string, string> = new Map([
+  ['state:ok', 'healthy'],
+  ['state:go', 'progressing'],
+  ['state:wait', 'waiting'],
+  ['state:bad', 'attention'],
+  ['state:warn', 'warning'],
+  ['state:off', 'inactive'],
+  ['kind:plain', 'standalone'],
+]);
+
 /** What can stand in a filter without quotes, and beside other values. */
 export const PLAIN = /^[^\s",]+$/u;
 
@@ -35,7 +46,9 @@ export function parseFilter(text: string): readonly Term[] {
   for (const match of text.matchAll(TERM)) {
     const [, minus, key, quoted, plain = ''] = match;
     const parts = quoted === undefined && key !== undefined ? plain.split(',') : [quoted ?? plain];
-    const values = parts.filter((part) => part !== '').map((part) => part.toLowerCase());
+    const values = parts
+      .filter((part) => part !== '')
+      .map((part) => ALIASES.get(`${key ?? ''}:${part}`.toLowerCase()) ?? part.toLowerCase());
     if (values.length > 0 && !(key === undefined && OPEN_KEY.test(plain))) {
       const to = match.index + match[0].length;
       terms.push({ key: key?.toLowerCase(), values, isNegated: minus !== undefined, from: match.index, to });

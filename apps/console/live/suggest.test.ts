@@ -4,8 +4,8 @@ import type { Facts } from './filter.ts';
 import { suggest } from './suggest.ts';
 
 const rows: readonly Facts[] = [
-  { name: 'web', state: ['Healthy', 'ok'], stack: 'shop', label: ['tier=web'], project: undefined },
-  { name: 'api', state: ['Degraded 1/2', 'warn'], stack: 'Infra', label: [], project: undefined },
+  { name: 'web', state: ['Ready', 'healthy'], stack: 'shop', label: ['tier=web'], project: undefined },
+  { name: 'api', state: ['Degraded 1/2', 'warning'], stack: 'Infra', label: [], project: undefined },
 ];
 const nextOf = (text: string, all = rows) => suggest(text, all).map(({ next }) => next);
 
@@ -22,7 +22,7 @@ test.each([
   // Nothing is left to say.
   ['stack:shop', []],
   ['stack:shop,', ['stack:shop,Infra']],
-  ['state:', ['state:Healthy', 'state:ok', 'state:warn']],
+  ['state:', ['state:healthy', 'state:Ready', 'state:warning']],
   ['label.tier=', ['label.tier=web']],
   ['nothing:', []],
 ])('%j goes on as %j', (text, next) => {

@@ -13,7 +13,7 @@ export function useValueName(): (key: string, value: string) => string {
   return useCallback(
     (key, value) => {
       const said = `values.${key}.${value}`;
-      return t.has(said as 'values.state.ok') ? t(said as 'values.state.ok') : value;
+      return t.has(said as 'values.state.healthy') ? t(said as 'values.state.healthy') : value;
     },
     [t],
   );

@@ -28,5 +28,9 @@ test('only what runs can be stopped', () => {
 test('a container of a task is of its service, even when it names a Compose project', () => {
   const task = { id: 't', serviceId: 's', serviceName: 'web' };
   const compose = { project: 'shop', service: 'web' };
-  expect([kindOf({ task, compose }), kindOf({ compose }), kindOf({})]).toEqual(['task', 'compose', 'plain']);
+  expect([kindOf({ task, compose }), kindOf({ compose }), kindOf({})]).toEqual([
+    'task',
+    'compose',
+    'standalone',
+  ]);
 });

@@ -50,8 +50,8 @@ export function isUp({ state }: Pick<ContainerView, 'state'>): boolean {
 export function kindOf({
   task,
   compose,
-}: Pick<ContainerView, 'task' | 'compose'>): 'task' | 'compose' | 'plain' {
-  return task === undefined ? (compose === undefined ? 'plain' : 'compose') : 'task';
+}: Pick<ContainerView, 'task' | 'compose'>): 'task' | 'compose' | 'standalone' {
+  return task === undefined ? (compose === undefined ? 'standalone' : 'compose') : 'task';
 }
 
 /** Name of a terminal in it: `db@worker-2`. */

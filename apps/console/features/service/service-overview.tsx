@@ -215,7 +215,7 @@ function RunFacts({ service, summary }: ServiceOverviewProps) {
     <Facts>
       <Fact name={t('image')}>
         <span className="inline-flex max-w-full items-center gap-1">
-          <span className="truncate">
+          <span className="min-w-0 break-all *:whitespace-normal">
             <ImageName image={container.image} max={38} />
           </span>
           <CopyButton text={container.image} label={t('copyImage')} className="-my-1" />

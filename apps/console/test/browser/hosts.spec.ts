@@ -18,7 +18,7 @@ test('containers of all nodes are found, stopped, started and removed; those of 
     'aria-disabled',
     'true',
   );
-  await page.getByLabel('Filter containers').fill('kind:plain');
+  await page.getByLabel('Filter containers').fill('kind:standalone');
   await page.getByRole('button', { name: 'Stop pg' }).click();
   await page.getByRole('dialog').getByRole('button', { name: 'Stop' }).click();
   await expect(page.getByRole('row', { name: /Stopped pg worker-1/ })).toBeVisible();
