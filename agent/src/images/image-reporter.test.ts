@@ -1,4 +1,5 @@
-import { IMAGES_SESSION_LEVEL, type ImageReport, type NodeImage } from '@skep/wire';
+import { levelOf } from '@skep/model';
+import { type ImageReport, type NodeImage } from '@skep/wire';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 
 import { processTimers } from '../worker/process-timers.ts';
@@ -29,7 +30,7 @@ afterEach(() => {
 });
 
 test('managers that know of images are told at once, and of many changes in few reports', async () => {
-  reporter.connected(IMAGES_SESSION_LEVEL);
+  reporter.connected(levelOf('imageSharing'));
   expect(sent).toEqual([{ t: 'images', port: 7946, images }]);
   images.push(anImage('built'));
   reporter.changed();
@@ -52,12 +53,12 @@ test('managers that know of images are told at once, and of many changes in few 
   reporter.changed();
   // Nothing is new.
   expect(sent).toHaveLength(before);
-  reporter.connected(IMAGES_SESSION_LEVEL);
+  reporter.connected(levelOf('imageSharing'));
   expect(sent).toHaveLength(before + 1);
 });
 
 test('a name that means another image is told at once: whoever has just built it will use it', () => {
-  reporter.connected(IMAGES_SESSION_LEVEL);
+  reporter.connected(levelOf('imageSharing'));
   const names = ['docker.io/library/app:latest'];
   for (const id of ['b', 'c']) {
     images = [anImage('a'), { ...anImage(id), names }];
@@ -69,9 +70,9 @@ test('a name that means another image is told at once: whoever has just built it
 });
 
 test('an older manager, which would end the session, hears nothing', async () => {
-  reporter.connected(IMAGES_SESSION_LEVEL - 1);
+  reporter.connected(levelOf('imageSharing') - 1);
   reporter.changed();
-  reporter.connected(IMAGES_SESSION_LEVEL);
+  reporter.connected(levelOf('imageSharing'));
   reporter.disconnected();
   reporter.changed();
   await vi.advanceTimersByTimeAsync(10_000);

@@ -1,5 +1,6 @@
 import { isDeepEqual, type Timers } from '@skep/kernel';
-import { IMAGES_SESSION_LEVEL, type ImageReport, type NodeImage } from '@skep/wire';
+import { sessionSupports } from '@skep/model';
+import { type ImageReport, type NodeImage } from '@skep/wire';
 
 /**
  * Changes within this time are told in one. It begins short, since somebody may run on another node what was just built,
@@ -36,7 +37,7 @@ export class ImageReporter {
   /** A session is there, with a manager that understands so much. */
   connected(managerLevel: number): void {
     this.disconnected();
-    this.#isWanted = managerLevel >= IMAGES_SESSION_LEVEL;
+    this.#isWanted = sessionSupports(managerLevel, 'imageSharing');
     this.changed();
   }
 

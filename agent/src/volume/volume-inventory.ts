@@ -1,6 +1,6 @@
 import { defined, every, type Timers } from '@skep/kernel';
-import { volumeOptionsDigest, volumeStorageOf } from '@skep/model';
-import { NodeVolume, VOLUMES_SESSION_LEVEL, VOLUME_REPORT_MAX, type VolumeReport } from '@skep/wire';
+import { volumeOptionsDigest, volumeStorageOf, sessionSupports } from '@skep/model';
+import { NodeVolume, VOLUME_REPORT_MAX, type VolumeReport } from '@skep/wire';
 
 import type { EngineEvent, EventApi } from '../engine/api/engine-api.ts';
 import type { LocalVolumes } from './local-volumes.ts';
@@ -34,7 +34,7 @@ export class VolumeInventory {
   connected(managerLevel: number, send: (report: VolumeReport) => void): void {
     this.disconnected();
     // An older manager closes the session on an unknown message.
-    if (managerLevel < VOLUMES_SESSION_LEVEL) {
+    if (!sessionSupports(managerLevel, 'volumeInventory')) {
       return;
     }
     this.#send = send;

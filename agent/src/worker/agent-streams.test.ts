@@ -1,9 +1,10 @@
 import { PassThrough, Readable } from 'node:stream';
 
+import { levelOf } from '@skep/model';
 import { pino } from 'pino';
 import { expect, test } from 'vitest';
 
-import { SHELL_SESSION_LEVEL, type AgentMessage } from '@skep/wire';
+import { type AgentMessage } from '@skep/wire';
 
 import type { LogRecord } from '../engine/api/container-api.ts';
 import type { EngineApi } from '../engine/api/engine-api.ts';
@@ -240,7 +241,7 @@ test('the end of a shell waits for a manager that understands it: an earlier one
   expect(reports()).toEqual([]);
   await expect
     .poll(() => {
-      streams.connected(SHELL_SESSION_LEVEL);
+      streams.connected(levelOf('resumableExec'));
       return reports();
     })
     .toMatchObject([{ taskId: 't1', why: 'closed' }]);

@@ -1,15 +1,10 @@
 import { Readable } from 'node:stream';
 
+import { sessionSupports } from '@skep/model';
 import type { Logger } from 'pino';
 
 import { SwarmError, toErrorRecord, type Timers } from '@skep/kernel';
-import {
-  SHELL_SESSION_LEVEL,
-  type AgentMessage,
-  type StreamOpen,
-  type StreamPart,
-  type VolumeStreamOpen,
-} from '@skep/wire';
+import { type AgentMessage, type StreamOpen, type StreamPart, type VolumeStreamOpen } from '@skep/wire';
 
 import type { EngineApi } from '../engine/api/engine-api.ts';
 import type { ObtainImage } from '../images/node-images.ts';
@@ -60,7 +55,7 @@ export class AgentStreams {
       memory: ports.memory,
       report: (ended) => {
         // An earlier manager would end the session.
-        const canTell = ports.isConnected() && this.#managerLevel >= SHELL_SESSION_LEVEL;
+        const canTell = ports.isConnected() && sessionSupports(this.#managerLevel, 'resumableExec');
         if (canTell) {
           ports.send(ended);
         }

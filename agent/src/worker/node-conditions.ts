@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 
-import type { ObservedCondition } from '@skep/model';
-import { CONDITIONS_SESSION_LEVEL, type ConditionReport } from '@skep/wire';
+import { sessionSupports, type ObservedCondition } from '@skep/model';
+import { type ConditionReport } from '@skep/wire';
 
 /** The conditions that this host observes. Reports them to the leader while there is a session. */
 export class NodeConditions {
@@ -27,7 +27,7 @@ export class NodeConditions {
 
   /** A session with a manager of this session level has opened. */
   connected(level: number, send: (report: ConditionReport) => void): void {
-    this.#send = level >= CONDITIONS_SESSION_LEVEL ? send : undefined;
+    this.#send = sessionSupports(level, 'nodeConditions') ? send : undefined;
     this.#report();
   }
 

@@ -1,7 +1,6 @@
 import { machine } from 'node:os';
 
-import { HOST_NETWORKS_LABEL, SESSION_LEVEL_LABEL, type NodeDescription } from '@skep/model';
-import { SESSION_LEVEL } from '@skep/wire';
+import { HOST_NETWORKS_LABEL, SESSION_LEVEL_LABEL, SESSION_LEVEL, type NodeDescription } from '@skep/model';
 
 import type { EngineApi } from '../engine/api/engine-api.ts';
 

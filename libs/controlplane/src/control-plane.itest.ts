@@ -1,12 +1,11 @@
+import { SESSION_LEVEL, type Task } from '@skep/model';
 import { afterEach, describe, expect, test } from 'vitest';
 
-import type { Task } from '@skep/model';
 import {
   HOST_FIGURES,
   IMAGE_PLACE_PATH,
   ImageAnswer,
   ManagerMessage,
-  SESSION_LEVEL,
   TASK_FIGURES,
   decodeFrame,
   encodeFrame,

@@ -38,10 +38,6 @@ export { UsageSteps } from './usage-history/usage-steps.ts';
 export { streamFileDurably } from './wal/durable-file.ts';
 export type { StreamChannel, StreamInput, StreamItem, StreamRequest } from './stream-api.ts';
 export {
-  HOST_SESSION_LEVEL,
-  IMAGES_SESSION_LEVEL,
-  SHELL_SESSION_LEVEL,
-  VOLUMES_SESSION_LEVEL,
   type HostAnswer,
   type HostContainer,
   type HostImage,

@@ -1,9 +1,9 @@
 import { join } from 'node:path';
 
+import { MANAGER_LEVEL } from '@skep/model';
 import type { Logger } from 'pino';
 
 import { type Clock } from '@skep/kernel';
-import { MANAGER_LEVEL } from '@skep/orchestrator';
 import type { AppliedEntry, ReadTx, WriteTx } from '@skep/store';
 
 import { AttachmentService } from './attachments/attachment-service.ts';

@@ -28,7 +28,7 @@ export type StreamRequest =
       readonly user?: string;
       readonly env?: readonly string[];
       readonly workingDir?: string;
-      /** Its terminal waits for its person; only on nodes of `SHELL_SESSION_LEVEL`, and with a leader of one. */
+      /** Its terminal waits for its person; only on nodes with the gate `resumableExec`, and with a leader of one. */
       readonly shell?: ShellWish;
     }
   /** Samples of the given tasks, or of all running tasks of a service or node. */

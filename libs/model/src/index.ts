@@ -119,7 +119,6 @@ export {
   NodeSpec,
   NodeState,
   NodeStatus,
-  sessionLevelOf,
 } from './node.ts';
 export { DATA_PATH_CONDITIONS, NodeCondition, ObservedCondition, conditionOf } from './node-condition.ts';
 export {
@@ -214,3 +213,14 @@ export {
   volumeStorageOf,
   type VolumeClaim,
 } from './volume-claims.ts';
+export {
+  MANAGER_LEVEL,
+  SESSION_LEVEL,
+  VERSION_GATES,
+  levelOf,
+  sessionLevelOf,
+  sessionSupports,
+  supports,
+  type ManagerFeature,
+  type SessionFeature,
+} from './version-gates.ts';

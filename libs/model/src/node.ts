@@ -49,11 +49,6 @@ export const NodeDescription = z.strictObject({
 });
 export type NodeDescription = z.infer<typeof NodeDescription>;
 
-/** 0 for agents of the first version, which tell of none. */
-export function sessionLevelOf(description: NodeDescription | undefined): number {
-  return Number.parseInt(description?.engine.labels?.[SESSION_LEVEL_LABEL] ?? '0', 10) || 0;
-}
-
 export const NodeStatus = z.strictObject({
   state: NodeState,
   message: z.string().optional(),

@@ -63,7 +63,6 @@ export {
 export { dueBackup, nextBackupTime } from './backups/timing.ts';
 export { assertVersion, type ControlEnv } from './control/env.ts';
 export { giveServiceLogin, loginsFor, removeLogin, setLogin } from './control/login.ts';
-export { MANAGER_LEVEL } from './control/manager-level.ts';
 export { createNetwork, removeNetwork } from './control/network.ts';
 export { removeNotificationChannel, setNotificationChannel, setNotified } from './control/notification.ts';
 export { removeNode, updateNode, type RemoveNodeInput, type UpdateNodeInput } from './control/node.ts';

@@ -2,9 +2,6 @@ import { z } from 'zod';
 
 import { ObservedCondition } from '@skep/model';
 
-/** Session level from which managers accept {@link ConditionReport}. */
-export const CONDITIONS_SESSION_LEVEL = 9;
-
 /** All conditions that an agent observes. Sent at the start of each session and after each change. */
 export const ConditionReport = z.strictObject({
   t: z.literal('conditions'),

@@ -1,8 +1,5 @@
 import { z } from 'zod';
 
-/** Session level from which agents probe the data path and managers accept {@link DataPathReport}. */
-export const DATA_PATH_SESSION_LEVEL = 9;
-
 const PEERS_MAX = 10_000;
 const NodeId = z.string().max(64);
 

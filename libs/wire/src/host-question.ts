@@ -4,9 +4,6 @@ import { RegistryCredentials } from '@skep/model';
 
 import { VOLUME_REQUESTS, VOLUME_RESPONSES } from './volumes.ts';
 
-/** Agents of this session level and later answer questions about their host, and serve containers that are of no task. */
-export const HOST_SESSION_LEVEL = 6;
-
 const Path = z.string().max(4096);
 const Name = z.string().min(1).max(256);
 
@@ -36,7 +33,7 @@ export const HostQuestion = z.discriminatedUnion('ask', [
     image: z.string().min(1).max(1024),
     /** Tried one after the other, then without any. */
     logins: z.array(RegistryCredentials).max(10),
-    /** The name that the image gets on the host when it is asked for by its digest. Only for agents of `IMAGES_SESSION_LEVEL`. */
+    /** The name that the image gets on the host when it is asked for by its digest. Only for agents with the gate `imageSharing`. */
     tag: z.string().min(1).max(1024).optional(),
   }),
   /** What a registry has for a name now. Nothing is downloaded. */
@@ -45,7 +42,7 @@ export const HostQuestion = z.discriminatedUnion('ask', [
     image: z.string().min(1).max(1024),
     logins: z.array(RegistryCredentials).max(10),
   }),
-  /** The `VOLUME` paths of an image, from the node or else its registry. Only for agents of `VOLUMES_SESSION_LEVEL`. */
+  /** The `VOLUME` paths of an image, from the node or else its registry. Only for agents with the gate `volumeInventory`. */
   z.strictObject({
     ask: z.literal('imageVolumes'),
     image: z.string().min(1).max(1024),
@@ -57,7 +54,7 @@ export const HostQuestion = z.discriminatedUnion('ask', [
   z.strictObject({
     ask: z.literal('removeVolume'),
     volume: Name,
-    /** First remove the containers of ended tasks that mount it. Only for agents of `VOLUMES_SESSION_LEVEL`. */
+    /** First remove the containers of ended tasks that mount it. Only for agents with the gate `volumeInventory`. */
     withEndedTasks: z.boolean().optional(),
   }),
   ...VOLUME_REQUESTS,
@@ -117,7 +114,7 @@ export type HostUser = z.infer<typeof HostUser>;
 
 export const HostImage = z.object({
   id: z.string(),
-  /** Digest of its manifest, by which other nodes can have it. Agents before `IMAGES_SESSION_LEVEL` do not tell it. */
+  /** Digest of its manifest, by which other nodes can have it. Agents without the gate `imageSharing` do not tell it. */
   manifest: z.string().optional(),
   /** Whether a registry is known to have it; absent: it does if there is a digest. */
   isInRegistry: z.boolean().optional(),
@@ -141,7 +138,7 @@ export const HostVolume = z.object({
   isAnonymous: z.boolean(),
   /** Where its files are when they are not on the host itself, such as `nfs :/share`. */
   mountedFrom: z.string().optional(),
-  /** Identifies the data across moves. Agents before `VOLUMES_SESSION_LEVEL` do not report it. */
+  /** Identifies the data across moves. Agents without the gate `volumeInventory` do not report it. */
   dataId: z.string().optional(),
   sizeBytes: z.number().optional(),
   measuredAtMs: z.number().optional(),

@@ -2,9 +2,6 @@ import { z } from 'zod';
 
 import { ErrorRecordSchema } from './error-record.ts';
 
-/** Agents of this session level and later tell which images they have, give them to other nodes, and ask where one is. */
-export const IMAGES_SESSION_LEVEL = 7;
-
 /** Where a node gives images to others, unless it is configured otherwise. */
 export const IMAGE_PORT_DEFAULT = 7946;
 
@@ -33,7 +30,7 @@ export const NodeImage = z.object({
 });
 export type NodeImage = z.infer<typeof NodeImage>;
 
-/** All images of a node, told anew after each change. Only for managers of `IMAGES_SESSION_LEVEL`. */
+/** All images of a node, told anew after each change. Only for managers with the gate `imageSharing`. */
 export const ImageReport = z.object({
   t: z.literal('images'),
   /** Where it gives them to others; absent: it does not. */

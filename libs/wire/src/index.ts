@@ -22,7 +22,6 @@ export { caDigest, digestOfToken, newJoinToken, toPem } from './join-token.ts';
 export {
   FILES_MAX,
   HOST_ANSWERS,
-  HOST_SESSION_LEVEL,
   HostContainer,
   HostImage,
   HostQuestion,
@@ -32,7 +31,6 @@ export {
   type HostAnswer,
 } from './host-question.ts';
 export {
-  IMAGES_SESSION_LEVEL,
   IMAGE_PLACE_PATH,
   IMAGE_PORT_DEFAULT,
   ImageAnswer,
@@ -42,10 +40,9 @@ export {
   NodeImage,
 } from './images.ts';
 export { CertificateAnswer, CertificateRequest } from './join.ts';
-export { SHELL_OUTPUT_BYTES, SHELL_SESSION_LEVEL, ShellEnded, ShellPlace, ShellWish } from './kept-shell.ts';
+export { SHELL_OUTPUT_BYTES, ShellEnded, ShellPlace, ShellWish } from './kept-shell.ts';
 export { WireEndpoint, WireNetwork, WirePeer, WireService } from './network-state.ts';
 export { PULL_LOGIN_PATH, PullLogin, PullLoginAnswer, PullLoginRequest } from './pull-login.ts';
-export { SESSION_LEVEL } from './session-level.ts';
 export {
   AgentMessage,
   CLOSE_RESTART,
@@ -67,17 +64,10 @@ export {
   type TaskFigures,
   type UsageReport,
 } from './usage.ts';
-export {
-  PACKAGE_PART_BYTES,
-  UPGRADE_PATH,
-  UPGRADE_SESSION_LEVEL,
-  UpgradeAnswer,
-  UpgradeQuestion,
-} from './upgrade.ts';
+export { PACKAGE_PART_BYTES, UPGRADE_PATH, UpgradeAnswer, UpgradeQuestion } from './upgrade.ts';
 export {
   BackupHooks,
   NodeVolume,
-  VOLUMES_SESSION_LEVEL,
   VOLUME_REPORT_MAX,
   VolumeReport,
   type VolumeRequest,
@@ -85,5 +75,5 @@ export {
 } from './volumes.ts';
 export { CHUNK_BYTES, type SnapshotSummary, type TreeEntry, type TreeRecord } from './tree-records.ts';
 export { TreeRecordReader, decodeTreeEntry, encodeTreeEntry, encodeTreeRecord } from './tree-codec.ts';
-export { CONDITIONS_SESSION_LEVEL, type ConditionReport } from './conditions.ts';
-export { DATA_PATH_SESSION_LEVEL, type DataPathReport, type DataPathResult } from './data-path.ts';
+export { type ConditionReport } from './conditions.ts';
+export { type DataPathReport, type DataPathResult } from './data-path.ts';

@@ -1,8 +1,5 @@
 import { z } from 'zod';
 
-/** Agents of this session level and later keep terminals whose person has lost the connection. */
-export const SHELL_SESSION_LEVEL = 6;
-
 /** Output that a kept terminal holds, and the most that may be on its way without having been shown. */
 export const SHELL_OUTPUT_BYTES = 256 * 1024;
 
@@ -35,7 +32,7 @@ export const ShellPlace = z.strictObject({
 });
 export type ShellPlace = z.infer<typeof ShellPlace>;
 
-/** The end of a kept terminal, for the audit. Only for managers whose `welcome` names `SHELL_SESSION_LEVEL` or later. */
+/** The end of a kept terminal, for the audit. Only for managers whose `welcome` names the gate `resumableExec`. */
 export const ShellEnded = z.strictObject({
   t: z.literal('shellEnded'),
   /** Where it ran: one of the two, as the manager that opened it had it. */

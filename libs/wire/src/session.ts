@@ -44,11 +44,11 @@ const execution = {
   user: z.string().optional(),
   env: z.array(z.string()).optional(),
   workingDir: z.string().optional(),
-  /** Only for agents of `SHELL_SESSION_LEVEL` or later. */
+  /** Only for agents with the gate `resumableExec`. */
   shell: ShellWish.optional(),
 };
 
-/** Streams about a host rather than its tasks. Only for agents of `HOST_SESSION_LEVEL` or later. */
+/** Streams about a host rather than its tasks. Only for agents with the gate `hostStreams`. */
 export const HostStreamOpen = z.discriminatedUnion('kind', [
   /** The answer comes as `data`. */
   z.strictObject({ kind: z.literal('host'), question: HostQuestion }),
@@ -184,7 +184,7 @@ export const ManagerMessage = z.discriminatedUnion('t', [
     dataPathPort: z.int(),
     /** Name and id of the cluster. */
     cluster: z.strictObject({ id: z.string(), name: z.string() }),
-    /** What the manager understands, as its agents say it. Only for agents of `SHELL_SESSION_LEVEL` or later. */
+    /** What the manager understands, as its agents say it. Only for agents with the gate `resumableExec`. */
     level: z.int().optional(),
   }),
   z.strictObject({

@@ -11,9 +11,6 @@ import { ErrorRecordSchema } from './error-record.ts';
  */
 export const UPGRADE_PATH = '/upgrade';
 
-/** From this session level on agents understand `upgrade`. */
-export const UPGRADE_SESSION_LEVEL = 3;
-
 /** Bytes of a package in one answer: the connection also carries what else the leader has to say. */
 export const PACKAGE_PART_BYTES = 256 * 1024;
 

@@ -2,8 +2,6 @@ import { z } from 'zod';
 
 import { Labels, ObservedVolume } from '@skep/model';
 
-/** Agents and managers of this session level and later understand everything in this file. */
-export const VOLUMES_SESSION_LEVEL = 9;
 /** Most volumes in one report. A report of this length may be incomplete. */
 export const VOLUME_REPORT_MAX = 10_000;
 

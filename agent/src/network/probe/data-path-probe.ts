@@ -1,7 +1,8 @@
 import { isDeepStrictEqual } from 'node:util';
 
 import { defined, errorMessage, every, type Timers } from '@skep/kernel';
-import { DATA_PATH_SESSION_LEVEL, type DataPathReport, type DataPathResult } from '@skep/wire';
+import { sessionSupports } from '@skep/model';
+import { type DataPathReport, type DataPathResult } from '@skep/wire';
 import type { Logger } from 'pino';
 
 import { usablePeers } from '../state/active-overlays.ts';
@@ -62,7 +63,7 @@ export class DataPathProbe {
 
   /** A session with a manager of this session level has opened. */
   connected(level: number, send: (report: DataPathReport) => void): void {
-    this.#send = level >= DATA_PATH_SESSION_LEVEL ? send : undefined;
+    this.#send = sessionSupports(level, 'dataPathProbes') ? send : undefined;
     this.#reported = undefined;
   }
 

@@ -1,6 +1,6 @@
 import type { ResponseOf } from '@skep/contract';
 import { errorMessage, isSwarmError } from '@skep/kernel';
-import { sessionLevelOf } from '@skep/model';
+import { supports } from '@skep/model';
 
 import type { Connection } from '../connection/connection.ts';
 import { hostInfo } from '../connection/host-info.ts';
@@ -16,8 +16,6 @@ import { checkVolumes, type Finding } from './volume/doctor.ts';
 import { readPlacements } from './volume/placements.ts';
 import { rolloutNote } from './service/rollout-notes.ts';
 
-/** Session level from which agents report their volumes. */
-const VOLUMES_LEVEL = 9;
 /** These checks read the manager's copy of the state, which is outdated without a quorum. */
 const NEED_QUORUM: ReadonlySet<string> = new Set(['nodes', 'volumes', 'backups']);
 
@@ -53,7 +51,7 @@ const LOOKS: Readonly<Record<string, Look>> = {
     }
     const { items } = await client.call('listNodes', {});
     const older = items.filter(
-      ({ description }) => description && sessionLevelOf(description) < VOLUMES_LEVEL,
+      ({ description }) => description && !supports({ description }, 'volumeInventory'),
     );
     const text = `volumes: not checked on ${namesOf(older)} (older version)`;
     return [

@@ -1,8 +1,16 @@
-import { ControlLoops, VOLUMES_SESSION_LEVEL } from '@skep/controlplane';
+import { ControlLoops } from '@skep/controlplane';
 import { Dispatcher } from '@skep/controlplane/parts';
 import { Prng, newObjectId, sha256Hex, type Timers } from '@skep/kernel';
-import { SESSION_LEVEL_LABEL, UPGRADE_LABEL, type Node, type Service, type ServiceSpec } from '@skep/model';
-import { MANAGER_LEVEL, createService } from '@skep/orchestrator';
+import {
+  SESSION_LEVEL_LABEL,
+  UPGRADE_LABEL,
+  levelOf,
+  MANAGER_LEVEL,
+  type Node,
+  type Service,
+  type ServiceSpec,
+} from '@skep/model';
+import { createService } from '@skep/orchestrator';
 import { toEntries, toEntry, type Kind, type ReadTx, type WriteTx } from '@skep/store';
 
 import { FakeCluster } from '../../../manager/test/fake-cluster.ts';
@@ -244,7 +252,7 @@ function factsOf(name: string, index: number) {
       resources: { nanoCpus: 8_000_000_000, memoryBytes: 16 * 1024 ** 3 },
       engine: {
         version: '0.1.0',
-        labels: { [UPGRADE_LABEL]: 'tar', [SESSION_LEVEL_LABEL]: String(VOLUMES_SESSION_LEVEL) },
+        labels: { [UPGRADE_LABEL]: 'tar', [SESSION_LEVEL_LABEL]: String(levelOf('volumeInventory')) },
       },
     },
   };

@@ -1,11 +1,9 @@
 import type { ControlPlane } from '@skep/controlplane';
 import { SwarmError } from '@skep/kernel';
-import type { Cluster, Node, Upgrade } from '@skep/model';
+import { supports, type Cluster, type Node, type Upgrade } from '@skep/model';
 
 import { HistoryCipher } from './history-cipher.ts';
 
-/** Managers can read encrypted history from this store level on. */
-const ENCRYPTION_LEVEL = 7;
 /** Releases that cannot. */
 const OLDER_RELEASE = /^0\.[12]\./;
 
@@ -44,7 +42,7 @@ export function encryptionPolicy({ isAutoLocked, nodes, upgrades }: PolicyFacts)
 function isOlderManager({ manager, description }: PolicyFacts['nodes'][number]): boolean {
   return (
     manager !== undefined &&
-    ((manager.level ?? ENCRYPTION_LEVEL) < ENCRYPTION_LEVEL ||
+    ((manager.level !== undefined && !supports({ manager }, 'historyEncryption')) ||
       OLDER_RELEASE.test(description?.engine.version ?? ''))
   );
 }

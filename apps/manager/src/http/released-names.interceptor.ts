@@ -5,6 +5,7 @@ import {
   type ExecutionContext,
   type NestInterceptor,
 } from '@nestjs/common';
+import { supports } from '@skep/model';
 import type { Request } from 'express';
 import { catchError, map, throwError, type Observable } from 'rxjs';
 
@@ -24,9 +25,6 @@ import { operationOf } from '../common/endpoint.decorator.ts';
 import { CONTROL_PLANE } from '../tokens.ts';
 import { toScheduleSettings } from './cluster/backup-views.ts';
 import { toChannelSettings } from './notifications/channel-view.ts';
-
-/** Managers from this level on accept the standard field names. */
-const STANDARD_NAMES_LEVEL = 7;
 
 type ReadStored = (tx: ReadTx, params: Request['params']) => unknown;
 
@@ -82,8 +80,7 @@ export class ReleasedNamesInterceptor implements NestInterceptor {
     if (isLeader || leader === undefined) {
       return false;
     }
-    const level = this.controlPlane.view((tx) => tx.get('node', leader.nodeId)?.manager?.level);
-    return (level ?? 0) < STANDARD_NAMES_LEVEL;
+    return !this.controlPlane.view((tx) => supports(tx.get('node', leader.nodeId), 'standardFieldNames'));
   }
 }
 

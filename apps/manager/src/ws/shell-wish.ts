@@ -1,7 +1,7 @@
 import type { ExecClientFrame } from '@skep/contract';
-import { SHELL_SESSION_LEVEL, type ControlPlane, type StreamRequest } from '@skep/controlplane';
+import { type ControlPlane, type StreamRequest } from '@skep/controlplane';
 import { SwarmError, defined } from '@skep/kernel';
-import { sessionLevelOf } from '@skep/model';
+import { supports } from '@skep/model';
 
 import type { Principal } from '../auth/principal.ts';
 import { personOf } from './open-sockets.ts';
@@ -27,9 +27,7 @@ export function shellWish(
   }
   const leaderId = controlPlane.status().leader?.nodeId;
   const isKnown = controlPlane.view((tx) =>
-    [nodeId, leaderId].every(
-      (id) => sessionLevelOf(tx.get('node', id ?? '')?.description) >= SHELL_SESSION_LEVEL,
-    ),
+    [nodeId, leaderId].every((id) => supports(tx.get('node', id ?? ''), 'resumableExec')),
   );
   if (!isKnown) {
     if (resume === undefined) {

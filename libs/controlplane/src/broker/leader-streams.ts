@@ -1,8 +1,7 @@
 import { SwarmError, isSwarmError } from '@skep/kernel';
-import { sessionLevelOf, type Task } from '@skep/model';
+import { supports, type Task } from '@skep/model';
 import { nodeTitle } from '@skep/orchestrator';
 import type { StoreEvent } from '@skep/store';
-import { HOST_SESSION_LEVEL, SHELL_SESSION_LEVEL } from '@skep/wire';
 
 import type { StreamChannel, StreamRequest } from '../stream-api.ts';
 import { hasContainer, readLogs, type LogRequest } from './follow-logs.ts';
@@ -42,7 +41,7 @@ export class LeaderStreams {
     if (node === undefined) {
       throw new SwarmError('not_found', `node ${nodeId} not found`);
     }
-    if (sessionLevelOf(node.description) < HOST_SESSION_LEVEL) {
+    if (!supports(node, 'hostStreams')) {
       throw new SwarmError(
         'unimplemented',
         `Skep on ${title} is too old for remote access to its containers, images and volumes; upgrade that node`,
@@ -72,7 +71,7 @@ export class LeaderStreams {
       );
     }
     const node = this.#ports.view((tx) => tx.get('node', task.nodeId ?? ''));
-    if (request.shell !== undefined && sessionLevelOf(node?.description) < SHELL_SESSION_LEVEL) {
+    if (request.shell !== undefined && !supports(node, 'resumableExec')) {
       throw new SwarmError(
         'unimplemented',
         "Skep on this task's node is too old for resumable exec sessions; upgrade that node",

@@ -1,6 +1,5 @@
-import type { NodeRole } from '@skep/model';
+import { sessionSupports, type NodeRole } from '@skep/model';
 import {
-  UPGRADE_SESSION_LEVEL,
   encodeAssignments,
   encodeFrame,
   type Assignments,
@@ -21,9 +20,6 @@ const STEP_PAYLOAD_BYTES_MAX = 8 * 1024 * 1024;
 
 /** Said again and again to every node: encoded once. */
 const HEARTBEAT_ACK = encodeFrame({ t: 'heartbeatAck' } satisfies ManagerMessage);
-
-/** From this session level on agents understand `measure`. */
-const MEASURE_LEVEL = 2;
 
 /** A registered session of one agent on the leader: what it was told, and what it must still be told. */
 export class AgentSession {
@@ -152,7 +148,7 @@ export class AgentSession {
 
   /** Has the node tell of its use at this pace, if its agent can. */
   measure(everyMs: number): void {
-    if (this.level >= MEASURE_LEVEL && everyMs !== this.#saidPaceMs) {
+    if (sessionSupports(this.level, 'usageInterval') && everyMs !== this.#saidPaceMs) {
       this.#saidPaceMs = everyMs;
       this.post({ t: 'measure', everyMs });
     }
@@ -160,7 +156,7 @@ export class AgentSession {
 
   /** Has the node ask what an upgrade of the cluster wants of it, if its agent can. */
   callToUpgrade(): void {
-    if (this.level >= UPGRADE_SESSION_LEVEL) {
+    if (sessionSupports(this.level, 'selfUpgrade')) {
       this.post({ t: 'upgrade' });
     }
   }

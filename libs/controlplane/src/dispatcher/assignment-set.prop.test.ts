@@ -1,8 +1,8 @@
-import type { Task } from '@skep/model';
+import { SESSION_LEVEL, type Task } from '@skep/model';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 
-import { SESSION_LEVEL, type AssignmentChange } from '@skep/wire';
+import type { AssignmentChange } from '@skep/wire';
 
 import { AssignmentSet } from './assignment-set.ts';
 import { Audience, type Listening } from './audience.ts';

@@ -1,5 +1,5 @@
 import { defined } from '@skep/kernel';
-import { endingOf, type Attachment, type Task } from '@skep/model';
+import { endingOf, sessionSupports, type Attachment, type Task } from '@skep/model';
 import type { AssignmentChange, AssignmentKind, WirePayload } from '@skep/wire';
 
 import type { ChangedObject, AssignmentView } from './assignment-view.ts';
@@ -336,7 +336,7 @@ export class AssignmentSet {
     }
     const { name, templating } = object.spec;
     // An older agent would give the template itself to programs: tasks wait until it is upgraded.
-    if (templating !== undefined && this.#sessionLevel < 5) {
+    if (templating !== undefined && !sessionSupports(this.#sessionLevel, 'payloadTemplates')) {
       return undefined;
     }
     const value = defined<WirePayload>({ id, name, data: object.data, templating });

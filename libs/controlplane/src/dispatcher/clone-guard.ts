@@ -1,6 +1,6 @@
 import { errorMessage, type Clock, type Timers } from '@skep/kernel';
-import { conditionOf, type Node } from '@skep/model';
-import { CONDITIONS_SESSION_LEVEL, encodeFrame, type ManagerMessage } from '@skep/wire';
+import { conditionOf, sessionSupports, type Node } from '@skep/model';
+import { encodeFrame, type ManagerMessage } from '@skep/wire';
 import type { Logger } from 'pino';
 
 import type { ChangesState } from '../state-access.ts';
@@ -164,7 +164,7 @@ export class CloneGuard {
 
   #refuse({ channel, nodeId, level }: Applicant, addr: string, isConfirmed: boolean): void {
     const cloneAddr = channel.remoteAddress;
-    if (level >= CONDITIONS_SESSION_LEVEL) {
+    if (sessionSupports(level, 'nodeConditions')) {
       channel.send(encodeFrame({ t: 'cloned', addr, cloneAddr } satisfies ManagerMessage));
     }
     channel.close(CLOSE_POLICY, `this node is already connected from ${addr}`);

@@ -1,14 +1,7 @@
 import { decodeCbor } from '@skep/kernel';
-import { SESSION_LEVEL_LABEL } from '@skep/model';
+import { SESSION_LEVEL_LABEL, levelOf, SESSION_LEVEL } from '@skep/model';
 import type { WriteTx } from '@skep/store';
-import {
-  SESSION_LEVEL,
-  SESSION_PROTOCOL_VERSION,
-  SHELL_SESSION_LEVEL,
-  encodeFrame,
-  type AgentMessage,
-  type ManagerMessage,
-} from '@skep/wire';
+import { SESSION_PROTOCOL_VERSION, encodeFrame, type AgentMessage, type ManagerMessage } from '@skep/wire';
 import { pino } from 'pino';
 import { describe, expect, test } from 'vitest';
 
@@ -163,8 +156,8 @@ describe('after an election', () => {
 
 test.each([
   // It would refuse a welcome with a field that it does not know.
-  [SHELL_SESSION_LEVEL - 1, undefined],
-  [SHELL_SESSION_LEVEL, SESSION_LEVEL],
+  [levelOf('resumableExec') - 1, undefined],
+  [levelOf('resumableExec'), SESSION_LEVEL],
 ])('an agent of level %i hears that its manager is of level %s', async (level, ofManager) => {
   const leader = new Leader();
   const told: ManagerMessage[] = [];

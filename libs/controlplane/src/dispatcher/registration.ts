@@ -1,7 +1,7 @@
 import { SwarmError, defined } from '@skep/kernel';
-import { sessionLevelOf, type Node, type NodeRole } from '@skep/model';
+import { supports, type Node, type NodeRole } from '@skep/model';
 import type { WriteTx } from '@skep/store';
-import { CONDITIONS_SESSION_LEVEL, DATA_PATH_SESSION_LEVEL, type AgentMessage } from '@skep/wire';
+import { type AgentMessage } from '@skep/wire';
 
 import { LEADER_KINDS } from './node-conditions.ts';
 
@@ -57,13 +57,13 @@ function isProbeResultValid({ status, dataPathAddr }: Node, hello: Hello, addr: 
   return (
     status.state === 'ready' &&
     (dataPathAddr ?? status.addr) === (hello.dataPathAddr ?? addr) &&
-    sessionLevelOf(hello.description) >= DATA_PATH_SESSION_LEVEL
+    supports(hello, 'dataPathProbes')
   );
 }
 
 /** An agent that was downgraded would never clear the conditions that it reported before. */
 function keptConditions({ status }: Node, { description }: Hello): Node['status']['conditions'] {
-  const canReport = sessionLevelOf(description) >= CONDITIONS_SESSION_LEVEL;
+  const canReport = supports({ description }, 'nodeConditions');
   const kept = status.conditions?.filter(({ kind }) => canReport || LEADER_KINDS.has(kind));
   return kept?.length === 0 ? undefined : kept;
 }

@@ -1,11 +1,6 @@
+import { sessionSupports, SESSION_LEVEL } from '@skep/model';
 import type { ReadTx } from '@skep/store';
-import {
-  SESSION_LEVEL,
-  SESSION_PROTOCOL_VERSION,
-  SHELL_SESSION_LEVEL,
-  type ManagerAddress,
-  type ManagerMessage,
-} from '@skep/wire';
+import { SESSION_PROTOCOL_VERSION, type ManagerAddress, type ManagerMessage } from '@skep/wire';
 
 import type { AgentSession } from './agent-session.ts';
 import { heartbeatMs } from './node-status.ts';
@@ -24,7 +19,7 @@ export function sendWelcome(tx: ReadTx, session: AgentSession, managers: readonl
     managers: [...managers],
     dataPathPort: cluster?.dataPathPort ?? 4789,
     cluster: { id: cluster?.id ?? '', name: cluster?.spec.name ?? 'default' },
-    ...(session.level < SHELL_SESSION_LEVEL ? {} : { level: SESSION_LEVEL }),
+    ...(sessionSupports(session.level, 'welcomeLevel') ? { level: SESSION_LEVEL } : {}),
   });
 }
 

@@ -1,9 +1,9 @@
 import { encodeCbor } from '@skep/kernel';
-import type { Node, Task } from '@skep/model';
+import { sessionSupports, type Node, type Task } from '@skep/model';
 import type { AssignmentChange } from '@skep/wire';
 
 import { hostnamesOf } from './task-hostnames.ts';
-import { ALIASES_LEVEL, toWireEndpoint, toWirePeer } from './wire-objects.ts';
+import { toWireEndpoint, toWirePeer } from './wire-objects.ts';
 
 /** A put together with a short text that differs when a node has to be told anew. */
 export interface WantedObject {
@@ -59,7 +59,7 @@ export class SharedChanges {
     task: Task,
     { networkId, node, sessionLevel }: EndpointContext,
   ): WantedObject | undefined {
-    const hasAliases = sessionLevel >= ALIASES_LEVEL;
+    const hasAliases = sessionSupports(sessionLevel, 'endpointAliases');
     return remembered(hasAliases ? this.#endpoints : this.#plainEndpoints, id, task, () => {
       const value = toWireEndpoint(task, networkId);
       const aliases = hasAliases ? hostnamesOf(task, networkId, node) : [];

@@ -1,7 +1,5 @@
+import { SESSION_LEVEL, type Service, type Task } from '@skep/model';
 import { expect, test } from 'vitest';
-
-import type { Service, Task } from '@skep/model';
-import { SESSION_LEVEL } from '@skep/wire';
 
 import { toWireService, toWireTask } from './wire-objects.ts';
 

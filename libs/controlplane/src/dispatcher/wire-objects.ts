@@ -1,6 +1,12 @@
 import { defined, hostOf } from '@skep/kernel';
 import {
   taskNameOf,
+  compareTaskStates,
+  endingOf,
+  evenPortsOf,
+  isTerminalState,
+  withEnding,
+  sessionSupports,
   type Attachment,
   type ContainerSpec,
   type Network,
@@ -9,7 +15,6 @@ import {
   type Service,
   type Task,
 } from '@skep/model';
-import { compareTaskStates, endingOf, evenPortsOf, isTerminalState, withEnding } from '@skep/model';
 import type { WireEndpoint, WireNetwork, WirePeer, WireService } from '@skep/wire';
 
 /** `10.0.1.2/24` without its prefix length. */
@@ -111,7 +116,7 @@ export function toWireService(
     mode: endpoint.mode,
     virtualIps,
     ingressPorts,
-    ...(evenPorts.length === 0 || sessionLevel < 1 ? {} : { evenPorts }),
+    ...(evenPorts.length === 0 || !sessionSupports(sessionLevel, 'evenPorts') ? {} : { evenPorts }),
     aliases: joined
       .filter(({ aliases }) => aliases !== undefined && aliases.length > 0)
       .map(({ target, aliases }) => ({ networkId: target, names: [...(aliases ?? [])] })),
@@ -126,16 +131,13 @@ export function toWireTask(
   const { container, networks } = task.spec;
   const ended =
     service === undefined ? container : withEnding(container, endingOf(service.spec.task.container));
-  if (sessionLevel >= HOST_ACCESS_LEVEL) {
+  if (sessionSupports(sessionLevel, 'hostAccess')) {
     return { ...task, spec: { ...task.spec, container: ended } };
   }
   const joined = networks?.map(({ ipv4Address: _ofService, ...network }) => network);
   const known = defined<Task['spec']>({ ...task.spec, networks: joined, container: withoutNewFields(ended) });
   return { ...task, spec: known };
 }
-
-/** From here on agents know these fields; others run the container without. */
-const HOST_ACCESS_LEVEL = 5;
 
 function withoutNewFields(container: ContainerSpec): ContainerSpec {
   const { domainname: _name, hostAccess: _access, tuning: _tuning, hooks: _hooks, ...rest } = container;
@@ -166,9 +168,6 @@ export function toWireEndpoint(task: Task, networkId: string): WireEndpoint | un
   };
 }
 
-/** From here on agents know the further names of a container. */
-export const ALIASES_LEVEL = 8;
-
 /** As {@link toWireEndpoint}, for a container that is no task. It is found by its names while it runs. */
 export function toAttachedEndpoint(
   { id, name, nodeId, isRunning, containerId, networks }: Attachment,
@@ -188,7 +187,7 @@ export function toAttachedEndpoint(
     networkId,
     address: plainAddress(address),
     isServing: isRunning,
-    ...(sessionLevel < ALIASES_LEVEL
+    ...(!sessionSupports(sessionLevel, 'endpointAliases')
       ? {}
       : { aliases: [containerId.slice(0, 12), ...(attachment?.aliases ?? [])] }),
   };

@@ -1,5 +1,6 @@
+import { sessionSupports } from '@skep/model';
 import type { ReadTx } from '@skep/store';
-import { IMAGES_SESSION_LEVEL, type ImageReport, type NodeImage } from '@skep/wire';
+import { type ImageReport, type NodeImage } from '@skep/wire';
 
 import { Listeners } from '../listeners.ts';
 import { fullTag, type ImageName } from './image-name.ts';
@@ -33,7 +34,7 @@ export class ImageBook {
 
   /** A node has a session, or will open one with this new leader. Agents below the level never tell. */
   expect(nodeId: string, level: number, nowMs: number): void {
-    if (level < IMAGES_SESSION_LEVEL) {
+    if (!sessionSupports(level, 'imageSharing')) {
       this.forget(nodeId);
     } else if (!this.#shelves.has(nodeId)) {
       this.#awaited.set(nodeId, nowMs + REPORT_MS);

@@ -1,8 +1,7 @@
 import type { Clock } from '@skep/kernel';
-import { sessionLevelOf } from '@skep/model';
+import { supports } from '@skep/model';
 import { nodeTitle } from '@skep/orchestrator';
 import type { ReadTx } from '@skep/store';
-import { IMAGES_SESSION_LEVEL } from '@skep/wire';
 
 import type { ReadsState } from '../state-access.ts';
 import { readyCopies, type ImageBook } from './image-book.ts';
@@ -104,7 +103,5 @@ const hasOldAgents = (tx: ReadTx): boolean =>
     .list('node')
     .some(
       ({ status, description }) =>
-        status.state !== 'down' &&
-        description !== undefined &&
-        sessionLevelOf(description) < IMAGES_SESSION_LEVEL,
+        status.state !== 'down' && description !== undefined && !supports({ description }, 'imageSharing'),
     );

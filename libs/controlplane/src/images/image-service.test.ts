@@ -1,4 +1,5 @@
-import { IMAGES_SESSION_LEVEL, type ImageAnswer, type ImageQuestion, type NodeImage } from '@skep/wire';
+import { levelOf } from '@skep/model';
+import { type ImageAnswer, type ImageQuestion, type NodeImage } from '@skep/wire';
 import { pino } from 'pino';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 
@@ -76,7 +77,7 @@ test('who comes later is told of those that are getting it too, behind the one t
 });
 
 test('an image is nowhere only once every node has told, and one that is down has none', () => {
-  book.expect('n2', IMAGES_SESSION_LEVEL, nowMs);
+  book.expect('n2', levelOf('imageSharing'), nowMs);
   const search = { hasRegistryFailed: true };
   expect(find(lineOf('n1'), 'app', search)).toMatchObject({ t: 'wait' });
   has('n2', anImage('a'));
@@ -86,7 +87,7 @@ test('an image is nowhere only once every node has told, and one that is down ha
 });
 
 test('a node that never tells is waited for no longer than it takes', () => {
-  book.expect('n2', IMAGES_SESSION_LEVEL, nowMs);
+  book.expect('n2', levelOf('imageSharing'), nowMs);
   expect(service.answer(lineOf('n1'), { t: 'nameImage', image: 'app' })).toMatchObject({ t: 'wait' });
   nowMs += 10_000;
   expect(service.answer(lineOf('n1'), { t: 'nameImage', image: 'app' })).toEqual({ t: 'named' });

@@ -1,7 +1,7 @@
 import type { Readable } from 'node:stream';
 
 import { SwarmError } from '@skep/kernel';
-import { sessionLevelOf, type Node } from '@skep/model';
+import { supports, type Node } from '@skep/model';
 import { nodeTitle } from '@skep/orchestrator';
 import type { ReadTx } from '@skep/store';
 import type { HostStreamOpen, StreamOpen } from '@skep/wire';
@@ -9,9 +9,6 @@ import type { HostStreamOpen, StreamOpen } from '@skep/wire';
 import type { AgentStream } from '../dispatcher/session-streams.ts';
 import type { ReadsState } from '../state-access.ts';
 import { readPipe, writePipe, type BytePipe } from '../transport/byte-pipe.ts';
-
-/** Agents of this session level and later give and take volumes. */
-const VOLUMES_LEVEL = 4;
 
 /** Volumes of nodes, on the leader only. Nothing is held in memory but what is on its way: a volume may be large. */
 export interface NodeVolumes {
@@ -80,7 +77,7 @@ export function nodeVolumes(ports: Ports): NodeVolumes {
 }
 
 function givesVolumes({ description }: Node): boolean {
-  return sessionLevelOf(description) >= VOLUMES_LEVEL;
+  return supports({ description }, 'volumeStreams');
 }
 
 function pipeOf(stream: AgentStream): BytePipe {

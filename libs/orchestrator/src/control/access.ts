@@ -3,7 +3,7 @@ import { isLoginToken, type ApiToken, type Session, type User, type UserRole } f
 import type { ReadTx, WriteTx } from '@skep/store';
 
 import { assertVersion, type ControlEnv } from './env.ts';
-import { MASKING_LEVEL, assertManagerLevel } from './manager-level.ts';
+import { assertManagersSupport } from './manager-level.ts';
 import { notFound, resolveUser } from './resolve.ts';
 
 export interface CreateUserInput {
@@ -132,7 +132,7 @@ export function createApiToken(tx: WriteTx, input: CreateApiTokenInput, env: Con
     throw new SwarmError('invalid_argument', 'the expiry of the token must be in the future');
   }
   if (input.role === 'metrics') {
-    assertManagerLevel(tx, MASKING_LEVEL, 'tokens with the metrics role');
+    assertManagersSupport(tx, 'masking', 'tokens with the metrics role');
   }
   const id = env.newId();
   if (input.ownerId === undefined && tx.list('apiToken').some((token) => isLocalNamed(token, input.name))) {

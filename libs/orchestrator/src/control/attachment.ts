@@ -6,7 +6,7 @@ import type { AddressPicker } from '../allocator/ipam.ts';
 import { nameOfNode } from '../upgrade/plan.ts';
 import type { ControlEnv } from './env.ts';
 import { titleOfOwner } from './fixed-addresses.ts';
-import { ATTACHMENTS_LEVEL, assertManagerLevel } from './manager-level.ts';
+import { assertManagersSupport } from './manager-level.ts';
 import { resolveNetwork } from './resolve.ts';
 
 /** Containers that one entry of the log changes at most. */
@@ -151,7 +151,7 @@ function addressFor(
   if (attachable !== true) {
     throw new SwarmError('permission_denied', `network ${name} not manually attachable`);
   }
-  assertManagerLevel(tx, ATTACHMENTS_LEVEL, 'standalone containers on overlay networks');
+  assertManagersSupport(tx, 'attachments', 'standalone containers on overlay networks');
   if (network.ipam === undefined) {
     throw new SwarmError('failed_precondition', `network ${name} has no subnet yet; try again in a moment`);
   }

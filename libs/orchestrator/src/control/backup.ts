@@ -3,9 +3,8 @@ import type { BackupPlan, BackupRecord } from '@skep/model';
 import type { WriteTx } from '@skep/store';
 
 import { invalidField, type ControlEnv } from './env.ts';
-import { VOLUMES_LEVEL, assertManagerLevel } from './manager-level.ts';
+import { assertManagersSupport } from './manager-level.ts';
 
-const BACKUPS_LEVEL = 2;
 /** Limit on the number of records. The oldest are forgotten first; their files stay. */
 export const BACKUP_RECORDS_MAX = 1000;
 
@@ -19,9 +18,9 @@ export type BackupPlanInput = Pick<BackupPlan, 'place' | 'timing' | 'keep' | 'vo
  * @throws SwarmError `invalid_argument`, `failed_precondition` while a manager does not know backups.
  */
 export function setBackupPlan(tx: WriteTx, input: BackupPlanInput, env: ControlEnv): BackupPlan {
-  assertManagerLevel(tx, BACKUPS_LEVEL, 'scheduled backups');
+  assertManagersSupport(tx, 'scheduledBackups', 'scheduled backups');
   if (input.images === true) {
-    assertManagerLevel(tx, VOLUMES_LEVEL, 'images in backups');
+    assertManagersSupport(tx, 'imageBackups', 'images in backups');
   }
   const [former] = tx.list('backupPlan');
   const passphrase = input.passphrase ?? former?.passphrase;

@@ -6,12 +6,7 @@ import { rangesOf } from '../allocator/host-ranges.ts';
 import { chooseSubnets } from '../allocator/ipam.ts';
 import { chooseVni } from '../allocator/vni.ts';
 import { assertPrintableName, assertVersion, invalidField, type ControlEnv } from './env.ts';
-import { MASKING_LEVEL, VOLUMES_LEVEL, assertManagerLevel } from './manager-level.ts';
-
-/** Managers below it let every deployer do what they could do before. */
-const RIGHTS_LEVEL = 4;
-/** Managers below it ignore `restrictLoopback`. */
-const LOOPBACK_LEVEL = 7;
+import { assertManagersSupport } from './manager-level.ts';
 
 /**
  * Creates the cluster object and the ingress network of the routing mesh, which exists from the first moment. The node
@@ -84,14 +79,14 @@ export function updateCluster(tx: WriteTx, input: UpdateClusterInput): Cluster {
   }
   const { volumeFailover } = input;
   if (volumeFailover === false && cluster.volumeFailover !== false) {
-    assertManagerLevel(tx, VOLUMES_LEVEL, 'volumes without failover');
+    assertManagersSupport(tx, 'volumeRecords', 'volumes without failover');
   }
   if (input.caForceRotate !== undefined) {
-    assertManagerLevel(tx, VOLUMES_LEVEL, 'CA rotation counters');
+    assertManagersSupport(tx, 'caRotationCounter', 'CA rotation counters');
   }
   const { maskSensitiveValues } = input;
   if (maskSensitiveValues === true && cluster.maskSensitiveValues !== true) {
-    assertManagerLevel(tx, MASKING_LEVEL, 'masked values');
+    assertManagersSupport(tx, 'masking', 'masked values');
   }
   const changed = {
     ...cluster,
@@ -107,14 +102,14 @@ export function updateCluster(tx: WriteTx, input: UpdateClusterInput): Cluster {
   }
   const deployerRights = [...new Set(input.deployerRights)].sort();
   if (!isDeepEqual(deployerRights, cluster.deployerRights)) {
-    assertManagerLevel(tx, RIGHTS_LEVEL, 'host permissions for deployers');
+    assertManagersSupport(tx, 'hostPermissions', 'host permissions for deployers');
   }
   return tx.update('cluster', { ...changed, deployerRights });
 }
 
 function loopbackSetting(tx: ReadTx, restrictLoopback?: boolean): Pick<Cluster, 'restrictLoopback'> {
   if (restrictLoopback === true) {
-    assertManagerLevel(tx, LOOPBACK_LEVEL, 'loopback restrictions');
+    assertManagersSupport(tx, 'loopbackRestrictions', 'loopback restrictions');
   }
   return restrictLoopback === undefined ? {} : { restrictLoopback };
 }

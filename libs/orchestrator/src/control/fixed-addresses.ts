@@ -3,7 +3,7 @@ import { addressProblem, type Network, type ServiceSpec } from '@skep/model';
 import type { Owner, ReadTx } from '@skep/store';
 
 import { invalidField } from './env.ts';
-import { ADDRESSES_LEVEL, assertManagerLevel } from './manager-level.ts';
+import { assertManagersSupport } from './manager-level.ts';
 
 /**
  * Checks the virtual addresses that a service asks for, its networks named by id.
@@ -14,7 +14,7 @@ export function assertAddresses(tx: ReadTx, spec: ServiceSpec, ownId: string | u
     if (ipv4Address === undefined) {
       return;
     }
-    assertManagerLevel(tx, ADDRESSES_LEVEL, 'static IP addresses for services');
+    assertManagersSupport(tx, 'staticAddresses', 'static IP addresses for services');
     const refuse = (reason: string): SwarmError =>
       invalidField(
         `task.networks[${String(index)}].ipv4Address`,

@@ -11,9 +11,7 @@ import {
 import type { ReadTx, WriteTx } from '@skep/store';
 
 import { invalidField, type ControlEnv } from './env.ts';
-import { assertManagerLevel } from './manager-level.ts';
-
-const LOGINS_LEVEL = 1;
+import { assertManagersSupport } from './manager-level.ts';
 
 export type LoginInput = Pick<Login, 'registry' | 'repositories' | 'credentials' | 'helper'>;
 
@@ -93,7 +91,7 @@ const rank = ({ serviceId, repositories }: Login): number =>
 
 /** Made anew each time: earlier managers pass over logins, so no entry may depend on one. */
 function replaceLogin(tx: WriteTx, login: LoginInput & Pick<Login, 'serviceId'>, env: ControlEnv): Login {
-  assertManagerLevel(tx, LOGINS_LEVEL, 'registry credentials');
+  assertManagersSupport(tx, 'registryCredentials', 'registry credentials');
   for (const former of tx.list('login')) {
     const isSame =
       former.registry === login.registry &&

@@ -19,7 +19,7 @@ import { needsIngress } from '../allocator/ports.ts';
 import { assertContainer } from './container-checks.ts';
 import { invalidField } from './env.ts';
 import { assertAddresses } from './fixed-addresses.ts';
-import { ADDRESSES_LEVEL, VOLUMES_LEVEL, assertManagerLevel } from './manager-level.ts';
+import { assertManagersSupport } from './manager-level.ts';
 import { formerNameOf } from './payload-versions.ts';
 import { resolveNetwork } from './resolve.ts';
 
@@ -35,16 +35,16 @@ export function resolveServiceSpec(tx: ReadTx, spec: ServiceSpec, ownId?: string
   assertMode(spec);
   assertPorts(spec);
   if (spec.endpoint?.ports?.some(({ hostIp }) => hostIp !== undefined) === true) {
-    assertManagerLevel(tx, ADDRESSES_LEVEL, 'ports published on a specific host IP');
+    assertManagersSupport(tx, 'staticAddresses', 'ports published on a specific host IP');
   }
   if (hasTmpfsOptions(spec.task.container)) {
-    assertManagerLevel(tx, VOLUMES_LEVEL, 'tmpfs options');
+    assertManagersSupport(tx, 'storedContainerOptions', 'tmpfs options');
   }
   if (hasCustomConfinement(spec.task.container)) {
-    assertManagerLevel(tx, VOLUMES_LEVEL, 'AppArmor profiles and unconfined system paths');
+    assertManagersSupport(tx, 'storedContainerOptions', 'AppArmor profiles and unconfined system paths');
   }
   if (spec.task.container.imageMounts !== undefined) {
-    assertManagerLevel(tx, VOLUMES_LEVEL, 'image mounts');
+    assertManagersSupport(tx, 'storedContainerOptions', 'image mounts');
   }
   assertMeshLabels(spec);
   assertPortsFree(tx, spec, ownId);

@@ -2,11 +2,8 @@ import { SwarmError, defined } from '@skep/kernel';
 import type { Stack, StackGit } from '@skep/model';
 import type { ReadTx, WriteTx } from '@skep/store';
 
-import { assertManagerLevel } from './manager-level.ts';
+import { assertManagersSupport } from './manager-level.ts';
 import { resolveStack } from './resolve.ts';
-
-/** Managers below it would show a webhook's secret to everybody who sees the stack. */
-const GIT_LEVEL = 5;
 
 /**
  * What a new revision of a stack has of git: what is given, or what it had. The time of the revision goes with it, for the
@@ -19,7 +16,7 @@ export function gitOfRevision(
   given: StackGit | undefined,
 ): Pick<Stack, 'git' | 'deployedAtMs'> {
   if (given !== undefined) {
-    assertManagerLevel(tx, GIT_LEVEL, 'stacks with Git sync');
+    assertManagersSupport(tx, 'gitSync', 'stacks with Git sync');
   }
   const git = given ?? former?.git;
   return git === undefined ? {} : { git, deployedAtMs: tx.nowMs };

@@ -13,7 +13,7 @@ import { chooseTarget, companions, lostCopies, precondition } from '../volumes/t
 import { VolumeIndex } from '../volumes/volume-index.ts';
 import { isCopyLost } from '../volumes/wait-reasons.ts';
 import type { ControlEnv } from './env.ts';
-import { VOLUMES_LEVEL, assertManagerLevel } from './manager-level.ts';
+import { assertManagersSupport } from './manager-level.ts';
 import { copiesOnNode } from './volume.ts';
 import {
   createTransfer,
@@ -126,7 +126,7 @@ function startRestore(
     return active;
   }
   if (replace) {
-    assertManagerLevel(tx, VOLUMES_LEVEL, 'restores that replace a volume');
+    assertManagersSupport(tx, 'volumeRecords', 'restores that replace a volume');
   }
   const lost = origin !== undefined && isCopyLost(tx, origin) ? origin : undefined;
   const sources = lost === undefined ? [] : lostGroup(index, lost, restore);

@@ -16,7 +16,7 @@ import {
 import { VolumeIndex } from '../volumes/volume-index.ts';
 import { isCopyLost, nodeNames } from '../volumes/wait-reasons.ts';
 import type { ControlEnv } from './env.ts';
-import { VOLUMES_LEVEL, assertManagerLevel } from './manager-level.ts';
+import { assertManagersSupport } from './manager-level.ts';
 import { updateNode } from './node.ts';
 import { notFound, resolveNode } from './resolve.ts';
 import { copiesOnNode } from './volume.ts';
@@ -81,7 +81,7 @@ type MoveOptions = ControlEnv &
   Pick<MoveVolumeInput, 'to' | 'replace'> & { readonly nodes: NodeSet; readonly drain?: boolean | undefined };
 
 function startMove(tx: WriteTx, source: Volume, options: MoveOptions): VolumeTransfer {
-  assertManagerLevel(tx, VOLUMES_LEVEL, 'volume moves');
+  assertManagersSupport(tx, 'volumeRecords', 'volume moves');
   const index = new VolumeIndex(tx);
   const wanted = resolveTarget(tx, options.to);
   const sources = companions(index, source);

@@ -10,7 +10,7 @@ import { copyOn, repinServices } from '../volumes/transfer-steps.ts';
 import { VolumeIndex } from '../volumes/volume-index.ts';
 import { isCopyLost, nodeNames } from '../volumes/wait-reasons.ts';
 import { theCluster } from './cluster.ts';
-import { VOLUMES_LEVEL, assertManagerLevel } from './manager-level.ts';
+import { assertManagersSupport } from './manager-level.ts';
 import { resolveNode, resolveService } from './resolve.ts';
 
 /** The copies on the node that a reference names. It can be a node that was removed, or several of one name. */
@@ -38,7 +38,7 @@ export interface UseVolumeInput {
  * @throws SwarmError `not_found`, `failed_precondition`, `invalid_argument`.
  */
 export function useVolume(tx: WriteTx, input: UseVolumeInput): Volume {
-  assertManagerLevel(tx, VOLUMES_LEVEL, 'volume bindings');
+  assertManagersSupport(tx, 'volumeRecords', 'volume bindings');
   const { volume: name } = input;
   const node = resolveNode(tx, input.node);
   const title = nodeTitle(tx, node.id);

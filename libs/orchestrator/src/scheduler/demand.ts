@@ -2,6 +2,7 @@ import {
   hasCustomConfinement,
   hasTmpfsOptions,
   constraintsOf,
+  levelOf,
   type ConstraintSubject,
   type GenericResource,
   type Platform,
@@ -63,9 +64,6 @@ function fixedHostPorts(ports: readonly PortConfig[]): readonly string[] {
     .map(hostPortText);
 }
 
-/** Agents of this session level and later open a port on one address; older ones would not understand the task. */
-const HOST_ADDRESS_LEVEL = 5;
-
 export function usageOf(task: Task): Usage {
   const reservations = task.spec.resources?.reservations;
   return {
@@ -105,16 +103,13 @@ export function demandOf(service: Service, task: Pick<Task, 'spec'>): Demand {
   };
 }
 
-/** The session level from which agents accept tmpfs options, image mounts, AppArmor profiles and unconfined system paths. */
-const CONTAINER_OPTIONS_LEVEL = 9;
-
 function sessionLevelFor({ spec }: Pick<Task, 'spec'>, hasHostAddress: boolean): number {
   if (
     hasTmpfsOptions(spec.container) ||
     hasCustomConfinement(spec.container) ||
     spec.container.imageMounts !== undefined
   ) {
-    return CONTAINER_OPTIONS_LEVEL;
+    return levelOf('containerOptions');
   }
-  return hasHostAddress ? HOST_ADDRESS_LEVEL : 0;
+  return hasHostAddress ? levelOf('hostIpPorts') : 0;
 }

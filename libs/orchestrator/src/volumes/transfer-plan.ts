@@ -3,8 +3,8 @@ import {
   isDataDirectory,
   isNodeLocal,
   parseConstraint,
-  sessionLevelOf,
   volumeIdOf,
+  supports,
   type Node,
   type Service,
   type ServiceSpec,
@@ -22,13 +22,9 @@ import { mayHaveData } from './locate.ts';
 import type { VolumeIndex } from './volume-index.ts';
 import { isCopyLost } from './wait-reasons.ts';
 
-/** Agents of this session level and later report and transfer volumes. */
-const TRANSFERS_SESSION_LEVEL = 9;
-
 export const precondition = (message: string): SwarmError => new SwarmError('failed_precondition', message);
 
-export const canTransfer = (node: Node | undefined): boolean =>
-  sessionLevelOf(node?.description) >= TRANSFERS_SESSION_LEVEL;
+export const canTransfer = (node: Node | undefined): boolean => supports(node, 'volumeTransfers');
 
 /** A copy, and the copies on its node that must stay with it because a task uses both. */
 export function companions(index: VolumeIndex, first: Volume): Volume[] {

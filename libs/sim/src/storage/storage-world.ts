@@ -9,13 +9,14 @@ import { Prng } from '@skep/kernel';
 import {
   SESSION_LEVEL_LABEL,
   isTransferActive,
+  levelOf,
   type Task,
   type Volume,
   type VolumeTransfer,
 } from '@skep/model';
 import { overlappingTransfer } from '@skep/orchestrator';
 import type { AppliedEntry, ReadTx, WriteTx } from '@skep/store';
-import { VOLUMES_SESSION_LEVEL, type HostAnswer, type VolumeRequest } from '@skep/wire';
+import { type HostAnswer, type VolumeRequest } from '@skep/wire';
 
 import { AnytimeDataIsKept, type Writer } from '../checkers/anytime-data-is-kept.ts';
 import type { StoragePlant } from '../plants.ts';
@@ -54,7 +55,7 @@ export interface StorageRun extends SwarmRun {
 /** The swarm world with volumes: the real scheduler rules and leader duties above simulated disks. */
 export class StorageWorld implements WorldExtension {
   readonly scenario: StorageScenario;
-  readonly engineLabels = { [SESSION_LEVEL_LABEL]: String(VOLUMES_SESSION_LEVEL) };
+  readonly engineLabels = { [SESSION_LEVEL_LABEL]: String(levelOf('volumeInventory')) };
   readonly #world: SwarmWorld;
   readonly #random: Prng;
   readonly #plant: StoragePlant | undefined;

@@ -1,7 +1,6 @@
 import { Prng } from '@skep/kernel';
-import { SESSION_LEVEL_LABEL, conditionOf, type Node } from '@skep/model';
+import { SESSION_LEVEL_LABEL, conditionOf, SESSION_LEVEL, type Node } from '@skep/model';
 import { createService } from '@skep/orchestrator';
-import { SESSION_LEVEL } from '@skep/wire';
 import { expect, test } from 'vitest';
 
 import { SimProcess } from '../sim-process.ts';

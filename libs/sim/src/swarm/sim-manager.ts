@@ -12,7 +12,7 @@ import {
   type RaftStatus,
 } from '@skep/controlplane/parts';
 import { newObjectId, type Clock, type Prng } from '@skep/kernel';
-import { MANAGER_LEVEL } from '@skep/orchestrator';
+import { MANAGER_LEVEL } from '@skep/model';
 import type { Entry, Member, Membership, RaftNode, Snapshot } from '@skep/raft';
 import { decodeEntry, encodeEntry, type AppliedEntry, type ReadTx, type WriteTx } from '@skep/store';
 

@@ -2,7 +2,6 @@ import { Inject, Injectable } from '@nestjs/common';
 
 import type { MissingNode } from '@skep/contract';
 import {
-  HOST_SESSION_LEVEL,
   HostClient,
   loginsFor,
   type ControlPlane,
@@ -11,7 +10,7 @@ import {
   type ReadTx,
 } from '@skep/controlplane';
 import { errorMessage, isSwarmError } from '@skep/kernel';
-import { sessionLevelOf, type Node, type RegistryCredentials } from '@skep/model';
+import { supports, type Node, type RegistryCredentials } from '@skep/model';
 
 import { coded, detailFields, partsOf, type AuditDetail } from '../../common/audit-detail.ts';
 import { AuditNotes, type AuditNote } from '../../common/audit-notes.ts';
@@ -152,7 +151,7 @@ export function reasonNotToAsk({
   if (status.state !== 'ready') {
     return { code: 'down', reason: `the node is ${status.state}` };
   }
-  return sessionLevelOf(description) < HOST_SESSION_LEVEL
+  return !supports({ description }, 'hostStreams')
     ? {
         code: 'version',
         reason: 'its Skep version is too old to list containers, images and volumes; upgrade the node',

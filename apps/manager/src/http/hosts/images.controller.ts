@@ -1,9 +1,8 @@
 import { Controller, Inject } from '@nestjs/common';
 
 import type { RequestOf, ResponseOf } from '@skep/contract';
-import { IMAGES_SESSION_LEVEL } from '@skep/controlplane';
 import { SwarmError, toErrorRecord } from '@skep/kernel';
-import { sessionLevelOf } from '@skep/model';
+import { supports } from '@skep/model';
 
 import { From, Handles, Input } from '../../common/endpoint.decorator.ts';
 import { toPage } from '../../common/list.ts';
@@ -135,8 +134,7 @@ export class ImagesController {
 
   /** @throws SwarmError `failed_precondition` for a node that gets images from registries alone. */
   #checkLevel({ nodeId }: NodePlace): void {
-    const level = this.hosts.view((tx) => sessionLevelOf(tx.get('node', nodeId)?.description));
-    if (level < IMAGES_SESSION_LEVEL) {
+    if (!this.hosts.view((tx) => supports(tx.get('node', nodeId), 'imageSharing'))) {
       throw new SwarmError(
         'failed_precondition',
         'its Skep version is too old to pull images from other nodes; upgrade the node',

@@ -1,8 +1,7 @@
 import { decodeCbor, encodeCbor } from '@skep/kernel';
-import { SESSION_LEVEL_LABEL, type Task, type TaskState, type TaskStatus } from '@skep/model';
+import { SESSION_LEVEL_LABEL, SESSION_LEVEL, type Task, type TaskState, type TaskStatus } from '@skep/model';
 import {
   HOST_FIGURES,
-  SESSION_LEVEL,
   SESSION_PROTOCOL_VERSION,
   TASK_FIGURES,
   packFigures,

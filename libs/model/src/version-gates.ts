@@ -1,0 +1,89 @@
+import { SESSION_LEVEL_LABEL, type Node } from './node.ts';
+
+/**
+ * Features that older nodes lack, with the level that introduced each. Version 0.1.0 is level 0.
+ *
+ * A `session` level belongs to the protocol between an agent and the leader. The agent reports it in an engine label, and the
+ * leader in `welcome`. A `manager` level belongs to the replicated state: managers report it to the leader, which stores it in
+ * the node object. Levels are on the wire, so a released row never changes. All features of the next release share one new level.
+ */
+export const VERSION_GATES = {
+  evenPorts: { session: 1 },
+  usageInterval: { session: 2 },
+  selfUpgrade: { session: 3 },
+  volumeStreams: { session: 4 },
+  hostIpPorts: { session: 5 },
+  /** `domainname`, `hostAccess`, `tuning` and `hooks` of a container, and the static address of a task. */
+  hostAccess: { session: 5 },
+  payloadTemplates: { session: 5 },
+  hostStreams: { session: 6 },
+  resumableExec: { session: 6 },
+  welcomeLevel: { session: 6 },
+  imageSharing: { session: 7 },
+  endpointAliases: { session: 8 },
+  volumeInventory: { session: 9 },
+  volumeTransfers: { session: 9 },
+  nodeConditions: { session: 9 },
+  dataPathProbes: { session: 9 },
+  /** tmpfs options, image mounts, AppArmor profiles and unconfined system paths. */
+  containerOptions: { session: 9 },
+
+  registryCredentials: { manager: 1 },
+  scheduledBackups: { manager: 2 },
+  staticAddresses: { manager: 3 },
+  hostPermissions: { manager: 4 },
+  gitSync: { manager: 5 },
+  attachments: { manager: 6 },
+  volumeRecords: { manager: 7 },
+  imageBackups: { manager: 7 },
+  storedContainerOptions: { manager: 7 },
+  /** `Service.waitingFor` and `Task.generation`. */
+  rolloutState: { manager: 7 },
+  caRotationCounter: { manager: 7 },
+  loopbackRestrictions: { manager: 7 },
+  /** Masked values and the `metrics` role. */
+  masking: { manager: 7 },
+  historyEncryption: { manager: 7 },
+  standardFieldNames: { manager: 7 },
+} as const satisfies Record<string, { session: number } | { manager: number }>;
+
+export type Feature = keyof typeof VERSION_GATES;
+export type ManagerFeature = {
+  [F in Feature]: (typeof VERSION_GATES)[F] extends { manager: number } ? F : never;
+}[Feature];
+export type SessionFeature = Exclude<Feature, ManagerFeature>;
+
+const GATES = Object.values(VERSION_GATES);
+
+/** The levels that this version reports. */
+export const SESSION_LEVEL = Math.max(...GATES.map((gate) => ('session' in gate ? gate.session : 0)));
+export const MANAGER_LEVEL = Math.max(...GATES.map((gate) => ('manager' in gate ? gate.manager : 0)));
+
+/** Returns the level that introduced a feature. */
+export function levelOf(feature: Feature): number {
+  const gate = VERSION_GATES[feature];
+  return 'session' in gate ? gate.session : gate.manager;
+}
+
+/** Returns the session level in a node's description. */
+export function sessionLevelOf(description: Node['description']): number {
+  return Number.parseInt(description?.engine.labels?.[SESSION_LEVEL_LABEL] ?? '0', 10) || 0;
+}
+
+/** Whether the other end of a session, which reported `level`, has a feature. */
+export function sessionSupports(level: number, feature: SessionFeature): boolean {
+  return level >= VERSION_GATES[feature].session;
+}
+
+interface ReportedLevels {
+  readonly description?: Node['description'] | undefined;
+  readonly manager?: Node['manager'] | undefined;
+}
+
+/** Whether a node's agent or manager has a feature, according to the level that it last reported. */
+export function supports(node: ReportedLevels | undefined, feature: Feature): boolean {
+  const gate = VERSION_GATES[feature];
+  return 'session' in gate
+    ? sessionLevelOf(node?.description) >= gate.session
+    : (node?.manager?.level ?? 0) >= gate.manager;
+}
