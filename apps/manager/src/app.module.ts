@@ -1,6 +1,7 @@
 import { Module, type DynamicModule, type Provider } from '@nestjs/common';
 import { APP_FILTER, APP_GUARD, APP_INTERCEPTOR } from '@nestjs/core';
-import { UsageHistory, type ControlPlane } from '@skep/controlplane';
+import type { ControlPlane } from '@skep/controlplane';
+import { UsageHistory } from '@skep/controlplane/usage-history';
 import type { Clock, RandomBytes } from '@skep/kernel';
 import type { Logger } from 'pino';
 

@@ -3,40 +3,45 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
 import {
-  ClusterBackups,
   ImageBook,
   ImageNames,
-  PackageShelf,
+  Leadership,
   processTimers,
   sealBackup,
+  type Backup,
+  type ControlPlane,
+  type ControlPlaneStatus,
+  type DutyRole,
+  type ForwardedAnswer,
+  type ForwardedRequest,
+  type ForwardedRequestHandler,
+  type LeaderDuty,
+  type ManagerInfo,
+  type NodeVolumes,
+  type ServerCertificate,
+  type StreamChannel,
+  type StreamInput,
+  type StreamItem,
+  type StreamRequest,
+  type UpdateContext,
+  type UpdateResult,
+  type UsageView,
 } from '@skep/controlplane';
-import type {
-  Backup,
-  ControlPlane,
-  ControlPlaneStatus,
-  ForwardedAnswer,
-  ForwardedRequest,
-  ForwardedRequestHandler,
-  ManagerInfo,
-  NodeVolumes,
-  ReadTx,
-  ServerCertificate,
-  StreamChannel,
-  StreamInput,
-  StreamItem,
-  StreamRequest,
-  Subscription,
-  UpdateContext,
-  UpdateResult,
-  UsageView,
-  WatchOptions,
-  WriteTx,
-} from '@skep/controlplane';
-
+import { ClusterBackups } from '@skep/controlplane/backups';
+import { PackageShelf } from '@skep/controlplane/upgrades';
 import { SwarmError, defined, newObjectId } from '@skep/kernel';
 import { defaultClusterSpec, type HistoryEntry } from '@skep/model';
 import { createCluster, updateNode } from '@skep/orchestrator';
-import { Store, encodeEntry, toEntry, type Entry } from '@skep/store';
+import {
+  Store,
+  encodeEntry,
+  toEntry,
+  type Entry,
+  type ReadTx,
+  type Subscription,
+  type WatchOptions,
+  type WriteTx,
+} from '@skep/store';
 
 const newId = (): string => newObjectId((count) => randomBytes(count));
 
@@ -57,7 +62,6 @@ export class FakeCluster {
       this.managers.push(new FakeManager(this, index + 1));
     }
     this.leader = this.managers[0];
-    this.leader?.backups.start();
     this.commit((tx) => {
       createCluster(
         tx,
@@ -81,6 +85,7 @@ export class FakeCluster {
         });
       }
     });
+    this.leader?.changed();
   }
 
   get first(): FakeManager {
@@ -147,6 +152,7 @@ export class FakeManager implements ControlPlane {
   streams: (request: StreamRequest) => FakeStream = () => {
     throw new SwarmError('unavailable', 'no agent answers');
   };
+  readonly #leadership = new Leadership([]);
   readonly #onStatus = new Set<(status: ControlPlaneStatus) => void>();
 
   constructor(cluster: FakeCluster, raftId: number) {
@@ -169,6 +175,11 @@ export class FakeManager implements ControlPlane {
       nodes: () => this.volumes,
       sealState: (passphrase, history) => this.backup(passphrase, history),
     });
+    this.addDuty(this.backups);
+  }
+
+  addDuty(duty: LeaderDuty, role?: DutyRole): () => void {
+    return this.#leadership.add(duty, role);
   }
 
   start(): Promise<void> {
@@ -246,10 +257,9 @@ export class FakeManager implements ControlPlane {
   }
 
   changed(): void {
-    this.backups.stop();
-    if (this.cluster.leader === this) {
-      this.backups.start();
-    }
+    const { leader, term } = this.cluster;
+    this.#leadership.observe({ isElected: leader === this, term });
+    this.#leadership.applied(term);
     this.#onStatus.forEach((callback) => {
       callback(this.status());
     });

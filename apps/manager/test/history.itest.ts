@@ -5,11 +5,12 @@ import { createServer, type AddressInfo } from 'node:net';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
+import { UsageHistory } from '@skep/controlplane/usage-history';
 import { defined } from '@skep/kernel';
 import { until } from '@skep/kernel/testing';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 
-import { UsageHistory, type ControlPlaneStatus } from '@skep/controlplane';
+import type { ControlPlaneStatus } from '@skep/controlplane';
 import type { HistoryRecord } from '@skep/model';
 import { Store, encodeEntry } from '@skep/store';
 

@@ -1,9 +1,9 @@
 import dns from 'node:dns/promises';
 
+import { theCluster } from '@skep/orchestrator';
 import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest';
 
 import type { Client } from '@skep/contract';
-import { theCluster } from '@skep/controlplane';
 import type { HostRight, ServiceSpec } from '@skep/model';
 
 import { FakeCluster } from './fake-cluster.ts';

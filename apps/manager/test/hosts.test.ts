@@ -1,6 +1,7 @@
+import type { HostQuestion } from '@skep/wire';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 
-import type { HostQuestion, StreamRequest } from '@skep/controlplane';
+import type { StreamRequest } from '@skep/controlplane';
 import { SwarmError } from '@skep/kernel';
 import { SESSION_LEVEL_LABEL } from '@skep/model';
 

@@ -2,9 +2,9 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
+import type { WriteTx } from '@skep/store';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 
-import type { WriteTx } from '@skep/controlplane';
 import type { SwarmError } from '@skep/kernel';
 import type { NodeState, TaskStatus } from '@skep/model';
 

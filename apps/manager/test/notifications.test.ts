@@ -7,12 +7,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
 import { until } from '@skep/kernel/testing';
+import { setNotificationChannel, theCluster } from '@skep/orchestrator';
 import { pino } from 'pino';
 import { SMTPServer } from 'smtp-server';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 
 import type { CallInput, Client } from '@skep/contract';
-import { setNotificationChannel, theCluster } from '@skep/controlplane';
 
 import { Ids } from '../src/common/ids.ts';
 import { readerFor } from '../src/common/reads.ts';

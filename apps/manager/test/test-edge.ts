@@ -1,3 +1,4 @@
+import { UsageHistory } from '@skep/controlplane/usage-history';
 import 'reflect-metadata';
 
 import { randomBytes } from 'node:crypto';
@@ -12,7 +13,6 @@ import { pino } from 'pino';
 import WebSocket from 'ws';
 
 import { createClient, type Client, type HttpResponse, type Problem } from '@skep/contract';
-import type { UsageHistory } from '@skep/controlplane';
 import { SwarmError, defined } from '@skep/kernel';
 
 import { readConfig, type ManagerConfig } from '../src/config.ts';

@@ -1,8 +1,9 @@
+import { USAGE_FIGURES, UsageHistory } from '@skep/controlplane/usage-history';
 import { until } from '@skep/kernel/testing';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 
 import type { QueryOf, UsageHistoryView, UsageTrendsView } from '@skep/contract';
-import { USAGE_FIGURES, UsageHistory, type UsageView } from '@skep/controlplane';
+import type { UsageView } from '@skep/controlplane';
 import { encodeCbor } from '@skep/kernel';
 
 import { FakeCluster } from './fake-cluster.ts';

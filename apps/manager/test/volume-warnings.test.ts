@@ -1,7 +1,8 @@
+import type { HostQuestion } from '@skep/wire';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 
 import type { Client } from '@skep/contract';
-import type { HostQuestion, StreamRequest } from '@skep/controlplane';
+import type { StreamRequest } from '@skep/controlplane';
 import { SwarmError } from '@skep/kernel';
 import { SESSION_LEVEL_LABEL, type ServiceSpec } from '@skep/model';
 

@@ -5,6 +5,7 @@ import type { ClusterBackups } from './backups/cluster-backups.ts';
 import type { DiskState } from './driver/disk-health.ts';
 import type { UsageView } from './dispatcher/usage-book.ts';
 import type { ImageNames } from './images/image-names.ts';
+import type { DutyRole, LeaderDuty } from './leadership.ts';
 import type { NodeVolumes } from './recovery/node-volumes.ts';
 import type { ChangesState } from './state-access.ts';
 import type { StreamChannel, StreamRequest } from './stream-api.ts';
@@ -121,6 +122,9 @@ export interface ControlPlane extends ChangesState {
   start(): Promise<void>;
   /** Hands leadership over when it has it, stops loops, sessions and Raft. Idempotent. */
   stop(): Promise<void>;
+
+  /** Runs a duty whenever this manager has the role, `leader` by default. Returns a function that stops and removes it. */
+  addDuty(duty: LeaderDuty, role?: DutyRole): () => void;
 
   appliedRev(): number;
   /** @throws SwarmError `deadline_exceeded`. */

@@ -33,6 +33,7 @@ import { assertNotDiverged } from './divergence/evidence.ts';
 import type { UsageView } from './dispatcher/usage-book.ts';
 import type { RaftStatus } from './driver/raft-handle.ts';
 import type { ImageNames } from './images/image-names.ts';
+import type { DutyRole, LeaderDuty } from './leadership.ts';
 import { Listeners } from './listeners.ts';
 import { leaderElsewhere, notLeaderError } from './manager-list.ts';
 import { ManagerParts, type ManagerSetting } from './manager-parts.ts';
@@ -166,6 +167,10 @@ class Manager implements ControlPlane {
       return Promise.reject(notLeaderError(this.#isStarted ? this.status() : undefined));
     }
     return this.#parts.replica.update(context, fn);
+  }
+
+  addDuty(duty: LeaderDuty, role?: DutyRole): () => void {
+    return this.#parts.leadership.add(duty, role);
   }
 
   appliedRev(): number {

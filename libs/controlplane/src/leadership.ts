@@ -1,66 +1,88 @@
-/** What only the leader does. */
+/** Work that runs only while this manager has a given role. Both methods are synchronous and are called alternately. */
 export interface LeaderDuty {
   start(): void;
   stop(): void;
 }
 
+/** A `follower` duty runs whenever the leader duties do not, which includes elections. */
+export type DutyRole = 'leader' | 'follower';
+
 /**
- * Begins the leader's duties when this manager leads and has applied the first entry of its own term (before that
- * its state may be older than what was promised to clients), and ends them when it leads no more.
+ * Starts the leader duties when this manager is elected and has applied the first entry of its own term, and stops them
+ * when it loses the leadership. Before that entry, its state may be older than what was acknowledged to clients.
  */
 export class Leadership {
-  readonly #duties: readonly LeaderDuty[];
-  #isLeading = false;
+  readonly #duties: Record<DutyRole, Set<LeaderDuty>>;
+  /** The role whose duties are running; undefined after {@link stop}. */
+  #role: DutyRole | undefined = 'follower';
   #isElected = false;
   #term = 0;
   #appliedTerm = 0;
 
   constructor(duties: readonly LeaderDuty[]) {
-    this.#duties = duties;
+    this.#duties = { leader: new Set(duties), follower: new Set() };
   }
 
   get isLeading(): boolean {
-    return this.#isLeading;
+    return this.#role === 'leader';
   }
 
-  /** Raft says who leads. */
+  /** Adds a duty, and starts it if this manager has the role. Returns a function that stops and removes it. */
+  add(duty: LeaderDuty, role: DutyRole = 'leader'): () => void {
+    this.#duties[role].add(duty);
+    if (this.#role === role) {
+      duty.start();
+    }
+    return () => {
+      if (this.#duties[role].delete(duty) && this.#role === role) {
+        duty.stop();
+      }
+    };
+  }
+
+  /** Takes the latest Raft status. */
   observe(status: { readonly isElected: boolean; readonly term: number }): void {
-    if (this.#isLeading && status.term !== this.#term) {
-      // Lost and won again between two looks.
-      this.#set(false);
+    if (this.isLeading && status.term !== this.#term) {
+      // The leadership was lost and won again between two observations.
+      this.#become('follower');
     }
     this.#isElected = status.isElected;
     this.#term = status.term;
-    this.#judge();
+    this.#updateRole();
   }
 
-  /** The last entry applied is of this term. */
+  /** Takes the term of the last applied entry. */
   applied(term: number): void {
     this.#appliedTerm = term;
-    this.#judge();
+    this.#updateRole();
   }
 
+  /** Stops all duties for good. */
   stop(): void {
-    this.#isElected = false;
-    this.#judge();
+    this.#become(undefined);
   }
 
-  #judge(): void {
-    this.#set(this.#isElected && this.#appliedTerm === this.#term);
+  #updateRole(): void {
+    if (this.#role !== undefined) {
+      this.#become(this.#isElected && this.#appliedTerm === this.#term ? 'leader' : 'follower');
+    }
   }
 
-  #set(isLeading: boolean): void {
-    if (isLeading === this.#isLeading) {
+  #become(role: DutyRole | undefined): void {
+    const previous = this.#role;
+    if (role === previous) {
       return;
     }
-    this.#isLeading = isLeading;
-    const duties = isLeading ? this.#duties : this.#duties.toReversed();
-    for (const duty of duties) {
-      if (isLeading) {
-        duty.start();
-      } else {
-        duty.stop();
-      }
+    this.#role = role;
+    for (const duty of this.#dutiesOf(previous).reverse()) {
+      duty.stop();
     }
+    for (const duty of this.#dutiesOf(role)) {
+      duty.start();
+    }
+  }
+
+  #dutiesOf(role: DutyRole | undefined): LeaderDuty[] {
+    return role === undefined ? [] : [...this.#duties[role]];
   }
 }

@@ -1,4 +1,4 @@
-import type { UsageKind } from '@skep/controlplane';
+import type { UsageKind } from '@skep/controlplane/usage-history';
 import { SwarmError } from '@skep/kernel';
 import type { Actor, AuditRecord, HistoryEntry } from '@skep/model';
 

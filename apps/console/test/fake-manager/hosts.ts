@@ -1,15 +1,9 @@
 import { createHash } from 'node:crypto';
 
-import type {
-  HostContainer,
-  HostImage,
-  HostQuestion,
-  HostVolume,
-  StreamInput,
-  StreamRequest,
-} from '@skep/controlplane';
+import type { StreamInput, StreamRequest } from '@skep/controlplane';
 import { SwarmError, isSwarmError } from '@skep/kernel';
 import type { Task } from '@skep/model';
+import type { HostContainer, HostImage, HostQuestion, HostVolume } from '@skep/wire';
 
 import { FakeStream } from '../../../manager/test/fake-cluster.ts';
 import { FileTree } from './file-tree.ts';

@@ -2,8 +2,8 @@ import { createHash } from 'node:crypto';
 import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import type { Socket } from 'node:net';
 
-import { createSession, setSetupLink } from '@skep/controlplane';
 import type { Client } from '@skep/contract';
+import { createSession, setSetupLink } from '@skep/orchestrator';
 
 import { TestEdge } from '../../../manager/test/test-edge.ts';
 import { History } from './history.ts';

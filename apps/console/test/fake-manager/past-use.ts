@@ -1,4 +1,4 @@
-import { USAGE_FIGURES, UsageHistory, type UsageSteps } from '@skep/controlplane';
+import { USAGE_FIGURES, UsageHistory, UsageSteps } from '@skep/controlplane/usage-history';
 
 import { UsageSample } from '../../../manager/test/test-edge.ts';
 import type { HoursWanted } from './history.ts';

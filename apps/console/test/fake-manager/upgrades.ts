@@ -1,4 +1,4 @@
-import type { PackageShelf } from '@skep/controlplane';
+import { PackageShelf } from '@skep/controlplane/upgrades';
 import { every } from '@skep/kernel';
 import type { UpgradeOrder, UpgradeReport } from '@skep/model';
 import { advance, orderFor, replaceUpgrade, seeCluster, theUpgrade } from '@skep/orchestrator';

@@ -2,9 +2,10 @@ import type { IncomingMessage } from 'node:http';
 
 import { Inject, Injectable } from '@nestjs/common';
 
-import type { ControlPlane, ReadTx } from '@skep/controlplane';
+import type { ControlPlane } from '@skep/controlplane';
 import { SwarmError, defined, type Clock } from '@skep/kernel';
 import { Actor } from '@skep/model';
+import type { ReadTx } from '@skep/store';
 
 import { contextOf, type RequestContext } from '../common/request-context.ts';
 import type { ManagerConfig } from '../config.ts';

@@ -1,8 +1,9 @@
 import { listNames, type StackSpecs } from '@skep/compose';
 import { holdsHostRight, type FieldProblem } from '@skep/contract';
-import { theCluster, type ReadTx } from '@skep/controlplane';
 import { SwarmError } from '@skep/kernel';
 import { HostRight, addedHostRights, type HostNeed, type Role, type Service } from '@skep/model';
+import { theCluster } from '@skep/orchestrator';
+import type { ReadTx } from '@skep/store';
 
 /** What a change has a service do to its hosts that it did not do before. */
 interface HostDemand {

@@ -1,8 +1,8 @@
 import dns from 'node:dns/promises';
 
-import type { ReadTx } from '@skep/controlplane';
 import { SwarmError, isLoopbackHost } from '@skep/kernel';
 import { imagesOf, imagePlaceOf, type ServiceSpec } from '@skep/model';
+import type { ReadTx } from '@skep/store';
 
 import { within } from '../common/within.ts';
 import type { Principal } from './principal.ts';

@@ -1,9 +1,11 @@
 import { Inject, Injectable } from '@nestjs/common';
 
 import type { PasswordLinkView } from '@skep/contract';
-import { setPasswordLink, updateUser, type ControlPlane, type ReadTx } from '@skep/controlplane';
+import type { ControlPlane } from '@skep/controlplane';
 import { SwarmError, defined, type Clock, type RandomBytes } from '@skep/kernel';
 import type { User } from '@skep/model';
+import { setPasswordLink, updateUser } from '@skep/orchestrator';
+import type { ReadTx } from '@skep/store';
 
 import { coded, detailFields } from '../common/audit-detail.ts';
 import { LEADER_WAIT_MS } from '../common/leader-door.ts';

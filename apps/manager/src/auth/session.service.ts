@@ -1,14 +1,9 @@
 import { Inject, Injectable } from '@nestjs/common';
 
-import {
-  createSession,
-  extendSession,
-  removeEndedAccess,
-  removeSession,
-  type ControlPlane,
-} from '@skep/controlplane';
+import type { ControlPlane } from '@skep/controlplane';
 import { SwarmError, defined, type Clock, type RandomBytes } from '@skep/kernel';
 import type { User } from '@skep/model';
+import { createSession, extendSession, removeEndedAccess, removeSession } from '@skep/orchestrator';
 
 import { FailureAudit } from '../common/failure-audit.ts';
 import { Ids } from '../common/ids.ts';

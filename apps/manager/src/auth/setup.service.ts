@@ -1,9 +1,10 @@
 import { Inject, Injectable } from '@nestjs/common';
 
-import { createUser, setSetupLink, theCluster, type ControlPlane } from '@skep/controlplane';
+import type { ControlPlane } from '@skep/controlplane';
 import { SwarmError, defined, type Clock, type RandomBytes } from '@skep/kernel';
 import type { Cluster, User } from '@skep/model';
 import type { SetupTokenView } from '@skep/contract';
+import { createUser, setSetupLink, theCluster } from '@skep/orchestrator';
 
 import { Ids } from '../common/ids.ts';
 import { LEADER_WAIT_MS } from '../common/leader-door.ts';

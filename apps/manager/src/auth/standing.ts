@@ -1,7 +1,7 @@
 import { rightThatGives, roleHolds, type Access } from '@skep/contract';
-import type { ReadTx } from '@skep/controlplane';
 import { SwarmError } from '@skep/kernel';
 import { Role, type HostRight, type User } from '@skep/model';
+import type { ReadTx } from '@skep/store';
 
 import type { Principal } from './principal.ts';
 

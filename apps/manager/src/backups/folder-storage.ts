@@ -2,7 +2,7 @@ import { open, readFile, readdir, rename, rm } from 'node:fs/promises';
 import { userInfo } from 'node:os';
 import { join } from 'node:path';
 
-import type { BackupStorage } from '@skep/controlplane';
+import type { BackupStorage } from '@skep/controlplane/backups';
 import { SwarmError, errorMessage } from '@skep/kernel';
 
 /** Temporary files that this process is writing. */

@@ -1,4 +1,4 @@
-import type { BackupStorage } from '@skep/controlplane';
+import type { BackupStorage } from '@skep/controlplane/backups';
 import type { BackupPlace } from '@skep/model';
 
 import { FolderStorage } from './folder-storage.ts';

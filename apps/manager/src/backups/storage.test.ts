@@ -13,9 +13,9 @@ import { createServer, type AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
+import type { BackupStorage } from '@skep/controlplane/backups';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 
-import type { BackupStorage } from '@skep/controlplane';
 import { BackupPlace, type BackupBucket } from '@skep/model';
 
 import { TinyS3 } from '../../test/tiny-s3.ts';

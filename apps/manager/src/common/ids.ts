@@ -1,7 +1,7 @@
 import { Inject, Injectable } from '@nestjs/common';
 
-import type { ControlEnv } from '@skep/controlplane';
 import { newObjectId, type RandomBytes } from '@skep/kernel';
+import type { ControlEnv } from '@skep/orchestrator';
 
 import { RANDOM_BYTES } from '../tokens.ts';
 

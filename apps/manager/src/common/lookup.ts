@@ -1,6 +1,7 @@
-import { resolveNode, type ReadTx } from '@skep/controlplane';
 import type { Node, Task } from '@skep/model';
+import { resolveNode } from '@skep/orchestrator';
 import { slotKeyOf } from '@skep/reasons';
+import type { ReadTx } from '@skep/store';
 
 /** A node by id, name or host name; `self` is the node that answers. @throws SwarmError `not_found`. */
 export function findNode(tx: ReadTx, ref: string, selfId: string): Node {

@@ -1,14 +1,8 @@
 import { Inject, Injectable } from '@nestjs/common';
 
-import type {
-  AuditDraft,
-  ControlPlane,
-  EventDraft,
-  UpdateContext,
-  UpdateResult,
-  WriteTx,
-} from '@skep/controlplane';
+import type { AuditDraft, ControlPlane, EventDraft, UpdateContext, UpdateResult } from '@skep/controlplane';
 import { defined } from '@skep/kernel';
+import type { WriteTx } from '@skep/store';
 
 import { detailFields, type AuditDetail } from './audit-detail.ts';
 import { withinHostRights } from '../auth/host-rights.ts';

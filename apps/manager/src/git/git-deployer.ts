@@ -1,9 +1,10 @@
 import { Inject, Injectable } from '@nestjs/common';
 
 import type { Plan, ResponseOf } from '@skep/contract';
-import { changeStackGit, type ControlPlane } from '@skep/controlplane';
+import type { ControlPlane } from '@skep/controlplane';
 import { SwarmError, assert, defined, errorMessage, isSwarmError, type Clock } from '@skep/kernel';
 import type { GitCommit, StackGit } from '@skep/model';
+import { changeStackGit } from '@skep/orchestrator';
 import type { Logger } from 'pino';
 
 import type { Caller } from '../common/request-context.ts';

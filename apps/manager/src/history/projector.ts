@@ -1,6 +1,6 @@
+import type { Subscription } from '@skep/store';
 import type { Logger } from 'pino';
 
-import type { Subscription } from '@skep/controlplane';
 import { errorMessage, isSwarmError } from '@skep/kernel';
 import type { HistoryEntry } from '@skep/model';
 

@@ -1,4 +1,5 @@
-import { UsageHistory, type ControlPlaneStatus } from '@skep/controlplane';
+import type { ControlPlaneStatus } from '@skep/controlplane';
+import { UsageHistory } from '@skep/controlplane/usage-history';
 import { expect, test, vi } from 'vitest';
 
 import type { Statement } from './sql.ts';

@@ -2,13 +2,8 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 
 import { Inject, Injectable } from '@nestjs/common';
 
-import {
-  USAGE_FIGURES,
-  UsageSteps,
-  type ControlPlane,
-  type UsageHistory,
-  type UsageKind,
-} from '@skep/controlplane';
+import type { ControlPlane } from '@skep/controlplane';
+import { USAGE_FIGURES, type UsageKind, UsageHistory, UsageSteps } from '@skep/controlplane/usage-history';
 
 import { CONTROL_PLANE, DATABASE } from '../tokens.ts';
 import type { Database } from './database.ts';

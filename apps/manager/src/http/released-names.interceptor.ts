@@ -6,6 +6,7 @@ import {
   type NestInterceptor,
 } from '@nestjs/common';
 import { supports } from '@skep/model';
+import type { ReadTx } from '@skep/store';
 import type { Request } from 'express';
 import { catchError, map, throwError, type Observable } from 'rxjs';
 
@@ -18,7 +19,7 @@ import {
   type Endpoint,
   type Operation,
 } from '@skep/contract';
-import type { ControlPlane, ReadTx } from '@skep/controlplane';
+import type { ControlPlane } from '@skep/controlplane';
 import { SwarmError, isDeepEqual, isSwarmError } from '@skep/kernel';
 
 import { operationOf } from '../common/endpoint.decorator.ts';

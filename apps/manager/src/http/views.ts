@@ -1,21 +1,21 @@
 import { X509Certificate, createHash } from 'node:crypto';
 
-import type {
-  ClusterView,
-  ConfigDataView,
-  ConfigView,
-  EventView,
-  MeView,
-  SecretView,
-  ServiceView,
-  StackRow,
-  StackView,
-  TaskCounts,
-  TokenView,
-  UserView,
+import {
+  BASE_PERMISSIONS,
+  permissionsOf,
+  type ClusterView,
+  type ConfigDataView,
+  type ConfigView,
+  type EventView,
+  type MeView,
+  type SecretView,
+  type ServiceView,
+  type StackRow,
+  type StackView,
+  type TaskCounts,
+  type TokenView,
+  type UserView,
 } from '@skep/contract';
-import { BASE_PERMISSIONS, permissionsOf } from '@skep/contract';
-import { STACK_LABEL, type ReadTx } from '@skep/controlplane';
 import { defined } from '@skep/kernel';
 import type {
   ApiToken,
@@ -29,7 +29,9 @@ import type {
   Task,
   User,
 } from '@skep/model';
+import { STACK_LABEL } from '@skep/orchestrator';
 import { mayComplete, slotsOf, taskFacts, type NodeLookup, type Slot } from '@skep/reasons';
+import type { ReadTx } from '@skep/store';
 
 import type { Principal } from '../auth/principal.ts';
 import { toGitSummary } from '../git/git-view.ts';

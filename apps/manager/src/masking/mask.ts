@@ -1,8 +1,8 @@
 import { isDeepStrictEqual } from 'node:util';
 
 import { MASKED_VALUE, roleHolds } from '@skep/contract';
-import type { ReadTx } from '@skep/controlplane';
 import { FILE_DIGEST_LABEL, type Role } from '@skep/model';
+import type { ReadTx } from '@skep/store';
 
 type Fields = Readonly<Record<string, unknown>>;
 

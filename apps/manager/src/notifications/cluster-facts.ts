@@ -1,4 +1,6 @@
-import { missingBackupParts, type ReadTx, type UsageView } from '@skep/controlplane';
+import type { UsageView } from '@skep/controlplane';
+import { missingBackupParts } from '@skep/orchestrator';
+import type { ReadTx } from '@skep/store';
 
 import { summaryOf } from '../http/explain/why.ts';
 import { certificateEnd } from '../http/views.ts';

@@ -1,7 +1,8 @@
 import { Inject, Injectable, type OnApplicationBootstrap, type OnApplicationShutdown } from '@nestjs/common';
+import { setNotified } from '@skep/orchestrator';
 import type { Logger } from 'pino';
 
-import { setNotified, type ControlPlane, type EventDraft } from '@skep/controlplane';
+import type { ControlPlane, EventDraft } from '@skep/controlplane';
 import { SwarmError, errorMessage, type Clock } from '@skep/kernel';
 import type { NotificationChannel, Notified } from '@skep/model';
 

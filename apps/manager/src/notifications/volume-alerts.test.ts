@@ -1,6 +1,7 @@
+import type { ReadTx } from '@skep/store';
 import { expect, test } from 'vitest';
 
-import type { ControlPlane, ReadTx } from '@skep/controlplane';
+import type { ControlPlane } from '@skep/controlplane';
 import type { EventRecord, Service } from '@skep/model';
 import { summarise, type TaskFacts } from '@skep/reasons';
 

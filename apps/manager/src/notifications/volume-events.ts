@@ -1,6 +1,7 @@
-import type { ControlPlane, ReadTx } from '@skep/controlplane';
+import type { ControlPlane } from '@skep/controlplane';
 import type { EventRecord } from '@skep/model';
 import { stackOf } from '@skep/reasons';
+import type { ReadTx } from '@skep/store';
 
 import { NEWS_MS, type VolumeIncident } from './conditions.ts';
 

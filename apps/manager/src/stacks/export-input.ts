@@ -1,6 +1,7 @@
 import type { ExportInput } from '@skep/compose';
-import { formerNameOf, objectsOfStack, type ReadTx } from '@skep/controlplane';
 import { SwarmError } from '@skep/kernel';
+import { formerNameOf, objectsOfStack } from '@skep/orchestrator';
+import type { ReadTx } from '@skep/store';
 
 import { withNetworkNames } from './readable-spec.ts';
 

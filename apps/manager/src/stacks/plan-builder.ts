@@ -1,9 +1,10 @@
 import { createHash } from 'node:crypto';
 
 import type { FieldChange, FieldProblem, Plan, PlanAction } from '@skep/contract';
-import { NodeSet, VolumeIndex, forecastTasks, type StackChange, type WriteTx } from '@skep/controlplane';
 import { defined } from '@skep/kernel';
 import type { Config, Network, Secret, Service, ServiceSpec } from '@skep/model';
+import { NodeSet, VolumeIndex, forecastTasks, type StackChange } from '@skep/orchestrator';
+import type { WriteTx } from '@skep/store';
 
 import { fieldChanges } from '../common/diff.ts';
 import { readableSpec } from './readable-spec.ts';

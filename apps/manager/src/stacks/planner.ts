@@ -2,8 +2,9 @@ import { Inject, Injectable } from '@nestjs/common';
 
 import type { StackSpecs } from '@skep/compose';
 import type { FieldProblem } from '@skep/contract';
-import type { ControlPlane, WriteTx } from '@skep/controlplane';
+import type { ControlPlane } from '@skep/controlplane';
 import { defined, isSwarmError, type SwarmError } from '@skep/kernel';
+import type { WriteTx } from '@skep/store';
 
 import { hostRemarks, type HostRemarks } from '../auth/host-rights.ts';
 import { LEADER_WAIT_MS } from '../common/leader-door.ts';

@@ -1,6 +1,5 @@
 import { createHash } from 'node:crypto';
 
-import { formerNameOf, type ReadTx } from '@skep/controlplane';
 import {
   FILE_DIGEST_LABEL,
   canonicalSpec,
@@ -8,6 +7,8 @@ import {
   type SecretReference,
   type ServiceSpec,
 } from '@skep/model';
+import { formerNameOf } from '@skep/orchestrator';
+import type { ReadTx } from '@skep/store';
 
 /** A service's spec with the names of its networks in place of their ids. */
 export function withNetworkNames(tx: ReadTx, spec: ServiceSpec): ServiceSpec {

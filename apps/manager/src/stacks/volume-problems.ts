@@ -1,7 +1,8 @@
 import type { FieldProblem } from '@skep/contract';
-import { VolumeIndex, volumeWarnings, type ReadTx } from '@skep/controlplane';
 import { SwarmError } from '@skep/kernel';
 import type { Service } from '@skep/model';
+import { VolumeIndex, volumeWarnings } from '@skep/orchestrator';
+import type { ReadTx } from '@skep/store';
 
 /** A service before and after a change. `after` is absent for a removal. */
 export interface ServiceUpdate {

@@ -1,8 +1,9 @@
 import { Inject, UseFilters } from '@nestjs/common';
 import { WebSocketGateway } from '@nestjs/websockets';
 import { SOCKETS } from '@skep/contract';
-import { resolveTask, type ControlPlane } from '@skep/controlplane';
+import type { ControlPlane } from '@skep/controlplane';
 import { SwarmError, defined, type Clock } from '@skep/kernel';
+import { resolveTask } from '@skep/orchestrator';
 
 import { CLOCK, CONTROL_PLANE } from '../tokens.ts';
 import { FrameFilter, type Connection, type SocketOptions } from './connection.ts';

@@ -1,14 +1,10 @@
 import { Inject, Injectable } from '@nestjs/common';
 import type { LogsSelect } from '@skep/contract';
-import {
-  resolveService,
-  resolveTask,
-  type ControlPlane,
-  type ReadTx,
-  type StreamRequest,
-} from '@skep/controlplane';
+import type { ControlPlane, StreamRequest } from '@skep/controlplane';
 import { SwarmError } from '@skep/kernel';
 import { isTerminalState, type Service, type Task } from '@skep/model';
+import { resolveService, resolveTask } from '@skep/orchestrator';
+import type { ReadTx } from '@skep/store';
 
 import { findNode, nodeName } from '../common/lookup.ts';
 import { servicesOfStack } from '../http/views.ts';

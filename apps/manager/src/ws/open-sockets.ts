@@ -1,7 +1,8 @@
 import { Inject, Injectable, type OnApplicationShutdown } from '@nestjs/common';
 import { SOCKET_CLOSE, type Access } from '@skep/contract';
-import type { ControlPlane, Kind, Subscription } from '@skep/controlplane';
+import type { ControlPlane } from '@skep/controlplane';
 import { SwarmError, type Clock } from '@skep/kernel';
+import type { Kind, Subscription } from '@skep/store';
 import type { Logger } from 'pino';
 import type { WebSocket } from 'ws';
 

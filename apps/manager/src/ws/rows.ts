@@ -6,7 +6,7 @@ import {
   type StreamTopic,
   type TaskRow,
 } from '@skep/contract';
-import type { Kind, ObjectOf, StoreEvent } from '@skep/controlplane';
+import type { Kind, ObjectOf, StoreEvent } from '@skep/store';
 
 import { toClusterView, toConfigView, toSecretView, toStackRow } from '../http/views.ts';
 

@@ -1,5 +1,5 @@
 import type { ExecClientFrame } from '@skep/contract';
-import { type ControlPlane, type StreamRequest } from '@skep/controlplane';
+import type { ControlPlane, StreamRequest } from '@skep/controlplane';
 import { SwarmError, defined } from '@skep/kernel';
 import { supports } from '@skep/model';
 

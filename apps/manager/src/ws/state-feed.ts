@@ -1,7 +1,8 @@
 import { Inject, Injectable, type OnApplicationShutdown } from '@nestjs/common';
 import type { StreamOp, StreamTopic } from '@skep/contract';
-import type { ControlPlane, Subscription } from '@skep/controlplane';
+import type { ControlPlane } from '@skep/controlplane';
 import type { Clock } from '@skep/kernel';
+import type { Subscription } from '@skep/store';
 
 import { CLOCK, CONTROL_PLANE } from '../tokens.ts';
 import { KIND_OF_TOPIC, toOp, toRow } from './rows.ts';

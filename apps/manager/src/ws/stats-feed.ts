@@ -1,10 +1,6 @@
 import type { StatsRow, StreamClientFrame, StreamServerFrame } from '@skep/contract';
-import {
-  resolveService,
-  type ControlPlane,
-  type StreamChannel,
-  type StreamRequest,
-} from '@skep/controlplane';
+import type { ControlPlane, StreamChannel, StreamRequest } from '@skep/controlplane';
+import { resolveService } from '@skep/orchestrator';
 
 import { findNode } from '../common/lookup.ts';
 import { toSwarmError } from '../common/problem.filter.ts';

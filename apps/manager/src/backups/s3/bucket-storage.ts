@@ -3,7 +3,7 @@ import { request as httpsRequest } from 'node:https';
 import { isIP } from 'node:net';
 import { setTimeout as delay } from 'node:timers/promises';
 
-import type { BackupStorage } from '@skep/controlplane';
+import type { BackupStorage } from '@skep/controlplane/backups';
 import { SwarmError, defined, errorMessage } from '@skep/kernel';
 import type { BackupBucket } from '@skep/model';
 

@@ -1,17 +1,11 @@
 import { Controller, Inject } from '@nestjs/common';
 
 import type { BackupScheduleView, RequestOf, ResponseOf } from '@skep/contract';
-import {
-  assertVolumesKnown,
-  nextBackupTime,
-  removeBackupPlan,
-  setBackupPlan,
-  theBackupPlan,
-  type ControlPlane,
-  type UpdateContext,
-} from '@skep/controlplane';
+import { assertVolumesKnown, type ControlPlane, type UpdateContext } from '@skep/controlplane';
+import { theBackupPlan } from '@skep/controlplane/backups';
 import { defined, type Clock } from '@skep/kernel';
 import { backupPlaceTitle, type BackupPlan, type BackupRecord } from '@skep/model';
+import { nextBackupTime, removeBackupPlan, setBackupPlan } from '@skep/orchestrator';
 
 import { AuditNotes } from '../../common/audit-notes.ts';
 import { From, Handles, Input } from '../../common/endpoint.decorator.ts';

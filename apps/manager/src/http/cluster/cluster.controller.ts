@@ -1,9 +1,10 @@
 import { Controller, Inject } from '@nestjs/common';
 
 import type { ClusterView, JoinTokensView, RaftView, RequestOf, ResponseOf } from '@skep/contract';
-import { settleUnlockKey, theCluster, updateCluster, type ControlPlane } from '@skep/controlplane';
+import { settleUnlockKey, type ControlPlane } from '@skep/controlplane';
 import { type RandomBytes, mergePatch } from '@skep/kernel';
 import { Cluster, ClusterSpec } from '@skep/model';
+import { theCluster, updateCluster } from '@skep/orchestrator';
 
 import { AuditNotes } from '../../common/audit-notes.ts';
 import { summarize, fieldChanges } from '../../common/diff.ts';

@@ -6,9 +6,9 @@ import {
   type ControlPlane,
   type ControlPlaneStatus,
   type ManagerInfo,
-  type ReadTx,
 } from '@skep/controlplane';
 import { defined } from '@skep/kernel';
+import type { ReadTx } from '@skep/store';
 
 import { LeaderDoor } from '../../common/leader-door.ts';
 import { nodeName } from '../../common/lookup.ts';

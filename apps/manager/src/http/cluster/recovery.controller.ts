@@ -3,8 +3,9 @@ import { createHash } from 'node:crypto';
 import { Controller, Inject } from '@nestjs/common';
 
 import type { BackupView, RequestOf, UnlockKeyView } from '@skep/contract';
-import { replaceUnlockKey, theCluster, type ControlPlane } from '@skep/controlplane';
+import { replaceUnlockKey, type ControlPlane } from '@skep/controlplane';
 import type { Clock, RandomBytes } from '@skep/kernel';
+import { theCluster } from '@skep/orchestrator';
 
 import { AuditNotes } from '../../common/audit-notes.ts';
 import { From, Handles, Input } from '../../common/endpoint.decorator.ts';

@@ -1,16 +1,10 @@
 import { Controller, Inject } from '@nestjs/common';
 
 import { roleHolds, type ExplainView, type RequestOf } from '@skep/contract';
-import {
-  fitsOf,
-  hasLocalData,
-  resolveService,
-  resolveTask,
-  type ControlPlane,
-  type ReadTx,
-} from '@skep/controlplane';
+import type { ControlPlane } from '@skep/controlplane';
 import { defined, type Clock } from '@skep/kernel';
 import { placeOf, type Task } from '@skep/model';
+import { fitsOf, hasLocalData, resolveService, resolveTask } from '@skep/orchestrator';
 import {
   dataPathFindings,
   exitMeaning,
@@ -22,6 +16,7 @@ import {
   type NodeFit,
   type Reader,
 } from '@skep/reasons';
+import type { ReadTx } from '@skep/store';
 
 import { From, Handles, Input } from '../../common/endpoint.decorator.ts';
 import { nodeName, taskName } from '../../common/lookup.ts';

@@ -1,5 +1,4 @@
 import type { WhyView } from '@skep/contract';
-import type { ReadTx } from '@skep/controlplane';
 import type { Node, Service, Task } from '@skep/model';
 import {
   say,
@@ -12,6 +11,7 @@ import {
   type Reader,
   type ServiceSummary,
 } from '@skep/reasons';
+import type { ReadTx } from '@skep/store';
 
 /** Who reads, and when. */
 export interface Reading {

@@ -1,8 +1,9 @@
 import { Controller, Inject } from '@nestjs/common';
 
 import type { RequestOf, ResponseOf } from '@skep/contract';
-import type { HostQuestion, StreamItem } from '@skep/controlplane';
+import type { StreamItem } from '@skep/controlplane';
 import { SwarmError, defined } from '@skep/kernel';
+import type { HostQuestion } from '@skep/wire';
 
 import { From, Handles, Input } from '../../common/endpoint.decorator.ts';
 import { isAny, toPage } from '../../common/list.ts';

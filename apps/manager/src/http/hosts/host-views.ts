@@ -1,7 +1,8 @@
 import type { ContainerView, HostUserView, ImageView, VolumeView } from '@skep/contract';
-import type { HostContainer, HostImage, HostUser, HostVolume, ReadTx } from '@skep/controlplane';
 import { defined } from '@skep/kernel';
 import { imagesOf } from '@skep/model';
+import type { ReadTx } from '@skep/store';
+import type { HostContainer, HostImage, HostUser, HostVolume } from '@skep/wire';
 
 import { askedNames, namesOf } from './image-names.ts';
 import { ambiguousTags } from './known-images.ts';

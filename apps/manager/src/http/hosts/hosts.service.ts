@@ -1,16 +1,12 @@
 import { Inject, Injectable } from '@nestjs/common';
 
 import type { MissingNode } from '@skep/contract';
-import {
-  HostClient,
-  loginsFor,
-  type ControlPlane,
-  type HostAnswer,
-  type HostQuestion,
-  type ReadTx,
-} from '@skep/controlplane';
+import { HostClient, type ControlPlane } from '@skep/controlplane';
 import { errorMessage, isSwarmError } from '@skep/kernel';
 import { supports, type Node, type RegistryCredentials } from '@skep/model';
+import { loginsFor } from '@skep/orchestrator';
+import type { ReadTx } from '@skep/store';
+import type { HostAnswer, HostQuestion } from '@skep/wire';
 
 import { coded, detailFields, partsOf, type AuditDetail } from '../../common/audit-detail.ts';
 import { AuditNotes, type AuditNote } from '../../common/audit-notes.ts';

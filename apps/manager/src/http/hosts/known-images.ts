@@ -1,5 +1,5 @@
-import type { HostImage } from '@skep/controlplane';
 import { SwarmError } from '@skep/kernel';
+import type { HostImage } from '@skep/wire';
 
 import type { NodePlace } from './hosts.service.ts';
 import { askedNames, namesOf, shownName } from './image-names.ts';

@@ -1,5 +1,8 @@
-import { VolumeIndex, neededImages, type HostImage, type ReadTx } from '@skep/controlplane';
+import { neededImages } from '@skep/controlplane';
 import { imagesOf, volumeIdOf } from '@skep/model';
+import { VolumeIndex } from '@skep/orchestrator';
+import type { ReadTx } from '@skep/store';
+import type { HostImage } from '@skep/wire';
 
 import { unpackTexts } from '../../stacks/stack-copy.ts';
 import { askedNames, namesOf } from './image-names.ts';

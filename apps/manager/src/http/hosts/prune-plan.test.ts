@@ -1,6 +1,5 @@
+import type { HostContainer, HostImage, HostVolume } from '@skep/wire';
 import { expect, test } from 'vitest';
-
-import type { HostContainer, HostImage, HostVolume } from '@skep/controlplane';
 
 import { namesOf, shownName } from './image-names.ts';
 import { planPruneOf, type PruneWish } from './prune-plan.ts';

@@ -1,5 +1,5 @@
 import type { PruneItem } from '@skep/contract';
-import type { HostContainer, HostImage, HostUser, HostVolume } from '@skep/controlplane';
+import type { HostContainer, HostImage, HostUser, HostVolume } from '@skep/wire';
 
 import { askedNames, namesOf } from './image-names.ts';
 import type { NodePlace } from './hosts.service.ts';

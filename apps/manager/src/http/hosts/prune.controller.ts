@@ -1,8 +1,8 @@
 import { Controller, Inject } from '@nestjs/common';
 
 import type { Permission, PruneItem, RequestOf, ResponseOf } from '@skep/contract';
-import type { HostAnswer, HostQuestion } from '@skep/controlplane';
 import { SwarmError, toErrorRecord } from '@skep/kernel';
+import type { HostAnswer, HostQuestion } from '@skep/wire';
 
 import { coded } from '../../common/audit-detail.ts';
 import { assertAccess, deployerRightsIn } from '../../auth/standing.ts';

@@ -2,10 +2,11 @@ import { posix } from 'node:path';
 import type { Readable } from 'node:stream';
 
 import { Controller, Inject, Req, Res, StreamableFile } from '@nestjs/common';
+import { VolumeIndex, assertNotInTransfer, canTransfer } from '@skep/orchestrator';
+import type { HostStreamOpen } from '@skep/wire';
 import type { Request, Response } from 'express';
 
 import type { RequestOf, ResponseOf } from '@skep/contract';
-import { VolumeIndex, assertNotInTransfer, canTransfer, type HostStreamOpen } from '@skep/controlplane';
 import { SwarmError } from '@skep/kernel';
 
 import { From, Handles, Input } from '../../common/endpoint.decorator.ts';

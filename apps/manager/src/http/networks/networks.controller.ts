@@ -1,7 +1,8 @@
 import { Controller, Inject } from '@nestjs/common';
 
 import type { NetworkView, RequestOf, ResponseOf } from '@skep/contract';
-import { createNetwork, removeNetwork, resolveNetwork, type ControlPlane } from '@skep/controlplane';
+import type { ControlPlane } from '@skep/controlplane';
+import { createNetwork, removeNetwork, resolveNetwork } from '@skep/orchestrator';
 
 import { From, Handles, Input } from '../../common/endpoint.decorator.ts';
 import { Ids } from '../../common/ids.ts';

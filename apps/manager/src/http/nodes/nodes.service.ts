@@ -1,16 +1,12 @@
 import { Inject, Injectable } from '@nestjs/common';
 
 import { roleHolds, type NodeView, type RequestOf, type ResponseOf } from '@skep/contract';
-import {
-  assertVersion,
-  updateNode,
-  type ControlPlane,
-  type ReadTx,
-  type UpdateContext,
-} from '@skep/controlplane';
+import type { ControlPlane, UpdateContext } from '@skep/controlplane';
 import { SwarmError, mergePatch } from '@skep/kernel';
 import { NodeSpec, type Node, type NodeRole } from '@skep/model';
+import { assertVersion, updateNode } from '@skep/orchestrator';
 import { nodeTrouble, type Reader } from '@skep/reasons';
+import type { ReadTx } from '@skep/store';
 
 import { coded, type AuditDetail } from '../../common/audit-detail.ts';
 import { hasLabel, isAny, toPage } from '../../common/list.ts';

@@ -1,14 +1,10 @@
 import { Controller, Inject } from '@nestjs/common';
 
 import type { NotificationChannelView, RequestOf, ResponseOf } from '@skep/contract';
-import {
-  removeNotificationChannel,
-  setNotificationChannel,
-  theCluster,
-  type ControlPlane,
-} from '@skep/controlplane';
+import type { ControlPlane } from '@skep/controlplane';
 import { defined, type Clock, type RandomBytes } from '@skep/kernel';
 import type { NotificationChannel } from '@skep/model';
+import { removeNotificationChannel, setNotificationChannel, theCluster } from '@skep/orchestrator';
 
 import { AuditNotes } from '../../common/audit-notes.ts';
 import { From, Handles, Input } from '../../common/endpoint.decorator.ts';

@@ -3,8 +3,9 @@ import { createHash, timingSafeEqual } from 'node:crypto';
 import { Inject, Injectable } from '@nestjs/common';
 
 import type { RequestOf, ResponseOf } from '@skep/contract';
-import { resolveSecret, type ControlPlane } from '@skep/controlplane';
+import type { ControlPlane } from '@skep/controlplane';
 import { SwarmError, type Clock } from '@skep/kernel';
+import { resolveSecret } from '@skep/orchestrator';
 
 import { coded, detailFields } from '../../common/audit-detail.ts';
 import { AuditNotes } from '../../common/audit-notes.ts';

@@ -1,6 +1,9 @@
 import { Inject, Injectable } from '@nestjs/common';
 
 import type { ConfigDataView, RequestOf, ResponseOf, SecretView } from '@skep/contract';
+import type { ControlPlane } from '@skep/controlplane';
+import { defined } from '@skep/kernel';
+import type { Config, Secret } from '@skep/model';
 import {
   createConfig,
   createSecret,
@@ -10,10 +13,7 @@ import {
   resolveSecret,
   updateConfig,
   updateSecret,
-  type ControlPlane,
-} from '@skep/controlplane';
-import { defined } from '@skep/kernel';
-import type { Config, Secret } from '@skep/model';
+} from '@skep/orchestrator';
 
 import { coded } from '../../common/audit-detail.ts';
 import { Ids } from '../../common/ids.ts';

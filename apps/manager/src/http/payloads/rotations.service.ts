@@ -1,15 +1,15 @@
 import { Inject, Injectable } from '@nestjs/common';
 
 import type { RequestOf, ResponseOf } from '@skep/contract';
+import type { ControlPlane } from '@skep/controlplane';
+import { defined } from '@skep/kernel';
 import {
   resolveConfig,
   resolveSecret,
   rotatePayload,
   servicesBehind,
-  type ControlPlane,
   type RotatedPayload,
-} from '@skep/controlplane';
-import { defined } from '@skep/kernel';
+} from '@skep/orchestrator';
 
 import { coded } from '../../common/audit-detail.ts';
 import { assertAccess } from '../../auth/standing.ts';

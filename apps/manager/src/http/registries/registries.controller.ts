@@ -1,9 +1,10 @@
 import { Controller, Inject } from '@nestjs/common';
 
 import type { RegistryLoginView, RequestOf, ResponseOf } from '@skep/contract';
-import { removeLogin, setLogin, type ControlPlane } from '@skep/controlplane';
+import type { ControlPlane } from '@skep/controlplane';
 import { defined } from '@skep/kernel';
 import type { Login } from '@skep/model';
+import { removeLogin, setLogin } from '@skep/orchestrator';
 
 import { From, Handles, Input } from '../../common/endpoint.decorator.ts';
 import { Ids } from '../../common/ids.ts';

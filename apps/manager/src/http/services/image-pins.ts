@@ -1,9 +1,10 @@
 import { Inject, Injectable } from '@nestjs/common';
 
 import type { FieldProblem } from '@skep/contract';
-import type { ControlPlane, ReadTx } from '@skep/controlplane';
+import type { ControlPlane } from '@skep/controlplane';
 import type { Clock } from '@skep/kernel';
 import type { ServiceSpec } from '@skep/model';
+import type { ReadTx } from '@skep/store';
 
 import {
   addedRegistries,

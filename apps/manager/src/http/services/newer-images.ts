@@ -1,9 +1,10 @@
 import { Inject, Injectable } from '@nestjs/common';
 
 import type { RequestOf, ResponseOf } from '@skep/contract';
-import { resolveService, type ReadTx } from '@skep/controlplane';
 import { SwarmError } from '@skep/kernel';
 import type { Service, Task } from '@skep/model';
+import { resolveService } from '@skep/orchestrator';
+import type { ReadTx } from '@skep/store';
 
 import { coded } from '../../common/audit-detail.ts';
 import type { Caller } from '../../common/request-context.ts';

@@ -1,8 +1,8 @@
 import { Inject, Injectable } from '@nestjs/common';
 
-import type { ReadTx } from '@skep/controlplane';
 import { isDeepEqual } from '@skep/kernel';
 import type { Service, ServiceSpec } from '@skep/model';
+import type { ReadTx } from '@skep/store';
 
 import { HostsService } from '../hosts/hosts.service.ts';
 import { digestOf, tagOf } from './image-tag.ts';

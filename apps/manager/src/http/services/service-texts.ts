@@ -4,8 +4,9 @@ import { Inject, Injectable } from '@nestjs/common';
 
 import { stackOfOne } from '@skep/compose';
 import type { FieldProblem, RequestOf, ResponseOf } from '@skep/contract';
-import { resolveService, type ControlPlane } from '@skep/controlplane';
+import type { ControlPlane } from '@skep/controlplane';
 import { ServiceSpec } from '@skep/model';
+import { resolveService } from '@skep/orchestrator';
 
 import type { Caller } from '../../common/request-context.ts';
 import { validateValue } from '../../common/validate.ts';

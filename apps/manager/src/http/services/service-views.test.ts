@@ -1,7 +1,6 @@
+import { Store, type ReadTx, type WriteTx } from '@skep/store';
 import { expect, test, vi } from 'vitest';
 
-import { Store } from '@skep/store';
-import type { ReadTx, WriteTx } from '@skep/controlplane';
 import { LANGUAGES } from '@skep/reasons/languages';
 import type { Task } from '@skep/model';
 

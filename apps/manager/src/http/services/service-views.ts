@@ -1,7 +1,7 @@
 import type { ServiceView } from '@skep/contract';
-import type { ReadTx } from '@skep/controlplane';
 import type { Node, Service, Task } from '@skep/model';
 import { serviceTrouble, summarise, taskFacts, type NodeLookup, type Reader } from '@skep/reasons';
+import type { ReadTx } from '@skep/store';
 
 import { withWhy } from '../explain/why.ts';
 import { countIn } from '../views.ts';

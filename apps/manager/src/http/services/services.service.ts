@@ -1,6 +1,9 @@
 import { Inject, Injectable, type StreamableFile } from '@nestjs/common';
 
 import type { RequestOf, ResponseOf, ServiceView } from '@skep/contract';
+import type { ControlPlane } from '@skep/controlplane';
+import { defined, isDeepEqual, type Clock, mergePatch } from '@skep/kernel';
+import { ServiceSpec, type RegistryCredentials, type Service } from '@skep/model';
 import {
   createService,
   giveServiceLogin,
@@ -12,12 +15,9 @@ import {
   rollbackService,
   scaleService,
   updateService,
-  type ControlPlane,
-  type WriteTx,
-} from '@skep/controlplane';
-import { defined, isDeepEqual, type Clock, mergePatch } from '@skep/kernel';
-import { ServiceSpec, type RegistryCredentials, type Service } from '@skep/model';
+} from '@skep/orchestrator';
 import type { Reader } from '@skep/reasons';
+import type { WriteTx } from '@skep/store';
 
 import { coded, partsOf, type AuditDetail } from '../../common/audit-detail.ts';
 import { fieldChanges, summarize } from '../../common/diff.ts';

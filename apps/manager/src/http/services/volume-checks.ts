@@ -1,7 +1,8 @@
 import { setTimeout as delay } from 'node:timers/promises';
 
-import { VolumeIndex, canTransfer, isFailoverEnabled, type ReadTx } from '@skep/controlplane';
 import { DISPOSABLE_LABEL, isLabelSet, volumeClaimsOf, type ServiceSpec } from '@skep/model';
+import { VolumeIndex, canTransfer, isFailoverEnabled } from '@skep/orchestrator';
+import type { ReadTx } from '@skep/store';
 
 import { volumeProblems, type ServiceUpdate, type VolumeProblems } from '../../stacks/volume-problems.ts';
 import type { HostsService } from '../hosts/hosts.service.ts';

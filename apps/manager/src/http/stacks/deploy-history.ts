@@ -1,7 +1,9 @@
 import type { PlanAction } from '@skep/contract';
-import { objectsOfStack, type EventDraft, type WriteTx } from '@skep/controlplane';
+import type { EventDraft } from '@skep/controlplane';
 import { defined } from '@skep/kernel';
 import type { AuditDetailPart, Stack } from '@skep/model';
+import { objectsOfStack } from '@skep/orchestrator';
+import type { WriteTx } from '@skep/store';
 
 import { coded, type AuditDetail } from '../../common/audit-detail.ts';
 import type { Caller } from '../../common/request-context.ts';

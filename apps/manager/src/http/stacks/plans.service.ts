@@ -1,15 +1,10 @@
 import { Inject, Injectable } from '@nestjs/common';
 
 import type { FieldProblem, Plan, PlanAction, PlanRequest } from '@skep/contract';
-import {
-  createService,
-  resolveService,
-  scaleService,
-  updateService,
-  type ControlPlane,
-  type WriteTx,
-} from '@skep/controlplane';
+import type { ControlPlane } from '@skep/controlplane';
 import type { Service } from '@skep/model';
+import { createService, resolveService, scaleService, updateService } from '@skep/orchestrator';
+import type { WriteTx } from '@skep/store';
 
 import { assertAccess } from '../../auth/standing.ts';
 import { Ids } from '../../common/ids.ts';

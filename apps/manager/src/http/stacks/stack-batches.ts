@@ -1,7 +1,8 @@
 import { Inject, Injectable } from '@nestjs/common';
 
-import { ENTRY_BYTES_MAX, type DeployStackInput, type StackChange, type WriteTx } from '@skep/controlplane';
 import { SwarmError, isSwarmError } from '@skep/kernel';
+import type { DeployStackInput, StackChange } from '@skep/orchestrator';
+import { type WriteTx, ENTRY_BYTES_MAX } from '@skep/store';
 
 import { withinHostRights } from '../../auth/host-rights.ts';
 import { coded, type AuditDetail } from '../../common/audit-detail.ts';

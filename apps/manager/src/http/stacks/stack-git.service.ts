@@ -1,9 +1,10 @@
 import { Inject, Injectable } from '@nestjs/common';
 
 import type { Plan, RequestOf, ResponseOf, StackGitDeployed, StackGitView } from '@skep/contract';
-import { changeStackGit, followedGit, type ControlPlane } from '@skep/controlplane';
+import type { ControlPlane } from '@skep/controlplane';
 import { SwarmError, defined, type Clock, type RandomBytes } from '@skep/kernel';
 import type { StackGit } from '@skep/model';
+import { changeStackGit, followedGit } from '@skep/orchestrator';
 
 import type { Caller } from '../../common/request-context.ts';
 import { Writer } from '../../common/writer.ts';

@@ -2,25 +2,24 @@ import { Inject, Injectable } from '@nestjs/common';
 
 import { listNames, type StackSpecs } from '@skep/compose';
 import type { FieldProblem, Plan, PlanAction, RequestOf, ResponseOf, StackView } from '@skep/contract';
+import type { ControlPlane, UpdateResult } from '@skep/controlplane';
+import { SwarmError, defined, isSwarmError } from '@skep/kernel';
+import type { ConfigSpec, Service, Stack, StackGit } from '@skep/model';
 import {
   STACK_LABEL,
   deployStack,
   deployStackBatch,
   formerNameOf,
   objectsOfStack,
+  type DeployStackInput,
+  type StackPayload,
   removeStack,
   removeStackBatch,
   resolveStack,
   strangeHostAddresses,
-  type ControlPlane,
-  type DeployStackInput,
   type StackChange,
-  type StackPayload,
-  type UpdateResult,
-  type WriteTx,
-} from '@skep/controlplane';
-import { SwarmError, defined, isSwarmError } from '@skep/kernel';
-import type { ConfigSpec, Service, Stack, StackGit } from '@skep/model';
+} from '@skep/orchestrator';
+import type { WriteTx } from '@skep/store';
 
 import { assertStanding } from '../../auth/standing.ts';
 import { Ids } from '../../common/ids.ts';

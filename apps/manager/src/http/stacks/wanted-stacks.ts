@@ -7,15 +7,11 @@ import {
   type RequestOf,
   type StackSourceView,
 } from '@skep/contract';
-import {
-  formerNameOf,
-  objectsOfStack,
-  resolveStack,
-  type ControlPlane,
-  type ReadTx,
-} from '@skep/controlplane';
+import type { ControlPlane } from '@skep/controlplane';
 import { SwarmError, defined, isSwarmError } from '@skep/kernel';
 import type { StackCopy } from '@skep/model';
+import { formerNameOf, objectsOfStack, resolveStack } from '@skep/orchestrator';
+import type { ReadTx } from '@skep/store';
 
 import { HistoryReader } from '../../history/history-reader.ts';
 import type { ComposeReading, ComposeText, KeptPayloads } from '../../stacks/compose.port.ts';

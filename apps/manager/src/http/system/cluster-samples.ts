@@ -1,5 +1,6 @@
-import { isGoodBackup, missingBackupParts, type Kind, type ReadTx } from '@skep/controlplane';
 import { NodeAvailability, NodeRole, NodeState, TaskState, UpdateState, type Node } from '@skep/model';
+import { isGoodBackup, missingBackupParts } from '@skep/orchestrator';
+import type { Kind, ReadTx } from '@skep/store';
 
 import { nodeName } from '../../common/lookup.ts';
 import { countTasks, expectedTasks } from '../views.ts';

@@ -1,4 +1,5 @@
-import type { ControlPlane, StoreEvent, Subscription } from '@skep/controlplane';
+import type { ControlPlane } from '@skep/controlplane';
+import type { StoreEvent, Subscription } from '@skep/store';
 
 /** Why a task failed or was refused by its node, as the nodes say it. What else comes, of newer ones, is `other`. */
 export const FAILURE_REASONS = [

@@ -1,16 +1,12 @@
 import { Controller, Inject, type StreamableFile } from '@nestjs/common';
 
 import type { RequestOf, ResponseOf, TaskView } from '@skep/contract';
-import {
-  isTaskCurrent,
-  resolveService,
-  resolveTask,
-  type ControlPlane,
-  type ReadTx,
-} from '@skep/controlplane';
+import type { ControlPlane } from '@skep/controlplane';
 import { isSwarmError, type Clock } from '@skep/kernel';
 import type { Task } from '@skep/model';
+import { isTaskCurrent, resolveService, resolveTask } from '@skep/orchestrator';
 import { taskFacts, taskTrouble, type Reader } from '@skep/reasons';
+import type { ReadTx } from '@skep/store';
 
 import { Handles, Input } from '../../common/endpoint.decorator.ts';
 import { hasLabel, isAny, toPage, type ListFacts } from '../../common/list.ts';

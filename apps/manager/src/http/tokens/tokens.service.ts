@@ -1,15 +1,11 @@
 import { Inject, Injectable } from '@nestjs/common';
 
 import { ROLE_PERMISSIONS, roleHolds, type RequestOf, type ResponseOf } from '@skep/contract';
-import {
-  createApiToken,
-  removeApiToken,
-  resolveApiToken,
-  type ControlPlane,
-  type ReadTx,
-} from '@skep/controlplane';
+import type { ControlPlane } from '@skep/controlplane';
 import { SwarmError, defined, type RandomBytes } from '@skep/kernel';
 import type { ApiToken } from '@skep/model';
+import { createApiToken, removeApiToken, resolveApiToken } from '@skep/orchestrator';
+import type { ReadTx } from '@skep/store';
 
 import { coded } from '../../common/audit-detail.ts';
 import { newCredential } from '../../auth/credential.ts';

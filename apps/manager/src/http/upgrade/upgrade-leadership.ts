@@ -1,6 +1,7 @@
 import { Inject, Injectable, type OnApplicationBootstrap, type OnApplicationShutdown } from '@nestjs/common';
-import { isUnknownToLeader, type ControlPlane } from '@skep/controlplane';
+import type { ControlPlane } from '@skep/controlplane';
 import { errorMessage } from '@skep/kernel';
+import { isUnknownToLeader } from '@skep/orchestrator';
 import type { Logger } from 'pino';
 
 import { localPrincipal } from '../../auth/principal.ts';

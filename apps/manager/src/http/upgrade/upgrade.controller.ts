@@ -1,6 +1,9 @@
 import { Controller, Inject } from '@nestjs/common';
 
 import type { RequestOf, ResponseOf, UpgradeView } from '@skep/contract';
+import type { ControlPlane } from '@skep/controlplane';
+import { SwarmError, defined } from '@skep/kernel';
+import type { Upgrade, UpgradePackage } from '@skep/model';
 import {
   beginUpgrade,
   cancelUpgrade,
@@ -8,12 +11,8 @@ import {
   planOf,
   resumeUpgrade,
   theUpgrade,
-  type ControlPlane,
-  type ReadTx,
-  type WriteTx,
-} from '@skep/controlplane';
-import { SwarmError, defined } from '@skep/kernel';
-import type { Upgrade, UpgradePackage } from '@skep/model';
+} from '@skep/orchestrator';
+import type { ReadTx, WriteTx } from '@skep/store';
 
 import { From, Handles, Input } from '../../common/endpoint.decorator.ts';
 import { Ids } from '../../common/ids.ts';

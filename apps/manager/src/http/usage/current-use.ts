@@ -1,7 +1,8 @@
 import { CONTAINER_USE_NAMES, type NodeUsage, type ServiceUsage, type TaskUsage } from '@skep/contract';
-import type { Measured, ReadTx, UsageView } from '@skep/controlplane';
+import type { Measured, UsageView } from '@skep/controlplane';
 import { defined } from '@skep/kernel';
 import type { Node, Service, Task } from '@skep/model';
+import type { ReadTx } from '@skep/store';
 
 import { nodeName, taskName } from '../../common/lookup.ts';
 

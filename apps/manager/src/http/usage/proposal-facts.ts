@@ -1,4 +1,4 @@
-import type { ReadTx } from '@skep/controlplane';
+import type { ReadTx } from '@skep/store';
 
 import type { ProposalFacts } from './usage-proposal.ts';
 

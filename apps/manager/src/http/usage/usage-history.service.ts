@@ -1,7 +1,8 @@
 import { Inject, Injectable } from '@nestjs/common';
 
 import { USAGE_HISTORY_MAX_MS, type RequestOf, type UsageHistoryView } from '@skep/contract';
-import { USAGE_FIGURES, type ControlPlane, type UsageFigure, type UsageSteps } from '@skep/controlplane';
+import type { ControlPlane } from '@skep/controlplane';
+import { USAGE_FIGURES, type UsageFigure, UsageSteps } from '@skep/controlplane/usage-history';
 import { SwarmError, defined, errorMessage, type Clock } from '@skep/kernel';
 import type { Logger } from 'pino';
 

@@ -1,7 +1,8 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 
 import { Inject, Injectable, type OnApplicationBootstrap, type OnApplicationShutdown } from '@nestjs/common';
-import type { ControlPlane, UsageChanges, UsageHistory } from '@skep/controlplane';
+import type { ControlPlane } from '@skep/controlplane';
+import { UsageHistory, type UsageChanges } from '@skep/controlplane/usage-history';
 import { SwarmError, decodeCbor, encodeCbor, errorMessage, type Clock } from '@skep/kernel';
 import type { Logger } from 'pino';
 

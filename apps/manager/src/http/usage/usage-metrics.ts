@@ -1,5 +1,6 @@
-import type { ReadTx, UsageView } from '@skep/controlplane';
+import type { UsageView } from '@skep/controlplane';
 import { defined } from '@skep/kernel';
+import type { ReadTx } from '@skep/store';
 
 import { nodeName, taskName } from '../../common/lookup.ts';
 import { firstByName } from '../system/cluster-samples.ts';

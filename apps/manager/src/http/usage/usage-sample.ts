@@ -1,12 +1,12 @@
+import type { UsageView } from '@skep/controlplane';
 import {
   USAGE_FIGURES,
-  type ReadTx,
   type UsageFigure,
-  type UsageHistory,
   type UsageKind,
-  type UsageView,
-} from '@skep/controlplane';
+  UsageHistory,
+} from '@skep/controlplane/usage-history';
 import type { Node } from '@skep/model';
+import type { ReadTx } from '@skep/store';
 
 import { isRunning, useOfNode } from './current-use.ts';
 

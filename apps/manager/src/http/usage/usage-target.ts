@@ -1,7 +1,8 @@
 import type { RequestOf, UsageHistoryView } from '@skep/contract';
-import { resolveService, resolveTask, type ReadTx } from '@skep/controlplane';
 import { defined } from '@skep/kernel';
 import type { Node, Task } from '@skep/model';
+import { resolveService, resolveTask } from '@skep/orchestrator';
+import type { ReadTx } from '@skep/store';
 
 import { findNode, nodeName, taskName } from '../../common/lookup.ts';
 import { isRunning } from './current-use.ts';

@@ -1,5 +1,7 @@
 import type { RequestOf, UsageTrend, UsageTrendsView } from '@skep/contract';
-import { resolveService, type ReadTx, type UsageHistory, type UsageKind } from '@skep/controlplane';
+import { type UsageKind, UsageHistory } from '@skep/controlplane/usage-history';
+import { resolveService } from '@skep/orchestrator';
+import type { ReadTx } from '@skep/store';
 
 import { nodeName, taskName } from '../../common/lookup.ts';
 import { isRunning } from './current-use.ts';

@@ -1,8 +1,9 @@
 import { Controller, Get, Inject, Post, Query, Req, Res } from '@nestjs/common';
+import type { ReadTx } from '@skep/store';
 import type { Request, Response } from 'express';
 
 import type { RequestOf, ResponseOf } from '@skep/contract';
-import type { ControlPlane, ReadTx } from '@skep/controlplane';
+import type { ControlPlane } from '@skep/controlplane';
 import { SwarmError, type Clock } from '@skep/kernel';
 import type { Task } from '@skep/model';
 

@@ -1,18 +1,11 @@
 import { Inject, Injectable } from '@nestjs/common';
 
 import type { RequestOf, ResponseOf, UserView } from '@skep/contract';
-import {
-  createUser,
-  endSessions,
-  isEnded,
-  removeUser,
-  resolveUser,
-  updateUser,
-  type ControlPlane,
-  type ReadTx,
-} from '@skep/controlplane';
+import type { ControlPlane } from '@skep/controlplane';
 import { SwarmError, defined, type Clock, type RandomBytes } from '@skep/kernel';
 import { isLoginToken, type ApiToken, type User } from '@skep/model';
+import { createUser, endSessions, isEnded, removeUser, resolveUser, updateUser } from '@skep/orchestrator';
+import type { ReadTx } from '@skep/store';
 
 import { coded } from '../../common/audit-detail.ts';
 import { PasswordHasher } from '../../auth/password.ts';

@@ -1,17 +1,17 @@
 import { Controller, Inject } from '@nestjs/common';
 import type { RequestOf, ResponseOf } from '@skep/contract';
+import type { ControlPlane } from '@skep/controlplane';
+import { defined } from '@skep/kernel';
+import type { Volume } from '@skep/model';
 import {
   VolumeIndex,
   copiesOnNode,
   forgetVolume,
   isFailoverEnabled,
-  resolveService,
   useVolume,
-  type ControlPlane,
-  type ReadTx,
-} from '@skep/controlplane';
-import { defined } from '@skep/kernel';
-import type { Volume } from '@skep/model';
+  resolveService,
+} from '@skep/orchestrator';
+import type { ReadTx } from '@skep/store';
 
 import { coded } from '../../common/audit-detail.ts';
 import { From, Handles, Input } from '../../common/endpoint.decorator.ts';

@@ -2,15 +2,11 @@ import { setTimeout as delay } from 'node:timers/promises';
 
 import { Controller, Inject } from '@nestjs/common';
 import type { RequestOf, ResponseOf, VolumeTransferView } from '@skep/contract';
-import {
-  endRecovery,
-  recoverVolumes,
-  restoreVolume,
-  type ControlPlane,
-  type WriteTx,
-} from '@skep/controlplane';
+import type { ControlPlane } from '@skep/controlplane';
 import { ERROR_CODES, SwarmError } from '@skep/kernel';
 import { isTransferActive, type VolumeTransfer } from '@skep/model';
+import { endRecovery, recoverVolumes, restoreVolume } from '@skep/orchestrator';
+import type { WriteTx } from '@skep/store';
 
 import { From, Handles, Input } from '../../common/endpoint.decorator.ts';
 import { Ids } from '../../common/ids.ts';

@@ -1,14 +1,14 @@
 import { Controller, Inject } from '@nestjs/common';
 import type { RequestOf, ResponseOf, VolumeTransferView } from '@skep/contract';
+import type { ControlPlane } from '@skep/controlplane';
+import type { VolumeTransfer } from '@skep/model';
 import {
   VolumeIndex,
   cancelTransfer,
   moveNodeVolumes,
   moveVolume,
   resolveTransfer,
-  type ControlPlane,
-} from '@skep/controlplane';
-import type { VolumeTransfer } from '@skep/model';
+} from '@skep/orchestrator';
 
 import { assertAccess } from '../../auth/standing.ts';
 import { From, Handles, Input } from '../../common/endpoint.decorator.ts';

@@ -1,4 +1,6 @@
 import type { SkippedVolume, VolumePlacementView, VolumeTransferView } from '@skep/contract';
+import { defined } from '@skep/kernel';
+import { isDataDirectory, type Volume, type VolumeTransfer } from '@skep/model';
 import {
   VolumeIndex,
   copyNodeState,
@@ -6,11 +8,9 @@ import {
   overlappingTransfer,
   repinWarnings,
   servicesOfTransfer,
-  type ReadTx,
   type StartedTransfers,
-} from '@skep/controlplane';
-import { defined } from '@skep/kernel';
-import { isDataDirectory, type Volume, type VolumeTransfer } from '@skep/model';
+} from '@skep/orchestrator';
+import type { ReadTx } from '@skep/store';
 
 type LastBackup = NonNullable<VolumePlacementView['lastBackup']>;
 

@@ -1,0 +1,3 @@
+export type { BackupStorage } from './backup-storage.ts';
+export { theBackupPlan } from './backup-jobs.ts';
+export { ClusterBackups } from './cluster-backups.ts';

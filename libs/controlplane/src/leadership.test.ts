@@ -1,0 +1,74 @@
+import { expect, test } from 'vitest';
+
+import { Leadership, type LeaderDuty } from './leadership.ts';
+
+function setUp() {
+  const calls: string[] = [];
+  const duty = (name: string): LeaderDuty => ({
+    start: () => void calls.push(`start ${name}`),
+    stop: () => void calls.push(`stop ${name}`),
+  });
+  const leadership = new Leadership([duty('a'), duty('b')]);
+  const elect = (term: number) => {
+    leadership.observe({ isElected: true, term });
+    leadership.applied(term);
+  };
+  return { leadership, duty, elect, taken: () => calls.splice(0) };
+}
+
+test('duties start once an entry of the current term is applied, and stop in reverse order', () => {
+  const { leadership, taken } = setUp();
+  leadership.applied(1);
+  leadership.observe({ isElected: true, term: 2 });
+  expect(taken()).toEqual([]);
+  leadership.applied(2);
+  expect(taken()).toEqual(['start a', 'start b']);
+  leadership.observe({ isElected: false, term: 3 });
+  expect(taken()).toEqual(['stop b', 'stop a']);
+});
+
+test('duties restart when the leadership is lost and regained between two observations', () => {
+  const { elect, taken } = setUp();
+  elect(1);
+  taken();
+  elect(3);
+  expect(taken()).toEqual(['stop b', 'stop a', 'start a', 'start b']);
+});
+
+test('a follower duty never overlaps with the leader duties', () => {
+  const { leadership, duty, elect, taken } = setUp();
+  leadership.add(duty('follower'), 'follower');
+  elect(1);
+  leadership.observe({ isElected: false, term: 2 });
+  expect(taken()).toEqual([
+    'start follower',
+    'stop follower',
+    'start a',
+    'start b',
+    'stop b',
+    'stop a',
+    'start follower',
+  ]);
+});
+
+test('a duty added on the leader starts at once, and stays stopped after its removal', () => {
+  const { leadership, duty, elect, taken } = setUp();
+  elect(1);
+  taken();
+  const remove = leadership.add(duty('late'));
+  remove();
+  remove();
+  expect(taken()).toEqual(['start late', 'stop late']);
+  elect(2);
+  expect(taken()).not.toContain('start late');
+});
+
+test('a stopped manager starts no duty when it wins an election', () => {
+  const { leadership, duty, elect, taken } = setUp();
+  leadership.add(duty('follower'), 'follower');
+  taken();
+  leadership.stop();
+  elect(1);
+  expect(taken()).toEqual(['stop follower']);
+  expect(leadership.isLeading).toBe(false);
+});

@@ -1,0 +1,1 @@
+export { PackageShelf, type PackageState } from './package-shelf.ts';

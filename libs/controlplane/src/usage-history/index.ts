@@ -1,0 +1,3 @@
+export { USAGE_FIGURES, type UsageFigure, type UsageKind } from './shapes.ts';
+export { UsageHistory, type UsageChanges } from './usage-history.ts';
+export { UsageSteps } from './usage-steps.ts';
