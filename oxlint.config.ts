@@ -38,7 +38,7 @@ const textMatching: readonly Syntax[] = [
 const textParsers = [
   'agent/src/engine/container/runtime-errors.ts',
   'apps/console/features/shell/crash.tsx',
-  'apps/manager/src/common/body.ts',
+  'apps/manager/src/request/body.ts',
 ];
 
 // Decisions are pure: no clock, randomness, timers, environment or I/O.

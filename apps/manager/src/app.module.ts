@@ -15,15 +15,15 @@ import { SetupService } from './auth/setup.service.ts';
 import { SignInThrottle } from './auth/sign-in-throttle.ts';
 import { StandingInterceptor } from './auth/standing.interceptor.ts';
 import { BackupHost } from './backups/backup-host.ts';
-import { AuditNotes } from './common/audit-notes.ts';
-import { FailureAudit } from './common/failure-audit.ts';
-import { Ids } from './common/ids.ts';
-import { LeaderDoor } from './common/leader-door.ts';
-import { LeaderInterceptor } from './common/leader.interceptor.ts';
-import { LongListInterceptor } from './common/long-list.interceptor.ts';
-import { ProblemFilter } from './common/problem.filter.ts';
-import { Writer } from './common/writer.ts';
-import type { ManagerConfig } from './config.ts';
+import { AuditNotes } from './audit/audit-notes.ts';
+import { FailureAudit } from './audit/failure-audit.ts';
+import { Ids } from './core/ids.ts';
+import { LeaderDoor } from './core/leader-gate.ts';
+import { LeaderInterceptor } from './forwarding/leader.interceptor.ts';
+import { LongListInterceptor } from './request/long-list.interceptor.ts';
+import { ProblemFilter } from './request/problem.filter.ts';
+import { Writer } from './audit/writer.ts';
+import type { ManagerConfig } from './core/config.ts';
 import type { Database } from './history/database.ts';
 import { GitDeployer } from './git/git-deployer.ts';
 import { GitReader } from './git/git-reader.ts';
@@ -101,7 +101,7 @@ import {
   PROJECTOR,
   RANDOM_BYTES,
   USAGE_HISTORY,
-} from './tokens.ts';
+} from './core/tokens.ts';
 import { ContainerExecGateway } from './ws/container-exec.gateway.ts';
 import { ContainerLogsGateway } from './ws/container-logs.gateway.ts';
 import { ExecAuditor } from './ws/exec-auditor.ts';

@@ -19,16 +19,16 @@ import express, { type NextFunction, type Request, type Response } from 'express
 
 import { AppModule, type AppParts } from './app.module.ts';
 import { Authenticator } from './auth/authenticator.ts';
-import { deployerRightsIn } from './auth/standing.ts';
-import { jsonBody } from './common/body.ts';
-import { endpointOf } from './common/endpoint-match.ts';
-import { httpSafety } from './common/http-safety.ts';
-import { NestLogger } from './common/logger.ts';
-import { sendProblem } from './common/problem.filter.ts';
-import { contextOf, openContext, type Door } from './common/request-context.ts';
-import { BUILD, listenAddress } from './config.ts';
+import { deployerRightsIn } from './access/standing.ts';
+import { jsonBody } from './request/body.ts';
+import { endpointOf } from './request/endpoint-match.ts';
+import { httpSafety } from './request/http-safety.ts';
+import { NestLogger } from './core/logger.ts';
+import { sendProblem } from './request/problem.filter.ts';
+import { contextOf, openContext, type Door } from './request/request-context.ts';
+import { BUILD, listenAddress } from './core/config.ts';
 import { ConsoleFiles } from './console-files.ts';
-import { answerForwarded } from './forwarded.ts';
+import { answerForwarded } from './forwarding/forwarded.ts';
 import { MetricsService } from './http/system/metrics.service.ts';
 import { OldStacks } from './stacks/old-stacks.ts';
 import { OpenSockets } from './ws/open-sockets.ts';

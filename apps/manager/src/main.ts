@@ -13,9 +13,9 @@ import {
 import { INVARIANT_EXIT_CODE, defined, errorMessage, type Clock } from '@skep/kernel';
 import type { Logger } from 'pino';
 
-import { trustHostCertificates } from './common/host-certificates.ts';
-import { createLogger } from './common/logger.ts';
-import { apiUrl, listenAddress, readConfig, type ManagerConfig } from './config.ts';
+import { trustHostCertificates } from './core/host-certificates.ts';
+import { createLogger } from './core/logger.ts';
+import { apiUrl, listenAddress, readConfig, type ManagerConfig } from './core/config.ts';
 import { Edge } from './edge.ts';
 import { Database } from './history/database.ts';
 import { historyEncryptionOf } from './history/encryption-policy.ts';

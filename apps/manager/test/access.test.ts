@@ -6,7 +6,7 @@ import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { ENDPOINTS, ROLE_PERMISSIONS, type Endpoint } from '@skep/contract';
 import { Role } from '@skep/model';
 
-import { sha256Of } from '../src/auth/credential.ts';
+import { sha256Of } from '../src/access/credential.ts';
 import { FakeCluster } from './fake-cluster.ts';
 import { TestEdge } from './test-edge.ts';
 

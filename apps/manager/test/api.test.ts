@@ -12,7 +12,7 @@ import {
 import { defined, isSwarmError } from '@skep/kernel';
 
 import { CONTROLLERS } from '../src/app.module.ts';
-import { OPERATION_KEY } from '../src/common/endpoint.decorator.ts';
+import { OPERATION_KEY } from '../src/request/endpoint.decorator.ts';
 import { FakeCluster } from './fake-cluster.ts';
 import { TestEdge } from './test-edge.ts';
 

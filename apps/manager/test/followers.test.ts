@@ -4,7 +4,7 @@ import { BASE_PERMISSIONS, CLIENT_VERSION_HEADER, PERMISSIONS } from '@skep/cont
 import { SwarmError } from '@skep/kernel';
 import type { Node } from '@skep/model';
 
-import { answerForwarded } from '../src/forwarded.ts';
+import { answerForwarded } from '../src/forwarding/forwarded.ts';
 import { FakeCluster } from './fake-cluster.ts';
 import { TestEdge } from './test-edge.ts';
 

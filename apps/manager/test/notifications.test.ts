@@ -14,9 +14,9 @@ import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } fr
 
 import type { CallInput, Client } from '@skep/contract';
 
-import { Ids } from '../src/common/ids.ts';
-import { readerFor } from '../src/common/reads.ts';
-import { readConfig } from '../src/config.ts';
+import { Ids } from '../src/core/ids.ts';
+import { readerFor } from '../src/core/reads.ts';
+import { readConfig } from '../src/core/config.ts';
 import { channelOf } from '../src/notifications/channel-input.ts';
 import { testMessage } from '../src/notifications/message.ts';
 import { NotificationDuty } from '../src/notifications/notification-duty.ts';

@@ -1,7 +1,7 @@
 import { until } from '@skep/kernel/testing';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 
-import { formatPrincipal } from '../src/auth/principal.ts';
+import { formatPrincipal } from '../src/access/principal.ts';
 import { FakeCluster, type FakeManager } from './fake-cluster.ts';
 import { TestEdge } from './test-edge.ts';
 

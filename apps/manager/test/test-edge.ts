@@ -15,7 +15,7 @@ import WebSocket from 'ws';
 import { createClient, type Client, type HttpResponse, type Problem } from '@skep/contract';
 import { SwarmError, defined } from '@skep/kernel';
 
-import { readConfig, type ManagerConfig } from '../src/config.ts';
+import { readConfig, type ManagerConfig } from '../src/core/config.ts';
 import { Edge } from '../src/edge.ts';
 import { Database } from '../src/history/database.ts';
 import { historyEncryptionOf } from '../src/history/encryption-policy.ts';

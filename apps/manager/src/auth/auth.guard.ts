@@ -4,14 +4,14 @@ import type { Request } from 'express';
 import { ENDPOINTS, type Endpoint, type Operation } from '@skep/contract';
 import type { ControlPlane } from '@skep/controlplane';
 
-import { operationOf } from '../common/endpoint.decorator.ts';
-import { FailureAudit } from '../common/failure-audit.ts';
-import { contextOf } from '../common/request-context.ts';
-import { CONTROL_PLANE } from '../tokens.ts';
+import { operationOf } from '../request/endpoint.decorator.ts';
+import { FailureAudit } from '../audit/failure-audit.ts';
+import { contextOf } from '../request/request-context.ts';
+import { CONTROL_PLANE } from '../core/tokens.ts';
 import { Authenticator, assertSameOrigin } from './authenticator.ts';
-import type { Principal } from './principal.ts';
+import type { Principal } from '../access/principal.ts';
 import { SessionKeeper } from './session-keeper.ts';
-import { assertAccess, deployerRightsIn } from './standing.ts';
+import { assertAccess, deployerRightsIn } from '../access/standing.ts';
 
 /** Reads whose refusal is on record as that of a change is. */
 const SENSITIVE_READS: ReadonlySet<Operation> = new Set([

@@ -7,11 +7,11 @@ import { SwarmError, defined, type Clock } from '@skep/kernel';
 import { Actor } from '@skep/model';
 import type { ReadTx } from '@skep/store';
 
-import { contextOf, type RequestContext } from '../common/request-context.ts';
-import type { ManagerConfig } from '../config.ts';
-import { CLOCK, CONFIG, CONTROL_PLANE } from '../tokens.ts';
+import { contextOf, type RequestContext } from '../request/request-context.ts';
+import type { ManagerConfig } from '../core/config.ts';
+import { CLOCK, CONFIG, CONTROL_PLANE } from '../core/tokens.ts';
 import { readCookie, sessionCookieName } from './cookies.ts';
-import { sha256Of } from './credential.ts';
+import { sha256Of } from '../access/credential.ts';
 import {
   NO_PRINCIPAL,
   PRINCIPAL_HEADER,
@@ -19,8 +19,8 @@ import {
   localPrincipal,
   parsePrincipal,
   type Principal,
-} from './principal.ts';
-import { assertStanding } from './standing.ts';
+} from '../access/principal.ts';
+import { assertStanding } from '../access/standing.ts';
 
 /** Finds out who sends a request: the local socket, a session cookie, an API token. */
 @Injectable()

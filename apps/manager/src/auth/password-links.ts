@@ -7,13 +7,13 @@ import type { User } from '@skep/model';
 import { setPasswordLink, updateUser } from '@skep/orchestrator';
 import type { ReadTx } from '@skep/store';
 
-import { coded, detailFields } from '../common/audit-detail.ts';
-import { LEADER_WAIT_MS } from '../common/leader-door.ts';
-import type { Caller, RequestContext } from '../common/request-context.ts';
-import { Writer } from '../common/writer.ts';
-import { apiUrl, type ManagerConfig } from '../config.ts';
-import { CLOCK, CONFIG, CONTROL_PLANE, RANDOM_BYTES } from '../tokens.ts';
-import { isSameDigest, newCredential, sha256Of } from './credential.ts';
+import { coded, detailFields } from '../audit/audit-detail.ts';
+import { LEADER_WAIT_MS } from '../core/leader-gate.ts';
+import type { Caller, RequestContext } from '../request/request-context.ts';
+import { Writer } from '../audit/writer.ts';
+import { apiUrl, type ManagerConfig } from '../core/config.ts';
+import { CLOCK, CONFIG, CONTROL_PLANE, RANDOM_BYTES } from '../core/tokens.ts';
+import { isSameDigest, newCredential, sha256Of } from '../access/credential.ts';
 import { PasswordHasher } from './password.ts';
 import { SignInThrottle } from './sign-in-throttle.ts';
 

@@ -4,9 +4,9 @@ import type { Logger } from 'pino';
 import { API_PREFIX } from '@skep/contract';
 import { errorMessage } from '@skep/kernel';
 
-import { LeaderDoor } from '../common/leader-door.ts';
-import { FROM_HEADER, type RequestContext } from '../common/request-context.ts';
-import { LOGGER } from '../tokens.ts';
+import { LeaderDoor } from '../core/leader-gate.ts';
+import { FROM_HEADER, type RequestContext } from '../request/request-context.ts';
+import { LOGGER } from '../core/tokens.ts';
 import { SessionService } from './session.service.ts';
 
 /** Moves the end of a session that is in use, in the background; a failure costs nothing, the next request tries again. */

@@ -5,15 +5,15 @@ import { SwarmError, defined, type Clock, type RandomBytes } from '@skep/kernel'
 import type { User } from '@skep/model';
 import { createSession, extendSession, removeEndedAccess, removeSession } from '@skep/orchestrator';
 
-import { FailureAudit } from '../common/failure-audit.ts';
-import { Ids } from '../common/ids.ts';
-import type { RequestContext } from '../common/request-context.ts';
-import { LEADER_WAIT_MS } from '../common/leader-door.ts';
-import { CLOCK, CONTROL_PLANE, RANDOM_BYTES } from '../tokens.ts';
-import { newCredential } from './credential.ts';
+import { FailureAudit } from '../audit/failure-audit.ts';
+import { Ids } from '../core/ids.ts';
+import type { RequestContext } from '../request/request-context.ts';
+import { LEADER_WAIT_MS } from '../core/leader-gate.ts';
+import { CLOCK, CONTROL_PLANE, RANDOM_BYTES } from '../core/tokens.ts';
+import { newCredential } from '../access/credential.ts';
 import { PasswordHasher } from './password.ts';
 import { SignInThrottle } from './sign-in-throttle.ts';
-import type { Principal } from './principal.ts';
+import type { Principal } from '../access/principal.ts';
 
 /** A session ends 12 hours after its last use, and after 7 days in any case. */
 export const SESSION_SLIDING_MS = 12 * 3_600_000;

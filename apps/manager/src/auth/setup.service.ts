@@ -6,13 +6,13 @@ import type { Cluster, User } from '@skep/model';
 import type { SetupTokenView } from '@skep/contract';
 import { createUser, setSetupLink, theCluster } from '@skep/orchestrator';
 
-import { Ids } from '../common/ids.ts';
-import { LEADER_WAIT_MS } from '../common/leader-door.ts';
-import type { Caller, RequestContext } from '../common/request-context.ts';
-import { toUpdateContext } from '../common/writer.ts';
-import { apiUrl, type ManagerConfig } from '../config.ts';
-import { CLOCK, CONFIG, CONTROL_PLANE, RANDOM_BYTES } from '../tokens.ts';
-import { isSameDigest, newCredential, sha256Of } from './credential.ts';
+import { Ids } from '../core/ids.ts';
+import { LEADER_WAIT_MS } from '../core/leader-gate.ts';
+import type { Caller, RequestContext } from '../request/request-context.ts';
+import { toUpdateContext } from '../audit/writer.ts';
+import { apiUrl, type ManagerConfig } from '../core/config.ts';
+import { CLOCK, CONFIG, CONTROL_PLANE, RANDOM_BYTES } from '../core/tokens.ts';
+import { isSameDigest, newCredential, sha256Of } from '../access/credential.ts';
 import { PasswordHasher } from './password.ts';
 import { SignInThrottle } from './sign-in-throttle.ts';
 

@@ -2,7 +2,7 @@ import { Inject, Injectable } from '@nestjs/common';
 
 import { SwarmError, formatPrefix, parseIp, prefixOf, type Clock } from '@skep/kernel';
 
-import { CLOCK } from '../tokens.ts';
+import { CLOCK } from '../core/tokens.ts';
 
 /** Attempts that cost nothing, and the longest wait after more; the wait begins at a second and doubles. */
 interface Limit {

@@ -12,10 +12,10 @@ import { ENDPOINTS, type Endpoint } from '@skep/contract';
 import type { ControlPlane } from '@skep/controlplane';
 import type { Clock } from '@skep/kernel';
 
-import { operationOf } from '../common/endpoint.decorator.ts';
-import { contextOf } from '../common/request-context.ts';
-import { CLOCK, CONTROL_PLANE } from '../tokens.ts';
-import { assertAccess, assertStanding } from './standing.ts';
+import { operationOf } from '../request/endpoint.decorator.ts';
+import { contextOf } from '../request/request-context.ts';
+import { CLOCK, CONTROL_PLANE } from '../core/tokens.ts';
+import { assertAccess, assertStanding } from '../access/standing.ts';
 
 /**
  * The last thing before a handler, on whichever manager runs it: may the caller do this now? A request waits for its

@@ -21,7 +21,7 @@ import { BackupPlace, type BackupBucket } from '@skep/model';
 import { TinyS3 } from '../../test/tiny-s3.ts';
 import { openStorage } from './open-storage.ts';
 import { bucketUrl } from './s3/bucket-storage.ts';
-import { isMetadataAddress } from '../common/metadata-address.ts';
+import { isMetadataAddress } from '../core/metadata-address.ts';
 
 const WRITER = {
   nodeId: 'n1',

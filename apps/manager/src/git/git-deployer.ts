@@ -7,12 +7,12 @@ import type { GitCommit, StackGit } from '@skep/model';
 import { changeStackGit } from '@skep/orchestrator';
 import type { Logger } from 'pino';
 
-import type { Caller } from '../common/request-context.ts';
-import { within } from '../common/within.ts';
+import type { Caller } from '../request/request-context.ts';
+import { within } from '../core/within.ts';
 import { FOLLOWS_GIT, StacksService } from '../http/stacks/stacks.service.ts';
 import { WantedStacks } from '../http/stacks/wanted-stacks.ts';
 import type { ComposeReading, ComposeText } from '../stacks/compose.port.ts';
-import { CLOCK, CONTROL_PLANE, LOGGER } from '../tokens.ts';
+import { CLOCK, CONTROL_PLANE, LOGGER } from '../core/tokens.ts';
 import { callerFor } from './git-owner.ts';
 import { GitReader, type GitPlace, type GitReading } from './git-reader.ts';
 import { NO_LOOKS, type LookMemory } from './look-time.ts';

@@ -5,9 +5,9 @@ import type { ControlPlane } from '@skep/controlplane';
 import { errorMessage, type Clock } from '@skep/kernel';
 import type { StackGit } from '@skep/model';
 
-import { Ids } from '../common/ids.ts';
-import type { ManagerConfig } from '../config.ts';
-import { CLOCK, CONFIG, CONTROL_PLANE, LOGGER } from '../tokens.ts';
+import { Ids } from '../core/ids.ts';
+import type { ManagerConfig } from '../core/config.ts';
+import { CLOCK, CONFIG, CONTROL_PLANE, LOGGER } from '../core/tokens.ts';
 import { GitDeployer } from './git-deployer.ts';
 import { callerFor } from './git-owner.ts';
 import { nextLookMs } from './look-time.ts';

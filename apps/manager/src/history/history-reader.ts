@@ -5,8 +5,8 @@ import type { ControlPlane } from '@skep/controlplane';
 import { SwarmError, defined } from '@skep/kernel';
 import { Actor, EventRecord, ServiceSpec, type AuditDetailPart, type AuditRecord } from '@skep/model';
 
-import { CONTROL_PLANE, DATABASE } from '../tokens.ts';
-import { historyId } from '../http/views.ts';
+import { CONTROL_PLANE, DATABASE } from '../core/tokens.ts';
+import { historyId } from '../views/views.ts';
 import type { Database } from './database.ts';
 import { historyCipherOf } from './encryption-policy.ts';
 import type { Prisma } from './generated/client.ts';

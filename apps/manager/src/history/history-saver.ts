@@ -4,7 +4,7 @@ import type { ControlPlane } from '@skep/controlplane';
 import { errorMessage, type Clock } from '@skep/kernel';
 import type { SavedHistory } from '@skep/model';
 
-import { CLOCK, CONTROL_PLANE, DATABASE } from '../tokens.ts';
+import { CLOCK, CONTROL_PLANE, DATABASE } from '../core/tokens.ts';
 import type { Database } from './database.ts';
 import { historyCipherOf } from './encryption-policy.ts';
 import { copyHistory } from './history-copy.ts';

@@ -1,7 +1,7 @@
 import type { EventView, RequestOf, ResponseOf } from '@skep/contract';
 import type { HistoryEntry } from '@skep/model';
 
-import { toEventView } from '../http/views.ts';
+import { toEventView } from '../views/views.ts';
 import { nextOf, parseCursor, type Place } from './history-place.ts';
 
 export type EventQuery = Omit<RequestOf<'listEvents'>['query'], 'mine'>;

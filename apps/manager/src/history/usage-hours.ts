@@ -5,7 +5,7 @@ import { Inject, Injectable } from '@nestjs/common';
 import type { ControlPlane } from '@skep/controlplane';
 import { USAGE_FIGURES, type UsageKind, UsageHistory, UsageSteps } from '@skep/controlplane/usage-history';
 
-import { CONTROL_PLANE, DATABASE } from '../tokens.ts';
+import { CONTROL_PLANE, DATABASE } from '../core/tokens.ts';
 import type { Database } from './database.ts';
 import { json, sql, type Statement } from './sql.ts';
 

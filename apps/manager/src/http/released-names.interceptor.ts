@@ -22,8 +22,8 @@ import {
 import type { ControlPlane } from '@skep/controlplane';
 import { SwarmError, isDeepEqual, isSwarmError } from '@skep/kernel';
 
-import { operationOf } from '../common/endpoint.decorator.ts';
-import { CONTROL_PLANE } from '../tokens.ts';
+import { operationOf } from '../request/endpoint.decorator.ts';
+import { CONTROL_PLANE } from '../core/tokens.ts';
 import { toScheduleSettings } from './cluster/backup-views.ts';
 import { toChannelSettings } from './notifications/channel-view.ts';
 

@@ -2,7 +2,7 @@ import type { RequestOf } from '@skep/contract';
 import { SwarmError, defined, hostOf, type RandomBytes } from '@skep/kernel';
 import type { Cluster, MailPlace, NotificationChannel } from '@skep/model';
 
-import { isMetadataAddress } from '../common/metadata-address.ts';
+import { isMetadataAddress } from '../core/metadata-address.ts';
 import { openKeys, sealKeys, type ChannelKeys } from './sealed-keys.ts';
 
 type Body = RequestOf<'putNotificationChannel'>['body'];

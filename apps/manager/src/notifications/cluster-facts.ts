@@ -2,8 +2,8 @@ import type { UsageView } from '@skep/controlplane';
 import { missingBackupParts } from '@skep/orchestrator';
 import type { ReadTx } from '@skep/store';
 
-import { summaryOf } from '../http/explain/why.ts';
-import { certificateEnd } from '../http/views.ts';
+import { summaryOf } from '../views/why.ts';
+import { certificateEnd } from '../views/views.ts';
 import type { ClusterFacts } from './conditions.ts';
 import { incidentOf, type VolumeEvent } from './volume-events.ts';
 

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 
-import { readerFor } from '../common/reads.ts';
+import { readerFor } from '../core/reads.ts';
 import type { Notice } from './decide.ts';
 import { messageOf, wanted } from './message.ts';
 import { plainText, webhookBody } from './webhook-bodies.ts';

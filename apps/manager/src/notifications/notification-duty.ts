@@ -6,11 +6,11 @@ import type { ControlPlane, EventDraft } from '@skep/controlplane';
 import { SwarmError, errorMessage, type Clock } from '@skep/kernel';
 import type { NotificationChannel, Notified } from '@skep/model';
 
-import { AuditNotes } from '../common/audit-notes.ts';
-import { Ids } from '../common/ids.ts';
-import { readerFor } from '../common/reads.ts';
-import type { ManagerConfig } from '../config.ts';
-import { CLOCK, CONFIG, CONTROL_PLANE, LOGGER } from '../tokens.ts';
+import { AuditNotes } from '../audit/audit-notes.ts';
+import { Ids } from '../core/ids.ts';
+import { readerFor } from '../core/reads.ts';
+import type { ManagerConfig } from '../core/config.ts';
+import { CLOCK, CONFIG, CONTROL_PLANE, LOGGER } from '../core/tokens.ts';
 import { clusterFacts } from './cluster-facts.ts';
 import { situationOf } from './conditions.ts';
 import { decide, type Notice, type Watch } from './decide.ts';

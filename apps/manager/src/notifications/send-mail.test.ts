@@ -5,7 +5,7 @@ import { text } from 'node:stream/consumers';
 import { SMTPServer } from 'smtp-server';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 
-import { readerFor } from '../common/reads.ts';
+import { readerFor } from '../core/reads.ts';
 import { testMessage } from './message.ts';
 import { REACH } from './reach.ts';
 import { greetingName, sendMail } from './send-mail.ts';

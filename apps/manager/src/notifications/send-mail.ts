@@ -6,7 +6,7 @@ import { SwarmError, errorMessage, formatHostPort } from '@skep/kernel';
 import type { MailPlace } from '@skep/model';
 import { createTransport } from 'nodemailer';
 
-import { within } from '../common/within.ts';
+import { within } from '../core/within.ts';
 import type { Message } from './message.ts';
 import { addressOf, type Reach } from './reach.ts';
 import type { ChannelKeys } from './sealed-keys.ts';

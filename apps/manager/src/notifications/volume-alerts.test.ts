@@ -5,7 +5,7 @@ import type { ControlPlane } from '@skep/controlplane';
 import type { EventRecord, Service } from '@skep/model';
 import { summarise, type TaskFacts } from '@skep/reasons';
 
-import { readerFor } from '../common/reads.ts';
+import { readerFor } from '../core/reads.ts';
 import { NEWS_MS, situationOf, type ClusterFacts } from './conditions.ts';
 import { decide, type Memory } from './decide.ts';
 import { messageOf, type Message } from './message.ts';

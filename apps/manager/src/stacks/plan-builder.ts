@@ -6,7 +6,7 @@ import type { Config, Network, Secret, Service, ServiceSpec } from '@skep/model'
 import { NodeSet, VolumeIndex, forecastTasks, type StackChange } from '@skep/orchestrator';
 import type { WriteTx } from '@skep/store';
 
-import { fieldChanges } from '../common/diff.ts';
+import { fieldChanges } from '../audit/diff.ts';
 import { readableSpec } from './readable-spec.ts';
 
 /** An object of a stack before or after a change. */

@@ -11,10 +11,10 @@ import { SwarmError } from '@skep/kernel';
 import type { RawData, WebSocket } from 'ws';
 import type { z } from 'zod';
 
-import type { Principal } from '../auth/principal.ts';
-import { toSwarmError } from '../common/problem.filter.ts';
-import type { RequestContext } from '../common/request-context.ts';
-import { validateValue } from '../common/validate.ts';
+import type { Principal } from '../access/principal.ts';
+import { toSwarmError } from '../request/problem.filter.ts';
+import type { RequestContext } from '../request/request-context.ts';
+import { validateValue } from '../request/validate.ts';
 
 /** What a gateway says of its socket. The table of them is `SOCKETS` in the contract. */
 export interface SocketOptions {

@@ -5,7 +5,7 @@ import type { ControlPlane } from '@skep/controlplane';
 import { defined, type Clock } from '@skep/kernel';
 
 import { HostsService } from '../http/hosts/hosts.service.ts';
-import { CLOCK, CONTROL_PLANE } from '../tokens.ts';
+import { CLOCK, CONTROL_PLANE } from '../core/tokens.ts';
 import { FrameFilter, type Connection, type SocketOptions } from './connection.ts';
 import { whatRan } from './exec-auditor.ts';
 import type { OpenedExec } from './exec-session.ts';

@@ -4,7 +4,7 @@ import { SOCKETS } from '@skep/contract';
 import { SwarmError, type Clock } from '@skep/kernel';
 
 import { HostsService } from '../http/hosts/hosts.service.ts';
-import { CLOCK } from '../tokens.ts';
+import { CLOCK } from '../core/tokens.ts';
 import { FrameFilter, type Connection, type SocketOptions } from './connection.ts';
 import { containerLogs } from './container-logs.ts';
 import { LogReader, type Start } from './log-reader.ts';

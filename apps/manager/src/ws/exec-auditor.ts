@@ -3,11 +3,11 @@ import type { ControlPlane } from '@skep/controlplane';
 import { defined, errorMessage } from '@skep/kernel';
 import type { Logger } from 'pino';
 
-import { coded, detailFields, type AuditDetail } from '../common/audit-detail.ts';
-import { actorOf, type Principal } from '../auth/principal.ts';
-import { LeaderDoor } from '../common/leader-door.ts';
-import { FROM_HEADER, type RequestContext } from '../common/request-context.ts';
-import { CONTROL_PLANE, LOGGER } from '../tokens.ts';
+import { coded, detailFields, type AuditDetail } from '../audit/audit-detail.ts';
+import { actorOf, type Principal } from '../access/principal.ts';
+import { LeaderDoor } from '../core/leader-gate.ts';
+import { FROM_HEADER, type RequestContext } from '../request/request-context.ts';
+import { CONTROL_PLANE, LOGGER } from '../core/tokens.ts';
 
 /** Where followers send what is to be audited of an exec; reached over the local socket only. */
 export const EXEC_AUDIT_PATH = '/internal/v1/audit/exec';

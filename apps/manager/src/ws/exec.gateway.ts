@@ -5,7 +5,7 @@ import type { ControlPlane } from '@skep/controlplane';
 import { SwarmError, defined, type Clock } from '@skep/kernel';
 import { resolveTask } from '@skep/orchestrator';
 
-import { CLOCK, CONTROL_PLANE } from '../tokens.ts';
+import { CLOCK, CONTROL_PLANE } from '../core/tokens.ts';
 import { FrameFilter, type Connection, type SocketOptions } from './connection.ts';
 import { ExecAuditor } from './exec-auditor.ts';
 import type { OpenedExec } from './exec-session.ts';

@@ -3,7 +3,7 @@ import type { RequestOf, ResponseOf } from '@skep/contract';
 import type { ControlPlane, StreamChannel, StreamItem } from '@skep/controlplane';
 import { defined, errorMessage } from '@skep/kernel';
 
-import { CONTROL_PLANE } from '../tokens.ts';
+import { CONTROL_PLANE } from '../core/tokens.ts';
 import { LogSources, type LogSource, type LogTask } from './log-sources.ts';
 
 type Line = ResponseOf<'getLogs'>['lines'][number];

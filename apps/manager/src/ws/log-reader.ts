@@ -9,7 +9,7 @@ import type { ControlPlane, StreamChannel, StreamItem } from '@skep/controlplane
 import { SwarmError, defined, type Clock } from '@skep/kernel';
 import type { WebSocket } from 'ws';
 
-import { toSwarmError } from '../common/problem.filter.ts';
+import { toSwarmError } from '../request/problem.filter.ts';
 import { closeWhenRead } from './close-when-read.ts';
 import { LogMerger } from './log-merger.ts';
 import type { LogSource, LogSources } from './log-sources.ts';

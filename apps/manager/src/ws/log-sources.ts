@@ -6,9 +6,9 @@ import { isTerminalState, type Service, type Task } from '@skep/model';
 import { resolveService, resolveTask } from '@skep/orchestrator';
 import type { ReadTx } from '@skep/store';
 
-import { findNode, nodeName } from '../common/lookup.ts';
-import { servicesOfStack } from '../http/views.ts';
-import { CONTROL_PLANE } from '../tokens.ts';
+import { findNode, nodeName } from '../core/lookup.ts';
+import { servicesOfStack } from '../views/views.ts';
+import { CONTROL_PLANE } from '../core/tokens.ts';
 
 /** Streams one reader may open at a time. */
 const SOURCES_MAX = 200;

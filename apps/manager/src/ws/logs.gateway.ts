@@ -4,7 +4,7 @@ import { SOCKETS } from '@skep/contract';
 import type { ControlPlane } from '@skep/controlplane';
 import type { Clock } from '@skep/kernel';
 
-import { CLOCK, CONTROL_PLANE } from '../tokens.ts';
+import { CLOCK, CONTROL_PLANE } from '../core/tokens.ts';
 import { FrameFilter, type Connection, type SocketOptions } from './connection.ts';
 import { LogReader, type Start } from './log-reader.ts';
 import { LOG_SOCKET, LogSockets } from './log-sockets.ts';

@@ -6,10 +6,10 @@ import type { Kind, Subscription } from '@skep/store';
 import type { Logger } from 'pino';
 import type { WebSocket } from 'ws';
 
-import type { Principal } from '../auth/principal.ts';
-import { assertStanding } from '../auth/standing.ts';
-import { toSwarmError } from '../common/problem.filter.ts';
-import { CLOCK, CONTROL_PLANE, LOGGER } from '../tokens.ts';
+import type { Principal } from '../access/principal.ts';
+import { assertStanding } from '../access/standing.ts';
+import { toSwarmError } from '../request/problem.filter.ts';
+import { CLOCK, CONTROL_PLANE, LOGGER } from '../core/tokens.ts';
 
 /** Sockets of one manager; the last of them are for administrators, who must be able to put things right. */
 export const SOCKETS_MAX = 1000;

@@ -8,7 +8,7 @@ import {
 } from '@skep/contract';
 import type { Kind, ObjectOf, StoreEvent } from '@skep/store';
 
-import { toClusterView, toConfigView, toSecretView, toStackRow } from '../http/views.ts';
+import { toClusterView, toConfigView, toSecretView, toStackRow } from '../views/views.ts';
 
 type Row = Readonly<Record<string, unknown>>;
 

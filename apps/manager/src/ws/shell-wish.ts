@@ -3,7 +3,7 @@ import type { ControlPlane, StreamRequest } from '@skep/controlplane';
 import { SwarmError, defined } from '@skep/kernel';
 import { supports } from '@skep/model';
 
-import type { Principal } from '../auth/principal.ts';
+import type { Principal } from '../access/principal.ts';
 import { personOf } from './open-sockets.ts';
 
 type Start = Extract<ExecClientFrame, { t: 'start' }>;

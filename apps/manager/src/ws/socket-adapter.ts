@@ -10,12 +10,12 @@ import { isObservable, lastValueFrom } from 'rxjs';
 import { WebSocketServer, type WebSocket } from 'ws';
 
 import { Authenticator, assertSameOrigin } from '../auth/authenticator.ts';
-import type { Principal } from '../auth/principal.ts';
+import type { Principal } from '../access/principal.ts';
 import { SessionKeeper } from '../auth/session-keeper.ts';
-import { assertAccess, deployerRightsIn } from '../auth/standing.ts';
-import { toSwarmError } from '../common/problem.filter.ts';
-import { contextOf } from '../common/request-context.ts';
-import { CONTROL_PLANE, LOGGER } from '../tokens.ts';
+import { assertAccess, deployerRightsIn } from '../access/standing.ts';
+import { toSwarmError } from '../request/problem.filter.ts';
+import { contextOf } from '../request/request-context.ts';
+import { CONTROL_PLANE, LOGGER } from '../core/tokens.ts';
 import { Connection, type SocketOptions } from './connection.ts';
 import { OpenSockets, dismiss } from './open-sockets.ts';
 

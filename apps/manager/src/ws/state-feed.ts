@@ -4,7 +4,7 @@ import type { ControlPlane } from '@skep/controlplane';
 import type { Clock } from '@skep/kernel';
 import type { Subscription } from '@skep/store';
 
-import { CLOCK, CONTROL_PLANE } from '../tokens.ts';
+import { CLOCK, CONTROL_PLANE } from '../core/tokens.ts';
 import { KIND_OF_TOPIC, toOp, toRow } from './rows.ts';
 
 /** What one applied log entry (or several that came at once) means for readers of the stream. */

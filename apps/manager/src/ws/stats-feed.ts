@@ -2,8 +2,8 @@ import type { StatsRow, StreamClientFrame, StreamServerFrame } from '@skep/contr
 import type { ControlPlane, StreamChannel, StreamRequest } from '@skep/controlplane';
 import { resolveService } from '@skep/orchestrator';
 
-import { findNode } from '../common/lookup.ts';
-import { toSwarmError } from '../common/problem.filter.ts';
+import { findNode } from '../core/lookup.ts';
+import { toSwarmError } from '../request/problem.filter.ts';
 
 /** Subscriptions of one client. */
 const SUBSCRIPTIONS_MAX = 8;

@@ -18,11 +18,11 @@ import {
 import type { ControlPlane } from '@skep/controlplane';
 import { type Clock } from '@skep/kernel';
 
-import type { Principal } from '../auth/principal.ts';
-import { deployerRightsIn } from '../auth/standing.ts';
+import type { Principal } from '../access/principal.ts';
+import { deployerRightsIn } from '../access/standing.ts';
 import { HealthService } from '../http/system/health.service.ts';
 import { isMaskedFor } from '../masking/mask.ts';
-import { CLOCK, CONSOLE_BUILD, CONTROL_PLANE } from '../tokens.ts';
+import { CLOCK, CONSOLE_BUILD, CONTROL_PLANE } from '../core/tokens.ts';
 import { By, Frame, FrameFilter, type Connection, type SocketOptions } from './connection.ts';
 import { awaitFirstFrame } from './open-sockets.ts';
 import { StateFeed } from './state-feed.ts';

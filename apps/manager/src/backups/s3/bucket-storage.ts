@@ -7,7 +7,7 @@ import type { BackupStorage } from '@skep/controlplane/backups';
 import { SwarmError, defined, errorMessage } from '@skep/kernel';
 import type { BackupBucket } from '@skep/model';
 
-import { isMetadataAddress, lookUpStorage } from '../../common/metadata-address.ts';
+import { isMetadataAddress, lookUpStorage } from '../../core/metadata-address.ts';
 import { ATTEMPTS_MAX, errnoOf, isTransientError, isTransientResponse, retryDelayMs } from './retry.ts';
 import { signedHeaders } from './sign.ts';
 

@@ -7,13 +7,13 @@ import { defined, type Clock } from '@skep/kernel';
 import { backupPlaceTitle, type BackupPlan, type BackupRecord } from '@skep/model';
 import { nextBackupTime, removeBackupPlan, setBackupPlan } from '@skep/orchestrator';
 
-import { AuditNotes } from '../../common/audit-notes.ts';
-import { From, Handles, Input } from '../../common/endpoint.decorator.ts';
-import { Ids } from '../../common/ids.ts';
-import type { Caller } from '../../common/request-context.ts';
-import { within } from '../../common/within.ts';
-import { Writer, toUpdateContext } from '../../common/writer.ts';
-import { CLOCK, CONTROL_PLANE } from '../../tokens.ts';
+import { AuditNotes } from '../../audit/audit-notes.ts';
+import { From, Handles, Input } from '../../request/endpoint.decorator.ts';
+import { Ids } from '../../core/ids.ts';
+import type { Caller } from '../../request/request-context.ts';
+import { within } from '../../core/within.ts';
+import { Writer, toUpdateContext } from '../../audit/writer.ts';
+import { CLOCK, CONTROL_PLANE } from '../../core/tokens.ts';
 import { toJobView, toRecordView, toScheduleSettings, toStoredTiming } from './backup-views.ts';
 
 /** Shorter than the 30 seconds for which a follower waits for the leader. */

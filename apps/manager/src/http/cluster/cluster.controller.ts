@@ -6,16 +6,16 @@ import { type RandomBytes, mergePatch } from '@skep/kernel';
 import { Cluster, ClusterSpec } from '@skep/model';
 import { theCluster, updateCluster } from '@skep/orchestrator';
 
-import { AuditNotes } from '../../common/audit-notes.ts';
-import { summarize, fieldChanges } from '../../common/diff.ts';
-import { From, Handles, Input } from '../../common/endpoint.decorator.ts';
-import { findNode } from '../../common/lookup.ts';
-import type { Caller } from '../../common/request-context.ts';
-import { versionOf } from '../../common/targets.ts';
-import { validateValue } from '../../common/validate.ts';
-import { Writer, toUpdateContext } from '../../common/writer.ts';
-import { CONTROL_PLANE, RANDOM_BYTES } from '../../tokens.ts';
-import { toClusterView } from '../views.ts';
+import { AuditNotes } from '../../audit/audit-notes.ts';
+import { summarize, fieldChanges } from '../../audit/diff.ts';
+import { From, Handles, Input } from '../../request/endpoint.decorator.ts';
+import { findNode } from '../../core/lookup.ts';
+import type { Caller } from '../../request/request-context.ts';
+import { versionOf } from '../../audit/targets.ts';
+import { validateValue } from '../../request/validate.ts';
+import { Writer, toUpdateContext } from '../../audit/writer.ts';
+import { CONTROL_PLANE, RANDOM_BYTES } from '../../core/tokens.ts';
+import { toClusterView } from '../../views/views.ts';
 import { RaftReporter } from './raft-reporter.ts';
 
 /** The settings that are not part of the spec. */

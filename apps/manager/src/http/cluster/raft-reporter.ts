@@ -10,9 +10,9 @@ import {
 import { defined } from '@skep/kernel';
 import type { ReadTx } from '@skep/store';
 
-import { LeaderDoor } from '../../common/leader-door.ts';
-import { nodeName } from '../../common/lookup.ts';
-import { CONTROL_PLANE } from '../../tokens.ts';
+import { LeaderDoor } from '../../core/leader-gate.ts';
+import { nodeName } from '../../core/lookup.ts';
+import { CONTROL_PLANE } from '../../core/tokens.ts';
 import { asKnownNow, type Knowledge } from '../nodes/node-knowledge.ts';
 
 /** Tells of the managers and their Raft group as this manager sees them. */

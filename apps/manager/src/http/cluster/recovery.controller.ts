@@ -7,12 +7,12 @@ import { replaceUnlockKey, type ControlPlane } from '@skep/controlplane';
 import type { Clock, RandomBytes } from '@skep/kernel';
 import { theCluster } from '@skep/orchestrator';
 
-import { AuditNotes } from '../../common/audit-notes.ts';
-import { From, Handles, Input } from '../../common/endpoint.decorator.ts';
-import type { Caller } from '../../common/request-context.ts';
-import { Writer } from '../../common/writer.ts';
+import { AuditNotes } from '../../audit/audit-notes.ts';
+import { From, Handles, Input } from '../../request/endpoint.decorator.ts';
+import type { Caller } from '../../request/request-context.ts';
+import { Writer } from '../../audit/writer.ts';
 import { HistorySaver } from '../../history/history-saver.ts';
-import { CLOCK, CONTROL_PLANE, RANDOM_BYTES } from '../../tokens.ts';
+import { CLOCK, CONTROL_PLANE, RANDOM_BYTES } from '../../core/tokens.ts';
 import { toHistoryView } from './backup-views.ts';
 
 /** What is needed on a bad day: the unlock key, and a copy of the state. */

@@ -18,14 +18,21 @@ import {
 } from '@skep/reasons';
 import type { ReadTx } from '@skep/store';
 
-import { From, Handles, Input } from '../../common/endpoint.decorator.ts';
-import { nodeName, taskName } from '../../common/lookup.ts';
-import { Reads } from '../../common/reads.ts';
-import type { Caller } from '../../common/request-context.ts';
-import { CLOCK, CONTROL_PLANE } from '../../tokens.ts';
+import { From, Handles, Input } from '../../request/endpoint.decorator.ts';
+import { nodeName, taskName } from '../../core/lookup.ts';
+import { Reads } from '../../core/reads.ts';
+import type { Caller } from '../../request/request-context.ts';
+import { CLOCK, CONTROL_PLANE } from '../../core/tokens.ts';
 import { LogCollector } from '../../ws/log-collector.ts';
 import { NodesService } from '../nodes/nodes.service.ts';
-import { nodesOf, summaryOf, troubleOfService, troubleOfTask, withWhy, type Reading } from './why.ts';
+import {
+  nodesOf,
+  summaryOf,
+  troubleOfService,
+  troubleOfTask,
+  withWhy,
+  type Reading,
+} from '../../views/why.ts';
 
 const ATTEMPTS_MAX = 10;
 const LINES = 20;

@@ -2,8 +2,8 @@ import { Controller, Inject } from '@nestjs/common';
 
 import type { RequestOf, ResponseOf } from '@skep/contract';
 
-import { From, Handles, Input } from '../../common/endpoint.decorator.ts';
-import type { Caller } from '../../common/request-context.ts';
+import { From, Handles, Input } from '../../request/endpoint.decorator.ts';
+import type { Caller } from '../../request/request-context.ts';
 import { HistoryReader } from '../../history/history-reader.ts';
 
 @Controller()

@@ -5,9 +5,9 @@ import type { StreamItem } from '@skep/controlplane';
 import { SwarmError, defined } from '@skep/kernel';
 import type { HostQuestion } from '@skep/wire';
 
-import { From, Handles, Input } from '../../common/endpoint.decorator.ts';
-import { isAny, toPage } from '../../common/list.ts';
-import type { Caller } from '../../common/request-context.ts';
+import { From, Handles, Input } from '../../request/endpoint.decorator.ts';
+import { isAny, toPage } from '../../request/list.ts';
+import type { Caller } from '../../request/request-context.ts';
 import { kindOf, toContainerView } from './host-views.ts';
 import { HostsService } from './hosts.service.ts';
 

@@ -4,9 +4,9 @@ import type { RequestOf, ResponseOf } from '@skep/contract';
 import { SwarmError, toErrorRecord } from '@skep/kernel';
 import { supports } from '@skep/model';
 
-import { From, Handles, Input } from '../../common/endpoint.decorator.ts';
-import { toPage } from '../../common/list.ts';
-import type { Caller } from '../../common/request-context.ts';
+import { From, Handles, Input } from '../../request/endpoint.decorator.ts';
+import { toPage } from '../../request/list.ts';
+import type { Caller } from '../../request/request-context.ts';
 import { toImageViews } from './host-views.ts';
 import { HostsService, type NodePlace } from './hosts.service.ts';
 import { ANY_NODE, exactImage, type ExactImage } from './known-images.ts';

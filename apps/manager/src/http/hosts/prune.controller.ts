@@ -4,10 +4,10 @@ import type { Permission, PruneItem, RequestOf, ResponseOf } from '@skep/contrac
 import { SwarmError, toErrorRecord } from '@skep/kernel';
 import type { HostAnswer, HostQuestion } from '@skep/wire';
 
-import { coded } from '../../common/audit-detail.ts';
-import { assertAccess, deployerRightsIn } from '../../auth/standing.ts';
-import { From, Handles, Input } from '../../common/endpoint.decorator.ts';
-import type { Caller } from '../../common/request-context.ts';
+import { coded } from '../../audit/audit-detail.ts';
+import { assertAccess, deployerRightsIn } from '../../access/standing.ts';
+import { From, Handles, Input } from '../../request/endpoint.decorator.ts';
+import type { Caller } from '../../request/request-context.ts';
 import { HOST_WORK_MS, HostsService, type NodePlace } from './hosts.service.ts';
 import { imageNeeds, servicesBoundTo } from './prune-needs.ts';
 import { planPruneOf } from './prune-plan.ts';

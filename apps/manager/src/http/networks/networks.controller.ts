@@ -4,15 +4,15 @@ import type { NetworkView, RequestOf, ResponseOf } from '@skep/contract';
 import type { ControlPlane } from '@skep/controlplane';
 import { createNetwork, removeNetwork, resolveNetwork } from '@skep/orchestrator';
 
-import { From, Handles, Input } from '../../common/endpoint.decorator.ts';
-import { Ids } from '../../common/ids.ts';
-import { hasLabel, isAny, toPage } from '../../common/list.ts';
-import { nodeName } from '../../common/lookup.ts';
-import type { Caller } from '../../common/request-context.ts';
-import { specTarget } from '../../common/targets.ts';
-import { Writer } from '../../common/writer.ts';
-import { CONTROL_PLANE } from '../../tokens.ts';
-import { stackLabel } from '../views.ts';
+import { From, Handles, Input } from '../../request/endpoint.decorator.ts';
+import { Ids } from '../../core/ids.ts';
+import { hasLabel, isAny, toPage } from '../../request/list.ts';
+import { nodeName } from '../../core/lookup.ts';
+import type { Caller } from '../../request/request-context.ts';
+import { specTarget } from '../../audit/targets.ts';
+import { Writer } from '../../audit/writer.ts';
+import { CONTROL_PLANE } from '../../core/tokens.ts';
+import { stackLabel } from '../../views/views.ts';
 
 @Controller()
 export class NetworksController {

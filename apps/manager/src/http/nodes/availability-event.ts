@@ -1,8 +1,8 @@
 import type { EventDraft } from '@skep/controlplane';
 import type { Node } from '@skep/model';
 
-import { nodeName } from '../../common/lookup.ts';
-import type { Caller } from '../../common/request-context.ts';
+import { nodeName } from '../../core/lookup.ts';
+import type { Caller } from '../../request/request-context.ts';
 
 /** Tasks move when a node is drained, and come when it is back: whoever wonders why finds who did it. */
 export function availabilityEvents(

@@ -3,9 +3,9 @@ import { Controller, Inject } from '@nestjs/common';
 import type { NodeView, RequestOf, ResponseOf } from '@skep/contract';
 import type { Reader } from '@skep/reasons';
 
-import { From, Handles, Input } from '../../common/endpoint.decorator.ts';
-import { Reads } from '../../common/reads.ts';
-import type { Caller } from '../../common/request-context.ts';
+import { From, Handles, Input } from '../../request/endpoint.decorator.ts';
+import { Reads } from '../../core/reads.ts';
+import type { Caller } from '../../request/request-context.ts';
 import { NodesService } from './nodes.service.ts';
 
 @Controller()

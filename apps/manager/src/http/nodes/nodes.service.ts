@@ -8,16 +8,16 @@ import { assertVersion, updateNode } from '@skep/orchestrator';
 import { nodeTrouble, type Reader } from '@skep/reasons';
 import type { ReadTx } from '@skep/store';
 
-import { coded, type AuditDetail } from '../../common/audit-detail.ts';
-import { hasLabel, isAny, toPage } from '../../common/list.ts';
-import { LeaderDoor } from '../../common/leader-door.ts';
-import { findNode, nodeName } from '../../common/lookup.ts';
-import type { Caller } from '../../common/request-context.ts';
-import { versionOf } from '../../common/targets.ts';
-import { validateValue } from '../../common/validate.ts';
-import { Writer, toUpdateContext } from '../../common/writer.ts';
-import { CONTROL_PLANE } from '../../tokens.ts';
-import { withWhy } from '../explain/why.ts';
+import { coded, type AuditDetail } from '../../audit/audit-detail.ts';
+import { hasLabel, isAny, toPage } from '../../request/list.ts';
+import { LeaderDoor } from '../../core/leader-gate.ts';
+import { findNode, nodeName } from '../../core/lookup.ts';
+import type { Caller } from '../../request/request-context.ts';
+import { versionOf } from '../../audit/targets.ts';
+import { validateValue } from '../../request/validate.ts';
+import { Writer, toUpdateContext } from '../../audit/writer.ts';
+import { CONTROL_PLANE } from '../../core/tokens.ts';
+import { withWhy } from '../../views/why.ts';
 import { availabilityEvents } from './availability-event.ts';
 import { asKnownNow, type Knowledge } from './node-knowledge.ts';
 

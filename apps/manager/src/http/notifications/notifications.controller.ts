@@ -6,13 +6,13 @@ import { defined, type Clock, type RandomBytes } from '@skep/kernel';
 import type { NotificationChannel } from '@skep/model';
 import { removeNotificationChannel, setNotificationChannel, theCluster } from '@skep/orchestrator';
 
-import { AuditNotes } from '../../common/audit-notes.ts';
-import { From, Handles, Input } from '../../common/endpoint.decorator.ts';
-import type { Caller } from '../../common/request-context.ts';
-import { Writer } from '../../common/writer.ts';
+import { AuditNotes } from '../../audit/audit-notes.ts';
+import { From, Handles, Input } from '../../request/endpoint.decorator.ts';
+import type { Caller } from '../../request/request-context.ts';
+import { Writer } from '../../audit/writer.ts';
 import { channelOf } from '../../notifications/channel-input.ts';
 import { NotificationDuty } from '../../notifications/notification-duty.ts';
-import { CLOCK, CONTROL_PLANE, RANDOM_BYTES } from '../../tokens.ts';
+import { CLOCK, CONTROL_PLANE, RANDOM_BYTES } from '../../core/tokens.ts';
 import { toChannelSettings } from './channel-view.ts';
 
 /** Where the cluster tells what happens. */

@@ -7,12 +7,12 @@ import type { ControlPlane } from '@skep/controlplane';
 import { SwarmError, type Clock } from '@skep/kernel';
 import { resolveSecret } from '@skep/orchestrator';
 
-import { coded, detailFields } from '../../common/audit-detail.ts';
-import { AuditNotes } from '../../common/audit-notes.ts';
-import type { Caller } from '../../common/request-context.ts';
-import { specTarget } from '../../common/targets.ts';
+import { coded, detailFields } from '../../audit/audit-detail.ts';
+import { AuditNotes } from '../../audit/audit-notes.ts';
+import type { Caller } from '../../request/request-context.ts';
+import { specTarget } from '../../audit/targets.ts';
 import { CallLimit } from '../../git/call-limit.ts';
-import { CLOCK, CONTROL_PLANE } from '../../tokens.ts';
+import { CLOCK, CONTROL_PLANE } from '../../core/tokens.ts';
 import { personOf } from '../../ws/open-sockets.ts';
 
 /** Enough for a person with a list of old passwords, too few for a program with a dictionary. */

@@ -15,14 +15,14 @@ import {
   updateSecret,
 } from '@skep/orchestrator';
 
-import { coded } from '../../common/audit-detail.ts';
-import { Ids } from '../../common/ids.ts';
-import { hasLabel, toPage, type ListFacts } from '../../common/list.ts';
-import type { Caller } from '../../common/request-context.ts';
-import { specTarget, versionOf } from '../../common/targets.ts';
-import { Writer } from '../../common/writer.ts';
-import { CONTROL_PLANE } from '../../tokens.ts';
-import { stackLabel, toConfigDataView, toConfigView, toSecretView } from '../views.ts';
+import { coded } from '../../audit/audit-detail.ts';
+import { Ids } from '../../core/ids.ts';
+import { hasLabel, toPage, type ListFacts } from '../../request/list.ts';
+import type { Caller } from '../../request/request-context.ts';
+import { specTarget, versionOf } from '../../audit/targets.ts';
+import { Writer } from '../../audit/writer.ts';
+import { CONTROL_PLANE } from '../../core/tokens.ts';
+import { stackLabel, toConfigDataView, toConfigView, toSecretView } from '../../views/views.ts';
 
 @Injectable()
 export class PayloadsService {

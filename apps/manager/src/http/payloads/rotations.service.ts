@@ -11,16 +11,16 @@ import {
   type RotatedPayload,
 } from '@skep/orchestrator';
 
-import { coded } from '../../common/audit-detail.ts';
-import { assertAccess } from '../../auth/standing.ts';
-import { Ids } from '../../common/ids.ts';
-import type { Caller } from '../../common/request-context.ts';
-import { specTarget } from '../../common/targets.ts';
-import { Writer } from '../../common/writer.ts';
-import { CONTROL_PLANE } from '../../tokens.ts';
+import { coded } from '../../audit/audit-detail.ts';
+import { assertAccess } from '../../access/standing.ts';
+import { Ids } from '../../core/ids.ts';
+import type { Caller } from '../../request/request-context.ts';
+import { specTarget } from '../../audit/targets.ts';
+import { Writer } from '../../audit/writer.ts';
+import { CONTROL_PLANE } from '../../core/tokens.ts';
 import { changeEvent } from '../services/service-change.ts';
 import { recordRevision } from '../services/services.service.ts';
-import { toConfigView, toSecretView, toServiceView } from '../views.ts';
+import { toConfigView, toSecretView, toServiceView } from '../../views/views.ts';
 
 type PayloadKind = 'secret' | 'config';
 type Body = RequestOf<'rotateSecret'>['body'];

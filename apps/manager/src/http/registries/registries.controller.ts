@@ -6,12 +6,12 @@ import { defined } from '@skep/kernel';
 import type { Login } from '@skep/model';
 import { removeLogin, setLogin } from '@skep/orchestrator';
 
-import { From, Handles, Input } from '../../common/endpoint.decorator.ts';
-import { Ids } from '../../common/ids.ts';
-import { toPage } from '../../common/list.ts';
-import type { Caller } from '../../common/request-context.ts';
-import { Writer } from '../../common/writer.ts';
-import { CONTROL_PLANE } from '../../tokens.ts';
+import { From, Handles, Input } from '../../request/endpoint.decorator.ts';
+import { Ids } from '../../core/ids.ts';
+import { toPage } from '../../request/list.ts';
+import type { Caller } from '../../request/request-context.ts';
+import { Writer } from '../../audit/writer.ts';
+import { CONTROL_PLANE } from '../../core/tokens.ts';
 
 /** Logins to registries. Names leave the managers here, passwords and tokens only to a node that pulls. */
 @Controller()

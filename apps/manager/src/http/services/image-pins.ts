@@ -11,9 +11,9 @@ import {
   isLoopbackRegistry,
   loopbackRefusal,
   mayReachLoopback,
-} from '../../auth/loopback.ts';
-import type { Caller } from '../../common/request-context.ts';
-import { CLOCK, CONTROL_PLANE } from '../../tokens.ts';
+} from '../../access/loopback.ts';
+import type { Caller } from '../../request/request-context.ts';
+import { CLOCK, CONTROL_PLANE } from '../../core/tokens.ts';
 import { HostsService } from '../hosts/hosts.service.ts';
 import { VolumeChecks } from './volume-checks.ts';
 

@@ -6,8 +6,8 @@ import type { Service, Task } from '@skep/model';
 import { resolveService } from '@skep/orchestrator';
 import type { ReadTx } from '@skep/store';
 
-import { coded } from '../../common/audit-detail.ts';
-import type { Caller } from '../../common/request-context.ts';
+import { coded } from '../../audit/audit-detail.ts';
+import type { Caller } from '../../request/request-context.ts';
 import { HostsService, reasonNotToAsk } from '../hosts/hosts.service.ts';
 import { ImagePins } from './image-pins.ts';
 import { isRunByAll, tagOf } from './image-tag.ts';

@@ -8,8 +8,8 @@ import type { ControlPlane } from '@skep/controlplane';
 import { ServiceSpec } from '@skep/model';
 import { resolveService } from '@skep/orchestrator';
 
-import type { Caller } from '../../common/request-context.ts';
-import { validateValue } from '../../common/validate.ts';
+import type { Caller } from '../../request/request-context.ts';
+import { validateValue } from '../../request/validate.ts';
 import { isMaskedFor, mask } from '../../masking/mask.ts';
 import type { ComposeReading } from '../../stacks/compose.port.ts';
 import { ComposeReader } from '../../stacks/compose-reader.ts';
@@ -17,7 +17,7 @@ import { toPlan } from '../../stacks/plan-builder.ts';
 import { toBlockers } from '../../stacks/planner.ts';
 import { withNetworkNames } from '../../stacks/readable-spec.ts';
 import { withTextChange } from '../../stacks/text-change.ts';
-import { CONTROL_PLANE } from '../../tokens.ts';
+import { CONTROL_PLANE } from '../../core/tokens.ts';
 import { PlansService } from '../stacks/plans.service.ts';
 
 interface Known {

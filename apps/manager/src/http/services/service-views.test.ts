@@ -4,7 +4,7 @@ import { expect, test, vi } from 'vitest';
 import { LANGUAGES } from '@skep/reasons/languages';
 import type { Task } from '@skep/model';
 
-import { nodesNow } from '../explain/why.ts';
+import { nodesNow } from '../../views/why.ts';
 import { ServiceLines, subjectOf, viewOf } from './service-views.ts';
 
 const reader = { texts: LANGUAGES.en, time: String };

@@ -3,8 +3,8 @@ import type { Node, Service, Task } from '@skep/model';
 import { serviceTrouble, summarise, taskFacts, type NodeLookup, type Reader } from '@skep/reasons';
 import type { ReadTx } from '@skep/store';
 
-import { withWhy } from '../explain/why.ts';
-import { countIn } from '../views.ts';
+import { withWhy } from '../../views/why.ts';
+import { countIn } from '../../views/views.ts';
 
 /** A service with all that its view is made of. */
 export interface ServiceSubject {

@@ -3,10 +3,10 @@ import { Controller, Inject, type StreamableFile } from '@nestjs/common';
 import type { RequestOf, ResponseOf, ServiceView } from '@skep/contract';
 import type { Reader } from '@skep/reasons';
 
-import { coded } from '../../common/audit-detail.ts';
-import { From, Handles, Input } from '../../common/endpoint.decorator.ts';
-import { Reads } from '../../common/reads.ts';
-import type { Caller } from '../../common/request-context.ts';
+import { coded } from '../../audit/audit-detail.ts';
+import { From, Handles, Input } from '../../request/endpoint.decorator.ts';
+import { Reads } from '../../core/reads.ts';
+import type { Caller } from '../../request/request-context.ts';
 import { HistoryReader } from '../../history/history-reader.ts';
 import { NewerImages } from './newer-images.ts';
 import { PastImages } from './past-images.ts';

@@ -7,18 +7,18 @@ import { isSwarmError } from '@skep/kernel';
 
 import { formatSessionCookie } from '../../auth/cookies.ts';
 import { PasswordLinks } from '../../auth/password-links.ts';
-import type { Principal } from '../../auth/principal.ts';
+import type { Principal } from '../../access/principal.ts';
 import { SessionService, type OpenedSession } from '../../auth/session.service.ts';
 import { SetupService } from '../../auth/setup.service.ts';
-import { deployerRightsIn } from '../../auth/standing.ts';
-import { From, Handles, Input } from '../../common/endpoint.decorator.ts';
-import { FailureAudit } from '../../common/failure-audit.ts';
-import { acceptsNewNames, withAcceptedRole } from '../../common/released-clients.ts';
-import { contextOf, type Caller } from '../../common/request-context.ts';
-import { BUILD, type ManagerConfig } from '../../config.ts';
-import { CONFIG, CONTROL_PLANE } from '../../tokens.ts';
+import { deployerRightsIn } from '../../access/standing.ts';
+import { From, Handles, Input } from '../../request/endpoint.decorator.ts';
+import { FailureAudit } from '../../audit/failure-audit.ts';
+import { acceptsNewNames, withAcceptedRole } from '../../request/released-clients.ts';
+import { contextOf, type Caller } from '../../request/request-context.ts';
+import { BUILD, type ManagerConfig } from '../../core/config.ts';
+import { CONFIG, CONTROL_PLANE } from '../../core/tokens.ts';
 import { UsersService } from '../users/users.service.ts';
-import { toMeView } from '../views.ts';
+import { toMeView } from '../../views/views.ts';
 
 @Controller()
 export class SessionController {

@@ -5,8 +5,8 @@ import type { AuditDetailPart, Stack } from '@skep/model';
 import { objectsOfStack } from '@skep/orchestrator';
 import type { WriteTx } from '@skep/store';
 
-import { coded, type AuditDetail } from '../../common/audit-detail.ts';
-import type { Caller } from '../../common/request-context.ts';
+import { coded, type AuditDetail } from '../../audit/audit-detail.ts';
+import type { Caller } from '../../request/request-context.ts';
 import { changeEvent, type ServiceChange } from '../services/service-change.ts';
 import { recordRevision } from '../services/services.service.ts';
 

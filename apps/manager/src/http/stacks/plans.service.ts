@@ -6,13 +6,13 @@ import type { Service } from '@skep/model';
 import { createService, resolveService, scaleService, updateService } from '@skep/orchestrator';
 import type { WriteTx } from '@skep/store';
 
-import { assertAccess } from '../../auth/standing.ts';
-import { Ids } from '../../common/ids.ts';
-import type { Caller } from '../../common/request-context.ts';
+import { assertAccess } from '../../access/standing.ts';
+import { Ids } from '../../core/ids.ts';
+import type { Caller } from '../../request/request-context.ts';
 import { isMaskedFor, withCurrentValues } from '../../masking/mask.ts';
 import { toPlan, toPlanAction } from '../../stacks/plan-builder.ts';
 import { Planner, toBlockers } from '../../stacks/planner.ts';
-import { CONTROL_PLANE } from '../../tokens.ts';
+import { CONTROL_PLANE } from '../../core/tokens.ts';
 import { ImagePins } from '../services/image-pins.ts';
 import { StacksService } from './stacks.service.ts';
 

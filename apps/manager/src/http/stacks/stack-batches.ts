@@ -4,10 +4,10 @@ import { SwarmError, isSwarmError } from '@skep/kernel';
 import type { DeployStackInput, StackChange } from '@skep/orchestrator';
 import { type WriteTx, ENTRY_BYTES_MAX } from '@skep/store';
 
-import { withinHostRights } from '../../auth/host-rights.ts';
-import { coded, type AuditDetail } from '../../common/audit-detail.ts';
-import type { Caller } from '../../common/request-context.ts';
-import { Writer } from '../../common/writer.ts';
+import { withinHostRights } from '../../access/host-rights.ts';
+import { coded, type AuditDetail } from '../../audit/audit-detail.ts';
+import type { Caller } from '../../request/request-context.ts';
+import { Writer } from '../../audit/writer.ts';
 import { Planner } from '../../stacks/planner.ts';
 import { changeParts } from './deploy-history.ts';
 

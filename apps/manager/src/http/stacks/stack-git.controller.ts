@@ -2,8 +2,8 @@ import { Controller, Inject } from '@nestjs/common';
 
 import type { Plan, RequestOf, ResponseOf } from '@skep/contract';
 
-import { From, Handles, Input } from '../../common/endpoint.decorator.ts';
-import type { Caller } from '../../common/request-context.ts';
+import { From, Handles, Input } from '../../request/endpoint.decorator.ts';
+import type { Caller } from '../../request/request-context.ts';
 import { StackGitService } from './stack-git.service.ts';
 
 @Controller()

@@ -6,13 +6,13 @@ import { SwarmError, defined, type Clock, type RandomBytes } from '@skep/kernel'
 import type { StackGit } from '@skep/model';
 import { changeStackGit, followedGit } from '@skep/orchestrator';
 
-import type { Caller } from '../../common/request-context.ts';
-import { Writer } from '../../common/writer.ts';
-import { apiUrl, type ManagerConfig } from '../../config.ts';
+import type { Caller } from '../../request/request-context.ts';
+import { Writer } from '../../audit/writer.ts';
+import { apiUrl, type ManagerConfig } from '../../core/config.ts';
 import { GitDeployer, type GitDeployed, type GitSettings } from '../../git/git-deployer.ts';
 import { ownerOf } from '../../git/git-owner.ts';
-import { toGitView, webhookPath } from '../../git/git-view.ts';
-import { CLOCK, CONFIG, CONTROL_PLANE, RANDOM_BYTES } from '../../tokens.ts';
+import { toGitView, webhookPath } from '../../views/git-view.ts';
+import { CLOCK, CONFIG, CONTROL_PLANE, RANDOM_BYTES } from '../../core/tokens.ts';
 import { StacksService } from './stacks.service.ts';
 
 /** For the repository and its server: a follower that passed a request on gives up after 30 s. */

@@ -21,19 +21,19 @@ import {
 } from '@skep/orchestrator';
 import type { WriteTx } from '@skep/store';
 
-import { assertStanding } from '../../auth/standing.ts';
-import { Ids } from '../../common/ids.ts';
-import { toPage } from '../../common/list.ts';
-import type { Caller } from '../../common/request-context.ts';
-import { Writer } from '../../common/writer.ts';
+import { assertStanding } from '../../access/standing.ts';
+import { Ids } from '../../core/ids.ts';
+import { toPage } from '../../request/list.ts';
+import type { Caller } from '../../request/request-context.ts';
+import { Writer } from '../../audit/writer.ts';
 import { composeError } from '../../stacks/compose.port.ts';
 import { toPlan, toPlanAction, type PlannedObject } from '../../stacks/plan-builder.ts';
 import { Planner } from '../../stacks/planner.ts';
 import { stackBlockers, stackError } from '../../stacks/stack-errors.ts';
 import { orderWarnings, socketWarnings } from '../../stacks/stack-warnings.ts';
 import { assertNoBlockers, type ServiceUpdate, type VolumeProblems } from '../../stacks/volume-problems.ts';
-import { CONTROL_PLANE } from '../../tokens.ts';
-import { servicesOfStack, toStackView } from '../views.ts';
+import { CONTROL_PLANE } from '../../core/tokens.ts';
+import { servicesOfStack, toStackView } from '../../views/views.ts';
 import { ImagePins } from '../services/image-pins.ts';
 import {
   recordHistory,

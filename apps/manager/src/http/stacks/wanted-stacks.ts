@@ -18,7 +18,7 @@ import type { ComposeReading, ComposeText, KeptPayloads } from '../../stacks/com
 import { ComposeReader } from '../../stacks/compose-reader.ts';
 import { exportInput } from '../../stacks/export-input.ts';
 import { packTexts, unpackTexts } from '../../stacks/stack-copy.ts';
-import { CONTROL_PLANE } from '../../tokens.ts';
+import { CONTROL_PLANE } from '../../core/tokens.ts';
 
 type PlanBody = RequestOf<'planStack'>['body'];
 

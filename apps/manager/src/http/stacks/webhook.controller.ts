@@ -9,13 +9,13 @@ import type { ControlPlane } from '@skep/controlplane';
 import { SwarmError, type Clock } from '@skep/kernel';
 
 import { networkOf } from '../../auth/sign-in-throttle.ts';
-import { LeaderDoor } from '../../common/leader-door.ts';
-import { contextOf } from '../../common/request-context.ts';
+import { LeaderDoor } from '../../core/leader-gate.ts';
+import { contextOf } from '../../request/request-context.ts';
 import { CallLimit } from '../../git/call-limit.ts';
 import { GitWatch } from '../../git/git-watch.ts';
-import { webhookPath } from '../../git/git-view.ts';
+import { webhookPath } from '../../views/git-view.ts';
 import { isSame, proofOf, signatureOf } from '../../git/webhook-proof.ts';
-import { CLOCK, CONTROL_PLANE, LOGGER } from '../../tokens.ts';
+import { CLOCK, CONTROL_PLANE, LOGGER } from '../../core/tokens.ts';
 
 /** GitHub sends payloads of up to 25 MB. The body is only hashed, never kept. */
 const BODY_BYTES_MAX = 25 * 1024 * 1024;

@@ -2,8 +2,8 @@ import { NodeAvailability, NodeRole, NodeState, TaskState, UpdateState, type Nod
 import { isGoodBackup, missingBackupParts } from '@skep/orchestrator';
 import type { Kind, ReadTx } from '@skep/store';
 
-import { nodeName } from '../../common/lookup.ts';
-import { countTasks, expectedTasks } from '../views.ts';
+import { nodeName } from '../../core/lookup.ts';
+import { countTasks, expectedTasks } from '../../views/views.ts';
 import type { Sample } from './gauges.ts';
 
 /** Series of their own for so many nodes and so many services, by name; totals hold all of them. */

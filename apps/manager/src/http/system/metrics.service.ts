@@ -6,11 +6,11 @@ import type { ControlPlane, ControlPlaneStatus } from '@skep/controlplane';
 import { ERROR_CODES, type Clock } from '@skep/kernel';
 import { Counter, Histogram, Registry, collectDefaultMetrics } from 'prom-client';
 
-import type { ManagerConfig } from '../../config.ts';
-import { CLOCK, CONFIG, CONTROL_PLANE } from '../../tokens.ts';
+import type { ManagerConfig } from '../../core/config.ts';
+import { CLOCK, CONFIG, CONTROL_PLANE } from '../../core/tokens.ts';
 import { SocketAdapter } from '../../ws/socket-adapter.ts';
 import { UsageService } from '../usage/usage.service.ts';
-import { certificateEnd } from '../views.ts';
+import { certificateEnd } from '../../views/views.ts';
 import { clusterSamples } from './cluster-samples.ts';
 import { GaugeSet, type Sample } from './gauges.ts';
 import { HealthService } from './health.service.ts';

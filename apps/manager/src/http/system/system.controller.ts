@@ -4,12 +4,12 @@ import type { Request, Response } from 'express';
 import { API_PREFIX, toOpenApi, type HealthView } from '@skep/contract';
 
 import { Authenticator } from '../../auth/authenticator.ts';
-import { actorOf } from '../../auth/principal.ts';
-import { assertAccess } from '../../auth/standing.ts';
-import { AUDIT_PATH, AuditNotes, parseNote } from '../../common/audit-notes.ts';
-import { Handles } from '../../common/endpoint.decorator.ts';
-import { contextOf } from '../../common/request-context.ts';
-import { unknownRoute } from '../../common/unknown-route.ts';
+import { actorOf } from '../../access/principal.ts';
+import { assertAccess } from '../../access/standing.ts';
+import { AUDIT_PATH, AuditNotes, parseNote } from '../../audit/audit-notes.ts';
+import { Handles } from '../../request/endpoint.decorator.ts';
+import { contextOf } from '../../request/request-context.ts';
+import { unknownRoute } from '../../request/unknown-route.ts';
 import { EXEC_AUDIT_PATH, ExecAuditor } from '../../ws/exec-auditor.ts';
 import type { UsageMetrics } from '../usage/usage-metrics.ts';
 import { USAGE_METRICS_PATH, UsageService } from '../usage/usage.service.ts';

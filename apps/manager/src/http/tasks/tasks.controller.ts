@@ -8,16 +8,16 @@ import { isTaskCurrent, resolveService, resolveTask } from '@skep/orchestrator';
 import { taskFacts, taskTrouble, type Reader } from '@skep/reasons';
 import type { ReadTx } from '@skep/store';
 
-import { Handles, Input } from '../../common/endpoint.decorator.ts';
-import { hasLabel, isAny, toPage, type ListFacts } from '../../common/list.ts';
-import { listAnswer } from '../../common/long-answer.ts';
-import { findNode, taskName } from '../../common/lookup.ts';
-import { Reads } from '../../common/reads.ts';
+import { Handles, Input } from '../../request/endpoint.decorator.ts';
+import { hasLabel, isAny, toPage, type ListFacts } from '../../request/list.ts';
+import { listAnswer } from '../../request/long-answer.ts';
+import { findNode, taskName } from '../../core/lookup.ts';
+import { Reads } from '../../core/reads.ts';
 import { LogCollector } from '../../ws/log-collector.ts';
-import { CLOCK, CONTROL_PLANE } from '../../tokens.ts';
-import { nodesNow, troubleOfTask, withWhy } from '../explain/why.ts';
+import { CLOCK, CONTROL_PLANE } from '../../core/tokens.ts';
+import { nodesNow, troubleOfTask, withWhy } from '../../views/why.ts';
 import { HostsService } from '../hosts/hosts.service.ts';
-import { servicesOfStack } from '../views.ts';
+import { servicesOfStack } from '../../views/views.ts';
 
 /** A page shows the rest of a task meanwhile. */
 const PROBES_MS = 5_000;

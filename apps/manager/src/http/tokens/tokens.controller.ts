@@ -3,9 +3,9 @@ import type { Request } from 'express';
 
 import type { RequestOf, ResponseOf } from '@skep/contract';
 
-import { From, Handles, Input } from '../../common/endpoint.decorator.ts';
-import { withAcceptedRole } from '../../common/released-clients.ts';
-import type { Caller } from '../../common/request-context.ts';
+import { From, Handles, Input } from '../../request/endpoint.decorator.ts';
+import { withAcceptedRole } from '../../request/released-clients.ts';
+import type { Caller } from '../../request/request-context.ts';
 import { TokensService } from './tokens.service.ts';
 
 @Controller()

@@ -7,15 +7,15 @@ import type { ApiToken } from '@skep/model';
 import { createApiToken, removeApiToken, resolveApiToken } from '@skep/orchestrator';
 import type { ReadTx } from '@skep/store';
 
-import { coded } from '../../common/audit-detail.ts';
-import { newCredential } from '../../auth/credential.ts';
-import type { Principal } from '../../auth/principal.ts';
-import { Ids } from '../../common/ids.ts';
-import { toPage } from '../../common/list.ts';
-import type { Caller } from '../../common/request-context.ts';
-import { Writer } from '../../common/writer.ts';
-import { CONTROL_PLANE, RANDOM_BYTES } from '../../tokens.ts';
-import { toTokenView } from '../views.ts';
+import { coded } from '../../audit/audit-detail.ts';
+import { newCredential } from '../../access/credential.ts';
+import type { Principal } from '../../access/principal.ts';
+import { Ids } from '../../core/ids.ts';
+import { toPage } from '../../request/list.ts';
+import type { Caller } from '../../request/request-context.ts';
+import { Writer } from '../../audit/writer.ts';
+import { CONTROL_PLANE, RANDOM_BYTES } from '../../core/tokens.ts';
+import { toTokenView } from '../../views/views.ts';
 
 const TOKEN_PREFIX = 'SKEP-';
 const TOKENS_PER_OWNER_MAX = 100;

@@ -4,11 +4,11 @@ import { errorMessage } from '@skep/kernel';
 import { isUnknownToLeader } from '@skep/orchestrator';
 import type { Logger } from 'pino';
 
-import { localPrincipal } from '../../auth/principal.ts';
-import { Ids } from '../../common/ids.ts';
-import { FROM_HEADER } from '../../common/request-context.ts';
-import type { ManagerConfig } from '../../config.ts';
-import { CONFIG, CONTROL_PLANE, LOGGER } from '../../tokens.ts';
+import { localPrincipal } from '../../access/principal.ts';
+import { Ids } from '../../core/ids.ts';
+import { FROM_HEADER } from '../../request/request-context.ts';
+import type { ManagerConfig } from '../../core/config.ts';
+import { CONFIG, CONTROL_PLANE, LOGGER } from '../../core/tokens.ts';
 
 const LOOK_MS = 3_000;
 

@@ -14,11 +14,11 @@ import {
 } from '@skep/orchestrator';
 import type { ReadTx, WriteTx } from '@skep/store';
 
-import { From, Handles, Input } from '../../common/endpoint.decorator.ts';
-import { Ids } from '../../common/ids.ts';
-import type { Caller } from '../../common/request-context.ts';
-import { Writer } from '../../common/writer.ts';
-import { CONTROL_PLANE } from '../../tokens.ts';
+import { From, Handles, Input } from '../../request/endpoint.decorator.ts';
+import { Ids } from '../../core/ids.ts';
+import type { Caller } from '../../request/request-context.ts';
+import { Writer } from '../../audit/writer.ts';
+import { CONTROL_PLANE } from '../../core/tokens.ts';
 
 /** Upgrades of the whole cluster: its packages, its beginning and its end. The leader does the rest by itself. */
 @Controller()

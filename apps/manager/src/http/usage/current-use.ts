@@ -4,7 +4,7 @@ import { defined } from '@skep/kernel';
 import type { Node, Service, Task } from '@skep/model';
 import type { ReadTx } from '@skep/store';
 
-import { nodeName, taskName } from '../../common/lookup.ts';
+import { nodeName, taskName } from '../../core/lookup.ts';
 
 const NANO = 1e9;
 

@@ -7,7 +7,7 @@ import { SwarmError, defined, errorMessage, type Clock } from '@skep/kernel';
 import type { Logger } from 'pino';
 
 import { UsageHours } from '../../history/usage-hours.ts';
-import { CLOCK, CONTROL_PLANE, LOGGER } from '../../tokens.ts';
+import { CLOCK, CONTROL_PLANE, LOGGER } from '../../core/tokens.ts';
 import { proposalFacts } from './proposal-facts.ts';
 import { UsageKeeper } from './usage-keeper.ts';
 import { UsageMarks } from './usage-marks.ts';

@@ -6,9 +6,9 @@ import { UsageHistory, type UsageChanges } from '@skep/controlplane/usage-histor
 import { SwarmError, decodeCbor, encodeCbor, errorMessage, type Clock } from '@skep/kernel';
 import type { Logger } from 'pino';
 
-import { CBOR_TYPE } from '../../common/body.ts';
+import { CBOR_TYPE } from '../../request/body.ts';
 import { UsageHours } from '../../history/usage-hours.ts';
-import { CLOCK, CONTROL_PLANE, LOGGER, USAGE_HISTORY } from '../../tokens.ts';
+import { CLOCK, CONTROL_PLANE, LOGGER, USAGE_HISTORY } from '../../core/tokens.ts';
 import { UsageSample } from './usage-sample.ts';
 
 /** Where managers ask the leader for what is new in the history, with `since` and `after`, and give it what it lacks. */

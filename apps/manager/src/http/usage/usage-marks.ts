@@ -5,9 +5,9 @@ import type { UsageMark } from '@skep/contract';
 import { defined, errorMessage } from '@skep/kernel';
 import type { Task } from '@skep/model';
 
-import { taskName } from '../../common/lookup.ts';
+import { taskName } from '../../core/lookup.ts';
 import { HistoryReader } from '../../history/history-reader.ts';
-import { LOGGER } from '../../tokens.ts';
+import { LOGGER } from '../../core/tokens.ts';
 import type { UsageTarget } from './usage-target.ts';
 
 /** More than a chart can show. */

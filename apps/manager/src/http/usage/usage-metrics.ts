@@ -2,7 +2,7 @@ import type { UsageView } from '@skep/controlplane';
 import { defined } from '@skep/kernel';
 import type { ReadTx } from '@skep/store';
 
-import { nodeName, taskName } from '../../common/lookup.ts';
+import { nodeName, taskName } from '../../core/lookup.ts';
 import { firstByName } from '../system/cluster-samples.ts';
 import { isRunning } from './current-use.ts';
 

@@ -4,7 +4,7 @@ import type { Node, Task } from '@skep/model';
 import { resolveService, resolveTask } from '@skep/orchestrator';
 import type { ReadTx } from '@skep/store';
 
-import { findNode, nodeName, taskName } from '../../common/lookup.ts';
+import { findNode, nodeName, taskName } from '../../core/lookup.ts';
 import { isRunning } from './current-use.ts';
 import { WHOLE } from './usage-sample.ts';
 

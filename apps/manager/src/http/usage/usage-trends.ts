@@ -3,7 +3,7 @@ import { type UsageKind, UsageHistory } from '@skep/controlplane/usage-history';
 import { resolveService } from '@skep/orchestrator';
 import type { ReadTx } from '@skep/store';
 
-import { nodeName, taskName } from '../../common/lookup.ts';
+import { nodeName, taskName } from '../../core/lookup.ts';
 import { isRunning } from './current-use.ts';
 import { byDeviation } from './deviation.ts';
 import { WHOLE } from './usage-sample.ts';

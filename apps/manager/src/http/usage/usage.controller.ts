@@ -7,8 +7,8 @@ import type { ControlPlane } from '@skep/controlplane';
 import { SwarmError, type Clock } from '@skep/kernel';
 import type { Task } from '@skep/model';
 
-import { CBOR_TYPE } from '../../common/body.ts';
-import { Handles, Input } from '../../common/endpoint.decorator.ts';
+import { CBOR_TYPE } from '../../request/body.ts';
+import { Handles, Input } from '../../request/endpoint.decorator.ts';
 import {
   PAGE_MAX,
   isAny,
@@ -17,11 +17,11 @@ import {
   type ListFacts,
   type ListQuery,
   type Page,
-} from '../../common/list.ts';
-import { nodeName, taskName } from '../../common/lookup.ts';
-import { contextOf } from '../../common/request-context.ts';
-import { unknownRoute } from '../../common/unknown-route.ts';
-import { CLOCK, CONTROL_PLANE } from '../../tokens.ts';
+} from '../../request/list.ts';
+import { nodeName, taskName } from '../../core/lookup.ts';
+import { contextOf } from '../../request/request-context.ts';
+import { unknownRoute } from '../../request/unknown-route.ts';
+import { CLOCK, CONTROL_PLANE } from '../../core/tokens.ts';
 import { isRunning, usageOfNode, usageOfService, usageOfTask } from './current-use.ts';
 import { UsageHistoryService } from './usage-history.service.ts';
 import { USAGE_CHANGES_PATH, UsageKeeper } from './usage-keeper.ts';

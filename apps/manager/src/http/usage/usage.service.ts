@@ -4,8 +4,8 @@ import type { Logger } from 'pino';
 import type { ControlPlane } from '@skep/controlplane';
 import { errorMessage } from '@skep/kernel';
 
-import { within } from '../../common/within.ts';
-import { CONTROL_PLANE, LOGGER } from '../../tokens.ts';
+import { within } from '../../core/within.ts';
+import { CONTROL_PLANE, LOGGER } from '../../core/tokens.ts';
 import { usageMetrics, type UsageMetrics } from './usage-metrics.ts';
 
 /** Where managers ask the leader for the metrics that it alone has. */

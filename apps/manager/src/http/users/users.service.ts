@@ -7,15 +7,15 @@ import { isLoginToken, type ApiToken, type User } from '@skep/model';
 import { createUser, endSessions, isEnded, removeUser, resolveUser, updateUser } from '@skep/orchestrator';
 import type { ReadTx } from '@skep/store';
 
-import { coded } from '../../common/audit-detail.ts';
+import { coded } from '../../audit/audit-detail.ts';
 import { PasswordHasher } from '../../auth/password.ts';
 import { SessionService } from '../../auth/session.service.ts';
-import { Ids } from '../../common/ids.ts';
-import { toPage } from '../../common/list.ts';
-import type { Caller } from '../../common/request-context.ts';
-import { Writer } from '../../common/writer.ts';
-import { CLOCK, CONTROL_PLANE, RANDOM_BYTES } from '../../tokens.ts';
-import { toTokenView, toUserView } from '../views.ts';
+import { Ids } from '../../core/ids.ts';
+import { toPage } from '../../request/list.ts';
+import type { Caller } from '../../request/request-context.ts';
+import { Writer } from '../../audit/writer.ts';
+import { CLOCK, CONTROL_PLANE, RANDOM_BYTES } from '../../core/tokens.ts';
+import { toTokenView, toUserView } from '../../views/views.ts';
 
 @Injectable()
 export class UsersService {

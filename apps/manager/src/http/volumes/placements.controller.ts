@@ -13,11 +13,11 @@ import {
 } from '@skep/orchestrator';
 import type { ReadTx } from '@skep/store';
 
-import { coded } from '../../common/audit-detail.ts';
-import { From, Handles, Input } from '../../common/endpoint.decorator.ts';
-import type { Caller } from '../../common/request-context.ts';
-import { Writer } from '../../common/writer.ts';
-import { CONTROL_PLANE } from '../../tokens.ts';
+import { coded } from '../../audit/audit-detail.ts';
+import { From, Handles, Input } from '../../request/endpoint.decorator.ts';
+import type { Caller } from '../../request/request-context.ts';
+import { Writer } from '../../audit/writer.ts';
+import { CONTROL_PLANE } from '../../core/tokens.ts';
 import { lastBackups, toPlacementView } from './volume-views.ts';
 
 /** Where the copies of volumes are, and which services are bound to them. */

@@ -8,12 +8,12 @@ import { isTransferActive, type VolumeTransfer } from '@skep/model';
 import { endRecovery, recoverVolumes, restoreVolume } from '@skep/orchestrator';
 import type { WriteTx } from '@skep/store';
 
-import { From, Handles, Input } from '../../common/endpoint.decorator.ts';
-import { Ids } from '../../common/ids.ts';
-import type { Caller } from '../../common/request-context.ts';
-import { Writer } from '../../common/writer.ts';
+import { From, Handles, Input } from '../../request/endpoint.decorator.ts';
+import { Ids } from '../../core/ids.ts';
+import type { Caller } from '../../request/request-context.ts';
+import { Writer } from '../../audit/writer.ts';
 import { Planner } from '../../stacks/planner.ts';
-import { CONTROL_PLANE } from '../../tokens.ts';
+import { CONTROL_PLANE } from '../../core/tokens.ts';
 import { startedResponse, transferResponse } from './volume-views.ts';
 
 /** `restoreVolume` responds after this time at the latest, before a follower gives up on the leader. */

@@ -10,12 +10,12 @@ import {
   resolveTransfer,
 } from '@skep/orchestrator';
 
-import { assertAccess } from '../../auth/standing.ts';
-import { From, Handles, Input } from '../../common/endpoint.decorator.ts';
-import { Ids } from '../../common/ids.ts';
-import type { Caller } from '../../common/request-context.ts';
-import { Writer } from '../../common/writer.ts';
-import { CONTROL_PLANE } from '../../tokens.ts';
+import { assertAccess } from '../../access/standing.ts';
+import { From, Handles, Input } from '../../request/endpoint.decorator.ts';
+import { Ids } from '../../core/ids.ts';
+import type { Caller } from '../../request/request-context.ts';
+import { Writer } from '../../audit/writer.ts';
+import { CONTROL_PLANE } from '../../core/tokens.ts';
 import { startedResponse, toTransferView, transferResponse } from './volume-views.ts';
 
 /** Moves of volumes, and the progress of moves and restores. */

@@ -3,7 +3,7 @@ import { Inject, Injectable } from '@nestjs/common';
 import { newObjectId, type RandomBytes } from '@skep/kernel';
 import type { ControlEnv } from '@skep/orchestrator';
 
-import { RANDOM_BYTES } from '../tokens.ts';
+import { RANDOM_BYTES } from './tokens.ts';
 
 /** Makes the ids of new objects. */
 @Injectable()

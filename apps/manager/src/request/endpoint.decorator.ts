@@ -17,7 +17,7 @@ import {
   type RequestOf,
 } from '@skep/contract';
 
-import { actorOf } from '../auth/principal.ts';
+import { actorOf } from '../access/principal.ts';
 import { contextOf, type Caller } from './request-context.ts';
 import { validate } from './validate.ts';
 

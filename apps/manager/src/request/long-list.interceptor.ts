@@ -10,7 +10,7 @@ import { from, switchMap, type Observable } from 'rxjs';
 
 import type { ControlPlane } from '@skep/controlplane';
 
-import { CONTROL_PLANE } from '../tokens.ts';
+import { CONTROL_PLANE } from '../core/tokens.ts';
 import { operationOf } from './endpoint.decorator.ts';
 import { ListTurns } from './list-turns.ts';
 

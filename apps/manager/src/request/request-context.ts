@@ -5,7 +5,7 @@ import type { Access } from '@skep/contract';
 import type { ErrorCode } from '@skep/kernel';
 import type { Actor } from '@skep/model';
 
-import type { Principal } from '../auth/principal.ts';
+import type { Principal } from '../access/principal.ts';
 
 /** Which door a request came through. `local` is the unix socket, whose users are administrators. */
 export type Door = 'local' | 'network';

@@ -6,14 +6,14 @@ import { RepeatedUses, credentialEntry, type ControlPlane, type CredentialUse } 
 import { defined, errorMessage } from '@skep/kernel';
 import { AuditRecord, type Actor } from '@skep/model';
 
-import { sha256Of } from '../auth/credential.ts';
-import { actorOf, localPrincipal, type Principal } from '../auth/principal.ts';
-import type { ManagerConfig } from '../config.ts';
-import { CONFIG, CONTROL_PLANE, LOGGER } from '../tokens.ts';
-import { Ids } from './ids.ts';
-import { LeaderDoor } from './leader-door.ts';
-import { FROM_HEADER, type Caller } from './request-context.ts';
-import { within } from './within.ts';
+import { sha256Of } from '../access/credential.ts';
+import { actorOf, localPrincipal, type Principal } from '../access/principal.ts';
+import type { ManagerConfig } from '../core/config.ts';
+import { CONFIG, CONTROL_PLANE, LOGGER } from '../core/tokens.ts';
+import { Ids } from '../core/ids.ts';
+import { LeaderDoor } from '../core/leader-gate.ts';
+import { FROM_HEADER, type Caller } from '../request/request-context.ts';
+import { within } from '../core/within.ts';
 
 /** Where followers send what is to be audited; reached over the local socket only. */
 export const AUDIT_PATH = '/internal/v1/audit';

@@ -4,8 +4,8 @@ import { Bytes, type Access } from '@skep/contract';
 import { SwarmError, errorMessage, isSwarmError } from '@skep/kernel';
 import type { HostRight } from '@skep/model';
 
-import type { Principal } from '../auth/principal.ts';
-import { assertAccess } from '../auth/standing.ts';
+import type { Principal } from '../access/principal.ts';
+import { assertAccess } from '../access/standing.ts';
 import { endpointOf } from './endpoint-match.ts';
 import { shapeProblem } from './json-shape.ts';
 import { contextOf } from './request-context.ts';

@@ -18,14 +18,14 @@ import {
 import type { ControlPlane, ForwardedAnswer } from '@skep/controlplane';
 import { SwarmError, defined } from '@skep/kernel';
 
-import { CONTROL_PLANE } from '../tokens.ts';
-import { operationOf } from './endpoint.decorator.ts';
-import { FailureAudit } from './failure-audit.ts';
-import { LeaderDoor } from './leader-door.ts';
-import { nodeName } from './lookup.ts';
-import { RelayedRefusal } from './relayed-refusal.ts';
-import { FROM_HEADER, SECURE_HEADER, contextOf } from './request-context.ts';
-import { isUnknownRoute } from './unknown-route.ts';
+import { CONTROL_PLANE } from '../core/tokens.ts';
+import { operationOf } from '../request/endpoint.decorator.ts';
+import { FailureAudit } from '../audit/failure-audit.ts';
+import { LeaderDoor } from '../core/leader-gate.ts';
+import { nodeName } from '../core/lookup.ts';
+import { RelayedRefusal } from '../request/relayed-refusal.ts';
+import { FROM_HEADER, SECURE_HEADER, contextOf } from '../request/request-context.ts';
+import { isUnknownRoute } from '../request/unknown-route.ts';
 
 /** Header of answers to changes: the log index that every manager shows them at. */
 export const REV_HEADER = 'x-skep-rev';

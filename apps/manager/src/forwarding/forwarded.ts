@@ -3,8 +3,8 @@ import { request as httpRequest } from 'node:http';
 import type { ForwardedAnswer, ForwardedRequest } from '@skep/controlplane';
 import { SwarmError } from '@skep/kernel';
 
-import { NO_PRINCIPAL, PRINCIPAL_HEADER, Principal, formatPrincipal } from './auth/principal.ts';
-import { FORWARD_KEY, FORWARD_KEY_HEADER, FROM_HEADER } from './common/request-context.ts';
+import { NO_PRINCIPAL, PRINCIPAL_HEADER, Principal, formatPrincipal } from '../access/principal.ts';
+import { FORWARD_KEY, FORWARD_KEY_HEADER, FROM_HEADER } from '../request/request-context.ts';
 
 const ANSWER_MS = 30_000;
 

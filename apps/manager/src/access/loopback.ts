@@ -4,7 +4,7 @@ import { SwarmError, isLoopbackHost } from '@skep/kernel';
 import { imagesOf, imagePlaceOf, type ServiceSpec } from '@skep/model';
 import type { ReadTx } from '@skep/store';
 
-import { within } from '../common/within.ts';
+import { within } from '../core/within.ts';
 import type { Principal } from './principal.ts';
 import { deployerRightsIn, standingOf } from './standing.ts';
 

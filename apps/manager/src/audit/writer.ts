@@ -5,11 +5,11 @@ import { defined } from '@skep/kernel';
 import type { WriteTx } from '@skep/store';
 
 import { detailFields, type AuditDetail } from './audit-detail.ts';
-import { withinHostRights } from '../auth/host-rights.ts';
-import { assertStanding } from '../auth/standing.ts';
-import { CONTROL_PLANE } from '../tokens.ts';
-import { LEADER_WAIT_MS } from './leader-door.ts';
-import type { Caller } from './request-context.ts';
+import { withinHostRights } from '../access/host-rights.ts';
+import { assertStanding } from '../access/standing.ts';
+import { CONTROL_PLANE } from '../core/tokens.ts';
+import { LEADER_WAIT_MS } from '../core/leader-gate.ts';
+import type { Caller } from '../request/request-context.ts';
 
 /** How a change is told in the history. Functions get what the update returned. */
 export interface Change<T> {

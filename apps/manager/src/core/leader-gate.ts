@@ -3,7 +3,7 @@ import { Inject, Injectable } from '@nestjs/common';
 import type { ControlPlane, ForwardedAnswer, ForwardedRequest } from '@skep/controlplane';
 import { SwarmError, isSwarmError, type Clock } from '@skep/kernel';
 
-import { CLOCK, CONTROL_PLANE } from '../tokens.ts';
+import { CLOCK, CONTROL_PLANE } from './tokens.ts';
 
 /** How long a change waits for a leader. */
 export const LEADER_WAIT_MS = 5000;

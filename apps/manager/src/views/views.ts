@@ -33,8 +33,8 @@ import { STACK_LABEL } from '@skep/orchestrator';
 import { mayComplete, slotsOf, taskFacts, type NodeLookup, type Slot } from '@skep/reasons';
 import type { ReadTx } from '@skep/store';
 
-import type { Principal } from '../auth/principal.ts';
-import { toGitSummary } from '../git/git-view.ts';
+import type { Principal } from '../access/principal.ts';
+import { toGitSummary } from './git-view.ts';
 
 /** Filter for the objects of a stack. */
 export function stackLabel(stack: string): string {

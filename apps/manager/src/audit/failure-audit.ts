@@ -5,9 +5,9 @@ import type { Logger } from 'pino';
 import type { Operation } from '@skep/contract';
 import { errorMessage, isSwarmError } from '@skep/kernel';
 
-import { LOGGER } from '../tokens.ts';
+import { LOGGER } from '../core/tokens.ts';
 import { AuditNotes } from './audit-notes.ts';
-import { contextOf, type RequestContext } from './request-context.ts';
+import { contextOf, type RequestContext } from '../request/request-context.ts';
 
 /** Refusals on their way into the log at a time; above it they are only logged. */
 const PENDING_MAX = 8;

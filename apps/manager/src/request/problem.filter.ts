@@ -5,7 +5,7 @@ import type { Logger } from 'pino';
 import { PROBLEM_MEDIA_TYPE, toProblem } from '@skep/contract';
 import { InvariantError, SwarmError, errorMessage, isSwarmError } from '@skep/kernel';
 
-import { LOGGER } from '../tokens.ts';
+import { LOGGER } from '../core/tokens.ts';
 import { RelayedRefusal } from './relayed-refusal.ts';
 import { contextOf } from './request-context.ts';
 import { unknownRoute } from './unknown-route.ts';
