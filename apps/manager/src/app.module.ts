@@ -17,6 +17,7 @@ import { StandingInterceptor } from './auth/standing.interceptor.ts';
 import { BackupHost } from './backups/backup-host.ts';
 import { AuditNotes } from './audit/audit-notes.ts';
 import { FailureAudit } from './audit/failure-audit.ts';
+import { Duties } from './core/duties.ts';
 import { Ids } from './core/ids.ts';
 import { LeaderDoor } from './core/leader-gate.ts';
 import { LeaderInterceptor } from './forwarding/leader.interceptor.ts';
@@ -169,6 +170,7 @@ const SERVICES: Provider[] = [
   BackupHost,
   ContainerExecGateway,
   ContainerLogsGateway,
+  Duties,
   ExecAuditor,
   ExecGateway,
   FailureAudit,

@@ -1,0 +1,27 @@
+import { Inject, Injectable, type OnApplicationBootstrap, type OnApplicationShutdown } from '@nestjs/common';
+import type { ControlPlane, DutyRole, LeaderDuty } from '@skep/controlplane';
+
+import { CONTROL_PLANE } from './tokens.ts';
+
+/** Ties duties to the lifetime of the Nest application: none starts before all providers exist, or outlives them. */
+@Injectable()
+export class Duties implements OnApplicationBootstrap, OnApplicationShutdown {
+  readonly #duties: { readonly duty: LeaderDuty; readonly role: DutyRole }[] = [];
+  #removers: (() => void)[] = [];
+
+  constructor(@Inject(CONTROL_PLANE) private readonly controlPlane: ControlPlane) {}
+
+  /** Registers a duty and returns it. Call it from a constructor or a provider factory. */
+  add<D extends LeaderDuty>(duty: D, role: DutyRole = 'leader'): D {
+    this.#duties.push({ duty, role });
+    return duty;
+  }
+
+  onApplicationBootstrap(): void {
+    this.#removers = this.#duties.map(({ duty, role }) => this.controlPlane.addDuty(duty, role));
+  }
+
+  onApplicationShutdown(): void {
+    this.#removers.toReversed().forEach((remove) => remove());
+  }
+}
