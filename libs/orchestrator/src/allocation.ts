@@ -6,7 +6,7 @@ import { chooseSubnets, isOverlay, type AddressPicker } from './allocator/ipam.t
 import { chooseAttachments, chooseEndpoint, membershipsOf } from './allocator/vip.ts';
 import { chooseVni } from './allocator/vni.ts';
 
-/** Gives a network its VNI and subnets, if it has none. Answers why it could not. */
+/** Allocates a VNI and subnets for a network that has none. Returns the error if that fails. */
 export function allocateNetwork(tx: WriteTx, network: Network): SwarmError | undefined {
   if (network.pendingDelete === true || network.ipam !== undefined || !isOverlay(network.spec)) {
     return undefined;
@@ -24,8 +24,8 @@ export function allocateNetwork(tx: WriteTx, network: Network): SwarmError | und
 }
 
 /**
- * Gives a service its ports and virtual addresses, or brings them in line with a changed spec. Answers the service as
- * it is then; on a failure it keeps what it had.
+ * Allocates a service's ports and VIPs, or updates them after a spec change. Returns the updated service. On failure,
+ * the service keeps its previous allocation.
  */
 export function allocateService(
   tx: WriteTx,
@@ -47,8 +47,8 @@ export function allocateService(
 }
 
 /**
- * Gives a new task its addresses: NEW becomes PENDING. When there are none it stays NEW and says why. Answers whether
- * the task can be scheduled.
+ * Allocates a new task's addresses and moves it from NEW to PENDING. On failure, the task stays NEW and its status
+ * records the error. Returns whether the task can be scheduled.
  */
 export function allocateTask(tx: WriteTx, service: Service, task: Task, picker: AddressPicker): boolean {
   const memberships = membershipsOf(tx, service.spec);

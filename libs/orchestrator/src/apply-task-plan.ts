@@ -12,7 +12,7 @@ import type { NewObject, WriteTx } from '@skep/store';
 import { nextSpecVersion } from './spec-version.ts';
 import type { NewTask, PlannedEvent, TaskPlan } from './task-plan.ts';
 
-/** A new task of a service, made from its current spec. */
+/** Builds a task from the service's current spec. */
 export function newTask(
   service: Service,
   wanted: NewTask,
@@ -45,7 +45,7 @@ export function newTask(
   };
 }
 
-/** Writes a plan. Answers the new tasks, which still need addresses and a node. */
+/** Writes a plan to the transaction. Returns the new tasks, which still need addresses and a node. */
 export function applyTaskPlan(tx: WriteTx, service: Service, plan: TaskPlan, newId: () => string): Task[] {
   for (const { taskId, desiredState, reason } of plan.stop) {
     const task = tx.get('task', taskId);
@@ -54,7 +54,7 @@ export function applyTaskPlan(tx: WriteTx, service: Service, plan: TaskPlan, new
     }
     tx.patch('task', taskId, { desiredState });
     if (compareTaskStates(task.status.state, 'assigned') < 0) {
-      // No node knows of it: there is nobody else to say that it has ended.
+      // The task was never assigned, so no agent will report its shutdown.
       tx.setTaskStatus(taskId, { ...task.status, state: 'shutdown', atMs: tx.nowMs, message: 'shutdown' });
     } else if (reason !== undefined) {
       tx.setTaskStatus(taskId, { ...task.status, reason });
@@ -78,13 +78,10 @@ export function applyTaskPlan(tx: WriteTx, service: Service, plan: TaskPlan, new
   );
 }
 
-/** Who goes back to the previous spec when nobody asked for it. */
+/** The actor of an automatic rollback. */
 const LEADER: Actor = { name: 'system', from: 'leader', via: 'system' };
 
-/**
- * Writes the state of the rollout, and takes the previous spec back when it is to be rolled back: a version like any
- * other in the history.
- */
+/** Writes the update status. A rollback also restores the previous spec and records it as a new revision. */
 function applyUpdate(tx: WriteTx, service: Service, plan: TaskPlan): Service {
   if (plan.updateStatus === undefined) {
     return service;
@@ -112,14 +109,14 @@ function applyUpdate(tx: WriteTx, service: Service, plan: TaskPlan): Service {
       spec: previousSpec,
       specVersion,
       previousSpec: undefined,
-      // There is no way forward to what failed, but its tasks are still told from the others by it.
+      // The failed spec is dropped, but its version still identifies its tasks.
       previousSpecVersion: service.specVersion,
     },
     { when },
   );
 }
 
-/** Going back cannot wait for an address that another has got meanwhile: the service then takes what there is. */
+/** Drops static VIPs that another object has claimed since. A rollback cannot wait, so it uses dynamic ones instead. */
 function withFreeAddresses(tx: WriteTx, spec: ServiceSpec, serviceId: string): ServiceSpec {
   const isTaken = ({ target, ipv4Address }: NetworkAttachmentConfig): boolean => {
     const owner = ipv4Address === undefined ? undefined : tx.ownerOfAddress(target, ipv4Address);

@@ -3,8 +3,8 @@ import type { Service } from '@skep/model';
 import { isAlive, isWanted, type Slot } from './slot.ts';
 
 /**
- * Tasks on nodes that have more places of the service than a limit of replicas per node allows, for it was lowered. The
- * two tasks of a place that is being replaced count as one.
+ * Returns the IDs of the tasks that exceed a lowered `maxReplicasPerNode`. The old and new task of a slot count as one
+ * replica.
  */
 export function crowdedTasks(service: Service, slots: readonly Slot[]): ReadonlySet<string> {
   const crowded = new Set<string>();

@@ -11,7 +11,7 @@ export function isOnFullDisk(task: Task, node: (id: string) => Node | undefined)
   return isRunning(task) && task.nodeId !== undefined && hasDiskPressure(node(task.nodeId));
 }
 
-/** The old task that a stop-first update has kept and can stop now. `wanted` are the wanted tasks of one slot. */
+/** Returns the old task that a stop-first update kept and can now stop. `active` holds the active tasks of one slot. */
 export function releasedTask(
   wanted: readonly Task[],
   slot: { readonly isCurrent: (task: Task) => boolean; readonly node: (id: string) => Node | undefined },
@@ -30,8 +30,8 @@ export function releasedTask(
 }
 
 /**
- * The node under disk pressure on which a task may start if no other node fits: the one where its slot ran, once nothing
- * runs in the slot. Otherwise a crash or a reboot would take down a service whose volume is there.
+ * Returns the node under disk pressure that a task may use if no other node fits: the node where its slot last ran,
+ * provided nothing runs in the slot. Otherwise a crash or reboot would take down a service whose volume is there.
  */
 export function restartNodeOf(tx: ReadTx, task: Task): string | undefined {
   const others = tx

@@ -9,12 +9,12 @@ import { wakeAt, type ReconcileInput, type TaskPlan } from './task-plan.ts';
 /** How long a drain waits for a replacement to run, in addition to the start period of its health check. */
 const HANDOVER_TIMEOUT_MS = 300_000;
 
-/** The scheduler's verdict on a pending task does not trigger a reconcile pass, so it is polled. */
+/** The scheduler's decision on a pending task does not trigger a reconcile pass, so it is polled. */
 const POLL_MS = 500;
 
 /**
- * Returns the task that keeps serving on a drained node until its replacement runs (update order `start-first`).
- * A drain must finish, so the task is given up when the replacement finds no node, keeps failing or times out.
+ * Returns the task that keeps serving on a drained node until its replacement runs (update order `start-first`). A
+ * drain must finish, so the task is stopped when the replacement is unschedulable, keeps failing or times out.
  */
 export function handoverTask(slot: Slot, input: ReconcileInput, plan: TaskPlan): Task | undefined {
   const { service } = input;

@@ -10,16 +10,16 @@ import { schedulePreassigned } from './scheduler/schedule.ts';
 import { isAlive, isWanted } from './slot.ts';
 import { isTaskCurrent, specChange } from './spec-change.ts';
 
-/** What a change of a service does to its tasks, as far as the cluster is now. */
+/** The predicted effect of a service change on its tasks, given the current cluster state. */
 export interface Forecast {
   readonly started: number;
   readonly restarted: number;
   readonly stopped: number;
-  /** Tasks that are wanted but find no node, and why. */
+  /** Tasks that cannot be scheduled, and the scheduler's explanation. */
   readonly waiting?: { readonly tasks: number; readonly because: string };
 }
 
-/** Foretells a service that has one task on each node. */
+/** Forecasts the change of a global service or global job. */
 export function forecastGlobal(
   tx: WriteTx,
   before: Service | undefined,
@@ -50,7 +50,7 @@ export function forecastGlobal(
       task === undefined
         ? before !== undefined && specChange(before.spec, after.spec) === 'replace'
         : !isTaskCurrent(after, task);
-    // Tasks that find no room hold up those that follow.
+    // Unschedulable tasks block the rest of the update.
     if (!isOld || (parallelism > 0 && stuck >= parallelism)) {
       continue;
     }
@@ -70,7 +70,10 @@ export function forecastGlobal(
   };
 }
 
-/** The task on each node; none where it is about to be made. What a job has done already counts until it runs again. */
+/**
+ * Returns the task on each node, or undefined where it is about to be created. A job's completed tasks count until it
+ * runs again.
+ */
 function presentTasks(
   tx: WriteTx,
   before: Service | undefined,

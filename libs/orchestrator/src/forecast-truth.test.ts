@@ -31,7 +31,7 @@ const toSpec = ({ task, ...rest }: Change): ServiceSpec => ({
   task: { ...container('web:1'), ...task },
 });
 
-/** What a change of a service is said to do to its tasks, and what it then does, on three nodes of 8 GiB. */
+/** Name, spec before and spec after. Each case compares the forecast with the actual result on three nodes of 8 GiB. */
 const CASES: readonly (readonly [string, Change | undefined, Change])[] = [
   ['a new service', undefined, {}],
   ['a new service that fits on no node', undefined, { task: on('node.labels.gpu==1') }],

@@ -14,7 +14,7 @@ const spec = (replicas: number, image = 'web:1', constraints: string[] = []): Se
   mode: { type: 'replicated', replicas },
 });
 
-/** A store with one node and a service whose tasks are as told. */
+/** Creates a store with one node and a service whose tasks have the given statuses. */
 function storeWith(present: ServiceSpec, statuses: readonly Partial<TaskStatus>[]): TestStore {
   const store = new TestStore();
   store.addNode('n1');

@@ -15,12 +15,14 @@ import { serviceClaims } from './volumes/claims.ts';
 import { placeWithVolumes, type PlaceContext } from './volumes/place.ts';
 import { VolumeIndex } from './volumes/volume-index.ts';
 
-/** Whether the scheduler has looked for a node for the task in vain. */
+/** Whether the scheduler has tried and failed to place the task. */
 function isStuck(task: Task): boolean {
   return task.status.state === 'pending' && task.status.reason?.code.startsWith('sched.') === true;
 }
 
-/** Foretells by the rules that will decide: which tasks are outdated or misplaced, and where new ones find room. */
+/**
+ * Predicts which tasks a change starts, restarts and stops. Uses the same rules as the reconciler and the scheduler.
+ */
 export function forecastTasks(
   tx: WriteTx,
   before: Service | undefined,
@@ -33,7 +35,7 @@ export function forecastTasks(
   const id = (after ?? before)?.id ?? '';
   const tasks = tx.tasksByService(id).filter((task) => isWanted(task) && isAlive(task));
   const placed = tasks.filter((task) => !isStuck(task)).sort((a, b) => a.slot - b.slot);
-  // A job begins anew with none of the tasks that have ended.
+  // A new run of a job does not count the finished tasks of the previous run.
   const had =
     after?.jobIteration === before?.jobIteration
       ? Math.max(0, placesOf(tx, before) - (tasks.length - placed.length))
@@ -47,7 +49,7 @@ export function forecastTasks(
   const wanted = Math.max(0, has - had);
   const misplaced = misplacedTasks(tx, after, placed.slice(0, has));
   const old = placed.slice(0, has).filter((task) => misplaced.has(task.id) || !isTaskCurrent(after, task));
-  // Without tasks they are about to be made, from one spec or the other.
+  // A service without tasks is about to get them, from either spec.
   const isAllNew =
     placed.length === 0 && before !== undefined && specChange(before.spec, after.spec) === 'replace';
   const most = Math.min(had, has, isAllNew ? Number.MAX_SAFE_INTEGER : old.length);
@@ -72,7 +74,7 @@ export function forecastTasks(
   };
 }
 
-/** Ids of tasks that may not stay on their nodes, or not so many of them. */
+/** Returns the IDs of the tasks that violate a placement constraint or the per-node limit. */
 function misplacedTasks(tx: ReadTx, after: Service, tasks: readonly Task[]): ReadonlySet<string> {
   const constraints = constraintsOf(after.spec.task.placement);
   const unfit = tasks.filter(
@@ -81,11 +83,11 @@ function misplacedTasks(tx: ReadTx, after: Service, tasks: readonly Task[]): Rea
   return new Set([...unfit.map(({ id }) => id), ...crowdedTasks(after, slotsByNumber(tasks))]);
 }
 
-/** What the ids of tasks begin with that are only foretold: more of them, and such in the place of old ones. */
+/** ID prefixes of simulated tasks: those in added slots, and replacements. */
 const NEW = 'new/';
 const NEXT = 'next/';
 
-/** Each batch looks at all nodes: updates of more are foretold in larger ones. */
+/** Each batch scans all nodes, so a longer update is simulated in larger batches. */
 const BATCHES_MAX = 50;
 
 interface Rollout {
@@ -93,25 +95,25 @@ interface Rollout {
   readonly nodes: NodeSet;
   readonly index: VolumeIndex;
   readonly service: Service;
-  /** How many slots there are now. */
+  /** The current number of slots. */
   readonly had: number;
-  /** How many more tasks there will be. */
+  /** The number of slots that the change adds. */
   readonly wanted: number;
   /** Tasks that will be replaced. */
   readonly old: readonly Task[];
-  /** Ids of those that go at once, whatever the update's policy: they may not stay where they are. */
+  /** IDs of the tasks that must leave their nodes. They stop at once, regardless of the update policy. */
   readonly misplaced: ReadonlySet<string>;
 }
 
 /**
- * Lets the old tasks go batch by batch, as the update will: stop-first, their room is free for the next ones and for
- * more of them; start-first, only once the next ones run. Tasks that find no node hold up the batches that follow, but
- * for those in places that are new.
+ * Simulates the update batch by batch. With stop-first, an old task frees its resources before its replacement is
+ * placed. With start-first, it frees them afterwards. An unschedulable replacement blocks later batches; an
+ * unschedulable task in an added slot does not.
  */
 function rollOut({ nowMs, nodes, index, service, had, wanted, old, misplaced }: Rollout): {
   readonly unplaced: readonly string[];
   readonly because: string;
-  /** Old tasks that stay, since the next ones wait. */
+  /** Old tasks that keep running because the update is blocked. */
   readonly untouched: number;
 } {
   const demand = demandOf(service, { spec: service.spec.task });
@@ -157,7 +159,7 @@ function rollOut({ nowMs, nodes, index, service, had, wanted, old, misplaced }: 
   return { unplaced, because, untouched: left.length + unplaced.filter(isHeld).length };
 }
 
-/** A search for a data directory takes a moment and is no reason for a warning. */
+/** Places tasks that use volumes. Ignores a pending search for a data directory, which is brief. */
 function placeSlots(
   context: PlaceContext,
   ids: readonly string[],
@@ -172,7 +174,7 @@ function placeSlots(
   return { ...failed.at(-1), unplaced: failed.flatMap(({ unplaced }) => unplaced) };
 }
 
-/** Tasks that a service keeps running; for global services one on each node that may take one. */
+/** Returns the number of tasks that a service keeps running. */
 function placesOf(tx: ReadTx, service: Service | undefined): number {
   if (service === undefined) {
     return 0;

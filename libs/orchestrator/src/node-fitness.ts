@@ -9,8 +9,8 @@ import {
 } from '@skep/model';
 
 /**
- * A test of one constraint, made once and asked of many nodes. Label constraints, which are nearly all, are looked up
- * directly; the answer is always that of `matchesConstraint`.
+ * Compiles a constraint for use on many nodes. Label constraints, the common case, use a direct lookup. The result
+ * always equals that of `matchesConstraint`.
  */
 export function compileConstraint(constraint: Constraint): (subject: ConstraintSubject) => boolean {
   const { key, operator, value } = constraint;
@@ -29,18 +29,18 @@ export function compileConstraint(constraint: Constraint): (subject: ConstraintS
   return (subject) => matchesConstraint(constraint, subject);
 }
 
-/** Where the labels of a constraint or a placement preference are found. */
+/** Maps the key prefix of a constraint or placement preference to the node's label set. */
 export const LABEL_PREFIXES = [
   ['node.labels.', 'labels'],
   ['engine.labels.', 'engineLabels'],
 ] as const;
 
-/** Why a node can no longer run a task that it was given; undefined when it can. */
+/** Why a node can no longer run a task that is assigned to it. */
 export type Unfit = 'gone' | 'down' | 'drain' | 'constraint' | 'crowded';
 
 /**
- * The constraint enforcer and the reaction to lost nodes: whether a node may keep a task of a service. A node that is
- * paused or has not been heard of since a new leader came keeps what it has.
+ * Returns why a task must leave its node, or undefined if it can stay. This is swarmkit's constraint enforcer plus the
+ * handling of lost nodes. A node keeps its tasks while it is paused, or unknown after a leader change.
  */
 export function unfitFor(node: Node | undefined, constraints: readonly Constraint[]): Unfit | undefined {
   if (node === undefined) {
@@ -59,7 +59,7 @@ export function unfitFor(node: Node | undefined, constraints: readonly Constrain
   return constraints.every((constraint) => matchesConstraint(constraint, subject)) ? undefined : 'constraint';
 }
 
-/** The reason code that goes with {@link Unfit}. */
+/** Converts an {@link UnfitCause} to a task reason. */
 export function unfitReason(unfit: Unfit, node: Node | undefined, service: Service): TaskReason {
   const name = node?.description?.hostname ?? node?.id ?? '';
   switch (unfit) {

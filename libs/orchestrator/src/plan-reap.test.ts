@@ -4,7 +4,7 @@ import type { Task, TaskState } from '@skep/model';
 
 import { planReap } from './plan-reap.ts';
 
-/** Tasks of one place, the oldest first. */
+/** Builds the tasks of one slot, oldest first. */
 function tasksOf(...states: readonly TaskState[]): Task[] {
   return states.map((state, index) => ({
     id: `t${String(index)}`,
@@ -29,7 +29,7 @@ test.each<[number, readonly TaskState[], string[]]>([
   [5, ['failed', 'failed', 'running'], []],
   [2, ['failed', 'failed', 'running'], ['t0']],
   [0, ['failed', 'failed', 'running'], ['t1', 't0']],
-  // With nothing left of it, a place would be filled again by a task that is to run once.
+  // Without its last task, the slot would be refilled and a one-shot task would run again.
   [0, ['failed', 'complete'], ['t0']],
   [1, ['failed', 'complete'], ['t0']],
 ])('a history of %d tasks, %j: %j go', (historyLimit, states, gone) => {

@@ -2,23 +2,23 @@ import { TASK_STATE_ORDER, placeOf, type Node, type Task } from '@skep/model';
 
 import { byNewest, isAlive, isOver } from './slot.ts';
 
-/** After this long on a node that is down, tasks are given up (Swarm's 24 h). */
+/** Tasks are marked as orphaned after their node has been down this long, as in Swarm. */
 export const ORPHAN_AFTER_MS = 24 * 3600 * 1000;
 
 /**
- * How long ended tasks can still be seen after they were told to vanish. Clients that wait for the end of a stack count
- * the ends they see, and wait for ever when the tasks go before they were counted.
+ * How long a terminated task stays visible after it is marked for removal. Clients that wait for a stack's removal
+ * count terminated tasks, and hang if a task is deleted before they have counted it.
  */
 const REMOVED_KEPT_MS = 1000;
-/** They go in steps, so that those that ended one after another go together. */
+/** Deletion times are rounded up to this step, so that deletions are batched. */
 const REMOVED_STEP_MS = 50;
 
 export interface ReapPlan {
-  /** Tasks to forget. */
+  /** IDs of the tasks to delete. */
   readonly remove: string[];
-  /** When the next task can be forgotten although nothing happens. */
+  /** When the next task is due for deletion. */
   wakeAtMs?: number;
-  /** Tasks whose node is gone for good, or has been down for a day. */
+  /** IDs of the tasks whose node was removed or has been down for {@link ORPHAN_AFTER_MS}. */
   readonly orphan: string[];
 }
 
@@ -26,20 +26,20 @@ export interface ReapInput {
   /** Tasks of one service. */
   readonly tasks: readonly Task[];
   readonly node: (id: string) => Node | undefined;
-  /** Tasks kept per slot, the one that runs included; the cluster's `taskHistoryRetentionLimit`. */
+  /** Tasks kept per slot, including the running one: the cluster's `taskHistoryRetentionLimit`. */
   readonly historyLimit: number;
   readonly nowMs: number;
-  /** The run of a job: its completed tasks are its result and stay. */
+  /** The current run of a job. Its completed tasks are never deleted. */
   readonly jobIteration?: number;
 }
 
 /**
- * Which tasks can be forgotten: those marked for removal that ended a moment ago (or never reached a node), and the
- * oldest ended ones of a slot beyond the history limit.
+ * The task reaper. Selects for deletion the tasks marked for removal that have terminated or were never assigned, and
+ * the oldest terminated tasks of each slot beyond the history limit.
  */
 export function planReap(input: ReapInput): ReapPlan {
   const plan: ReapPlan = { remove: [], orphan: [] };
-  // Only places with a task that is over have a history: nearly all tasks of a large service are the only one of theirs.
+  // Collects only slots that have a retired task. Most slots of a large service have none.
   const history = new Map<string, Task[]>();
   for (const task of input.tasks) {
     if (isOrphan(task, input)) {
@@ -77,7 +77,7 @@ const isResult = (task: Task, { jobIteration }: ReapInput): boolean =>
 const isOfExpiredRun = (task: Task, { jobIteration, historyLimit }: ReapInput): boolean =>
   jobIteration !== undefined && jobIteration - (task.jobIteration ?? 0) >= Math.max(1, historyLimit);
 
-/** A task that was told to vanish and whose container cannot be there (any more). */
+/** Whether a task is marked for removal and can have no container. */
 function isRemovable(task: Task, node: ReapInput['node']): boolean {
   if (task.desiredState !== 'remove') {
     return false;
@@ -86,7 +86,7 @@ function isRemovable(task: Task, node: ReapInput['node']): boolean {
   return !isAlive(task) || !hasReachedNode || (task.nodeId !== undefined && node(task.nodeId) === undefined);
 }
 
-/** The last change of such a task is its end or the word that it shall go, whichever came later. */
+/** `updatedAtMs` is when the task terminated or was marked for removal, whichever was later. */
 function removeInTime(task: Task, nowMs: number, plan: ReapPlan): void {
   const keptMs = task.updatedAtMs + REMOVED_KEPT_MS;
   const dueMs = isAlive(task) ? nowMs : Math.ceil(keptMs / REMOVED_STEP_MS) * REMOVED_STEP_MS;
@@ -112,7 +112,7 @@ function isOrphan(task: Task, { node, nowMs }: ReapInput): boolean {
 function reapSlot(tasks: readonly Task[], input: ReapInput, plan: ReapPlan): void {
   const ordered = [...tasks].sort(byNewest);
   const kept = ordered.filter((task) => !isOver(task)).length;
-  // The last end of a place says whether it is to run again: forgotten, a task that is done would begin anew for ever.
+  // Keep at least one task: it decides whether the slot restarts. Without it, a finished task would rerun forever.
   let room = Math.max(kept === 0 ? 1 : 0, input.historyLimit - kept);
   for (const task of ordered) {
     if (!isOver(task)) {

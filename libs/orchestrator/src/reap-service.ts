@@ -4,13 +4,12 @@ import type { WriteTx } from '@skep/store';
 
 import { planReap } from './plan-reap.ts';
 
-/** Swarm's default, for the moments before there is a cluster object. */
+/** Swarm's default. Applies until the cluster object exists. */
 const HISTORY_LIMIT_DEFAULT = 5;
 
 /**
- * Forgets tasks of a service that are not needed any more, gives up those whose node is lost, and lets a removed
- * service go with its last task. `service` is undefined for tasks whose service is gone already. Answers when to look
- * again although nothing happens.
+ * Runs the task reaper for a service, and deletes a removed service together with its last task. `service` is undefined
+ * if it has already been deleted. Returns when the next pass is due.
  */
 export function reapService(
   tx: WriteTx,
@@ -22,7 +21,7 @@ export function reapService(
   return wakeAtMs;
 }
 
-/** As {@link reapService}, for all tasks of one or more places. */
+/** Like {@link reapService}, for all tasks of one or more slots. */
 export function reapTasks(
   tx: WriteTx,
   tasks: readonly Task[],
@@ -44,7 +43,7 @@ export function reapTasks(
   return plan.wakeAtMs;
 }
 
-/** A service that is being removed goes with its last task. */
+/** Deletes a service that is pending deletion once it has no tasks. */
 export function removeEmptied(tx: WriteTx, service: Service | undefined): void {
   if (service?.pendingDelete === true && tx.tasksByService(service.id).length === 0) {
     tx.remove('service', service.id);

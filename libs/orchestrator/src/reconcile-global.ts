@@ -6,7 +6,9 @@ import { startWaiting } from './start-waiting.ts';
 import { emptyPlan, type ReconcileInput, type TaskPlan } from './task-plan.ts';
 import { planUpdate } from './update-plan.ts';
 
-/** Nodes on which a global service starts a task: ready, active, and allowed by its constraints; in order of id. */
+/**
+ * Returns the nodes on which a global service starts a task, sorted by ID: ready, active and matching its constraints.
+ */
 export function eligibleNodes(service: Service, nodes: readonly Node[]): Node[] {
   const constraints = constraintsOf(service.spec.task.placement);
   return nodes
@@ -20,7 +22,7 @@ export function eligibleNodes(service: Service, nodes: readonly Node[]): Node[] 
     .sort((a, b) => (a.id < b.id ? -1 : 1));
 }
 
-/** A task for each eligible node that has none; where an old one still stops, the new one waits for it. */
+/** Plans a task for each eligible node that has none. The new task waits if an old one is still stopping there. */
 export function fillNodes(
   input: ReconcileInput & { readonly nodes: readonly Node[] },
   context: {
@@ -41,7 +43,7 @@ export function fillNodes(
   }
 }
 
-/** What a global service needs: one task of the current spec on each eligible node. */
+/** Reconciles a global service: one task with the current spec on each eligible node. */
 export function reconcileGlobal(input: ReconcileInput & { readonly nodes: readonly Node[] }): TaskPlan {
   const plan = emptyPlan();
   const kept: Upkeep[] = [];

@@ -47,8 +47,8 @@ function afterEarlierRuns(plan: TaskPlan, { stopping }: Run): TaskPlan {
 const hasCompleted = (slot: Slot): boolean => slot.tasks.some((task) => task.status.state === 'complete');
 
 /**
- * What a replicated job needs: `totalCompletions` slots that each complete once, at most `maxConcurrent` at a time. A
- * task that fails is made anew in its slot by the restart policy; a slot that gave up is not filled again.
+ * Reconciles a replicated job: `totalCompletions` slots that each complete once, at most `maxConcurrent` at a time. The
+ * restart policy replaces a failed task in its slot. A slot that has exhausted its attempts is not refilled.
  */
 export function reconcileReplicatedJob(input: ReconcileInput): TaskPlan {
   const plan = emptyPlan();
@@ -83,7 +83,7 @@ export function reconcileReplicatedJob(input: ReconcileInput): TaskPlan {
   return afterEarlierRuns(plan, run);
 }
 
-/** What a global job needs: on each eligible node one task that completes. */
+/** Reconciles a global job: one completed task on each eligible node. */
 export function reconcileGlobalJob(input: ReconcileInput & { readonly nodes: readonly Node[] }): TaskPlan {
   const plan = emptyPlan();
   const filled = new Set<string>();

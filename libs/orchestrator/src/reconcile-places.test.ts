@@ -42,7 +42,7 @@ describe('a place by itself', () => {
     ['whose task has ended gets another', [taskOf(1, 'failed', 'running')], 1],
     ['that was taken away stays empty', [taskOf(1, 'running', 'remove')], 0],
     ['that is gone stays so', [], 0],
-    // Whether another place is to be filled instead depends on how many there are.
+    // Whether to fill another slot instead depends on the replica count.
     ['that nobody fills is a matter of the whole service', [taskOf(1, 'shutdown', 'shutdown')], undefined],
   ])('%s', (_what, tasks, created) => {
     const looked = reconcilePlaces({ ...input, tasksOf: () => tasks }, [1]);

@@ -8,8 +8,8 @@ import { emptyPlan, wakeAt, type Growth, type PlacesInput, type TaskPlan } from 
 import { goOn, planUpdate, rolloutOf, type Rollout } from './update-plan.ts';
 
 /**
- * Whether a service, once this plan for all of it is carried out, can be looked after place by place: it has as many as it
- * wants, and what one of them needs does not depend on the others but for a rollout, which has a book of its own.
+ * Whether a service can be reconciled slot by slot once this full plan is applied. That requires that only a scale-up
+ * remains, and that its slots are independent apart from a rollout, which {@link RolloutProgress} tracks.
  */
 export function isSettled(service: Service, plan: TaskPlan): boolean {
   const { mode, labels, task } = service.spec;
@@ -23,19 +23,19 @@ export function isSettled(service: Service, plan: TaskPlan): boolean {
   );
 }
 
-/** How far the rollout of a service is with each of its places, by their numbers. */
+/** The progress of a service's rollout, by slot number. */
 export type RolloutBook = Map<number, SlotProgress>;
 
 export interface PlacesPlan {
   readonly plan: TaskPlan;
-  /** When to look again at each place that was looked at, although nothing happens to it. */
+  /** When the next pass is due for each reconciled slot. */
   readonly wakes: ReadonlyMap<number, number | undefined>;
 }
 
 /**
- * What some places of a service need that was {@link isSettled} when nothing but its tasks and nodes has changed since. A
- * rollout that is under way goes on by its book, which is brought up to date with these places. Undefined: the whole
- * service has to be looked at.
+ * Reconciles only the given slots. The service must have been {@link isSettled}, and only its tasks and nodes may have
+ * changed since. Updates `progress` for these slots and advances a rollout from it. Returns undefined if a full pass is
+ * needed.
  */
 export function reconcilePlaces(
   input: PlacesInput,
@@ -70,7 +70,7 @@ export function reconcilePlaces(
 function lookAt(number: number, input: PlacesInput, plan: TaskPlan): SlotFacts | 'gone' | 'unclear' {
   const { service, nowMs } = input;
   const tasks = input.tasksOf(number).filter((task) => !isGone(task));
-  // A place that was taken away stays empty.
+  // A removed slot stays empty.
   if (tasks.every(({ desiredState }) => desiredState === 'remove')) {
     return 'gone';
   }
@@ -86,7 +86,7 @@ function lookAt(number: number, input: PlacesInput, plan: TaskPlan): SlotFacts |
   return facts;
 }
 
-/** Ends what a paused rollout has replaced. False when a rollout has to begin. */
+/** Stops the tasks that a paused rollout has replaced. Returns false if a rollout has to start. */
 function planWithoutRollout(facts: SlotFacts, rollout: Rollout): boolean {
   const { service, plan } = rollout;
   planUpdate(service, [facts], rollout);
@@ -98,8 +98,8 @@ function planWithoutRollout(facts: SlotFacts, rollout: Rollout): boolean {
 }
 
 /**
- * The next new places of a service that {@link isSettled} but for its growth: looking at all that are there for each few
- * that are made would cost more and more.
+ * Plans the next batch of a scale-up for a service that {@link isSettled}. Skips the existing slots, because a full
+ * pass for each batch would take quadratic time.
  */
 export function growService(input: PlacesInput, { afterSlot, count }: Growth): TaskPlan {
   const plan = emptyPlan();

@@ -8,10 +8,7 @@ import { STOP_MAX, emptyPlan, type ReconcileInput, type TaskPlan } from './task-
 import { planUpdate } from './update-plan.ts';
 import { serviceClaims } from './volumes/claims.ts';
 
-/**
- * What a replicated service needs: as many filled slots as it has replicas, each with one task of the current spec.
- * Pure: equal input gives an equal plan.
- */
+/** Reconciles a replicated service: one slot per replica, each with one task of the current spec. */
 export function reconcileReplicated(found: ReconcileInput): TaskPlan {
   const plan = emptyPlan();
   const slots = slotsByNumber(found.tasks);
@@ -53,7 +50,7 @@ interface ScaleUp {
   readonly count: number;
 }
 
-/** New tasks in the lowest slot numbers that are free; where an old one still stops, the new one waits for it. */
+/** Plans tasks in the lowest free slots. A new task waits if an old one is still stopping in its slot. */
 function scaleUp({ input, plan, staying, vacant, count }: ScaleUp): void {
   const taken = new Set(staying.map(({ facts }) => facts.slot.slot));
   const stopping = new Set(
@@ -74,13 +71,13 @@ function scaleUp({ input, plan, staying, vacant, count }: ScaleUp): void {
   }
 }
 
-/** A task that stops but was not taken away with its slot. */
+/** Whether a task was shut down without its slot being removed. */
 const isKept = (task: Task): boolean => task.desiredState === 'shutdown';
 
 /**
- * Takes away slots that do not serve first, then those on the nodes that have most of the service, so that what stays
- * is spread; then the highest numbers. A service with local volumes always loses its highest numbers, so that the same
- * copies stay in use after it is removed and created again.
+ * Removes slots without a running task first, then those on the nodes with the most replicas, then the highest numbers.
+ * A service with local volumes always loses its highest numbers, so that it uses the same volumes after it is removed
+ * and recreated.
  */
 function scaleDown(service: Service, slots: readonly Upkeep[], plan: TaskPlan): Upkeep[] {
   const replicas = replicasOf(service);
@@ -113,7 +110,7 @@ function scaleDown(service: Service, slots: readonly Upkeep[], plan: TaskPlan): 
   return ranked.slice(0, replicas).map(({ upkeep }) => upkeep);
 }
 
-/** Makes all tasks of a slot go away, its history too. */
+/** Marks all tasks of a slot for removal, including its history. */
 export function removeSlot(slot: Slot, plan: TaskPlan): void {
   for (const task of slot.tasks) {
     const planned = plan.stop.findIndex(({ taskId }) => taskId === task.id);

@@ -8,7 +8,7 @@ import { isGone } from './slot.ts';
 import { holdBack } from './start-order.ts';
 import { STOP_MAX, emptyPlan, type ReconcileInput, type TaskPlan } from './task-plan.ts';
 
-/** What a service of any mode needs. A service that is being removed needs all its tasks to go. */
+/** Computes the plan for a service of any mode. For a service that is pending deletion, the plan removes all tasks. */
 export function reconcileService(
   found: ReconcileInput & { readonly nodes: () => readonly Node[] },
 ): TaskPlan {

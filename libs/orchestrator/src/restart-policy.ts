@@ -19,15 +19,15 @@ export type RestartDecision =
       readonly loop: CrashLoop;
       readonly reason?: TaskReason;
     }
-  /** The place stays empty: the policy does not restart such an end. */
+  /** The slot stays empty: the restart condition does not match. */
   | { readonly action: 'leave' }
-  /** The place stays empty: the attempts are used up. */
+  /** The slot stays empty: `maxAttempts` is reached. */
   | { readonly action: 'give-up'; readonly attempts: number };
 
 /**
- * Whether a task that ended by itself is replaced (a restart is a new task in the same slot). Counted attempts are
- * those since the window began; a window of 0 never ends. Swarm slides its window, here it begins with the first
- * restart in it, so that one number on the task is enough and a new leader knows it.
+ * Decides whether a task that exited is replaced by a new task in the same slot. Attempts are counted per window, and a
+ * window of 0 never expires. Swarm uses a sliding window. This one starts at its first restart, so a counter on the
+ * task is enough and survives failover.
  */
 export function decideRestart(service: Service, task: Task, nowMs: number): RestartDecision {
   const policy = effectiveRestartPolicy(service.spec.task.restart);
@@ -80,7 +80,7 @@ function restartsInWindow(policy: Policy, task: Task, nowMs: number): NonNullabl
   return restarts === undefined || isOver ? { count: 0, sinceMs: nowMs } : restarts;
 }
 
-/** Whether a task that its node can no longer run (down, drained, constraint) is made anew elsewhere. */
+/** Whether a task is rescheduled when its node is down, is drained or violates a constraint. */
 export function isReplaceable(service: Service): boolean {
   return effectiveRestartPolicy(service.spec.task.restart).condition !== 'none';
 }

@@ -10,8 +10,8 @@ export function isRollback(service: Service): boolean {
 }
 
 /**
- * The policy by which tasks are replaced at the moment: that of updates, or during a rollback that of rollbacks. The order
- * is `stop-first` whenever the old and the new task would write to one volume.
+ * Returns the effective update config, or the rollback config during a rollback. Forces `stop-first` if the old and new
+ * task would write to the same volume.
  */
 export function rolloutPolicy(service: Service): RolloutPolicy {
   const policy = effectiveUpdateConfig(isRollback(service) ? service.spec.rollback : service.spec.update);

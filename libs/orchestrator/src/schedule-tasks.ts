@@ -14,13 +14,13 @@ import { claimsOf } from './volumes/claims.ts';
 import { placeWithVolumes, type PlaceContext } from './volumes/place.ts';
 import { VolumeIndex } from './volumes/volume-index.ts';
 
-/** Tasks that ask the same of a node, because they are of one service and spec. */
+/** Tasks with the same service and spec version, and therefore the same scheduling requirements. */
 export interface TaskGroup {
   readonly service: Service;
   readonly tasks: readonly Task[];
 }
 
-/** Groups tasks that have their addresses and no node, in the order of first appearance. Tasks without service are left out. */
+/** Groups pending tasks, in order of first appearance. Skips tasks whose service does not exist. */
 export function groupTasks(tx: ReadTx, tasks: Iterable<Task>): TaskGroup[] {
   const groups = new Map<string, { service: Service; tasks: Task[] }>();
   for (const task of tasks) {
@@ -39,8 +39,8 @@ export function groupTasks(tx: ReadTx, tasks: Iterable<Task>): TaskGroup[] {
 }
 
 /**
- * Tasks that follow another one in their place come before those in new places: where there is not room for all, a
- * service must not lose a copy because it was asked to grow.
+ * Sorts replacements before tasks in new slots, so that a scale-up cannot cost a service a replica when capacity is
+ * short.
  */
 function followersFirst(tx: ReadTx, tasks: readonly Task[]): readonly Task[] {
   const [first] = tasks;
@@ -57,8 +57,8 @@ function followersFirst(tx: ReadTx, tasks: readonly Task[]): readonly Task[] {
 }
 
 /**
- * Assigns the tasks of a group to nodes: PENDING becomes ASSIGNED. A task for which there is none stays PENDING and
- * says why. Returns how many were left over. The groups of one transaction can share `index`.
+ * Assigns the tasks of a group to nodes, moving them from PENDING to ASSIGNED. An unschedulable task stays PENDING and
+ * its status records why. Returns the number of unschedulable tasks. The groups of one transaction can share `index`.
  */
 export function scheduleTasks(
   tx: WriteTx,
@@ -85,7 +85,7 @@ export function scheduleTasks(
   }
   for (const { id, nodeId } of group.tasks) {
     if (nodeId !== undefined) {
-      // A global service has one place on each node, whatever else is said.
+      // A global service has one task per node, so the per-node limit does not apply.
       results.push(schedulePreassigned(nodes, { ...demand, maxReplicasPerNode: 0 }, { id, nodeId }));
     }
   }
@@ -132,8 +132,8 @@ function recordFailover(
 }
 
 /**
- * Start-first, a limit of replicas per node can leave no place for the new task while the old one is there, and the old
- * one waits for the new one: such a task goes where the one is that it replaces.
+ * Places a start-first replacement on the node of the task that it replaces, ignoring the per-node limit. Otherwise the
+ * update could deadlock: the new task waits for capacity, and the old task waits for the new one.
  */
 function besideReplaced(
   tx: WriteTx,
@@ -180,7 +180,7 @@ function withRestarts(
   ];
 }
 
-/** The task that serves in the same place until this one does. */
+/** Returns the running task that `task` replaces in its slot. */
 function replacedBy(tx: WriteTx, task: Task | undefined): Task | undefined {
   return task === undefined
     ? undefined
@@ -210,7 +210,7 @@ function write(tx: WriteTx, result: GroupResult): void {
   }
 }
 
-/** Only a changed explanation is written: an unplaceable task costs nothing while nothing changes. */
+/** Writes the explanation only if it changed, so that an unschedulable task causes no repeated writes. */
 function sayPending(
   tx: WriteTx,
   taskId: string,

@@ -5,29 +5,29 @@ import type { RolloutPolicy } from './rollout-policy.ts';
 import { hasEndedByItself, isAlive, isRunning, isWanted, type SlotFacts } from './slot.ts';
 import { isTaskCurrent } from './spec-change.ts';
 
-/** The rollout that a slot is looked at for. */
+/** The inputs for evaluating a slot during a rollout. */
 export interface RolloutView {
   readonly service: Service;
   readonly policy: RolloutPolicy;
   readonly nowMs: number;
 }
 
-/** How far the rollout is with one slot. */
+/** The progress of a rollout in one slot. */
 export interface SlotProgress {
   readonly facts: SlotFacts;
   /**
-   * `dirty`: to be replaced; `moving`: its new task does not run yet, or has not yet proved itself beside the old one;
-   * `done`: it has, or it failed.
+   * `dirty`: not yet replaced. `moving`: the new task is not running yet, or is still monitored next to the old one.
+   * `done`: the new task has succeeded or failed.
    */
   readonly phase: 'dirty' | 'moving' | 'done';
-  /** When the fate of the first new task was known. */
+  /** When the first new task started or terminated. */
   readonly doneAtMs?: number;
   readonly failedTask?: Task;
-  /** When the old task can go for the new one: absent while there is none that runs, or no old one. */
+  /** When the old task can stop. Absent if there is no old task, or no new task is running. */
   readonly relievedAtMs?: number;
 }
 
-/** Reads from the tasks of a slot how far a rollout is with it. */
+/** Derives a slot's rollout progress from its tasks. */
 export function progressOf(facts: SlotFacts, rollout: RolloutView): SlotProgress {
   const ofRollout = facts.slot.tasks.filter((task) => task.specVersion === rollout.service.specVersion);
   const [only] = ofRollout;
@@ -40,7 +40,7 @@ function workedOut(facts: SlotFacts, ofRollout: readonly Task[], rollout: Rollou
   const { service } = rollout;
   const hasCurrent = facts.current.length > 0 || facts.hasSuccessor;
   const isToReplace = facts.outdated.length > 0 || isFinishedOutdated(facts, service);
-  // A new task that ended and is not followed by another was given up: one more would end the same way.
+  // A new task that exited without a replacement has exhausted the restart policy. Another one would fail too.
   if (!hasCurrent && isToReplace && !ofRollout.some(hasEndedByItself)) {
     return { facts, phase: 'dirty' };
   }
@@ -64,7 +64,7 @@ function workedOut(facts: SlotFacts, ofRollout: readonly Task[], rollout: Rollou
   };
 }
 
-/** As nearly all places of a large service are during most of its rollout: nothing more need be found out of them. */
+/** Fast path: the slot has exactly one new task, which is running. This holds for most slots of a large service. */
 function isServingAlone({ current, outdated }: SlotFacts, ofRollout: readonly Task[]): boolean {
   return (
     ofRollout.length === 1 &&
@@ -79,7 +79,7 @@ function isFinishedOutdated(facts: SlotFacts, service: Service): boolean {
   if (!facts.isFinished || latest === undefined) {
     return false;
   }
-  // A resumed update runs a one-shot task again that failed, although the spec is the same.
+  // A resumed update reruns a failed one-shot task, even though the spec is unchanged.
   const isRetried =
     service.updateStatus?.state === 'updating' &&
     latest.specVersion !== service.specVersion &&
@@ -98,7 +98,7 @@ function releaseTime(
     : (relieveTime(facts, policy) ?? ofRollout.find((task) => hasSucceeded(service, task))?.endedAtMs);
 }
 
-/** A place that the same change added. Nothing is replaced there, so no other place has to wait for it. */
+/** Whether the same update added this slot. It replaces nothing, so other slots do not wait for it. */
 function isAddition({ slot }: SlotFacts, { spec, previousSpec, specVersion }: Service): boolean {
   const hasGrown =
     spec.mode.type === 'replicated' &&
@@ -107,7 +107,7 @@ function isAddition({ slot }: SlotFacts, { spec, previousSpec, specVersion }: Se
   return hasGrown && slot.tasks.every((task) => task.specVersion === specVersion);
 }
 
-/** Start-first: the old task stays until the new one has run for the monitor period. */
+/** With start-first, the old task stays until the new one has run for the monitor period. */
 function relieveTime({ current, outdated }: SlotFacts, policy: RolloutPolicy): number | undefined {
   const started = current.filter(isRunning).map(({ startedAtMs }) => startedAtMs ?? 0);
   if (outdated.length === 0 || started.length === 0) {
@@ -126,9 +126,9 @@ export function hasProved({ current }: SlotFacts, { policy, nowMs }: RolloutView
 }
 
 /**
- * When a task's fate was known: it ran, or it ended without. One that was told to stop before it ran (its node was drained)
- * leaves that to the task that follows it, or its place in the batch would be given away while nobody serves. So does one
- * whose start was under way then: it runs for a moment, but nobody is sent to it.
+ * Returns when a task started, or terminated without starting. A task that was stopped before it ran, as in a drain,
+ * defers to its replacement. Otherwise the next batch would start while the slot is down. The same applies to a task
+ * that was stopped while starting, because it never receives traffic.
  */
 function doneTime(task: Task, isFollowed: boolean, next: Task | undefined): number | undefined {
   const hasServed = isWanted(task) || next === undefined || (task.startedAtMs ?? 0) < next.createdAtMs;

@@ -28,17 +28,18 @@ import {
 } from './slot.ts';
 import { wakeAt, type NewTask, type PlannedEvent, type ReconcileInput, type TaskPlan } from './task-plan.ts';
 
+/** The result of reconciling one slot. */
 export interface Upkeep {
   readonly facts: SlotFacts;
-  /** A task made for this slot by this plan. */
+  /** The task that this plan creates in the slot. */
   readonly made: NewTask | undefined;
-  /** The slot has, or will get, a task; or it is finished for good. */
+  /** The slot has or will get a task, or is permanently finished. */
   readonly isOccupied: boolean;
 }
 
 /**
- * Looks after the tasks of one slot: ends those that are over or cannot stay where they are, and makes the next one as
- * the restart policy says.
+ * Reconciles one slot. Shuts down tasks that have terminated or must leave their node, and plans a replacement
+ * according to the restart policy.
  */
 export function keepUpSlot(slot: Slot, input: ReconcileInput, plan: TaskPlan): Upkeep {
   if (isAtRest(slot, input)) {
@@ -48,7 +49,7 @@ export function keepUpSlot(slot: Slot, input: ReconcileInput, plan: TaskPlan): U
   return serving === undefined ? keepUpTasks(slot, input, plan) : handOver(slot, serving, input, plan);
 }
 
-/** Starts the replacement of a task on a drained node. That task is left alone, and no rollout counts it. */
+/** Starts the replacement of a task on a drained node. That task keeps running, and rollouts do not count it. */
 function handOver(slot: Slot, serving: Task, input: ReconcileInput, plan: TaskPlan): Upkeep {
   const others = { ...slot, tasks: slot.tasks.filter((task) => task !== serving) };
   const own = { ...plan, create: [] };
@@ -90,7 +91,7 @@ function keepUpTasks(slot: Slot, input: ReconcileInput, plan: TaskPlan): Upkeep 
   const surplus = wanted.filter((task) => !kept.includes(task));
   surplus.forEach(({ id }) => plan.stop.push({ taskId: id, desiredState: 'shutdown' }));
   const stopping = [...stoppingTasks(slot, input.node), ...leavingTasks(slot, kept, input)];
-  // Beside an old task that still serves, only the end of a new one calls for another new one, and only start-first.
+  // While an old task is still active, only a new task is replaced, and only with start-first.
   const mayJoin = rolloutPolicy(service).order === 'start-first';
   const isReplaced = kept.some((task) => isTaskCurrent(service, task));
   const successor = isReplaced
@@ -127,7 +128,7 @@ function withoutReleased(wanted: readonly Task[], { service, node }: ReconcileIn
   return released === undefined ? wanted : wanted.filter((task) => task !== released);
 }
 
-/** As nearly all places of large services are at any time, their history aside: those cost no more than this look. */
+/** Fast path: the slot has one live task of the current version, plus history. This holds for most slots. */
 function isAtRest({ tasks }: Slot, input: ReconcileInput): boolean {
   const [task] = tasks;
   return (
@@ -148,10 +149,7 @@ function atRest(slot: Slot): Upkeep {
   return { facts: { ...facts, hasSuccessor: false, isFinished: false }, made: undefined, isOccupied: true };
 }
 
-/**
- * A slot has at most one task of what the service wants now, and one older one that it replaces, whoever made them.
- * What is more than that goes: first what does not run, then what came last.
- */
+/** Keeps at most one current and one outdated task per slot. Prefers running tasks, then older ones. */
 function withoutSurplus(wanted: readonly Task[], service: Service): readonly Task[] {
   if (wanted.length < 2) {
     return wanted;
@@ -163,8 +161,8 @@ function withoutSurplus(wanted: readonly Task[], service: Service): readonly Tas
 }
 
 /**
- * A task that waited for its restart delay and ended before it was over, while being prepared (an image that is not
- * there): its successor has to wait for that time, or the delay would have no effect.
+ * Whether a task's restart delay is still pending. A task can fail during the delay, for example on a missing image.
+ * Its replacement must wait for the remainder, or the delay would have no effect.
  */
 function isBeforeItsTime({ startAfterMs }: Task, { nowMs }: ReconcileInput, plan: TaskPlan): boolean {
   if (startAfterMs === undefined || startAfterMs <= nowMs) {
@@ -174,7 +172,7 @@ function isBeforeItsTime({ startAfterMs }: Task, { nowMs }: ReconcileInput, plan
   return true;
 }
 
-/** Tasks that this very plan tells to stop, on nodes that will say when they have. */
+/** Returns the tasks that this plan stops on reachable nodes. */
 function leavingTasks({ tasks }: Slot, kept: readonly Task[], { node }: ReconcileInput): readonly Task[] {
   return tasks.filter(
     (task) =>
@@ -186,12 +184,12 @@ function leavingTasks({ tasks }: Slot, kept: readonly Task[], { node }: Reconcil
   );
 }
 
-/** Where an older task of the slot still stops, the new one has to wait for it. */
+/** Holds a new task in `ready` while an older task of the slot is stopping. */
 function afterStopping(made: NewTask, stopping: readonly Task[]): NewTask {
   return made.desiredState === 'running' && stopping.length > 0 ? { ...made, desiredState: 'ready' } : made;
 }
 
-/** Why a task cannot continue: because of its node, or with the given reason because of a volume. */
+/** Why a task is evicted: a cause on its node, or a reason that concerns a volume. */
 type Eviction = Unfit | TaskReason;
 
 function unfitOf(task: Task, input: ReconcileInput): Eviction | undefined {
@@ -202,7 +200,7 @@ function unfitOf(task: Task, input: ReconcileInput): Eviction | undefined {
   return unfitNode(task.nodeId, input) ?? (isCrowded ? 'crowded' : input.eviction?.(task));
 }
 
-/** Many tasks are on one node: it is judged once. */
+/** Caches the result per node, because many tasks share a node. */
 function unfitNode(nodeId: string, { service, node, judged }: ReconcileInput): Unfit | undefined {
   const known = judged?.get(nodeId);
   if (known !== undefined) {
@@ -251,7 +249,7 @@ function replaceEnded(slot: Slot, task: Task, input: ReconcileInput, plan: TaskP
   };
 }
 
-/** Said once a loop: also where each end is a good one, which nothing else would tell of. */
+/** Recorded once per crash loop, even if every exit code is 0, which no other event reports. */
 function loopEvent(task: Task, { count, sinceMs, lastMs, exitCode }: CrashLoop): PlannedEvent {
   const code = exitCode === undefined ? '' : ` (last exit code ${String(exitCode)})`;
   const within = formatDurationMs(lastMs - sinceMs);
@@ -264,7 +262,7 @@ function loopEvent(task: Task, { count, sinceMs, lastMs, exitCode }: CrashLoop):
   };
 }
 
-/** What people call the place of a task; those of a global service have no number. */
+/** Returns the display name of a task's slot, such as `web.2`. Global services have no slot number. */
 function placeName({ serviceName, slot }: Task): string {
   return slot === 0 ? serviceName : `${serviceName}.${String(slot)}`;
 }
@@ -286,7 +284,7 @@ function noteEnd(task: Task, plan: TaskPlan): void {
   }
 }
 
-/** The code and its parameters, so that the event can be told in any language. */
+/** Flattens a reason into event attributes, so that clients can localize the event. */
 function reasonAttributes(reason: TaskReason | undefined): Record<string, string> {
   const params = Object.entries(reason?.params ?? {}).map(
     ([name, value]) => [`reason.${name}`, value] as const,
@@ -294,7 +292,7 @@ function reasonAttributes(reason: TaskReason | undefined): Record<string, string
   return reason === undefined ? {} : { reason: reason.code, ...Object.fromEntries(params) };
 }
 
-/** The task is not at fault: its successor starts without delay, and counts as no restart. */
+/** Replaces an evicted task. The replacement has no restart delay and does not count as a restart. */
 function replaceUnfit(
   slot: Slot,
   task: Task,
@@ -306,7 +304,7 @@ function replaceUnfit(
   const isForVolume = typeof unfit !== 'string';
   const reason = isForVolume ? unfit : unfitReason(unfit, node, input.service);
   plan.stop.push({ taskId: task.id, desiredState: 'shutdown', reason });
-  // A global service leaves a node that it may not be on; it is not moved.
+  // A task of a global service is not rescheduled on another node.
   if (!isForVolume && (slot.nodeId !== undefined || !isReplaceable(input.service))) {
     return undefined;
   }
@@ -318,7 +316,7 @@ function replaceUnfit(
   });
 }
 
-/** A slot whose newest task ended and whose place the restart policy does not fill again. */
+/** Whether the newest task has stopped and the restart policy does not replace it. */
 function isSlotFinished(slot: Slot, { service, nowMs }: ReconcileInput): boolean {
   const [latest] = slot.tasks;
   if (latest === undefined || latest.desiredState === 'remove') {
@@ -330,5 +328,5 @@ function isSlotFinished(slot: Slot, { service, nowMs }: ReconcileInput): boolean
   return decideRestart(service, latest, nowMs).action !== 'restart';
 }
 
-/** How long a successor waits at most for its predecessor to stop, beyond the stop grace period. */
+/** How long a replacement waits for its predecessor to stop, in addition to the stop grace period. */
 export const STOP_WAIT_EXTRA_MS = 60_000;

@@ -2,7 +2,7 @@ import { compareTaskStates, isTerminalState, type Node, type Service, type Task 
 
 import { isTaskCurrent } from './spec-change.ts';
 
-/** One place of a service that a task fills: a slot of a replicated service, or a node of a global one. */
+/** The tasks of one replica: a numbered slot of a replicated service, or one node of a global service. */
 export interface Slot {
   readonly key: string;
   readonly slot: number;
@@ -11,25 +11,27 @@ export interface Slot {
   readonly tasks: readonly Task[];
 }
 
-/** Whether the control plane wants the task to run, now or later. */
+/** Whether the task's desired state is `running` or earlier. */
 export function isWanted(task: Task): boolean {
   return compareTaskStates(task.desiredState, 'running') <= 0;
 }
 
-/** Whether the task's container may still be there. */
+/** Whether the task's container may still exist. */
 export function isAlive(task: Task): boolean {
   return !isTerminalState(task.status.state);
 }
 
-/** Ended, and nobody wants it back. */
+/** Whether the task has terminated and is kept only as history. */
 export const isOver = (task: Task): boolean => !isWanted(task) && !isAlive(task);
 
-/** Ended and told to vanish: clients can still see it for a moment, for the service it is gone. */
+/**
+ * Whether the task has terminated and is marked for removal. Clients still see it briefly; the reconciler ignores it.
+ */
 export const isGone = (task: Task): boolean => task.desiredState === 'remove' && !isAlive(task);
 
 export const isRunning = (task: Task): boolean => task.status.state === 'running';
 
-/** Over, and nobody told it to stop. */
+/** Whether the task terminated without being shut down. */
 export function hasEndedByItself({ status: { state } }: Task): boolean {
   return state === 'failed' || state === 'rejected' || state === 'complete';
 }
@@ -39,7 +41,7 @@ export function byNewest(a: Task, b: Task): number {
   return b.createdAtMs - a.createdAtMs || b.version - a.version || (a.id < b.id ? -1 : 1);
 }
 
-/** Tasks by slot number, in the order of the numbers. They come nearly so: sorting costs less than a table of slots. */
+/** Groups tasks by slot number, in ascending order. The input is nearly sorted, so sorting is cheaper than a map. */
 export function slotsByNumber(tasks: readonly Task[]): Slot[] {
   const slots: Slot[] = [];
   let members: Task[] = [];
@@ -54,7 +56,7 @@ export function slotsByNumber(tasks: readonly Task[]): Slot[] {
   return slots;
 }
 
-/** Tasks by node, in the order of node ids. */
+/** Groups tasks by node, in order of node ID. */
 export function slotsByNode(tasks: readonly Task[]): Slot[] {
   const byNode = new Map<string, Task[]>();
   for (const task of tasks) {
@@ -70,29 +72,29 @@ export function slotsByNode(tasks: readonly Task[]): Slot[] {
     .sort((a, b) => (a.key < b.key ? -1 : 1));
 }
 
-/** The facts about a slot that update and start decisions need. */
+/** The state of a slot, as input for update and start decisions. */
 export interface SlotFacts {
   readonly slot: Slot;
-  /** Wanted tasks made from what the service wants now. */
+  /** Active tasks with the current spec. */
   readonly current: readonly Task[];
-  /** Wanted tasks made from an older (or, on the way back, newer) spec. */
+  /** Active tasks with another spec: an older one, or a newer one during a rollback. */
   readonly outdated: readonly Task[];
-  /** Tasks told to stop, by this plan or before, that have not ended, on nodes that are there to say so. */
+  /** Live tasks on reachable nodes that this plan or an earlier one has stopped. */
   readonly stopping: readonly Task[];
-  /** A new task for the slot is part of the plan. */
+  /** The plan creates a task in this slot. */
   readonly hasSuccessor: boolean;
-  /** The last task ended and its place is not to be filled again by the restart policy. */
+  /** The last task has terminated and the restart policy does not replace it. */
   readonly isFinished: boolean;
   /** The outdated task runs on a node under disk pressure, where its replacement cannot go. */
   readonly isOnFullDisk?: boolean;
 }
 
-/** Whether a node can be heard: a task on any other cannot report its end. */
+/** Whether a node can report that its tasks have stopped. */
 export function isNodeReachable(node: Node | undefined): boolean {
   return node !== undefined && node.status.state !== 'down';
 }
 
-/** Tasks of a slot that were told to stop and will say so when they have. */
+/** Returns the tasks of a slot that are shutting down on reachable nodes. */
 export function stoppingTasks(slot: Slot, node: (id: string) => Node | undefined): Task[] {
   return slot.tasks.filter(
     (task) =>

@@ -12,18 +12,18 @@ import {
 
 import { hostModePorts, needsIngress } from './allocator/ports.ts';
 
-/** What a changed spec means for the tasks that run. */
+/** The effect of a spec change on running tasks. */
 export type SpecChange =
   /** The specs are equal. */
   | 'none'
-  /** The control plane acts on it; running tasks stay as they are. */
+  /** The change applies without replacing tasks. */
   | 'in-place'
-  /** Each task has to be replaced by a new one. */
+  /** Every task must be replaced. */
   | 'replace';
 
 /**
- * The part of a task spec that is fixed once a container exists. Restart and placement rules are read from the service, and
- * so is how a task ends. A virtual address is the service's own.
+ * Returns the part of a task spec that is immutable once the container exists. The restart policy, placement and stop
+ * settings are read from the service, and the VIP belongs to the service.
  */
 function fixedPart(spec: TaskSpec): object {
   const { restart: _restart, placement: _placement, networks, ...fixed } = canonicalTaskSpec(spec);
@@ -35,8 +35,8 @@ function fixedPart(spec: TaskSpec): object {
 }
 
 /**
- * Whether going from one spec to another needs new tasks. As in Swarm, but that ports of the routing mesh, the restart
- * policy, placement rules that the task still satisfies, and the way to end change without a restart.
+ * Classifies a spec change. Unlike in Swarm, these change in place: routing mesh ports, the restart policy, placement
+ * rules that the task still satisfies, and stop settings.
  */
 export function specChange(before: ServiceSpec, after: ServiceSpec): SpecChange {
   if (isSameSpec(before, after)) {
@@ -49,10 +49,10 @@ export function specChange(before: ServiceSpec, after: ServiceSpec): SpecChange 
   return isSame ? 'in-place' : 'replace';
 }
 
-/** The last comparison: thousands of tasks, one after another, share one spec. */
+/** Memoizes the last comparison, because thousands of consecutive tasks share one spec. */
 let compared: { readonly service: Service; readonly like: Task; readonly isCurrent: boolean } | undefined;
 
-/** Whether a task was made from what its service wants now. */
+/** Whether a task matches its service's current spec, apart from in-place changes. */
 export function isTaskCurrent(service: Service, task: Task): boolean {
   if (task.specVersion === service.specVersion) {
     return true;
@@ -87,7 +87,7 @@ function areSamePorts(a: readonly PortConfig[], b: readonly PortConfig[]): boole
 
 const isIngress = (port: PortConfig): boolean => port.publishMode === 'ingress';
 
-/** The ports that a task binds on its node. */
+/** Returns the host-mode ports of a task. */
 function portsOfTask(task: Task): PortConfig[] {
   return (task.endpointPorts ?? []).filter((port) => !isIngress(port));
 }

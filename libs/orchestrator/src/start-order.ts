@@ -17,7 +17,7 @@ import { isTaskCurrent } from './spec-change.ts';
 import { wakeAt, type ReconcileInput, type TaskPlan } from './task-plan.ts';
 import { isGlobal } from './volumes/claims.ts';
 
-/** How often a service that waits for another looks whether it is there. */
+/** How often a waiting service polls its dependencies. */
 const LOOK_AGAIN_MS = 500;
 
 /** Limits the search for a failure in a chain. Services closer to the failure still find it. */
@@ -33,9 +33,9 @@ interface Search {
 }
 
 /**
- * Returns the dependency that holds a service back, preferring one that has failed. A service waits at its first start
- * and at each change: once a task of the present version has started, nothing may keep others from taking its place.
- * The result is derived from the store each time, so the service continues as soon as the dependency is repaired.
+ * Returns the dependency that blocks a service, preferring one that has failed. A service waits at its first start and
+ * at each change, but only until a task of the current version has started, so that replacements are never blocked. The
+ * result is derived from the store each time, so the service continues as soon as the dependency recovers.
  */
 export function waitsFor(tx: ReadTx, service: Service, nowMs: number): DependencyWait | undefined {
   return service.pendingDelete === true || startAfterOf(service.spec.labels).length === 0
@@ -81,7 +81,7 @@ function hasStarted(service: Service, task: Task): boolean {
   if (task.specVersion === service.specVersion) {
     return task.startedAtMs !== undefined || task.status.state === 'complete';
   }
-  // A change back to the spec that still runs replaces nothing.
+  // Reverting to the spec that is still running replaces nothing.
   return (
     service.jobIteration === undefined && isWanted(task) && isRunning(task) && isTaskCurrent(service, task)
   );
@@ -196,7 +196,7 @@ export function recordWait(tx: WriteTx, service: Service, wait: DependencyWait |
   }
 }
 
-/** Makes and prepares the tasks of a plan, and starts none. */
+/** Changes a plan so that it creates and prepares tasks but starts none. */
 export function holdBack(plan: TaskPlan, { tasks, heldBy = '', nowMs }: ReconcileInput): void {
   const reason = { code: 'sched.after', params: { service: heldBy } };
   const held = plan.create.map((task) => ({ ...task, desiredState: 'ready' as const, reason }));

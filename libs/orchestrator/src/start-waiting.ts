@@ -8,8 +8,8 @@ import { wakeAt, type TaskPlan } from './task-plan.ts';
 const isWaiting = (task: Task): boolean => task.desiredState === 'ready' && isAlive(task);
 
 /**
- * Starts tasks that are prepared and waiting: when their restart delay is over and the task before them in the slot
- * has stopped. A predecessor that does not stop is waited for no longer than its grace period and a minute.
+ * Starts prepared tasks whose restart delay has elapsed and whose predecessor has stopped. The wait for the predecessor
+ * times out after its grace period plus {@link STOP_WAIT_EXTRA_MS}.
  */
 export function startWaiting(
   facts: SlotFacts,

@@ -3,32 +3,32 @@ import type { CrashLoop, Node, Service, Task, TaskReason, UpdateStatus } from '@
 import type { Unfit } from './node-fitness.ts';
 import type { SlotProgress } from './slot-progress.ts';
 
-/** A task to be made. */
+/** A task to create. */
 export interface NewTask {
   /** 1-based; 0 for global services. */
   readonly slot: number;
-  /** Given for global services only: the scheduler checks it, but chooses no other. */
+  /** Global services only. The scheduler validates this node and never chooses another. */
   readonly nodeId?: string;
-  /** `ready`: prepared, and started once {@link TaskPlan.start} names it. */
+  /** A `ready` task is prepared, and starts once {@link TaskPlan.start} lists it. */
   readonly desiredState: 'running' | 'ready';
   readonly startAfterMs?: number;
   readonly restarts?: NonNullable<Task['restarts']>;
   readonly loop?: CrashLoop;
   readonly generation?: number;
-  /** Why it does not start at once. */
+  /** Why the task does not start immediately. */
   readonly reason?: TaskReason;
 }
 
-/** A task that shall not run any more. */
+/** A task to stop. */
 export interface StopTask {
   readonly taskId: string;
-  /** `shutdown` keeps it as history, `remove` makes it vanish. */
+  /** `shutdown` keeps the task as history; `remove` deletes it. */
   readonly desiredState: 'shutdown' | 'remove';
-  /** Noted in the task's status beside what its node said last. */
+  /** Added to the status that the agent last reported. */
   readonly reason?: TaskReason;
 }
 
-/** Places that a service has yet to get. */
+/** The remainder of a scale-up: `count` slots after `afterSlot`. */
 export interface Growth {
   readonly afterSlot: number;
   readonly count: number;
@@ -42,69 +42,69 @@ export interface PlannedEvent {
   readonly attributes?: Readonly<Record<string, string>>;
 }
 
-/** What has to change so that a service's tasks are what it wants. Data only: {@link applyTaskPlan} writes it. */
+/** The changes that bring a service's tasks to the desired state. {@link applyTaskPlan} writes them. */
 export interface TaskPlan {
   readonly create: NewTask[];
   readonly stop: StopTask[];
-  /** Tasks whose wanted state goes from ready to running. */
+  /** Tasks whose desired state changes from `ready` to `running`. */
   readonly start: string[];
-  /** Why tasks that are prepared do not start: noted beside what their node said last. */
+  /** Why prepared tasks do not start. Added to the status that the agent last reported. */
   readonly explain: { readonly taskId: string; readonly reason: TaskReason }[];
   updateStatus?: UpdateStatus;
-  /** Takes the previous spec back. */
+  /** Restores the previous spec. */
   isRollingBack?: boolean;
-  /** Time at which to look again although nothing happens. */
+  /** When the next pass is due, even if nothing changes. */
   wakeAtMs?: number | undefined;
-  /** The same for the rollout alone, to which a look at {@link progress} is enough. */
+  /** When the rollout's next step is due. That step needs only {@link progress}, not a full pass. */
   rolloutWakeAtMs?: number | undefined;
-  /** How far a rollout that is under way is with each place. */
+  /** The progress of each slot, while a rollout is in progress. */
   progress?: readonly SlotProgress[];
-  /** True when a limit was reached and the same call has more to do at once. */
+  /** A batch limit was reached, so another pass must follow immediately. */
   hasMore?: boolean;
-  /** Given when all that is left to do at once are new places, behind those that were looked at. */
+  /** Set if the only remaining work is to add slots. */
   growth?: Growth;
   readonly events: PlannedEvent[];
 }
 
-/** Most tasks that are told to go in one go, so that the end of a huge service does not keep others from their turn. */
+/** Maximum number of tasks stopped in one pass, so that removing a huge service does not starve others. */
 export const STOP_MAX = 1_000;
 
 export function emptyPlan(): TaskPlan {
   return { create: [], stop: [], start: [], explain: [], events: [] };
 }
 
-/** Looks again at `atMs` at the latest. */
+/** Requests another pass no later than `atMs`. */
 export function wakeAt(plan: TaskPlan, atMs: number): void {
   plan.wakeAtMs = Math.min(plan.wakeAtMs ?? Number.POSITIVE_INFINITY, atMs);
 }
 
-/** Looks again at the rollout at `atMs` at the latest. */
+/** Requests the rollout's next step no later than `atMs`. */
 export function wakeRollout(plan: TaskPlan, atMs: number): void {
   plan.rolloutWakeAtMs = Math.min(plan.rolloutWakeAtMs ?? Number.POSITIVE_INFINITY, atMs);
 }
 
-/** What a reconciliation may know. */
+/** The input of a reconcile pass. */
 export interface ReconcileInput {
   readonly service: Service;
   /** All tasks of the service, in any order. */
   readonly tasks: readonly Task[];
-  /** Those that have to go because their node has more of the service than it may have. */
+  /** IDs of the tasks that exceed `maxReplicasPerNode`. */
   readonly crowded?: ReadonlySet<string>;
   readonly node: (id: string) => Node | undefined;
   /** Why a task must stop because of one of its volumes; see `evictionOf`. */
   readonly eviction?: (task: Task) => TaskReason | undefined;
-  /** What was found out in this look of nodes that have tasks of the service. */
+  /** Cache of each node's fitness, valid for one pass. */
   readonly judged?: Map<string, Unfit | 'fit'>;
   readonly nowMs: number;
-  /** A service that has to be there first: nothing is started or replaced until then. */
+  /** The dependency that blocks the service. While it is set, no task is started or replaced. */
   readonly heldBy?: string | undefined;
   /** Whether a draining task may overlap with its replacement, which older managers cannot store. */
   readonly canOverlap?: () => boolean;
-  /** Most tasks to make in one go. */
+  /** Maximum number of tasks created in one pass. */
   readonly createMax: number;
 }
 
-/** As {@link ReconcileInput}, for looks at some places of a service. */
+/** Like {@link ReconcileInput}, for a pass over selected slots. */
 export type PlacesInput = Omit<ReconcileInput, 'tasks'> & {
   readonly tasksOf: (slot: number) => readonly Task[];
 };

@@ -9,16 +9,16 @@ export interface Rollout extends RolloutView {
   readonly startedAtMs: number;
   readonly isRollback: boolean;
   readonly plan: TaskPlan;
-  /** Most tasks to make in one go. */
+  /** Maximum number of tasks created in one pass. */
   readonly createMax: number;
 }
 
 /**
- * One step of a rolling update. Everything is read from the tasks, so that a new leader goes on where the old one was.
- * At most `parallelism` slots are between their old and new task or within `delay` of having started; new tasks that
- * end by themselves before they have run for `monitor` count as failures; the failure action follows when more than
- * the tolerated share of slots failed. Start-first, the old task stays until the new one has run for `monitor`.
- * Finished when all slots are done and the last has been watched for `monitor`.
+ * Plans one step of a rolling update. All state is derived from the tasks, so a new leader resumes the update.
+ * At most `parallelism` slots are being replaced or within `delay` of their start. A new task that exits within
+ * `monitor` is a failure, and the failure action applies once the maximum failure ratio is exceeded. With start-first,
+ * the old task stays until the new one has run for `monitor`. The update completes when all slots are done and the last
+ * has been monitored.
  */
 export function planUpdate(
   service: Service,
@@ -50,7 +50,7 @@ export function planUpdate(
   }
 }
 
-/** The next step of a rollout that is under way. */
+/** Plans the next step of a rollout that is in progress. */
 export function goOn(progress: readonly SlotProgress[], rollout: Rollout): void {
   stopReplaced(progress, rollout);
   if (actOnFailures(progress, rollout)) {
@@ -73,7 +73,7 @@ export function rolloutOf(service: Service, context: Pick<Rollout, 'nowMs' | 'pl
   };
 }
 
-/** The old task goes once the new one can take its place. Also ends what a rollback makes superfluous. */
+/** Stops old tasks whose replacement has taken over, and tasks that a rollback makes redundant. */
 function stopReplaced(progress: readonly SlotProgress[], { nowMs, plan }: Rollout): void {
   for (const { facts, relievedAtMs } of progress) {
     if (relievedAtMs === undefined) {
@@ -87,7 +87,7 @@ function stopReplaced(progress: readonly SlotProgress[], { nowMs, plan }: Rollou
   }
 }
 
-/** Pauses or rolls back when too many failed; true when the rollout stops here. */
+/** Pauses or rolls back if too many slots failed. Returns true if it did. */
 function actOnFailures(progress: readonly SlotProgress[], rollout: Rollout): boolean {
   const { policy, service, plan, nowMs, startedAtMs } = rollout;
   const isGoingBack = rollout.isRollback;
@@ -133,8 +133,8 @@ function actOnFailures(progress: readonly SlotProgress[], rollout: Rollout): boo
 }
 
 /**
- * From here on the service wants its previous spec. What this plan was about to make or start was meant for the other
- * one: the next turn, which follows at once, decides anew.
+ * Switches to the previous spec. Discards the planned creates and starts, which were for the failed spec. The next pass
+ * follows immediately and replans.
  */
 function rollBack(plan: TaskPlan): void {
   plan.isRollingBack = true;
@@ -172,7 +172,7 @@ function replaceNext(
     .forEach((facts) => replaceSlot(facts, policy, plan));
 }
 
-/** Slots that do not serve anyway go first, and slots that may have to wait for disk space go last. */
+/** Orders slots without a running task first, and slots that may have to wait for disk space last. */
 function inOrder(dirty: readonly SlotProgress[]): SlotFacts[] {
   const [idle, serving, blocked]: [SlotFacts[], SlotFacts[], SlotFacts[]] = [[], [], []];
   for (const { facts } of dirty) {
@@ -193,11 +193,11 @@ function replaceSlot(
   const place: Pick<NewTask, 'slot' | 'nodeId'> =
     slot.nodeId === undefined ? { slot: slot.slot } : { slot: 0, nodeId: slot.nodeId };
   if (policy.order === 'start-first') {
-    // One copy more than usual, not two: what still ends from a change before this one goes first.
+    // Surge by one task at most: wait for tasks that are still stopping from an earlier change.
     plan.create.push({ ...place, desiredState: stopping.length > 0 ? 'ready' : 'running' });
     return;
   }
-  // On a full disk, `keepUpSlot` stops the old task once the new one has a node.
+  // On a full disk, `reconcileSlot` stops the old task once the new one has a node.
   if (isOnFullDisk !== true) {
     outdated.forEach(({ id }) => plan.stop.push({ taskId: id, desiredState: 'shutdown' }));
   }
@@ -207,7 +207,7 @@ function replaceSlot(
 
 function finishWhenWatched(progress: readonly SlotProgress[], rollout: Rollout): void {
   const { policy, plan, nowMs, startedAtMs } = rollout;
-  // A task that this very plan makes is not among those looked at.
+  // `progress` does not include the tasks that this plan creates.
   if (plan.create.length > 0 || progress.some(({ phase }) => phase === 'moving')) {
     return;
   }

@@ -4,14 +4,14 @@ import type { ReadTx } from '@skep/store';
 
 import { hostAddressesOf } from './ports.ts';
 
-/** Addresses that hosts use among themselves: on a network of containers they could not be reached any more. */
+/** An address range that hosts use. A container network that overlapped it would make those hosts unreachable. */
 export interface HostRange {
   readonly subnet: IpPrefix;
-  /** Whose it is, for people. */
+  /** The owner's name, for error messages. */
   readonly owner: string;
 }
 
-/** What is known of the hosts' own networks: their addresses, and the networks that they tell of. */
+/** Returns the addresses of all nodes and the host networks that they report. */
 export function hostRanges(tx: ReadTx): HostRange[] {
   return tx.list('node').flatMap((node) => {
     const owner = `host ${node.description?.hostname ?? node.id}`;
@@ -21,7 +21,7 @@ export function hostRanges(tx: ReadTx): HostRange[] {
   });
 }
 
-/** Addresses that ports of a service are to be opened on and that are in no network which a host is known to be on. */
+/** Returns the host addresses of a service's published ports that are in no known host network. */
 export function strangeHostAddresses(tx: ReadTx, spec: ServiceSpec): string[] {
   const wanted = hostAddressesOf(spec);
   const ranges = wanted.length === 0 ? [] : hostRanges(tx);
