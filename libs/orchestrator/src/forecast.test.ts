@@ -51,7 +51,7 @@ function forecast(store: TestStore, wanted: ServiceSpec): Forecast {
 
 const STUCK: Partial<TaskStatus> = { state: 'pending', reason: { code: 'sched.constraint' } };
 
-test('tasks that find no node are not said to start', () => {
+test('counts unschedulable tasks as waiting, not started', () => {
   const impossible = spec(3, 'web:1', ['node.labels.gpu==1']);
   expect(forecast(storeWith(spec(0), []), impossible)).toEqual({
     started: 0,
@@ -61,12 +61,12 @@ test('tasks that find no node are not said to start', () => {
   });
 });
 
-test('tasks that waited for a node start when a change finds them one', () => {
+test('counts pending tasks as started when the change makes them schedulable', () => {
   const store = storeWith(spec(3, 'web:1', ['node.labels.gpu==1']), [STUCK, STUCK, STUCK]);
   expect(forecast(store, spec(3))).toEqual({ started: 3, restarted: 0, stopped: 0 });
 });
 
-test('only tasks of another spec restart', () => {
+test('restarts only tasks with a different spec', () => {
   const store = storeWith(spec(3), [{}, {}, {}]);
   store.run((tx) => {
     const task = tx.get('task', 't0');
@@ -77,12 +77,12 @@ test('only tasks of another spec restart', () => {
   expect(forecast(storeWith(spec(3), [{}, {}, {}]), spec(3, 'web:2'))).toMatchObject({ restarted: 3 });
 });
 
-test('tasks on nodes that a new constraint excludes are moved', () => {
+test('restarts tasks on nodes that a new constraint excludes', () => {
   const store = storeWith(spec(2), [{}, {}]);
   expect(forecast(store, spec(2, 'web:1', ['node.labels.gpu==1']))).toMatchObject({ restarted: 2 });
 });
 
-test('tasks beyond a lowered limit per node are moved, or wait for a node', () => {
+test('reschedules tasks over a lowered per-node limit, or counts them as waiting', () => {
   const limited: ServiceSpec = {
     ...spec(3),
     task: { ...spec(3).task, placement: { maxReplicasPerNode: 1 } },

@@ -7,7 +7,7 @@ import { compileConstraint } from './node-fitness.ts';
 
 const Value = fc.constantFrom('a', 'A', 'b', '');
 
-test('a compiled constraint answers as the model does', () => {
+test('a compiled constraint agrees with matchesConstraint', () => {
   fc.assert(
     fc.property(
       fc.constantFrom('node.labels.x', 'Node.Labels.x', 'engine.labels.x', 'node.role', 'node.id', 'node.ip'),

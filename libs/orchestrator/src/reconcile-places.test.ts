@@ -36,7 +36,7 @@ const input = {
   createMax: 3,
 };
 
-describe('a place by itself', () => {
+describe('reconciling a single slot', () => {
   test.each<[string, Task[], number | undefined]>([
     ['that serves needs nothing', [taskOf(1, 'running', 'running')], 0],
     ['whose task has ended gets another', [taskOf(1, 'failed', 'running')], 1],
@@ -50,7 +50,7 @@ describe('a place by itself', () => {
   });
 });
 
-test('growth passes over places that are taken, and waits where an old task still stops', () => {
+test('scale-up skips occupied slots and waits for an old task that is still stopping', () => {
   const there = [taskOf(5, 'running', 'running'), taskOf(6, 'running', 'shutdown')];
   const tasksOf = (slot: number): Task[] => there.filter((task) => task.slot === slot);
   const plan = growService({ ...input, tasksOf }, { afterSlot: 3, count: 4 });

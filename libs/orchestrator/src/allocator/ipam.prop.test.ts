@@ -21,7 +21,7 @@ const Step = fc.record({
   ),
 });
 
-test('networks never overlap, nor share a VNI, whatever users ask for and remove', () => {
+test('networks never overlap or share a VNI after any sequence of creates and removes', () => {
   fc.assert(
     fc.property(fc.array(Step, { maxLength: 40 }), (steps) => {
       const store = new TestStore(['10.0.0.0/20', '10.3.0.0/22']);
@@ -56,7 +56,7 @@ test('networks never overlap, nor share a VNI, whatever users ask for and remove
   );
 });
 
-test('addresses are inside the range, never the gateway, network or broadcast address, and all are used', () => {
+test('allocates every address of the range except the gateway, network and broadcast addresses', () => {
   fc.assert(
     fc.property(
       fc.integer({ min: 24, max: 29 }),
