@@ -54,7 +54,7 @@ export function allocateTask(tx: WriteTx, service: Service, task: Task, picker: 
   const memberships = membershipsOf(tx, service.spec);
   const attachments = memberships.ok ? chooseAttachments(tx, memberships.value, picker) : memberships;
   if (!attachments.ok) {
-    sayWaiting(tx, task, attachments.error);
+    recordAllocationError(tx, task, attachments.error);
     return false;
   }
   if (attachments.value.length > 0) {
@@ -70,7 +70,7 @@ export function allocateTask(tx: WriteTx, service: Service, task: Task, picker: 
   return true;
 }
 
-function sayWaiting(tx: WriteTx, task: Task, error: SwarmError): void {
+function recordAllocationError(tx: WriteTx, task: Task, error: SwarmError): void {
   if (task.status.err === error.message) {
     return;
   }

@@ -15,7 +15,7 @@ import type { NewTask, PlannedEvent, TaskPlan } from './task-plan.ts';
 /** Builds a task from the service's current spec. */
 export function newTask(
   service: Service,
-  wanted: NewTask,
+  planned: NewTask,
   context: { id: string; nowMs: number },
 ): NewObject<Task> {
   const ports = service.endpoint?.ports ?? service.spec.endpoint?.ports;
@@ -23,25 +23,25 @@ export function newTask(
     id: context.id,
     serviceId: service.id,
     serviceName: service.spec.name,
-    slot: wanted.slot,
+    slot: planned.slot,
     spec: service.spec.task,
     specVersion: service.specVersion,
     status: defined({
       state: 'new',
       atMs: context.nowMs,
       message: 'created',
-      reason: wanted.reason,
+      reason: planned.reason,
     }),
-    desiredState: wanted.desiredState,
+    desiredState: planned.desiredState,
     networks: [],
-    ...(wanted.nodeId === undefined ? {} : { nodeId: wanted.nodeId }),
+    ...(planned.nodeId === undefined ? {} : { nodeId: planned.nodeId }),
     ...(service.spec.labels === undefined ? {} : { labels: service.spec.labels }),
     ...(ports === undefined || ports.length === 0 ? {} : { endpointPorts: ports }),
     ...(service.jobIteration === undefined ? {} : { jobIteration: service.jobIteration }),
-    ...(wanted.startAfterMs === undefined ? {} : { startAfterMs: wanted.startAfterMs }),
-    ...(wanted.restarts === undefined ? {} : { restarts: wanted.restarts }),
-    ...(wanted.generation === undefined ? {} : { generation: wanted.generation }),
-    ...(wanted.loop === undefined ? {} : { loop: wanted.loop }),
+    ...(planned.startAfterMs === undefined ? {} : { startAfterMs: planned.startAfterMs }),
+    ...(planned.restarts === undefined ? {} : { restarts: planned.restarts }),
+    ...(planned.generation === undefined ? {} : { generation: planned.generation }),
+    ...(planned.loop === undefined ? {} : { loop: planned.loop }),
   };
 }
 
@@ -73,13 +73,13 @@ export function applyTaskPlan(tx: WriteTx, service: Service, plan: TaskPlan, new
   }
   const current = applyUpdate(tx, service, plan);
   plan.events.forEach((event) => recordEvent(tx, service, event));
-  return plan.create.map((wanted) =>
-    tx.create('task', newTask(current, wanted, { id: newId(), nowMs: tx.nowMs })),
+  return plan.create.map((planned) =>
+    tx.create('task', newTask(current, planned, { id: newId(), nowMs: tx.nowMs })),
   );
 }
 
 /** The actor of an automatic rollback. */
-const LEADER: Actor = { name: 'system', from: 'leader', via: 'system' };
+const SYSTEM_ACTOR: Actor = { name: 'system', from: 'leader', via: 'system' };
 
 /** Writes the update status. A rollback also restores the previous spec and records it as a new revision. */
 function applyUpdate(tx: WriteTx, service: Service, plan: TaskPlan): Service {
@@ -95,7 +95,7 @@ function applyUpdate(tx: WriteTx, service: Service, plan: TaskPlan): Service {
   tx.record({
     type: 'serviceRevision',
     atMs: tx.nowMs,
-    actor: LEADER,
+    actor: SYSTEM_ACTOR,
     serviceId: service.id,
     revision: specVersion,
     spec: previousSpec,

@@ -1,7 +1,7 @@
 import { compareTaskStates, conditionOf, type Node, type Task } from '@skep/model';
 import type { ReadTx } from '@skep/store';
 
-import { byNewest, isRunning, isWanted } from './slot.ts';
+import { byNewest, isRunning, isActive } from './slot.ts';
 
 export const hasDiskPressure = (node: Node | undefined): boolean =>
   conditionOf(node, 'diskPressure') !== undefined;
@@ -13,14 +13,14 @@ export function isOnFullDisk(task: Task, node: (id: string) => Node | undefined)
 
 /** Returns the old task that a stop-first update kept and can now stop. `active` holds the active tasks of one slot. */
 export function releasedTask(
-  wanted: readonly Task[],
+  active: readonly Task[],
   slot: { readonly isCurrent: (task: Task) => boolean; readonly node: (id: string) => Node | undefined },
 ): Task | undefined {
-  if (wanted.length < 2) {
+  if (active.length < 2) {
     return undefined;
   }
-  const next = wanted.find((task) => slot.isCurrent(task) && task.desiredState === 'ready');
-  const old = wanted.find((task) => !slot.isCurrent(task));
+  const next = active.find((task) => slot.isCurrent(task) && task.desiredState === 'ready');
+  const old = active.find((task) => !slot.isCurrent(task));
   if (next === undefined || old === undefined) {
     return undefined;
   }
@@ -40,7 +40,7 @@ export function restartNodeOf(tx: ReadTx, task: Task): string | undefined {
     .filter((other) => other.jobIteration === task.jobIteration)
     .filter((other) => task.nodeId === undefined || other.nodeId === task.nodeId);
   const [last] = others.filter(({ startedAtMs }) => startedAtMs !== undefined).sort(byNewest);
-  const isServed = others.some((other) => isWanted(other) && isRunning(other));
+  const isServed = others.some((other) => isActive(other) && isRunning(other));
   return last?.nodeId === undefined || isServed || !hasDiskPressure(tx.get('node', last.nodeId))
     ? undefined
     : last.nodeId;

@@ -2,7 +2,7 @@ import { CRASH_LOOP_COUNT_MIN, type Task } from '@skep/model';
 
 import { isReplaceable } from './restart-policy.ts';
 import { rolloutPolicy } from './rollout-policy.ts';
-import { hasEndedByItself, isRunning, isWanted, type Slot } from './slot.ts';
+import { hasExited, isRunning, isActive, type Slot } from './slot.ts';
 import { isTaskCurrent } from './spec-change.ts';
 import { wakeAt, type ReconcileInput, type TaskPlan } from './task-plan.ts';
 
@@ -18,18 +18,18 @@ const POLL_MS = 500;
  */
 export function handoverTask(slot: Slot, input: ReconcileInput, plan: TaskPlan): Task | undefined {
   const { service } = input;
-  const wanted = slot.tasks.filter(isWanted);
-  const serving = wanted.find((task) => isRunning(task) && isOnDrainedNode(task, input));
+  const active = slot.tasks.filter(isActive);
+  const serving = active.find((task) => isRunning(task) && isOnDrainedNode(task, input));
   if (serving === undefined || !startsFirst(serving, input)) {
     return undefined;
   }
-  const [replacement, surplus] = wanted.filter((task) => task !== serving);
+  const [replacement, surplus] = active.filter((task) => task !== serving);
   if (replacement === undefined) {
     const [latest = serving] = slot.tasks;
-    return hasEndedByItself(latest) && isTaskCurrent(service, latest) ? undefined : serving;
+    return hasExited(latest) && isTaskCurrent(service, latest) ? undefined : serving;
   }
   const isAwaited = surplus === undefined && isTaskCurrent(service, replacement);
-  return isAwaited && isOnItsWay(replacement, input, plan) ? serving : undefined;
+  return isAwaited && isProgressing(replacement, input, plan) ? serving : undefined;
 }
 
 function isOnDrainedNode({ nodeId = '' }: Task, input: ReconcileInput): boolean {
@@ -48,7 +48,7 @@ function startsFirst(task: Task, { service, eviction, canOverlap }: ReconcileInp
   );
 }
 
-function isOnItsWay(task: Task, { nowMs }: ReconcileInput, plan: TaskPlan): boolean {
+function isProgressing(task: Task, { nowMs }: ReconcileInput, plan: TaskPlan): boolean {
   const { status, nodeId, loop, spec, createdAtMs } = task;
   const hasNoNode = status.state === 'pending' && status.err !== undefined;
   const deadlineMs =

@@ -1,13 +1,13 @@
 import { constraintsOf, type Service, type Task } from '@skep/model';
 import type { WriteTx } from '@skep/store';
 
-import { unfitFor } from './node-fitness.ts';
+import { unfitCauseOf } from './node-fitness.ts';
 import { eligibleNodes } from './reconcile-global.ts';
 import { rolloutPolicy } from './rollout-policy.ts';
 import { demandOf } from './scheduler/demand.ts';
 import type { NodeSet } from './scheduler/node-set.ts';
 import { schedulePreassigned } from './scheduler/schedule.ts';
-import { isAlive, isWanted } from './slot.ts';
+import { isAlive, isActive } from './slot.ts';
 import { isTaskCurrent, specChange } from './spec-change.ts';
 
 /** The predicted effect of a service change on its tasks, given the current cluster state. */
@@ -27,13 +27,15 @@ export function forecastGlobal(
   nodes: NodeSet,
 ): Forecast {
   const constraints = constraintsOf(after.spec.task.placement);
-  const had = [...presentTasks(tx, before, after)];
-  const staying = had.filter(([nodeId]) => unfitFor(tx.get('node', nodeId), constraints) === undefined);
+  const existing = [...tasksByNode(tx, before, after)];
+  const staying = existing.filter(
+    ([nodeId]) => unfitCauseOf(tx.get('node', nodeId), constraints) === undefined,
+  );
   const filled = new Set(staying.map(([nodeId]) => nodeId));
   const added = eligibleNodes(after, tx.list('node')).filter(({ id }) => !filled.has(id));
   const demand = demandOf(after, { spec: after.spec.task });
   let because = '';
-  const isPlaced = (nodeId: string): boolean => {
+  const tryPlace = (nodeId: string): boolean => {
     const { unplaced, explanation } = schedulePreassigned(nodes, demand, {
       id: `new/${after.id}/${nodeId}`,
       nodeId,
@@ -41,23 +43,23 @@ export function forecastGlobal(
     because = explanation?.text ?? because;
     return unplaced.length === 0;
   };
-  const started = added.filter(({ id }) => isPlaced(id)).length;
+  const started = added.filter(({ id }) => tryPlace(id)).length;
   const { parallelism, order } = rolloutPolicy(after);
   let restarted = 0;
   let stuck = 0;
   for (const [nodeId, task] of staying) {
-    const isOld =
+    const isOutdated =
       task === undefined
         ? before !== undefined && specChange(before.spec, after.spec) === 'replace'
         : !isTaskCurrent(after, task);
     // Unschedulable tasks block the rest of the update.
-    if (!isOld || (parallelism > 0 && stuck >= parallelism)) {
+    if (!isOutdated || (parallelism > 0 && stuck >= parallelism)) {
       continue;
     }
     if (task !== undefined && order === 'stop-first') {
       nodes.unplace(task.id);
     }
-    const isNextPlaced = isPlaced(nodeId);
+    const isNextPlaced = tryPlace(nodeId);
     stuck += isNextPlaced ? 0 : 1;
     restarted += isNextPlaced || order === 'stop-first' ? 1 : 0;
   }
@@ -65,7 +67,7 @@ export function forecastGlobal(
   return {
     started,
     restarted,
-    stopped: had.length - staying.length,
+    stopped: existing.length - staying.length,
     ...(waiting === 0 ? {} : { waiting: { tasks: waiting, because } }),
   };
 }
@@ -74,7 +76,7 @@ export function forecastGlobal(
  * Returns the task on each node, or undefined where it is about to be created. A job's completed tasks count until it
  * runs again.
  */
-function presentTasks(
+function tasksByNode(
   tx: WriteTx,
   before: Service | undefined,
   after: Service,
@@ -86,7 +88,7 @@ function presentTasks(
   const all = tx.tasksByService(before.id);
   const present = all.filter(
     (task) =>
-      (isWanted(task) && isAlive(task) && task.status.state !== 'pending') ||
+      (isActive(task) && isAlive(task) && task.status.state !== 'pending') ||
       (isSameRun && task.status.state === 'complete' && task.jobIteration === after.jobIteration),
   );
   return all.length === 0

@@ -10,10 +10,10 @@ import { LittleCluster } from './testing/little-cluster.ts';
 type Change = Partial<Omit<ServiceSpec, 'task'>> & { readonly task?: Partial<ServiceSpec['task']> };
 
 const container = (image: string): Pick<ServiceSpec['task'], 'container'> => ({ container: { image } });
-const on = (...constraints: string[]): Pick<ServiceSpec['task'], 'placement'> => ({
+const constrainedTo = (...constraints: string[]): Pick<ServiceSpec['task'], 'placement'> => ({
   placement: { constraints },
 });
-const room = (gib: number): Pick<ServiceSpec['task'], 'resources'> => ({
+const reserveGib = (gib: number): Pick<ServiceSpec['task'], 'resources'> => ({
   resources: { reservations: { memoryBytes: gib * 1024 ** 3 } },
 });
 const replicas = (count: number): Pick<ServiceSpec, 'mode'> => ({
@@ -34,28 +34,28 @@ const toSpec = ({ task, ...rest }: Change): ServiceSpec => ({
 /** Name, spec before and spec after. Each case compares the forecast with the actual result on three nodes of 8 GiB. */
 const CASES: readonly (readonly [string, Change | undefined, Change])[] = [
   ['a new service', undefined, {}],
-  ['a new service that fits on no node', undefined, { task: on('node.labels.gpu==1') }],
-  ['a new service that fits in part', undefined, { task: room(6), ...replicas(5) }],
+  ['a new service that fits on no node', undefined, { task: constrainedTo('node.labels.gpu==1') }],
+  ['a new service that fits in part', undefined, { task: reserveGib(6), ...replicas(5) }],
   ['labels', {}, { labels: { a: 'b' } }],
   ['another image', {}, { task: container('web:2') }],
   ['more replicas', {}, replicas(5)],
   ['fewer replicas', {}, replicas(1)],
   ['no replicas', {}, replicas(0)],
   ['another image and fewer replicas', {}, { ...replicas(2), task: container('web:2') }],
-  ['a constraint that one node keeps', {}, { task: on('node.id==n1') }],
-  ['a constraint that no node keeps', {}, { task: on('node.id==n9') }],
-  ['more room than there is', {}, { task: room(9) }],
+  ['a constraint that one node keeps', {}, { task: constrainedTo('node.id==n1') }],
+  ['a constraint that no node keeps', {}, { task: constrainedTo('node.id==n9') }],
+  ['more room than there is', {}, { task: reserveGib(9) }],
   [
     'more room than there is, the next ones first',
     { update: { order: 'start-first' } },
-    { update: { order: 'start-first' }, task: room(9) },
+    { update: { order: 'start-first' }, task: reserveGib(9) },
   ],
   ['a new global service', undefined, GLOBAL],
   ['a global service with another image', GLOBAL, { ...GLOBAL, task: container('web:2') }],
-  ['a global service on fewer nodes', GLOBAL, { ...GLOBAL, task: on('node.id!=n1') }],
-  ['a global service on more nodes', { ...GLOBAL, task: on('node.id==n1') }, GLOBAL],
-  ['a global service that needs more room than there is', undefined, { ...GLOBAL, task: room(9) }],
-  ['a global service with more room than there is', GLOBAL, { ...GLOBAL, task: room(9) }],
+  ['a global service on fewer nodes', GLOBAL, { ...GLOBAL, task: constrainedTo('node.id!=n1') }],
+  ['a global service on more nodes', { ...GLOBAL, task: constrainedTo('node.id==n1') }, GLOBAL],
+  ['a global service that needs more room than there is', undefined, { ...GLOBAL, task: reserveGib(9) }],
+  ['a global service with more room than there is', GLOBAL, { ...GLOBAL, task: reserveGib(9) }],
   [
     'a global job with another image',
     { mode: { type: 'global-job' } },
@@ -89,8 +89,8 @@ test.each(CASES)('%s', (_name, before, after) => {
     cluster.run((tx) => createService(tx, toSpec(before), cluster));
     cluster.settle();
   }
-  const had = cluster.places('web');
-  const ended = new Set(cluster.view.list('task').map(({ id }) => id));
+  const slotsBefore = cluster.places('web');
+  const existingIds = new Set(cluster.view.list('task').map(({ id }) => id));
   const forecast = cluster.run((tx) => {
     const existing = tx.byName('service', 'web');
     const changed =
@@ -100,19 +100,22 @@ test.each(CASES)('%s', (_name, before, after) => {
     return forecastTasks(tx, existing, changed, { nodes: NodeSet.fromStore(tx) });
   });
   cluster.settle();
-  const has = cluster.places('web');
-  const placed = [...has].filter(([, { status }]) => status.state !== 'pending');
+  const slotsAfter = cluster.places('web');
+  const placed = [...slotsAfter].filter(([, { status }]) => status.state !== 'pending');
   const jobs = cluster.view
     .list('task')
     .filter(
-      ({ id, status, serviceName }) => serviceName === 'web' && !ended.has(id) && status.state === 'complete',
+      ({ id, status, serviceName }) =>
+        serviceName === 'web' && !existingIds.has(id) && status.state === 'complete',
     );
-  const truth = {
-    started: placed.filter(([place]) => !had.has(place)).length + jobs.length,
-    restarted: [...had].filter(([place, { id }]) => has.has(place) && has.get(place)?.id !== id).length,
-    stopped: [...had.keys()].filter((place) => !has.has(place)).length,
+  const actual = {
+    started: placed.filter(([slot]) => !slotsBefore.has(slot)).length + jobs.length,
+    restarted: [...slotsBefore].filter(
+      ([slot, { id }]) => slotsAfter.has(slot) && slotsAfter.get(slot)?.id !== id,
+    ).length,
+    stopped: [...slotsBefore.keys()].filter((slot) => !slotsAfter.has(slot)).length,
     waiting: cluster.waiting('web'),
   };
   const { waiting, ...counts } = forecast;
-  expect({ ...counts, waiting: waiting?.tasks ?? 0 }).toEqual(truth);
+  expect({ ...counts, waiting: waiting?.tasks ?? 0 }).toEqual(actual);
 });

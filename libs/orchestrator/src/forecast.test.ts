@@ -15,10 +15,10 @@ const spec = (replicas: number, image = 'web:1', constraints: string[] = []): Se
 });
 
 /** Creates a store with one node and a service whose tasks have the given statuses. */
-function storeWith(present: ServiceSpec, statuses: readonly Partial<TaskStatus>[]): TestStore {
+function storeWith(current: ServiceSpec, statuses: readonly Partial<TaskStatus>[]): TestStore {
   const store = new TestStore();
   store.addNode('n1');
-  const service = store.run((tx) => createService(tx, present, store));
+  const service = store.run((tx) => createService(tx, current, store));
   statuses.forEach((status, index) => {
     store.run((tx) =>
       tx.create('task', {
@@ -38,18 +38,18 @@ function storeWith(present: ServiceSpec, statuses: readonly Partial<TaskStatus>[
   return store;
 }
 
-function forecast(store: TestStore, wanted: ServiceSpec): Forecast {
+function forecast(store: TestStore, desired: ServiceSpec): Forecast {
   return store.run((tx) => {
     const before = tx.byName('service', 'web');
     const after =
       before === undefined
-        ? createService(tx, wanted, store)
-        : updateService(tx, { service: before.id, spec: wanted });
+        ? createService(tx, desired, store)
+        : updateService(tx, { service: before.id, spec: desired });
     return forecastTasks(tx, before, after, { nodes: NodeSet.fromStore(tx) });
   });
 }
 
-const STUCK: Partial<TaskStatus> = { state: 'pending', reason: { code: 'sched.constraint' } };
+const UNSCHEDULABLE: Partial<TaskStatus> = { state: 'pending', reason: { code: 'sched.constraint' } };
 
 test('counts unschedulable tasks as waiting, not started', () => {
   const impossible = spec(3, 'web:1', ['node.labels.gpu==1']);
@@ -62,7 +62,11 @@ test('counts unschedulable tasks as waiting, not started', () => {
 });
 
 test('counts pending tasks as started when the change makes them schedulable', () => {
-  const store = storeWith(spec(3, 'web:1', ['node.labels.gpu==1']), [STUCK, STUCK, STUCK]);
+  const store = storeWith(spec(3, 'web:1', ['node.labels.gpu==1']), [
+    UNSCHEDULABLE,
+    UNSCHEDULABLE,
+    UNSCHEDULABLE,
+  ]);
   expect(forecast(store, spec(3))).toEqual({ started: 3, restarted: 0, stopped: 0 });
 });
 

@@ -1,22 +1,22 @@
 import { constraintsOf, type Service, type Task } from '@skep/model';
 import type { ReadTx, WriteTx } from '@skep/store';
 
-import { crowdedTasks } from './crowded-tasks.ts';
+import { tasksOverNodeLimit } from './crowded-tasks.ts';
 import { forecastGlobal, type Forecast } from './forecast-global.ts';
-import { unfitFor } from './node-fitness.ts';
+import { unfitCauseOf } from './node-fitness.ts';
 import { eligibleNodes } from './reconcile-global.ts';
 import { rolloutPolicy } from './rollout-policy.ts';
 import { demandOf } from './scheduler/demand.ts';
 import type { NodeSet } from './scheduler/node-set.ts';
 import { scheduleGroup, type GroupResult } from './scheduler/schedule.ts';
-import { isAlive, isWanted, slotsByNumber } from './slot.ts';
+import { isAlive, isActive, slotsByNumber } from './slot.ts';
 import { isTaskCurrent, specChange } from './spec-change.ts';
 import { serviceClaims } from './volumes/claims.ts';
 import { placeWithVolumes, type PlaceContext } from './volumes/place.ts';
 import { VolumeIndex } from './volumes/volume-index.ts';
 
 /** Whether the scheduler has tried and failed to place the task. */
-function isStuck(task: Task): boolean {
+function isUnschedulable(task: Task): boolean {
   return task.status.state === 'pending' && task.status.reason?.code.startsWith('sched.') === true;
 }
 
@@ -33,42 +33,44 @@ export function forecastTasks(
     return forecastGlobal(tx, before, after, nodes);
   }
   const id = (after ?? before)?.id ?? '';
-  const tasks = tx.tasksByService(id).filter((task) => isWanted(task) && isAlive(task));
-  const placed = tasks.filter((task) => !isStuck(task)).sort((a, b) => a.slot - b.slot);
+  const tasks = tx.tasksByService(id).filter((task) => isActive(task) && isAlive(task));
+  const placed = tasks.filter((task) => !isUnschedulable(task)).sort((a, b) => a.slot - b.slot);
   // A new run of a job does not count the finished tasks of the previous run.
-  const had =
+  const currentSlots =
     after?.jobIteration === before?.jobIteration
-      ? Math.max(0, placesOf(tx, before) - (tasks.length - placed.length))
+      ? Math.max(0, slotCountOf(tx, before) - (tasks.length - placed.length))
       : placed.length;
-  const has = placesOf(tx, after);
-  const stopped = Math.max(0, had - has);
-  placed.slice(has).forEach((task) => nodes.unplace(task.id));
+  const desiredSlots = slotCountOf(tx, after);
+  const stopped = Math.max(0, currentSlots - desiredSlots);
+  placed.slice(desiredSlots).forEach((task) => nodes.unplace(task.id));
   if (after === undefined) {
     return { started: 0, restarted: 0, stopped };
   }
-  const wanted = Math.max(0, has - had);
-  const misplaced = misplacedTasks(tx, after, placed.slice(0, has));
-  const old = placed.slice(0, has).filter((task) => misplaced.has(task.id) || !isTaskCurrent(after, task));
+  const addedSlots = Math.max(0, desiredSlots - currentSlots);
+  const misplaced = misplacedTasks(tx, after, placed.slice(0, desiredSlots));
+  const old = placed
+    .slice(0, desiredSlots)
+    .filter((task) => misplaced.has(task.id) || !isTaskCurrent(after, task));
   // A service without tasks is about to get them, from either spec.
   const isAllNew =
     placed.length === 0 && before !== undefined && specChange(before.spec, after.spec) === 'replace';
-  const most = Math.min(had, has, isAllNew ? Number.MAX_SAFE_INTEGER : old.length);
+  const restartsMax = Math.min(currentSlots, desiredSlots, isAllNew ? Number.MAX_SAFE_INTEGER : old.length);
   if (nodes.size === 0) {
-    return { started: wanted, restarted: most, stopped };
+    return { started: addedSlots, restarted: restartsMax, stopped };
   }
-  const { unplaced, because, untouched } = rollOut({
+  const { unplaced, because, untouched } = simulateUpdate({
     nowMs: tx.nowMs,
     nodes,
     index,
     service: after,
-    had,
-    wanted,
+    had: currentSlots,
+    wanted: addedSlots,
     old,
     misplaced,
   });
   return {
-    started: wanted - unplaced.filter((taskId) => taskId.startsWith(NEW)).length,
-    restarted: most - untouched,
+    started: addedSlots - unplaced.filter((taskId) => taskId.startsWith(ADDED_PREFIX)).length,
+    restarted: restartsMax - untouched,
     stopped,
     ...(unplaced.length === 0 ? {} : { waiting: { tasks: unplaced.length, because } }),
   };
@@ -78,19 +80,19 @@ export function forecastTasks(
 function misplacedTasks(tx: ReadTx, after: Service, tasks: readonly Task[]): ReadonlySet<string> {
   const constraints = constraintsOf(after.spec.task.placement);
   const unfit = tasks.filter(
-    ({ nodeId }) => nodeId !== undefined && unfitFor(tx.get('node', nodeId), constraints) !== undefined,
+    ({ nodeId }) => nodeId !== undefined && unfitCauseOf(tx.get('node', nodeId), constraints) !== undefined,
   );
-  return new Set([...unfit.map(({ id }) => id), ...crowdedTasks(after, slotsByNumber(tasks))]);
+  return new Set([...unfit.map(({ id }) => id), ...tasksOverNodeLimit(after, slotsByNumber(tasks))]);
 }
 
 /** ID prefixes of simulated tasks: those in added slots, and replacements. */
-const NEW = 'new/';
-const NEXT = 'next/';
+const ADDED_PREFIX = 'new/';
+const REPLACEMENT_PREFIX = 'next/';
 
 /** Each batch scans all nodes, so a longer update is simulated in larger batches. */
 const BATCHES_MAX = 50;
 
-interface Rollout {
+interface SimulatedUpdate {
   readonly nowMs: number;
   readonly nodes: NodeSet;
   readonly index: VolumeIndex;
@@ -110,7 +112,16 @@ interface Rollout {
  * placed. With start-first, it frees them afterwards. An unschedulable replacement blocks later batches; an
  * unschedulable task in an added slot does not.
  */
-function rollOut({ nowMs, nodes, index, service, had, wanted, old, misplaced }: Rollout): {
+function simulateUpdate({
+  nowMs,
+  nodes,
+  index,
+  service,
+  had: currentSlots,
+  wanted: addedSlots,
+  old,
+  misplaced,
+}: SimulatedUpdate): {
   readonly unplaced: readonly string[];
   readonly because: string;
   /** Old tasks that keep running because the update is blocked. */
@@ -118,10 +129,10 @@ function rollOut({ nowMs, nodes, index, service, had, wanted, old, misplaced }: 
 } {
   const demand = demandOf(service, { spec: service.spec.task });
   const { parallelism, order } = rolloutPolicy(service);
-  const added = Array.from({ length: wanted }, (_, at) => `${NEW}${service.id}/${String(at)}`);
+  const added = Array.from({ length: addedSlots }, (_, at) => `${ADDED_PREFIX}${service.id}/${String(at)}`);
   const slots = new Map([
-    ...added.map((id, at) => [id, had + at + 1] as const),
-    ...old.map(({ id, slot }) => [`${NEXT}${id}`, slot] as const),
+    ...added.map((id, at) => [id, currentSlots + at + 1] as const),
+    ...old.map(({ id, slot }) => [`${REPLACEMENT_PREFIX}${id}`, slot] as const),
   ]);
   let because = '';
   const place = (ids: readonly string[]): readonly string[] => {
@@ -136,27 +147,31 @@ function rollOut({ nowMs, nodes, index, service, had, wanted, old, misplaced }: 
     if (isStopFirst) {
       batch.forEach(({ id }) => nodes.unplace(id));
     }
-    unplaced = place([...batch.map(({ id }) => `${NEXT}${id}`), ...unplaced]);
+    unplaced = place([...batch.map(({ id }) => `${REPLACEMENT_PREFIX}${id}`), ...unplaced]);
     const waiting = new Set(unplaced);
-    batch.filter(({ id }) => !waiting.has(`${NEXT}${id}`)).forEach(({ id }) => nodes.unplace(id));
+    batch
+      .filter(({ id }) => !waiting.has(`${REPLACEMENT_PREFIX}${id}`))
+      .forEach(({ id }) => nodes.unplace(id));
   };
   let unplaced = place(added);
   const first = old.filter(({ id }) => misplaced.has(id));
   if (first.length > 0) {
     replace(first, true);
   }
-  let left = old.filter(({ id }) => !misplaced.has(id));
-  let room = parallelism;
-  const least = Math.ceil(left.length / BATCHES_MAX);
-  while (left.length > 0 && (parallelism === 0 || room > 0)) {
-    const count = parallelism === 0 ? left.length : Math.max(room, least);
-    replace(left.slice(0, count), order === 'stop-first');
-    left = left.slice(count);
-    room = parallelism - unplaced.filter((id) => id.startsWith(NEXT)).length;
+  let remaining = old.filter(({ id }) => !misplaced.has(id));
+  let capacity = parallelism;
+  const batchSizeMin = Math.ceil(remaining.length / BATCHES_MAX);
+  while (remaining.length > 0 && (parallelism === 0 || capacity > 0)) {
+    const count = parallelism === 0 ? remaining.length : Math.max(capacity, batchSizeMin);
+    replace(remaining.slice(0, count), order === 'stop-first');
+    remaining = remaining.slice(count);
+    capacity = parallelism - unplaced.filter((id) => id.startsWith(REPLACEMENT_PREFIX)).length;
   }
   const isHeld = (id: string): boolean =>
-    order === 'start-first' && id.startsWith(NEXT) && !misplaced.has(id.slice(NEXT.length));
-  return { unplaced, because, untouched: left.length + unplaced.filter(isHeld).length };
+    order === 'start-first' &&
+    id.startsWith(REPLACEMENT_PREFIX) &&
+    !misplaced.has(id.slice(REPLACEMENT_PREFIX.length));
+  return { unplaced, because, untouched: remaining.length + unplaced.filter(isHeld).length };
 }
 
 /** Places tasks that use volumes. Ignores a pending search for a data directory, which is brief. */
@@ -175,7 +190,7 @@ function placeSlots(
 }
 
 /** Returns the number of tasks that a service keeps running. */
-function placesOf(tx: ReadTx, service: Service | undefined): number {
+function slotCountOf(tx: ReadTx, service: Service | undefined): number {
   if (service === undefined) {
     return 0;
   }

@@ -1,5 +1,5 @@
 export { allocateNetwork, allocateService, allocateTask } from './allocation.ts';
-export { strangeHostAddresses } from './allocator/host-ranges.ts';
+export { unknownHostAddresses } from './allocator/host-ranges.ts';
 export { AddressPicker } from './allocator/ipam.ts';
 export { ingressNetwork } from './allocator/vip.ts';
 export { applyTaskPlan } from './apply-task-plan.ts';
@@ -120,20 +120,20 @@ export {
 export { changeStackGit, followedGit } from './control/stack-git.ts';
 export { forecastTasks } from './forecast.ts';
 export { isTaskCurrent, specChange, type SpecChange } from './spec-change.ts';
-export { reapService, reapTasks, removeEmptied } from './reap-service.ts';
+export { reapService, reapTasks, removeServiceIfEmpty } from './reap-service.ts';
 export { formerNameOf } from './control/payload-versions.ts';
 export { reconcileService } from './reconcile-service.ts';
-export { growService, isSettled, reconcilePlaces, type RolloutBook } from './reconcile-places.ts';
+export { continueScaleUp, isSettled, reconcileSlots, type RolloutProgress } from './reconcile-places.ts';
 export { canStoreRolloutState } from './control/manager-level.ts';
-export { recordWait, waitsFor } from './start-order.ts';
+export { recordWait, blockingDependency } from './start-order.ts';
 export { groupTasks, scheduleTasks, type TaskGroup } from './schedule-tasks.ts';
 export { demandOf, type Demand } from './scheduler/demand.ts';
 export type { Explanation } from './scheduler/explain.ts';
 export { fitsOf, hasLocalData, type NodeFit } from './scheduler/fit.ts';
 export { NodeSet } from './scheduler/node-set.ts';
 export { scheduleGroup, type GroupResult } from './scheduler/schedule.ts';
-export { isAlive, isWanted } from './slot.ts';
-export type { Growth, ReconcileInput, TaskPlan } from './task-plan.ts';
+export { isAlive, isActive } from './slot.ts';
+export type { PendingScaleUp, ReconcileInput, TaskPlan } from './task-plan.ts';
 export { ORPHAN_AFTER_MS } from './plan-reap.ts';
 export { advance, orderFor, packageOf } from './upgrade/advance.ts';
 export {

@@ -15,14 +15,14 @@ import {
 export function compileConstraint(constraint: Constraint): (subject: ConstraintSubject) => boolean {
   const { key, operator, value } = constraint;
   const lower = key.toLowerCase();
-  const isEqualWanted = operator === '==';
+  const isEquality = operator === '==';
   for (const [prefix, field] of LABEL_PREFIXES) {
     if (lower.startsWith(prefix)) {
       const label = key.slice(prefix.length);
-      const wanted = value.toLowerCase();
+      const expected = value.toLowerCase();
       return (subject) => {
         const actual: unknown = subject[field][label];
-        return ((typeof actual === 'string' ? actual.toLowerCase() : '') === wanted) === isEqualWanted;
+        return ((typeof actual === 'string' ? actual.toLowerCase() : '') === expected) === isEquality;
       };
     }
   }
@@ -36,13 +36,16 @@ export const LABEL_PREFIXES = [
 ] as const;
 
 /** Why a node can no longer run a task that is assigned to it. */
-export type Unfit = 'gone' | 'down' | 'drain' | 'constraint' | 'crowded';
+export type UnfitCause = 'gone' | 'down' | 'drain' | 'constraint' | 'crowded';
 
 /**
  * Returns why a task must leave its node, or undefined if it can stay. This is swarmkit's constraint enforcer plus the
  * handling of lost nodes. A node keeps its tasks while it is paused, or unknown after a leader change.
  */
-export function unfitFor(node: Node | undefined, constraints: readonly Constraint[]): Unfit | undefined {
+export function unfitCauseOf(
+  node: Node | undefined,
+  constraints: readonly Constraint[],
+): UnfitCause | undefined {
   if (node === undefined) {
     return 'gone';
   }
@@ -60,7 +63,7 @@ export function unfitFor(node: Node | undefined, constraints: readonly Constrain
 }
 
 /** Converts an {@link UnfitCause} to a task reason. */
-export function unfitReason(unfit: Unfit, node: Node | undefined, service: Service): TaskReason {
+export function unfitReason(unfit: UnfitCause, node: Node | undefined, service: Service): TaskReason {
   const name = node?.description?.hostname ?? node?.id ?? '';
   switch (unfit) {
     case 'crowded':

@@ -32,7 +32,7 @@ test.each<[number, readonly TaskState[], string[]]>([
   // Without its last task, the slot would be refilled and a one-shot task would run again.
   [0, ['failed', 'complete'], ['t0']],
   [1, ['failed', 'complete'], ['t0']],
-])('with history limit %d and tasks %j, removes %j', (historyLimit, states, gone) => {
+])('with history limit %d and tasks %j, removes %j', (historyLimit, states, removed) => {
   const plan = planReap({ tasks: tasksOf(...states), node: () => node, historyLimit, nowMs: 1_000 });
-  expect(plan.remove).toEqual(gone);
+  expect(plan.remove).toEqual(removed);
 });

@@ -1,6 +1,6 @@
 import { TASK_STATE_ORDER, placeOf, type Node, type Task } from '@skep/model';
 
-import { byNewest, isAlive, isOver } from './slot.ts';
+import { byNewest, isAlive, isRetired } from './slot.ts';
 
 /** Tasks are marked as orphaned after their node has been down this long, as in Swarm. */
 export const ORPHAN_AFTER_MS = 24 * 3600 * 1000;
@@ -9,9 +9,9 @@ export const ORPHAN_AFTER_MS = 24 * 3600 * 1000;
  * How long a terminated task stays visible after it is marked for removal. Clients that wait for a stack's removal
  * count terminated tasks, and hang if a task is deleted before they have counted it.
  */
-const REMOVED_KEPT_MS = 1000;
+const REMOVAL_DELAY_MS = 1000;
 /** Deletion times are rounded up to this step, so that deletions are batched. */
-const REMOVED_STEP_MS = 50;
+const REMOVAL_STEP_MS = 50;
 
 export interface ReapPlan {
   /** IDs of the tasks to delete. */
@@ -46,10 +46,10 @@ export function planReap(input: ReapInput): ReapPlan {
       plan.orphan.push(task.id);
     }
     if (isRemovable(task, input.node)) {
-      removeInTime(task, input.nowMs, plan);
-    } else if (isOver(task) && isOfExpiredRun(task, input)) {
+      removeWhenDue(task, input.nowMs, plan);
+    } else if (isRetired(task) && isOfExpiredRun(task, input)) {
       plan.remove.push(task.id);
-    } else if (isOver(task)) {
+    } else if (isRetired(task)) {
       history.set(placeOf(task), []);
     }
   }
@@ -57,7 +57,7 @@ export function planReap(input: ReapInput): ReapPlan {
     return plan;
   }
   for (const task of input.tasks) {
-    if (!(isOver(task) && isOfExpiredRun(task, input)) && !isRemovable(task, input.node)) {
+    if (!(isRetired(task) && isOfExpiredRun(task, input)) && !isRemovable(task, input.node)) {
       history.get(placeOf(task))?.push(task);
     }
   }
@@ -87,9 +87,9 @@ function isRemovable(task: Task, node: ReapInput['node']): boolean {
 }
 
 /** `updatedAtMs` is when the task terminated or was marked for removal, whichever was later. */
-function removeInTime(task: Task, nowMs: number, plan: ReapPlan): void {
-  const keptMs = task.updatedAtMs + REMOVED_KEPT_MS;
-  const dueMs = isAlive(task) ? nowMs : Math.ceil(keptMs / REMOVED_STEP_MS) * REMOVED_STEP_MS;
+function removeWhenDue(task: Task, nowMs: number, plan: ReapPlan): void {
+  const earliestMs = task.updatedAtMs + REMOVAL_DELAY_MS;
+  const dueMs = isAlive(task) ? nowMs : Math.ceil(earliestMs / REMOVAL_STEP_MS) * REMOVAL_STEP_MS;
   if (dueMs <= nowMs) {
     plan.remove.push(task.id);
   } else {
@@ -111,15 +111,15 @@ function isOrphan(task: Task, { node, nowMs }: ReapInput): boolean {
 
 function reapSlot(tasks: readonly Task[], input: ReapInput, plan: ReapPlan): void {
   const ordered = [...tasks].sort(byNewest);
-  const kept = ordered.filter((task) => !isOver(task)).length;
+  const liveCount = ordered.filter((task) => !isRetired(task)).length;
   // Keep at least one task: it decides whether the slot restarts. Without it, a finished task would rerun forever.
-  let room = Math.max(kept === 0 ? 1 : 0, input.historyLimit - kept);
+  let historyLeft = Math.max(liveCount === 0 ? 1 : 0, input.historyLimit - liveCount);
   for (const task of ordered) {
-    if (!isOver(task)) {
+    if (!isRetired(task)) {
       continue;
     }
-    if (room > 0) {
-      room -= 1;
+    if (historyLeft > 0) {
+      historyLeft -= 1;
     } else if (!isResult(task, input)) {
       plan.remove.push(task.id);
     }

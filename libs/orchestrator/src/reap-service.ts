@@ -17,7 +17,7 @@ export function reapService(
   service: Service | undefined,
 ): number | undefined {
   const wakeAtMs = reapTasks(tx, tx.tasksByService(serviceId), service);
-  removeEmptied(tx, service);
+  removeServiceIfEmpty(tx, service);
   return wakeAtMs;
 }
 
@@ -37,20 +37,20 @@ export function reapTasks(
     }),
   );
   for (const taskId of plan.orphan) {
-    giveUp(tx, tx.get('task', taskId));
+    markOrphaned(tx, tx.get('task', taskId));
   }
   plan.remove.forEach((taskId) => tx.remove('task', taskId));
   return plan.wakeAtMs;
 }
 
 /** Deletes a service that is pending deletion once it has no tasks. */
-export function removeEmptied(tx: WriteTx, service: Service | undefined): void {
+export function removeServiceIfEmpty(tx: WriteTx, service: Service | undefined): void {
   if (service?.pendingDelete === true && tx.tasksByService(service.id).length === 0) {
     tx.remove('service', service.id);
   }
 }
 
-function giveUp(tx: WriteTx, task: Task | undefined): void {
+function markOrphaned(tx: WriteTx, task: Task | undefined): void {
   if (task !== undefined) {
     tx.setTaskStatus(task.id, {
       ...task.status,

@@ -1,8 +1,8 @@
 import { constraintSubject, constraintsOf, matchesConstraint, type Node, type Service } from '@skep/model';
 
 import { slotsByNode, stoppingTasks, type Slot } from './slot.ts';
-import { keepUpSlot, type Upkeep } from './slot-upkeep.ts';
-import { startWaiting } from './start-waiting.ts';
+import { reconcileSlot, type SlotResult } from './slot-upkeep.ts';
+import { startReadyTasks } from './start-waiting.ts';
 import { emptyPlan, type ReconcileInput, type TaskPlan } from './task-plan.ts';
 import { planUpdate } from './update-plan.ts';
 
@@ -46,22 +46,22 @@ export function fillNodes(
 /** Reconciles a global service: one task with the current spec on each eligible node. */
 export function reconcileGlobal(input: ReconcileInput & { readonly nodes: readonly Node[] }): TaskPlan {
   const plan = emptyPlan();
-  const kept: Upkeep[] = [];
+  const occupied: SlotResult[] = [];
   const filled = new Set<string>();
   const slots = slotsByNode(input.tasks);
   for (const slot of slots) {
-    const upkeep = keepUpSlot(slot, input, plan);
-    if (upkeep.isOccupied) {
-      kept.push(upkeep);
+    const result = reconcileSlot(slot, input, plan);
+    if (result.isOccupied) {
+      occupied.push(result);
       filled.add(slot.key);
     }
   }
   fillNodes(input, { plan, slots, filled });
-  for (const { facts } of kept) {
-    startWaiting(facts, { service: input.service, nowMs: input.nowMs, plan });
+  for (const { facts } of occupied) {
+    startReadyTasks(facts, { service: input.service, nowMs: input.nowMs, plan });
   }
   if (input.heldBy === undefined) {
-    const facts = kept.map((upkeep) => upkeep.facts);
+    const facts = occupied.map((result) => result.facts);
     planUpdate(input.service, facts, { nowMs: input.nowMs, plan, createMax: input.createMax });
   }
   return plan;

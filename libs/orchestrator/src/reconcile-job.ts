@@ -1,9 +1,9 @@
 import type { Node, Task } from '@skep/model';
 
 import { fillNodes } from './reconcile-global.ts';
-import { isAlive, isNodeReachable, isWanted, slotsByNode, slotsByNumber, type Slot } from './slot.ts';
-import { keepUpSlot, type Upkeep } from './slot-upkeep.ts';
-import { startWaiting } from './start-waiting.ts';
+import { isAlive, isNodeReachable, isActive, slotsByNode, slotsByNumber, type Slot } from './slot.ts';
+import { reconcileSlot, type SlotResult } from './slot-upkeep.ts';
+import { startReadyTasks } from './start-waiting.ts';
 import { emptyPlan, type ReconcileInput, type TaskPlan } from './task-plan.ts';
 
 interface Run {
@@ -21,7 +21,7 @@ function currentRun(input: ReconcileInput, plan: TaskPlan): Run {
       tasks.push(task);
       continue;
     }
-    if (isWanted(task)) {
+    if (isActive(task)) {
       plan.stop.push({ taskId: task.id, desiredState: 'shutdown' });
     }
     if (isAlive(task) && task.nodeId !== undefined && isNodeReachable(input.node(task.nodeId))) {
@@ -31,11 +31,11 @@ function currentRun(input: ReconcileInput, plan: TaskPlan): Run {
   return { tasks, stopping };
 }
 
-function keepUpJobSlot(slot: Slot, run: Run, input: ReconcileInput, plan: TaskPlan): Upkeep {
-  const upkeep = keepUpSlot(slot, input, plan);
-  const facts = { ...upkeep.facts, stopping: [...upkeep.facts.stopping, ...run.stopping] };
-  startWaiting(facts, { service: input.service, nowMs: input.nowMs, plan });
-  return upkeep;
+function reconcileJobSlot(slot: Slot, run: Run, input: ReconcileInput, plan: TaskPlan): SlotResult {
+  const result = reconcileSlot(slot, input, plan);
+  const facts = { ...result.facts, stopping: [...result.facts.stopping, ...run.stopping] };
+  startReadyTasks(facts, { service: input.service, nowMs: input.nowMs, plan });
+  return result;
 }
 
 function afterEarlierRuns(plan: TaskPlan, { stopping }: Run): TaskPlan {
@@ -60,24 +60,24 @@ export function reconcileReplicatedJob(input: ReconcileInput): TaskPlan {
   let active = 0;
   const run = currentRun(input, plan);
   for (const slot of slotsByNumber(run.tasks)) {
-    const upkeep = keepUpJobSlot(slot, run, input, plan);
-    if (upkeep.isOccupied || hasCompleted(slot)) {
+    const result = reconcileJobSlot(slot, run, input, plan);
+    if (result.isOccupied || hasCompleted(slot)) {
       taken.add(slot.slot);
     }
-    if (upkeep.made !== undefined || upkeep.facts.current.length + upkeep.facts.outdated.length > 0) {
+    if (result.made !== undefined || result.facts.current.length + result.facts.outdated.length > 0) {
       active += 1;
     }
   }
-  const room = Math.min(mode.maxConcurrent - active, mode.totalCompletions - taken.size);
+  const capacity = Math.min(mode.maxConcurrent - active, mode.totalCompletions - taken.size);
   let slot = 0;
-  for (let made = 0; made < Math.min(room, input.createMax); made += 1) {
+  for (let created = 0; created < Math.min(capacity, input.createMax); created += 1) {
     do {
       slot += 1;
     } while (taken.has(slot));
     taken.add(slot);
     plan.create.push({ slot, desiredState: 'running' });
   }
-  if (room > input.createMax) {
+  if (capacity > input.createMax) {
     plan.hasMore = true;
   }
   return afterEarlierRuns(plan, run);
@@ -90,8 +90,8 @@ export function reconcileGlobalJob(input: ReconcileInput & { readonly nodes: rea
   const run = currentRun(input, plan);
   const slots = slotsByNode(run.tasks);
   for (const slot of slots) {
-    const upkeep = keepUpJobSlot(slot, run, input, plan);
-    if (upkeep.isOccupied || hasCompleted(slot)) {
+    const result = reconcileJobSlot(slot, run, input, plan);
+    if (result.isOccupied || hasCompleted(slot)) {
       filled.add(slot.key);
     }
   }

@@ -1,7 +1,7 @@
 import type { Service, Task, TaskState } from '@skep/model';
 import { describe, expect, test } from 'vitest';
 
-import { growService, reconcilePlaces } from './reconcile-places.ts';
+import { continueScaleUp, reconcileSlots } from './reconcile-places.ts';
 import { aSpec } from './testing/test-store.ts';
 
 const SERVICE: Service = {
@@ -44,16 +44,16 @@ describe('reconciling a single slot', () => {
     ['that is gone stays so', [], 0],
     // Whether to fill another slot instead depends on the replica count.
     ['that nobody fills is a matter of the whole service', [taskOf(1, 'shutdown', 'shutdown')], undefined],
-  ])('%s', (_what, tasks, created) => {
-    const looked = reconcilePlaces({ ...input, tasksOf: () => tasks }, [1]);
-    expect(looked?.plan.create.length).toBe(created);
+  ])('%s', (_name, tasks, created) => {
+    const result = reconcileSlots({ ...input, tasksOf: () => tasks }, [1]);
+    expect(result?.plan.create.length).toBe(created);
   });
 });
 
 test('scale-up skips occupied slots and waits for an old task that is still stopping', () => {
-  const there = [taskOf(5, 'running', 'running'), taskOf(6, 'running', 'shutdown')];
-  const tasksOf = (slot: number): Task[] => there.filter((task) => task.slot === slot);
-  const plan = growService({ ...input, tasksOf }, { afterSlot: 3, count: 4 });
+  const existing = [taskOf(5, 'running', 'running'), taskOf(6, 'running', 'shutdown')];
+  const tasksOf = (slot: number): Task[] => existing.filter((task) => task.slot === slot);
+  const plan = continueScaleUp({ ...input, tasksOf }, { afterSlot: 3, count: 4 });
   expect(plan.create.map(({ slot, desiredState }) => [slot, desiredState])).toEqual([
     [4, 'running'],
     [6, 'ready'],

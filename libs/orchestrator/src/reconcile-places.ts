@@ -2,10 +2,10 @@ import { startAfterOf, type Service } from '@skep/model';
 
 import { isGone, slotsByNumber, stoppingTasks, type SlotFacts } from './slot.ts';
 import { progressOf, type SlotProgress } from './slot-progress.ts';
-import { keepUpSlot } from './slot-upkeep.ts';
-import { startWaiting } from './start-waiting.ts';
-import { emptyPlan, wakeAt, type Growth, type PlacesInput, type TaskPlan } from './task-plan.ts';
-import { goOn, planUpdate, rolloutOf, type Rollout } from './update-plan.ts';
+import { reconcileSlot } from './slot-upkeep.ts';
+import { startReadyTasks } from './start-waiting.ts';
+import { emptyPlan, wakeAt, type PendingScaleUp, type IncrementalInput, type TaskPlan } from './task-plan.ts';
+import { advanceRollout, planUpdate, rolloutOf, type Rollout } from './update-plan.ts';
 
 /**
  * Whether a service can be reconciled slot by slot once this full plan is applied. That requires that only a scale-up
@@ -24,9 +24,9 @@ export function isSettled(service: Service, plan: TaskPlan): boolean {
 }
 
 /** The progress of a service's rollout, by slot number. */
-export type RolloutBook = Map<number, SlotProgress>;
+export type RolloutProgress = Map<number, SlotProgress>;
 
-export interface PlacesPlan {
+export interface IncrementalPlan {
   readonly plan: TaskPlan;
   /** When the next pass is due for each reconciled slot. */
   readonly wakes: ReadonlyMap<number, number | undefined>;
@@ -37,37 +37,41 @@ export interface PlacesPlan {
  * changed since. Updates `progress` for these slots and advances a rollout from it. Returns undefined if a full pass is
  * needed.
  */
-export function reconcilePlaces(
-  input: PlacesInput,
+export function reconcileSlots(
+  input: IncrementalInput,
   slots: Iterable<number>,
-  book?: RolloutBook,
-): PlacesPlan | undefined {
+  progress?: RolloutProgress,
+): IncrementalPlan | undefined {
   const { service, nowMs } = input;
   const plan = emptyPlan();
   const rollout = rolloutOf(service, { nowMs, plan, createMax: input.createMax });
   const wakes = new Map<number, number | undefined>();
   for (const number of slots) {
     plan.wakeAtMs = undefined;
-    const facts = lookAt(number, input, plan);
+    const facts = reconcileSlotNumber(number, input, plan);
     if (facts === 'unclear') {
       return undefined;
     }
     if (facts === 'gone') {
-      book?.delete(number);
-    } else if (book !== undefined) {
-      book.set(number, progressOf(facts, rollout));
+      progress?.delete(number);
+    } else if (progress !== undefined) {
+      progress.set(number, progressOf(facts, rollout));
     } else if (!planWithoutRollout(facts, rollout)) {
       return undefined;
     }
     wakes.set(number, plan.wakeAtMs);
   }
-  if (book !== undefined) {
-    goOn([...book.values()], rollout);
+  if (progress !== undefined) {
+    advanceRollout([...progress.values()], rollout);
   }
   return { plan, wakes };
 }
 
-function lookAt(number: number, input: PlacesInput, plan: TaskPlan): SlotFacts | 'gone' | 'unclear' {
+function reconcileSlotNumber(
+  number: number,
+  input: IncrementalInput,
+  plan: TaskPlan,
+): SlotFacts | 'gone' | 'unclear' {
   const { service, nowMs } = input;
   const tasks = input.tasksOf(number).filter((task) => !isGone(task));
   // A removed slot stays empty.
@@ -78,11 +82,11 @@ function lookAt(number: number, input: PlacesInput, plan: TaskPlan): SlotFacts |
   if (slot === undefined || service.pendingDelete === true) {
     return 'unclear';
   }
-  const { facts, isOccupied } = keepUpSlot(slot, { ...input, tasks }, plan);
+  const { facts, isOccupied } = reconcileSlot(slot, { ...input, tasks }, plan);
   if (!isOccupied) {
     return 'unclear';
   }
-  startWaiting(facts, { service, nowMs, plan });
+  startReadyTasks(facts, { service, nowMs, plan });
   return facts;
 }
 
@@ -101,22 +105,23 @@ function planWithoutRollout(facts: SlotFacts, rollout: Rollout): boolean {
  * Plans the next batch of a scale-up for a service that {@link isSettled}. Skips the existing slots, because a full
  * pass for each batch would take quadratic time.
  */
-export function growService(input: PlacesInput, { afterSlot, count }: Growth): TaskPlan {
+export function continueScaleUp(input: IncrementalInput, { afterSlot, count }: PendingScaleUp): TaskPlan {
   const plan = emptyPlan();
-  const room = Math.min(count, input.createMax);
+  const batchSize = Math.min(count, input.createMax);
   let slot = afterSlot;
-  while (plan.create.length < room) {
+  while (plan.create.length < batchSize) {
     slot += 1;
     const tasks = input.tasksOf(slot).filter((task) => !isGone(task));
-    const [there] = slotsByNumber(tasks);
-    const isTaken = there !== undefined && keepUpSlot(there, { ...input, tasks }, emptyPlan()).isOccupied;
+    const [existing] = slotsByNumber(tasks);
+    const isTaken =
+      existing !== undefined && reconcileSlot(existing, { ...input, tasks }, emptyPlan()).isOccupied;
     if (!isTaken) {
-      const hasToWait = there !== undefined && stoppingTasks(there, input.node).length > 0;
+      const hasToWait = existing !== undefined && stoppingTasks(existing, input.node).length > 0;
       plan.create.push({ slot, desiredState: hasToWait ? 'ready' : 'running' });
     }
   }
-  if (room < count) {
-    plan.growth = { afterSlot: slot, count: count - room };
+  if (batchSize < count) {
+    plan.growth = { afterSlot: slot, count: count - batchSize };
   }
   return plan;
 }

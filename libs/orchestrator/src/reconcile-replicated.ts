@@ -1,36 +1,36 @@
 import { isNodeLocal, type Service, type Task } from '@skep/model';
 
-import { crowdedTasks } from './crowded-tasks.ts';
+import { tasksOverNodeLimit } from './crowded-tasks.ts';
 import { isRunning, slotsByNumber, stoppingTasks, type Slot } from './slot.ts';
-import { keepUpSlot, type Upkeep } from './slot-upkeep.ts';
-import { startWaiting } from './start-waiting.ts';
+import { reconcileSlot, type SlotResult } from './slot-upkeep.ts';
+import { startReadyTasks } from './start-waiting.ts';
 import { STOP_MAX, emptyPlan, type ReconcileInput, type TaskPlan } from './task-plan.ts';
 import { planUpdate } from './update-plan.ts';
 import { serviceClaims } from './volumes/claims.ts';
 
 /** Reconciles a replicated service: one slot per replica, each with one task of the current spec. */
-export function reconcileReplicated(found: ReconcileInput): TaskPlan {
+export function reconcileReplicated(base: ReconcileInput): TaskPlan {
   const plan = emptyPlan();
-  const slots = slotsByNumber(found.tasks);
-  const input = { ...found, crowded: crowdedTasks(found.service, slots), judged: new Map() };
-  const kept: Upkeep[] = [];
+  const slots = slotsByNumber(base.tasks);
+  const input = { ...base, crowded: tasksOverNodeLimit(base.service, slots), judged: new Map() };
+  const occupied: SlotResult[] = [];
   const vacant: Slot[] = [];
   for (const slot of slots) {
-    const upkeep = keepUpSlot(slot, input, plan);
+    const upkeep = reconcileSlot(slot, input, plan);
     if (upkeep.isOccupied) {
-      kept.push(upkeep);
+      occupied.push(upkeep);
     } else {
       vacant.push(slot);
     }
   }
   const replicas = replicasOf(input.service);
-  const staying = kept.length > replicas ? scaleDown(input.service, kept, plan) : kept;
+  const staying = occupied.length > replicas ? scaleDown(input.service, occupied, plan) : occupied;
   if (staying.length < replicas) {
     scaleUp({ input, plan, staying, vacant, count: replicas - staying.length });
   }
   const facts = staying.map((upkeep) => upkeep.facts);
   for (const slot of facts) {
-    startWaiting(slot, { service: input.service, nowMs: input.nowMs, plan });
+    startReadyTasks(slot, { service: input.service, nowMs: input.nowMs, plan });
   }
   if (input.heldBy === undefined) {
     planUpdate(input.service, facts, { nowMs: input.nowMs, plan, createMax: input.createMax });
@@ -45,7 +45,7 @@ function replicasOf(service: Service): number {
 interface ScaleUp {
   readonly input: ReconcileInput;
   readonly plan: TaskPlan;
-  readonly staying: readonly Upkeep[];
+  readonly staying: readonly SlotResult[];
   readonly vacant: readonly Slot[];
   readonly count: number;
 }
@@ -54,43 +54,43 @@ interface ScaleUp {
 function scaleUp({ input, plan, staying, vacant, count }: ScaleUp): void {
   const taken = new Set(staying.map(({ facts }) => facts.slot.slot));
   const stopping = new Set(
-    vacant.filter((slot) => stoppingTasks(slot, input.node).some(isKept)).map(({ slot }) => slot),
+    vacant.filter((slot) => stoppingTasks(slot, input.node).some(isShutDown)).map(({ slot }) => slot),
   );
-  const room = Math.min(count, input.createMax);
+  const batchSize = Math.min(count, input.createMax);
   let slot = 0;
-  for (let made = 0; made < room; made += 1) {
+  for (let created = 0; created < batchSize; created += 1) {
     do {
       slot += 1;
     } while (taken.has(slot));
     taken.add(slot);
     plan.create.push({ slot, desiredState: stopping.has(slot) ? 'ready' : 'running' });
   }
-  if (room < count) {
+  if (batchSize < count) {
     plan.hasMore = true;
-    plan.growth = { afterSlot: slot, count: count - room };
+    plan.growth = { afterSlot: slot, count: count - batchSize };
   }
 }
 
 /** Whether a task was shut down without its slot being removed. */
-const isKept = (task: Task): boolean => task.desiredState === 'shutdown';
+const isShutDown = (task: Task): boolean => task.desiredState === 'shutdown';
 
 /**
  * Removes slots without a running task first, then those on the nodes with the most replicas, then the highest numbers.
  * A service with local volumes always loses its highest numbers, so that it uses the same volumes after it is removed
  * and recreated.
  */
-function scaleDown(service: Service, slots: readonly Upkeep[], plan: TaskPlan): Upkeep[] {
+function scaleDown(service: Service, slots: readonly SlotResult[], plan: TaskPlan): SlotResult[] {
   const replicas = replicasOf(service);
   const hasData = serviceClaims(service).some(isNodeLocal);
   const countByNode = new Map<string, number>();
   const ranked = [...slots]
     .sort((a, b) => a.facts.slot.slot - b.facts.slot.slot)
     .map((upkeep) => {
-      const runner = [...upkeep.facts.current, ...upkeep.facts.outdated].find(isRunning);
-      const nodeId = runner?.nodeId ?? '';
-      const place = (countByNode.get(nodeId) ?? 0) + 1;
-      countByNode.set(nodeId, place);
-      return { upkeep, isRunning: runner !== undefined, place };
+      const running = [...upkeep.facts.current, ...upkeep.facts.outdated].find(isRunning);
+      const nodeId = running?.nodeId ?? '';
+      const rankOnNode = (countByNode.get(nodeId) ?? 0) + 1;
+      countByNode.set(nodeId, rankOnNode);
+      return { upkeep, isRunning: running !== undefined, place: rankOnNode };
     })
     .sort(
       (a, b) =>
@@ -98,8 +98,8 @@ function scaleDown(service: Service, slots: readonly Upkeep[], plan: TaskPlan): 
         a.upkeep.facts.slot.slot - b.upkeep.facts.slot.slot,
     );
   const surplus = new Set(ranked.slice(replicas).map(({ upkeep }) => upkeep.facts.slot));
-  const made = new Set(slots.filter(({ facts }) => surplus.has(facts.slot)).map((upkeep) => upkeep.made));
-  plan.create.splice(0, plan.create.length, ...plan.create.filter((task) => !made.has(task)));
+  const created = new Set(slots.filter(({ facts }) => surplus.has(facts.slot)).map((upkeep) => upkeep.made));
+  plan.create.splice(0, plan.create.length, ...plan.create.filter((task) => !created.has(task)));
   const leaving = [...surplus].slice(-STOP_MAX);
   leaving.forEach((slot) => {
     removeSlot(slot, plan);

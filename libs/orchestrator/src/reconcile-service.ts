@@ -9,16 +9,14 @@ import { holdBack } from './start-order.ts';
 import { STOP_MAX, emptyPlan, type ReconcileInput, type TaskPlan } from './task-plan.ts';
 
 /** Computes the plan for a service of any mode. For a service that is pending deletion, the plan removes all tasks. */
-export function reconcileService(
-  found: ReconcileInput & { readonly nodes: () => readonly Node[] },
-): TaskPlan {
-  const input = { ...found, tasks: found.tasks.filter((task) => !isGone(task)) };
+export function reconcileService(base: ReconcileInput & { readonly nodes: () => readonly Node[] }): TaskPlan {
+  const input = { ...base, tasks: base.tasks.filter((task) => !isGone(task)) };
   const { service } = input;
   if (service.pendingDelete === true) {
     const plan = emptyPlan();
-    const left = input.tasks.filter(({ desiredState }) => desiredState !== 'remove');
-    left.slice(0, STOP_MAX).forEach(({ id }) => plan.stop.push({ taskId: id, desiredState: 'remove' }));
-    if (left.length > STOP_MAX) {
+    const remaining = input.tasks.filter(({ desiredState }) => desiredState !== 'remove');
+    remaining.slice(0, STOP_MAX).forEach(({ id }) => plan.stop.push({ taskId: id, desiredState: 'remove' }));
+    if (remaining.length > STOP_MAX) {
       plan.hasMore = true;
     }
     return plan;

@@ -34,11 +34,11 @@ export function decideRestart(service: Service, task: Task, nowMs: number): Rest
   if (!isRestartable(service, policy, task)) {
     return { action: 'leave' };
   }
-  const former = restartsInWindow(policy, task, nowMs);
-  if (policy.maxAttempts > 0 && former.count >= policy.maxAttempts) {
+  const previous = restartsInWindow(policy, task, nowMs);
+  if (policy.maxAttempts > 0 && previous.count >= policy.maxAttempts) {
     return { action: 'give-up', attempts: policy.maxAttempts };
   }
-  const restarts = { count: former.count + 1, sinceMs: former.sinceMs };
+  const restarts = { count: previous.count + 1, sinceMs: previous.sinceMs };
   const delayMs = policy.delayNs / 1e6;
   const loop = countEnd(task.loop, { atMs: nowMs, exitCode: task.status.container?.exitCode });
   if (crashLoopOf({ loop }, nowMs) === undefined) {
@@ -75,9 +75,9 @@ export function hasSucceeded(service: Service, task: Task): boolean {
 
 function restartsInWindow(policy: Policy, task: Task, nowMs: number): NonNullable<Task['restarts']> {
   const { restarts } = task;
-  const isOver =
+  const isExpired =
     policy.windowNs > 0 && restarts !== undefined && nowMs - restarts.sinceMs > policy.windowNs / 1e6;
-  return restarts === undefined || isOver ? { count: 0, sinceMs: nowMs } : restarts;
+  return restarts === undefined || isExpired ? { count: 0, sinceMs: nowMs } : restarts;
 }
 
 /** Whether a task is rescheduled when its node is down, is drained or violates a constraint. */

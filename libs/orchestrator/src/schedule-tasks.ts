@@ -8,7 +8,7 @@ import type { Explanation } from './scheduler/explain.ts';
 import { withServiceName } from './scheduler/fit.ts';
 import type { NodeSet } from './scheduler/node-set.ts';
 import { scheduleGroup, schedulePreassigned, type GroupResult } from './scheduler/schedule.ts';
-import { isRunning, isWanted } from './slot.ts';
+import { isRunning, isActive } from './slot.ts';
 import { nodeTitle } from './upgrade/control.ts';
 import { claimsOf } from './volumes/claims.ts';
 import { placeWithVolumes, type PlaceContext } from './volumes/place.ts';
@@ -35,25 +35,25 @@ export function groupTasks(tx: ReadTx, tasks: Iterable<Task>): TaskGroup[] {
       groups.set(key, { service, tasks: [task] });
     }
   }
-  return [...groups.values()].map((group) => ({ ...group, tasks: followersFirst(tx, group.tasks) }));
+  return [...groups.values()].map((group) => ({ ...group, tasks: replacementsFirst(tx, group.tasks) }));
 }
 
 /**
  * Sorts replacements before tasks in new slots, so that a scale-up cannot cost a service a replica when capacity is
  * short.
  */
-function followersFirst(tx: ReadTx, tasks: readonly Task[]): readonly Task[] {
+function replacementsFirst(tx: ReadTx, tasks: readonly Task[]): readonly Task[] {
   const [first] = tasks;
   if (first === undefined || tasks.length === 1) {
     return tasks;
   }
-  const followed = new Set<number>();
+  const replacedSlots = new Set<number>();
   for (const slot of new Set(tasks.map((task) => task.slot))) {
     if (tx.tasksBySlot(first.serviceId, slot).length > 1) {
-      followed.add(slot);
+      replacedSlots.add(slot);
     }
   }
-  return [...tasks].sort((a, b) => Number(followed.has(b.slot)) - Number(followed.has(a.slot)));
+  return [...tasks].sort((a, b) => Number(replacedSlots.has(b.slot)) - Number(replacedSlots.has(a.slot)));
 }
 
 /**
@@ -75,12 +75,12 @@ export function scheduleTasks(
     const context = { index, nodes, service: group.service, demand, nowMs: tx.nowMs };
     return group.tasks.filter((task) => !scheduleWithVolumes(tx, context, task)).length;
   }
-  const free = group.tasks.filter(({ nodeId }) => nodeId === undefined);
+  const unassigned = group.tasks.filter(({ nodeId }) => nodeId === undefined);
   const results: GroupResult[] = [];
-  if (free.length > 0) {
-    const ids = free.map(({ id }) => id);
+  if (unassigned.length > 0) {
+    const ids = unassigned.map(({ id }) => id);
     results.push(
-      ...besideReplaced(tx, nodes, { demand, result: scheduleGroup(nodes, demand, ids, tx.nowMs) }),
+      ...colocateWithReplaced(tx, nodes, { demand, result: scheduleGroup(nodes, demand, ids, tx.nowMs) }),
     );
   }
   for (const { id, nodeId } of group.tasks) {
@@ -89,25 +89,29 @@ export function scheduleTasks(
       results.push(schedulePreassigned(nodes, { ...demand, maxReplicasPerNode: 0 }, { id, nodeId }));
     }
   }
-  let left = 0;
+  let unplacedCount = 0;
   for (const result of results.flatMap((each) => withRestarts(tx, nodes, { demand, result: each }))) {
-    write(tx, result);
-    left += result.unplaced.length;
+    writeResult(tx, result);
+    unplacedCount += result.unplaced.length;
   }
-  return left;
+  return unplacedCount;
 }
 
 /** Each slot has its own bindings, so these tasks are placed one by one. Returns whether the task got a node. */
 function scheduleWithVolumes(tx: WriteTx, context: PlaceContext, task: Task): boolean {
   const { index, demand } = context;
-  const isBeside = demand.maxReplicasPerNode > 0 && replacedBy(tx, task) !== undefined;
-  const own = isBeside ? { ...demand, maxReplicasPerNode: demand.maxReplicasPerNode + 1 } : demand;
-  const first = placeWithVolumes({ ...context, demand: own }, task);
+  const isReplacement = demand.maxReplicasPerNode > 0 && predecessorOf(tx, task) !== undefined;
+  const effectiveDemand = isReplacement
+    ? { ...demand, maxReplicasPerNode: demand.maxReplicasPerNode + 1 }
+    : demand;
+  const first = placeWithVolumes({ ...context, demand: effectiveDemand }, task);
   const restartsOn = first.explanation?.reason.code === 'sched.disk' ? restartNodeOf(tx, task) : undefined;
   const { abandoned = [], ...result } =
-    restartsOn === undefined ? first : placeWithVolumes({ ...context, demand: { ...own, restartsOn } }, task);
+    restartsOn === undefined
+      ? first
+      : placeWithVolumes({ ...context, demand: { ...effectiveDemand, restartsOn } }, task);
   index.write(tx);
-  write(tx, result);
+  writeResult(tx, result);
   for (const { nodeId } of result.placed) {
     abandoned.forEach((copy) => recordFailover(tx, task, { copy, nodeId }));
   }
@@ -135,7 +139,7 @@ function recordFailover(
  * Places a start-first replacement on the node of the task that it replaces, ignoring the per-node limit. Otherwise the
  * update could deadlock: the new task waits for capacity, and the old task waits for the new one.
  */
-function besideReplaced(
+function colocateWithReplaced(
   tx: WriteTx,
   nodes: NodeSet,
   { demand, result }: { readonly demand: Demand; readonly result: GroupResult },
@@ -143,16 +147,16 @@ function besideReplaced(
   if (demand.maxReplicasPerNode === 0 || result.unplaced.length === 0) {
     return [result];
   }
-  const besides = result.unplaced.flatMap((id) => {
-    const nodeId = replacedBy(tx, tx.get('task', id))?.nodeId;
-    const beside =
+  const colocated = result.unplaced.flatMap((id) => {
+    const nodeId = predecessorOf(tx, tx.get('task', id))?.nodeId;
+    const attempt =
       nodeId === undefined
         ? undefined
         : schedulePreassigned(nodes, { ...demand, maxReplicasPerNode: 0 }, { id, nodeId });
-    return beside === undefined || beside.unplaced.length > 0 ? [] : [beside];
+    return attempt === undefined || attempt.unplaced.length > 0 ? [] : [attempt];
   });
-  const placed = new Set(besides.flatMap((beside) => beside.placed.map(({ taskId }) => taskId)));
-  return [{ ...result, unplaced: result.unplaced.filter((id) => !placed.has(id)) }, ...besides];
+  const placed = new Set(colocated.flatMap((attempt) => attempt.placed.map(({ taskId }) => taskId)));
+  return [{ ...result, unplaced: result.unplaced.filter((id) => !placed.has(id)) }, ...colocated];
 }
 
 /** Places the tasks that only fit on the node under disk pressure where their slot ran before. */
@@ -181,15 +185,15 @@ function withRestarts(
 }
 
 /** Returns the running task that `task` replaces in its slot. */
-function replacedBy(tx: WriteTx, task: Task | undefined): Task | undefined {
+function predecessorOf(tx: WriteTx, task: Task | undefined): Task | undefined {
   return task === undefined
     ? undefined
     : tx
         .tasksBySlot(task.serviceId, task.slot)
-        .find((other) => other.id !== task.id && isWanted(other) && isRunning(other));
+        .find((other) => other.id !== task.id && isActive(other) && isRunning(other));
 }
 
-function write(tx: WriteTx, result: GroupResult): void {
+function writeResult(tx: WriteTx, result: GroupResult): void {
   for (const { taskId, nodeId, generic } of result.placed) {
     tx.patch('task', taskId, {
       nodeId,
@@ -206,12 +210,12 @@ function write(tx: WriteTx, result: GroupResult): void {
   const { explanation } = result;
   if (explanation !== undefined) {
     const reason = withServiceName(tx, explanation.reason);
-    result.unplaced.forEach((taskId) => sayPending(tx, taskId, { explanation, reason }));
+    result.unplaced.forEach((taskId) => recordUnschedulable(tx, taskId, { explanation, reason }));
   }
 }
 
 /** Writes the explanation only if it changed, so that an unschedulable task causes no repeated writes. */
-function sayPending(
+function recordUnschedulable(
   tx: WriteTx,
   taskId: string,
   { explanation, reason }: { readonly explanation: Explanation; readonly reason: TaskReason },

@@ -2,7 +2,7 @@ import type { Service, Task } from '@skep/model';
 
 import { hasSucceeded } from './restart-policy.ts';
 import type { RolloutPolicy } from './rollout-policy.ts';
-import { hasEndedByItself, isAlive, isRunning, isWanted, type SlotFacts } from './slot.ts';
+import { hasExited, isAlive, isRunning, isActive, type SlotFacts } from './slot.ts';
 import { isTaskCurrent } from './spec-change.ts';
 
 /** The inputs for evaluating a slot during a rollout. */
@@ -29,48 +29,48 @@ export interface SlotProgress {
 
 /** Derives a slot's rollout progress from its tasks. */
 export function progressOf(facts: SlotFacts, rollout: RolloutView): SlotProgress {
-  const ofRollout = facts.slot.tasks.filter((task) => task.specVersion === rollout.service.specVersion);
-  const [only] = ofRollout;
-  return only?.startedAtMs !== undefined && isServingAlone(facts, ofRollout)
+  const newTasks = facts.slot.tasks.filter((task) => task.specVersion === rollout.service.specVersion);
+  const [only] = newTasks;
+  return only?.startedAtMs !== undefined && hasOnlyNewTask(facts, newTasks)
     ? { facts, phase: 'done', doneAtMs: only.startedAtMs }
-    : workedOut(facts, ofRollout, rollout);
+    : computeProgress(facts, newTasks, rollout);
 }
 
-function workedOut(facts: SlotFacts, ofRollout: readonly Task[], rollout: RolloutView): SlotProgress {
+function computeProgress(facts: SlotFacts, newTasks: readonly Task[], rollout: RolloutView): SlotProgress {
   const { service } = rollout;
   const hasCurrent = facts.current.length > 0 || facts.hasSuccessor;
-  const isToReplace = facts.outdated.length > 0 || isFinishedOutdated(facts, service);
+  const needsReplacement = facts.outdated.length > 0 || isFinishedOutdated(facts, service);
   // A new task that exited without a replacement has exhausted the restart policy. Another one would fail too.
-  if (!hasCurrent && isToReplace && !ofRollout.some(hasEndedByItself)) {
+  if (!hasCurrent && needsReplacement && !newTasks.some(hasExited)) {
     return { facts, phase: 'dirty' };
   }
-  const doneTimes = ofRollout
-    .map((task, index) => doneTime(task, hasCurrent, ofRollout[index - 1]))
+  const doneTimes = newTasks
+    .map((task, index) => doneTime(task, hasCurrent, newTasks[index - 1]))
     .filter((time) => time !== undefined);
-  const failedTask = ofRollout.find((task) => isFailure(task, rollout));
-  const relievedAtMs = releaseTime(facts, ofRollout, rollout);
-  const isKnown =
-    doneTimes.length > 0 || facts.current.some(isRunning) || (ofRollout.length === 0 && !facts.hasSuccessor);
+  const failedTask = newTasks.find((task) => isFailure(task, rollout));
+  const stopOldAtMs = releaseTime(facts, newTasks, rollout);
+  const hasOutcome =
+    doneTimes.length > 0 || facts.current.some(isRunning) || (newTasks.length === 0 && !facts.hasSuccessor);
   const isDone =
     failedTask !== undefined ||
     isAddition(facts, service) ||
-    (isKnown && isRelieved(facts, relievedAtMs, rollout.nowMs));
+    (hasOutcome && canStopOld(facts, stopOldAtMs, rollout.nowMs));
   return {
     facts,
     phase: isDone ? 'done' : 'moving',
     ...(doneTimes.length > 0 ? { doneAtMs: Math.min(...doneTimes) } : {}),
     ...(failedTask === undefined ? {} : { failedTask }),
-    ...(relievedAtMs === undefined ? {} : { relievedAtMs }),
+    ...(stopOldAtMs === undefined ? {} : { relievedAtMs: stopOldAtMs }),
   };
 }
 
 /** Fast path: the slot has exactly one new task, which is running. This holds for most slots of a large service. */
-function isServingAlone({ current, outdated }: SlotFacts, ofRollout: readonly Task[]): boolean {
+function hasOnlyNewTask({ current, outdated }: SlotFacts, newTasks: readonly Task[]): boolean {
   return (
-    ofRollout.length === 1 &&
+    newTasks.length === 1 &&
     current.length === 1 &&
     outdated.length === 0 &&
-    current.every((task) => task === ofRollout[0] && isRunning(task))
+    current.every((task) => task === newTasks[0] && isRunning(task))
   );
 }
 
@@ -90,12 +90,12 @@ function isFinishedOutdated(facts: SlotFacts, service: Service): boolean {
 /** When the old task can stop. A one-shot task that has succeeded replaces it too. */
 function releaseTime(
   facts: SlotFacts,
-  ofRollout: readonly Task[],
+  newTasks: readonly Task[],
   { service, policy }: RolloutView,
 ): number | undefined {
   return facts.outdated.length === 0
     ? undefined
-    : (relieveTime(facts, policy) ?? ofRollout.find((task) => hasSucceeded(service, task))?.endedAtMs);
+    : (takeoverTime(facts, policy) ?? newTasks.find((task) => hasSucceeded(service, task))?.endedAtMs);
 }
 
 /** Whether the same update added this slot. It replaces nothing, so other slots do not wait for it. */
@@ -108,7 +108,7 @@ function isAddition({ slot }: SlotFacts, { spec, previousSpec, specVersion }: Se
 }
 
 /** With start-first, the old task stays until the new one has run for the monitor period. */
-function relieveTime({ current, outdated }: SlotFacts, policy: RolloutPolicy): number | undefined {
+function takeoverTime({ current, outdated }: SlotFacts, policy: RolloutPolicy): number | undefined {
   const started = current.filter(isRunning).map(({ startedAtMs }) => startedAtMs ?? 0);
   if (outdated.length === 0 || started.length === 0) {
     return undefined;
@@ -116,12 +116,12 @@ function relieveTime({ current, outdated }: SlotFacts, policy: RolloutPolicy): n
   return Math.min(...started) + (policy.order === 'start-first' ? policy.monitorNs / 1e6 : 0);
 }
 
-function isRelieved({ outdated }: SlotFacts, relievedAtMs: number | undefined, nowMs: number): boolean {
-  return outdated.length === 0 || (relievedAtMs !== undefined && relievedAtMs <= nowMs);
+function canStopOld({ outdated }: SlotFacts, stopOldAtMs: number | undefined, nowMs: number): boolean {
+  return outdated.length === 0 || (stopOldAtMs !== undefined && stopOldAtMs <= nowMs);
 }
 
 /** Whether a new task of the slot has run for the monitor period. */
-export function hasProved({ current }: SlotFacts, { policy, nowMs }: RolloutView): boolean {
+export function hasPassedMonitor({ current }: SlotFacts, { policy, nowMs }: RolloutView): boolean {
   return current.some((task) => isRunning(task) && (task.startedAtMs ?? 0) + policy.monitorNs / 1e6 <= nowMs);
 }
 
@@ -130,18 +130,18 @@ export function hasProved({ current }: SlotFacts, { policy, nowMs }: RolloutView
  * defers to its replacement. Otherwise the next batch would start while the slot is down. The same applies to a task
  * that was stopped while starting, because it never receives traffic.
  */
-function doneTime(task: Task, isFollowed: boolean, next: Task | undefined): number | undefined {
-  const hasServed = isWanted(task) || next === undefined || (task.startedAtMs ?? 0) < next.createdAtMs;
+function doneTime(task: Task, hasReplacement: boolean, next: Task | undefined): number | undefined {
+  const hasServed = isActive(task) || next === undefined || (task.startedAtMs ?? 0) < next.createdAtMs;
   if (task.startedAtMs !== undefined && hasServed) {
     return task.startedAtMs;
   }
-  const isLeftToNext = isFollowed && !hasEndedByItself(task);
-  return isAlive(task) || isLeftToNext ? undefined : task.endedAtMs;
+  const defersToNext = hasReplacement && !hasExited(task);
+  return isAlive(task) || defersToNext ? undefined : task.endedAtMs;
 }
 
 /** A new task that exited within the monitor period, unless it is a one-shot that succeeded. */
 function isFailure(task: Task, { service, policy }: RolloutView): boolean {
-  if (!hasEndedByItself(task) || hasSucceeded(service, task)) {
+  if (!hasExited(task) || hasSucceeded(service, task)) {
     return false;
   }
   const ranMs = task.startedAtMs === undefined ? 0 : (task.endedAtMs ?? 0) - task.startedAtMs;

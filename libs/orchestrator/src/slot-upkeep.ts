@@ -10,7 +10,7 @@ import {
 
 import { handoverTask } from './drain-handover.ts';
 import { isOnFullDisk, releasedTask } from './disk-pressure.ts';
-import { unfitFor, unfitReason, type Unfit } from './node-fitness.ts';
+import { unfitCauseOf, unfitReason, type UnfitCause } from './node-fitness.ts';
 import { decideRestart, isReplaceable } from './restart-policy.ts';
 import { rolloutPolicy } from './rollout-policy.ts';
 import { isTaskCurrent } from './spec-change.ts';
@@ -18,9 +18,9 @@ import {
   byNewest,
   isAlive,
   isNodeReachable,
-  isOver,
+  isRetired,
   isRunning,
-  isWanted,
+  isActive,
   slotFacts,
   stoppingTasks,
   type Slot,
@@ -29,7 +29,7 @@ import {
 import { wakeAt, type NewTask, type PlannedEvent, type ReconcileInput, type TaskPlan } from './task-plan.ts';
 
 /** The result of reconciling one slot. */
-export interface Upkeep {
+export interface SlotResult {
   readonly facts: SlotFacts;
   /** The task that this plan creates in the slot. */
   readonly made: NewTask | undefined;
@@ -41,78 +41,78 @@ export interface Upkeep {
  * Reconciles one slot. Shuts down tasks that have terminated or must leave their node, and plans a replacement
  * according to the restart policy.
  */
-export function keepUpSlot(slot: Slot, input: ReconcileInput, plan: TaskPlan): Upkeep {
-  if (isAtRest(slot, input)) {
-    return atRest(slot);
+export function reconcileSlot(slot: Slot, input: ReconcileInput, plan: TaskPlan): SlotResult {
+  if (isSteady(slot, input)) {
+    return steadyResult(slot);
   }
   const serving = handoverTask(slot, input, plan);
-  return serving === undefined ? keepUpTasks(slot, input, plan) : handOver(slot, serving, input, plan);
+  return serving === undefined ? reconcileTasks(slot, input, plan) : handOver(slot, serving, input, plan);
 }
 
 /** Starts the replacement of a task on a drained node. That task keeps running, and rollouts do not count it. */
-function handOver(slot: Slot, serving: Task, input: ReconcileInput, plan: TaskPlan): Upkeep {
+function handOver(slot: Slot, serving: Task, input: ReconcileInput, plan: TaskPlan): SlotResult {
   const others = { ...slot, tasks: slot.tasks.filter((task) => task !== serving) };
-  const own = { ...plan, create: [] };
-  const { facts, made: retry } = keepUpTasks(others, input, own);
-  plan.wakeAtMs = own.wakeAtMs;
-  const next = others.tasks.some(isWanted)
+  const scratchPlan = { ...plan, create: [] };
+  const { facts, made: retry } = reconcileTasks(others, input, scratchPlan);
+  plan.wakeAtMs = scratchPlan.wakeAtMs;
+  const next = others.tasks.some(isActive)
     ? retry
-    : afterStopping({ ...placeOf(slot), desiredState: 'running' }, facts.stopping);
-  const made = next === undefined ? undefined : { ...next, generation: (serving.generation ?? 0) + 1 };
-  if (made !== undefined) {
-    plan.create.push(made);
+    : afterStopping({ ...positionOf(slot), desiredState: 'running' }, facts.stopping);
+  const created = next === undefined ? undefined : { ...next, generation: (serving.generation ?? 0) + 1 };
+  if (created !== undefined) {
+    plan.create.push(created);
   }
   return {
-    facts: { ...facts, slot, hasSuccessor: made !== undefined, isFinished: false },
-    made,
+    facts: { ...facts, slot, hasSuccessor: created !== undefined, isFinished: false },
+    made: created,
     isOccupied: true,
   };
 }
 
-function keepUpTasks(slot: Slot, input: ReconcileInput, plan: TaskPlan): Upkeep {
+function reconcileTasks(slot: Slot, input: ReconcileInput, plan: TaskPlan): SlotResult {
   const { service } = input;
-  const wanted: Task[] = [];
+  const active: Task[] = [];
   const successors: { readonly task: NewTask; readonly isOfCurrent: boolean }[] = [];
-  for (const task of slot.tasks.filter(isWanted)) {
-    const unfit = isAlive(task) ? unfitOf(task, input) : undefined;
-    if (isAlive(task) ? unfit === undefined : isBeforeItsTime(task, input, plan)) {
-      wanted.push(task);
+  for (const task of slot.tasks.filter(isActive)) {
+    const unfit = isAlive(task) ? evictionCauseOf(task, input) : undefined;
+    if (isAlive(task) ? unfit === undefined : isInRestartDelay(task, input, plan)) {
+      active.push(task);
       continue;
     }
     const successor =
       unfit === undefined
-        ? replaceEnded(slot, task, input, plan)
-        : replaceUnfit(slot, task, { input, plan, unfit });
+        ? replaceTerminated(slot, task, input, plan)
+        : replaceEvicted(slot, task, { input, plan, unfit });
     if (successor !== undefined) {
       successors.push({ task: successor, isOfCurrent: isTaskCurrent(service, task) });
     }
   }
-  const kept = withoutReleased(withoutSurplus(wanted, service), input);
-  const surplus = wanted.filter((task) => !kept.includes(task));
+  const kept = withoutReleased(withoutSurplus(active, service), input);
+  const surplus = active.filter((task) => !kept.includes(task));
   surplus.forEach(({ id }) => plan.stop.push({ taskId: id, desiredState: 'shutdown' }));
   const stopping = [...stoppingTasks(slot, input.node), ...leavingTasks(slot, kept, input)];
   // While an old task is still active, only a new task is replaced, and only with start-first.
-  const mayJoin = rolloutPolicy(service).order === 'start-first';
+  const mayOverlap = rolloutPolicy(service).order === 'start-first';
   const isReplaced = kept.some((task) => isTaskCurrent(service, task));
   const successor = isReplaced
     ? undefined
-    : successors.find(({ isOfCurrent }) => kept.length === 0 || (isOfCurrent && mayJoin))?.task;
-  const made = successor === undefined ? undefined : afterStopping(successor, stopping);
-  if (made !== undefined) {
-    plan.create.push(made);
+    : successors.find(({ isOfCurrent }) => kept.length === 0 || (isOfCurrent && mayOverlap))?.task;
+  const created = successor === undefined ? undefined : afterStopping(successor, stopping);
+  if (created !== undefined) {
+    plan.create.push(created);
   }
-  const isFinished = kept.length === 0 && made === undefined && isSlotFinished(slot, input);
+  const isFinished = kept.length === 0 && created === undefined && isSlotFinished(slot, input);
   const facts = slotFacts(slot, {
     service,
     wanted: kept,
     stopping,
     isFinished,
-    hasSuccessor: made !== undefined,
+    hasSuccessor: created !== undefined,
   });
   return {
     facts: withDiskPressure(facts, input),
-    made,
-    isOccupied: kept.length > 0 || made !== undefined || isFinished,
+    made: created,
+    isOccupied: kept.length > 0 || created !== undefined || isFinished,
   };
 }
 
@@ -120,41 +120,41 @@ function withDiskPressure(facts: SlotFacts, { node }: ReconcileInput): SlotFacts
   return facts.outdated.some((task) => isOnFullDisk(task, node)) ? { ...facts, isOnFullDisk: true } : facts;
 }
 
-function withoutReleased(wanted: readonly Task[], { service, node }: ReconcileInput): readonly Task[] {
+function withoutReleased(active: readonly Task[], { service, node }: ReconcileInput): readonly Task[] {
   const released =
     rolloutPolicy(service).order === 'start-first'
       ? undefined
-      : releasedTask(wanted, { isCurrent: (task) => isTaskCurrent(service, task), node });
-  return released === undefined ? wanted : wanted.filter((task) => task !== released);
+      : releasedTask(active, { isCurrent: (task) => isTaskCurrent(service, task), node });
+  return released === undefined ? active : active.filter((task) => task !== released);
 }
 
 /** Fast path: the slot has one live task of the current version, plus history. This holds for most slots. */
-function isAtRest({ tasks }: Slot, input: ReconcileInput): boolean {
+function isSteady({ tasks }: Slot, input: ReconcileInput): boolean {
   const [task] = tasks;
   return (
     task !== undefined &&
     task.desiredState === 'running' &&
     task.specVersion === input.service.specVersion &&
     isAlive(task) &&
-    tasks.every((other) => other === task || isOver(other)) &&
-    unfitOf(task, input) === undefined
+    tasks.every((other) => other === task || isRetired(other)) &&
+    evictionCauseOf(task, input) === undefined
   );
 }
 
 const NONE: readonly Task[] = [];
 
-function atRest(slot: Slot): Upkeep {
+function steadyResult(slot: Slot): SlotResult {
   const current = slot.tasks.length === 1 ? slot.tasks : slot.tasks.slice(0, 1);
   const facts = { slot, current, outdated: NONE, stopping: NONE };
   return { facts: { ...facts, hasSuccessor: false, isFinished: false }, made: undefined, isOccupied: true };
 }
 
 /** Keeps at most one current and one outdated task per slot. Prefers running tasks, then older ones. */
-function withoutSurplus(wanted: readonly Task[], service: Service): readonly Task[] {
-  if (wanted.length < 2) {
-    return wanted;
+function withoutSurplus(active: readonly Task[], service: Service): readonly Task[] {
+  if (active.length < 2) {
+    return active;
   }
-  const ranked = [...wanted].sort((a, b) => Number(isRunning(b)) - Number(isRunning(a)) || byNewest(b, a));
+  const ranked = [...active].sort((a, b) => Number(isRunning(b)) - Number(isRunning(a)) || byNewest(b, a));
   const current = ranked.find((task) => isTaskCurrent(service, task));
   const outdated = ranked.find((task) => !isTaskCurrent(service, task));
   return [current, outdated].filter((task) => task !== undefined);
@@ -164,7 +164,7 @@ function withoutSurplus(wanted: readonly Task[], service: Service): readonly Tas
  * Whether a task's restart delay is still pending. A task can fail during the delay, for example on a missing image.
  * Its replacement must wait for the remainder, or the delay would have no effect.
  */
-function isBeforeItsTime({ startAfterMs }: Task, { nowMs }: ReconcileInput, plan: TaskPlan): boolean {
+function isInRestartDelay({ startAfterMs }: Task, { nowMs }: ReconcileInput, plan: TaskPlan): boolean {
   if (startAfterMs === undefined || startAfterMs <= nowMs) {
     return false;
   }
@@ -176,7 +176,7 @@ function isBeforeItsTime({ startAfterMs }: Task, { nowMs }: ReconcileInput, plan
 function leavingTasks({ tasks }: Slot, kept: readonly Task[], { node }: ReconcileInput): readonly Task[] {
   return tasks.filter(
     (task) =>
-      isWanted(task) &&
+      isActive(task) &&
       isAlive(task) &&
       !kept.includes(task) &&
       task.nodeId !== undefined &&
@@ -185,40 +185,47 @@ function leavingTasks({ tasks }: Slot, kept: readonly Task[], { node }: Reconcil
 }
 
 /** Holds a new task in `ready` while an older task of the slot is stopping. */
-function afterStopping(made: NewTask, stopping: readonly Task[]): NewTask {
-  return made.desiredState === 'running' && stopping.length > 0 ? { ...made, desiredState: 'ready' } : made;
+function afterStopping(created: NewTask, stopping: readonly Task[]): NewTask {
+  return created.desiredState === 'running' && stopping.length > 0
+    ? { ...created, desiredState: 'ready' }
+    : created;
 }
 
 /** Why a task is evicted: a cause on its node, or a reason that concerns a volume. */
-type Eviction = Unfit | TaskReason;
+type Eviction = UnfitCause | TaskReason;
 
-function unfitOf(task: Task, input: ReconcileInput): Eviction | undefined {
+function evictionCauseOf(task: Task, input: ReconcileInput): Eviction | undefined {
   if (task.nodeId === undefined) {
     return undefined;
   }
   const isCrowded = input.crowded?.has(task.id) === true;
-  return unfitNode(task.nodeId, input) ?? (isCrowded ? 'crowded' : input.eviction?.(task));
+  return cachedUnfitCause(task.nodeId, input) ?? (isCrowded ? 'crowded' : input.eviction?.(task));
 }
 
 /** Caches the result per node, because many tasks share a node. */
-function unfitNode(nodeId: string, { service, node, judged }: ReconcileInput): Unfit | undefined {
-  const known = judged?.get(nodeId);
-  if (known !== undefined) {
-    return known === 'fit' ? undefined : known;
+function cachedUnfitCause(nodeId: string, { service, node, judged }: ReconcileInput): UnfitCause | undefined {
+  const cached = judged?.get(nodeId);
+  if (cached !== undefined) {
+    return cached === 'fit' ? undefined : cached;
   }
-  const unfit = unfitFor(node(nodeId), constraintsOf(service.spec.task.placement));
+  const unfit = unfitCauseOf(node(nodeId), constraintsOf(service.spec.task.placement));
   judged?.set(nodeId, unfit ?? 'fit');
   return unfit;
 }
 
-function placeOf(slot: Slot): Pick<NewTask, 'slot' | 'nodeId'> {
+function positionOf(slot: Slot): Pick<NewTask, 'slot' | 'nodeId'> {
   return slot.nodeId === undefined ? { slot: slot.slot } : { slot: 0, nodeId: slot.nodeId };
 }
 
-function replaceEnded(slot: Slot, task: Task, input: ReconcileInput, plan: TaskPlan): NewTask | undefined {
+function replaceTerminated(
+  slot: Slot,
+  task: Task,
+  input: ReconcileInput,
+  plan: TaskPlan,
+): NewTask | undefined {
   const { service, nowMs } = input;
   const decision = decideRestart(service, task, nowMs);
-  noteEnd(task, plan);
+  recordFailure(task, plan);
   if (decision.action === 'give-up') {
     const reason = { code: 'run.maxattempts', params: { n: String(decision.attempts) } };
     plan.stop.push({ taskId: task.id, desiredState: 'shutdown', reason });
@@ -239,7 +246,7 @@ function replaceEnded(slot: Slot, task: Task, input: ReconcileInput, plan: TaskP
     plan.events.push(loopEvent(task, decision.loop));
   }
   return {
-    ...placeOf(slot),
+    ...positionOf(slot),
     restarts: decision.restarts,
     loop: decision.loop,
     ...(decision.reason === undefined ? {} : { reason: decision.reason }),
@@ -257,23 +264,23 @@ function loopEvent(task: Task, { count, sinceMs, lastMs, exitCode }: CrashLoop):
     action: 'task.looping',
     severity: 'error',
     taskId: task.id,
-    message: `${placeName(task)}: exited ${String(count)} times in ${within}${code}; restarting`,
+    message: `${slotName(task)}: exited ${String(count)} times in ${within}${code}; restarting`,
     attributes: { service: task.serviceName, slot: String(task.slot), count: String(count), within },
   };
 }
 
 /** Returns the display name of a task's slot, such as `web.2`. Global services have no slot number. */
-function placeName({ serviceName, slot }: Task): string {
+function slotName({ serviceName, slot }: Task): string {
   return slot === 0 ? serviceName : `${serviceName}.${String(slot)}`;
 }
 
-function noteEnd(task: Task, plan: TaskPlan): void {
+function recordFailure(task: Task, plan: TaskPlan): void {
   if (task.status.state === 'failed' || task.status.state === 'rejected') {
     plan.events.push({
       action: `task.${task.status.state}`,
       severity: 'warning',
       taskId: task.id,
-      message: `${placeName(task)}: ${task.status.err ?? task.status.message}`,
+      message: `${slotName(task)}: ${task.status.err ?? task.status.message}`,
       attributes: {
         service: task.serviceName,
         slot: String(task.slot),
@@ -293,14 +300,14 @@ function reasonAttributes(reason: TaskReason | undefined): Record<string, string
 }
 
 /** Replaces an evicted task. The replacement has no restart delay and does not count as a restart. */
-function replaceUnfit(
+function replaceEvicted(
   slot: Slot,
   task: Task,
   context: { readonly input: ReconcileInput; readonly plan: TaskPlan; readonly unfit: Eviction },
 ): NewTask | undefined {
   const { input, plan, unfit } = context;
   const node = task.nodeId === undefined ? undefined : input.node(task.nodeId);
-  const canReportEnd = unfit !== 'gone' && unfit !== 'down';
+  const isReachable = unfit !== 'gone' && unfit !== 'down';
   const isForVolume = typeof unfit !== 'string';
   const reason = isForVolume ? unfit : unfitReason(unfit, node, input.service);
   plan.stop.push({ taskId: task.id, desiredState: 'shutdown', reason });
@@ -309,8 +316,8 @@ function replaceUnfit(
     return undefined;
   }
   return defined({
-    ...placeOf(slot),
-    desiredState: canReportEnd ? 'ready' : 'running',
+    ...positionOf(slot),
+    desiredState: isReachable ? 'ready' : 'running',
     restarts: task.restarts,
     loop: task.loop,
   });

@@ -12,7 +12,7 @@ export interface Slot {
 }
 
 /** Whether the task's desired state is `running` or earlier. */
-export function isWanted(task: Task): boolean {
+export function isActive(task: Task): boolean {
   return compareTaskStates(task.desiredState, 'running') <= 0;
 }
 
@@ -22,7 +22,7 @@ export function isAlive(task: Task): boolean {
 }
 
 /** Whether the task has terminated and is kept only as history. */
-export const isOver = (task: Task): boolean => !isWanted(task) && !isAlive(task);
+export const isRetired = (task: Task): boolean => !isActive(task) && !isAlive(task);
 
 /**
  * Whether the task has terminated and is marked for removal. Clients still see it briefly; the reconciler ignores it.
@@ -32,7 +32,7 @@ export const isGone = (task: Task): boolean => task.desiredState === 'remove' &&
 export const isRunning = (task: Task): boolean => task.status.state === 'running';
 
 /** Whether the task terminated without being shut down. */
-export function hasEndedByItself({ status: { state } }: Task): boolean {
+export function hasExited({ status: { state } }: Task): boolean {
   return state === 'failed' || state === 'rejected' || state === 'complete';
 }
 
@@ -98,7 +98,7 @@ export function isNodeReachable(node: Node | undefined): boolean {
 export function stoppingTasks(slot: Slot, node: (id: string) => Node | undefined): Task[] {
   return slot.tasks.filter(
     (task) =>
-      !isWanted(task) && isAlive(task) && task.nodeId !== undefined && isNodeReachable(node(task.nodeId)),
+      !isActive(task) && isAlive(task) && task.nodeId !== undefined && isNodeReachable(node(task.nodeId)),
   );
 }
 

@@ -28,6 +28,6 @@ test.each<[string, Partial<TaskSpec>, string]>([
   ['the restart policy', { restart: { condition: 'on-failure' } }, 'in-place'],
   ['places', { placement: { constraints: ['node.role==worker'] } }, 'in-place'],
   ['the image', { container: { image: 'db:2' } }, 'replace'],
-])('classifies a change of %s', (_what, change, expected) => {
+])('classifies a change of %s', (_name, change, expected) => {
   expect(specChange(spec({}), spec(change))).toBe(expected);
 });

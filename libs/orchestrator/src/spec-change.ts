@@ -25,7 +25,7 @@ export type SpecChange =
  * Returns the part of a task spec that is immutable once the container exists. The restart policy, placement and stop
  * settings are read from the service, and the VIP belongs to the service.
  */
-function fixedPart(spec: TaskSpec): object {
+function immutablePart(spec: TaskSpec): object {
   const { restart: _restart, placement: _placement, networks, ...fixed } = canonicalTaskSpec(spec);
   return {
     ...fixed,
@@ -43,14 +43,16 @@ export function specChange(before: ServiceSpec, after: ServiceSpec): SpecChange 
     return 'none';
   }
   const isSame =
-    isDeepEqual(fixedPart(before.task), fixedPart(after.task)) &&
+    isDeepEqual(immutablePart(before.task), immutablePart(after.task)) &&
     areSamePorts(hostModePorts(before), hostModePorts(after)) &&
     needsIngress(before) === needsIngress(after);
   return isSame ? 'in-place' : 'replace';
 }
 
 /** Memoizes the last comparison, because thousands of consecutive tasks share one spec. */
-let compared: { readonly service: Service; readonly like: Task; readonly isCurrent: boolean } | undefined;
+let lastComparison:
+  | { readonly service: Service; readonly like: Task; readonly isCurrent: boolean }
+  | undefined;
 
 /** Whether a task matches its service's current spec, apart from in-place changes. */
 export function isTaskCurrent(service: Service, task: Task): boolean {
@@ -58,18 +60,18 @@ export function isTaskCurrent(service: Service, task: Task): boolean {
     return true;
   }
   const isSame =
-    compared?.service === service &&
-    compared.like.spec === task.spec &&
-    compared.like.endpointPorts === task.endpointPorts;
-  if (compared === undefined || !isSame) {
-    compared = { service, like: task, isCurrent: isMadeAlike(service, task) };
+    lastComparison?.service === service &&
+    lastComparison.like.spec === task.spec &&
+    lastComparison.like.endpointPorts === task.endpointPorts;
+  if (lastComparison === undefined || !isSame) {
+    lastComparison = { service, like: task, isCurrent: matchesSpec(service, task) };
   }
-  return compared.isCurrent;
+  return lastComparison.isCurrent;
 }
 
-function isMadeAlike(service: Service, task: Task): boolean {
+function matchesSpec(service: Service, task: Task): boolean {
   return (
-    isDeepEqual(fixedPart(task.spec), fixedPart(service.spec.task)) &&
+    isDeepEqual(immutablePart(task.spec), immutablePart(service.spec.task)) &&
     areSamePorts(portsOfTask(task), hostModePorts(service.spec)) &&
     (task.endpointPorts ?? []).some(isIngress) === needsIngress(service.spec)
   );

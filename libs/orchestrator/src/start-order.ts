@@ -12,13 +12,13 @@ import type { ReadTx, WriteTx } from '@skep/store';
 
 import { canStoreRolloutState } from './control/manager-level.ts';
 import { isReplaceable } from './restart-policy.ts';
-import { hasEndedByItself, isAlive, isRunning, isWanted, slotsByNode, slotsByNumber } from './slot.ts';
+import { hasExited, isAlive, isRunning, isActive, slotsByNode, slotsByNumber } from './slot.ts';
 import { isTaskCurrent } from './spec-change.ts';
 import { wakeAt, type ReconcileInput, type TaskPlan } from './task-plan.ts';
 import { isGlobal } from './volumes/claims.ts';
 
 /** How often a waiting service polls its dependencies. */
-const LOOK_AGAIN_MS = 500;
+const POLL_MS = 500;
 
 /** Limits the search for a failure in a chain. Services closer to the failure still find it. */
 const VISITED_MAX = 64;
@@ -37,7 +37,7 @@ interface Search {
  * at each change, but only until a task of the current version has started, so that replacements are never blocked. The
  * result is derived from the store each time, so the service continues as soon as the dependency recovers.
  */
-export function waitsFor(tx: ReadTx, service: Service, nowMs: number): DependencyWait | undefined {
+export function blockingDependency(tx: ReadTx, service: Service, nowMs: number): DependencyWait | undefined {
   return service.pendingDelete === true || startAfterOf(service.spec.labels).length === 0
     ? undefined
     : findWait(service, { tx, nowMs, originId: service.id, visited: new Set() });
@@ -83,7 +83,7 @@ function hasStarted(service: Service, task: Task): boolean {
   }
   // Reverting to the spec that is still running replaces nothing.
   return (
-    service.jobIteration === undefined && isWanted(task) && isRunning(task) && isTaskCurrent(service, task)
+    service.jobIteration === undefined && isActive(task) && isRunning(task) && isTaskCurrent(service, task)
   );
 }
 
@@ -108,7 +108,7 @@ function currentSlots(tx: ReadTx, service: Service): Attempts[] {
     );
   const counts = (task: Task, index: number): boolean =>
     task.specVersion === service.specVersion ||
-    ((index === 0 || isWanted(task)) && isTaskCurrent(service, task));
+    ((index === 0 || isActive(task)) && isTaskCurrent(service, task));
   return (isGlobal(service) ? slotsByNode(tasks) : slotsByNumber(tasks))
     .map((slot) => slot.tasks.filter(counts))
     .filter((attempts) => attempts.length > 0);
@@ -123,19 +123,19 @@ function isMet(service: Service, condition: StartAfter['condition'], slots: read
     return tasks.some((task) => isRunning(task) || isComplete(task));
   }
   const { mode } = service.spec;
-  const wanted = mode.type === 'replicated-job' ? mode.totalCompletions : 1;
+  const required = mode.type === 'replicated-job' ? mode.totalCompletions : 1;
   const isUnfinished =
     mode.type === 'global-job' && (tasks.some(isAlive) || slots.some((slot) => hasGivenUp(service, slot)));
-  return tasks.filter(isComplete).length >= wanted && !isUnfinished;
+  return tasks.filter(isComplete).length >= required && !isUnfinished;
 }
 
 /** A replacement is created in the same transaction that retires a task, so a retired newest task is final. */
 function hasGivenUp(service: Service, attempts: Attempts): boolean {
   const [latest] = attempts;
-  if (latest === undefined || attempts.some((task) => isWanted(task) || isComplete(task))) {
+  if (latest === undefined || attempts.some((task) => isActive(task) || isComplete(task))) {
     return false;
   }
-  return hasEndedByItself(latest) || (!isGlobal(service) && !isReplaceable(service));
+  return hasExited(latest) || (!isGlobal(service) && !isReplaceable(service));
 }
 
 function failureOf(
@@ -144,7 +144,7 @@ function failureOf(
   search: Search,
 ): Failure | undefined {
   const { id, spec } = dependency;
-  const cause = id === search.originId ? 'cycle' : ownFailure(dependency, wait, search.nowMs);
+  const cause = id === search.originId ? 'cycle' : directFailure(dependency, wait, search.nowMs);
   if (cause !== undefined) {
     return { service: spec.name, cause };
   }
@@ -155,7 +155,7 @@ function failureOf(
   return findWait(dependency, search)?.failure;
 }
 
-function ownFailure(
+function directFailure(
   service: Service,
   { condition, slots }: { readonly condition: StartAfter['condition']; readonly slots: readonly Attempts[] },
   nowMs: number,
@@ -168,7 +168,7 @@ function ownFailure(
     return 'unhealthy';
   }
   const isPaused = service.updateStatus?.state.endsWith('paused') === true;
-  if (holds((attempts) => hasGivenUp(service, attempts) || (isPaused && attempts.some(hasEndedByItself)))) {
+  if (holds((attempts) => hasGivenUp(service, attempts) || (isPaused && attempts.some(hasExited)))) {
     return 'failed';
   }
   const isLooping = ([latest = {}]: readonly Pick<Task, 'loop'>[]): boolean =>
@@ -207,5 +207,5 @@ export function holdBack(plan: TaskPlan, { tasks, heldBy = '', nowMs }: Reconcil
       plan.explain.push({ taskId: id, reason });
     }
   }
-  wakeAt(plan, nowMs + LOOK_AGAIN_MS);
+  wakeAt(plan, nowMs + POLL_MS);
 }

@@ -1,7 +1,7 @@
 import { effectiveStopGraceNs, type Service, type Task } from '@skep/model';
 
 import { rolloutPolicy } from './rollout-policy.ts';
-import { isAlive, isWanted, type SlotFacts } from './slot.ts';
+import { isAlive, isActive, type SlotFacts } from './slot.ts';
 import { STOP_WAIT_EXTRA_MS } from './slot-upkeep.ts';
 import { wakeAt, type TaskPlan } from './task-plan.ts';
 
@@ -11,7 +11,7 @@ const isWaiting = (task: Task): boolean => task.desiredState === 'ready' && isAl
  * Starts prepared tasks whose restart delay has elapsed and whose predecessor has stopped. The wait for the predecessor
  * times out after its grace period plus {@link STOP_WAIT_EXTRA_MS}.
  */
-export function startWaiting(
+export function startReadyTasks(
   facts: SlotFacts,
   context: { readonly service: Service; readonly nowMs: number; readonly plan: TaskPlan },
 ): void {
@@ -26,12 +26,12 @@ export function startWaiting(
       wakeAt(plan, startAfterMs);
       continue;
     }
-    const patienceMs = effectiveStopGraceNs(service.spec.task.container) / 1e6 + STOP_WAIT_EXTRA_MS;
+    const timeoutMs = effectiveStopGraceNs(service.spec.task.container) / 1e6 + STOP_WAIT_EXTRA_MS;
     // A predecessor on a full disk is stopped long after its replacement was created.
-    const stopTimes = facts.stopping.map((old) => (isWanted(old) ? nowMs : old.updatedAtMs));
-    const waitEndMs = Math.max(task.createdAtMs, startAfterMs, ...stopTimes) + patienceMs;
-    if (facts.stopping.length > 0 && nowMs < waitEndMs) {
-      wakeAt(plan, waitEndMs);
+    const stopTimes = facts.stopping.map((old) => (isActive(old) ? nowMs : old.updatedAtMs));
+    const deadlineMs = Math.max(task.createdAtMs, startAfterMs, ...stopTimes) + timeoutMs;
+    if (facts.stopping.length > 0 && nowMs < deadlineMs) {
+      wakeAt(plan, deadlineMs);
       continue;
     }
     plan.start.push(task.id);

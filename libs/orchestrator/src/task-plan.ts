@@ -1,6 +1,6 @@
 import type { CrashLoop, Node, Service, Task, TaskReason, UpdateStatus } from '@skep/model';
 
-import type { Unfit } from './node-fitness.ts';
+import type { UnfitCause } from './node-fitness.ts';
 import type { SlotProgress } from './slot-progress.ts';
 
 /** A task to create. */
@@ -29,7 +29,7 @@ export interface StopTask {
 }
 
 /** The remainder of a scale-up: `count` slots after `afterSlot`. */
-export interface Growth {
+export interface PendingScaleUp {
   readonly afterSlot: number;
   readonly count: number;
 }
@@ -62,7 +62,7 @@ export interface TaskPlan {
   /** A batch limit was reached, so another pass must follow immediately. */
   hasMore?: boolean;
   /** Set if the only remaining work is to add slots. */
-  growth?: Growth;
+  growth?: PendingScaleUp;
   readonly events: PlannedEvent[];
 }
 
@@ -94,7 +94,7 @@ export interface ReconcileInput {
   /** Why a task must stop because of one of its volumes; see `evictionOf`. */
   readonly eviction?: (task: Task) => TaskReason | undefined;
   /** Cache of each node's fitness, valid for one pass. */
-  readonly judged?: Map<string, Unfit | 'fit'>;
+  readonly judged?: Map<string, UnfitCause | 'fit'>;
   readonly nowMs: number;
   /** The dependency that blocks the service. While it is set, no task is started or replaced. */
   readonly heldBy?: string | undefined;
@@ -105,6 +105,6 @@ export interface ReconcileInput {
 }
 
 /** Like {@link ReconcileInput}, for a pass over selected slots. */
-export type PlacesInput = Omit<ReconcileInput, 'tasks'> & {
+export type IncrementalInput = Omit<ReconcileInput, 'tasks'> & {
   readonly tasksOf: (slot: number) => readonly Task[];
 };

@@ -2,7 +2,7 @@ import type { Service, UpdateState } from '@skep/model';
 
 import { isRollback, rolloutPolicy, type RolloutPolicy } from './rollout-policy.ts';
 import { isRunning, type Slot, type SlotFacts } from './slot.ts';
-import { hasProved, progressOf, type RolloutView, type SlotProgress } from './slot-progress.ts';
+import { hasPassedMonitor, progressOf, type RolloutView, type SlotProgress } from './slot-progress.ts';
 import { wakeRollout, type NewTask, type TaskPlan } from './task-plan.ts';
 
 export interface Rollout extends RolloutView {
@@ -28,15 +28,15 @@ export function planUpdate(
   const { nowMs, plan } = context;
   const rollout = rolloutOf(service, context);
   const state = service.updateStatus?.state;
-  const isUnderWay = state === 'updating' || state === 'rollback_started';
+  const isInProgress = state === 'updating' || state === 'rollback_started';
   const isOld = ({ outdated, isFinished }: SlotFacts): boolean => outdated.length > 0 || isFinished;
-  if (!isUnderWay && !slots.some(isOld)) {
+  if (!isInProgress && !slots.some(isOld)) {
     return;
   }
   const progress = slots.map((facts) => progressOf(facts, rollout));
-  if (isUnderWay) {
+  if (isInProgress) {
     plan.progress = progress;
-    goOn(progress, rollout);
+    advanceRollout(progress, rollout);
     return;
   }
   stopReplaced(progress, rollout);
@@ -45,21 +45,21 @@ export function planUpdate(
     return;
   }
   plan.updateStatus = { state: 'updating', startedAtMs: nowMs, message: 'update in progress' };
-  if (!actOnFailures(progress, rollout)) {
+  if (!applyFailureAction(progress, rollout)) {
     replaceNext(dirty, progress, rollout);
   }
 }
 
 /** Plans the next step of a rollout that is in progress. */
-export function goOn(progress: readonly SlotProgress[], rollout: Rollout): void {
+export function advanceRollout(progress: readonly SlotProgress[], rollout: Rollout): void {
   stopReplaced(progress, rollout);
-  if (actOnFailures(progress, rollout)) {
+  if (applyFailureAction(progress, rollout)) {
     return;
   }
   const dirty = progress.filter(({ phase }) => phase === 'dirty');
   replaceNext(dirty, progress, rollout);
   if (dirty.length === 0) {
-    finishWhenWatched(progress, rollout);
+    completeAfterMonitor(progress, rollout);
   }
 }
 
@@ -75,12 +75,12 @@ export function rolloutOf(service: Service, context: Pick<Rollout, 'nowMs' | 'pl
 
 /** Stops old tasks whose replacement has taken over, and tasks that a rollback makes redundant. */
 function stopReplaced(progress: readonly SlotProgress[], { nowMs, plan }: Rollout): void {
-  for (const { facts, relievedAtMs } of progress) {
-    if (relievedAtMs === undefined) {
+  for (const { facts, relievedAtMs: stopOldAtMs } of progress) {
+    if (stopOldAtMs === undefined) {
       continue;
     }
-    if (relievedAtMs > nowMs) {
-      wakeRollout(plan, relievedAtMs);
+    if (stopOldAtMs > nowMs) {
+      wakeRollout(plan, stopOldAtMs);
       continue;
     }
     facts.outdated.forEach(({ id }) => plan.stop.push({ taskId: id, desiredState: 'shutdown' }));
@@ -88,9 +88,9 @@ function stopReplaced(progress: readonly SlotProgress[], { nowMs, plan }: Rollou
 }
 
 /** Pauses or rolls back if too many slots failed. Returns true if it did. */
-function actOnFailures(progress: readonly SlotProgress[], rollout: Rollout): boolean {
+function applyFailureAction(progress: readonly SlotProgress[], rollout: Rollout): boolean {
   const { policy, service, plan, nowMs, startedAtMs } = rollout;
-  const isGoingBack = rollout.isRollback;
+  const isRollingBack = rollout.isRollback;
   const failed = progress.flatMap(({ failedTask }) => failedTask ?? []);
   const [task] = failed;
   if (
@@ -102,7 +102,7 @@ function actOnFailures(progress: readonly SlotProgress[], rollout: Rollout): boo
   }
   const cause = `due to failure or early termination of task ${task.id}`;
   const attributes = { failed: String(failed.length), total: String(progress.length) };
-  if (policy.failureAction === 'rollback' && !isGoingBack && service.previousSpec !== undefined) {
+  if (policy.failureAction === 'rollback' && !isRollingBack && service.previousSpec !== undefined) {
     rollBack(plan);
     plan.updateStatus = {
       state: 'rollback_started',
@@ -117,11 +117,11 @@ function actOnFailures(progress: readonly SlotProgress[], rollout: Rollout): boo
     });
     return true;
   }
-  const state: UpdateState = isGoingBack ? 'rollback_paused' : 'paused';
+  const state: UpdateState = isRollingBack ? 'rollback_paused' : 'paused';
   plan.updateStatus = {
     state,
     startedAtMs,
-    message: `${isGoingBack ? 'rollback' : 'update'} paused ${cause}`,
+    message: `${isRollingBack ? 'rollback' : 'update'} paused ${cause}`,
   };
   plan.events.push({
     action: 'rollout.paused',
@@ -154,26 +154,26 @@ function replaceNext(
   const delayMs = policy.delayNs / 1e6;
   let busy = 0;
   for (const { phase, doneAtMs } of progress) {
-    const isCooling = doneAtMs !== undefined && doneAtMs + delayMs > nowMs;
-    if (phase === 'moving' || isCooling) {
+    const isInDelay = doneAtMs !== undefined && doneAtMs + delayMs > nowMs;
+    if (phase === 'moving' || isInDelay) {
       busy += 1;
     }
-    if (isCooling) {
+    if (isInDelay) {
       wakeRollout(plan, doneAtMs + delayMs);
     }
   }
-  const room = policy.parallelism === 0 ? dirty.length : Math.max(0, policy.parallelism - busy);
-  const now = Math.max(0, Math.min(room, createMax - plan.create.length));
-  if (now < Math.min(room, dirty.length)) {
+  const capacity = policy.parallelism === 0 ? dirty.length : Math.max(0, policy.parallelism - busy);
+  const batchSize = Math.max(0, Math.min(capacity, createMax - plan.create.length));
+  if (batchSize < Math.min(capacity, dirty.length)) {
     wakeRollout(plan, nowMs);
   }
-  inOrder(dirty)
-    .slice(0, now)
+  replacementOrder(dirty)
+    .slice(0, batchSize)
     .forEach((facts) => replaceSlot(facts, policy, plan));
 }
 
 /** Orders slots without a running task first, and slots that may have to wait for disk space last. */
-function inOrder(dirty: readonly SlotProgress[]): SlotFacts[] {
+function replacementOrder(dirty: readonly SlotProgress[]): SlotFacts[] {
   const [idle, serving, blocked]: [SlotFacts[], SlotFacts[], SlotFacts[]] = [[], [], []];
   for (const { facts } of dirty) {
     (facts.isOnFullDisk === true ? blocked : facts.outdated.some(isRunning) ? serving : idle).push(facts);
@@ -190,11 +190,11 @@ function replaceSlot(
   policy: RolloutPolicy,
   plan: TaskPlan,
 ): void {
-  const place: Pick<NewTask, 'slot' | 'nodeId'> =
+  const position: Pick<NewTask, 'slot' | 'nodeId'> =
     slot.nodeId === undefined ? { slot: slot.slot } : { slot: 0, nodeId: slot.nodeId };
   if (policy.order === 'start-first') {
     // Surge by one task at most: wait for tasks that are still stopping from an earlier change.
-    plan.create.push({ ...place, desiredState: stopping.length > 0 ? 'ready' : 'running' });
+    plan.create.push({ ...position, desiredState: stopping.length > 0 ? 'ready' : 'running' });
     return;
   }
   // On a full disk, `reconcileSlot` stops the old task once the new one has a node.
@@ -202,30 +202,30 @@ function replaceSlot(
     outdated.forEach(({ id }) => plan.stop.push({ taskId: id, desiredState: 'shutdown' }));
   }
   const hasToWait = stopping.length > 0 || outdated.some(({ nodeId }) => nodeId !== undefined);
-  plan.create.push({ ...place, desiredState: hasToWait ? 'ready' : 'running' });
+  plan.create.push({ ...position, desiredState: hasToWait ? 'ready' : 'running' });
 }
 
-function finishWhenWatched(progress: readonly SlotProgress[], rollout: Rollout): void {
+function completeAfterMonitor(progress: readonly SlotProgress[], rollout: Rollout): void {
   const { policy, plan, nowMs, startedAtMs } = rollout;
   // `progress` does not include the tasks that this plan creates.
   if (plan.create.length > 0 || progress.some(({ phase }) => phase === 'moving')) {
     return;
   }
   const lastMs = Math.max(0, ...progress.map(({ doneAtMs }) => doneAtMs ?? 0));
-  const watchedAtMs = lastMs + policy.monitorNs / 1e6;
-  if (lastMs > 0 && watchedAtMs > nowMs) {
-    wakeRollout(plan, watchedAtMs);
+  const monitorEndMs = lastMs + policy.monitorNs / 1e6;
+  if (lastMs > 0 && monitorEndMs > nowMs) {
+    wakeRollout(plan, monitorEndMs);
     return;
   }
   const failing = progress.filter(
-    ({ failedTask, facts }) => failedTask !== undefined && !hasProved(facts, rollout),
+    ({ failedTask, facts }) => failedTask !== undefined && !hasPassedMonitor(facts, rollout),
   );
-  const what = rollout.isRollback ? 'rollback' : 'update';
+  const operation = rollout.isRollback ? 'rollback' : 'update';
   // The console of 0.2.0 matches the end of this message, including the word "places".
   const message =
     failing.length === 0
-      ? `${what} completed`
-      : `${what} completed; new tasks failed in ${String(failing.length)} of ${String(progress.length)} places`;
+      ? `${operation} completed`
+      : `${operation} completed; new tasks failed in ${String(failing.length)} of ${String(progress.length)} places`;
   plan.updateStatus = {
     state: rollout.isRollback ? 'rollback_completed' : 'completed',
     startedAtMs,

@@ -4,15 +4,15 @@ import {
   applyTaskPlan,
   canStoreRolloutState,
   evictionOf,
-  growService,
+  continueScaleUp,
   isSettled,
   reapService,
   reapTasks,
-  reconcilePlaces,
+  reconcileSlots,
   reconcileService,
-  removeEmptied,
+  removeServiceIfEmpty,
   recordWait,
-  waitsFor,
+  blockingDependency,
   type VolumeIndex,
 } from '@skep/orchestrator';
 import type { WriteTx } from '@skep/store';
@@ -36,7 +36,7 @@ export function turnService(tx: WriteTx, serviceId: string, context: ServiceCont
     context.onProblem({ kind: 'service', id: serviceId, message: error.message });
   }
   const tasks = tx.tasksByService(serviceId);
-  const wait = waitsFor(tx, service, tx.nowMs);
+  const wait = blockingDependency(tx, service, tx.nowMs);
   recordWait(tx, service, wait);
   const plan = reconcileService({
     service,
@@ -53,7 +53,7 @@ export function turnService(tx: WriteTx, serviceId: string, context: ServiceCont
   const current = tx.get('service', serviceId);
   const isIdle = plan.create.length + plan.stop.length + plan.start.length === 0;
   const reapAtMs = reapTasks(tx, isIdle ? tasks : tx.tasksByService(serviceId), current);
-  removeEmptied(tx, current);
+  removeServiceIfEmpty(tx, current);
   const hasSettled = error === undefined && isSettled(service, plan);
   work.noteLook(serviceId, hasSettled ? plan : undefined);
   if (work.rollouts.has(serviceId)) {
@@ -78,7 +78,7 @@ export function growServices(tx: WriteTx, context: ServiceContext): void {
       work.noteGrowth(serviceId, undefined);
       continue;
     }
-    const plan = growService(
+    const plan = continueScaleUp(
       {
         service,
         tasksOf: (slot) => tx.tasksBySlot(serviceId, slot),
@@ -108,7 +108,7 @@ export function turnPlaces(
     return false;
   }
   const book = context.work.rollouts.get(serviceId);
-  const looked = reconcilePlaces(
+  const looked = reconcileSlots(
     {
       service,
       tasksOf: (slot) => tx.tasksBySlot(serviceId, slot),
@@ -132,7 +132,7 @@ export function turnPlaces(
   if (book !== undefined) {
     context.wakeTimes.set(placeKey(serviceId, ROLLOUT_PLACE), looked.plan.rolloutWakeAtMs);
   }
-  removeEmptied(tx, service);
+  removeServiceIfEmpty(tx, service);
   return true;
 }
 

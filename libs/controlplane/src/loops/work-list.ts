@@ -11,9 +11,9 @@ import {
 import {
   NodeSet,
   heldNodeOf,
-  isWanted,
-  type Growth,
-  type RolloutBook,
+  isActive,
+  type PendingScaleUp,
+  type RolloutProgress,
   type TaskPlan,
 } from '@skep/orchestrator';
 import type { ReadTx, StoreEvent } from '@skep/store';
@@ -21,7 +21,7 @@ import type { ReadTx, StoreEvent } from '@skep/store';
 /** A task that still needs addresses or a node. */
 function isWaiting(task: Task | undefined): boolean {
   return (
-    task !== undefined && isWanted(task) && (task.status.state === 'new' || task.status.state === 'pending')
+    task !== undefined && isActive(task) && (task.status.state === 'new' || task.status.state === 'pending')
   );
 }
 
@@ -81,9 +81,9 @@ export class WorkList {
   /** Services that are looked after place by place until they themselves change; see `isSettled`. */
   readonly settled = new Set<string>();
   /** How far settled services are with their rollouts. */
-  readonly rollouts = new Map<string, RolloutBook>();
+  readonly rollouts = new Map<string, RolloutProgress>();
   /** What settled services have yet to get. */
-  readonly growth = new Map<string, Growth>();
+  readonly growth = new Map<string, PendingScaleUp>();
   /** Services that have a task on each node. */
   readonly #onAllNodes = new Set<string>();
   /** Tasks without addresses or node. */
@@ -173,7 +173,7 @@ export class WorkList {
     this.noteGrowth(serviceId, plan?.growth);
   }
 
-  noteGrowth(serviceId: string, growth: Growth | undefined): void {
+  noteGrowth(serviceId: string, growth: PendingScaleUp | undefined): void {
     if (growth === undefined) {
       this.growth.delete(serviceId);
     } else {

@@ -16,16 +16,16 @@ export function hostRanges(tx: ReadTx): HostRange[] {
   return tx.list('node').flatMap((node) => {
     const owner = `host ${node.description?.hostname ?? node.id}`;
     const addresses = [hostOf(node.status.addr), node.dataPathAddr ?? ''].map((address) => `${address}/32`);
-    const told = (node.description?.engine.labels?.[HOST_NETWORKS_LABEL] ?? '').split(',');
-    return rangesOf([...addresses, ...told], owner);
+    const reported = (node.description?.engine.labels?.[HOST_NETWORKS_LABEL] ?? '').split(',');
+    return rangesOf([...addresses, ...reported], owner);
   });
 }
 
 /** Returns the host addresses of a service's published ports that are in no known host network. */
-export function strangeHostAddresses(tx: ReadTx, spec: ServiceSpec): string[] {
-  const wanted = hostAddressesOf(spec);
-  const ranges = wanted.length === 0 ? [] : hostRanges(tx);
-  return wanted.filter((text) => {
+export function unknownHostAddresses(tx: ReadTx, spec: ServiceSpec): string[] {
+  const requested = hostAddressesOf(spec);
+  const ranges = requested.length === 0 ? [] : hostRanges(tx);
+  return requested.filter((text) => {
     const address = parseIp(text);
     return address !== undefined && !ranges.some(({ subnet }) => containsIp(subnet, address));
   });

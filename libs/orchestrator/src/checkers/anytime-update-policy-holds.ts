@@ -8,7 +8,7 @@ import {
 } from '@skep/model';
 import type { ReadTx, StoreEvent } from '@skep/store';
 
-import { hasEndedByItself } from '../slot.ts';
+import { hasExited } from '../slot.ts';
 import { Violation } from './violation.ts';
 
 /** A rollout of one version of a service's tasks. */
@@ -84,7 +84,7 @@ export class AnytimeUpdatePolicyHolds {
       !isTerminalState(before.status.state) &&
       isTerminalState(after.status.state) &&
       // One whose node was away may have failed before it was told to stop; that is heard afterwards.
-      (compareTaskStates(before.desiredState, 'running') <= 0 || hasEndedByItself(after));
+      (compareTaskStates(before.desiredState, 'running') <= 0 || hasExited(after));
     if (isServing || hasEnded || after.desiredState === 'remove') {
       this.#rollouts.get(after.serviceId)?.forEach(({ out }) => out.delete(after.slot));
     }

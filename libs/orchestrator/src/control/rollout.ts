@@ -2,7 +2,7 @@ import { SwarmError } from '@skep/kernel';
 import type { Service, UpdateState } from '@skep/model';
 import type { ReadTx, WriteTx } from '@skep/store';
 
-import { hasEndedByItself } from '../slot.ts';
+import { hasExited } from '../slot.ts';
 import { nextSpecVersion } from '../spec-version.ts';
 import { assertVersion, changedFromOf } from './env.ts';
 import { resolveService } from './resolve.ts';
@@ -63,7 +63,7 @@ export function resumeRollout(tx: WriteTx, input: RolloutInput): Service {
 }
 
 function hasFailures(tx: ReadTx, { id, specVersion }: Service): boolean {
-  return tx.tasksByService(id).some((task) => task.specVersion === specVersion && hasEndedByItself(task));
+  return tx.tasksByService(id).some((task) => task.specVersion === specVersion && hasExited(task));
 }
 
 interface Move {

@@ -1,7 +1,7 @@
 import { compareTaskStates, isTerminalState, type GenericResource, type Node, type Task } from '@skep/model';
 import type { ReadTx } from '@skep/store';
 
-import { isWanted } from '../slot.ts';
+import { isActive } from '../slot.ts';
 import { usageOf, type Demand, type Usage } from './demand.ts';
 import { NodeInfo } from './node-info.ts';
 
@@ -152,7 +152,7 @@ function bookingOf(task: Task | undefined, before: Booking | undefined): Booking
   ) {
     return undefined;
   }
-  const isCounted = isWanted(task);
+  const isCounted = isActive(task);
   if (before?.nodeId === task.nodeId && before.isCounted === isCounted) {
     return before;
   }

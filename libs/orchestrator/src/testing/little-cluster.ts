@@ -6,8 +6,8 @@ import { reapService } from '../reap-service.ts';
 import { reconcileService } from '../reconcile-service.ts';
 import { groupTasks, scheduleTasks } from '../schedule-tasks.ts';
 import { NodeSet } from '../scheduler/node-set.ts';
-import { isAlive, isWanted } from '../slot.ts';
-import { waitsFor } from '../start-order.ts';
+import { isAlive, isActive } from '../slot.ts';
+import { blockingDependency } from '../start-order.ts';
 import { evictionOf } from '../volumes/holds.ts';
 import { VolumeIndex } from '../volumes/volume-index.ts';
 import { TestStore } from './test-store.ts';
@@ -45,7 +45,7 @@ export class LittleCluster extends TestStore {
 
   #wanted(service: string): Task[] {
     const id = this.view.byName('service', service)?.id ?? '';
-    return this.view.tasksByService(id).filter((task) => isWanted(task) && isAlive(task));
+    return this.view.tasksByService(id).filter((task) => isActive(task) && isAlive(task));
   }
 
   #decide(tx: WriteTx): void {
@@ -54,7 +54,7 @@ export class LittleCluster extends TestStore {
       const plan = reconcileService({
         service,
         tasks,
-        heldBy: waitsFor(tx, service, tx.nowMs)?.service,
+        heldBy: blockingDependency(tx, service, tx.nowMs)?.service,
         eviction: (task) => evictionOf(new VolumeIndex(tx), service, task),
         node: (id) => tx.get('node', id),
         nodes: () => tx.list('node'),
@@ -67,7 +67,7 @@ export class LittleCluster extends TestStore {
       reapService(tx, service.id, tx.get('service', service.id));
     }
     const nodes = NodeSet.fromStore(tx);
-    const waiting = tx.list('task').filter((task) => task.status.state === 'pending' && isWanted(task));
+    const waiting = tx.list('task').filter((task) => task.status.state === 'pending' && isActive(task));
     for (const group of groupTasks(tx, waiting)) {
       scheduleTasks(tx, nodes, group);
     }

@@ -1,13 +1,13 @@
 import { compareTaskStates, type Task } from '@skep/model';
 import type { WriteTx } from '@skep/store';
 
-import { byNewest, isAlive, isWanted } from '../slot.ts';
+import { byNewest, isAlive, isActive } from '../slot.ts';
 import { volumesInUse } from './holds.ts';
 import { bindTask } from './place.ts';
 import { VolumeIndex } from './volume-index.ts';
 
 const isAssigned = (task: Task): boolean =>
-  isWanted(task) && isAlive(task) && compareTaskStates(task.status.state, 'assigned') >= 0;
+  isActive(task) && isAlive(task) && compareTaskStates(task.status.state, 'assigned') >= 0;
 
 /**
  * Binds every slot to the node on which its task runs. This covers tasks that a leader of an earlier version placed. With

@@ -10,7 +10,7 @@ import {
 } from '@skep/model';
 import type { ReadTx, WriteTx } from '@skep/store';
 
-import { isWanted } from '../slot.ts';
+import { isActive } from '../slot.ts';
 import { nodeTitle } from '../upgrade/control.ts';
 import { claimsOf, serviceClaims, type NodeIdentity, type SlotSpec } from './claims.ts';
 
@@ -106,7 +106,7 @@ export class VolumeIndex {
   isSlotLive(service: Service, slot: number): boolean {
     return (
       this.#boundSlots.has(`${service.id}/${String(slot)}`) ||
-      this.tx.tasksBySlot(service.id, slot).some(isWanted)
+      this.tx.tasksBySlot(service.id, slot).some(isActive)
     );
   }
 

@@ -9,7 +9,7 @@ import {
   type Volume,
 } from '@skep/model';
 
-import { isAlive, isWanted } from '../slot.ts';
+import { isAlive, isActive } from '../slot.ts';
 import { specChange } from '../spec-change.ts';
 import { concurrentTasks } from './claims.ts';
 import { isBinding, mayHaveData } from './locate.ts';
@@ -138,7 +138,7 @@ function anonymousVolumes(service: Service, { imageVolumes }: WarningContext): M
 
 /** What a change does to tasks that exist, if it ends any of them. */
 function taskLoss(index: VolumeIndex, before: Service, after: Service | undefined): string | undefined {
-  if (!index.tx.tasksByService(before.id).some((task) => isWanted(task) && isAlive(task))) {
+  if (!index.tx.tasksByService(before.id).some((task) => isActive(task) && isAlive(task))) {
     return undefined;
   }
   if (after === undefined) {

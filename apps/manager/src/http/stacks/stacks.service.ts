@@ -16,7 +16,7 @@ import {
   removeStack,
   removeStackBatch,
   resolveStack,
-  strangeHostAddresses,
+  unknownHostAddresses,
   type StackChange,
 } from '@skep/orchestrator';
 import type { WriteTx } from '@skep/store';
@@ -396,7 +396,7 @@ function secretWarnings({ secrets }: StackSpecs, actions: readonly PlanAction[])
 /** A host may have an address beyond the networks that it tells of, so this stands in the way of nothing. */
 function addressDoubts(tx: WriteTx, name: string): FieldProblem[] {
   return objectsOfStack(tx, name).services.flatMap(({ spec }) =>
-    strangeHostAddresses(tx, spec).map((address) => ({
+    unknownHostAddresses(tx, spec).map((address) => ({
       path: 'endpoint.ports',
       code: 'unknown_address',
       message: `${spec.name}: ports are published on ${address}, but no node reports this address; tasks cannot start on nodes without it`,
