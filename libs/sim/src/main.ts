@@ -3,6 +3,8 @@ import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 
 import {
+  CONTROLLERS_PLANTS,
+  isControllersPlant,
   isRaftPlant,
   isStoragePlant,
   isSwarmPlant,
@@ -15,10 +17,11 @@ import { Totals } from './totals.ts';
 
 const REGRESSIONS = fileURLToPath(new URL('../regressions.txt', import.meta.url));
 
-const USAGE = `usage: npm run sim -- [--world raft|swarm|storage] [--seed N | --seeds COUNT [--from N]] [--keep] [--verbose]
+const USAGE = `usage: npm run sim -- [--world NAME] [--seed N | --seeds COUNT [--from N]] [--keep] [--verbose]
 
   --world NAME  raft: groups of members alone; swarm: a whole cluster;
-                storage: a cluster with volumes and backups. All when absent.
+                storage: a cluster with volumes and backups;
+                controllers: a cluster with the background controllers. All when absent.
   --seed N      one run, its scenario and outcome printed
   --seeds N     that many runs of each world, summed up (default 100)
   --from N      first seed of --seeds (default 1)
@@ -27,7 +30,8 @@ const USAGE = `usage: npm run sim -- [--world raft|swarm|storage] [--seed N | --
   --plant NAME  with a planted mistake, to see it found: one of
                 ${RAFT_PLANTS.join(', ')},
                 ${SWARM_PLANTS.join(', ')},
-                ${STORAGE_PLANTS.join(', ')}
+                ${STORAGE_PLANTS.join(', ')},
+                ${CONTROLLERS_PLANTS.join(', ')}
   --verbose     a line for each run`;
 
 const OPTIONS = {
@@ -85,6 +89,7 @@ function worldsOf(world: string | undefined, plant: string | undefined): readonl
     raft: isRaftPlant(plant),
     swarm: isRaftPlant(plant) || isSwarmPlant(plant),
     storage: isStoragePlant(plant),
+    controllers: isControllersPlant(plant),
   };
   const found = named.find((each) => hasPlant[each]);
   return found === undefined ? undefined : [found];

@@ -1,20 +1,24 @@
 import { describe, expect, test } from 'vitest';
 
 import {
+  CONTROLLERS_PLANTS,
   RAFT_PLANTS,
   STORAGE_PLANTS,
   SWARM_PLANTS,
+  type ControllersPlant,
   type RaftPlant,
   type StoragePlant,
   type SwarmPlant,
 } from './plants.ts';
 import { runWorld, type World } from './run-world.ts';
 
+type Plant = RaftPlant | SwarmPlant | StoragePlant | ControllersPlant;
+
 /** Seeds tried when the one that is known finds it no more: any change of the code gives seeds another meaning. */
-const SEEDS_MAX: Readonly<Record<World, number>> = { raft: 100, swarm: 8, storage: 12 };
+const SEEDS_MAX: Readonly<Record<World, number>> = { raft: 100, swarm: 8, storage: 12, controllers: 12 };
 
 /** By planted mistake: a seed that finds it, and as what. `npm run sim -- --plant NAME` finds another one. */
-const FOUND: Readonly<Record<RaftPlant | SwarmPlant | StoragePlant, readonly [World, number, string]>> = {
+const FOUND: Readonly<Record<Plant, readonly [World, number, string]>> = {
   forgetVote: ['raft', 60, 'anytime_oneVotePerTerm'],
   sendBeforeWrite: ['raft', 57, 'anytime_committedIsKept'],
   selfAckBeforeWrite: ['raft', 6, 'anytime_committedIsKept'],
@@ -53,7 +57,7 @@ const FOUND: Readonly<Record<RaftPlant | SwarmPlant | StoragePlant, readonly [Wo
 };
 
 describe('a planted mistake is found', () => {
-  test.each([...RAFT_PLANTS, ...SWARM_PLANTS, ...STORAGE_PLANTS])(
+  test.each([...RAFT_PLANTS, ...SWARM_PLANTS, ...STORAGE_PLANTS, ...CONTROLLERS_PLANTS])(
     '%s',
     async (plant) => {
       const [world, seed, property] = FOUND[plant];

@@ -46,6 +46,9 @@ export const STORAGE_PLANTS = [
   'pruneWholeBackups',
 ] as const;
 
+export const CONTROLLERS_PLANTS = [] as const;
+
+export type ControllersPlant = (typeof CONTROLLERS_PLANTS)[number];
 export type StoragePlant = (typeof STORAGE_PLANTS)[number];
 export type RaftPlant = (typeof RAFT_PLANTS)[number];
 export type SwarmPlant = (typeof SWARM_PLANTS)[number];
@@ -56,6 +59,10 @@ export function isRaftPlant(text: string): text is RaftPlant {
 
 export function isSwarmPlant(text: string): text is SwarmPlant {
   return SWARM_PLANTS.some((plant) => plant === text);
+}
+
+export function isControllersPlant(text: string): text is ControllersPlant {
+  return CONTROLLERS_PLANTS.some((plant) => plant === text);
 }
 
 export function isStoragePlant(text: string): text is StoragePlant {

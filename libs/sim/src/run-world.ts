@@ -1,7 +1,8 @@
 import { Prng, errorMessage } from '@skep/kernel';
 import { Violation } from '@skep/orchestrator/checkers';
 
-import { isRaftPlant, isStoragePlant, isSwarmPlant } from './plants.ts';
+import { drawControllersScenario, runControllersWorld } from './controllers/controllers-world.ts';
+import { isControllersPlant, isRaftPlant, isStoragePlant, isSwarmPlant } from './plants.ts';
 import { RaftWorld } from './raft-world.ts';
 import { drawScenario } from './scenario.ts';
 import { drawStorageScenario } from './storage/storage-scenario.ts';
@@ -9,8 +10,7 @@ import { StorageWorld } from './storage/storage-world.ts';
 import { drawSwarmScenario } from './swarm/swarm-scenario.ts';
 import { SwarmWorld } from './swarm/swarm-world.ts';
 
-/** `raft`: groups of members alone; `swarm`: a whole cluster; `storage`: a whole cluster with volumes and backups. */
-export const WORLDS = ['raft', 'swarm', 'storage'] as const;
+export const WORLDS = ['raft', 'swarm', 'storage', 'controllers'] as const;
 export type World = (typeof WORLDS)[number];
 
 /** A crash of the code under test, a property that did not hold, or things that did not come right in the end. */
@@ -56,6 +56,9 @@ async function play(
   if (world === 'storage') {
     return new StorageWorld(seed, isStoragePlant(plant) ? plant : undefined).run();
   }
+  if (world === 'controllers') {
+    return runControllersWorld(seed, isControllersPlant(plant) ? plant : undefined);
+  }
   return new SwarmWorld(seed, isRaftPlant(plant) || isSwarmPlant(plant) ? plant : undefined).run();
 }
 
@@ -75,6 +78,9 @@ export function scenarioOf(world: World, seed: number): object {
   const root = new Prng(seed);
   if (world === 'storage') {
     return drawStorageScenario(root.fork('storage scenario'));
+  }
+  if (world === 'controllers') {
+    return drawControllersScenario(root.fork('controllers scenario'));
   }
   return world === 'raft'
     ? drawScenario(root.fork('scenario'))

@@ -1,5 +1,16 @@
 import type { World, WorldRun } from './run-world.ts';
 
+/** Figures that the summary describes itself. It lists all others by name. */
+const COMMON_FIGURES: ReadonlySet<string> = new Set([
+  'simulatedMs',
+  'convergedAfterMs',
+  'committed',
+  'leaders',
+  'crashes',
+  'repairs',
+  'refusals',
+]);
+
 /** What many runs of one world come to. */
 export class Totals {
   readonly #world: World;
@@ -35,17 +46,13 @@ export class Totals {
     const sum = (name: string): string => String(this.#sums.get(name) ?? 0);
     const hours = ((this.#sums.get('simulatedMs') ?? 0) / 3_600_000).toFixed(1);
     const seconds = ((performance.now() - this.#startedMs) / 1000).toFixed(1);
-    const ofSwarm =
-      this.#world === 'raft'
-        ? ''
-        : `${sum('changes')} changes, ${sum('tasks')} tasks run, ${sum('joins')} managers joined, `;
-    const ofStorage =
-      this.#world === 'storage'
-        ? `${sum('writes')} writes, ${sum('moves')} moves, ${sum('restores')} restores, ${sum('backups')} backups, `
-        : '';
+    const counters = [...this.#sums.keys()]
+      .filter((name) => !COMMON_FIGURES.has(name))
+      .map((name) => `${sum(name)} ${name}, `)
+      .join('');
     return (
       `${this.#world}: ${String(this.#runCount)} seeds, ${String(this.#failureCount)} failed; ` +
-      `${hours} hours simulated in ${seconds} s, ${sum('committed')} entries committed, ${ofSwarm}${ofStorage}` +
+      `${hours} hours simulated in ${seconds} s, ${sum('committed')} entries committed, ${counters}` +
       `${sum('leaders')} leaders, ${sum('crashes')} crashes, ${sum('repairs')} torn logs repaired, ` +
       `${sum('refusals')} damaged ones refused; slowest convergence ${String(this.#slowestMs)} ms ` +
       `(seed ${String(this.#slowestSeed)})`

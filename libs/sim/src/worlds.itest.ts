@@ -10,6 +10,7 @@ const SEEDS: Readonly<Record<World, number>> = {
   raft: Number(process.env['SEEDS'] ?? 40),
   swarm: Math.ceil(Number(process.env['SEEDS'] ?? 40) / 10),
   storage: Math.ceil(Number(process.env['SEEDS'] ?? 40) / 10),
+  controllers: Math.ceil(Number(process.env['SEEDS'] ?? 40) / 10),
 };
 const TIMEOUT_MS = 600_000;
 
@@ -26,6 +27,10 @@ const ACTIVITY: Readonly<Record<World, Readonly<Record<string, number>>>> = {
   raft: { committed: 40 },
   swarm: { committed: 40 },
   storage: { committed: 40, writes: 100, moves: 0, backups: 1, expired: 1 },
+  controllers: {
+    committed: 20,
+    leaders: 1,
+  },
 };
 
 describe.each(WORLDS)('the %s world', (world) => {
@@ -63,7 +68,7 @@ function regressions(): (readonly [World, number])[] {
     .split('\n')
     .filter((line) => line !== '' && !line.startsWith('#'))
     .map((line) => {
-      const match = /^(raft|swarm|storage) (\d+) \S/.exec(line);
+      const match = /^(raft|swarm|storage|controllers) (\d+) \S/.exec(line);
       if (match === null) {
         throw new Error(`regressions.txt: "${line}" does not begin with world, seed and property`);
       }

@@ -54,7 +54,7 @@ export class SimBackups {
   }
 
   newLoop(manager: ManagerParts): BackupLoop {
-    const { nodeId, process, ports } = manager;
+    const { nodeId, ports } = manager;
     const actor = { name: 'system', from: nodeId, via: 'system' } as const;
     const barrier = {
       action: 'barrier',
@@ -65,7 +65,6 @@ export class SimBackups {
     const loop = new BackupLoop({
       ...ports,
       nodeId,
-      timers: process,
       // Only a leader with a quorum commits an entry.
       confirmLeadership: async () => {
         await ports.update({ actor, requestId: ports.newId(), events: [barrier] }, () => undefined);

@@ -1,15 +1,11 @@
 import type { ManagerSocket } from '@skep/agent/worker';
-import {
-  InventoryController,
-  TransferController,
-  type LeaderDuty,
-  type TransferPorts,
-} from '@skep/controlplane/parts';
+import { InventoryController, TransferController, type TransferPorts } from '@skep/controlplane/parts';
 import { Prng } from '@skep/kernel';
 import {
   SESSION_LEVEL_LABEL,
   isTransferActive,
   levelOf,
+  type NodeDescription,
   type Task,
   type Volume,
   type VolumeTransfer,
@@ -28,7 +24,7 @@ import { withOverrides } from '../swarm/swarm-plants.ts';
 import type { SwarmRun } from '../swarm/swarm-run.ts';
 import { SwarmWorld } from '../swarm/swarm-world.ts';
 import type { Command } from '../swarm/users.ts';
-import type { ManagerParts, WorldExtension } from '../swarm/world-extension.ts';
+import type { Duties, ManagerParts, WorldExtension } from '../swarm/world-extension.ts';
 import { HostVolumes } from './host-volumes.ts';
 import { SimBackups } from './sim-backups.ts';
 import { drawStorageScenario, type StorageScenario } from './storage-scenario.ts';
@@ -55,7 +51,6 @@ export interface StorageRun extends SwarmRun {
 /** The swarm world with volumes: the real scheduler rules and leader duties above simulated disks. */
 export class StorageWorld implements WorldExtension {
   readonly scenario: StorageScenario;
-  readonly engineLabels = { [SESSION_LEVEL_LABEL]: String(levelOf('volumeInventory')) };
   readonly #world: SwarmWorld;
   readonly #random: Prng;
   readonly #plant: StoragePlant | undefined;
@@ -134,24 +129,28 @@ export class StorageWorld implements WorldExtension {
     };
   }
 
+  engineOf(): NodeDescription['engine'] {
+    return { version: '1', labels: { [SESSION_LEVEL_LABEL]: String(levelOf('volumeInventory')) } };
+  }
+
   setUp(tx: WriteTx): void {
     tx.patch('cluster', 'cluster', { volumeFailover: false });
   }
 
-  leaderDuties(manager: ManagerParts): readonly LeaderDuty[] {
-    const { ports, process, dispatcher } = manager;
+  duties(manager: ManagerParts): Duties {
+    const { ports, dispatcher } = manager;
     const volumePorts: TransferPorts = {
       ...ports,
-      timers: process,
       reports: dispatcher.volumes,
       ask: (nodeId, request) => this.#ask(manager, nodeId, request),
       stage: (request) => this.#backups.stage(manager, request),
     };
-    return [
+    const leader = [
       new InventoryController({ ...volumePorts, connectedNodeIds: () => dispatcher.connectedNodeIds() }),
       new TransferController(volumePorts),
       this.#backups.newLoop(manager),
     ];
+    return { leader };
   }
 
   loopTx(tx: WriteTx): WriteTx {

@@ -39,17 +39,14 @@ class Story {
     this.#labels = { [SESSION_LEVEL_LABEL]: String(level) };
     this.world = new SwarmWorld(1, undefined, {
       scenario: quietScenario(),
-      engineLabels: this.#labels,
+      engineOf: () => ({ version: '1', labels: this.#labels }),
       setUp: (tx) => {
         const task = { container: { image: 'good:1' }, placement: { constraints: [`node.id==${NODE}`] } };
         const spec = { name: 'db', task, mode: { type: 'replicated', replicas: 1 } } as const;
         createService(tx, spec, { newId: () => 'service1' });
       },
-      leaderDuties: () => [],
-      loopTx: (tx) => tx,
+      duties: () => ({}),
       nextCommand: () => () => undefined,
-      onDial: () => undefined,
-      onContainer: () => undefined,
       onApplied: (tx, { logIndex, history }) => {
         if (logIndex > this.#logIndex) {
           this.#logIndex = logIndex;
@@ -88,7 +85,7 @@ class Story {
     const place = { host: OTHER_HOST, nodeId: NODE, address: OTHER_ADDRESS, process };
     const agent = new SimAgent({
       ...place,
-      engineLabels: this.#labels,
+      describeEngine: () => ({ version: '1', labels: this.#labels }),
       role: () => 'worker',
       roleWanted: quiet,
       engine: new SimEngine({

@@ -1,6 +1,6 @@
 import { Worker, type DialManager, type WorkerOptions } from '@skep/agent/worker';
-import { defined, type Prng } from '@skep/kernel';
-import type { Labels, NodeDescription, NodeRole } from '@skep/model';
+import type { Prng } from '@skep/kernel';
+import type { NodeDescription, NodeRole } from '@skep/model';
 import type { ManagerAddress } from '@skep/wire';
 
 import type { KnownNetworks } from '../checkers/anytime-network-outlives-task.ts';
@@ -14,7 +14,7 @@ export interface AgentOutside {
   readonly host: number;
   readonly nodeId: string;
   readonly address: string;
-  readonly engineLabels: Labels | undefined;
+  readonly describeEngine: () => NodeDescription['engine'] | undefined;
   readonly role: () => NodeRole;
   /** The managers say what the node should be. */
   readonly roleWanted: (role: NodeRole) => void;
@@ -121,7 +121,7 @@ export class SimAgent {
       hostname: this.nodeId,
       platform: { os: 'linux', architecture: 'x86_64' },
       resources: { nanoCpus: 8e9, memoryBytes: 16 * 1024 ** 3 },
-      engine: defined({ version: '1', labels: this.#outside.engineLabels }),
+      engine: this.#outside.describeEngine() ?? { version: '1' },
     };
   }
 

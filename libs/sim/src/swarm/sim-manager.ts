@@ -23,7 +23,7 @@ import { RaftPort } from './raft-port.ts';
 import { silentLog } from './silent-log.ts';
 import { SimGroup } from './sim-group.ts';
 import { plantedTx } from './swarm-plants.ts';
-import type { WorldExtension } from './world-extension.ts';
+import type { ManagerParts, WorldExtension } from './world-extension.ts';
 
 export interface ManagerOutside {
   readonly nodeId: string;
@@ -32,7 +32,7 @@ export interface ManagerOutside {
   readonly clock: Clock;
   readonly random: Prng;
   readonly plant: SwarmPlant | undefined;
-  readonly extension: Pick<WorldExtension, 'leaderDuties' | 'loopTx'> | undefined;
+  readonly extension: Pick<WorldExtension, 'duties' | 'loopTx'> | undefined;
   readonly newRaftId: () => number;
   readonly pump: () => void;
   readonly onApplied: (store: Replica['store'], applied: AppliedEntry) => void;
@@ -105,22 +105,40 @@ export class SimManager implements MemberApplication {
     );
     this.nodes = new NodeAdmin({ nodeId: outside.nodeId, raft: this.#group, cluster: ports });
     this.#dispatcher = new Dispatcher({ ...ports, nodeId: outside.nodeId, timers: process });
-    this.#leadership = new Leadership(this.#leaderDuties(ports));
-  }
-
-  #leaderDuties(ports: Omit<Parameters<typeof leaderLoops>[0], 'onApplied' | 'onRestored'>): LeaderDuty[] {
-    const { store } = this.replica;
-    const { plant, process, nodeId, extension } = this.#outside;
-    const loopPorts: Parameters<typeof leaderLoops>[0] = {
+    const loopPorts: ManagerParts['ports'] = {
       ...ports,
+      timers: process,
       onApplied: (callback) => store.onApplied(callback),
       onRestored: (callback) => store.onRestored(callback),
     };
+    this.#leadership = new Leadership(this.#leaderDuties(loopPorts));
+    this.#addExtensionDuties(loopPorts);
+  }
+
+  #addExtensionDuties(ports: ManagerParts['ports']): void {
+    const { nodeId, process, extension } = this.#outside;
+    const duties = extension?.duties({
+      nodeId,
+      process,
+      ports,
+      dispatcher: this.#dispatcher,
+      isLeader: () => this.isLeading,
+      raftStatus: () => this.#group.status(),
+    });
+    duties?.leader?.forEach((duty) => this.#leadership.add(duty));
+    duties?.follower?.forEach((duty) => this.#leadership.add(duty, 'follower'));
+  }
+
+  #leaderDuties(ports: ManagerParts['ports']): LeaderDuty[] {
+    const { store } = this.replica;
+    const { plant, process, extension } = this.#outside;
     const loops = leaderLoops(
       {
-        ...loopPorts,
+        ...ports,
         updateInBatches: (context, fn) =>
-          ports.updateInBatches(context, (tx: WriteTx) => fn(plantedTx(plant, extension?.loopTx(tx) ?? tx))),
+          ports.updateInBatches(context, (tx: WriteTx) =>
+            fn(plantedTx(plant, extension?.loopTx?.(tx) ?? tx)),
+          ),
       },
       process,
     );
@@ -155,8 +173,7 @@ export class SimManager implements MemberApplication {
         this.#keeper.stop();
       },
     };
-    const more = extension?.leaderDuties({ nodeId, process, ports: loopPorts, dispatcher: this.#dispatcher });
-    return [dispatcher, loops, keeper, ...(more ?? [])];
+    return [dispatcher, loops, keeper];
   }
 
   async #changeMembership(request: MembershipRequest): Promise<void> {

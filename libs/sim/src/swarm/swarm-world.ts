@@ -113,7 +113,7 @@ export class SwarmWorld {
       host: number,
       nodeId,
       address,
-      engineLabels: this.#extension?.engineLabels,
+      describeEngine: () => this.#extension?.engineOf?.(nodeId),
       role: () => host.role,
       roleWanted: (role) => {
         followRole(this, host, role);
@@ -127,7 +127,7 @@ export class SwarmWorld {
       dial: this.#dialFrom(number, process),
       onNetworks: (known) => {
         const running = agent.engine.running.map(({ taskId }) => taskId);
-        this.#check(() => this.#checkers.onNetworks(known, running));
+        this.check(() => this.#checkers.onNetworks(known, running));
       },
     });
     const manager = new ManagerProcess({
@@ -158,16 +158,16 @@ export class SwarmWorld {
       pullFailureShare,
       startFailureShare,
       plant: this.#swarmPlant,
-      onCreated: (_host, container) => this.#extension?.onContainer(host, container),
+      onCreated: (_host, container) => this.#extension?.onContainer?.(host, container),
       onStarted: (_host, container) => {
         const { taskId } = container;
-        this.#check(() => this.#extension?.onContainer(host, container));
+        this.check(() => this.#extension?.onContainer?.(host, container));
         this.trace.note(this.queue.nowMs, 'start', taskId);
-        this.#check(() => this.#checkers.onStarted(host, taskId));
+        this.check(() => this.#checkers.onStarted(host, taskId));
       },
       onEnded: (_host, container) => {
         const { taskId, exitCode } = container;
-        this.#extension?.onContainer(host, container);
+        this.#extension?.onContainer?.(host, container);
         this.trace.note(this.queue.nowMs, 'end', taskId, exitCode);
         this.#checkers.onEnded(taskId);
       },
@@ -210,8 +210,8 @@ export class SwarmWorld {
             member.pump();
           },
           onApplied: (store, applied) => {
-            this.#check(() => this.#checkers.onApplied(store.view(), applied));
-            this.#check(() => this.#extension?.onApplied(store.view(), applied));
+            this.check(() => this.#checkers.onApplied(store.view(), applied));
+            this.check(() => this.#extension?.onApplied?.(store.view(), applied));
           },
           onFatal: (error) => this.#fail(error),
         }),
@@ -267,13 +267,13 @@ export class SwarmWorld {
         toAgent: (frame) => plantedForAgent(this.#swarmPlant, frame, chance),
         toManager: (frame, answer) => plantedForManager(this.#swarmPlant, frame, { chance, answer }),
       });
-      this.#extension?.onDial(host, target, socket);
+      this.#extension?.onDial?.(host, target, socket);
       return socket;
     };
   }
 
-  /** A checker's word inside of code that catches what is thrown must not be lost. */
-  #check(check: () => void): void {
+  /** Runs a checker, and fails the run even if the calling code under test catches errors. */
+  check(check: () => void): void {
     try {
       check();
     } catch (error) {
@@ -328,6 +328,7 @@ export class SwarmWorld {
   async run(): Promise<SwarmRun> {
     await this.#setUp();
     this.#startUsers();
+    this.#extension?.start?.();
     startHarm(this);
     const endMs = this.queue.nowMs + this.scenario.safetyMs;
     await this.#passUntil(endMs);
@@ -377,7 +378,7 @@ export class SwarmWorld {
     this.requests.insist(
       (tx) => {
         createSimCluster(tx, this.hosts);
-        this.#extension?.setUp(tx);
+        this.#extension?.setUp?.(tx);
       },
       () => {
         isCreated = true;
@@ -414,7 +415,7 @@ export class SwarmWorld {
   #startUsers(): void {
     const outside = { queue: this.queue, random: this.random, isOn: () => this.isHarmful };
     sometimes(outside, this.scenario.commandsPerMinute, () => {
-      this.guard(this.requests.command(this.#extension?.nextCommand() ?? this.#users.next()));
+      this.guard(this.requests.command(this.#extension?.nextCommand?.() ?? this.#users.next()));
     });
   }
 

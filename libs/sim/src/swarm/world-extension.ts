@@ -1,6 +1,7 @@
 import type { ManagerSocket } from '@skep/agent/worker';
-import type { Dispatcher, LeaderDuty, leaderLoops } from '@skep/controlplane/parts';
-import type { Labels } from '@skep/model';
+import type { ControllerPorts, DutyRole } from '@skep/controlplane';
+import type { Dispatcher, LeaderDuty, RaftStatus, leaderLoops } from '@skep/controlplane/parts';
+import type { NodeDescription } from '@skep/model';
 import type { AppliedEntry, ReadTx, WriteTx } from '@skep/store';
 
 import type { SimProcess } from '../sim-process.ts';
@@ -14,26 +15,36 @@ import type { Command } from './users.ts';
 export interface ManagerParts {
   readonly nodeId: string;
   readonly process: SimProcess;
-  readonly ports: Parameters<typeof leaderLoops>[0];
+  readonly ports: Parameters<typeof leaderLoops>[0] & ControllerPorts;
   readonly dispatcher: Dispatcher;
+  /** Whether the leader duties are running. */
+  readonly isLeader: () => boolean;
+  /** Throws `unavailable` while the duties are being created. */
+  readonly raftStatus: () => RaftStatus;
 }
 
-/** What another world adds to the swarm world. It draws from random streams of its own. */
+export type Duties = Readonly<Partial<Record<DutyRole, readonly LeaderDuty[]>>>;
+
+/** What another world adds to the swarm world. It draws from separate random streams. A hook may throw a `Violation`. */
 export interface WorldExtension {
   readonly scenario: SwarmScenario;
-  readonly engineLabels: Labels;
+  /** Returns the version and labels that an agent reports. */
+  engineOf?(nodeId: string): NodeDescription['engine'] | undefined;
   /** Runs in the transaction that creates the cluster. */
-  setUp(tx: WriteTx): void;
-  leaderDuties(manager: ManagerParts): readonly LeaderDuty[];
+  setUp?(tx: WriteTx): void;
+  /** Starts the workload and the faults, once the cluster is up. Faults must stop when `isHarmful` becomes false. */
+  start?(): void;
+  /** Creates the duties of a manager process. It is called again after each crash. */
+  duties(manager: ManagerParts): Duties;
   /** Returns the transaction that the control loops see. */
-  loopTx(tx: WriteTx): WriteTx;
+  loopTx?(tx: WriteTx): WriteTx;
   /** Replaces the users of the swarm world. */
-  nextCommand(): Command;
-  onDial(agent: SimHost, manager: SimHost, socket: ManagerSocket): void;
+  nextCommand?(): Command;
+  onDial?(agent: SimHost, manager: SimHost, socket: ManagerSocket): void;
   /** A container was created, started or has ended. */
-  onContainer(host: number, container: SimContainer): void;
-  /** Called by every manager for every entry. */
-  onApplied(tx: ReadTx, applied: AppliedEntry): void;
-  /** What has not converged yet in the liveness phase. */
+  onContainer?(host: number, container: SimContainer): void;
+  /** Called by every manager for every entry, so also for entries that are replayed after a crash. */
+  onApplied?(tx: ReadTx, applied: AppliedEntry): void;
+  /** Returns what has not converged yet in the liveness phase. */
   problem(): Problem | undefined;
 }

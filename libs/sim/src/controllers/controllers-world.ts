@@ -1,0 +1,62 @@
+import { Prng } from '@skep/kernel';
+
+import type { ControllersPlant } from '../plants.ts';
+import type { SwarmRun } from '../swarm/swarm-run.ts';
+import { drawSwarmScenario, type SwarmScenario } from '../swarm/swarm-scenario.ts';
+import { SwarmWorld } from '../swarm/swarm-world.ts';
+import type { WorldExtension } from '../swarm/world-extension.ts';
+import type { ControllersExtension, ExtensionContext } from './extension.ts';
+
+/** The key names the extension's random stream. */
+const EXTENSIONS: Readonly<Record<string, (context: ExtensionContext) => ControllersExtension>> = {};
+
+/** A swarm scenario with frequent failovers. Few service changes keep a seed cheap. */
+export function drawControllersScenario(random: Prng): SwarmScenario {
+  return {
+    ...drawSwarmScenario(random.fork('swarm')),
+    managers: random.pick([1, 3, 3, 3, 3]),
+    hosts: 3 + random.nextInt(3),
+    safetyMs: 60_000 + random.nextInt(40_000),
+    commandsPerMinute: 4 + random.nextInt(8),
+    transferPerMinute: 1 + random.nextInt(6),
+    roleChangesPerMinute: 0,
+  };
+}
+
+/**
+ * Runs the swarm world with all extensions at once.
+ * @throws Violation when a property does not hold.
+ */
+export async function runControllersWorld(seed: number, plant?: ControllersPlant): Promise<SwarmRun> {
+  const root = new Prng(seed);
+  const scenario = drawControllersScenario(root.fork('controllers scenario'));
+  const extensions: ControllersExtension[] = [];
+  const world = new SwarmWorld(seed, undefined, combine(scenario, extensions));
+  for (const [name, create] of Object.entries(EXTENSIONS)) {
+    extensions.push(create({ world, random: root.fork(`extension ${name}`), plant }));
+  }
+  const run = await world.run();
+  return { ...Object.fromEntries(extensions.flatMap((each) => Object.entries(each.figures()))), ...run };
+}
+
+function combine(scenario: SwarmScenario, extensions: readonly ControllersExtension[]): WorldExtension {
+  const first = <T>(get: (extension: ControllersExtension) => T | undefined): T | undefined =>
+    extensions.map(get).find((value) => value !== undefined);
+  return {
+    scenario,
+    engineOf: (nodeId) => first((each) => each.engineOf?.(nodeId)),
+    setUp: (tx) => extensions.forEach((each) => each.setUp?.(tx)),
+    start: () => extensions.forEach((each) => each.start?.()),
+    duties: (manager) => {
+      const all = extensions.map((each) => each.duties(manager));
+      return {
+        leader: all.flatMap(({ leader }) => leader ?? []),
+        follower: all.flatMap(({ follower }) => follower ?? []),
+      };
+    },
+    onDial: (...args) => extensions.forEach((each) => each.onDial?.(...args)),
+    onContainer: (...args) => extensions.forEach((each) => each.onContainer?.(...args)),
+    onApplied: (...args) => extensions.forEach((each) => each.onApplied?.(...args)),
+    problem: () => first((each) => each.problem()),
+  };
+}
