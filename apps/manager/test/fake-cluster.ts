@@ -28,7 +28,7 @@ import {
   type UsageView,
 } from '@skep/controlplane';
 import { ClusterBackups } from '@skep/controlplane/backups';
-import { PackageShelf } from '@skep/controlplane/upgrades';
+import { PackageStore } from '@skep/controlplane/upgrades';
 import { SwarmError, defined, newObjectId } from '@skep/kernel';
 import { defaultClusterSpec, type HistoryEntry } from '@skep/model';
 import { createCluster, updateNode } from '@skep/orchestrator';
@@ -147,7 +147,7 @@ export class FakeManager implements ControlPlane {
     view: (fn) => this.view(fn),
   });
   /** Removed by the edge's end. */
-  readonly packages = new PackageShelf(join(tmpdir(), `skep-shelf-${newId()}`));
+  readonly packages = new PackageStore(join(tmpdir(), `skep-shelf-${newId()}`));
   /** Answers `openStream`. */
   streams: (request: StreamRequest) => FakeStream = () => {
     throw new SwarmError('unavailable', 'no agent answers');

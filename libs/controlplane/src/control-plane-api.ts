@@ -9,7 +9,7 @@ import type { DutyRole, LeaderDuty } from './leadership.ts';
 import type { NodeVolumes } from './recovery/node-volumes.ts';
 import type { ChangesState } from './state-access.ts';
 import type { StreamChannel, StreamRequest } from './stream-api.ts';
-import type { PackageShelf } from './upgrades/package-shelf.ts';
+import type { PackageStore } from './upgrades/package-store.ts';
 
 /** What is recorded of a request: {@link AuditRecord} without the parts the update adds by itself. */
 export interface AuditDraft extends Omit<AuditRecord, 'type' | 'atMs' | 'actor' | 'requestId' | 'outcome'> {
@@ -160,7 +160,7 @@ export interface ControlPlane extends ChangesState {
   readonly images: ImageNames;
 
   /** Packages that this manager was given for an upgrade of the cluster; the leader hands them to the nodes. */
-  readonly packages: PackageShelf;
+  readonly packages: PackageStore;
 
   /** Opens logs, exec or stats of tasks anywhere in the cluster, from any manager. */
   openStream(request: StreamRequest): Promise<StreamChannel>;

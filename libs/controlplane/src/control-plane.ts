@@ -44,7 +44,7 @@ import { makeBackup } from './recovery/make-backup.ts';
 import { nodeVolumes, type NodeVolumes } from './recovery/node-volumes.ts';
 import { serveChannels } from './serve-channels.ts';
 import type { StreamChannel, StreamRequest } from './stream-api.ts';
-import type { PackageShelf } from './upgrades/package-shelf.ts';
+import type { PackageStore } from './upgrades/package-store.ts';
 
 const REPLAY_TIMEOUT_MS = 10 * 60_000;
 
@@ -213,7 +213,7 @@ class Manager implements ControlPlane {
     this.#parts.handler = handler;
   }
 
-  get packages(): PackageShelf {
+  get packages(): PackageStore {
     return this.#parts.packages;
   }
 

@@ -52,8 +52,8 @@ import { Replica } from './replica.ts';
 import type { Channel } from './transport/channel.ts';
 import { dialChannel, type DialOptions } from './transport/dial-channel.ts';
 import { PackageCopier } from './upgrades/package-copier.ts';
-import { PackageShelf } from './upgrades/package-shelf.ts';
-import { UpgradeKeeper } from './upgrades/upgrade-keeper.ts';
+import { PackageStore } from './upgrades/package-store.ts';
+import { UpgradeController } from './upgrades/upgrade-controller.ts';
 import type { TransferController } from './volumes/transfer-controller.ts';
 import { volumeDuties } from './volumes/volume-duties.ts';
 
@@ -76,8 +76,8 @@ export class ManagerParts {
   readonly attachments: AttachmentService;
   readonly images: ImageService;
   readonly imageNames: ImageNames;
-  readonly packages: PackageShelf;
-  readonly upgrades: UpgradeKeeper;
+  readonly packages: PackageStore;
+  readonly upgrades: UpgradeController;
   readonly streams: LeaderStreams;
   readonly leaderLink: LeaderLink;
   readonly followers: FollowerServer;
@@ -126,14 +126,14 @@ export class ManagerParts {
       readCopy: options.readStackCopy ?? (() => ''),
     });
     this.imageNames = new ImageNames({ ...ports, book: this.dispatcher.images });
-    this.packages = new PackageShelf(join(options.raftDir, 'packages'));
+    this.packages = new PackageStore(join(options.raftDir, 'packages'));
     const upgradePorts = { ...ports, log: log.child({ component: 'upgrade' }), shelf: this.packages };
     const copier = new PackageCopier({
       ...upgradePorts,
       nodeId: this.nodeId,
       dial: (manager) => this.#dial(manager, { path: '/upgrade' }),
     });
-    this.upgrades = new UpgradeKeeper({
+    this.upgrades = new UpgradeController({
       ...upgradePorts,
       copyPackages: () => copier.look(),
       isBehind: (nodeId) => isBehind(this.raft.status(), nodeId),

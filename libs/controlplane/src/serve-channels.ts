@@ -8,7 +8,7 @@ import type { RaftHandle } from './driver/raft-handle.ts';
 import type { ImageService } from './images/image-service.ts';
 import type { LoginService } from './logins/login-service.ts';
 import { CLOSE_POLICY } from './transport/channel.ts';
-import type { UpgradeKeeper } from './upgrades/upgrade-keeper.ts';
+import type { UpgradeController } from './upgrades/upgrade-controller.ts';
 
 /** Leads each channel that is opened on the manager port to the part that serves it. */
 export function serveChannels(
@@ -20,7 +20,7 @@ export function serveChannels(
     readonly logins: LoginService;
     readonly attachments: AttachmentService;
     readonly images: ImageService;
-    readonly upgrades: UpgradeKeeper;
+    readonly upgrades: UpgradeController;
   },
 ): void {
   channels.on('/session', (channel) => {

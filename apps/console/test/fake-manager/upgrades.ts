@@ -1,4 +1,4 @@
-import { PackageShelf } from '@skep/controlplane/upgrades';
+import { PackageStore } from '@skep/controlplane/upgrades';
 import { every } from '@skep/kernel';
 import type { UpgradeOrder, UpgradeReport } from '@skep/model';
 import { advance, orderFor, replaceUpgrade, seeCluster, theUpgrade } from '@skep/orchestrator';
@@ -14,10 +14,10 @@ const LOOK_MS = 1_000;
 export class Upgrades {
   readonly broken = new Set<string>();
   readonly #world: World;
-  readonly #packages: PackageShelf;
+  readonly #packages: PackageStore;
   readonly #reports = new Map<string, UpgradeReport & { readonly atMs: number }>();
 
-  constructor(world: World, packages: PackageShelf) {
+  constructor(world: World, packages: PackageStore) {
     this.#world = world;
     this.#packages = packages;
     every(world, LOOK_MS, () => {

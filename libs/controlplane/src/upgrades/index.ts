@@ -1,1 +1,1 @@
-export { PackageShelf, type PackageState } from './package-shelf.ts';
+export { PackageStore, type PackageState } from './package-store.ts';

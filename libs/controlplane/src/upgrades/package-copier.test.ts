@@ -12,14 +12,14 @@ import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
 
 import type { Channel } from '../transport/channel.ts';
 import { PackageCopier } from './package-copier.ts';
-import { PackageShelf, sha256Of } from './package-shelf.ts';
+import { PackageStore, sha256Of } from './package-store.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'skep-copier-'));
 const PART_BYTES = 100;
 
 let wanted: UpgradePackage;
 let data: Uint8Array<ArrayBuffer>;
-let shelf: PackageShelf;
+let shelf: PackageStore;
 let step: 'fetching' | 'ready';
 /** What each manager does when it is asked. */
 let managers: Record<string, (offset: number) => UpgradeAnswer | 'gone'>;
@@ -89,7 +89,7 @@ beforeAll(async () => {
 });
 
 beforeEach(() => {
-  shelf = new PackageShelf(mkdtempSync(join(folder, 'shelf-')));
+  shelf = new PackageStore(mkdtempSync(join(folder, 'shelf-')));
   step = 'fetching';
   asked = [];
 });

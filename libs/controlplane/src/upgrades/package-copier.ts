@@ -6,14 +6,14 @@ import type { Logger } from 'pino';
 
 import type { ReadsState } from '../state-access.ts';
 import type { Channel } from '../transport/channel.ts';
-import type { PackageShelf } from './package-shelf.ts';
+import type { PackageStore } from './package-store.ts';
 
 const ANSWER_TIMEOUT_MS = 20_000;
 
 export interface PackageCopierPorts extends ReadsState {
   readonly log: Logger;
   readonly nodeId: string;
-  readonly shelf: Pick<PackageShelf, 'find' | 'write'>;
+  readonly shelf: Pick<PackageStore, 'find' | 'write'>;
   managers(): readonly ManagerAddress[];
   /** Opens `/upgrade` of another manager. */
   dial(manager: ManagerAddress): Promise<Channel>;

@@ -27,7 +27,7 @@ import { notLeader } from '../not-leader.ts';
 import { processTimers } from '../process-timers.ts';
 import type { ChangesState } from '../state-access.ts';
 import type { Channel } from '../transport/channel.ts';
-import type { PackageShelf } from './package-shelf.ts';
+import type { PackageStore } from './package-store.ts';
 
 const LOOK_MS = 1_000;
 /** A node that has said nothing for so long is called again: its agent may have been restarted. */
@@ -37,7 +37,7 @@ export interface UpgradePorts extends ChangesState {
   readonly clock: Clock;
   readonly log: Logger;
   readonly newId: () => string;
-  readonly shelf: PackageShelf;
+  readonly shelf: PackageStore;
   /** Gets what other managers have of the packages and this one has not. */
   copyPackages(): Promise<void>;
   isLeader(): boolean;
@@ -55,7 +55,7 @@ const isOpen = (upgrade: Upgrade | undefined): upgrade is Upgrade =>
   upgrade?.state === 'running' || upgrade?.state === 'paused';
 
 /** The leader's part in an upgrade of the cluster: hears the nodes, decides by the store, and tells each what to do. */
-export class UpgradeKeeper implements LeaderDuty {
+export class UpgradeController implements LeaderDuty {
   readonly #ports: UpgradePorts;
   readonly #timers: Timers;
   readonly #reports = new Map<string, Heard>();

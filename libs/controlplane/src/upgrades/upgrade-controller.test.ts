@@ -6,8 +6,8 @@ import { pino } from 'pino';
 import { beforeEach, expect, test } from 'vitest';
 
 import type { EventDraft } from '../control-plane-api.ts';
-import type { PackageShelf } from './package-shelf.ts';
-import { UpgradeKeeper } from './upgrade-keeper.ts';
+import type { PackageStore } from './package-store.ts';
+import { UpgradeController } from './upgrade-controller.ts';
 
 const DEB: UpgradePackage = {
   digest: 'a'.repeat(64),
@@ -32,15 +32,15 @@ const run = <T>(fn: (tx: WriteTx) => T): T => {
 };
 const newId = (): string => `id${String((ids += 1))}`;
 
-function aKeeper({ isLeader = true } = {}): UpgradeKeeper {
+function aKeeper({ isLeader = true } = {}): UpgradeController {
   const shelf = {
     find: () => (isShelfFull ? DEB : undefined),
     read: (_digest: string, offset: number) => Promise.resolve(Buffer.from('file').subarray(offset)),
     clear: () => {
       isShelfFull = false;
     },
-  } as unknown as PackageShelf;
-  return new UpgradeKeeper({
+  } as unknown as PackageStore;
+  return new UpgradeController({
     clock,
     log: pino({ level: 'silent' }),
     newId,

@@ -41,7 +41,7 @@ export interface PackageState {
 }
 
 /** Packages that this manager was given for an upgrade of the cluster, as files. */
-export class PackageShelf {
+export class PackageStore {
   readonly #folder: string;
 
   constructor(folder: string) {

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 
 import { inspectPackage } from './package-file.ts';
-import { PackageShelf, type PackageState } from './package-shelf.ts';
+import { PackageStore, type PackageState } from './package-store.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'skep-packages-'));
 
@@ -73,14 +73,14 @@ describe('a package tells what it is', () => {
 });
 
 describe('the shelf', () => {
-  let shelf: PackageShelf;
+  let shelf: PackageStore;
   const file = (): Buffer => readFileSync(join(folder, 'skep.deb'));
   const digestOf = (data: Buffer): string => createHash('sha256').update(data).digest('hex');
   const write = (data: Buffer, offset: number, end: number, digest = digestOf(data)): Promise<PackageState> =>
     shelf.write({ digest, sizeBytes: data.length, offset, data: data.subarray(offset, end) });
 
   beforeEach(() => {
-    shelf = new PackageShelf(mkdtempSync(join(folder, 'shelf-')));
+    shelf = new PackageStore(mkdtempSync(join(folder, 'shelf-')));
   });
 
   test('takes a file in parts, goes on where one was lost, and gives it out again', async () => {

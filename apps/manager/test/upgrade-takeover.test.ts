@@ -2,7 +2,7 @@ import type { Upgrade } from '@skep/model';
 import { pino } from 'pino';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 
-import { UpgradeLeadership } from '../src/http/upgrade/upgrade-leadership.ts';
+import { UpgradeLeadership } from '../src/http/upgrade/upgrade-takeover.ts';
 import { FakeCluster, type FakeManager } from './fake-cluster.ts';
 import { TestEdge } from './test-edge.ts';
 
