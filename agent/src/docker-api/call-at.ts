@@ -1,10 +1,10 @@
-/** The longest delay of `setTimeout`; it takes a longer one for none at all. */
+/** Longest delay that `setTimeout` supports. With a longer one it fires immediately. */
 const DELAY_MAX_MS = 2 ** 31 - 1;
 
 /**
- * Calls `run` once when the wall clock shows `atMs` (since the epoch, fractions too) or later, however far that is and
- * never before: timers count whole milliseconds and may fire a little early by the wall clock.
- * @returns the function that cancels it.
+ * Calls `run` once at wall-clock time `atMs` (Unix milliseconds, may be fractional or far ahead). It never fires early,
+ * although timers have millisecond resolution and drift against the wall clock.
+ * @returns a function that cancels the call.
  */
 export function callAt(atMs: number, run: () => void): () => void {
   let timer: NodeJS.Timeout;

@@ -6,20 +6,20 @@ import type { NetworkApi, NetworkDetails } from '../network/network-api.ts';
 import type { NodeControl } from '../supervise/node-control.ts';
 import type { SwarmApi } from './swarm-api.ts';
 
-/** What the product says of itself in `/version` and `/info`. */
+/** Version information reported by `/version` and `/info`. */
 export interface ProductVersions {
-  /** Version of this build, `0.3.0`. */
+  /** For example `0.3.0`. */
   readonly product: string;
   readonly gitCommit?: string;
   /** RFC 3339. */
   readonly buildTime?: string;
 }
 
-/** Everything the routes work with. */
+/** Dependencies of the route handlers. */
 export interface DockerApiContext {
   readonly engine: EngineApi;
   readonly networks: NetworkApi;
-  /** Asks the managers for a network that this host is not on; they tell of those that containers can join. */
+  /** Looks up an attachable cluster network that does not exist on this host yet. */
   readonly findClusterNetwork?: (reference: string) => Promise<NetworkDetails | undefined>;
   readonly swarm: SwarmApi;
   readonly node: NodeControl;
@@ -27,8 +27,8 @@ export interface DockerApiContext {
   /** Stores the records of `docker buildx history`. */
   readonly buildHistoryDirectory: string;
   readonly versions: ProductVersions;
-  /** Labels that the administrator gave this host's engine. */
+  /** Engine labels configured by the administrator. */
   readonly labels: Readonly<Record<string, string>>;
-  /** Those on the way to registries. */
+  /** Proxies used for registry traffic. */
   readonly proxies: ProxySettings;
 }

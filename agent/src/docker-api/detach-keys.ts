@@ -1,6 +1,6 @@
 import { SwarmError } from '@skep/kernel';
 
-/** Docker's default: control-P, control-Q. */
+/** Docker's default. */
 const DEFAULT_KEYS = 'ctrl-p,ctrl-q';
 
 /**
@@ -21,7 +21,7 @@ export function parseDetachKeys(text: string | undefined): Uint8Array {
   });
 }
 
-/** Looks for the detach sequence in what a person types, also when it comes in pieces. */
+/** Detects the detach sequence in terminal input, even if it is split across chunks. */
 export class DetachKeyFilter {
   readonly #keys: Uint8Array;
   #matched = 0;
@@ -30,7 +30,10 @@ export class DetachKeyFilter {
     this.#keys = keys;
   }
 
-  /** What goes on to the process, and whether the sequence is complete. Keys of a broken-off sequence go on too. */
+  /**
+   * Returns the bytes to forward and whether the sequence is complete. The keys of a failed partial match are
+   * forwarded.
+   */
   push(chunk: Uint8Array): { readonly pass: Uint8Array; readonly isDetached: boolean } {
     const pass: number[] = [];
     for (const byte of chunk) {

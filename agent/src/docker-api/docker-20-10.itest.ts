@@ -8,7 +8,7 @@ import { SwarmdFixture, type CliResult } from './testing/swarmd-fixture.ts';
 
 const program = findDebianClient('docker-20.10');
 
-/** Debian's docker CLI 20.10 speaks version 1.41 of the API: answers must have the shapes of that time. */
+/** Debian's docker CLI 20.10 uses API 1.41, so responses must have the format of that version. */
 describe.skipIf(program === undefined)('docker CLI 20.10', () => {
   let host: SwarmdFixture;
 

@@ -15,7 +15,7 @@ import { SwarmdFixture, hasDockerCli, type CliResult } from './testing/swarmd-fi
 const BUILD_TIMEOUT_MS = 120_000;
 const CLI = fileURLToPath(new URL('../../../apps/cli/dist/swarm.mjs', import.meta.url));
 
-/** `docker build` by the unmodified docker CLI, against the real builder. Needs root and git. */
+/** Runs `docker build` with the unmodified docker CLI against the real builder. Needs root and git. */
 describe.skipIf(!hasDockerCli())('docker build', () => {
   let host: SwarmdFixture;
   let context: string;
@@ -131,7 +131,7 @@ describe.skipIf(!hasDockerCli())('docker build', () => {
     await files({ Dockerfile: 'FROM app:1\nRUN test -e /triggered' });
     await rm(join(context, '.dockerignore'));
     await built('-t', 'child');
-    // Upkeep follows each build, after its answer.
+    // Cleanup runs after the build's response.
     await expect.poll(leftBehind, { timeout: 20_000 }).toEqual([]);
   });
 
@@ -195,7 +195,7 @@ describe.skipIf(!hasDockerCli())('docker build', () => {
     expect(await shown('--build-arg', 'V=2')).toBe('V=2 2 /w2 2');
     await files({ Dockerfile: lines.join('\n').replace('V=1', 'V=3') });
     expect(await shown()).toBe('V=3 3 /w3 3');
-    // Where nothing follows, too.
+    // The same holds for the last instruction.
     await files({ Dockerfile: 'FROM scratch\nARG V=1\nCOPY Dockerfile /\nENV V=$V\n' });
     const last = async (...args: string[]): Promise<string> => {
       await built('-t', 'valued', ...args);
@@ -229,7 +229,7 @@ describe.skipIf(!hasDockerCli())('docker build', () => {
   });
 
   describe('--cache-from', () => {
-    /** Each RUN that is really run leaves another text. */
+    /** Prints a different value each time the RUN step is executed. */
     const uuid = 'cat /proc/sys/kernel/random/uuid';
     const DOCKERFILE = [
       'FROM busybox',
@@ -315,7 +315,7 @@ describe.skipIf(!hasDockerCli())('docker build', () => {
     expect((await build('--target', 'nosuch')).stderr).toContain('target stage "nosuch" could not be found');
     expect((await build('-f', 'Nosuch')).stderr).toMatch(/Nosuch/);
     expect((await build('-t', 'UPPER')).stderr).toMatch(/repository name must be lowercase|invalid/);
-    // Upkeep follows each build, after its answer.
+    // Cleanup runs after the build's response.
     await expect.poll(leftBehind, { timeout: 20_000 }).toEqual([]);
   });
 

@@ -10,7 +10,7 @@ import { SwarmdFixture, hasDockerCli, type CliResult } from './testing/swarmd-fi
 
 const BUILD_TIMEOUT_MS = 120_000;
 
-/** Both ends of what people have: plugins of Debian 13, and of today. */
+/** The oldest and newest plugin versions in common use: those of Debian 13 and the current ones. */
 const VERSIONS = hasDockerCli()
   ? ([
       ['Debian 13’s', findDebianClient('buildx'), findDebianClient('compose')],
@@ -47,7 +47,7 @@ describe.each(VERSIONS)('%s plugins', (version, buildx, compose) => {
     return host.docker(args, { directory: context, timeoutMs: BUILD_TIMEOUT_MS, env: { TOKEN: 's3cr3t' } });
   }
 
-  /** What a command says on both outputs, when it succeeds. */
+  /** Runs a command that must succeed, and returns its stdout and stderr. */
   async function said(...args: readonly string[]): Promise<string> {
     const result = await docker(...args);
     expect(result, `docker ${args.join(' ')}: ${result.stderr}`).toMatchObject({ code: 0 });
@@ -93,7 +93,7 @@ describe.each(VERSIONS)('%s plugins', (version, buildx, compose) => {
       'a document',
       'content',
     ]);
-    // Again: everything is there, and it is the same image.
+    // A second build is fully cached and produces the same image.
     expect(await said('build', '--iidfile', 'iid', ...flags, '.')).toContain('CACHED');
     expect(await readFile(join(context, 'iid'), 'utf8')).toBe(id);
   });

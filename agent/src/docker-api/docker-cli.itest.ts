@@ -151,7 +151,7 @@ describe.skipIf(!hasDockerCli())('docker CLI', () => {
     });
 
     test('exec on a terminal', () => {
-      // The end of the test's own input reaches the terminal while the command ends: nothing may get lost.
+      // The EOF of the test's input races with the command's exit. No output may be lost.
       for (let i = 0; i < 5; i += 1) {
         expect(onTerminal(host, 'docker exec -it box sh -c "test -t 0 && echo tty"')).toContain('tty');
       }
@@ -257,7 +257,7 @@ describe.skipIf(!hasDockerCli())('docker CLI', () => {
     await host.ok('run -d --name user -v', `${host.socketPath}:/d.sock`, 'busybox', 'sleep', '1000');
     const { ino } = statSync(host.socketPath);
     await host.killDaemon();
-    // Asked while nobody is there: the answer comes with the next swarmd.
+    // Sent while swarmd is down. The next swarmd responds.
     const early = host.ok('exec', 'user', 'stat', '-c', '%i', '/d.sock');
     await host.startDaemon();
     expect(await early).toBe(String(ino));
@@ -266,7 +266,7 @@ describe.skipIf(!hasDockerCli())('docker CLI', () => {
   });
 
   test("Docker's usual socket is the engine's where no Docker has one", async () => {
-    // Only the host of this swarmd has this /run.
+    // This /run exists only in the mount namespace of this swarmd.
     host.onHost('mount -t tmpfs none /run');
     const usual = '/var/run/docker.sock';
     const inode = ['busybox', 'stat', '-c', '%i', usual];
@@ -346,7 +346,7 @@ describe.skipIf(!hasDockerCli())('docker CLI', () => {
   test('whoever leaves by the detach keys is told of, and the process goes on', async () => {
     const since = String(Date.now() / 1000);
     await host.ok('run', '-dit', '--name', 'left', 'busybox', 'cat');
-    // The client's own exit code for this is 1.
+    // The docker CLI exits with 1 after a detach.
     onTerminal(host, 'docker attach --detach-keys=a,b left || true', 'ab');
     onTerminal(host, 'docker exec -it --detach-keys=a,b left cat || true', 'ab');
     const filters = [

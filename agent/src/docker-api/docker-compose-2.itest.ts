@@ -39,7 +39,7 @@ CMD mkdir -p /www && cp /state/migrated /www/ && echo $NAME > /www/name && exec 
 const plugin = hasDockerCli() ? findDebianClient('compose-of-today') : undefined;
 const builder = hasDockerCli() ? findDebianClient('buildx-of-today') : undefined;
 
-/** `docker compose`, the plugin of today, with a project whose services wait for each other. */
+/** Runs the current `docker compose` plugin with a project whose services depend on each other. */
 describe.skipIf(plugin === undefined)('Compose 2', () => {
   let host: SwarmdFixture;
   let project: string;

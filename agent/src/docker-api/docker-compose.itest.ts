@@ -29,7 +29,7 @@ volumes: { pages: {} }
 
 const hasCompose = spawnSync('docker-compose', ['version']).status === 0;
 
-/** Docker's Compose of the time before it was a plugin, on docker-py: many still have it, and it asks in ways of its own. */
+/** Compose v1, built on docker-py. It is still widely installed, and its requests differ from those of the plugin. */
 describe.skipIf(!hasCompose)('docker-compose 1.29', () => {
   let host: SwarmdFixture;
   let project: string;

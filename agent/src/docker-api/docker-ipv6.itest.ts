@@ -7,16 +7,16 @@ import { SwarmdFixture, hasDockerCli } from './testing/swarmd-fixture.ts';
 const OUTSIDE = '2001:db8:99::254';
 const HOST = '2001:db8:99::1';
 
-/** Who says a word listens anew for each connection, and is not there for a moment in between. */
+/** The test server listens again after each connection, so it is briefly unreachable in between. */
 const PATIENT = { timeout: 10_000 };
 
-/** IPv6 on bridge networks, by the unmodified docker CLI on the real kernel. Needs root and a kernel with IPv6. */
+/** Tests IPv6 on bridge networks with the unmodified docker CLI. Needs root and a kernel with IPv6. */
 describe.skipIf(!hasDockerCli() || !existsSync('/proc/net/if_inet6'))('IPv6 on bridge networks', () => {
   let host: SwarmdFixture;
 
   beforeAll(async () => {
     host = await SwarmdFixture.start();
-    // A neighbour of the host, beyond its uplink.
+    // Simulates an external host at the other end of the uplink.
     host.onHost(
       [
         'ip netns add outside',
@@ -113,7 +113,7 @@ describe.skipIf(!hasDockerCli() || !existsSync('/proc/net/if_inet6'))('IPv6 on b
     expect(await inside('box', ping('fd00:71::2'))).toBe('reached');
     expect(await inside('box', ping('fd00:71::1'))).toBe('reached');
     expect(await inside('box', ping(OUTSIDE))).toBe('reached');
-    // Its first packet: nothing waits for duplicate address detection.
+    // The first packet succeeds, because nothing waits for duplicate address detection.
     expect(await host.ok('run', '--rm', '--network', 'six', 'busybox', 'sh', '-c', ping(OUTSIDE))).toBe(
       'reached',
     );
@@ -199,7 +199,7 @@ describe.skipIf(!hasDockerCli() || !existsSync('/proc/net/if_inet6'))('IPv6 on b
     expect(await inside('vault', ping('fd00:71::2'))).toBe('lost');
     expect(await inside('vault', 'ip -6 route | grep -c default; true')).toBe('0');
     expect(await host.ok('port', 'vault')).toBe('');
-    // An internal network does not reach what the host listens on either.
+    // An internal network cannot reach the host's listening ports either.
     expect(await inside('vault', `${answer('fd00:78::1', 8080)}; true`)).not.toContain('web');
     await expect
       .poll(
@@ -207,7 +207,7 @@ describe.skipIf(!hasDockerCli() || !existsSync('/proc/net/if_inet6'))('IPv6 on b
         PATIENT,
       )
       .toBe('vault');
-    // Nor is a container reached from outside by its own address.
+    // An external host cannot reach a container by its address.
     outside(`ip -6 route add fd00:71::/64 via ${HOST}`);
     expect(outside(answer('fd00:71::2', 80))).not.toContain('web');
     await host.ok('rm', '-f', 'apart', 'vault');
@@ -227,7 +227,7 @@ describe.skipIf(!hasDockerCli() || !existsSync('/proc/net/if_inet6'))('IPv6 on b
           .poll(() => [address, host.onHost(answer(address, 8080))], PATIENT)
           .toEqual([address, 'web']);
       }
-      // From containers, also the one that serves.
+      // Containers reach the port too, including the server itself (hairpin NAT).
       await expect.poll(() => inside('box', answer(HOST, 8080)), PATIENT).toBe('web');
       await expect.poll(() => inside('box', answer('fd00:71::1', 8080)), PATIENT).toBe('web');
       await expect.poll(() => inside('web', answer(HOST, 8080)), PATIENT).toBe('web');

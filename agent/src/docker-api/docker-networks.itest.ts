@@ -2,16 +2,16 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 
 import { SwarmdFixture, hasDockerCli } from './testing/swarmd-fixture.ts';
 
-/** Who says a word listens anew for each connection, and is not there for a moment in between. */
+/** The test server listens again after each connection, so it is briefly unreachable in between. */
 const PATIENT = { timeout: 10_000 };
 
-/** Local networks as the unmodified docker CLI sees them, on the real kernel. Needs root. */
+/** Tests local networks with the unmodified docker CLI on the real kernel. Needs root. */
 describe.skipIf(!hasDockerCli())('docker networks', () => {
   let host: SwarmdFixture;
 
   beforeAll(async () => {
     host = await SwarmdFixture.start();
-    // A neighbour of the host, beyond its uplink.
+    // Simulates an external host at the other end of the uplink.
     host.onHost(
       [
         'ip netns add outside',
@@ -19,7 +19,7 @@ describe.skipIf(!hasDockerCli())('docker networks', () => {
         'ip netns exec outside ip link set lo up',
         'ip netns exec outside ip addr add 10.99.0.254/24 dev up1',
         'ip netns exec outside ip link set up1 up',
-        // Nobody answers names there, and says so at once.
+        // No DNS server listens there, so queries fail immediately.
         `echo nameserver 10.99.0.254 > ${host.root}/resolv.conf`,
         `mount --bind ${host.root}/resolv.conf /etc/resolv.conf`,
       ].join('; '),
@@ -41,7 +41,7 @@ describe.skipIf(!hasDockerCli())('docker networks', () => {
     `timeout 3 busybox nc -w 2 ${address} ${String(port)} </dev/null 2>&1`;
   const addressOf = (container: string, network: string): Promise<string> =>
     host.ok('inspect', '-f', `{{(index .NetworkSettings.Networks "${network}").IPAddress}}`, container);
-  /** Lets a container echo datagrams. */
+  /** Starts a UDP echo server in a container's network namespace. */
   const echoDatagrams = async (container: string, port: number): Promise<() => Promise<void>> => {
     const pid = await host.ok('inspect', '-f', '{{.State.Pid}}', container);
     const script =
@@ -49,7 +49,7 @@ describe.skipIf(!hasDockerCli())('docker networks', () => {
       "s.on('message', (m, from) => s.send('echo ' + m, from.port, from.address))";
     return host.inNamespaces('nsenter', ['-t', pid, '-n', process.execPath, '-e', script, String(port)]).stop;
   };
-  /** What comes back for a datagram to an address of the host, from outside. */
+  /** Sends a datagram from the external host and returns the reply. */
   const askDatagram = (address: string, port: number): string =>
     host.onHost(
       `ip netns exec outside ${process.execPath} -e '` +
@@ -58,7 +58,7 @@ describe.skipIf(!hasDockerCli())('docker networks', () => {
         's.on("message", (m) => { console.log(String(m)); process.exit(); });' +
         `s.send("ask", +port, host); setTimeout(() => process.exit(), 1000)' ${address} ${String(port)}`,
     );
-  /** A container that says a word to each who connects. */
+  /** Returns the image and command of a container that sends `word` to every client. */
   const speaker = (word: string): string[] => [
     'busybox',
     'sh',
@@ -410,7 +410,7 @@ describe.skipIf(!hasDockerCli())('docker networks', () => {
     expect(await inside('in-one', ping('10.99.0.254'))).toBe('reached');
     expect(await inside('in-one', ping('10.52.0.2'))).toBe('lost');
     expect(await inside('in-one', `${answer('10.52.0.2', 80)}; true`)).not.toContain('two');
-    // An internal network: no way out, none in, no published ports; its own members reach each other.
+    // An internal network has no outbound or inbound traffic and no published ports. Its containers reach each other.
     expect(await inside('in-vault', `${ping('10.99.0.254')}; ip route`)).toMatch(
       /^lost\n10\.53\.0\.0\/24 [^\n]*$/,
     );
@@ -423,7 +423,7 @@ describe.skipIf(!hasDockerCli())('docker networks', () => {
         PATIENT,
       )
       .toBe('vault');
-    // Nor is a container reached from outside by its own address.
+    // An external host cannot reach a container by its address.
     host.onHost('ip netns exec outside ip route add 10.51.0.0/16 via 10.99.0.1');
     expect(outside(answer('10.51.0.2', 80))).not.toContain('one');
     await host.ok('rm', '-f', 'in-one', 'in-two', 'in-vault');
@@ -468,7 +468,7 @@ describe.skipIf(!hasDockerCli())('docker networks', () => {
         await expect.poll(() => outside(answer('10.99.0.1', port)), PATIENT).toBe(String(port));
       }
       expect((await host.ok('port', 'range')).split('\n')).toHaveLength(6);
-      // One of several: those that are taken are passed over.
+      // Ports of the range that are in use are skipped.
       await host.ok('run', '-d', '--name', 'pick', '-p', '8004-8010:80', ...speaker('picked'));
       expect(await host.ok('port', 'pick', '80')).toBe('0.0.0.0:8006');
       await expect.poll(() => outside(answer('10.99.0.1', 8006)), PATIENT).toBe('picked');
@@ -503,7 +503,7 @@ describe.skipIf(!hasDockerCli())('docker networks', () => {
       ]);
       await host.ok('rm', 'clash');
       await host.ok('rm', '-f', 'free');
-      // Given back with the container.
+      // Removing the container releases the port.
       await host.ok('run', '--rm', '-p', `${String(port)}:80`, 'busybox', 'true');
     });
   });

@@ -4,7 +4,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 
 import { SwarmdFixture, hasDockerCli } from './testing/swarmd-fixture.ts';
 
-/** Debian's own, which has its python3-docker. */
+/** The system Python, which has Debian's python3-docker. */
 const PYTHON = '/usr/bin/python3';
 const hasDockerPy = hasDockerCli() && spawnSync(PYTHON, ['-c', 'import docker']).status === 0;
 
@@ -27,7 +27,7 @@ def refusal(call):
         return [type(error).__name__, error.status_code, error.explanation]
 `;
 
-/** docker-py, which Ansible, docker-compose 1 and countless scripts speak through. */
+/** docker-py is the client behind Ansible, docker-compose 1 and many scripts. */
 describe.skipIf(!hasDockerPy)('docker-py', () => {
   let host: SwarmdFixture;
 
@@ -39,7 +39,7 @@ describe.skipIf(!hasDockerPy)('docker-py', () => {
     await host.stop();
   });
 
-  /** Runs a script and answers what it gave to `json.dumps` by assigning it to `answer`. */
+  /** Runs a script and returns the value that it assigns to its variable `answer`. */
   async function python(script: string): Promise<unknown> {
     const result = await host.client(PYTHON, ['-'], {
       input: `${PRELUDE}${script}\nprint(json.dumps(answer))\n`,

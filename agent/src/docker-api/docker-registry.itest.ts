@@ -9,12 +9,12 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 
 import { SwarmdFixture, hasDockerCli } from './testing/swarmd-fixture.ts';
 
-/** Of the uplink of swarmd's namespace: not loopback, so TLS counts. */
+/** Address of the uplink in swarmd's namespace. It is not a loopback address, so TLS is verified. */
 const ADDRESS = '10.99.0.1';
 const GUARDED = `${ADDRESS}:5443`;
 const ABSENT = `${ADDRESS}:5999`;
 
-/** Makes an authority and, signed by it, a certificate for the registry. */
+/** Creates a CA and a registry certificate signed by it. */
 function makeCertificates(root: string): { authority: string; certificate: string; key: string } {
   const [authority, authorityKey, certificate, key] = ['ca.crt', 'ca.key', 'server.crt', 'server.key'].map(
     (name) => join(root, name),
@@ -30,7 +30,7 @@ function makeCertificates(root: string): { authority: string; certificate: strin
   return { authority, certificate, key };
 }
 
-/** Registries as an administrator sets them up: authorities in a directory, mirrors by flags. Needs root. */
+/** Tests registry configuration: CA certificates in `certs.d`, and mirrors set by flags. Needs root. */
 describe.skipIf(!hasDockerCli())('registries of the docker CLI', () => {
   let host: SwarmdFixture;
   let registry: ReturnType<SwarmdFixture['inNamespaces']>;

@@ -7,7 +7,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { reservationShown } from '../engine/testing/soft-limit.ts';
 import { SwarmdFixture, hasDockerCli } from './testing/swarmd-fixture.ts';
 
-/** Prints a limit from where version 1 or version 2 of cgroups has it. */
+/** Returns a command that prints a limit from the cgroup v1 or v2 file. */
 const limit = (version1: string, version2: string): string =>
   `cat /sys/fs/cgroup/${version1} 2>/dev/null || cat /sys/fs/cgroup/${version2}`;
 
@@ -16,7 +16,7 @@ const NO_DIRECTORIES = {
   syscalls: [{ names: ['mkdir', 'mkdirat'], action: 'SCMP_ACT_ERRNO' }],
 };
 
-/** What flags of `docker run` change inside of a container, by the unmodified CLI. Needs root. */
+/** Tests the effect of `docker run` flags inside a container, with the unmodified CLI. Needs root. */
 describe.skipIf(!hasDockerCli())('flags of docker run', () => {
   let host: SwarmdFixture;
 

@@ -10,16 +10,16 @@ import { SwarmdFixture, hasDockerCli } from './testing/swarmd-fixture.ts';
 const MIB = 1024 * 1024;
 const GIB = 1024 * MIB;
 const BLOCK = randomBytes(MIB);
-/** Pipes and sockets between a client and the program it speaks to, with room to spare. */
+/** Generous bound on the pipe and socket buffers between a client and the container process. */
 const IN_FLIGHT_BYTES_MAX = 48 * MIB;
-/** How much more memory swarmd may take at its highest while a stream passes. */
+/** Allowed growth of swarmd's peak RSS during a stream. */
 const MEMORY_BYTES_MAX = 48 * MIB;
 /** Well above both limits, so that a daemon that buffers the stream fails. */
 const STREAM_BYTES = testSize({ gate: 160 * MIB, soak: GIB });
 
 /**
- * Goal: a stream of any length passes whole, a slow end makes the other one wait, and the daemon between them keeps
- * none of it. Method: a long stream each way through the docker CLI, with the ends slowed down. Needs root.
+ * Checks that a stream of any length arrives intact, that a slow reader applies backpressure, and that the daemon does
+ * not buffer it. Sends a long stream in each direction through the docker CLI to a stalled reader. Needs root.
  */
 describe.skipIf(!hasDockerCli())('long streams of the docker CLI', () => {
   let host: SwarmdFixture;
@@ -46,16 +46,16 @@ describe.skipIf(!hasDockerCli())('long streams of the docker CLI', () => {
     return Number(new RegExp(`^${field}:\\s+(\\d+) kB`, 'm').exec(status)?.[1]) * 1024;
   }
 
-  /** By how much the memory of swarmd grew at most while work was done. */
+  /** Returns the peak growth of swarmd's RSS while `work` runs. */
   async function growth(work: () => Promise<void>): Promise<number> {
-    // 5: forget the highest mark (proc(5), clear_refs).
+    // Writing 5 resets the peak RSS (proc(5), clear_refs).
     writeFileSync(`/proc/${String(host.pid)}/clear_refs`, '5');
     const before = memory('VmRSS');
     await work();
     return memory('VmHWM') - before;
   }
 
-  /** Writes blocks as they are taken until there are `bytes` of them; `written` tells how far it is. */
+  /** Writes `bytes` bytes to the child's stdin, respecting backpressure. `written` returns the progress. */
   function feed(child: ChildProcess, bytes: number): { readonly written: () => number; readonly hash: Hash } {
     const hash = createHash('md5');
     let offered = 0;
@@ -118,7 +118,7 @@ describe.skipIf(!hasDockerCli())('long streams of the docker CLI', () => {
       const closed = ended(child);
       let received = 0;
       const grown = await growth(async () => {
-        // Not read: the client's pipe fills up, and everything behind it.
+        // Nothing reads, so the client's pipe and every buffer behind it fill up.
         await until(() => (child.stdout?.readableLength ?? 0) > 0, 30_000);
         child.stdout?.pause();
         await untilStill(() => child.stdout?.readableLength ?? 0);
@@ -153,7 +153,7 @@ describe.skipIf(!hasDockerCli())('long streams of the docker CLI', () => {
   }, 120_000);
 });
 
-/** Waits until a number stays the same for a second. */
+/** Waits until a value has not changed for one second. */
 async function untilStill(count: () => number): Promise<void> {
   let last = -1;
   let since = Date.now();

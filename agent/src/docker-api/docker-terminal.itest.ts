@@ -15,7 +15,7 @@ const CTRL_Q = '\x11';
 const CTRL_X = '\x18';
 const SHELL = ['busybox', 'sh'];
 
-/** What a person does at the docker CLI: windows, keys, signals. Needs root. */
+/** Tests interactive use of the docker CLI: window size, keys and signals. Needs root. */
 describe.skipIf(!hasDockerCli())('the docker CLI on a terminal', () => {
   let host: SwarmdFixture;
   const terminals: Terminal[] = [];
@@ -39,7 +39,7 @@ describe.skipIf(!hasDockerCli())('the docker CLI on a terminal', () => {
     return terminal;
   }
 
-  /** Types a command until its answer is there: the size of a terminal is told to the daemon a moment after its start. */
+  /** Repeats a command until it prints `expected`. The client sends the terminal size shortly after the start. */
   async function answers(
     terminal: Terminal,
     command: string,
@@ -56,7 +56,10 @@ describe.skipIf(!hasDockerCli())('the docker CLI on a terminal', () => {
     });
   }
 
-  /** Another size at each call, every second time `size`: a client may miss what changes before it begins to listen. */
+  /**
+   * Returns a function that alternates between `size` and a larger one. A client misses resizes until it listens for
+   * them.
+   */
   function resizer(terminal: Terminal, size: TerminalSize): () => void {
     let calls = 0;
     return () => {
@@ -127,7 +130,7 @@ describe.skipIf(!hasDockerCli())('the docker CLI on a terminal', () => {
     );
     await until(async () => isRunning('own-keys').catch(() => false));
     terminal.type(`a${CTRL_P}${CTRL_Q}${CTRL_X}e\n`);
-    // The terminal itself takes control-Q, which means "go on".
+    // The terminal consumes Ctrl-Q (XON).
     await until(() => /a\^P\^Xe/.test(terminal.text.replace(/.*\n/, '')));
     expect(await isRunning('own-keys')).toBe(true);
     terminal.type(`${CTRL_X}d`);
@@ -180,7 +183,7 @@ describe.skipIf(!hasDockerCli())('the docker CLI on a terminal', () => {
     readonly closed: Promise<number | null>;
   }
 
-  /** Starts a container that tells of signals, by a client without a terminal. */
+  /** Runs a container that prints the signals it receives, through a client without a TTY. */
   async function startClient(...flags: readonly string[]): Promise<Client> {
     const args = ['run', '--name', 'signalled', ...flags, 'busybox', 'sh', '-c', TRAP];
     const child = spawn('docker', args, { env: host.environment, stdio: ['ignore', 'pipe', 'inherit'] });
@@ -207,7 +210,7 @@ describe.skipIf(!hasDockerCli())('the docker CLI on a terminal', () => {
   test('without --sig-proxy the program hears nothing of them', async () => {
     const client = await startClient('--sig-proxy=false');
     client.kill('SIGTERM');
-    // Had it gone through, it would have come before this one. (Whether the client ends depends on its version.)
+    // A forwarded SIGTERM would arrive before this signal. Whether the client exits depends on its version.
     await host.ok('kill', '--signal', 'USR1', 'signalled');
     expect(await host.ok('wait', 'signalled')).toBe('9');
     expect(await host.ok('logs', 'signalled')).toBe('ready\ngot USR1');

@@ -5,7 +5,10 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 
 import { SwarmdFixture, hasDockerCli } from './testing/swarmd-fixture.ts';
 
-/** The unmodified docker CLI against a swarmd with `--userns-remap default`, on a host without such a user. Needs root. */
+/**
+ * The unmodified docker CLI against a swarmd with `--userns-remap default`, on a host without the dockremap user. Needs
+ * root.
+ */
 describe.skipIf(!hasDockerCli())('docker CLI with remapped users', () => {
   let host: SwarmdFixture;
   let rootUid: number;

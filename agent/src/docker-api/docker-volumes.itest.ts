@@ -5,7 +5,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 
 import { SwarmdFixture, hasDockerCli } from './testing/swarmd-fixture.ts';
 
-/** Volumes as the unmodified docker CLI sees them, on the real engine. Needs root. */
+/** Tests volumes with the unmodified docker CLI on the real engine. Needs root. */
 describe.skipIf(!hasDockerCli())('docker volumes', () => {
   let host: SwarmdFixture;
 
@@ -157,7 +157,7 @@ describe.skipIf(!hasDockerCli())('docker volumes', () => {
 
     test('is told of by events, at each place and each run of a container', async () => {
       const since = String(Date.now() / 1000);
-      // The CLI sends what -v says in any order, and --mount as it was typed.
+      // The CLI sends -v flags in any order, and --mount flags in the given order.
       const mounts = ['type=volume,src=told,dst=/a', 'type=volume,src=told,dst=/b,readonly'].flatMap(
         (mount) => ['--mount', mount],
       );
@@ -195,7 +195,7 @@ describe.skipIf(!hasDockerCli())('docker volumes', () => {
       const name = await host.ok('inspect', '-f', '{{(index .Mounts 0).Name}}', 'holder');
       expect(await host.ok('volume', 'ls', '-q', '--filter', 'dangling=false')).toBe(name);
       await host.ok('rm', '-f', 'holder');
-      // Without -v it stays, and is what prune is for.
+      // Without -v the volume remains until a prune.
       expect(await host.ok('volume', 'ls', '-q')).toBe(name);
       expect(await host.ok('volume', 'prune', '-f')).toContain(`Deleted Volumes:\n${name}`);
       await host.ok('run', '--rm', 'seeded', 'true');
@@ -250,7 +250,7 @@ describe.skipIf(!hasDockerCli())('docker volumes', () => {
       );
       await host.ok('run', '-d', '--name', 'reader', '-v', 'bound-ro:/b', 'busybox', 'sleep', '1000');
       expect(mountsOf('bound-ro').split('\n')).toEqual([expect.stringMatching(/ ro,.*noexec/)]);
-      // The second container finds it mounted already, though it is the same file system.
+      // The second container detects the existing mount, although it is on the same file system.
       await host.ok('run', '-d', '--name', 'second', '-v', 'bound-ro:/b', 'busybox', 'sleep', '1000');
       expect(mountsOf('bound-ro').split('\n')).toHaveLength(1);
       await host.ok('rm', '-f', 'reader');
@@ -258,7 +258,7 @@ describe.skipIf(!hasDockerCli())('docker volumes', () => {
       await host.ok('rm', '-f', 'second');
       expect(mountsOf('bound-ro')).toBe('');
       await host.ok('volume', 'rm', 'bound', 'bound-ro');
-      // What a volume shows is not its own to delete.
+      // Removing a bind volume does not delete the host's files.
       expect(existsSync(join(directory, 'file'))).toBe(true);
     });
 
@@ -407,7 +407,7 @@ describe.skipIf(!hasDockerCli())('docker volumes', () => {
     expect(await host.ok('exec', 'survivor', 'cat', '/ram/x')).toBe('kept');
     expect([mountsOf('ram').split('\n').length, mountsOf('bind').split('\n').length]).toEqual([1, 1]);
     expect(await host.refused('volume', 'rm', 'ram')).toContain('volume is in use');
-    // A newcomer shares what is mounted.
+    // A new container shares the existing mount.
     expect(await shell('cat /ram/x', '-v', 'ram:/ram')).toBe('kept');
     expect(mountsOf('ram').split('\n')).toHaveLength(1);
     await host.ok('rm', '-f', 'survivor');
@@ -441,7 +441,7 @@ describe.skipIf(!hasDockerCli())('docker volumes', () => {
     ['-v', '/dev:/d', '/d rw\n/d/pts rw'],
     ['-v', '/etc/hostname:/d:ro', '/d ro'],
   ])('%s %s reaches what is mounted below as it says', async (flag, mount, expected) => {
-    // Of several mounts on each other, as tests in a container have them, one line is enough.
+    // Mounts can be stacked when the tests run in a container, so duplicate lines are dropped.
     const script = `awk '$5 == "/d" || $5 == "/d/pts" { print $5, substr($6, 1, 2) }' /proc/self/mountinfo | sort -u`;
     expect(await host.ok('run', '--rm', flag, mount, 'busybox', 'sh', '-c', script)).toBe(expected);
   });

@@ -8,7 +8,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 
 import { SwarmdFixture, hasDockerCli } from './testing/swarmd-fixture.ts';
 
-/** dockerode, which most tools written for Node speak through. */
+/** dockerode is the client behind most Node.js tools. */
 describe.skipIf(!hasDockerCli())('dockerode', () => {
   let host: SwarmdFixture;
   let docker: Docker;
@@ -22,7 +22,7 @@ describe.skipIf(!hasDockerCli())('dockerode', () => {
     await host.stop();
   });
 
-  /** Parts a stream of frames into the output and the errors; resolves when it has ended. */
+  /** Demultiplexes a stream into stdout and stderr. Resolves when the stream ends. */
   async function parted(stream: NodeJS.ReadableStream): Promise<readonly [string, string]> {
     const [out, err] = [new PassThrough(), new PassThrough()];
     docker.modem.demuxStream(stream, out, err);

@@ -8,7 +8,7 @@ import { listPieces } from './list-pieces.ts';
 import { asksForUpgrade } from './takeover-request.ts';
 import { readBodyOfUpgrade } from './upgrade-body.ts';
 
-/** Largest JSON body that is read; a config of 1000 KiB in base 64 needs 1.4 MB. */
+/** Size limit of a JSON body. A config of 1000 KiB takes 1.4 MB in base64. */
 export const JSON_BODY_BYTES_MAX = 4 * 1024 * 1024;
 
 export const RAW_STREAM = 'application/vnd.docker.raw-stream';
@@ -20,18 +20,18 @@ export interface ExchangeInit {
   readonly path: string;
   readonly params: Readonly<Record<string, string>>;
   readonly query: URLSearchParams;
-  /** Present when the connection may be taken over: the socket, and what arrived after the headers. */
+  /** Set if the connection can be hijacked: the socket, and the bytes received after the headers. */
   readonly upgrade?: { readonly socket: Duplex; readonly head: Buffer };
 }
 
-/** One request and its answer, as route handlers see it. */
+/** An HTTP request and its response, as passed to route handlers. */
 export class Exchange {
   readonly request: IncomingMessage;
   readonly version: ApiVersion;
   readonly path: string;
   readonly params: Readonly<Record<string, string>>;
   readonly query: URLSearchParams;
-  /** Fires when the client has gone, or the answer is complete. */
+  /** Aborts when the client disconnects or the response is complete. */
   readonly signal: AbortSignal;
   /** Receives the JSON body before the route does, and throws to reject it. */
   checkJson: ((json: unknown) => void) | undefined;
@@ -55,7 +55,9 @@ export class Exchange {
     });
   }
 
-  /** Fires when the client's connection, which may carry other requests after this one, ends, and after `ms` at the latest. */
+  /**
+   * Returns a signal that aborts when the connection closes, or after `ms`. The connection can outlive this request.
+   */
   connectionEnds(ms: number): AbortSignal {
     const controller = new AbortController();
     const end = (): void => {
@@ -69,24 +71,24 @@ export class Exchange {
     return controller.signal;
   }
 
-  /** A path parameter; the router guarantees that it is there. */
+  /** Returns a path parameter. The router guarantees that it exists. */
   param(name: string): string {
     return this.params[name] ?? '';
   }
 
-  /** A query parameter; undefined when absent or empty. */
+  /** Returns a query parameter, or undefined if it is absent or empty. */
   text(name: string): string | undefined {
     const value = this.query.get(name);
     return value === null || value === '' ? undefined : value;
   }
 
-  /** A query parameter by Docker's rule: absent, empty, 0, no, false and none are false, all else is true. */
+  /** Parses a boolean query parameter as Docker does: absent, empty, 0, no, false and none are false. */
   flag(name: string, fallback = false): boolean {
     const value = this.query.get(name);
     return value === null ? fallback : !['', '0', 'no', 'false', 'none'].includes(value.trim().toLowerCase());
   }
 
-  /** A whole number in the query. @throws SwarmError `invalid_argument` when it is something else. */
+  /** Parses an integer query parameter. @throws SwarmError `invalid_argument` for any other value. */
   integer(name: string): number | undefined {
     const value = this.text(name);
     if (value === undefined) {
@@ -107,19 +109,19 @@ export class Exchange {
     return this.#upgrade !== undefined;
   }
 
-  /** Whether the status line has been sent: errors can then only be told inside the stream. */
+  /** Whether the status line has been sent. After that, errors can only be reported in the stream. */
   get isStarted(): boolean {
     return this.#isHijacked || this.#response.headersSent;
   }
 
-  /** The body as it comes (archives). */
+  /** The raw request body, such as an archive. */
   get body(): Readable {
     return this.request;
   }
 
   /**
-   * The JSON of the body; undefined when the body is empty.
-   * @throws SwarmError `too_large`, or `invalid_argument` when it is not JSON.
+   * Parses the body as JSON. Returns undefined for an empty body.
+   * @throws SwarmError `too_large`, or `invalid_argument` for invalid JSON.
    */
   async json(): Promise<unknown> {
     const bytes = await this.#bytes();
@@ -143,7 +145,7 @@ export class Exchange {
     return json;
   }
 
-  /** As {@link json}, and an empty body is an error. */
+  /** Like {@link json}, but rejects an empty body. */
   async requiredJson(): Promise<unknown> {
     const json = await this.json();
     if (json === undefined) {
@@ -152,7 +154,7 @@ export class Exchange {
     return json;
   }
 
-  /** Reads past a body that has no meaning here, so that a stream begins after it. */
+  /** Discards the request body, so that a hijacked stream starts after it. */
   async skipBody(): Promise<void> {
     if (this.#upgrade === undefined || this.header('content-length') !== undefined) {
       await this.#bytes();
@@ -196,8 +198,8 @@ export class Exchange {
   }
 
   /**
-   * The items as a JSON array, in the bytes that {@link sendJson} would send. Thousands take long to convert: other clients
-   * and containers get their turn in between.
+   * Sends a JSON array with the same bytes as {@link sendJson}. It yields to the event loop between batches, because
+   * converting thousands of items would block other clients and containers.
    */
   async sendList<T>(items: readonly T[], toJson: (item: T) => unknown): Promise<void> {
     this.#sendBytes(200, 'application/json', await listPieces(items, toJson));
@@ -227,7 +229,7 @@ export class Exchange {
     this.#response.end(pieces.at(-1));
   }
 
-  /** Sends status and headers at once and gives the stream that the rest is written to. */
+  /** Flushes the status and headers, and returns the stream for the body. */
   startStream(contentType: string): ServerResponse {
     this.#response.statusCode = 200;
     this.#response.setHeader('Content-Type', contentType);
@@ -236,9 +238,9 @@ export class Exchange {
   }
 
   /**
-   * Takes the connection over from HTTP. `upgradedType` is the content type for clients that asked for an upgrade; the
-   * others are told of a raw stream, whatever it is, as Docker does.
-   * @throws SwarmError `internal` for a route that is not said to take over.
+   * Hijacks the connection. `upgradedType` is the content type for clients that requested an upgrade. As in Docker,
+   * other clients get the raw stream type regardless of the content.
+   * @throws SwarmError `internal` if the route is not declared as hijacking.
    */
   hijack(upgradedType: string): Duplex {
     if (this.#upgrade === undefined) {
@@ -259,7 +261,7 @@ export class Exchange {
     return socket;
   }
 
-  /** Ends the connection after an error that came too late for a status. */
+  /** Aborts the connection after an error that occurred once the status was sent. */
   destroy(): void {
     (this.#upgrade?.socket ?? this.#response).destroy();
   }
@@ -272,7 +274,7 @@ function tooLarge(): SwarmError {
   );
 }
 
-/** What the parser says, without repeating the body: it may hold secrets. */
+/** Describes a parse error without quoting the body, which may contain secrets. */
 function jsonFault(error: unknown): string {
   const text = error instanceof Error ? error.message : '';
   const position = /position \d+/.exec(text)?.[0];

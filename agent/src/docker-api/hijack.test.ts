@@ -20,14 +20,14 @@ afterEach(async () => {
 interface Upgraded {
   readonly socket: Socket;
   readonly head: string;
-  /** What has come so far after the headers. */
+  /** The bytes received so far after the headers. */
   received(): Buffer;
   ended: Promise<void>;
 }
 
 const UPGRADE = 'Connection: Upgrade\r\nUpgrade: tcp\r\n';
 
-/** Sends a request whose connection becomes a stream and waits for the headers of the answer. */
+/** Sends a request that hijacks the connection, and waits for the response headers. */
 function upgrade(path: string, body = '', headers = UPGRADE): Promise<Upgraded> {
   const socket = connect({ path: harness.socketPath, allowHalfOpen: true });
   let bytes = Buffer.alloc(0);
@@ -201,7 +201,7 @@ describe('exec', () => {
   });
 
   test.each([
-    // The exec's terminal, the request's, and whether the stream has frames.
+    // Tty of the exec, Tty of the start request, and whether the stream is multiplexed.
     [true, true, false],
     [true, false, true],
     [true, undefined, true],

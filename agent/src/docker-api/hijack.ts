@@ -8,18 +8,18 @@ import { writeAll } from './streams.ts';
 
 export interface PipeOptions {
   readonly hasTerminal: boolean;
-  /** Frames tell standard output from errors; otherwise the output is raw. */
+  /** Whether stdout and stderr are multiplexed into frames. Otherwise the output is raw. */
   readonly isFramed: boolean;
-  /** Bytes that detach this client; undefined: none. */
+  /** The detach sequence of this client, if any. */
   readonly detachKeys?: Uint8Array | undefined;
-  /** Settles before the connection ends, so that a client that asks for the exit code then finds it. */
+  /** Awaited before the connection closes, so that the exit code is available when the client requests it. */
   readonly beforeEnd?: () => Promise<unknown>;
 }
 
 /**
- * Carries bytes between a taken-over connection and a process until the output is complete, the client goes away or
- * types its detach keys. Both directions are held back when the other side is slow. Answers whether the client left a
- * process that goes on: by its keys or, as the docker CLI does, which looks for the keys itself, by closing a terminal.
+ * Copies bytes between a hijacked connection and a process, with backpressure in both directions, until the output ends
+ * or the client disconnects or detaches. A client detaches by sending the detach keys or by closing a TTY connection.
+ * The docker CLI does the latter, because it handles the keys itself.
  */
 export async function pipeStreams(
   socket: Duplex,
@@ -59,16 +59,16 @@ export async function pipeStreams(
     socket.off('close', onClose);
     streams.detach();
     socket.end();
-    // Nothing more is read: a client that goes on sending must not keep the connection.
+    // Discard further input, so that a client that keeps sending cannot hold the connection open.
     socket.resume();
     destroyAfterLinger(socket);
   }
 }
 
-/** How long a terminal's output still goes to a client that types no more. Docker's engine ends it at once. */
+/** How long TTY output is still sent after the client has closed its input. dockerd stops immediately. */
 const TERMINAL_LINGER_MS = 1000;
 
-/** Calls `leave` some time after the client has ended its input, unless what it answers was called before. */
+/** Calls `onTimeout` shortly after the client closes its input. Returns a function that cancels the call. */
 function afterInput(socket: Duplex, leave: () => void): () => void {
   let timer: NodeJS.Timeout | undefined;
   const onEnd = (): void => {
@@ -84,7 +84,7 @@ function afterInput(socket: Duplex, leave: () => void): () => void {
   };
 }
 
-/** How long a client may keep its side open after ours has ended. */
+/** How long a client may keep a half-closed connection open. */
 const LINGER_MS = 5000;
 
 function destroyAfterLinger(socket: Duplex): void {
@@ -97,11 +97,11 @@ function destroyAfterLinger(socket: Duplex): void {
   });
 }
 
-/** Copies output until it ends or the connection closes; a source that breaks ends like one that is complete. */
+/** Copies output until it ends or the connection closes. A premature close of the source counts as EOF. */
 async function pumpOutput(source: Readable, socket: Duplex, frame: StreamName | undefined): Promise<void> {
   try {
     for await (const chunk of source as AsyncIterable<Buffer>) {
-      // Header and payload leave in one write.
+      // Send the header and the payload in one write.
       socket.cork();
       if (frame !== undefined) {
         socket.write(frameHeader(frame, chunk.length));
@@ -120,18 +120,18 @@ async function pumpOutput(source: Readable, socket: Duplex, frame: StreamName | 
 }
 
 /**
- * Frees a chunk that was written. The collector counts small objects and comes seldom here: tens of megabytes gather
- * while a long stream passes.
+ * Frees the memory of a written chunk. Few objects are allocated here, so the garbage collector rarely runs, and a long
+ * stream would accumulate tens of megabytes.
  */
 function giveBack(chunk: Uint8Array): void {
   const { buffer } = chunk;
-  // A small chunk is a part of a block that others use.
+  // A small chunk is a slice of a shared pool.
   if (buffer instanceof ArrayBuffer && buffer.byteLength === chunk.byteLength) {
     buffer.transfer(0);
   }
 }
 
-/** Copies the client's bytes to standard input; answers what stops it. */
+/** Copies the client's input to stdin. Returns a function that stops copying. */
 function pumpInput(
   socket: Duplex,
   streams: AttachedStreams,
@@ -139,7 +139,7 @@ function pumpInput(
 ): () => void {
   const { stdin } = streams;
   if (stdin === undefined) {
-    // The client's end of input must still be seen, or its half of the connection stays open.
+    // Keep reading to detect the client's EOF. Otherwise its half of the connection stays open.
     socket.resume();
     return () => undefined;
   }
@@ -163,7 +163,7 @@ function pumpInput(
     }
   };
   const onEnd = (): void => {
-    // A terminal has no end of input: whoever leaves it must not end its process.
+    // A TTY has no EOF: a client that leaves must not terminate the process.
     if (!how.hasTerminal) {
       stdin.end();
     }
@@ -172,7 +172,7 @@ function pumpInput(
     socket.off('data', onData);
     socket.off('end', onEnd);
   };
-  // A process that has closed its input makes further writes fail; its output goes on.
+  // Writes fail once the process has closed its stdin. Its output continues.
   stdin.on('error', () => {
     stop();
     socket.resume();
@@ -183,7 +183,7 @@ function pumpInput(
   if (socket.readableEnded) {
     onEnd();
   }
-  // Reading the request's body has paused the connection.
+  // Reading the request body paused the socket.
   socket.resume();
   return stop;
 }

@@ -2,10 +2,10 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 
 import { writeExactJson } from '@skep/docker-api';
 
-/** Items that are converted in one go: a few milliseconds. */
+/** One batch takes a few milliseconds to encode. */
 const PIECE = 250;
 
-/** A list as Docker writes it, made piece by piece. What comes in between is served between two pieces. */
+/** Encodes a JSON array as Docker does, in batches. It yields to the event loop between batches. */
 export async function listPieces<T>(
   items: readonly T[],
   toJson: (item: T) => unknown,

@@ -11,11 +11,11 @@ import { WebSocket } from 'ws';
 
 import type { SwarmApi, SwarmLogOptions } from './swarm-api.ts';
 
-/** Frames that wait for a slow reader before the socket is paused. */
+/** The socket is paused when more frames than this wait for a slow reader. */
 const FRAMES_PENDING_MAX = 64;
 const HEARTBEAT_MS = 5000;
 
-/** Reads logs over the manager's log socket: `ws+unix://<manager.sock>:/api/v1/logs/stream`. */
+/** Streams logs from the manager's WebSocket at `ws+unix://<manager.sock>:/api/v1/logs/stream`. */
 export function managerLogs(socketPath: string): SwarmApi['logs'] {
   return (options) => readLogs(socketPath, options);
 }
@@ -44,7 +44,7 @@ type Received =
   | { readonly frame: LogsServerFrame; readonly bytes: number }
   | { readonly closed: SwarmError | undefined };
 
-/** What came over the socket and was not read yet. */
+/** Queue of received frames that applies backpressure to the socket. */
 class Inbox {
   readonly #socket: WebSocket;
   readonly #received: Received[] = [];

@@ -4,22 +4,22 @@ import type { Transport } from '@skep/contract';
 import { SwarmError, defined, errorMessage } from '@skep/kernel';
 import { Agent, request } from 'undici';
 
-/** How long a manager may take for one answer; a write waits for a quorum. */
+/** Response timeout. A write has to wait for a quorum. */
 const ANSWER_TIMEOUT_MS = 30_000;
 /**
- * How long a request waits for a manager that does not listen: after a start of the host it does so a moment later than
- * swarmd, and Docker's clients take a refusal as final.
+ * How long a request is retried while the manager is not listening. At boot the manager starts shortly after swarmd,
+ * and Docker clients do not retry.
  */
 const START_PATIENCE_MS = 5_000;
 const ASK_AGAIN_MS = 100;
 
-/** A connection to the manager of this host. */
+/** A connection to the local manager. */
 export interface ManagerConnection {
   readonly transport: Transport;
   close(): Promise<void>;
 }
 
-/** HTTP over the manager's unix socket. Whoever may open the socket is a local administrator there. */
+/** Creates an HTTP transport over the manager's unix socket. Access to that socket grants administrator permissions. */
 export function connectManager(
   socketPath: string,
   startPatienceMs: number = START_PATIENCE_MS,
@@ -49,7 +49,7 @@ export function connectManager(
   return { transport, close: () => agent.close() };
 }
 
-/** Nothing was sent then, so any request can be made again. */
+/** Such a request was never sent, so it is safe to retry. */
 function isNotListening(error: unknown): boolean {
   return ['ENOENT', 'ECONNREFUSED'].includes((error as { readonly code?: string }).code ?? '');
 }

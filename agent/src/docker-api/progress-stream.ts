@@ -6,12 +6,13 @@ import { errorMessage, isSwarmError } from '@skep/kernel';
 import type { TransferProgress } from '../engine/api/image-api.ts';
 import type { Exchange } from './exchange.ts';
 
-/** Least time between two byte counts of one layer. */
+/** Minimum interval between two progress updates of a layer. */
 const BYTES_INTERVAL_MS = 100;
 
 /**
- * The JSON lines of a transfer. The answer's status is sent with the first line, so an error before it is an ordinary
- * answer, and one after it is told inside the stream. Byte counts are thinned out, and dropped for a slow client.
+ * Streams the progress of a transfer as JSON lines. The HTTP status is sent with the first line. An earlier error
+ * becomes a normal error response, and a later one is reported in the stream. Progress updates are throttled, and
+ * dropped for a slow client.
  */
 export class ProgressStream {
   readonly #exchange: Exchange;
@@ -49,7 +50,7 @@ export class ProgressStream {
     return this.#stream?.writableNeedDrain !== true;
   }
 
-  /** Sends the answer's status: what fails from then on is told inside the stream. */
+  /** Sends the HTTP status. Later errors are reported in the stream. */
   readonly open = (): Writable => (this.#stream ??= this.#exchange.startStream('application/json'));
 
   write(message: ProgressMessage): void {
@@ -59,7 +60,7 @@ export class ProgressStream {
     }
   }
 
-  /** As {@link write}; the promise is open while the client has not read enough. */
+  /** Like {@link write}, but returns a promise while the stream needs to drain. */
   writeAll(message: ProgressMessage): void | Promise<void> {
     this.write(message);
     const stream = this.#stream;
@@ -71,7 +72,7 @@ export class ProgressStream {
     });
   }
 
-  /** Runs `transfer`, then ends the stream. @throws what it throws, when nothing has been written yet. */
+  /** Runs `transfer`, then ends the stream. @throws the error of `transfer`, if nothing has been written yet. */
   async run(transfer: () => Promise<void>): Promise<void> {
     try {
       await transfer();

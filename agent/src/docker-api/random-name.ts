@@ -66,7 +66,7 @@ const THINGS = [
 
 const DIGITS_BOUND = 10_000;
 
-/** A name for a service that was given none: `brave_clover4711`. `random` gives numbers in [0, 1). */
+/** Generates a name such as `brave_clover4711` for an unnamed service. `random` returns numbers in [0, 1). */
 export function randomName(random: () => number): string {
   const pick = (words: readonly string[]): string => words[Math.floor(random() * words.length)] ?? '';
   return `${pick(QUALITIES)}_${pick(THINGS)}${String(Math.floor(random() * DIGITS_BOUND))}`;

@@ -54,7 +54,7 @@ test.each([ID, 'web.1', `web.1.${ID}`])(
       pids_stats: { current: 5 },
       networks: { all: { rx_bytes: 10, tx_bytes: 20 } },
     });
-    // As the docker CLI computes it.
+    // The docker CLI uses this formula.
     const { cpu_stats: now, precpu_stats: before } = json;
     const share =
       (now.cpu_usage.total_usage - before.cpu_usage.total_usage) /

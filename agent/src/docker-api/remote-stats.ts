@@ -7,18 +7,20 @@ import { emptyStatsToDocker, statsToDocker, type DockerStats } from './convert/s
 
 const NANO = 1e9;
 const TASK_ID = /^[0-9a-z]{25}$/;
-/** Ends with an id or a slot. Only such names are asked for: containers that are gone are no matter for the managers. */
+/**
+ * A name that ends with a task ID or a slot. Only these are looked up, so removed containers cause no manager requests.
+ */
 const TASK_NAME = /(^|\.)[0-9a-z]{25}$|\.\d+$/;
 
-/** The use of a task that runs on another host, as Docker tells that of a container. */
+/** Resource usage of a task on another node, in the format of Docker's container stats. */
 export interface RemoteStats {
-  /** Undefined while it is not known; zeros when the task has ended. */
+  /** Returns undefined while there is no recent data, and zeros once the task has ended. */
   read(): Promise<DockerStats | undefined>;
 }
 
 /**
- * Finds a task of the swarm by its id, its name (`web.1`), or the name of its container (`web.1.<id>`). Undefined where this
- * node cannot ask the swarm, or there is no such task.
+ * Finds a task by ID, name (`web.1`) or container name (`web.1.<id>`). Returns undefined if this node is not an active
+ * manager or the task does not exist.
  */
 export async function findRemoteStats(
   { node, swarm }: Pick<DockerApiContext, 'node' | 'swarm'>,
@@ -48,7 +50,7 @@ export async function findRemoteStats(
           last = await ask({ id: [found.id] });
           heardMs = nowMs();
         } catch (error: unknown) {
-          // The managers may be choosing a leader; the clients stay, and what is known grows old.
+          // A leader election may be in progress. Keep the client connected and let the cached data age.
           if (!isSwarmError(error, 'unavailable')) {
             throw error;
           }
@@ -65,17 +67,19 @@ export async function findRemoteStats(
 }
 
 const ASK_AGAIN_MS = 1_000;
-/** As the managers have it. */
+/** Data is stale after this many reporting intervals, as on the managers. */
 const FRESH_PACES = 3;
 
-/** The managers have nothing new before the next measurement. */
+/** Returns the time of the next poll. The managers have no new data before the next sample. */
 function dueMs(task: TaskUsage | undefined, nowMs: number): number {
   const { atMs, intervalMs } = task?.usage ?? { atMs: 0, intervalMs: 0 };
-  // The clocks of hosts differ.
+  // Clamped because of clock skew between hosts.
   return Math.min(nowMs + intervalMs, Math.max(nowMs + ASK_AGAIN_MS, atMs + intervalMs));
 }
 
-/** Clients compute the share of CPU from two samples: these are a second apart, at the average of the last measurement. */
+/**
+ * Clients compute CPU usage from two samples, so this builds two that are one second apart at the last reported rate.
+ */
 function toDockerStats(
   container: { readonly id: string; readonly name: string },
   task: TaskUsage,
@@ -134,7 +138,7 @@ const NO_TRAFFIC = {
   sentDropped: 0,
 };
 
-/** What a client hears that wants one answer, and there is none yet. */
+/** Error for a non-streaming request that arrives before the first sample. */
 export function notMeasuredYet(ref: string): SwarmError {
   return new SwarmError(
     'unavailable',

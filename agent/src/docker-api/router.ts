@@ -5,13 +5,13 @@ export type Method = 'GET' | 'POST' | 'PUT' | 'DELETE' | 'HEAD';
 export type Handler = (exchange: Exchange) => Promise<void> | void;
 
 /**
- * One endpoint. `{name}` in the path takes one segment, `{name*}` takes any number (image names hold slashes).
- * A GET route answers HEAD too, unless HEAD has a route of its own.
+ * An API endpoint. `{name}` matches one path segment, and `{name*}` matches several (image names contain slashes). A
+ * GET route also handles HEAD, unless there is a HEAD route.
  */
 export interface Route {
   readonly method: Method;
   readonly path: string;
-  /** The connection becomes a stream of both directions, whether or not the client asks for an upgrade. */
+  /** The handler hijacks the connection, whether or not the client requests an upgrade. */
   readonly takesOver?: boolean;
   readonly handle: Handler;
 }
@@ -30,9 +30,9 @@ interface CompiledRoute {
   readonly handle: Handler;
 }
 
-/** Finds the handler of a request. Routes are tried in the order they were given. */
+/** Matches requests to handlers. Routes are tried in the given order. */
 export class Router {
-  /** By first segment of the path. */
+  /** Keyed by the first path segment. */
   readonly #routes = new Map<string, CompiledRoute[]>();
 
   constructor(routes: readonly Route[]) {
@@ -44,7 +44,7 @@ export class Router {
     }
   }
 
-  /** `path` has no version prefix; undefined when there is no such endpoint. */
+  /** Returns the matching route, if any. `path` has no version prefix. */
   find(method: string, path: string): RouteMatch | undefined {
     const candidates = this.#routes.get(firstSegment(path)) ?? [];
     return (
@@ -62,7 +62,7 @@ function compile(route: Route): CompiledRoute {
   const names: string[] = [];
   const source = route.path.replace(/\{(\w+)(\*?)\}/g, (_, name: string, isDeep: string) => {
     names.push(name);
-    // Names of containers may come with the slash that `inspect` shows.
+    // A container name may have the leading slash that `inspect` shows.
     return isDeep === '*' ? '(.+)' : '/?([^/]+)';
   });
   const { method, handle, takesOver = false } = route;
@@ -90,7 +90,7 @@ function decodeParams(
   try {
     return Object.fromEntries(names.map((name, index) => [name, decodeURIComponent(match[index + 1] ?? '')]));
   } catch {
-    // A stray percent sign: no object has such a name.
+    // Malformed percent-encoding cannot name any object.
     return undefined;
   }
 }

@@ -107,7 +107,7 @@ describe('refusals', () => {
   test('10 MB of JSON are refused with the limit, and the server goes on', async () => {
     const raw = `{"Image":"${'x'.repeat(10 * 1024 * 1024)}"}`;
     const answer = await harness.call('POST', '/containers/create', { raw }).catch((error: unknown) => {
-      // The connection may be closed while the client still writes.
+      // The server may close the connection while the client is still writing.
       expect((error as NodeJS.ErrnoException).code).toMatch(/EPIPE|ECONNRESET/);
       return undefined;
     });
@@ -133,7 +133,7 @@ describe('refusals', () => {
   });
 });
 
-/** Sends bytes and answers what came back until the server closed the connection. */
+/** Sends raw bytes and returns everything received until the server closes the connection. */
 function rawCall(socketPath: string, bytes: string): Promise<string> {
   return new Promise((resolve) => {
     const socket = connect(socketPath);

@@ -2,7 +2,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 
 import { Harness } from './testing/harness.ts';
 
-/* Goal: what the engine tells of itself, its images and its disk has the shape that each version of a client reads. */
+/* Checks that system, image and disk usage information has the format of each API version. */
 
 let harness: Harness;
 

@@ -28,11 +28,11 @@ import { volumeRoutes } from './routes/volumes.ts';
 import { unservedRoutes, withRejections } from './support/enforce.ts';
 import { takeoverRequests } from './takeover-request.ts';
 
-/** How the socket is made: group, permission bits, and who makes it. */
+/** Group, mode and origin of the listening socket. */
 export interface SocketOptions {
   readonly gid?: number;
   readonly mode?: number;
-  /** Lets the server listen on a socket that is kept elsewhere. */
+  /** Listens on a socket that the caller owns, instead of creating one. */
   readonly listen?: (server: Server) => Promise<void>;
 }
 
@@ -40,7 +40,7 @@ const UNWANTED_BODY_BYTES_MAX = 256 * 1024;
 const UNWANTED_BODY_MS_MAX = 2000;
 const DEFAULT_SOCKET_MODE = 0o660;
 
-/** Every route of the API, in the order of matching. */
+/** Returns all routes in matching order. */
 export function apiRoutes(context: DockerApiContext, builds: BuildsUnderWay): Route[] {
   return [
     ...systemRoutes(context),
@@ -63,20 +63,20 @@ export function apiRoutes(context: DockerApiContext, builds: BuildsUnderWay): Ro
   ].map(withRejections);
 }
 
-/** The Docker Engine API on a unix socket: `docker -H unix://<path>` speaks to it. */
+/** Serves the Docker Engine API on a unix socket, for `docker -H unix://<path>`. */
 export class DockerApiServer {
   readonly #context: DockerApiContext;
   readonly #builds: BuildsUnderWay;
   readonly #router: Router;
   readonly #server: Server;
-  /** Open connections, hijacked ones among them, which the HTTP server no longer knows. */
+  /** All open connections, including hijacked ones, which the HTTP server does not track. */
   readonly #sockets = new Set<Socket>();
 
   constructor(context: DockerApiContext) {
     this.#context = context;
     this.#builds = new BuildsUnderWay(context);
     this.#router = new Router(apiRoutes(context, this.#builds));
-    // Streams last as long as the client wants them; only headers must come in time.
+    // Streams have no time limit. Only the headers have a timeout.
     this.#server = createServer({
       requestTimeout: 0,
       headersTimeout: 30_000,
@@ -98,7 +98,7 @@ export class DockerApiServer {
     });
   }
 
-  /** Listens on `socketPath`; a socket that a dead process left behind is replaced. */
+  /** Listens on `socketPath`, replacing a stale socket file. */
   async listen(socketPath: string, options: SocketOptions = {}): Promise<void> {
     if (options.listen === undefined) {
       await this.#listenAnew(socketPath);
@@ -127,7 +127,7 @@ export class DockerApiServer {
     });
   }
 
-  /** Stops listening and ends every connection; containers go on. */
+  /** Stops listening and closes all connections. Containers keep running. */
   async close(): Promise<void> {
     const closed = new Promise<void>((resolve) => {
       this.#server.close(() => resolve());
@@ -144,7 +144,7 @@ export class DockerApiServer {
     return versioned.ok && this.#router.find(method, versioned.value.path)?.takesOver === true;
   }
 
-  /** A request whose connection could be taken over may still end in an ordinary answer, so it gets a response object too. */
+  /** A hijackable request can still end in a normal response, so it also gets a response object. */
   #serveUpgrade(request: IncomingMessage, head: Buffer): void {
     const { socket } = request;
     const response = new ServerResponse(request);
@@ -221,7 +221,7 @@ export class DockerApiServer {
       await swallow(request);
     }
     if (!request.complete) {
-      // What is left of the body is not wanted: the connection ends with this answer.
+      // The rest of the body is not read, so the connection cannot be reused.
       response.setHeader('Connection', 'close');
     }
     const text = `${JSON.stringify(answer.body)}\n`;
@@ -234,8 +234,8 @@ export class DockerApiServer {
 }
 
 /**
- * Reads a small rest of a body that nobody wants: clients that are cut off while they send complain of that instead of
- * showing the error they are told.
+ * Discards the rest of a small request body. A client that is cut off while sending reports a broken pipe instead of
+ * the error response.
  */
 function swallow(request: IncomingMessage): Promise<void> {
   return new Promise((resolve) => {
@@ -274,7 +274,7 @@ function parseUrl(text: string): URL {
   }
 }
 
-/** Queries may hold what does not belong into a log. */
+/** Strips the query, which may contain secrets that must not be logged. */
 function pathOnly(url: string | undefined): string {
   return (url ?? '').split('?')[0] ?? '';
 }

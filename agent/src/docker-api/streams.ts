@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import type { Writable } from 'node:stream';
 
-/** Writes and waits until the other side has room again. Answers false when the stream has been closed. */
+/** Writes and waits for the stream to drain. Returns false if the stream is closed. */
 export async function writeAll(stream: Writable, data: Uint8Array | string): Promise<boolean> {
   if (stream.destroyed || stream.writableEnded) {
     return false;

@@ -9,23 +9,23 @@ export interface SwarmLogOptions {
   readonly stdout: boolean;
   readonly stderr: boolean;
   readonly follow: boolean;
-  /** Last lines per task; all when absent. */
+  /** Number of most recent lines per task. Defaults to all. */
   readonly tail?: number;
   readonly sinceMs?: number;
   readonly signal: AbortSignal;
 }
 
-/** The swarm as its managers know it: every call of their REST API, and logs, which they send on a socket. */
+/** Client of the managers' REST API and log WebSocket. */
 export interface SwarmApi extends Client {
-  /** Ends after the last line, or when the signal fires; with `follow` only then. */
+  /** Ends when the signal aborts or, without `follow`, after the last line. */
   logs(options: SwarmLogOptions): AsyncIterable<LogLine>;
 }
 
-/** The swarm through the manager of this host. It need not run yet: each call says `unavailable` until it does. */
+/** Creates a client of the local manager. Calls fail with `unavailable` until the manager is running. */
 export function connectSwarm(managerSocketPath: string): SwarmApi & { close(): Promise<void> } {
   const connection = connectManager(managerSocketPath);
   return {
-    // As in Docker, every read is current or fails. A write through one manager can be read through another at once.
+    // As in Docker, reads are linearizable: a write through one manager is immediately visible through another.
     ...createClient(connection.transport, LINEARIZABLE),
     logs: managerLogs(managerSocketPath),
     close: () => connection.close(),

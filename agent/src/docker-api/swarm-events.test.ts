@@ -48,7 +48,7 @@ test('a service is created, updated and removed in Docker’s words', () => {
       ['services', '~', 's1', { version: 4, updateStatus: { state: 'updating' } }],
       ['services', '~', 's1', { version: 5, updateStatus: { state: 'completed' } }],
       ['services', '~', 's1', { version: 6, pendingDelete: true }],
-      // The last task is gone: for users the service was gone before.
+      // The last task has stopped. Users have already seen the service as removed.
       ['services', '-', 's1'],
     ),
   );
@@ -131,7 +131,7 @@ test('filters find events of the swarm', () => {
   expect(found('service', 'web')).toEqual([true, false]);
   expect(found('service', 's1')).toEqual([true, false]);
   expect(found('service', 'other')).toEqual([false, false]);
-  // Names may be cut short: all of a stack.
+  // A name prefix matches, for example all services of a stack.
   expect(found('service', 'we')).toEqual([true, false]);
   expect(found('node', 'web')).toEqual([false, false]);
   expect(found('event', 'create')).toEqual([true, false]);

@@ -10,7 +10,7 @@ import type { EventApi } from '../engine/api/engine-api.ts';
 import { EVENT_TOPICS } from './convert/swarm-event.ts';
 import { SwarmRows } from './swarm-rows.ts';
 
-/** How soon a manager that comes, or comes back, is noticed. */
+/** Bounds the delay until a started or restarted manager is detected. */
 const RETRY_MS = 200;
 
 export interface SwarmEventsOptions {
@@ -20,8 +20,8 @@ export interface SwarmEventsOptions {
 }
 
 /**
- * Tells the engine's listeners what happens to services, nodes, secrets, configs and networks of the swarm, as long as
- * this host runs a manager. Answers a function that ends it.
+ * Publishes changes of services, nodes, secrets, configs and networks as engine events while this host runs a manager.
+ * Returns a function that stops watching.
  */
 export function followSwarmEvents(options: SwarmEventsOptions): () => void {
   const controller = new AbortController();
@@ -41,7 +41,7 @@ async function keepFollowing(options: SwarmEventsOptions, signal: AbortSignal): 
   }
 }
 
-/** Until the connection ends, for whatever reason. */
+/** Resolves when the connection closes for any reason. */
 function followOnce(
   { managerSocket, events, log }: SwarmEventsOptions,
   rows: SwarmRows,

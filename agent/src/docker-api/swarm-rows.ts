@@ -14,18 +14,18 @@ function isEventTopic(topic: string): topic is EventTopic {
   return (EVENT_TOPICS as readonly string[]).includes(topic);
 }
 
-/** A column that an object does not have is null on the stream. */
+/** The stream sends null for a column that an object lacks. */
 function withoutNulls(row: Row): SwarmRow {
   return Object.fromEntries(Object.entries(row).filter(([, value]) => value !== null)) as unknown as SwarmRow;
 }
 
 /**
- * The swarm's objects as the managers' stream tells them, and what each frame means in Docker's events. A snapshot after
- * a gap tells what changed meanwhile; the first one of a cluster tells nothing.
+ * Tracks cluster objects from the manager's watch stream and converts each frame to Docker events. A snapshot after a
+ * gap yields the missed changes. The first snapshot of a cluster epoch yields no events.
  */
 export class SwarmRows {
   readonly #rows = new Map<EventTopic, Map<string, SwarmRow>>();
-  /** Snapshots that are being read: the ids so far, and whether nothing was known before. */
+  /** Snapshots in progress: the IDs received so far, and whether this is the topic's first snapshot. */
   readonly #reading = new Map<EventTopic, { readonly ids: Set<string>; readonly isFirst: boolean }>();
   #epoch = '';
 

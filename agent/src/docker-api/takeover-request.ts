@@ -1,15 +1,17 @@
 import { IncomingMessage } from 'node:http';
 
-/** Whether the connection of a request becomes a stream of both directions. */
+/** Returns whether a request hijacks its connection. */
 export type TakeoverRule = (method: string, url: string) => boolean;
 
-/** What Node's parser has found; its constructor sets it before a field of the class below would exist. */
+/**
+ * The upgrade flag from Node's parser. It cannot be a field: the base constructor sets it before subclass fields exist.
+ */
 const found = new WeakMap<IncomingMessage, boolean>();
 
 /**
- * The class of a server's requests. Docker takes the connection of some requests over although their client did not ask
- * for an upgrade, and Node lets go of a connection only after one that did. So these requests look like upgrades to
- * Node: it reads no further than their headers and hands the connection over. {@link asksForUpgrade} tells them apart.
+ * Returns an `IncomingMessage` class that reports every hijacking request as an upgrade. Docker hijacks some
+ * connections without an Upgrade header, but Node stops parsing after the headers and releases the socket only for
+ * upgrades. {@link requestsUpgrade} identifies real upgrade requests.
  */
 export function takeoverRequests(isTakenOver: TakeoverRule): typeof IncomingMessage {
   return class extends IncomingMessage {
@@ -23,7 +25,7 @@ export function takeoverRequests(isTakenOver: TakeoverRule): typeof IncomingMess
   };
 }
 
-/** Whether the client itself asked for an upgrade. */
+/** Returns whether the client sent the upgrade headers. */
 export function asksForUpgrade({ headers }: IncomingMessage): boolean {
   return headers.upgrade !== undefined && /\bupgrade\b/i.test(headers.connection ?? '');
 }

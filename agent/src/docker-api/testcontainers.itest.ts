@@ -10,7 +10,7 @@ import { SwarmdFixture, hasDockerCli } from './testing/swarmd-fixture.ts';
 const SESSION = fileURLToPath(new URL('testing/testcontainers-session.ts', import.meta.url));
 const plugin = hasDockerCli() ? findDebianClient('compose') : undefined;
 
-/** Testcontainers for Node. Its reaper is an image from outside, which the session does without. */
+/** Testcontainers for Node.js. Its reaper (Ryuk) is disabled, because it needs an external image. */
 describe.skipIf(plugin === undefined)('Testcontainers', () => {
   let host: SwarmdFixture;
 

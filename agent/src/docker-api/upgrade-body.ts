@@ -7,7 +7,7 @@ const BODY_TIMEOUT_MS = 30_000;
 
 export interface UpgradeBodyOptions {
   readonly socket: Duplex;
-  /** What arrived after the headers. */
+  /** The bytes received after the headers. */
   readonly head: Buffer;
   readonly contentLength: number;
   readonly isChunked: boolean;
@@ -15,9 +15,9 @@ export interface UpgradeBodyOptions {
 }
 
 /**
- * Reads the body of a request that asks for an upgrade: Node hands such a request over as a bare socket, and docker's
- * `exec` sends its options in a body before the streams begin. What follows the body goes back into the socket.
- * @throws SwarmError `too_large`, `invalid_argument` for bad chunks, `cancelled` when the client goes away.
+ * Reads the body of an upgrade request. Node provides only the raw socket for such a request, and `docker exec` sends
+ * its options in a body before the streams start. Bytes after the body are pushed back onto the socket.
+ * @throws SwarmError `too_large`, `invalid_argument` for bad chunks, or `cancelled` if the client disconnects.
  */
 export function readBodyOfUpgrade(options: UpgradeBodyOptions): Promise<Buffer> {
   const { socket, head } = options;
@@ -78,7 +78,7 @@ interface TakenBody {
   readonly rest: Buffer;
 }
 
-/** The body once it is whole; undefined while bytes are missing. */
+/** Returns the body, or undefined if it is still incomplete. */
 function takeBody(received: Buffer, options: UpgradeBodyOptions): TakenBody | undefined {
   if (options.isChunked) {
     return takeChunks(received, options.bytesMax);
@@ -92,7 +92,7 @@ function takeBody(received: Buffer, options: UpgradeBodyOptions): TakenBody | un
   };
 }
 
-/** Chunked transfer coding, RFC 9112 section 7.1; trailers are read and dropped. */
+/** Parses the chunked transfer coding (RFC 9112, section 7.1). Trailers are not supported. */
 function takeChunks(received: Buffer, bytesMax: number): TakenBody | undefined {
   const parts: Buffer[] = [];
   let size = 0;
