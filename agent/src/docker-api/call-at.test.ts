@@ -10,7 +10,7 @@ afterEach(() => {
   vi.useRealTimers();
 });
 
-test('a time with a fraction of a millisecond is waited for to its end', () => {
+test('rounds a fractional deadline up to the next millisecond', () => {
   const run = vi.fn();
   callAt(1_050.5, run);
   vi.advanceTimersByTime(50);
@@ -19,7 +19,7 @@ test('a time with a fraction of a millisecond is waited for to its end', () => {
   expect(run).toHaveBeenCalledTimes(1);
 });
 
-test('a timer that fires early by the wall clock is set once more', () => {
+test('rearms a timer that fires early by the wall clock', () => {
   const run = vi.fn();
   callAt(1_050, run);
   vi.setSystemTime(990);
@@ -29,14 +29,14 @@ test('a timer that fires early by the wall clock is set once more', () => {
   expect(run).toHaveBeenCalledTimes(1);
 });
 
-test('a time that has passed is now', () => {
+test('fires immediately for a deadline in the past', () => {
   const run = vi.fn();
   callAt(10, run);
   vi.advanceTimersByTime(0);
   expect(run).toHaveBeenCalledTimes(1);
 });
 
-test('a time in a hundred years is not now', () => {
+test('does not fire early for a deadline beyond the limit of setTimeout', () => {
   const run = vi.fn();
   const cancel = callAt(100 * 365 * 86_400_000, run);
   vi.advanceTimersByTime(60 * 86_400_000);

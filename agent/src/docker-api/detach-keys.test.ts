@@ -12,7 +12,7 @@ describe('parseDetachKeys', () => {
     expect([...parseDetachKeys(text)]).toEqual(bytes);
   });
 
-  test.each(['ctrl-', 'ctrl-AA', 'shift-a', 'a,,b', ''])('"%s" is refused', (text) => {
+  test.each(['ctrl-', 'ctrl-AA', 'shift-a', 'a,,b', ''])('rejects "%s"', (text) => {
     expect(() => parseDetachKeys(text)).toThrow(/Invalid detach keys/);
   });
 });
@@ -31,7 +31,7 @@ describe('DetachKeyFilter', () => {
     return { text, isDetached: false };
   };
 
-  test('finds the sequence also in pieces, and lets what was broken off through', () => {
+  test('detects a sequence split across chunks, and forwards a partial match', () => {
     expect(run(['abxyz'])).toEqual({ text: 'ab', isDetached: true });
     expect(run(['abx', 'y'])).toEqual({ text: 'ab', isDetached: true });
     expect(run(['axb'])).toEqual({ text: 'axb', isDetached: false });

@@ -30,7 +30,7 @@ describe.skipIf(program === undefined)('docker CLI 20.10', () => {
     return result.stdout.trimEnd();
   }
 
-  test('version and info', async () => {
+  test('reports version and info', async () => {
     expect(await ok('version', '--format', '{{.Client.APIVersion}} {{.Server.Platform.Name}}')).toBe(
       '1.41 Skep',
     );
@@ -38,12 +38,12 @@ describe.skipIf(program === undefined)('docker CLI 20.10', () => {
     expect(await ok('info')).toContain('Storage Driver: overlay2');
   });
 
-  test('run tells output and exit code', async () => {
+  test('run returns the output and the exit code', async () => {
     const result = await docker('run', '--rm', 'busybox', 'sh', '-c', 'echo out; echo err >&2; exit 42');
     expect(result).toEqual({ code: 42, stdout: 'out\n', stderr: 'err\n' });
   });
 
-  test('the life of a container', async () => {
+  test('creates, starts, stops and removes a container', async () => {
     await ok('create', '--name', 'box', '-p', '8081:80', 'busybox', 'sh', '-c', 'echo hi; exec sleep 1000');
     await ok('start', 'box');
     expect(await ok('ps', '--format', '{{.Names}} {{.Ports}}')).toBe('box 0.0.0.0:8081->80/tcp');
@@ -58,7 +58,7 @@ describe.skipIf(program === undefined)('docker CLI 20.10', () => {
     expect(await ok('ps', '-aq')).toBe('');
   });
 
-  test('cp goes both ways, and commit, save and load keep what was copied', async () => {
+  test('cp copies in both directions, and commit, save and load preserve the copied file', async () => {
     const [sent, got, saved] = ['sent', 'got', 'saved.tar'].map((name) => join(host.root, name)) as [
       string,
       string,
@@ -80,7 +80,7 @@ describe.skipIf(program === undefined)('docker CLI 20.10', () => {
     await ok('rmi', 'kept:2');
   });
 
-  test('push and pull by way of a registry', async () => {
+  test('pushes to a registry and pulls from it', async () => {
     const config = join(host.root, 'registry.yml');
     const storage = `storage: { filesystem: { rootdirectory: ${join(host.root, 'registry')} } }`;
     writeFileSync(config, `version: 0.1\n${storage}\nhttp: { addr: "127.0.0.1:5000" }\n`);
@@ -97,7 +97,7 @@ describe.skipIf(program === undefined)('docker CLI 20.10', () => {
     }
   });
 
-  test('volumes and networks', async () => {
+  test('creates, uses and removes volumes and networks', async () => {
     expect(await ok('volume', 'create', 'data')).toBe('data');
     await ok('run', '--rm', '-v', 'data:/data', 'busybox', 'sh', '-c', 'echo kept > /data/file');
     expect(await ok('run', '--rm', '-v', 'data:/data', 'busybox', 'cat', '/data/file')).toBe('kept');
@@ -115,13 +115,13 @@ describe.skipIf(program === undefined)('docker CLI 20.10', () => {
     await ok('network', 'rm', 'inside');
   });
 
-  test('search finds the images of the host', async () => {
+  test('search finds local images', async () => {
     expect(await ok('search', '--format', '{{.Name}}: {{.Description}}', 'busy')).toBe(
       'busybox: on this host: latest',
     );
   });
 
-  test('events tell the life of a container', async () => {
+  test('events report the lifecycle of a container', async () => {
     const since = String(Date.now() / 1000);
     await ok('run', '--rm', '--name', 'lived', 'busybox', 'true');
     const filters = ['--filter', 'type=container', '--filter', 'container=lived', '--format', '{{.Action}}'];

@@ -58,7 +58,7 @@ describe.skipIf(!hasDockerCli())('docker build', () => {
     return [...(existsSync(builds) ? readdirSync(builds) : []), ...processes];
   }
 
-  test('a Dockerfile may lie outside the context, or come by standard input', async () => {
+  test('reads the Dockerfile from outside the context or from standard input', async () => {
     await files({ 'a.txt': 'from the context' });
     const outside = join(host.root, 'Dockerfile.outside');
     await writeFile(outside, 'FROM busybox\nCOPY a.txt /a\n');
@@ -72,7 +72,7 @@ describe.skipIf(!hasDockerCli())('docker build', () => {
     expect(await run('piped', 'cat /b')).toBe('from the context');
   });
 
-  test('every common instruction does what it says', async () => {
+  test('applies every common instruction', async () => {
     await files({
       Dockerfile: [
         'ARG BASE=nosuch',
@@ -135,7 +135,7 @@ describe.skipIf(!hasDockerCli())('docker build', () => {
     await expect.poll(leftBehind, { timeout: 20_000 }).toEqual([]);
   });
 
-  test('swarm build lends the builder secrets, an agent and further directories, and takes the files', async () => {
+  test('swarm build provides secrets, an SSH agent and named contexts, and receives the output files', async () => {
     await files({
       Dockerfile: [
         'FROM busybox AS made',
@@ -176,7 +176,7 @@ describe.skipIf(!hasDockerCli())('docker build', () => {
     });
   });
 
-  test('another value of an argument is another image, wherever it is used', async () => {
+  test('a changed build argument changes the image, whichever instruction uses it', async () => {
     const lines = [
       'FROM busybox',
       'ARG V=1',
@@ -205,7 +205,7 @@ describe.skipIf(!hasDockerCli())('docker build', () => {
     expect(await last('--build-arg', 'V=2')).toContain('V=2');
   });
 
-  test('a second build takes everything from the cache, --no-cache nothing', async () => {
+  test('a second build is fully cached, and --no-cache bypasses the cache', async () => {
     await files({
       Dockerfile: 'FROM busybox\nCOPY file /file\nRUN cat /proc/sys/kernel/random/uuid > /random',
       file: 'a',
@@ -251,7 +251,7 @@ describe.skipIf(!hasDockerCli())('docker build', () => {
       );
     }
 
-    test('an image that came from elsewhere gives all steps, or those before the first other one', async () => {
+    test('reuses the steps of a loaded image up to the first changed one', async () => {
       await files({ Dockerfile: DOCKERFILE.join('\n'), file: 'a' });
       const first = (await built('-q', '-t', 'source')).trim();
       const [one, two] = [await run('source', 'cat /one'), await run('source', 'cat /two')];
@@ -289,7 +289,7 @@ describe.skipIf(!hasDockerCli())('docker build', () => {
       expect(await run('late', 'cat /two')).not.toBe(two);
     });
 
-    test('an image of which no step can be told says so, and the build goes on', async () => {
+    test('warns about an image without cache metadata and continues', async () => {
       await files({ Dockerfile: `FROM busybox\nRUN ${uuid} > /one\nRUN true` });
       const output = await built('-t', 'other', '--cache-from', 'busybox');
       expect(output).toContain('WARNING: --cache-from busybox was skipped: it has no cache metadata');
@@ -297,7 +297,7 @@ describe.skipIf(!hasDockerCli())('docker build', () => {
     });
   });
 
-  test('what fails says what and how', async () => {
+  test('reports the failed step and the cause', async () => {
     await files({ Dockerfile: 'FROM busybox\nRUN echo before; echo oops >&2; exit 7' });
     const failed = await build();
     expect(failed.code).toBe(7);
@@ -319,7 +319,7 @@ describe.skipIf(!hasDockerCli())('docker build', () => {
     await expect.poll(leftBehind, { timeout: 20_000 }).toEqual([]);
   });
 
-  test('RUN is isolated, has the network of a container, and keeps to limits', async () => {
+  test('RUN is isolated, uses a container network and respects resource limits', async () => {
     await files({
       Dockerfile: [
         'FROM busybox',
@@ -339,7 +339,7 @@ describe.skipIf(!hasDockerCli())('docker build', () => {
     expect(await run('alone', 'cat /addresses')).not.toContain('eth0');
   });
 
-  test('nothing in a context leads out of it', async () => {
+  test('symlinks and relative paths cannot escape the context', async () => {
     await symlink('/etc/passwd', join(context, 'link'));
     await files({ Dockerfile: 'FROM busybox\nCOPY link /stolen\nRUN cat /stolen' });
     expect((await build()).code).not.toBe(0);
@@ -350,7 +350,7 @@ describe.skipIf(!hasDockerCli())('docker build', () => {
     expect((await build()).code).not.toBe(0);
   });
 
-  test('a client that goes away ends its build', async () => {
+  test('cancels the build when the client disconnects', async () => {
     await files({ Dockerfile: 'FROM busybox\nRUN echo started; sleep 1000' });
     const client = spawn('docker', ['build', context], {
       env: {
@@ -372,7 +372,7 @@ describe.skipIf(!hasDockerCli())('docker build', () => {
     await built();
   });
 
-  test('a git repository is a context', async () => {
+  test('uses a git repository as the context', async () => {
     const served = await mkdtemp(join(host.root, 'git-'));
     const git = (...args: string[]): string =>
       execFileSync(

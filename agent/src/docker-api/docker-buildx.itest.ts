@@ -54,7 +54,7 @@ describe.each(VERSIONS)('%s plugins', (version, buildx, compose) => {
     return `${result.stdout}${result.stderr}`;
   }
 
-  test('docker build leaves an image with all that was asked for', async () => {
+  test('docker build applies tags, build arguments, secrets and named contexts', async () => {
     await files({
       Dockerfile: [
         'FROM busybox AS base',
@@ -128,7 +128,7 @@ describe.each(VERSIONS)('%s plugins', (version, buildx, compose) => {
     expect(stderr).toMatch(/3 \| >>> RUN echo before/);
   });
 
-  test('files go back to the client; an archive comes from it', async () => {
+  test('exports files to the client, and reads a Dockerfile from standard input', async () => {
     await files({ Dockerfile: 'FROM scratch\nCOPY a /dir/a\n', a: 'content' });
     await said('build', '--output', 'type=local,dest=out', '.');
     expect(await readFile(join(context, 'out/dir/a'), 'utf8')).toBe('content');
@@ -141,14 +141,14 @@ describe.each(VERSIONS)('%s plugins', (version, buildx, compose) => {
     expect(piped, piped.stderr).toMatchObject({ code: 0, stdout: expect.stringMatching(/^sha256:/) });
   });
 
-  test('a small context archive on standard input builds', async () => {
+  test('builds a small context archive from standard input', async () => {
     await files({ Dockerfile: 'FROM scratch\nCOPY a /\n', a: 'from stdin' });
     const input = execFileSync('tar', ['-cz', '-C', context, '.']);
     const built = await host.docker(['build', '-o', '-', '-'], { input, timeoutMs: BUILD_TIMEOUT_MS });
     expect(built, built.stderr).toMatchObject({ code: 0, stdout: expect.stringContaining('from stdin') });
   });
 
-  test('unusual file names arrive unchanged', async () => {
+  test('preserves unusual file names', async () => {
     const names = ['\uFEFFbom', 'new\nline', 'back\\slash', '%41+', 'x'.repeat(255)];
     await files(Object.fromEntries(names.map((name) => [name, 'x'])));
     await files({ Dockerfile: 'FROM scratch\nCOPY . /\n' });
@@ -171,7 +171,7 @@ describe.each(VERSIONS)('%s plugins', (version, buildx, compose) => {
     });
   }
 
-  test('bake builds targets on each other', async () => {
+  test('bake builds a target that depends on another', async () => {
     await files({
       'docker-bake.hcl': `
         group "default" { targets = ["app"] }
@@ -188,7 +188,7 @@ describe.each(VERSIONS)('%s plugins', (version, buildx, compose) => {
     );
   });
 
-  test('compose up --build builds, and does not when nothing has changed', async () => {
+  test('compose up --build builds the images, and keeps the containers if nothing changed', async () => {
     await files({
       'compose.yaml': [
         'services:',
@@ -210,7 +210,7 @@ describe.each(VERSIONS)('%s plugins', (version, buildx, compose) => {
     }
   });
 
-  test('Ctrl-C stops the build, and nothing of it stays', async () => {
+  test('Ctrl-C cancels the build and leaves no processes behind', async () => {
     await files({ Dockerfile: 'FROM busybox\nRUN echo begun && sleep 1000\n' });
     const client = spawn('docker', ['build', '--progress=plain', context], {
       env: {
@@ -231,7 +231,7 @@ describe.each(VERSIONS)('%s plugins', (version, buildx, compose) => {
     await expect.poll(runtimes, { timeout: 10_000 }).toEqual([]);
   });
 
-  test('the cache can be seen and pruned; the builder says what it is', async () => {
+  test('lists and inspects the builder, and shows and prunes the cache', async () => {
     expect(await said('buildx', 'ls')).toMatch(/default/);
     expect(await said('buildx', 'du')).toMatch(/Total:/);
     expect(await said('builder', 'prune', '-a', '-f')).toMatch(/Total/);

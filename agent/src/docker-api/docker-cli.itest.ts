@@ -19,7 +19,7 @@ describe.skipIf(!hasDockerCli())('docker CLI', () => {
     await host.stop();
   });
 
-  test('version and info tell client and server apart', async () => {
+  test('version and info describe the server', async () => {
     expect(await host.ok('version', '--format', '{{.Server.Platform.Name}} {{.Server.APIVersion}}')).toBe(
       'Skep 1.51',
     );
@@ -38,7 +38,7 @@ describe.skipIf(!hasDockerCli())('docker CLI', () => {
       expect(result).toEqual({ code, stdout, stderr });
     });
 
-    test('a command that is not there ends with 127, and --rm leaves nothing', async () => {
+    test('exits with 127 for an unknown command, and --rm removes the container', async () => {
       const result = await host.docker(['run', '--rm', '--name', 'bad-command', 'busybox', 'nosuch']);
       expect(result.code).toBe(127);
       expect(result.stderr).toContain('exec: "nosuch": executable file not found in $PATH');
@@ -46,13 +46,13 @@ describe.skipIf(!hasDockerCli())('docker CLI', () => {
       expect(await host.ok('ps', '-aq', '--filter', 'name=bad-command')).toBe('');
     });
 
-    test('standard input of many megabytes arrives whole', async () => {
+    test('delivers 20 MB of standard input intact', async () => {
       const input = Buffer.alloc(20_000_000, 'skep');
       const result = await host.docker(['run', '--rm', '-i', 'busybox', 'wc', '-c'], { input });
       expect(result).toEqual({ code: 0, stdout: '20000000\n', stderr: '' });
     });
 
-    test('input that nobody reads neither hurts the output nor the daemon', async () => {
+    test('unread input affects neither the output nor the daemon', async () => {
       const input = Buffer.alloc(300_000);
       for (let i = 0; i < 5; i += 1) {
         const result = await host.docker(['run', '--rm', '-i', 'busybox', 'echo', 'out'], { input });
@@ -60,7 +60,7 @@ describe.skipIf(!hasDockerCli())('docker CLI', () => {
       }
     });
 
-    test('output goes on after the process has closed its input', async () => {
+    test('output continues after the process has closed its input', async () => {
       const script = 'exec 0<&-; sleep 0.2; echo late';
       const result = await host.docker(['run', '--rm', '-i', 'busybox', 'sh', '-c', script], {
         input: Buffer.alloc(300_000),
@@ -68,7 +68,7 @@ describe.skipIf(!hasDockerCli())('docker CLI', () => {
       expect(result).toEqual({ code: 0, stdout: 'late\n', stderr: '' });
     });
 
-    test('a terminal is a terminal', () => {
+    test('-it allocates a TTY', () => {
       const output = onTerminal(
         host,
         'docker run --rm -it busybox sh -c "test -t 0 && test -t 1 && echo tty"',
@@ -76,13 +76,13 @@ describe.skipIf(!hasDockerCli())('docker CLI', () => {
       expect(output).toContain('tty');
     });
 
-    test('an image that is nowhere is an error, not a hang', async () => {
+    test('fails instead of hanging when the image cannot be pulled', async () => {
       const result = await host.docker(['run', '--rm', 'localhost:1/nosuch:1', 'true']);
       expect(result.code).toBe(125);
       expect(result.stderr).toContain("Unable to find image 'localhost:1/nosuch:1' locally");
     });
 
-    test('a container on a network of its own can be restarted at once, again and again', async () => {
+    test('restarts a container on a user-defined network repeatedly', async () => {
       await host.ok('network', 'create', 'again');
       await host.ok('run', '-d', '--name', 'again', '--network', 'again', 'busybox', 'sleep', '1000');
       for (let i = 0; i < 8; i += 1) {
@@ -93,7 +93,7 @@ describe.skipIf(!hasDockerCli())('docker CLI', () => {
       await host.ok('network', 'rm', 'again');
     });
 
-    test('settings come back from inspect', async () => {
+    test('inspect returns the settings of run', async () => {
       await host.ok(
         ...['run', '-d', '--name', 'settings', '-p', '8080:80', '-e', 'A=1', '-v', 'settings-data:/data'],
         ...['--label', 'x=y', '--memory', '64m', '--cap-drop', 'ALL', '--restart', 'on-failure:3'],
@@ -133,7 +133,7 @@ describe.skipIf(!hasDockerCli())('docker CLI', () => {
       await host.ok('rm', '-f', 'box');
     });
 
-    test('exec carries streams, user, directory and exit code', async () => {
+    test('exec passes streams, user, working directory and exit code', async () => {
       const script = 'pwd; id -un; echo $B; cat; echo oops >&2; exit 3';
       const result = await host.docker(
         ['exec', '-i', '-w', '/tmp', '-u', 'nobody', '-e', 'B=2', 'box', 'sh', '-c', script],
@@ -142,7 +142,7 @@ describe.skipIf(!hasDockerCli())('docker CLI', () => {
       expect(result).toEqual({ code: 3, stdout: '/tmp\nnobody\n2\ntyped\n', stderr: 'oops\n' });
     });
 
-    test('exec of nothing that exists ends with 127', async () => {
+    test('exec exits with 127 for an unknown command', async () => {
       const result = await host.docker(['exec', 'box', 'nosuch']);
       expect([result.code, result.stdout + result.stderr]).toEqual([
         127,
@@ -150,14 +150,14 @@ describe.skipIf(!hasDockerCli())('docker CLI', () => {
       ]);
     });
 
-    test('exec on a terminal', () => {
+    test('exec -it allocates a TTY', () => {
       // The EOF of the test's input races with the command's exit. No output may be lost.
       for (let i = 0; i < 5; i += 1) {
         expect(onTerminal(host, 'docker exec -it box sh -c "test -t 0 && echo tty"')).toContain('tty');
       }
     });
 
-    test('cp goes both ways', async () => {
+    test('cp copies in both directions', async () => {
       const [sent, got] = [join(host.root, 'sent'), join(host.root, 'got')];
       await writeFile(sent, 'content');
       await host.ok('cp', sent, 'box:/tmp/file');
@@ -182,14 +182,14 @@ describe.skipIf(!hasDockerCli())('docker CLI', () => {
       await host.ok('unpause', 'box');
     });
 
-    test('is not removed while it runs, nor named twice', async () => {
+    test('cannot be removed, and its name cannot be reused', async () => {
       expect((await host.docker(['rm', 'box'])).stderr).toContain('container is running');
       const again = await host.docker(['create', '--name', 'box', 'busybox']);
       expect(again.stderr).toContain('Conflict. The container name "/box" is already in use by container');
     });
   });
 
-  test('logs follow, count, and tell times', async () => {
+  test('logs supports --follow, --tail and --timestamps', async () => {
     await host.ok('run -d --name talk busybox sh -c', 'for i in 1 2 3; do echo $i; sleep 0.1; done');
     expect(await host.ok('logs', '-f', 'talk')).toBe('1\n2\n3');
     expect(await host.ok('logs', '--tail', '1', '-t', 'talk')).toMatch(/^\d{4}-\d\d-\d\dT[\d:.]{18}Z 3$/);
@@ -200,14 +200,14 @@ describe.skipIf(!hasDockerCli())('docker CLI', () => {
     await host.ok('rm', 'talk');
   });
 
-  test('attach waits for the end and has its exit code', async () => {
+  test('attach waits for the container and returns its exit code', async () => {
     await host.ok('run', '-d', '--name', 'late', 'busybox', 'sh', '-c', 'sleep 0.5; echo attached; exit 5');
     const attached = await host.docker(['attach', 'late']);
     expect([attached.code, attached.stdout]).toEqual([5, 'attached\n']);
     await host.ok('rm', 'late');
   });
 
-  test('names, signals and states', async () => {
+  test('renames, kills, starts, restarts, stops and removes a container', async () => {
     await host.ok('run', '-d', '--name', 'first', 'busybox', 'sleep', '1000');
     await host.ok('rename', 'first', 'second');
     await host.ok('kill', 'second');
@@ -221,7 +221,7 @@ describe.skipIf(!hasDockerCli())('docker CLI', () => {
     expect((await host.docker(['logs', 'second'])).stderr).toContain('No such container: second');
   });
 
-  test('who kills or stops a container finds it ended, with its exit code and its name free', async () => {
+  test('kill and stop return once the container has exited, with the exit code set and the name released', async () => {
     const trap = ['busybox', 'sh', '-c', 'trap "exit 3" TERM; while :; do sleep 0.05; done'];
     const state = ['inspect', '-f', '{{.State.Status}} {{.State.ExitCode}}', 'brief'];
     for (const [verb, ended] of [
@@ -245,7 +245,7 @@ describe.skipIf(!hasDockerCli())('docker CLI', () => {
     await host.ok('rm', '-f', 'brief');
   });
 
-  test('wait answers at the first end, also when a restart follows', async () => {
+  test('wait returns at the first exit, even if a restart follows', async () => {
     const script = 'sleep 0.5; exit 5';
     await host.ok('run', '-d', '--restart', 'always', '--name', 'again', 'busybox', 'sh', '-c', script);
     expect(await host.ok('wait', 'again')).toBe('5');
@@ -253,7 +253,7 @@ describe.skipIf(!hasDockerCli())('docker CLI', () => {
     await host.ok('rm', '-f', 'again');
   });
 
-  test('a container that has mounted the socket goes on with it when swarmd comes back', async () => {
+  test('a socket mounted into a container stays valid across a swarmd restart', async () => {
     await host.ok('run -d --name user -v', `${host.socketPath}:/d.sock`, 'busybox', 'sleep', '1000');
     const { ino } = statSync(host.socketPath);
     await host.killDaemon();
@@ -265,7 +265,7 @@ describe.skipIf(!hasDockerCli())('docker CLI', () => {
     await host.ok('rm', '-f', 'user');
   });
 
-  test("Docker's usual socket is the engine's where no Docker has one", async () => {
+  test("a bind mount of /var/run/docker.sock uses the engine's socket if that path does not exist", async () => {
     // This /run exists only in the mount namespace of this swarmd.
     host.onHost('mount -t tmpfs none /run');
     const usual = '/var/run/docker.sock';
@@ -277,7 +277,7 @@ describe.skipIf(!hasDockerCli())('docker CLI', () => {
     expect(host.onHost('ls /run; umount -l /run')).toBe('');
   });
 
-  test('a network of their own lets containers find each other by name', async () => {
+  test('containers on a user-defined network resolve each other by name', async () => {
     await host.ok('network', 'create', '--label', 'a=b', 'appnet');
     await host.ok('run -d --name server --network appnet --network-alias db busybox sleep 100');
     const ping = ['run', '--rm', '--network', 'appnet', 'busybox', 'ping', '-c1', '-W2', 'db'];
@@ -313,7 +313,7 @@ describe.skipIf(!hasDockerCli())('docker CLI', () => {
     expect((await host.docker(['history', 'my/image:1'])).stderr).toContain('No such image: my/image:1');
   });
 
-  test('an image for another platform is none, and load takes only what was asked for', async () => {
+  test('rejects an image of another platform, and load respects --platform', async () => {
     const archive = join(host.root, 'platform.tar');
     const other = ['--platform', 'linux/s390x'];
     for (const command of [
@@ -331,7 +331,7 @@ describe.skipIf(!hasDockerCli())('docker CLI', () => {
     expect(await host.ok('load', '--platform', own, '-i', archive)).toBe('Loaded image: busybox:latest');
   });
 
-  test('events tell the life of a container', async () => {
+  test('events report the lifecycle of a container', async () => {
     const since = String(Date.now() / 1000);
     await host.ok('run', '--rm', '--name', 'lived', 'busybox', 'true');
     const format = '{{.Action}}';
@@ -343,7 +343,7 @@ describe.skipIf(!hasDockerCli())('docker CLI', () => {
       .toBe('create\nattach\nstart\ndie\ndestroy');
   });
 
-  test('whoever leaves by the detach keys is told of, and the process goes on', async () => {
+  test('the detach keys emit a detach event and leave the process running', async () => {
     const since = String(Date.now() / 1000);
     await host.ok('run', '-dit', '--name', 'left', 'busybox', 'cat');
     // The docker CLI exits with 1 after a detach.
@@ -367,7 +367,7 @@ describe.skipIf(!hasDockerCli())('docker CLI', () => {
     await host.ok('rm', '-f', 'left');
   });
 
-  test('the cgroup namespace is the one asked for, and else the default of the host', async () => {
+  test("uses the requested cgroup namespace mode, or the host's default", async () => {
     const isUnified = (await host.ok('info', '--format', '{{.CgroupVersion}}')) === '2';
     for (const [given, mode] of [
       [[], isUnified ? 'private' : 'host'],
@@ -382,7 +382,7 @@ describe.skipIf(!hasDockerCli())('docker CLI', () => {
     }
   });
 
-  test('a container has its mark, in what is exported too, and diff says nothing of it', async () => {
+  test('/.dockerenv exists in a container and its export, but not in its diff', async () => {
     await host.ok('run', '--name', 'marked', 'busybox', 'sh', '-c', 'test -f /.dockerenv && echo > /made');
     expect(await host.ok('wait', 'marked')).toBe('0');
     expect(await host.ok('diff', 'marked')).toBe('A /made');
@@ -392,7 +392,7 @@ describe.skipIf(!hasDockerCli())('docker CLI', () => {
     await host.ok('rm', 'marked');
   });
 
-  test('swarm commands outside a swarm say what to do', async () => {
+  test('swarm commands outside a swarm suggest docker swarm init', async () => {
     for (const command of [
       ['node', 'ls'],
       ['service', 'ls'],

@@ -71,7 +71,7 @@ describe.skipIf(plugin === undefined)('Compose 2', () => {
     return result.stdout.trimEnd();
   }
 
-  test('up --wait builds, starts in order, and comes back when all are healthy', async () => {
+  test('up --wait builds, starts services in dependency order and returns when all are healthy', async () => {
     await compose('up', '--wait');
     const format = '{{.Service}} {{.State}} {{.Health}}';
     expect((await compose('ps', '--format', format)).split('\n').sort()).toEqual([
@@ -82,7 +82,7 @@ describe.skipIf(plugin === undefined)('Compose 2', () => {
     expect(await compose('port', 'web', '80')).toBe('0.0.0.0:8080');
   });
 
-  test('services find each other, their files and what the others left', async () => {
+  test('services resolve each other and see configs and shared volumes', async () => {
     for (const [file, content] of [
       ['migrated', 'ready'],
       ['name', 'shop'],
@@ -106,7 +106,7 @@ describe.skipIf(plugin === undefined)('Compose 2', () => {
     await expect.poll(() => compose('logs', 'db'), { timeout: 20_000 }).toMatch(/db-1 +\| said$/);
   });
 
-  test('up again changes nothing, and makes anew what was changed', async () => {
+  test('a second up changes nothing, and recreates only changed services', async () => {
     const ids = (): Promise<string[]> => Promise.all(['db', 'web'].map((name) => compose('ps', '-q', name)));
     const before = await ids();
     await compose('up', '--wait');
@@ -118,7 +118,7 @@ describe.skipIf(plugin === undefined)('Compose 2', () => {
     expect(await compose('exec', 'db', 'wget', '-qO-', 'http://web/name')).toBe('market');
   });
 
-  test('all else that a project can be told', async () => {
+  test('runs the remaining project commands, from ls to create', async () => {
     const states = async (): Promise<string> =>
       (await compose('ps', '-a', '--format', '{{.Service}} {{.State}}', 'db', 'web'))
         .split('\n')
@@ -147,7 +147,7 @@ describe.skipIf(plugin === undefined)('Compose 2', () => {
     expect(await compose('ps', '-a', '--format', '{{.State}}', 'migrate')).toBe('created');
   });
 
-  test('up --wait fails when a service never gets healthy', async () => {
+  test('up --wait fails when a service never becomes healthy', async () => {
     writeFileSync(
       join(project, 'sick.yaml'),
       'services: { sick: { image: busybox, command: sleep 1000, stop_grace_period: 0s, ' +
@@ -158,7 +158,7 @@ describe.skipIf(plugin === undefined)('Compose 2', () => {
     await compose('-p', 'sick', '-f', 'sick.yaml', 'down');
   });
 
-  test('down leaves nothing', async () => {
+  test('down removes containers, networks, volumes and images', async () => {
     await compose('down', '--volumes', '--rmi', 'local');
     expect(await host.ok('ps', '-aq')).toBe('');
     expect(await host.ok('network', 'ls', '-q', '--filter', 'type=custom')).toBe('');

@@ -54,7 +54,7 @@ describe.skipIf(!hasCompose)('docker-compose 1.29', () => {
     return result;
   }
 
-  test('up brings the project up, and again changes nothing', async () => {
+  test('up starts the project and is idempotent', async () => {
     await compose('up', '-d');
     const ids = (await compose('ps', '-q')).stdout.trim().split('\n');
     expect(ids).toHaveLength(2);
@@ -66,14 +66,14 @@ describe.skipIf(!hasCompose)('docker-compose 1.29', () => {
     expect(listed).toMatch(/shop_worker_1 .* Up/);
   });
 
-  test('services reach each other by name and alias, and exec tells it', async () => {
+  test('services reach each other by name and alias', async () => {
     for (const name of ['web', 'shop', 'shop_web_1']) {
       const answer = await compose('exec', '-T', 'worker', 'wget', '-qO-', `http://${name}`);
       expect(answer.stdout).toBe('served by shop\n');
     }
   });
 
-  test('an exit code of exec is that of the command', async () => {
+  test('exec returns the exit code of the command', async () => {
     const result = await host.client(
       'docker-compose',
       ['--no-ansi', 'exec', '-T', 'worker', 'sh', '-c', 'exit 7'],
@@ -91,19 +91,19 @@ describe.skipIf(!hasCompose)('docker-compose 1.29', () => {
     expect((await compose('ps', '-q', 'worker')).stdout.trim().split('\n')).toHaveLength(1);
   });
 
-  test('logs, top and port speak of the services', async () => {
+  test('logs, top and port report on a service', async () => {
     expect((await compose('logs', 'worker')).stdout).toMatch(/worker_1 +\| started/);
     expect((await compose('top', 'worker')).stdout).toContain('sleep 1000');
     expect((await compose('port', 'web', '80')).stdout.trim()).toBe('0.0.0.0:8080');
   });
 
-  test('run makes a container of its own beside them', async () => {
+  test('run starts a one-off container', async () => {
     const result = await compose('run', '--rm', '-T', '-e', 'NAME=once', 'web', 'sh', '-c', 'echo $NAME');
     expect(result.stdout.trim()).toBe('once');
     expect((await compose('ps', '-q')).stdout.trim().split('\n')).toHaveLength(2);
   });
 
-  test('a changed service is made anew and keeps its volume', async () => {
+  test('recreates a changed service and keeps its volume', async () => {
     const before = (await compose('ps', '-q', 'web')).stdout;
     writeFileSync(join(project, 'docker-compose.yml'), FILE.replace('NAME: shop', 'NAME: market'));
     await compose('up', '-d');
@@ -133,7 +133,7 @@ describe.skipIf(!hasCompose)('docker-compose 1.29', () => {
     }
   });
 
-  test('down -v leaves nothing', async () => {
+  test('down -v removes containers, networks and volumes', async () => {
     await compose('down', '-v');
     expect(await host.ok('ps', '-aq')).toBe('');
     expect(await host.ok('network', 'ls', '-q', '--filter', 'name=shop')).toBe('');

@@ -62,7 +62,7 @@ describe.skipIf(!hasDockerCli() || !existsSync('/proc/net/if_inet6'))('IPv6 on b
   const lookUp = (name: string, type = 'aaaa'): string =>
     `nslookup -type=${type} ${name} 127.0.0.11 | sed -n "s/^Address: //p"`;
 
-  test('inspect tells of addresses, gateways and pools', async () => {
+  test('inspect reports addresses, gateways and address pools', async () => {
     expect(await endpoint('web', 'six')).toMatchObject({
       IPAddress: '10.71.0.2',
       GlobalIPv6Address: 'fd00:71::2',
@@ -86,7 +86,7 @@ describe.skipIf(!hasDockerCli() || !existsSync('/proc/net/if_inet6'))('IPv6 on b
     expect(await host.ok('network', 'ls', '--filter', 'name=six', '--format', '{{.IPv6}}')).toBe('true');
   });
 
-  test("without a subnet one is chosen from the host's own block", async () => {
+  test("allocates a subnet from the host's ULA prefix by default", async () => {
     await host.ok('network', 'create', '--ipv6', 'chosen');
     await host.ok('network', 'create', '--ipv6', 'chosen2');
     const subnets = await Promise.all(
@@ -105,11 +105,11 @@ describe.skipIf(!hasDockerCli() || !existsSync('/proc/net/if_inet6'))('IPv6 on b
     [['--ipv6', '--subnet', 'fd00:72::1/64'], 'invalid subnet fd00:72::1/64: it should be fd00:72::/64'],
     [['--ipv6', '--subnet', 'fd00:72::/64', '--subnet', 'fd00:73::/64'], 'at most one IPv6 subnet'],
     [['--ipv4=false'], 'IPv4 or IPv6 must be enabled'],
-  ])('%o is refused', async (options, message) => {
+  ])('rejects %o', async (options, message) => {
     expect(await host.refused('network', 'create', ...options, 'bad')).toContain(message);
   });
 
-  test('containers reach each other, the gateway and the world, at once', async () => {
+  test('containers immediately reach each other, the gateway and external hosts', async () => {
     expect(await inside('box', ping('fd00:71::2'))).toBe('reached');
     expect(await inside('box', ping('fd00:71::1'))).toBe('reached');
     expect(await inside('box', ping(OUTSIDE))).toBe('reached');
@@ -120,7 +120,7 @@ describe.skipIf(!hasDockerCli() || !existsSync('/proc/net/if_inet6'))('IPv6 on b
     expect(await inside('box', 'cat /proc/sys/net/ipv6/conf/eth0/accept_ra')).toBe('0');
   });
 
-  test('names have AAAA records and reverse ones; those of IPv4 stay', async () => {
+  test('serves AAAA and PTR records in addition to A records', async () => {
     for (const name of ['web', 'www', 'web.six']) {
       expect([name, await inside('box', lookUp(name))]).toEqual([name, 'fd00:71::2']);
     }
@@ -130,7 +130,7 @@ describe.skipIf(!hasDockerCli() || !existsSync('/proc/net/if_inet6'))('IPv6 on b
     expect(await inside('web', 'grep -c fd00:71::2 /etc/hosts')).toBe('1');
   });
 
-  test('a network without IPv6 stays without it', async () => {
+  test('an IPv4-only network gets no IPv6 addresses', async () => {
     await host.ok('network', 'create', '--subnet', '10.74.0.0/24', 'four');
     await host.ok('run', '-d', '--name', 'old', '--network', 'four', '-p', '8084:80', ...SLEEP);
     expect(await endpoint('old', 'four')).toMatchObject({ GlobalIPv6Address: '', IPv6Gateway: '' });
@@ -146,7 +146,7 @@ describe.skipIf(!hasDockerCli() || !existsSync('/proc/net/if_inet6'))('IPv6 on b
     await host.ok('network', 'rm', 'four');
   });
 
-  test('--ip6 asks for an address; a taken one is refused', async () => {
+  test('--ip6 assigns a static address and rejects one that is in use', async () => {
     const run = ['run', '-d', '--name', 'wish', '--network', 'six', '--ip6', 'fd00:71::00ff'];
     await host.ok(...run, ...SLEEP);
     expect(await endpoint('wish', 'six')).toMatchObject({ GlobalIPv6Address: 'fd00:71::ff' });
@@ -159,7 +159,7 @@ describe.skipIf(!hasDockerCli() || !existsSync('/proc/net/if_inet6'))('IPv6 on b
     await host.ok('rm', '-f', 'wish');
   });
 
-  test('ranges and auxiliary addresses are heeded', async () => {
+  test('respects IP ranges and auxiliary addresses', async () => {
     await host.ok(
       ...['network', 'create', '--ipv6', '--subnet', 'fd00:75::/64', '--gateway', 'fd00:75::fe'],
       ...['--ip-range', 'fd00:75::100/120', '--aux-address', 'nas=fd00:75::100', 'ranged'],
@@ -173,7 +173,7 @@ describe.skipIf(!hasDockerCli() || !existsSync('/proc/net/if_inet6'))('IPv6 on b
     await host.ok('network', 'rm', 'ranged');
   });
 
-  test('a running container joins and leaves; its default route follows', async () => {
+  test('updates the default route when a running container connects and disconnects', async () => {
     await host.ok('network', 'create', '--ipv6', '--subnet', 'fd00:76::/64', 'other');
     await host.ok('run', '-d', '--name', 'mover', '--network', 'other', ...SLEEP);
     expect(await inside('mover', ping('fd00:71::2'))).toBe('lost');
@@ -187,7 +187,7 @@ describe.skipIf(!hasDockerCli() || !existsSync('/proc/net/if_inet6'))('IPv6 on b
     await host.ok('network', 'rm', 'other');
   });
 
-  test('networks are isolated from each other; an internal one from the world', async () => {
+  test('isolates networks from each other, and an internal network from external hosts', async () => {
     await host.ok('network', 'create', '--ipv6', '--subnet', 'fd00:77::/64', 'apart');
     await host.ok('network', 'create', '--ipv6', '--subnet', 'fd00:78::/64', '--internal', 'vault');
     await host.ok('run', '-d', '--name', 'apart', '--network', 'apart', ...speaker('apart'));
@@ -215,7 +215,7 @@ describe.skipIf(!hasDockerCli() || !existsSync('/proc/net/if_inet6'))('IPv6 on b
   });
 
   describe('published ports', () => {
-    test('are those of both families', async () => {
+    test('are reachable over IPv4 and IPv6', async () => {
       expect((await host.ok('port', 'web')).split('\n').sort()).toEqual([
         '80/tcp -> 0.0.0.0:8080',
         '80/tcp -> [::]:8080',
@@ -233,7 +233,7 @@ describe.skipIf(!hasDockerCli() || !existsSync('/proc/net/if_inet6'))('IPv6 on b
       await expect.poll(() => inside('web', answer(HOST, 8080)), PATIENT).toBe('web');
     });
 
-    test("the container sees the client's own address", async () => {
+    test("preserve the client's source address", async () => {
       const pid = await host.ok('inspect', '-f', '{{.State.Pid}}', 'box');
       const script = 'require("net").createServer((s) => s.end(s.remoteAddress + "\\n")).listen(90, "::")';
       await host.ok('run', '-d', '--name', 'teller', '--network', 'six', '-p', '8090:90', ...SLEEP);
@@ -245,7 +245,7 @@ describe.skipIf(!hasDockerCli() || !existsSync('/proc/net/if_inet6'))('IPv6 on b
       await host.ok('rm', '-f', 'teller');
     });
 
-    test('are on a chosen address only', async () => {
+    test('bind only to the specified host address', async () => {
       const ports = [
         '-p',
         '[::1]:8081:80',
@@ -278,7 +278,7 @@ describe.skipIf(!hasDockerCli() || !existsSync('/proc/net/if_inet6'))('IPv6 on b
       await host.ok('rm', '-f', 'chosen');
     });
 
-    test('a clash on either family is a clash; a free port is the same on both', async () => {
+    test('conflict on either address family, and get the same ephemeral port on both', async () => {
       const run = ['run', '--rm', '--network', 'six'];
       expect(await host.refused(...run, '-p', '[::]:8080:80', 'busybox', 'true')).toContain(
         'Bind for [::]:8080 failed: port is already allocated',
@@ -290,7 +290,7 @@ describe.skipIf(!hasDockerCli() || !existsSync('/proc/net/if_inet6'))('IPv6 on b
       await host.ok('rm', '-f', 'free');
     });
 
-    test('UDP too', async () => {
+    test('forward UDP', async () => {
       await host.ok('run', '-d', '--name', 'udp', '--network', 'six', '-p', '5353:5300/udp', ...SLEEP);
       const pid = await host.ok('inspect', '-f', '{{.State.Pid}}', 'udp');
       const echo =
@@ -308,7 +308,7 @@ describe.skipIf(!hasDockerCli() || !existsSync('/proc/net/if_inet6'))('IPv6 on b
     });
   });
 
-  test('all of it outlives the daemon, and comes back when somebody takes it away', async () => {
+  test('IPv6 networking survives a daemon crash, and a restart restores deleted rules and addresses', async () => {
     await host.killDaemon();
     await expect.poll(() => outside(answer(HOST, 8080)), PATIENT).toBe('web');
     host.onHost(
@@ -326,13 +326,13 @@ describe.skipIf(!hasDockerCli() || !existsSync('/proc/net/if_inet6'))('IPv6 on b
     await expect.poll(() => outside(answer(HOST, 8080)), PATIENT).toBe('web');
   });
 
-  test('a host that learns its routes from a router goes on listening to it', async () => {
+  test('the host still accepts router advertisements with forwarding enabled', async () => {
     expect(
       host.onHost('cat /proc/sys/net/ipv6/conf/up0/accept_ra /proc/sys/net/ipv6/conf/all/forwarding'),
     ).toBe('2\n1');
   });
 
-  test('the last network with IPv6 takes the table along; a host without IPv6 refuses one', async () => {
+  test('deletes the ip6 table with the last IPv6 network, and rejects IPv6 on a host that disables it', async () => {
     await host.ok('rm', '-f', 'web', 'box');
     await host.ok('network', 'rm', 'six');
     expect(host.onHost('nft list tables')).not.toContain('ip6 skep');

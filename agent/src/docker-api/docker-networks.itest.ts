@@ -66,8 +66,8 @@ describe.skipIf(!hasDockerCli())('docker networks', () => {
     `while :; do echo ${word} | nc -l -p 80; done`,
   ];
 
-  describe('a network by itself', () => {
-    test('is what was asked for: subnet, gateway, range, auxiliary addresses, labels, options', async () => {
+  describe('network commands', () => {
+    test('create applies subnet, gateway, IP range, auxiliary addresses, labels and options', async () => {
       await host.ok(
         ...['network', 'create', '--subnet', '10.20.0.0/16', '--gateway', '10.20.0.254'],
         ...[
@@ -130,12 +130,12 @@ describe.skipIf(!hasDockerCli())('docker networks', () => {
       [['-o', 'com.docker.network.driver.mtu=much'], 'mtu much is not a number from 68 to 65535'],
       [['-d', 'nosuch'], 'plugin "nosuch" not found'],
       [['-d', 'host'], 'only one instance of "host" network is allowed'],
-    ])('%o is refused', async (options, message) => {
+    ])('rejects %o', async (options, message) => {
       expect(await host.refused('network', 'create', ...options, 'bad')).toContain(message);
       expect(await host.ok('network', 'ls', '-q', '--filter', 'name=bad')).toBe('');
     });
 
-    test('the same name, and the names of the predefined ones, are taken', async () => {
+    test('rejects duplicate and predefined names', async () => {
       const id = await host.ok('network', 'create', 'once');
       expect(await host.refused('network', 'create', 'once')).toContain(
         'network with name once already exists',
@@ -150,13 +150,13 @@ describe.skipIf(!hasDockerCli())('docker networks', () => {
       expect(await host.refused('network', 'rm', 'once')).toContain('network once not found');
     });
 
-    test('a name may have blanks, and begin as it likes', async () => {
+    test('accepts a name with spaces and a leading dot', async () => {
       await host.ok('network', 'create', '.my own');
       await host.ok('run', '--rm', '--network', '.my own', 'busybox', 'true');
       expect(await host.ok('network', 'rm', '.my own')).toBe('.my own');
     });
 
-    test('lists have filters and formats; prune heeds labels, ages and users', async () => {
+    test('ls supports filters and formats, and prune respects labels, age and endpoints', async () => {
       await host.ok('network', 'create', '--label', 'keep', 'one');
       await host.ok('network', 'create', '--label', 'tier=web', 'two');
       await host.ok('run', '-d', '--name', 'user', '--network', 'one', ...SLEEP);
@@ -189,7 +189,7 @@ describe.skipIf(!hasDockerCli())('docker networks', () => {
     });
   });
 
-  describe('names', () => {
+  describe('DNS', () => {
     const lookUp = (name: string): string => `nslookup -type=a ${name} 127.0.0.11 | sed -n "s/^Address: //p"`;
 
     beforeAll(async () => {
@@ -206,7 +206,7 @@ describe.skipIf(!hasDockerCli())('docker networks', () => {
       await host.ok('network', 'rm', 'front', 'back');
     });
 
-    test('a container is found by name, alias, host name, id prefix and name.network, where it is', async () => {
+    test('resolves a container by name, alias, hostname, short ID and name.network, only on its networks', async () => {
       const id = (await host.ok('inspect', '-f', '{{.Id}}', 'server')).slice(0, 12);
       for (const name of ['server', 'db', 'machine', id, 'server.front', 'DB']) {
         expect([name, await inside('client', lookUp(name))]).toEqual([name, '10.31.0.50']);
@@ -221,7 +221,7 @@ describe.skipIf(!hasDockerCli())('docker networks', () => {
       expect(names.sort()).toEqual(['db', 'machine', 'server', id].sort());
     });
 
-    test('several with one alias all answer', async () => {
+    test('resolves a shared alias to all of its containers', async () => {
       const alias = ['--network', 'front', '--network-alias', 'pool'];
       await host.ok('run', '-d', '--name', 'pool-a', ...alias, '--ip', '10.31.0.61', ...SLEEP);
       await host.ok('run', '-d', '--name', 'pool-b', ...alias, '--ip', '10.31.0.62', ...SLEEP);
@@ -234,7 +234,7 @@ describe.skipIf(!hasDockerCli())('docker networks', () => {
       await host.ok('rm', '-f', 'pool-b');
     });
 
-    test('a link is a name for the one who has it, found once somebody is behind it', async () => {
+    test('resolves a link only in the linking container, once the target runs', async () => {
       const link = ['--network', 'front', '--link', 'tardy:store', '--link-local-ip', '169.254.9.9'];
       await host.ok('run', '-d', '--name', 'linked', ...link, ...SLEEP);
       expect(await inside('linked', lookUp('store'))).toBe('');
@@ -245,7 +245,7 @@ describe.skipIf(!hasDockerCli())('docker networks', () => {
       await host.ok('rm', '-f', 'linked', 'tardy');
     });
 
-    test('a stopped container has no name until it runs again', async () => {
+    test('does not resolve a stopped container', async () => {
       await host.ok('run', '-d', '--name', 'restless', '--network', 'front', ...SLEEP);
       expect(await inside('client', lookUp('restless'))).toMatch(/^10\.31\.0\./);
       await host.ok('stop', '-t', '0', 'restless');
@@ -256,7 +256,7 @@ describe.skipIf(!hasDockerCli())('docker networks', () => {
     });
   });
 
-  describe('membership at run time', () => {
+  describe('connect and disconnect', () => {
     beforeAll(async () => {
       await host.ok('network', 'create', '--subnet', '10.41.0.0/24', 'left');
       await host.ok('network', 'create', '--subnet', '10.42.0.0/24', 'right');
@@ -269,7 +269,7 @@ describe.skipIf(!hasDockerCli())('docker networks', () => {
       await host.ok('network', 'rm', 'left', 'right');
     });
 
-    test('a running container joins with an address and an alias, and leaves', async () => {
+    test('connects a running container with an address and an alias, and disconnects it', async () => {
       expect(await inside('mover', ping('10.42.0.2'))).toBe('lost');
       const connect = ['network', 'connect', '--ip', '10.42.0.77', '--alias', 'guest', 'right', 'mover'];
       await host.ok(...connect);
@@ -291,7 +291,7 @@ describe.skipIf(!hasDockerCli())('docker networks', () => {
       );
     });
 
-    test('the default route follows the networks that are left', async () => {
+    test('moves the default route to a remaining network', async () => {
       await host.ok('network', 'connect', 'right', 'mover');
       expect(await inside('mover', ping('10.99.0.254'))).toBe('reached');
       await host.ok('network', 'disconnect', 'left', 'mover');
@@ -301,7 +301,7 @@ describe.skipIf(!hasDockerCli())('docker networks', () => {
       await host.ok('network', 'disconnect', 'right', 'mover');
     });
 
-    test('a network is one, by name, by id and by the beginning of it', async () => {
+    test("treats a network's name, ID and ID prefix as the same network", async () => {
       const id = await host.ok('network', 'inspect', '-f', '{{.Id}}', 'right');
       const names = (): Promise<string> =>
         host.ok('inspect', '-f', '{{range $n, $_ := .NetworkSettings.Networks}}{{$n}} {{end}}', 'mover');
@@ -320,7 +320,7 @@ describe.skipIf(!hasDockerCli())('docker networks', () => {
       expect(await inside('mover', 'ip -4 -o addr show eth0')).toContain('10.41.0.');
     });
 
-    test('a stopped container changes networks too', async () => {
+    test('connects and disconnects a stopped container', async () => {
       await host.ok('create', '--name', 'sleeper', '--network', 'left', ...SLEEP);
       await host.ok('network', 'connect', '--ip', '10.42.0.9', 'right', 'sleeper');
       await host.ok('network', 'disconnect', 'left', 'sleeper');
@@ -337,13 +337,13 @@ describe.skipIf(!hasDockerCli())('docker networks', () => {
       [['connect', '--ip', '10.42.0.2', 'right', 'mover'], 'already in use'],
       [['connect', 'host', 'mover'], 'container cannot be'],
       [['connect', 'none', 'mover'], 'container cannot be'],
-    ])('%o is refused', async (command, message) => {
+    ])('rejects %o', async (command, message) => {
       expect(await host.refused('network', ...command)).toContain(message);
     });
   });
 
-  describe('other modes', () => {
-    test('host shares the network of the host, and says that ports are of no use', async () => {
+  describe('network modes', () => {
+    test("host shares the host's network and warns about published ports", async () => {
       const result = await host.docker([
         'run',
         '--rm',
@@ -363,13 +363,13 @@ describe.skipIf(!hasDockerCli())('docker networks', () => {
       ).toBe('reached');
     });
 
-    test('none has a loopback and nothing else', async () => {
+    test('none has only a loopback interface', async () => {
       expect(await host.ok('run --rm --network none busybox sh -c', 'ls /sys/class/net; ip route')).toBe(
         'lo',
       );
     });
 
-    test('container:<name> shares the network of another', async () => {
+    test('container:<name> shares the network of another container', async () => {
       await host.ok('network', 'create', 'shared');
       await host.ok('run', '-d', '--name', 'owner', '--network', 'shared', ...speaker('owner'));
       const share = ['run', '--rm', '--network', 'container:owner', 'busybox', 'sh', '-c'];
@@ -389,7 +389,7 @@ describe.skipIf(!hasDockerCli())('docker networks', () => {
     });
   });
 
-  test('bridges are isolated from each other, and an internal one from the world', async () => {
+  test('isolates bridge networks from each other, and an internal network from external hosts', async () => {
     await host.ok('network', 'create', '--subnet', '10.51.0.0/24', 'one');
     await host.ok('network', 'create', '--subnet', '10.52.0.0/24', 'two');
     await host.ok('network', 'create', '--subnet', '10.53.0.0/24', '--internal', 'vault');
@@ -431,7 +431,7 @@ describe.skipIf(!hasDockerCli())('docker networks', () => {
   });
 
   describe('published ports', () => {
-    test('on a chosen address only', async () => {
+    test('bind only to the specified host address', async () => {
       await host.ok('run -d --name chosen -p 127.0.0.1:8080:80 -p 10.99.0.1:8081:80', ...speaker('here'));
       expect((await host.ok('port', 'chosen')).split('\n').sort()).toEqual([
         '80/tcp -> 10.99.0.1:8081',
@@ -447,7 +447,7 @@ describe.skipIf(!hasDockerCli())('docker networks', () => {
       await host.ok('rm', '-f', 'chosen');
     });
 
-    test('UDP as well as TCP on one number', async () => {
+    test('support TCP and UDP on the same port', async () => {
       await host.ok('run', '-d', '--name', 'both', '-p', '5353:53/udp', '-p', '5353:80', ...speaker('tcp'));
       const stop = await echoDatagrams('both', 53);
       expect((await host.ok('port', 'both')).split('\n').sort()).toEqual([
@@ -460,7 +460,7 @@ describe.skipIf(!hasDockerCli())('docker networks', () => {
       await host.ok('rm', '-f', 'both');
     });
 
-    test('ranges, and free ones of a range', async () => {
+    test('support port ranges, and use a free port of a host range', async () => {
       const listen =
         'for p in 8000 8001 8002 8003 8004 8005; do (while :; do echo $p | nc -l -p $p; done) & done; wait';
       await host.ok('run -d --name range -p 8000-8005:8000-8005 busybox sh -c', listen);
@@ -478,7 +478,7 @@ describe.skipIf(!hasDockerCli())('docker networks', () => {
       await host.ok('rm', '-f', 'range', 'pick');
     });
 
-    test('a free one, all exposed ones, and a clash', async () => {
+    test('support ephemeral ports and -P, and detect conflicts', async () => {
       await host.ok('run', '-d', '--name', 'free', '-p', '80', '--expose', '90', '-P', ...speaker('free'));
       const ports = (await host.ok('port', 'free')).split('\n').sort();
       expect(ports).toEqual([
@@ -508,7 +508,7 @@ describe.skipIf(!hasDockerCli())('docker networks', () => {
     });
   });
 
-  test('names, addresses and ports outlive the daemon', async () => {
+  test('names, addresses and ports survive a daemon crash', async () => {
     await host.ok('network', 'create', '--subnet', '10.61.0.0/24', 'lasting');
     const web = ['--name', 'lasting-web', '--network', 'lasting', '--network-alias', 'www', '-p', '8099:80'];
     await host.ok('run', '-d', ...web, ...speaker('lasting'));

@@ -49,7 +49,7 @@ describe.skipIf(!hasDockerPy)('docker-py', () => {
     return JSON.parse(result.stdout);
   }
 
-  test('run answers the output, and raises what went wrong', async () => {
+  test('run returns the output, and errors raise the matching exception', async () => {
     const answer = await python(`
 answer = [client.containers.run('busybox', ['echo', 'hello'], remove=True).decode()]
 try:
@@ -71,7 +71,7 @@ for call in [lambda: client.containers.get('nosuch'), lambda: client.images.get(
     ]);
   });
 
-  test('a container in the background: logs, exec, files, stats, top and states', async () => {
+  test('a detached container supports logs, exec, archives, stats, top and state changes', async () => {
     const answer = await python(`
 box = client.containers.run('busybox', 'sh -c "echo one; echo two; exec sleep 1000"', name='box', detach=True,
     environment={'A': '1'}, labels={'x': 'y'}, mem_limit='64m', ports={'80/tcp': 8080})
@@ -123,7 +123,7 @@ answer['left'] = len(client.containers.list(all=True))
     });
   });
 
-  test('a socket of exec and one of attach carry both ways', async () => {
+  test('exec and attach sockets are bidirectional', async () => {
     const answer = await python(`
 def talk(socket):
     raw = socket._sock
@@ -176,7 +176,7 @@ answer['left'] = [image.tags for image in client.images.list()]
     });
   });
 
-  test('networks and volumes, and the events of all', async () => {
+  test('manages networks and volumes, and reports their events', async () => {
     const answer = await python(`
 since = time.time()
 inside = client.networks.create('inside', driver='bridge', labels={'a': 'b'},
@@ -219,7 +219,7 @@ answer['pruned'] = [sorted(part.prune()) for part in [client.containers, client.
     });
   });
 
-  test('the daemon tells of itself', async () => {
+  test('reports ping, version, info and disk usage', async () => {
     const answer = await python(`
 usage = client.df()
 answer = [client.ping(), client.version()['Os'], client.info()['OSType'], sorted(usage)]

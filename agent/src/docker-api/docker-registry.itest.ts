@@ -31,7 +31,7 @@ function makeCertificates(root: string): { authority: string; certificate: strin
 }
 
 /** Tests registry configuration: CA certificates in `certs.d`, and mirrors set by flags. Needs root. */
-describe.skipIf(!hasDockerCli())('registries of the docker CLI', () => {
+describe.skipIf(!hasDockerCli())('docker CLI with registries', () => {
   let host: SwarmdFixture;
   let registry: ReturnType<SwarmdFixture['inNamespaces']>;
   let authority: string;
@@ -62,7 +62,7 @@ describe.skipIf(!hasDockerCli())('registries of the docker CLI', () => {
     await host.stop();
   });
 
-  test('the certificate of a registry is verified; its authority is believed from the moment that its file is there', async () => {
+  test("verifies the registry's certificate, and trusts a CA as soon as its file exists", async () => {
     await host.ok('tag', 'busybox', `${GUARDED}/team/box:1`);
     const refused = await host.docker(['push', `${GUARDED}/team/box:1`]);
     expect(refused.code).toBe(1);
@@ -80,7 +80,7 @@ describe.skipIf(!hasDockerCli())('registries of the docker CLI', () => {
     expect(await host.ok('pull', `${GUARDED}/team/box:1`)).toContain('Status: Downloaded newer image');
   });
 
-  test('images of Docker Hub come from its mirror, those of another registry from theirs', async () => {
+  test('pulls through the mirror of Docker Hub or of another registry', async () => {
     for (const name of ['library/mirrored:1', 'team/mirrored:1']) {
       await host.ok('tag', 'busybox', `${GUARDED}/${name}`);
       await host.ok('push', `${GUARDED}/${name}`);
@@ -126,7 +126,7 @@ describe.skipIf(!hasDockerCli())('registries of the docker CLI', () => {
     ).toContain('COPY');
   });
 
-  test('info tells of the mirrors of Docker Hub', async () => {
+  test('info lists the Docker Hub mirrors', async () => {
     expect(await host.ok('info', '--format', '{{json .RegistryConfig.Mirrors}}')).toBe(
       `["https://${GUARDED}/"]`,
     );

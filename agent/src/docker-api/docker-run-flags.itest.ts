@@ -17,7 +17,7 @@ const NO_DIRECTORIES = {
 };
 
 /** Tests the effect of `docker run` flags inside a container, with the unmodified CLI. Needs root. */
-describe.skipIf(!hasDockerCli())('flags of docker run', () => {
+describe.skipIf(!hasDockerCli())('docker run flags', () => {
   let host: SwarmdFixture;
 
   beforeAll(async () => {
@@ -82,11 +82,11 @@ describe.skipIf(!hasDockerCli())('flags of docker run', () => {
     );
   });
 
-  test('--entrypoint takes the place of the image’s, arguments follow', async () => {
+  test('--entrypoint overrides the image’s entrypoint and receives the arguments', async () => {
     expect(await host.ok('run', '--rm', '--entrypoint', 'echo', 'busybox', 'a', 'b')).toBe('a b');
   });
 
-  test('--security-opt seccomp= with a profile of one’s own', async () => {
+  test('--security-opt seccomp= applies a custom profile', async () => {
     const own = ['--security-opt', `seccomp=${join(host.root, 'profile.json')}`];
     expect(await host.ok('run', '--rm', ...own, 'busybox', 'sh', '-c', 'mkdir /new 2>&1; echo $?')).toBe(
       "mkdir: can't create directory '/new': Operation not permitted\n1",
@@ -94,7 +94,7 @@ describe.skipIf(!hasDockerCli())('flags of docker run', () => {
   });
 
   test.each(['pid', 'ipc', 'uts'])(
-    '--%s host shares the namespace; without it there is another',
+    '--%s host shares the host’s namespace, and the default does not',
     async (kind) => {
       const link = `readlink /proc/self/ns/${kind}`;
       const shown = (...options: string[]): Promise<string> =>
@@ -104,7 +104,7 @@ describe.skipIf(!hasDockerCli())('flags of docker run', () => {
     },
   );
 
-  test('-P publishes what is exposed, -l and --label-file name things', async () => {
+  test('-P publishes exposed ports, and -l and --label-file set labels', async () => {
     writeFileSync(join(host.root, 'labels'), 'from=file\n');
     const labels = ['-l', 'tier=web', '--label-file', join(host.root, 'labels')];
     await host.ok('run -d --name open -P --expose 81', ...labels, 'busybox', 'sleep', '1000');
@@ -115,7 +115,7 @@ describe.skipIf(!hasDockerCli())('flags of docker run', () => {
     await host.ok('rm', '-f', 'open');
   });
 
-  test('--stop-signal is what stop sends, --stop-timeout how long it waits', async () => {
+  test('stop sends --stop-signal and waits for --stop-timeout', async () => {
     const signal = ['--stop-signal', 'USR1', '--stop-timeout', '60'];
     const ends = "trap 'exit 7' USR1; echo ready; while :; do sleep 0.1; done";
     await host.ok('run', '-d', '--name', 'polite', ...signal, 'busybox', 'sh', '-c', ends);
@@ -130,7 +130,7 @@ describe.skipIf(!hasDockerCli())('flags of docker run', () => {
     await host.ok('rm', 'polite', 'stubborn');
   });
 
-  test('export and import make an image of a container', async () => {
+  test('export and import create an image from a container', async () => {
     const archive = join(host.root, 'export.tar');
     await host.ok('run', '--name', 'source', 'busybox', 'sh', '-c', 'echo kept > /kept');
     await host.ok('export', '-o', archive, 'source');
@@ -157,7 +157,7 @@ describe.skipIf(!hasDockerCli())('flags of docker run', () => {
     await host.ok('rmi', 'imported:1', 'committed:1');
   });
 
-  test('inspect gives back what applies, from the image and from the flags', async () => {
+  test('inspect returns the effective configuration from the image and the flags', async () => {
     const archive = join(host.root, 'checked.tar');
     const config = {
       healthcheck: {
@@ -200,12 +200,12 @@ describe.skipIf(!hasDockerCli())('flags of docker run', () => {
     await host.ok('rm', '-f', '-v', 'shown', 'target');
   });
 
-  test('--network host brings the host’s name', async () => {
+  test('--network host uses the host’s hostname', async () => {
     const name = host.onHost('hostname');
     expect(await host.ok('run', '--rm', '--network', 'host', 'busybox', 'hostname')).toBe(name);
   });
 
-  test('--link tells of the other by variables and hosts, until it is taken away', async () => {
+  test('--link adds environment variables and a hosts entry, and rm --link removes the entry', async () => {
     const target = ['--name', 'linked-db', '--expose', '5432', '-e', 'VERSION=9'];
     await host.ok('run', '-d', ...target, 'busybox', 'sleep', '1000');
     await host.ok('run', '-d', '--name', 'app', '--link', 'linked-db:my-db', 'busybox', 'sleep', '1000');

@@ -78,7 +78,7 @@ describe.skipIf(!hasDockerCli())('long streams of the docker CLI', () => {
     ['run', ['run', '--rm', '-i', 'busybox']],
     ['exec', ['exec', '-i', 'box']],
   ])(
-    '%s: input waits for a program that does not read yet, then arrives whole',
+    '%s: input blocks until the program reads, then arrives intact',
     async (_verb, args) => {
       const child = start([
         ...args,
@@ -111,7 +111,7 @@ describe.skipIf(!hasDockerCli())('long streams of the docker CLI', () => {
     ['run', ['run', '--rm', '--log-driver', 'none', 'busybox']],
     ['exec', ['exec', 'box']],
   ])(
-    '%s: a program waits for a client that does not read, and loses nothing',
+    '%s: output blocks until the client reads, and nothing is lost',
     async (_verb, args) => {
       const script = `head -c ${String(STREAM_BYTES)} /dev/zero`;
       const child = start([...args, 'sh', '-c', script]);
@@ -136,7 +136,7 @@ describe.skipIf(!hasDockerCli())('long streams of the docker CLI', () => {
     180_000,
   );
 
-  test('output that is logged as well passes whole, within the bounds of the log', async () => {
+  test('logged output arrives intact while the log rotates', async () => {
     const bytes = STREAM_BYTES / 8;
     const child = start([
       ...['run', '--name', 'logged', '--log-opt', 'max-size=1m', '--log-opt', 'max-file=2', 'busybox'],

@@ -76,7 +76,7 @@ describe.skipIf(!hasDockerCli())('the docker CLI on a terminal', () => {
   test.each([
     ['run', ['run', '--rm', '-it', ...SHELL]],
     ['exec', ['exec', '-it', 'box', 'sh']],
-  ])('%s has the size of the window, and follows it', async (_verb, args) => {
+  ])('%s starts with the window size and follows resizes', async (_verb, args) => {
     const terminal = open(...args);
     await answers(terminal, 'stty size', '30 100');
     await answers(terminal, 'stty size', '41 132', resizer(terminal, { rows: 41, columns: 132 }));
@@ -84,7 +84,7 @@ describe.skipIf(!hasDockerCli())('the docker CLI on a terminal', () => {
     expect(await terminal.exit()).toBe(6);
   });
 
-  test('a program is told of the new size by SIGWINCH', async () => {
+  test('a resize sends SIGWINCH to the program', async () => {
     const script = 'trap "stty size" WINCH; echo ready; while :; do sleep 0.1; done';
     const terminal = open('run', '--rm', '-it', 'busybox', 'sh', '-c', script);
     await until(() => terminal.text.includes('ready'));
@@ -98,7 +98,7 @@ describe.skipIf(!hasDockerCli())('the docker CLI on a terminal', () => {
     expect(await terminal.exit()).toBe(130);
   });
 
-  test('the default keys detach, the container goes on, and another client attaches', async () => {
+  test('the default keys detach, the container keeps running, and another client can attach', async () => {
     const first = open('run', '-it', '--name', 'detached', ...SHELL);
     await until(() => first.text.includes('# '));
     first.type('left=behind\n');
@@ -116,7 +116,7 @@ describe.skipIf(!hasDockerCli())('the docker CLI on a terminal', () => {
     await host.ok('rm', 'detached');
   });
 
-  test("keys of one's own detach, the default ones then go to the program", async () => {
+  test('custom keys detach, and the default keys then reach the program', async () => {
     const terminal = open(
       'run',
       '-it',
@@ -142,7 +142,7 @@ describe.skipIf(!hasDockerCli())('the docker CLI on a terminal', () => {
     await host.ok('rm', '-f', 'own-keys');
   });
 
-  test('an exec is left by its keys and goes on', async () => {
+  test('an exec keeps running after its detach keys', async () => {
     const terminal = open(
       'exec',
       '-it',
@@ -159,7 +159,7 @@ describe.skipIf(!hasDockerCli())('the docker CLI on a terminal', () => {
     expect(await host.ok('top', 'box')).toContain('sleep 7777');
   });
 
-  test('start -ai gives a stopped container its input, output and exit code, each time', async () => {
+  test('start -ai passes input, output and exit code on every start', async () => {
     await host.ok('create', '-i', '--name', 'again', 'busybox', 'sh', '-c', 'read a; echo "got $a"; exit 4');
     for (const input of ['one\n', 'two\n']) {
       const result = await host.docker(['start', '-ai', 'again'], { input });
@@ -197,7 +197,7 @@ describe.skipIf(!hasDockerCli())('the docker CLI on a terminal', () => {
   }
 
   test.each(['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGUSR1'] as const)(
-    '%s goes through to the program',
+    'forwards %s to the program',
     async (signal) => {
       const client = await startClient();
       client.kill(signal);
@@ -207,7 +207,7 @@ describe.skipIf(!hasDockerCli())('the docker CLI on a terminal', () => {
     },
   );
 
-  test('without --sig-proxy the program hears nothing of them', async () => {
+  test('--sig-proxy=false does not forward signals', async () => {
     const client = await startClient('--sig-proxy=false');
     client.kill('SIGTERM');
     // A forwarded SIGTERM would arrive before this signal. Whether the client exits depends on its version.

@@ -28,14 +28,14 @@ describe.skipIf(!hasDockerCli())('docker CLI with remapped users', () => {
     return (await stat(`/proc/${pid}`)).uid;
   }
 
-  test('the user was made with ids of its own, and info says so', async () => {
+  test('creates the dockremap user with subordinate IDs, and info reports userns', async () => {
     expect(rootUid).toBeGreaterThanOrEqual(100_000);
     expect(await readFile(join(host.root, 'etc/upper/passwd'), 'utf8')).toContain('\ndockremap:');
     expect(await readFile(join(host.root, 'etc/upper/subgid'), 'utf8')).toMatch(/^dockremap:\d+:65536$/m);
     expect(await host.ok('info', '--format', '{{json .SecurityOptions}}')).toContain('"name=userns"');
   });
 
-  test('root inside is a subordinate user outside; --userns=host is root', async () => {
+  test('maps container root to a subordinate UID, except with --userns=host', async () => {
     await host.ok('run', '-d', '--name', 'mapped', 'busybox', 'sleep', '1000');
     await host.ok('run', '-d', '--name', 'plain', '--userns=host', 'busybox', 'sleep', '1000');
     expect([await uidOutside('mapped'), await uidOutside('plain')]).toEqual([rootUid, 0]);
@@ -59,13 +59,13 @@ describe.skipIf(!hasDockerCli())('docker CLI with remapped users', () => {
     [['--privileged'], 'privileged mode is incompatible with user namespaces.'],
     [['--pid=host'], 'cannot share the host PID namespace when user namespaces are enabled'],
     [['--network=host'], "cannot share the host's network namespace when user namespaces are enabled"],
-  ])('%j is refused, and runs with --userns=host', async (flags, message) => {
+  ])('rejects %j unless --userns=host is set', async (flags, message) => {
     const refused = await host.docker(['run', '--rm', ...flags, 'busybox', 'true']);
     expect([refused.code, refused.stderr]).toEqual([125, expect.stringContaining(message)]);
     expect(await host.ok('run', '--rm', ...flags, '--userns=host', 'busybox', 'echo', 'ran')).toBe('ran');
   });
 
-  test('a network belongs to its container: addresses, parameters, names, published ports', async () => {
+  test('supports addresses, sysctls, DNS and published ports in a remapped container', async () => {
     await host.ok('network', 'create', 'own');
     const sysctl = ['--sysctl', 'net.ipv4.ip_forward=1'];
     await host.ok(
@@ -101,7 +101,7 @@ describe.skipIf(!hasDockerCli())('docker CLI with remapped users', () => {
     await host.ok('network', 'rm', 'own', 'second');
   });
 
-  test('cp, volumes and commit keep owners', async () => {
+  test('cp, volumes and commit preserve file ownership', async () => {
     const sent = join(host.root, 'sent');
     await writeFile(sent, 'content');
     await host.ok('run -d --name box -v data:/data --tmpfs /t busybox sleep 1000');
@@ -126,7 +126,7 @@ describe.skipIf(!hasDockerCli())('docker CLI with remapped users', () => {
     await host.ok('rmi', 'box-image');
   });
 
-  test('containers outlive a killed swarmd, and are theirs again when it is back', async () => {
+  test('containers survive a swarmd crash and are restored', async () => {
     await host.ok('run', '-d', '--name', 'lasting', '-p', '8082:80', 'busybox', 'httpd', '-f', '-h', '/');
     const pid = await host.ok('inspect', '-f', '{{.State.Pid}}', 'lasting');
     await host.killDaemon();
@@ -141,7 +141,7 @@ describe.skipIf(!hasDockerCli())('docker CLI with remapped users', () => {
     await host.ok('rm', '-f', 'lasting');
   });
 
-  test('a built image is that of any other engine, and runs', async () => {
+  test('a built image has unmapped file owners, and runs', async () => {
     const context = await mkdtemp(join(host.root, 'context-'));
     await writeFile(
       join(context, 'Dockerfile'),
@@ -154,7 +154,7 @@ describe.skipIf(!hasDockerCli())('docker CLI with remapped users', () => {
   });
 });
 
-test('a flag that cannot be honoured ends swarmd with flag, reason and remedy', async () => {
+test('swarmd exits on an invalid --userns-remap and reports the flag, the cause and the fix', async () => {
   const failed = await SwarmdFixture.failure(['--userns-remap=nosuchuser']);
   expect(failed).toContain(
     '--userns-remap "nosuchuser": user nosuchuser not found in /etc/passwd: create it (useradd --system nosuchuser)',

@@ -39,7 +39,7 @@ describe.each(Object.entries(AREAS))('%s verbs match dockerd:', (area, scenarios
   });
 });
 
-describe('container behaviour that has no record', () => {
+describe('container behaviour without a dockerd recording', () => {
   let session: VerbSession;
 
   beforeAll(() => {

@@ -34,8 +34,8 @@ describe.skipIf(!hasDockerCli())('docker volumes', () => {
   const shell = (script: string, ...options: string[]): Promise<string> =>
     host.ok('run', '--rm', ...options, 'busybox', 'sh', '-c', script);
 
-  describe('a volume by itself', () => {
-    test('is made once, shown whole, listed by filters and formats, and removed', async () => {
+  describe('volume commands', () => {
+    test('create is idempotent, and inspect, ls and rm handle the volume', async () => {
       const made = ['volume', 'create', '--label', 'tier=db', '--label', 'empty', 'plain'];
       expect(await host.ok(...made)).toBe('plain');
       expect(await host.ok('volume', 'create', 'plain')).toBe('plain');
@@ -89,15 +89,15 @@ describe.skipIf(!hasDockerCli())('docker volumes', () => {
       [['create', '-o', 'o=ro', 'half'], 'create half: missing required option: "device"'],
       [['rm', 'nosuch'], 'get nosuch: no such volume'],
       [['inspect', 'nosuch'], 'get nosuch: no such volume'],
-    ])("%o is refused in Docker's words", async (command, message) => {
+    ])("rejects %o with Docker's message", async (command, message) => {
       expect(await host.refused('volume', ...command)).toContain(message);
     });
 
-    test('rm -f of nothing is no error', async () => {
+    test('rm -f ignores a missing volume', async () => {
       expect(await host.ok('volume', 'rm', '-f', 'nosuch')).toBe('nosuch');
     });
 
-    test('other options than those it was made with are refused', async () => {
+    test('create rejects different options for an existing volume', async () => {
       const options = ['-o', 'type=tmpfs', '-o', 'device=tmpfs'];
       await host.ok('volume', 'create', ...options, 'made');
       expect(await host.ok('volume', 'create', '-o', 'device=tmpfs', '-o', 'type=tmpfs', 'made')).toBe(
@@ -109,7 +109,7 @@ describe.skipIf(!hasDockerCli())('docker volumes', () => {
       await host.ok('volume', 'rm', 'made');
     });
 
-    test('without a name it is anonymous', async () => {
+    test('create without a name creates an anonymous volume', async () => {
       const name = await host.ok('volume', 'create');
       expect(name).toMatch(/^[0-9a-f]{64}$/);
       const filter = 'label=com.docker.volume.anonymous';
@@ -119,7 +119,7 @@ describe.skipIf(!hasDockerCli())('docker volumes', () => {
   });
 
   describe('first use', () => {
-    test('fills an empty volume from the image, owners and modes too, and only once', async () => {
+    test('populates an empty volume from the image once, preserving owners and modes', async () => {
       const look = 'stat -c %u:%g:%a /seed /seed/a /seed/sub; cat /seed/a; readlink /seed/link';
       const seeded = '33:65534:2750\n33:65534:600\n33:65534:755\none\na';
       const run = ['run', '--rm', '-v', 'first:/seed', 'seeded', 'sh', '-c'];
@@ -131,7 +131,7 @@ describe.skipIf(!hasDockerCli())('docker volumes', () => {
       await host.ok('volume', 'rm', 'first');
     });
 
-    test('of two containers at once fills it once', async () => {
+    test('populates the volume once when containers start concurrently', async () => {
       const run = [
         'run',
         '--rm',
@@ -147,7 +147,7 @@ describe.skipIf(!hasDockerCli())('docker volumes', () => {
       await host.ok('volume', 'rm', 'raced');
     });
 
-    test('with nocopy leaves it empty', async () => {
+    test('leaves the volume empty with nocopy', async () => {
       const look = ['seeded', 'sh', '-c', 'ls -A /seed | wc -l'];
       expect(await host.ok('run', '--rm', '-v', 'bare:/seed:nocopy', ...look)).toBe('0');
       const mount = 'type=volume,source=bare,target=/seed,volume-nocopy';
@@ -155,7 +155,7 @@ describe.skipIf(!hasDockerCli())('docker volumes', () => {
       await host.ok('volume', 'rm', 'bare');
     });
 
-    test('is told of by events, at each place and each run of a container', async () => {
+    test('emits mount and unmount events for each mount point and each run', async () => {
       const since = String(Date.now() / 1000);
       // The CLI sends -v flags in any order, and --mount flags in the given order.
       const mounts = ['type=volume,src=told,dst=/a', 'type=volume,src=told,dst=/b,readonly'].flatMap(
@@ -190,7 +190,7 @@ describe.skipIf(!hasDockerCli())('docker volumes', () => {
         .toEqual([event('create'), ...run, ...run, event('destroy')]);
     });
 
-    test('of a volume of the image is anonymous and goes with --rm', async () => {
+    test("creates an anonymous volume for the image's VOLUME, which --rm removes", async () => {
       await host.ok('run', '-d', '--name', 'holder', 'seeded', 'sleep', '1000');
       const name = await host.ok('inspect', '-f', '{{(index .Mounts 0).Name}}', 'holder');
       expect(await host.ok('volume', 'ls', '-q', '--filter', 'dangling=false')).toBe(name);
@@ -203,8 +203,8 @@ describe.skipIf(!hasDockerCli())('docker volumes', () => {
     });
   });
 
-  describe('options of the driver', () => {
-    test('a tmpfs has its size and mode, and is there only while it is used', async () => {
+  describe('driver options', () => {
+    test('a tmpfs volume has its size and mode, and is mounted only while in use', async () => {
       await host.ok(
         ...['volume', 'create', '-o', 'type=tmpfs', '-o', 'device=tmpfs'],
         ...['-o', 'o=size=1m,mode=0750,noexec,nodev', 'fast'],
@@ -223,7 +223,7 @@ describe.skipIf(!hasDockerCli())('docker volumes', () => {
       await host.ok('volume', 'rm', 'fast');
     });
 
-    test('--mount with volume-opt makes and labels the volume', async () => {
+    test('--mount with volume-opt creates and labels the volume', async () => {
       const mount =
         'type=volume,source=inline,target=/f,volume-opt=type=tmpfs,volume-opt=device=tmpfs,' +
         '"volume-opt=o=size=2m,uid=33",volume-label=a=b';
@@ -236,7 +236,7 @@ describe.skipIf(!hasDockerCli())('docker volumes', () => {
       await host.ok('volume', 'rm', 'inline');
     });
 
-    test('a bind shows a directory of the host; read-only, nobody writes it', async () => {
+    test('a bind volume exposes a host directory and respects ro', async () => {
       const directory = join(host.root, 'shown');
       mkdirSync(directory);
       writeFileSync(join(directory, 'file'), 'of the host');
@@ -262,7 +262,7 @@ describe.skipIf(!hasDockerCli())('docker volumes', () => {
       expect(existsSync(join(directory, 'file'))).toBe(true);
     });
 
-    test('what the mount of a bound directory forbids is forbidden inside', async () => {
+    test('a bind mount inherits ro and noexec from the source mount', async () => {
       const directory = join(host.root, 'locked');
       mkdirSync(directory);
       host.onHost(`mount --bind ${directory} ${directory}; mount -o remount,bind,ro,noexec ${directory}`);
@@ -271,7 +271,7 @@ describe.skipIf(!hasDockerCli())('docker volumes', () => {
       host.onHost(`umount ${directory}`);
     });
 
-    test("what cannot be mounted says so in Docker's words, and leaves nothing", async () => {
+    test("a failed mount reports Docker's message and leaves nothing behind", async () => {
       const bind = ['-o', 'type=none', '-o', 'device=/nosuch/directory', '-o', 'o=bind'];
       await host.ok('volume', 'create', ...bind, 'gone');
       const refused = await host.refused('run', '--name', 'never', '-v', 'gone:/g', 'busybox', 'true');
@@ -293,7 +293,7 @@ describe.skipIf(!hasDockerCli())('docker volumes', () => {
     });
   });
 
-  describe('cp, of a container that does not run', () => {
+  describe('cp with a stopped container', () => {
     beforeAll(async () => {
       await host.ok('volume', 'create', '-o', 'type=tmpfs', '-o', 'device=tmpfs', 'cp-ram');
       const volumes = [
@@ -315,7 +315,7 @@ describe.skipIf(!hasDockerCli())('docker volumes', () => {
       await host.ok('volume', 'rm', 'cp-stock', 'cp-seed', 'cp-ram');
     });
 
-    test('puts files into its volume, not under it', async () => {
+    test('writes into the volume instead of the directory below the mount point', async () => {
       const sent = join(host.root, 'sent');
       await host.ok('cp', sent, 'cupboard:/stock/');
       await host.ok('cp', sent, 'cupboard:/stock/renamed');
@@ -328,7 +328,7 @@ describe.skipIf(!hasDockerCli())('docker volumes', () => {
       );
     });
 
-    test('gets files out of it: one, the directory, its content', async () => {
+    test('reads a file, a directory or its contents from the volume', async () => {
       const got = (name: string): string => join(host.root, name);
       await host.ok('cp', 'cupboard:/stock/sent', got('one'));
       await host.ok('cp', 'cupboard:/stock', got('whole'));
@@ -339,7 +339,7 @@ describe.skipIf(!hasDockerCli())('docker volumes', () => {
       );
     });
 
-    test('finds a new volume filled from the image, and mounts what has to be mounted', async () => {
+    test('populates a new volume from the image, and mounts a tmpfs volume temporarily', async () => {
       await host.ok('cp', 'cupboard:/seed/a', join(host.root, 'seed'));
       expect(host.onHost(`cat ${host.root}/seed`)).toBe('one');
       await host.ok('cp', join(host.root, 'sent'), 'cupboard:/ram/');
@@ -347,8 +347,8 @@ describe.skipIf(!hasDockerCli())('docker volumes', () => {
     });
   });
 
-  describe('protection and prune', () => {
-    test('what a container has is not removed, running or not, forced or not', async () => {
+  describe('removal and prune', () => {
+    test('does not remove a volume in use, even if forced or if the container is stopped', async () => {
       const id = await host.ok('run', '-d', '--name', 'has', '-v', 'kept:/data', 'busybox', 'sleep', '1000');
       const message = `remove kept: volume is in use - [${id}]`;
       expect(await host.refused('volume', 'rm', 'kept')).toContain(message);
@@ -360,7 +360,7 @@ describe.skipIf(!hasDockerCli())('docker volumes', () => {
       expect(await host.ok('volume', 'rm', 'kept')).toBe('kept');
     });
 
-    test('prune takes anonymous ones, with --all named ones, and heeds labels', async () => {
+    test('prune removes anonymous volumes, named ones with --all, and respects label filters', async () => {
       const anonymous = await host.ok('volume', 'create');
       await host.ok('volume', 'create', '--label', 'keep=1', 'labelled');
       await host.ok('volume', 'create', 'named');
@@ -383,7 +383,7 @@ describe.skipIf(!hasDockerCli())('docker volumes', () => {
     });
   });
 
-  test('a volume that is in use outlives the daemon, and is released with its last container', async () => {
+  test('a volume in use stays mounted across a daemon crash, and is unmounted with its last container', async () => {
     const directory = join(host.root, 'outliving');
     mkdirSync(directory);
     for (const [name, ...options] of [
@@ -415,7 +415,7 @@ describe.skipIf(!hasDockerCli())('docker volumes', () => {
     await host.ok('volume', 'rm', 'ram', 'bind');
   });
 
-  test('a volume whose last container ended while the daemon was away is unmounted', async () => {
+  test('unmounts a volume whose last container exited while the daemon was down', async () => {
     await host.ok('volume', 'create', '-o', 'type=tmpfs', '-o', 'device=tmpfs', 'left');
     await host.ok('run', '-d', '--name', 'ending', '-v', 'left:/left', 'busybox', 'sleep', '1000');
     const pid = await host.ok('inspect', '-f', '{{.State.Pid}}', 'ending');
@@ -440,7 +440,7 @@ describe.skipIf(!hasDockerCli())('docker volumes', () => {
     ['--mount', 'type=bind,src=/dev,dst=/d,bind-recursive=disabled', '/d rw'],
     ['-v', '/dev:/d', '/d rw\n/d/pts rw'],
     ['-v', '/etc/hostname:/d:ro', '/d ro'],
-  ])('%s %s reaches what is mounted below as it says', async (flag, mount, expected) => {
+  ])('%s %s has the expected effect on submounts', async (flag, mount, expected) => {
     // Mounts can be stacked when the tests run in a container, so duplicate lines are dropped.
     const script = `awk '$5 == "/d" || $5 == "/d/pts" { print $5, substr($6, 1, 2) }' /proc/self/mountinfo | sort -u`;
     expect(await host.ok('run', '--rm', flag, mount, 'busybox', 'sh', '-c', script)).toBe(expected);

@@ -33,7 +33,7 @@ describe.skipIf(!hasDockerCli())('dockerode', () => {
     return Promise.all([text(out), text(err)]);
   }
 
-  test('run parts the streams and has the exit code', async () => {
+  test('run demultiplexes the streams and returns the exit code', async () => {
     const [out, err] = [new PassThrough(), new PassThrough()];
     const [result, container] = (await docker.run(
       'busybox',
@@ -64,7 +64,7 @@ describe.skipIf(!hasDockerCli())('dockerode', () => {
       await box.remove({ force: true });
     });
 
-    test.each([true, false])('exec with its input, hijacked: %s', async (hijack) => {
+    test.each([true, false])('exec returns the output and the exit code (hijack: %s)', async (hijack) => {
       const exec = await box.exec({
         Cmd: ['sh', '-c', `${hijack ? 'cat' : 'echo typed'}; echo oops >&2; exit 5`],
         AttachStdin: hijack,
@@ -79,7 +79,7 @@ describe.skipIf(!hasDockerCli())('dockerode', () => {
       expect(await exec.inspect()).toMatchObject({ Running: false, ExitCode: 5 });
     });
 
-    test('attach types into it, and logs have what it said', async () => {
+    test('attach writes to stdin, and logs return the output', async () => {
       const stream = await box.attach({
         stream: true,
         stdin: true,
@@ -103,7 +103,7 @@ describe.skipIf(!hasDockerCli())('dockerode', () => {
       expect((await heard)[0]).toBe('got one\n');
     });
 
-    test('files go in and out, and stats, top and inspect tell of it', async () => {
+    test('supports archives, stats, top and inspect', async () => {
       const archive = await box.getArchive({ path: '/bin/busybox' });
       const bytes = await buffer(archive);
       expect(bytes.subarray(0, 7).toString()).toBe('busybox');
@@ -122,7 +122,7 @@ describe.skipIf(!hasDockerCli())('dockerode', () => {
     });
   });
 
-  test('an image is built from a context, followed to its end, and removed', async () => {
+  test('builds an image, follows the progress and removes the image', async () => {
     writeFileSync(join(host.root, 'Dockerfile'), 'FROM busybox\nRUN echo made > /made\n');
     const stream = await docker.buildImage({ context: host.root, src: ['Dockerfile'] }, { t: 'made:1' });
     const lines = await new Promise<{ stream?: string }[]>((resolve, reject) => {
@@ -139,7 +139,7 @@ describe.skipIf(!hasDockerCli())('dockerode', () => {
     await expect(docker.getImage('made:1').inspect()).rejects.toMatchObject({ statusCode: 404 });
   });
 
-  test('events, networks and volumes', async () => {
+  test('reports events for networks and volumes', async () => {
     const events = (await docker.getEvents({ filters: { type: ['network', 'volume'] } })) as Readable;
     let heard = '';
     events.on('data', (chunk) => (heard += String(chunk)));

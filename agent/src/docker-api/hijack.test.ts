@@ -69,7 +69,7 @@ async function createContainer(body: object): Promise<string> {
 }
 
 describe('attach', () => {
-  test('carries standard input to the process and its output back, framed', async () => {
+  test('forwards stdin to the process and returns multiplexed output', async () => {
     const id = await createContainer({ Cmd: ['cat'], OpenStdin: true });
     const { socket, head, received, ended } = await upgrade(
       `/containers/${id}/attach?stream=1&stdin=1&stdout=1&stderr=1`,
@@ -83,7 +83,7 @@ describe('attach', () => {
     socket.destroy();
   });
 
-  test('is raw with a terminal, and detaches on its keys', async () => {
+  test('uses a raw stream with a TTY, and detaches on the detach keys', async () => {
     const id = await createContainer({ Cmd: ['cat'], OpenStdin: true, Tty: true });
     const { socket, head, received, ended } = await upgrade(
       `/containers/${id}/attach?stream=1&stdin=1&stdout=1&detachKeys=ctrl-x,y`,
@@ -100,7 +100,7 @@ describe('attach', () => {
     socket.destroy();
   });
 
-  test('who closes a terminal has detached: the docker CLI keeps the keys to itself', async () => {
+  test('treats a closed TTY connection as a detach, because the docker CLI handles the keys itself', async () => {
     const id = await createContainer({ Cmd: ['sleep'], OpenStdin: true, Tty: true });
     const { socket } = await upgrade(`/containers/${id}/attach?stream=1&stdin=1&stdout=1`);
     await harness.call('POST', `/containers/${id}/start`);
@@ -108,7 +108,7 @@ describe('attach', () => {
     await expect.poll(() => harness.engine.containers.detached, { timeout: 10_000 }).toEqual([id]);
   });
 
-  test('who closes a connection without a terminal has not', async () => {
+  test('does not treat a closed connection without a TTY as a detach', async () => {
     const id = await createContainer({ Cmd: ['cat'], OpenStdin: true });
     const { socket } = await upgrade(`/containers/${id}/attach?stream=1&stdin=1&stdout=1`);
     await harness.call('POST', `/containers/${id}/start`);
@@ -119,7 +119,7 @@ describe('attach', () => {
     expect(harness.engine.containers.detached).toEqual([]);
   });
 
-  test('who stays until the end has not either', async () => {
+  test('does not report a detach when the process exits', async () => {
     const id = await createContainer({ Cmd: ['echo', 'last'], OpenStdin: true, Tty: true });
     const { socket, received, ended } = await upgrade(`/containers/${id}/attach?stream=1&stdin=1&stdout=1`);
     await harness.call('POST', `/containers/${id}/start`);
@@ -132,7 +132,7 @@ describe('attach', () => {
     socket.destroy();
   });
 
-  test('needs no upgrade: input after the headers reaches the process, and its end is told', async () => {
+  test('forwards input and EOF without an Upgrade header', async () => {
     const id = await createContainer({ Cmd: ['cat'], OpenStdin: true });
     const { socket, head, received, ended } = await upgrade(
       `/v1.45/containers/${id}/attach?stream=1&stdin=1&stdout=1&stderr=1`,
@@ -149,7 +149,7 @@ describe('attach', () => {
     socket.destroy();
   });
 
-  test('needs a container', async () => {
+  test('returns 404 for an unknown container', async () => {
     const plain = await harness.call('POST', '/containers/nosuch/attach?stream=1&stdout=1');
     expect([plain.status, plain.json.message]).toEqual([404, 'No such container: nosuch']);
     const { head, received, ended } = await upgrade('/containers/nosuch/attach?stream=1');
@@ -170,7 +170,7 @@ describe('exec', () => {
     return String(answer.json.Id);
   }
 
-  test('keeps input that came with its body apart from the body', async () => {
+  test('separates the request body from the input that follows it', async () => {
     const id = await createExec({ Cmd: ['cat'], AttachStdin: true });
     const { socket, received, ended } = await upgrade(`/exec/${id}/start`, '{"Detach":false}\n');
     socket.end('input');
@@ -183,7 +183,7 @@ describe('exec', () => {
     socket.destroy();
   });
 
-  test('needs no upgrade, on a connection that has served other requests either', async () => {
+  test('works without an Upgrade header on a reused connection', async () => {
     const agent = new Agent({ keepAlive: true, maxSockets: 1 });
     const options = { socketPath: harness.socketPath, agent };
     const docker = new Docker(options);
@@ -207,7 +207,7 @@ describe('exec', () => {
     [true, undefined, true],
     [false, true, false],
     [false, false, true],
-  ])('made with Tty %s and started with %s, framed: %s', async (made, Tty, isFramed) => {
+  ])('created with Tty %s and started with %s, multiplexed: %s', async (made, Tty, isFramed) => {
     const id = await createExec({ Cmd: ['echo', 'hi'], Tty: made });
     const { socket, head, received, ended } = await upgrade(`/exec/${id}/start`, JSON.stringify({ Tty }));
     await ended;
@@ -216,13 +216,13 @@ describe('exec', () => {
     socket.destroy();
   });
 
-  test('detached, it is answered at once and the connection serves on', async () => {
+  test('responds immediately to a detached start', async () => {
     const id = await createExec({ Cmd: ['cat'] });
     const answer = await harness.call('POST', `/exec/${id}/start`, { body: { Detach: true } });
     expect([answer.status, answer.text]).toEqual([200, '']);
   });
 
-  test('detaches on its keys while the command goes on', async () => {
+  test('detaches on the detach keys and leaves the command running', async () => {
     const id = await createExec({ Cmd: ['cat'], AttachStdin: true, Tty: true });
     const { socket, received, ended } = await upgrade(`/exec/${id}/start`, '{"Tty":true}');
     socket.write('typed');
@@ -234,7 +234,7 @@ describe('exec', () => {
     socket.destroy();
   });
 
-  test('the exit code is known when the stream ends', async () => {
+  test('has the exit code available when the stream ends', async () => {
     const id = await createExec({ Cmd: ['fail'] });
     const { socket, received, ended } = await upgrade(`/exec/${id}/start`, '{}');
     await ended;
@@ -243,7 +243,7 @@ describe('exec', () => {
     socket.destroy();
   });
 
-  test('a command that cannot start says so in the stream', async () => {
+  test('reports a start failure in the stream', async () => {
     const id = await createExec({ Cmd: ['nope'] });
     const { socket, head, received, ended } = await upgrade(`/exec/${id}/start`, '{}');
     await ended;
@@ -258,7 +258,7 @@ describe('exec', () => {
     socket.destroy();
   });
 
-  test('megabytes flow both ways without loss', async () => {
+  test('streams megabytes in both directions without loss', async () => {
     const id = await createExec({ Cmd: ['cat'], AttachStdin: true });
     const { socket, received, ended } = await upgrade(`/exec/${id}/start`, '{}');
     const sent = Buffer.alloc(3_000_000, 'abcdefghij');
@@ -271,7 +271,7 @@ describe('exec', () => {
     socket.destroy();
   });
 
-  test('without a command, or in a stopped container, nothing is made', async () => {
+  test('rejects an empty command or a stopped container', async () => {
     const id = await createContainer({});
     const noCommand = await harness.call('POST', `/containers/${id}/exec`, { body: { Cmd: [] } });
     expect([noCommand.status, noCommand.json.message]).toEqual([400, 'No exec command specified']);

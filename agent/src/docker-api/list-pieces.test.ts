@@ -5,7 +5,7 @@ import { listPieces } from './list-pieces.ts';
 
 const toJson = (value: number): unknown => ({ value, text: 'ä",', gone: undefined, large: 2n ** 63n - 1n });
 
-test('a list in pieces has the bytes of the list in one, and gives up its turn between them', async () => {
+test('produces the same bytes as encoding the list at once, and yields between batches', async () => {
   for (const [count, wanted] of [
     [0, 0],
     [1, 0],

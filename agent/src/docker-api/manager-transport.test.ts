@@ -17,7 +17,7 @@ afterEach(() => {
 
 const QUESTION = { method: 'POST', path: '/api/v1/services', headers: {}, body: '{}' } as const;
 
-test('a request waits for a manager that is about to listen, and is made once', async () => {
+test('waits for the manager to start listening, and sends the request once', async () => {
   const path = join(folder, 'manager.sock');
   const connection = connectManager(path);
   const answer = connection.transport(QUESTION);
@@ -33,7 +33,7 @@ test('a request waits for a manager that is about to listen, and is made once', 
   server.close();
 });
 
-test('where none comes, the request says so in the end', async () => {
+test('fails with unavailable if the manager does not start in time', async () => {
   const connection = connectManager(join(folder, 'manager.sock'), 200);
   await expect(connection.transport(QUESTION)).rejects.toMatchObject({ code: 'unavailable' });
   await connection.close();

@@ -42,34 +42,31 @@ afterEach(async () => {
   await harness.stop();
 });
 
-test.each([ID, 'web.1', `web.1.${ID}`])(
-  'a manager tells the stats of %s, which runs elsewhere',
-  async (ref) => {
-    await harness.makeManager();
-    const { status, json } = await harness.call('GET', `/containers/${ref}/stats?stream=false`);
-    expect(status).toBe(200);
-    expect(json).toMatchObject({
-      name: `/web.1.${ID}`,
-      memory_stats: { usage: GIB / 4, limit: GIB },
-      pids_stats: { current: 5 },
-      networks: { all: { rx_bytes: 10, tx_bytes: 20 } },
-    });
-    // The docker CLI uses this formula.
-    const { cpu_stats: now, precpu_stats: before } = json;
-    const share =
-      (now.cpu_usage.total_usage - before.cpu_usage.total_usage) /
-      (now.system_cpu_usage - before.system_cpu_usage);
-    expect(share * now.online_cpus * 100).toBeCloseTo(150);
-  },
-);
+test.each([ID, 'web.1', `web.1.${ID}`])('a manager returns the stats of the remote task %s', async (ref) => {
+  await harness.makeManager();
+  const { status, json } = await harness.call('GET', `/containers/${ref}/stats?stream=false`);
+  expect(status).toBe(200);
+  expect(json).toMatchObject({
+    name: `/web.1.${ID}`,
+    memory_stats: { usage: GIB / 4, limit: GIB },
+    pids_stats: { current: 5 },
+    networks: { all: { rx_bytes: 10, tx_bytes: 20 } },
+  });
+  // The docker CLI uses this formula.
+  const { cpu_stats: now, precpu_stats: before } = json;
+  const share =
+    (now.cpu_usage.total_usage - before.cpu_usage.total_usage) /
+    (now.system_cpu_usage - before.system_cpu_usage);
+  expect(share * now.online_cpus * 100).toBeCloseTo(150);
+});
 
-test('what nobody knows is not found, nor is anything where no swarm can be asked', async () => {
+test('returns 404 outside a swarm and for an unknown task', async () => {
   expect((await harness.call('GET', `/containers/${ID}/stats?stream=false`)).status).toBe(404);
   await harness.makeManager();
   expect((await harness.call('GET', '/containers/web.2/stats?stream=false')).status).toBe(404);
 });
 
-test('a task that has not been measured says so, instead of zeros', async () => {
+test('returns 503 instead of zeros for a task without usage data', async () => {
   const { usage: _usage, ...unmeasured } = task;
   harness.swarm.usage = [unmeasured];
   await harness.makeManager();
@@ -77,7 +74,7 @@ test('a task that has not been measured says so, instead of zeros', async () => 
   expect([status, json.message]).toEqual([503, expect.stringContaining('no usage data for')]);
 });
 
-test('the managers are asked again only when there is something new, until the task has ended', async () => {
+test('polls the managers once per reporting interval until the task has ended', async () => {
   await harness.makeManager();
   let nowMs = (task.usage?.atMs ?? 0) + 2_000;
   const stats = await findRemoteStats(harness, 'web.1', () => nowMs);

@@ -32,6 +32,6 @@ test.each([
   ['GET', '/containers//json'],
   ['GET', '/'],
   ['GET', ''],
-])('%s %s is no endpoint', (method, path) => {
+])('%s %s matches no route', (method, path) => {
   expect(router.find(method, path)).toBeUndefined();
 });

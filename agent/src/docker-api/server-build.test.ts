@@ -30,7 +30,7 @@ async function build(
   return { status: answer.status, lines };
 }
 
-test('output, id and tags come in Docker’s stream', async () => {
+test('streams the output, image ID and tags in Docker’s format', async () => {
   const { status, lines } = await build('t=a:1&t=b');
   expect(status).toBe(200);
   expect(lines).toEqual([
@@ -42,7 +42,7 @@ test('output, id and tags come in Docker’s stream', async () => {
   ]);
 });
 
-test('a quiet build tells its id only', async () => {
+test('a quiet build reports only the image ID', async () => {
   const { lines } = await build('q=1');
   expect(lines).toEqual([
     { aux: { ID: `sha256:${'ab'.repeat(32)}` } },
@@ -50,12 +50,12 @@ test('a quiet build tells its id only', async () => {
   ]);
 });
 
-test('a failure carries the code of the command', async () => {
+test('a failure includes the exit code of the command', async () => {
   const { lines } = await build('target=broken');
   expect(lines.at(-1)).toEqual({ errorDetail: { code: 7, message: 'it broke' }, error: 'it broke' });
 });
 
-test('every parameter reaches the engine', async () => {
+test('passes every parameter to the engine', async () => {
   const parameters = query({
     ...{
       dockerfile: 'sub/D',
@@ -104,13 +104,13 @@ test.each([
   ['buildargs=%7B', 400, /error reading buildargs/],
   ['memory=much', 400, /invalid value for memory/],
   ['cachefrom=x', 400, /error reading cachefrom/],
-])('%s is refused', async (parameters, status, message) => {
+])('rejects %s', async (parameters, status, message) => {
   const answer = await build(parameters);
   expect(answer.status).toBe(status);
   expect(String(answer.lines[0]?.['message'])).toMatch(message);
 });
 
-test('the cache is listed and pruned', async () => {
+test('lists and prunes the build cache', async () => {
   const usage = await harness.call('GET', '/v1.44/system/df?type=build-cache');
   expect(usage.json.BuildCache).toEqual([
     expect.objectContaining({ Size: 12, UsageCount: 3, Type: 'regular' }),

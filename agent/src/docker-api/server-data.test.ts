@@ -79,7 +79,7 @@ function holdLastCopy(isConfirmed = true): () => Promise<boolean | undefined> {
 const removalError = async (): Promise<unknown> =>
   (await harness.call('DELETE', '/images/app:1')).json.message;
 
-test('the last copy of an image stays while a service without tasks, or its rollback, needs it', async () => {
+test('keeps the last copy of an image while a service without tasks, or its rollback, needs it', async () => {
   const isPruned = holdLastCopy();
   expect(await isPruned()).toBe(true);
   await createService({ Image: 'app:1' });
@@ -91,7 +91,7 @@ test('the last copy of an image stays while a service without tasks, or its roll
   expect((await harness.call('DELETE', '/images/app:1?force=1')).status).toBe(200);
 });
 
-test('an image that no registry has stays when no leader responds', async () => {
+test('keeps an image that is in no registry when no leader responds', async () => {
   expect(await holdLastCopy(false)()).toBe(false);
   expect(await removalError()).toContain('no leader is available');
 });

@@ -23,7 +23,7 @@ async function create(body: object, name = 'box'): Promise<string> {
 }
 
 describe('containers', () => {
-  test('inspect gives back what create was told, over Docker’s defaults', async () => {
+  test('inspect returns the create request merged with Docker’s defaults', async () => {
     const id = await create({
       Cmd: ['sleep', '9'],
       Env: ['A=1'],
@@ -67,7 +67,7 @@ describe('containers', () => {
     });
   });
 
-  test('what `docker run --rm` starts next is made ready while its client is there', async () => {
+  test('prepares the start of a `docker run --rm` container while its client is connected', async () => {
     const passing = await create({ HostConfig: { AutoRemove: true } }, 'passing');
     await create(
       { HostConfig: { AutoRemove: true, PortBindings: { '80/tcp': [{ HostPort: '80' }] } } },
@@ -80,7 +80,7 @@ describe('containers', () => {
     await until(() => end?.aborted === true);
   });
 
-  test('fields that clients read unasked are there, whatever they sent as empty', async () => {
+  test('inspect fills in the fields that clients rely on, even if they were sent empty', async () => {
     await create({
       HostConfig: {
         LogConfig: { Type: '', Config: {} },
@@ -98,7 +98,7 @@ describe('containers', () => {
     });
   });
 
-  test('limits show as they are after an update', async () => {
+  test('inspect shows updated resource limits', async () => {
     await create({ HostConfig: { Memory: 1 << 27 } });
     const answer = await harness.call('POST', '/containers/box/update', { body: { Memory: 1 << 28 } });
     expect(answer.json).toEqual({ Warnings: null });
@@ -106,7 +106,7 @@ describe('containers', () => {
     expect(json.HostConfig.Memory).toBe(1 << 28);
   });
 
-  test('start and stop answer 304 when there is nothing to do', async () => {
+  test('start and stop return 304 when the state does not change', async () => {
     await create({ Cmd: ['sleep'] });
     expect((await harness.call('POST', '/containers/box/stop')).status).toBe(304);
     expect((await harness.call('POST', '/containers/box/start')).status).toBe(204);
@@ -114,7 +114,7 @@ describe('containers', () => {
     expect((await harness.call('POST', '/containers/box/stop?t=1')).status).toBe(204);
   });
 
-  test('a taken name is a conflict, a running container is not removed', async () => {
+  test('returns 409 for a duplicate name and for removing a running container', async () => {
     await create({ Cmd: ['sleep'] });
     const again = await harness.call('POST', '/containers/create?name=box', { body: { Image: 'busybox' } });
     expect(again.status).toBe(409);
@@ -151,7 +151,7 @@ describe('containers', () => {
     expect(await names('filters={"ancestor":["alpine"]}')).toEqual([]);
   });
 
-  test('wait answers its headers before the container ends', async () => {
+  test('wait with condition=next-exit returns the exit code of the next run', async () => {
     await create({ Cmd: ['sleep'] });
     const waiting = harness.call('POST', '/containers/box/wait?condition=next-exit');
     await expect.poll(() => [...harness.engine.containers.entries.values()][0]?.waiters.length).toBe(1);
@@ -160,7 +160,7 @@ describe('containers', () => {
     expect((await waiting).json).toEqual({ StatusCode: 143 });
   });
 
-  test('logs are framed, and raw for a terminal', async () => {
+  test('logs are multiplexed, or raw with a TTY', async () => {
     await create({ Cmd: ['echo', 'hi'] });
     await create({ Cmd: ['echo', 'hi'], Tty: true }, 'term');
     await harness.call('POST', '/containers/box/start');
@@ -178,7 +178,7 @@ describe('containers', () => {
     expect(old.headers['content-type']).toBe('application/vnd.docker.raw-stream');
   });
 
-  test('logs without a stream are refused', async () => {
+  test('rejects a logs request that selects no stream', async () => {
     await create({});
     const answer = await harness.call('GET', '/containers/box/logs');
     expect([answer.status, answer.json.message]).toEqual([
@@ -187,7 +187,7 @@ describe('containers', () => {
     ]);
   });
 
-  test('archives go in and out, with the file’s facts in Go’s bits', async () => {
+  test('uploads and downloads archives, with the path stat in Go’s FileMode bits', async () => {
     await create({});
     const put = await harness.call('PUT', '/containers/box/archive?path=/tmp', { raw: 'tarbytes' });
     expect(put.status).toBe(200);
@@ -207,7 +207,7 @@ describe('containers', () => {
     expect((await harness.call('HEAD', '/containers/box/archive?path=/missing')).status).toBe(404);
   });
 
-  test('stats without streaming take two samples, so that a share of CPU can be told', async () => {
+  test('non-streaming stats take two samples, so that CPU usage can be computed', async () => {
     await create({ Cmd: ['sleep'] });
     await harness.call('POST', '/containers/box/start');
     const { json } = await harness.call('GET', '/containers/box/stats?stream=false');
@@ -217,14 +217,14 @@ describe('containers', () => {
     expect(once.json.precpu_stats.cpu_usage.total_usage).toBe(0);
   });
 
-  test('whether a network can be joined is left to the start', async () => {
+  test('defers the network check until the container starts', async () => {
     const body = { Image: 'busybox', HostConfig: { NetworkMode: 'front' } };
     expect((await harness.call('POST', '/containers/create', { body })).status).toBe(201);
   });
 });
 
 describe('images', () => {
-  test('a pull tells its steps and its end', async () => {
+  test('a pull reports its progress and final status', async () => {
     const auth = Buffer.from('{"username":"u","password":"p"}').toString('base64url');
     const answer = await harness.call('POST', '/images/create?fromImage=alpine&tag=3', {
       headers: { 'x-registry-auth': auth },
@@ -239,7 +239,7 @@ describe('images', () => {
     expect(harness.engine.images.lastPull?.credentials).toEqual({ username: 'u', password: 'p' });
   });
 
-  test('a pull that fails at once has a status; one that fails later says so in the stream', async () => {
+  test('reports an early pull failure as an HTTP status, and a later one in the stream', async () => {
     const missing = await harness.call('POST', '/images/create?fromImage=missing&tag=1');
     expect([missing.status, missing.json.message]).toEqual([
       404,
@@ -253,7 +253,7 @@ describe('images', () => {
     });
   });
 
-  test('names with slashes and ports find their way', async () => {
+  test('routes image names that contain slashes and ports', async () => {
     await harness.engine.images.tag('busybox', 'host:5000/a/b/c:1');
     const answer = await harness.call('GET', '/images/host:5000/a/b/c:1/json');
     expect(answer.json.RepoTags).toEqual(['host:5000/a/b/c:1']);
@@ -267,7 +267,7 @@ describe('images', () => {
     ]);
   });
 
-  test('search finds the images of this host by a part of their names', async () => {
+  test('search finds local images by substring', async () => {
     await harness.engine.images.tag('busybox', 'host:5000/search/me:1');
     await harness.engine.images.tag('busybox', 'host:5000/search/me:2');
     const found = [
@@ -287,12 +287,12 @@ describe('images', () => {
     await harness.call('DELETE', '/images/host:5000/search/me:2');
   });
 
-  test('VirtualSize is there for clients before 1.44 only', async () => {
+  test('returns VirtualSize only before API 1.44', async () => {
     expect((await harness.call('GET', '/v1.43/images/json')).json[0]).toHaveProperty('VirtualSize');
     expect((await harness.call('GET', '/v1.44/images/json')).json[0]).not.toHaveProperty('VirtualSize');
   });
 
-  test('the digest of a remote image', async () => {
+  test('returns the descriptor of a remote image', async () => {
     const answer = await harness.call('GET', '/distribution/library/nginx:1/json');
     expect(answer.json).toEqual({
       Descriptor: {
@@ -306,7 +306,7 @@ describe('images', () => {
 });
 
 describe('events', () => {
-  test('come as they happen, with exact nanoseconds, and the listener ends with the client', async () => {
+  test('are streamed live with exact nanoseconds, and the listener is removed when the request ends', async () => {
     const until = Date.now() / 1000 + 0.6;
     const listening = harness.call('GET', `/events?until=${String(until)}&filters={"type":["container"]}`);
     await expect.poll(() => harness.engine.events.listenerCount).toBe(1);
@@ -335,7 +335,7 @@ describe('events', () => {
 });
 
 describe('volumes and local networks', () => {
-  test('a volume is made, listed, and gone', async () => {
+  test('creates, lists and removes a volume', async () => {
     const made = await harness.call('POST', '/volumes/create', { body: { Name: 'data', Labels: null } });
     expect([made.status, made.json.Name, made.json.Labels]).toEqual([201, 'data', null]);
     const { json } = await harness.call('GET', '/volumes?filters={"name":["dat"]}');
@@ -343,7 +343,7 @@ describe('volumes and local networks', () => {
     expect((await harness.call('DELETE', '/volumes/data')).status).toBe(204);
   });
 
-  test('a network name is taken once, and predefined networks stay', async () => {
+  test('rejects a duplicate network name and the removal of a predefined network', async () => {
     const body = { Name: 'front', Driver: 'bridge' };
     expect((await harness.call('POST', '/networks/create', { body })).status).toBe(201);
     const again = await harness.call('POST', '/networks/create', { body });

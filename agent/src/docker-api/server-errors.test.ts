@@ -14,8 +14,8 @@ afterEach(async () => {
   await harness.stop();
 });
 
-describe('every answer', () => {
-  test('tells the version, the system and the server', async () => {
+describe('every response', () => {
+  test('has the API version, OS type and server headers', async () => {
     const answer = await harness.call('GET', '/_ping');
     expect(answer.status).toBe(200);
     expect(answer.text).toBe('OK');
@@ -36,7 +36,7 @@ describe('every answer', () => {
   });
 });
 
-describe('refusals', () => {
+describe('errors', () => {
   test.each([
     ['GET', '/nosuch', 404, 'page not found'],
     ['GET', '/v1.41/containers', 404, 'page not found'],
@@ -64,7 +64,7 @@ describe('refusals', () => {
     expect(answer.json.message).toMatch(message);
   });
 
-  test('a login is checked with the registry it names', async () => {
+  test('checks credentials against the given registry', async () => {
     const login = (password: string) =>
       harness.call('POST', '/auth', {
         body: { username: 'me', password, serveraddress: 'https://registry.example/v1/' },
@@ -91,20 +91,20 @@ describe('refusals', () => {
     ],
     ['{"Image":"busybox","HostConfig":{"Binds":["a:relative"]}}', 'mount path must be absolute'],
     ['{}', 'no image specified'],
-  ])('a create body of %s', async (raw, message) => {
+  ])('rejects the create body %s', async (raw, message) => {
     const answer = await harness.call('POST', '/containers/create', { raw });
     expect(answer.status).toBeGreaterThanOrEqual(400);
     expect(answer.status).not.toBe(500);
     expect(answer.json.message).toContain(message);
   });
 
-  test('a body is never repeated in an error: it may hold secrets', async () => {
+  test('never quotes the body in an error, because it may contain secrets', async () => {
     const answer = await harness.call('POST', '/secrets/create', { raw: '{"Name":"x","Data":hunter2}' });
     expect(answer.status).toBe(400);
     expect(answer.text).not.toContain('hunter2');
   });
 
-  test('10 MB of JSON are refused with the limit, and the server goes on', async () => {
+  test('rejects 10 MB of JSON with the size limit, and keeps serving', async () => {
     const raw = `{"Image":"${'x'.repeat(10 * 1024 * 1024)}"}`;
     const answer = await harness.call('POST', '/containers/create', { raw }).catch((error: unknown) => {
       // The server may close the connection while the client is still writing.
@@ -118,7 +118,7 @@ describe('refusals', () => {
     expect((await harness.call('GET', '/_ping')).status).toBe(200);
   });
 
-  test('a body without a declared length is bounded too', async () => {
+  test('applies the size limit to a chunked body', async () => {
     const answer = await rawCall(
       harness.socketPath,
       'POST /containers/create HTTP/1.1\r\nHost: d\r\nContent-Type: application/json\r\nTransfer-Encoding: chunked\r\n\r\n' +
@@ -127,7 +127,7 @@ describe('refusals', () => {
     expect(answer).toMatch(/^HTTP\/1\.1 413 /);
   });
 
-  test('what is not HTTP gets 400 and does not stop the server', async () => {
+  test('returns 400 for malformed HTTP, and keeps serving', async () => {
     expect(await rawCall(harness.socketPath, 'GARBAGE\r\n\r\n')).toMatch(/^HTTP\/1\.1 400 /);
     expect((await harness.call('GET', '/_ping')).status).toBe(200);
   });

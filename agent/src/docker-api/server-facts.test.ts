@@ -14,16 +14,16 @@ afterAll(async () => {
   await harness.stop();
 });
 
-test('info has the labels of the engine', async () => {
+test('info includes the engine labels', async () => {
   expect((await harness.call('GET', '/info')).json.Labels).toEqual(['rack=7', 'gpu=']);
 });
 
-test('info has the proxies of the engine, without their passwords', async () => {
+test('info includes the proxies without their passwords', async () => {
   const { json } = await harness.call('GET', '/info');
   expect([json.HttpProxy, json.HttpsProxy, json.NoProxy]).toEqual(['', 'http://proxy:3128', 'registry.lan']);
 });
 
-test('info and inspect tell of AppArmor', async () => {
+test('info and inspect report AppArmor', async () => {
   const { SecurityOptions } = (await harness.call('GET', '/info')).json;
   expect(SecurityOptions).toEqual(['name=apparmor', 'name=seccomp,profile=builtin']);
   await harness.call('POST', '/containers/create?name=confined', { body: { Image: 'busybox' } });
@@ -31,11 +31,11 @@ test('info and inspect tell of AppArmor', async () => {
   expect(AppArmorProfile).toBe('skep-default');
 });
 
-test('the list of images counts their containers', async () => {
+test('the image list includes container counts', async () => {
   expect((await harness.call('GET', '/images/json')).json[0].Containers).toBe(0);
 });
 
-test('memory statistics hold the counters of the kernel, with the cache', async () => {
+test('memory stats include the kernel counters and the page cache', async () => {
   await harness.call('POST', '/containers/create?name=counted', { body: { Image: 'busybox' } });
   await harness.call('POST', '/containers/counted/start');
   const { json } = await harness.call('GET', '/containers/counted/stats?stream=0&one-shot=1');
@@ -46,7 +46,7 @@ test('memory statistics hold the counters of the kernel, with the cache', async 
   });
 });
 
-describe('inspect of an image', () => {
+describe('image inspect', () => {
   const inspect = async (version: string): Promise<{ Config: object; ContainerConfig: object }> =>
     (await harness.call('GET', `/v${version}/images/busybox/json`)).json as {
       Config: object;
@@ -58,7 +58,7 @@ describe('inspect of an image', () => {
     ['1.44', true, true],
     ['1.45', false, true],
     ['1.50', false, false],
-  ])('of API %s: Container %s, fields of containers %s', async (version, hasContainer, hasFields) => {
+  ])('API %s: has Container: %s, has container fields: %s', async (version, hasContainer, hasFields) => {
     const image = await inspect(version);
     expect('Container' in image).toBe(hasContainer);
     expect('Hostname' in image.Config && 'AttachStdin' in image.Config).toBe(hasFields);
@@ -66,7 +66,7 @@ describe('inspect of an image', () => {
   });
 });
 
-describe('of another platform', () => {
+describe('with a platform that the image lacks', () => {
   const arm = `platform=${encodeURIComponent('{"os":"linux","architecture":"arm64"}')}`;
 
   test.each([
@@ -75,7 +75,7 @@ describe('of another platform', () => {
     ['GET', '/v1.48/images/busybox/get'],
     ['GET', '/v1.48/images/get?names=busybox'],
     ['POST', '/v1.46/images/busybox/push?tag=latest'],
-  ])('%s %s finds no image', async (method, path) => {
+  ])('%s %s returns 404', async (method, path) => {
     const answer = await harness.call(method, `${path}${path.includes('?') ? '&' : '?'}${arm}`);
     expect([answer.status, answer.json.message]).toEqual([
       404,
@@ -83,19 +83,19 @@ describe('of another platform', () => {
     ]);
   });
 
-  test('nothing is removed', async () => {
+  test('DELETE removes nothing', async () => {
     const path = `/v1.50/images/busybox?${arm.replace('platform', 'platforms')}`;
     expect((await harness.call('DELETE', path)).status).toBe(404);
     expect((await harness.call('GET', '/images/busybox/json')).status).toBe(200);
   });
 
-  test('clients of the time before the parameter are not disturbed by it', async () => {
+  test('older API versions ignore the parameter', async () => {
     expect((await harness.call('GET', `/v1.47/images/busybox/history?${arm}`)).status).toBe(200);
   });
 });
 
-describe('the usage of the disk', () => {
-  test('is told by parts, and the others are null', async () => {
+describe('disk usage', () => {
+  test('returns the requested types, and null for the others', async () => {
     const { json } = await harness.call('GET', '/system/df?type=image&type=volume');
     expect(json).toMatchObject({
       Images: [expect.anything()],
@@ -109,7 +109,7 @@ describe('the usage of the disk', () => {
     });
   });
 
-  test('of a part that does not exist is refused, where the client may ask for parts', async () => {
+  test('rejects an unknown type in API versions that support the parameter', async () => {
     const answer = await harness.call('GET', '/system/df?type=foo');
     expect([answer.status, answer.json.message]).toEqual([
       400,

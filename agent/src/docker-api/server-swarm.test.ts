@@ -46,12 +46,12 @@ describe('outside a swarm', () => {
     expect([answer.status, answer.json.message]).toEqual([503, NOT_YET]);
   });
 
-  test('leaving is refused', async () => {
+  test('rejects leave', async () => {
     const answer = await harness.call('POST', '/swarm/leave');
     expect([answer.status, answer.json.message]).toEqual([503, 'This node is not part of a swarm']);
   });
 
-  test('joining needs an address and a token', async () => {
+  test('join requires an address and a token', async () => {
     const noAddress = await harness.call('POST', '/swarm/join', { body: { JoinToken: 'SWMTKN-1-x' } });
     expect([noAddress.status, noAddress.json.message]).toEqual([
       400,
@@ -61,7 +61,7 @@ describe('outside a swarm', () => {
     expect(noToken.status).toBe(400);
   });
 
-  test('a worker is told to ask a manager', async () => {
+  test('a worker rejects cluster requests', async () => {
     await harness.node.join({ remoteAddrs: ['h:2377'], joinToken: 'SWMTKN-1-x' });
     const answer = await harness.call('GET', '/services');
     expect(answer.status).toBe(503);
@@ -72,7 +72,7 @@ describe('outside a swarm', () => {
 });
 
 describe('membership', () => {
-  test('init answers the node id and applies its settings', async () => {
+  test('init returns the node ID and applies its settings', async () => {
     const answer = await harness.call('POST', '/swarm/init', {
       body: {
         ListenAddr: '0.0.0.0:2377',
@@ -101,13 +101,13 @@ describe('membership', () => {
     ['as the docker CLI sends it', { DefaultAddrPool: [], SubnetSize: 0, DataPathPort: 0, DataPathAddr: '' }],
     ['with nulls', { DefaultAddrPool: null, SubnetSize: null, Spec: null, Availability: null }],
     ['with nothing', {}],
-  ])('init %s leaves every choice to the swarm', async (_, body) => {
+  ])('init %s uses the defaults', async (_, body) => {
     const answer = await harness.call('POST', '/swarm/init', { body: { ListenAddr: '', ...body } });
     expect(answer.status).toBe(200);
     expect(harness.node.lastInit).toEqual({});
   });
 
-  test('what no swarm can have is refused before there is one', async () => {
+  test('init rejects unsupported settings before it creates the swarm', async () => {
     const ExternalCAs = [{ Protocol: 'cfssl', URL: 'https://ca.example' }];
     const answer = await harness.call('POST', '/swarm/init', {
       body: { Spec: { CAConfig: { ExternalCAs } } },
@@ -119,14 +119,14 @@ describe('membership', () => {
     expect(harness.node.lastInit).toBeUndefined();
   });
 
-  test('init twice is refused with Docker’s sentence and status', async () => {
+  test('rejects a second init with Docker’s message and status', async () => {
     await harness.makeManager();
     const answer = await harness.call('POST', '/swarm/init', { body: {} });
     expect(answer.status).toBe(503);
     expect(answer.json.message).toMatch(/^This node is already part of a swarm\./);
   });
 
-  test('the swarm shows its tokens, and rotates one', async () => {
+  test('returns the join tokens and rotates one', async () => {
     await harness.makeManager();
     const { json } = await harness.call('GET', '/swarm');
     expect(json.JoinTokens).toEqual({ Worker: 'SWMTKN-1-w', Manager: 'SWMTKN-1-m' });
@@ -168,7 +168,7 @@ describe('membership', () => {
     expect(RuncCommit.ID).toBe('');
   });
 
-  test('a seccomp profile is stored as JSON and returned in base 64', async () => {
+  test('a seccomp profile is stored as JSON and returned in base64', async () => {
     await harness.makeManager();
     const profile = '{"defaultAction":"SCMP_ACT_ALLOW"}';
     const Privileges = { Seccomp: { Mode: 'custom', Profile: btoa(profile) } };
@@ -181,7 +181,7 @@ describe('membership', () => {
     expect(json.Spec.TaskTemplate.ContainerSpec.Privileges).toMatchObject(Privileges);
   });
 
-  test('info tells the swarm to clients that deploy stacks', async () => {
+  test('info includes the swarm state that stack deploy needs', async () => {
     await harness.makeManager();
     expect((await harness.call('GET', '/info')).json.Swarm).toMatchObject({
       LocalNodeState: 'active',
@@ -201,7 +201,7 @@ describe('services', () => {
     await harness.makeManager();
   });
 
-  test('are created, shown and listed with a status on demand', async () => {
+  test('creates, inspects and lists a service, with its status on request', async () => {
     const id = await createService();
     const shown = await harness.call('GET', '/services/web');
     expect(shown.json).toMatchObject({ ID: id, Spec: { Mode: { Replicated: { Replicas: 2 } } } });
@@ -216,7 +216,7 @@ describe('services', () => {
     expect(filled.json.Spec.UpdateConfig.Parallelism).toBe(1);
   });
 
-  test('what the managers can look for is not looked for among all services', async () => {
+  test('pushes list filters down to the managers', async () => {
     await createService();
     const call = vi.spyOn(harness.swarm, 'call');
     const list = async (filters: object): Promise<unknown> => {
@@ -235,7 +235,7 @@ describe('services', () => {
     expect(await list({ name: many })).toEqual({ query: { limit: 10_000 } });
   });
 
-  test('a taken name', async () => {
+  test('rejects a duplicate name', async () => {
     await createService();
     const answer = await harness.call('POST', '/services/create', { body: SPEC });
     expect([answer.status, answer.json.message]).toEqual([
@@ -244,13 +244,13 @@ describe('services', () => {
     ]);
   });
 
-  test('no name gets one', async () => {
+  test('generates a name if none is given', async () => {
     const id = await createService({ ...SPEC, Name: '' });
     const { json } = await harness.call('GET', `/services/${id}`);
     expect(json.Spec.Name).toMatch(/^[a-z]+_[a-z]+\d+$/);
   });
 
-  test('an update needs the version that the client has seen', async () => {
+  test('an update requires the current version', async () => {
     const id = await createService();
     const { json } = await harness.call('GET', `/services/${id}`);
     const version = String(json.Version.Index);
@@ -270,7 +270,7 @@ describe('services', () => {
     expect((await harness.call('GET', `/services/${id}`)).json.Spec.Mode.Replicated.Replicas).toBe(2);
   });
 
-  test('an update keeps what Docker’s JSON has no words for', async () => {
+  test('an update preserves fields that Docker’s JSON lacks', async () => {
     const id = await createService();
     const { spec } = harness.swarm.services.get(id) ?? {};
     const unspoken = {
@@ -299,7 +299,7 @@ describe('services', () => {
     expect(containerNow()).toHaveProperty('tuning', { cpuShares: 512 });
   });
 
-  test('an update by a client that knows no addresses of ports keeps them', async () => {
+  test('an update preserves the host IPs of published ports', async () => {
     const port = { protocol: 'tcp', targetPort: 80, publishedPort: 80, publishMode: 'host' } as const;
     const ports = [{ ...port, hostIp: '127.0.0.1' }];
     const id = await createService();
@@ -314,7 +314,7 @@ describe('services', () => {
     });
   });
 
-  test('networks by name become ids; local and unknown ones are refused', async () => {
+  test('resolves network names to IDs, and rejects local and unknown networks', async () => {
     const network = await harness.call('POST', '/networks/create', {
       body: { Name: 'front', Driver: 'overlay', Attachable: true },
     });
@@ -335,7 +335,7 @@ describe('services', () => {
     expect(task.NetworksAttachments[0].Network.Spec.Name).toBe('front');
   });
 
-  test('the login that comes with a service goes to the managers, and is never shown', async () => {
+  test('forwards registry credentials to the managers and never returns them', async () => {
     const auth = Buffer.from('{"username":"u","password":"hunter2"}').toString('base64url');
     const created = await harness.call('POST', '/services/create', {
       body: SPEC,
@@ -354,7 +354,7 @@ describe('services', () => {
     new SwarmError('failed_precondition', 'logins to registries need newer managers than h2', {
       details: { nodes: ['h2'] },
     }),
-  ])('while managers know no logins a service is made without, and says so: $code', async (refusal) => {
+  ])('omits the credentials with a warning if the managers do not support them: $code', async (refusal) => {
     harness.swarm.loginRefusal = refusal;
     const headers = {
       'x-registry-auth': Buffer.from('{"username":"u","password":"p"}').toString('base64url'),
@@ -368,14 +368,14 @@ describe('services', () => {
     expect(harness.swarm.registryLogins.size).toBe(0);
   });
 
-  test('without a leader Docker’s sentence says what to do', async () => {
+  test('returns Docker’s message when there is no leader', async () => {
     harness.swarm.failure = new SwarmError('unavailable', 'no quorum');
     const answer = await harness.call('GET', '/services');
     expect(answer.status).toBe(503);
     expect(answer.json.message).toMatch(/^The swarm does not have a leader\./);
   });
 
-  test('fields that a manager refuses are named', async () => {
+  test('names the fields that a manager rejects', async () => {
     harness.swarm.failure = new SwarmError('invalid_argument', 'the request is invalid', {
       fields: [{ path: 'task.container.image', code: 'x', message: 'image must be provided' }],
     });
@@ -386,7 +386,7 @@ describe('services', () => {
     ]);
   });
 
-  test('logs come framed with origin and time', async () => {
+  test('logs are multiplexed and include details and timestamps', async () => {
     const id = await createService();
     harness.swarm.logLines = [
       {
@@ -430,7 +430,7 @@ describe('tasks, nodes, secrets and configs', () => {
     await harness.makeManager();
   });
 
-  test('tasks are found by service, node and state', async () => {
+  test('filters tasks by service, node and state', async () => {
     await createService();
     const count = async (filters: string): Promise<number> =>
       Number((await harness.call('GET', `/tasks?filters=${filters}`)).json.length);
@@ -443,7 +443,7 @@ describe('tasks, nodes, secrets and configs', () => {
     expect([state.status, state.json.message]).toEqual([400, "Invalid desired-state filter: 'asleep'"]);
   });
 
-  test('a node is drained with its version', async () => {
+  test('drains a node, given its current version', async () => {
     const [node] = (await harness.call('GET', '/nodes')).json;
     const path = `/nodes/${String(node.ID)}/update?version=${String(node.Version.Index)}`;
     const body = { ...node.Spec, Availability: 'drain' };
@@ -454,7 +454,7 @@ describe('tasks, nodes, secrets and configs', () => {
     expect([missing.status, missing.json.message]).toEqual([404, 'node nope not found']);
   });
 
-  test('a secret is never shown, a config is', async () => {
+  test('returns the data of a config but never that of a secret', async () => {
     const Data = Buffer.from('s3cr3t').toString('base64');
     for (const kind of ['secrets', 'configs']) {
       const made = await harness.call('POST', `/${kind}/create`, { body: { Name: 'x', Labels: null, Data } });
@@ -483,7 +483,7 @@ describe('tasks, nodes, secrets and configs', () => {
     expect([gone.status, gone.json.message]).toEqual([404, 'secret x not found']);
   });
 
-  test.each(['secrets', 'configs'])('new content of %s is refused, not dropped', async (kind) => {
+  test.each(['secrets', 'configs'])('rejects an update that changes the data of %s', async (kind) => {
     const base64 = (text: string): string => Buffer.from(text).toString('base64');
     await harness.call('POST', `/${kind}/create`, { body: { Name: 'x', Data: base64('one') } });
     const update = async (body: object): Promise<readonly [number, string | undefined]> => {

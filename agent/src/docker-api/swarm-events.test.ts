@@ -38,7 +38,7 @@ function started(): SwarmRows {
   return rows;
 }
 
-test('a service is created, updated and removed in Docker’s words', () => {
+test('emits Docker’s create, update and remove events for a service', () => {
   const rows = started();
   const { spec: scaled } = service(3, 'nginx:2', 5);
   const events = rows.receive(
@@ -72,7 +72,7 @@ test('a service is created, updated and removed in Docker’s words', () => {
   expect(events.every(({ scope, actorId }) => scope === 'swarm' && actorId === 's1')).toBe(true);
 });
 
-test('a node is known by its host name, and its changes are named', () => {
+test('names a node by its hostname and reports its changed attributes', () => {
   const rows = started();
   const node = {
     id: 'n1',
@@ -100,7 +100,7 @@ test('a node is known by its host name, and its changes are named', () => {
   ]);
 });
 
-test('after a gap the snapshot tells what was missed; that of another cluster tells nothing', () => {
+test('emits missed events from the snapshot after a gap, but none for a new cluster epoch', () => {
   const rows = started();
   const secrets = [{ id: 'x2', version: 7, spec: { name: 'new' } }];
   const missed = [welcome('a'), snap('secrets', secrets)].flatMap((frame) => rows.receive(frame));
@@ -112,7 +112,7 @@ test('after a gap the snapshot tells what was missed; that of another cluster te
   expect([welcome('b'), snap('secrets', [])].flatMap((frame) => rows.receive(frame))).toEqual([]);
 });
 
-test('filters find events of the swarm', () => {
+test('filters match swarm events', () => {
   const [event] = started().receive(delta(['services', '+', 's1', service(2, 'nginx:1', 1)]));
   const whole = { ...(event as NonNullable<typeof event>), timeMs: 1000, timeNano: 1_000_000_001n };
   const container = {
@@ -150,7 +150,7 @@ test.each([
   ['registry.example:5000/team/web:1', 'registry.example:5000/team/web'],
   ['docker.io/library/busybox:1.36', 'busybox'],
   ['busybox', 'busybox'],
-])('events of %s are found by the image without its tag', (image, wanted) => {
+])('the image filter matches %s without its tag', (image, wanted) => {
   const event = { kind: 'container', action: 'start', actorId: 'c1', timeMs: 1, timeNano: 1n } as const;
   const found = (value: string): boolean =>
     matchesEvent({ ...event, attributes: { image } }, new Map([['image', [value]]]));

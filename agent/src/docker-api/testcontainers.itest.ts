@@ -23,7 +23,7 @@ describe.skipIf(plugin === undefined)('Testcontainers', () => {
     await host.stop();
   });
 
-  test('a test suite waits in all ways, uses, builds, composes, and leaves no container', async () => {
+  test('runs wait strategies, exec, build and Compose, and leaves no containers behind', async () => {
     const folder = join(host.root, 'suite');
     mkdirSync(folder);
     const result = await host.client(process.execPath, [SESSION, folder], {
