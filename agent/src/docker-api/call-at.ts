@@ -9,7 +9,7 @@ const DELAY_MAX_MS = 2 ** 31 - 1;
 export function callAt(atMs: number, run: () => void): () => void {
   let timer: NodeJS.Timeout;
   const arm = (): void => {
-    const leftMs = Math.ceil(atMs - Date.now());
+    const remainingMs = Math.ceil(atMs - Date.now());
     timer = setTimeout(
       () => {
         if (Date.now() >= atMs) {
@@ -18,7 +18,7 @@ export function callAt(atMs: number, run: () => void): () => void {
           arm();
         }
       },
-      Math.max(0, Math.min(leftMs, DELAY_MAX_MS)),
+      Math.max(0, Math.min(remainingMs, DELAY_MAX_MS)),
     );
   };
   arm();

@@ -59,7 +59,7 @@ describe.skipIf(program === undefined)('docker CLI 20.10', () => {
   });
 
   test('cp copies in both directions, and commit, save and load preserve the copied file', async () => {
-    const [sent, got, saved] = ['sent', 'got', 'saved.tar'].map((name) => join(host.root, name)) as [
+    const [sent, received, saved] = ['sent', 'got', 'saved.tar'].map((name) => join(host.root, name)) as [
       string,
       string,
       string,
@@ -67,8 +67,8 @@ describe.skipIf(program === undefined)('docker CLI 20.10', () => {
     writeFileSync(sent, 'content');
     await ok('create', '--name', 'copied', 'busybox', 'true');
     await ok('cp', sent, 'copied:/file');
-    await ok('cp', 'copied:/file', got);
-    expect(readFileSync(got, 'utf8')).toBe('content');
+    await ok('cp', 'copied:/file', received);
+    expect(readFileSync(received, 'utf8')).toBe('content');
     await ok('commit', 'copied', 'kept:1');
     await ok('rm', 'copied');
     await ok('tag', 'kept:1', 'kept:2');

@@ -32,7 +32,7 @@ describe.skipIf(!hasDockerCli())('docker build', () => {
     context = await mkdtemp(join(host.root, 'context-'));
   });
 
-  async function files(entries: Record<string, string>): Promise<void> {
+  async function writeFiles(entries: Record<string, string>): Promise<void> {
     for (const [name, text] of Object.entries(entries)) {
       await mkdir(join(context, name, '..'), { recursive: true });
       await writeFile(join(context, name), text);
@@ -43,7 +43,7 @@ describe.skipIf(!hasDockerCli())('docker build', () => {
     return host.docker(['build', ...args, context], { timeoutMs: BUILD_TIMEOUT_MS });
   }
 
-  async function built(...args: string[]): Promise<string> {
+  async function mustBuild(...args: string[]): Promise<string> {
     const result = await build(...args);
     expect(result, result.stderr).toMatchObject({ code: 0 });
     return result.stdout;
@@ -52,17 +52,17 @@ describe.skipIf(!hasDockerCli())('docker build', () => {
   const run = (image: string, script: string): Promise<string> =>
     host.ok('run', '--rm', '--network', 'none', image, 'sh', '-c', script);
 
-  function leftBehind(): string[] {
+  function leftovers(): string[] {
     const builds = join(host.root, 'data/engine/builds/work');
     const processes = processesWith(`${host.root}/run/engine/files/build-`);
     return [...(existsSync(builds) ? readdirSync(builds) : []), ...processes];
   }
 
   test('reads the Dockerfile from outside the context or from standard input', async () => {
-    await files({ 'a.txt': 'from the context' });
+    await writeFiles({ 'a.txt': 'from the context' });
     const outside = join(host.root, 'Dockerfile.outside');
     await writeFile(outside, 'FROM busybox\nCOPY a.txt /a\n');
-    await built('-f', outside, '-t', 'outside');
+    await mustBuild('-f', outside, '-t', 'outside');
     expect(await run('outside', 'cat /a')).toBe('from the context');
     const piped = await host.docker(['build', '-f', '-', '-t', 'piped', context], {
       input: 'FROM busybox\nCOPY a.txt /b\n',
@@ -73,7 +73,7 @@ describe.skipIf(!hasDockerCli())('docker build', () => {
   });
 
   test('applies every common instruction', async () => {
-    await files({
+    await writeFiles({
       Dockerfile: [
         'ARG BASE=nosuch',
         'FROM ${BASE} AS one',
@@ -105,7 +105,7 @@ describe.skipIf(!hasDockerCli())('docker build', () => {
       'inside.txt': 'from an archive',
     });
     execFileSync('tar', ['-czf', 'archive.tar.gz', 'inside.txt'], { cwd: context });
-    const output = await built(
+    const output = await mustBuild(
       ...['-t', 'app:1', '-t', 'other/app', '--target', 'two', '--build-arg', 'BASE=busybox'],
       ...['--build-arg', 'GREETING=bonjour', '--label', 'origin2=flag'],
     );
@@ -128,15 +128,15 @@ describe.skipIf(!hasDockerCli())('docker build', () => {
       User: '7',
     });
     expect(Object.keys(image.Config.Labels)).toEqual(['origin', 'origin2']);
-    await files({ Dockerfile: 'FROM app:1\nRUN test -e /triggered' });
+    await writeFiles({ Dockerfile: 'FROM app:1\nRUN test -e /triggered' });
     await rm(join(context, '.dockerignore'));
-    await built('-t', 'child');
+    await mustBuild('-t', 'child');
     // Cleanup runs after the build's response.
-    await expect.poll(leftBehind, { timeout: 20_000 }).toEqual([]);
+    await expect.poll(leftovers, { timeout: 20_000 }).toEqual([]);
   });
 
   test('swarm build provides secrets, an SSH agent and named contexts, and receives the output files', async () => {
-    await files({
+    await writeFiles({
       Dockerfile: [
         'FROM busybox AS made',
         'RUN --mount=type=secret,id=word --mount=type=secret,id=file cat /run/secrets/word /run/secrets/file > /out',
@@ -161,8 +161,8 @@ describe.skipIf(!hasDockerCli())('docker build', () => {
       });
     try {
       const flags = ['--secret=id=word', `--secret=id=file,src=${context}/secret`, '--ssh=default'];
-      const further = [`--build-context=more=${context}/more`, `--iidfile=${context}/iid`];
-      const result = await swarm('build', ...flags, ...further, `--output=${context}/out`, context);
+      const moreFlags = [`--build-context=more=${context}/more`, `--iidfile=${context}/iid`];
+      const result = await swarm('build', ...flags, ...moreFlags, `--output=${context}/out`, context);
       expect(result, result.stderr).toMatchObject({ code: 0 });
       expect(readFileSync(join(context, 'out/out'), 'utf8')).toBe('hush, in a file');
       expect(readFileSync(join(context, 'out/extra'), 'utf8')).toBe('more');
@@ -185,39 +185,39 @@ describe.skipIf(!hasDockerCli())('docker build', () => {
       'WORKDIR /w$V',
       'RUN echo $V > /file',
     ];
-    await files({ Dockerfile: lines.join('\n') });
-    const shown = async (...args: string[]): Promise<string> => {
-      await built('-t', 'valued', ...args);
+    await writeFiles({ Dockerfile: lines.join('\n') });
+    const buildAndInspect = async (...args: string[]): Promise<string> => {
+      await mustBuild('-t', 'valued', ...args);
       const format = '{{index .Config.Env 1}} {{.Config.Labels.l}} {{.Config.WorkingDir}}';
       return `${(await host.ok('inspect', '--format', format, 'valued')).trim()} ${await run('valued', 'cat /file')}`;
     };
-    expect(await shown()).toBe('V=1 1 /w1 1');
-    expect(await shown('--build-arg', 'V=2')).toBe('V=2 2 /w2 2');
-    await files({ Dockerfile: lines.join('\n').replace('V=1', 'V=3') });
-    expect(await shown()).toBe('V=3 3 /w3 3');
+    expect(await buildAndInspect()).toBe('V=1 1 /w1 1');
+    expect(await buildAndInspect('--build-arg', 'V=2')).toBe('V=2 2 /w2 2');
+    await writeFiles({ Dockerfile: lines.join('\n').replace('V=1', 'V=3') });
+    expect(await buildAndInspect()).toBe('V=3 3 /w3 3');
     // The same holds for the last instruction.
-    await files({ Dockerfile: 'FROM scratch\nARG V=1\nCOPY Dockerfile /\nENV V=$V\n' });
-    const last = async (...args: string[]): Promise<string> => {
-      await built('-t', 'valued', ...args);
+    await writeFiles({ Dockerfile: 'FROM scratch\nARG V=1\nCOPY Dockerfile /\nENV V=$V\n' });
+    const buildAndReadEnv = async (...args: string[]): Promise<string> => {
+      await mustBuild('-t', 'valued', ...args);
       return (await host.ok('inspect', '--format', '{{.Config.Env}}', 'valued')).trim();
     };
-    expect(await last()).toContain('V=1');
-    expect(await last('--build-arg', 'V=2')).toContain('V=2');
+    expect(await buildAndReadEnv()).toContain('V=1');
+    expect(await buildAndReadEnv('--build-arg', 'V=2')).toContain('V=2');
   });
 
   test('a second build is fully cached, and --no-cache bypasses the cache', async () => {
-    await files({
+    await writeFiles({
       Dockerfile: 'FROM busybox\nCOPY file /file\nRUN cat /proc/sys/kernel/random/uuid > /random',
       file: 'a',
     });
-    const first = await built('-q');
-    expect(await built('-q')).toBe(first);
-    expect(await built('-t', 'cached')).toContain('---> Using cache');
-    await files({ file: 'b' });
-    expect(await built('-q')).not.toBe(first);
-    await files({ file: 'a' });
-    expect(await built('-q')).toBe(first);
-    expect(await built('-q', '--no-cache')).not.toBe(first);
+    const first = await mustBuild('-q');
+    expect(await mustBuild('-q')).toBe(first);
+    expect(await mustBuild('-t', 'cached')).toContain('---> Using cache');
+    await writeFiles({ file: 'b' });
+    expect(await mustBuild('-q')).not.toBe(first);
+    await writeFiles({ file: 'a' });
+    expect(await mustBuild('-q')).toBe(first);
+    expect(await mustBuild('-q', '--no-cache')).not.toBe(first);
     const usage = await host.ok('system', 'df', '--format', '{{.Type}} {{.TotalCount}} {{.Size}}');
     expect(usage).toMatch(/Build Cache [1-9]\d* [1-9]/);
     expect(await host.ok('builder', 'prune', '-f', '--all')).toMatch(
@@ -225,7 +225,7 @@ describe.skipIf(!hasDockerCli())('docker build', () => {
     );
     expect(await host.ok('system', 'df', '--format', '{{.Type}} {{.TotalCount}}')).toContain('Build Cache 0');
     expect(await run('cached', 'cat /file')).toBe('a');
-    expect(await built('-t', 'cached')).not.toContain('---> Using cache');
+    expect(await mustBuild('-t', 'cached')).not.toContain('---> Using cache');
   });
 
   describe('--cache-from', () => {
@@ -244,7 +244,7 @@ describe.skipIf(!hasDockerCli())('docker build', () => {
       'CMD ["cat", "/one"]',
     ];
 
-    async function forget(): Promise<void> {
+    async function pruneCache(): Promise<void> {
       await host.ok('builder', 'prune', '-f', '--all');
       expect(await host.ok('system', 'df', '--format', '{{.Type}} {{.TotalCount}}')).toContain(
         'Build Cache 0',
@@ -252,24 +252,24 @@ describe.skipIf(!hasDockerCli())('docker build', () => {
     }
 
     test('reuses the steps of a loaded image up to the first changed one', async () => {
-      await files({ Dockerfile: DOCKERFILE.join('\n'), file: 'a' });
-      const first = (await built('-q', '-t', 'source')).trim();
+      await writeFiles({ Dockerfile: DOCKERFILE.join('\n'), file: 'a' });
+      const first = (await mustBuild('-q', '-t', 'source')).trim();
       const [one, two] = [await run('source', 'cat /one'), await run('source', 'cat /two')];
       const archive = join(host.root, 'source.tar');
       await host.ok('save', '-o', archive, 'source');
       await host.ok('rmi', 'source');
-      await forget();
+      await pruneCache();
       await host.ok('load', '-i', archive);
 
-      const whole = await built('-t', 'whole', '--cache-from', 'source');
-      expect(whole.match(/Using cache/g)).toHaveLength(DOCKERFILE.length - 1);
+      const fullyCached = await mustBuild('-t', 'whole', '--cache-from', 'source');
+      expect(fullyCached.match(/Using cache/g)).toHaveLength(DOCKERFILE.length - 1);
       expect(await host.ok('inspect', '-f', '{{.Id}}', 'whole')).toBe(first);
 
-      await forget();
+      await pruneCache();
       const changed = DOCKERFILE.with(8, `RUN ${uuid} > /three`);
-      await files({ Dockerfile: changed.join('\n') });
-      const part = await built('-t', 'part', '--cache-from', 'source');
-      expect(part.match(/Using cache/g)).toHaveLength(7);
+      await writeFiles({ Dockerfile: changed.join('\n') });
+      const partlyCached = await mustBuild('-t', 'part', '--cache-from', 'source');
+      expect(partlyCached.match(/Using cache/g)).toHaveLength(7);
       expect(await run('part', 'cat /one; pwd; echo $FIRST; ls /two 2>&1; true')).toBe(
         `${one}\n/work\ntwo words\nls: /two: No such file or directory`,
       );
@@ -277,11 +277,13 @@ describe.skipIf(!hasDockerCli())('docker build', () => {
         'cached [cat /one]',
       );
 
-      await forget();
-      await files({ Dockerfile: DOCKERFILE.join('\n') });
-      expect(await built('-t', 'anew', '--cache-from', 'source', '--no-cache')).not.toContain('Using cache');
-      await files({ file: 'b' });
-      const late = await built('-t', 'late', '--cache-from', 'nosuch', '--cache-from', 'source');
+      await pruneCache();
+      await writeFiles({ Dockerfile: DOCKERFILE.join('\n') });
+      expect(await mustBuild('-t', 'anew', '--cache-from', 'source', '--no-cache')).not.toContain(
+        'Using cache',
+      );
+      await writeFiles({ file: 'b' });
+      const late = await mustBuild('-t', 'late', '--cache-from', 'nosuch', '--cache-from', 'source');
       expect(late).toContain(
         'WARNING: --cache-from nosuch was skipped: it is not on this host; pull it first\n',
       );
@@ -290,37 +292,37 @@ describe.skipIf(!hasDockerCli())('docker build', () => {
     });
 
     test('warns about an image without cache metadata and continues', async () => {
-      await files({ Dockerfile: `FROM busybox\nRUN ${uuid} > /one\nRUN true` });
-      const output = await built('-t', 'other', '--cache-from', 'busybox');
+      await writeFiles({ Dockerfile: `FROM busybox\nRUN ${uuid} > /one\nRUN true` });
+      const output = await mustBuild('-t', 'other', '--cache-from', 'busybox');
       expect(output).toContain('WARNING: --cache-from busybox was skipped: it has no cache metadata');
       expect(output).toContain('Successfully tagged other:latest');
     });
   });
 
   test('reports the failed step and the cause', async () => {
-    await files({ Dockerfile: 'FROM busybox\nRUN echo before; echo oops >&2; exit 7' });
+    await writeFiles({ Dockerfile: 'FROM busybox\nRUN echo before; echo oops >&2; exit 7' });
     const failed = await build();
     expect(failed.code).toBe(7);
     expect(failed.stdout + failed.stderr).toContain('\x1b[91moops\n\x1b[0m');
     expect(failed.stderr).toContain(
       "The command '/bin/sh -c echo before; echo oops >&2; exit 7' returned a non-zero code: 7",
     );
-    await files({ Dockerfile: 'FROM busybox\nCOPY nosuch /x' });
+    await writeFiles({ Dockerfile: 'FROM busybox\nCOPY nosuch /x' });
     expect((await build()).stderr).toContain('stat nosuch: file does not exist');
-    await files({ Dockerfile: 'FROM busybox\nNONSENSE x' });
+    await writeFiles({ Dockerfile: 'FROM busybox\nNONSENSE x' });
     expect((await build()).stderr).toContain('unknown instruction: NONSENSE');
-    await files({ Dockerfile: 'FROM localhost:1/nosuch' });
+    await writeFiles({ Dockerfile: 'FROM localhost:1/nosuch' });
     expect((await build()).stderr).toMatch(/localhost:1/);
-    await files({ Dockerfile: 'FROM busybox' });
+    await writeFiles({ Dockerfile: 'FROM busybox' });
     expect((await build('--target', 'nosuch')).stderr).toContain('target stage "nosuch" could not be found');
     expect((await build('-f', 'Nosuch')).stderr).toMatch(/Nosuch/);
     expect((await build('-t', 'UPPER')).stderr).toMatch(/repository name must be lowercase|invalid/);
     // Cleanup runs after the build's response.
-    await expect.poll(leftBehind, { timeout: 20_000 }).toEqual([]);
+    await expect.poll(leftovers, { timeout: 20_000 }).toEqual([]);
   });
 
   test('RUN is isolated, uses a container network and respects resource limits', async () => {
-    await files({
+    await writeFiles({
       Dockerfile: [
         'FROM busybox',
         'RUN grep -E "^(CapBnd|Seccomp):" /proc/self/status > /status',
@@ -329,21 +331,21 @@ describe.skipIf(!hasDockerCli())('docker build', () => {
         'RUN cat /sys/fs/cgroup/memory/memory.limit_in_bytes /sys/fs/cgroup/memory.max > /limit 2>/dev/null || true',
       ].join('\n'),
     });
-    await built('-t', 'seen', '--memory', '64m', '--add-host', 'known:10.1.2.3');
+    await mustBuild('-t', 'seen', '--memory', '64m', '--add-host', 'known:10.1.2.3');
     expect(await run('seen', 'cat /status')).toBe('CapBnd:\t00000000a80425fb\nSeccomp:\t2');
     expect(Number(await run('seen', 'cat /processes'))).toBeLessThan(10);
     expect(await run('seen', 'cat /addresses')).toMatch(/eth0\s+inet 172\.17\./);
     expect(await run('seen', 'cat /seen-hosts')).toMatch(/10\.1\.2\.3\s+known/);
     expect(await run('seen', 'cat /limit')).toBe('67108864');
-    await built('-t', 'alone', '--network', 'none', '--no-cache');
+    await mustBuild('-t', 'alone', '--network', 'none', '--no-cache');
     expect(await run('alone', 'cat /addresses')).not.toContain('eth0');
   });
 
   test('symlinks and relative paths cannot escape the context', async () => {
     await symlink('/etc/passwd', join(context, 'link'));
-    await files({ Dockerfile: 'FROM busybox\nCOPY link /stolen\nRUN cat /stolen' });
+    await writeFiles({ Dockerfile: 'FROM busybox\nCOPY link /stolen\nRUN cat /stolen' });
     expect((await build()).code).not.toBe(0);
-    await files({ Dockerfile: 'FROM busybox\nCOPY ../../../../../../etc/passwd /stolen' });
+    await writeFiles({ Dockerfile: 'FROM busybox\nCOPY ../../../../../../etc/passwd /stolen' });
     expect((await build()).code).not.toBe(0);
     await rm(join(context, 'Dockerfile'));
     await symlink('/etc/hostname', join(context, 'Dockerfile'));
@@ -351,7 +353,7 @@ describe.skipIf(!hasDockerCli())('docker build', () => {
   });
 
   test('cancels the build when the client disconnects', async () => {
-    await files({ Dockerfile: 'FROM busybox\nRUN echo started; sleep 1000' });
+    await writeFiles({ Dockerfile: 'FROM busybox\nRUN echo started; sleep 1000' });
     const client = spawn('docker', ['build', context], {
       env: {
         ...process.env,
@@ -364,40 +366,40 @@ describe.skipIf(!hasDockerCli())('docker build', () => {
         break;
       }
     }
-    expect(leftBehind()).not.toEqual([]);
+    expect(leftovers()).not.toEqual([]);
     client.kill('SIGKILL');
     await once(client, 'close');
-    await until(() => leftBehind().length === 0);
-    await files({ Dockerfile: 'FROM busybox\nRUN true' });
-    await built();
+    await until(() => leftovers().length === 0);
+    await writeFiles({ Dockerfile: 'FROM busybox\nRUN true' });
+    await mustBuild();
   });
 
   test('uses a git repository as the context', async () => {
-    const served = await mkdtemp(join(host.root, 'git-'));
+    const gitRoot = await mkdtemp(join(host.root, 'git-'));
     const git = (...args: string[]): string =>
       execFileSync(
         'git',
-        ['-c', 'user.name=t', '-c', 'user.email=t@t', '-C', join(served, 'repo.git'), ...args],
+        ['-c', 'user.name=t', '-c', 'user.email=t@t', '-C', join(gitRoot, 'repo.git'), ...args],
         {
           encoding: 'utf8',
         },
       );
-    execFileSync('git', ['init', '-q', '-b', 'main', join(served, 'repo.git')]);
-    await mkdir(join(served, 'repo.git/sub'));
-    await writeFile(join(served, 'repo.git/sub/Dockerfile'), 'FROM busybox\nCOPY file /from-git');
-    await writeFile(join(served, 'repo.git/sub/file'), 'committed');
+    execFileSync('git', ['init', '-q', '-b', 'main', join(gitRoot, 'repo.git')]);
+    await mkdir(join(gitRoot, 'repo.git/sub'));
+    await writeFile(join(gitRoot, 'repo.git/sub/Dockerfile'), 'FROM busybox\nCOPY file /from-git');
+    await writeFile(join(gitRoot, 'repo.git/sub/file'), 'committed');
     git('add', '.');
     git('commit', '-qm', 'one');
     const daemon = host.inNamespaces('git', [
       ...['daemon', '--reuseaddr', '--listen=127.0.0.1', '--port=9418', '--export-all', '--verbose'],
-      ...[`--base-path=${served}`, served],
+      ...[`--base-path=${gitRoot}`, gitRoot],
     ]);
     try {
       await until(() => daemon.output().includes('Ready to rumble'));
-      const answer = await host.post(
+      const response = await host.post(
         `/build?t=from-git&remote=${encodeURIComponent('git://127.0.0.1/repo.git#main:sub')}`,
       );
-      expect(answer).toContain('Successfully tagged from-git:latest');
+      expect(response).toContain('Successfully tagged from-git:latest');
       expect(await run('from-git', 'cat /from-git')).toBe('committed');
       const missing = await host.post(
         `/build?remote=${encodeURIComponent('git://127.0.0.1/repo.git#nosuch')}`,

@@ -36,7 +36,7 @@ describe.each(VERSIONS)('%s plugins', (version, buildx, compose) => {
     context = await mkdtemp(join(host.root, 'context-'));
   });
 
-  async function files(entries: Readonly<Record<string, string>>): Promise<void> {
+  async function writeFiles(entries: Readonly<Record<string, string>>): Promise<void> {
     for (const [name, text] of Object.entries(entries)) {
       await mkdir(join(context, name, '..'), { recursive: true });
       await writeFile(join(context, name), text);
@@ -48,14 +48,14 @@ describe.each(VERSIONS)('%s plugins', (version, buildx, compose) => {
   }
 
   /** Runs a command that must succeed, and returns its stdout and stderr. */
-  async function said(...args: readonly string[]): Promise<string> {
+  async function outputOf(...args: readonly string[]): Promise<string> {
     const result = await docker(...args);
     expect(result, `docker ${args.join(' ')}: ${result.stderr}`).toMatchObject({ code: 0 });
     return `${result.stdout}${result.stderr}`;
   }
 
   test('docker build applies tags, build arguments, secrets and named contexts', async () => {
-    await files({
+    await writeFiles({
       Dockerfile: [
         'FROM busybox AS base',
         'ARG GREETING',
@@ -73,18 +73,18 @@ describe.each(VERSIONS)('%s plugins', (version, buildx, compose) => {
       'more/extra': 'extra',
     });
     const flags = ['--build-arg', 'GREETING=hello', '--secret', 'id=TOKEN', '--build-context', 'more=more'];
-    const told = await said('build', '-t', 'app:1', '-t', 'second', '--iidfile', 'iid', ...flags, '.');
-    expect(told).toMatch(/load build context/);
-    expect(told).toMatch(/RUN --mount=type=secret/);
+    const output = await outputOf('build', '-t', 'app:1', '-t', 'second', '--iidfile', 'iid', ...flags, '.');
+    expect(output).toMatch(/load build context/);
+    expect(output).toMatch(/RUN --mount=type=secret/);
     const id = await readFile(join(context, 'iid'), 'utf8');
-    expect(told).toContain(`writing image ${id}`);
-    expect(told).toMatch(/naming to \S+\/app:1/);
-    expect(await said('images', '--no-trunc', '--format', '{{.Repository}}:{{.Tag}} {{.ID}}')).toContain(
+    expect(output).toContain(`writing image ${id}`);
+    expect(output).toMatch(/naming to \S+\/app:1/);
+    expect(await outputOf('images', '--no-trunc', '--format', '{{.Repository}}:{{.Tag}} {{.ID}}')).toContain(
       `app:1 ${id}`,
     );
     const script = 'ls /all; cat /extra /said /times /doc /all/folder/file';
-    const shown = await said('run', '--rm', '--network', 'none', 'second', 'sh', '-c', script);
-    expect(shown.split('\n')).toEqual([
+    const printed = await outputOf('run', '--rm', '--network', 'none', 'second', 'sh', '-c', script);
+    expect(printed.split('\n')).toEqual([
       'Dockerfile',
       'folder',
       'more',
@@ -94,19 +94,19 @@ describe.each(VERSIONS)('%s plugins', (version, buildx, compose) => {
       'content',
     ]);
     // A second build is fully cached and produces the same image.
-    expect(await said('build', '--iidfile', 'iid', ...flags, '.')).toContain('CACHED');
+    expect(await outputOf('build', '--iidfile', 'iid', ...flags, '.')).toContain('CACHED');
     expect(await readFile(join(context, 'iid'), 'utf8')).toBe(id);
   });
 
   test('a later build sends only changed files, and sees every kind of change', async () => {
-    await files({ Dockerfile: 'FROM scratch\nCOPY src /', 'src/large': 'x'.repeat(2_000_000) });
+    await writeFiles({ Dockerfile: 'FROM scratch\nCOPY src /', 'src/large': 'x'.repeat(2_000_000) });
     const shell = (script: string): string =>
       execFileSync('sh', ['-ec', script], { cwd: context }).toString();
     const list = (folder: string): string =>
       shell(`cd ${folder}; find . -mindepth 1 -printf '%p %y %m %l\\n' -type f -exec cksum {} ';' | sort`);
     const buildAfter = async (change: string): Promise<string> => {
       shell(`rm -rf out; cd src; ${change}`);
-      const log = await said('build', '--progress=plain', '--output=out', '.');
+      const log = await outputOf('build', '--progress=plain', '--output=out', '.');
       expect(list('out')).toBe(list('src'));
       return log;
     };
@@ -119,7 +119,7 @@ describe.each(VERSIONS)('%s plugins', (version, buildx, compose) => {
   });
 
   test('a failed step shows its lines of the Dockerfile', async () => {
-    await files({ Dockerfile: 'FROM busybox\n\nRUN echo before && \\\n  exit 7\n' });
+    await writeFiles({ Dockerfile: 'FROM busybox\n\nRUN echo before && \\\n  exit 7\n' });
     const { code, stderr } = await docker('build', '.');
     expect(code).toBe(1);
     expect(stderr).toContain('before');
@@ -129,10 +129,10 @@ describe.each(VERSIONS)('%s plugins', (version, buildx, compose) => {
   });
 
   test('exports files to the client, and reads a Dockerfile from standard input', async () => {
-    await files({ Dockerfile: 'FROM scratch\nCOPY a /dir/a\n', a: 'content' });
-    await said('build', '--output', 'type=local,dest=out', '.');
+    await writeFiles({ Dockerfile: 'FROM scratch\nCOPY a /dir/a\n', a: 'content' });
+    await outputOf('build', '--output', 'type=local,dest=out', '.');
     expect(await readFile(join(context, 'out/dir/a'), 'utf8')).toBe('content');
-    await said('build', '--output', 'type=tar,dest=out.tar', '.');
+    await outputOf('build', '--output', 'type=tar,dest=out.tar', '.');
     expect((await readFile(join(context, 'out.tar'))).includes('dir/a')).toBe(true);
     const piped = await host.docker(['build', '-q', '-'], {
       input: 'FROM busybox\nRUN true\n',
@@ -142,7 +142,7 @@ describe.each(VERSIONS)('%s plugins', (version, buildx, compose) => {
   });
 
   test('builds a small context archive from standard input', async () => {
-    await files({ Dockerfile: 'FROM scratch\nCOPY a /\n', a: 'from stdin' });
+    await writeFiles({ Dockerfile: 'FROM scratch\nCOPY a /\n', a: 'from stdin' });
     const input = execFileSync('tar', ['-cz', '-C', context, '.']);
     const built = await host.docker(['build', '-o', '-', '-'], { input, timeoutMs: BUILD_TIMEOUT_MS });
     expect(built, built.stderr).toMatchObject({ code: 0, stdout: expect.stringContaining('from stdin') });
@@ -150,18 +150,18 @@ describe.each(VERSIONS)('%s plugins', (version, buildx, compose) => {
 
   test('preserves unusual file names', async () => {
     const names = ['\uFEFFbom', 'new\nline', 'back\\slash', '%41+', 'x'.repeat(255)];
-    await files(Object.fromEntries(names.map((name) => [name, 'x'])));
-    await files({ Dockerfile: 'FROM scratch\nCOPY . /\n' });
-    await said('build', '-o', 'out', '.');
+    await writeFiles(Object.fromEntries(names.map((name) => [name, 'x'])));
+    await writeFiles({ Dockerfile: 'FROM scratch\nCOPY . /\n' });
+    await outputOf('build', '-o', 'out', '.');
     expect((await readdir(join(context, 'out'))).sort()).toEqual([...names, 'Dockerfile'].sort());
   });
 
   // buildx 0.13 has no history command.
   if (version === 'today’s') {
     test('buildx history lists, inspects, replays and removes a build', async () => {
-      await files({ Dockerfile: 'FROM busybox\nARG N\nRUN echo sum=$((N + 1)) && exit 3\n' });
+      await writeFiles({ Dockerfile: 'FROM busybox\nARG N\nRUN echo sum=$((N + 1)) && exit 3\n' });
       await docker('build', '--build-arg', 'N=41', '.');
-      const history = (...args: string[]): Promise<string> => said('buildx', 'history', ...args);
+      const history = (...args: string[]): Promise<string> => outputOf('buildx', 'history', ...args);
       const record = JSON.parse(await history('inspect', '--format', 'json')) as { Ref: string };
       expect(record).toMatchObject({ Status: 'failed', BuildArgs: [{ Name: 'N', Value: '41' }] });
       expect(await history('ls', '--filter', 'status=error')).toContain(record.Ref);
@@ -172,7 +172,7 @@ describe.each(VERSIONS)('%s plugins', (version, buildx, compose) => {
   }
 
   test('bake builds a target that depends on another', async () => {
-    await files({
+    await writeFiles({
       'docker-bake.hcl': `
         group "default" { targets = ["app"] }
         target "base" { dockerfile-inline = "FROM busybox\\nRUN echo base > /base" }
@@ -182,14 +182,14 @@ describe.each(VERSIONS)('%s plugins', (version, buildx, compose) => {
           tags = ["baked"]
         }`,
     });
-    await said('buildx', 'bake');
-    expect(await said('run', '--rm', '--network', 'none', 'baked', 'cat', '/base', '/app')).toBe(
+    await outputOf('buildx', 'bake');
+    expect(await outputOf('run', '--rm', '--network', 'none', 'baked', 'cat', '/base', '/app')).toBe(
       'base\napp\n',
     );
   });
 
   test('compose up --build builds the images, and keeps the containers if nothing changed', async () => {
-    await files({
+    await writeFiles({
       'compose.yaml': [
         'services:',
         '  a: { build: { context: ., target: a }, command: sleep 100, stop_grace_period: 0s }',
@@ -200,18 +200,18 @@ describe.each(VERSIONS)('%s plugins', (version, buildx, compose) => {
     });
     const project = ['compose', '--ansi=never', '-p', basename(context).toLowerCase()];
     try {
-      await said(...project, 'up', '-d', '--build');
-      expect(await said(...project, 'exec', 'b', 'cat', '/file', '/x')).toBe('content1\n');
-      const before = await said(...project, 'ps', '-q');
-      await said(...project, 'up', '-d', '--build');
-      expect(await said(...project, 'ps', '-q')).toBe(before);
+      await outputOf(...project, 'up', '-d', '--build');
+      expect(await outputOf(...project, 'exec', 'b', 'cat', '/file', '/x')).toBe('content1\n');
+      const before = await outputOf(...project, 'ps', '-q');
+      await outputOf(...project, 'up', '-d', '--build');
+      expect(await outputOf(...project, 'ps', '-q')).toBe(before);
     } finally {
-      await said(...project, 'down');
+      await outputOf(...project, 'down');
     }
   });
 
   test('Ctrl-C cancels the build and leaves no processes behind', async () => {
-    await files({ Dockerfile: 'FROM busybox\nRUN echo begun && sleep 1000\n' });
+    await writeFiles({ Dockerfile: 'FROM busybox\nRUN echo begun && sleep 1000\n' });
     const client = spawn('docker', ['build', '--progress=plain', context], {
       env: {
         ...process.env,
@@ -220,21 +220,21 @@ describe.each(VERSIONS)('%s plugins', (version, buildx, compose) => {
       },
       stdio: ['ignore', 'ignore', 'pipe'],
     });
-    let told = '';
-    client.stderr.setEncoding('utf8').on('data', (text: string) => (told += text));
-    await expect.poll(() => told, { timeout: 30_000 }).toMatch(/begun$/m);
+    let output = '';
+    client.stderr.setEncoding('utf8').on('data', (text: string) => (output += text));
+    await expect.poll(() => output, { timeout: 30_000 }).toMatch(/begun$/m);
     const runtimes = (): string[] => processesWith(`${host.root}/run/engine/files/build-`);
     expect(runtimes()).not.toEqual([]);
-    const ended = new Promise((resolve) => client.once('close', resolve));
+    const closed = new Promise((resolve) => client.once('close', resolve));
     client.kill('SIGINT');
-    await ended;
+    await closed;
     await expect.poll(runtimes, { timeout: 10_000 }).toEqual([]);
   });
 
   test('lists and inspects the builder, and shows and prunes the cache', async () => {
-    expect(await said('buildx', 'ls')).toMatch(/default/);
-    expect(await said('buildx', 'du')).toMatch(/Total:/);
-    expect(await said('builder', 'prune', '-a', '-f')).toMatch(/Total/);
-    expect(await said('buildx', 'inspect')).toMatch(/linux\/(amd64|arm64)/);
+    expect(await outputOf('buildx', 'ls')).toMatch(/default/);
+    expect(await outputOf('buildx', 'du')).toMatch(/Total:/);
+    expect(await outputOf('builder', 'prune', '-a', '-f')).toMatch(/Total/);
+    expect(await outputOf('buildx', 'inspect')).toMatch(/linux\/(amd64|arm64)/);
   });
 });

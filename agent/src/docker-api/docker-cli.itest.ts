@@ -158,13 +158,13 @@ describe.skipIf(!hasDockerCli())('docker CLI', () => {
     });
 
     test('cp copies in both directions', async () => {
-      const [sent, got] = [join(host.root, 'sent'), join(host.root, 'got')];
+      const [sent, received] = [join(host.root, 'sent'), join(host.root, 'got')];
       await writeFile(sent, 'content');
       await host.ok('cp', sent, 'box:/tmp/file');
       expect(await host.ok('exec', 'box', 'cat', '/tmp/file')).toBe('content');
-      await host.ok('cp', 'box:/tmp/file', got);
-      expect(await readFile(got, 'utf8')).toBe('content');
-      expect((await host.docker(['cp', 'box:/nosuch', got])).stderr).toMatch(
+      await host.ok('cp', 'box:/tmp/file', received);
+      expect(await readFile(received, 'utf8')).toBe('content');
+      expect((await host.docker(['cp', 'box:/nosuch', received])).stderr).toMatch(
         /Could not find the file \/nosuch/,
       );
     });
@@ -224,7 +224,7 @@ describe.skipIf(!hasDockerCli())('docker CLI', () => {
   test('kill and stop return once the container has exited, with the exit code set and the name released', async () => {
     const trap = ['busybox', 'sh', '-c', 'trap "exit 3" TERM; while :; do sleep 0.05; done'];
     const state = ['inspect', '-f', '{{.State.Status}} {{.State.ExitCode}}', 'brief'];
-    for (const [verb, ended] of [
+    for (const [verb, expectedState] of [
       [['kill'], 'exited 137'],
       [['kill', '-s', 'TERM'], 'exited 3'],
       [['stop'], 'exited 3'],
@@ -232,7 +232,7 @@ describe.skipIf(!hasDockerCli())('docker CLI', () => {
       await host.ok('run', '-d', '--restart', 'always', '--name', 'brief', ...trap);
       await host.ok('exec', 'brief', 'sleep', '0.2');
       await host.ok(...verb, 'brief');
-      expect(await host.ok(...state)).toBe(ended);
+      expect(await host.ok(...state)).toBe(expectedState);
       await host.ok('rm', 'brief');
       await host.ok('run', '-d', '--rm', '--name', 'brief', ...trap);
       await host.ok('exec', 'brief', 'sleep', '0.2');
@@ -268,11 +268,11 @@ describe.skipIf(!hasDockerCli())('docker CLI', () => {
   test("a bind mount of /var/run/docker.sock uses the engine's socket if that path does not exist", async () => {
     // This /run exists only in the mount namespace of this swarmd.
     host.onHost('mount -t tmpfs none /run');
-    const usual = '/var/run/docker.sock';
-    const inode = ['busybox', 'stat', '-c', '%i', usual];
+    const defaultSocket = '/var/run/docker.sock';
+    const inode = ['busybox', 'stat', '-c', '%i', defaultSocket];
     const expected = String(statSync(host.socketPath).ino);
-    expect(await host.ok('run', '--rm', '-v', `${usual}:${usual}`, ...inode)).toBe(expected);
-    const mount = `type=bind,source=${usual},target=${usual}`;
+    expect(await host.ok('run', '--rm', '-v', `${defaultSocket}:${defaultSocket}`, ...inode)).toBe(expected);
+    const mount = `type=bind,source=${defaultSocket},target=${defaultSocket}`;
     expect(await host.ok('run', '--rm', '--mount', mount, ...inode)).toBe(expected);
     expect(host.onHost('ls /run; umount -l /run')).toBe('');
   });
@@ -369,12 +369,12 @@ describe.skipIf(!hasDockerCli())('docker CLI', () => {
 
   test("uses the requested cgroup namespace mode, or the host's default", async () => {
     const isUnified = (await host.ok('info', '--format', '{{.CgroupVersion}}')) === '2';
-    for (const [given, mode] of [
+    for (const [flags, mode] of [
       [[], isUnified ? 'private' : 'host'],
       [['--cgroupns=private'], 'private'],
       [['--cgroupns=host'], 'host'],
     ] as const) {
-      await host.ok('run', '-d', '--name', 'grouped', ...given, 'busybox', 'sleep', '1000');
+      await host.ok('run', '-d', '--name', 'grouped', ...flags, 'busybox', 'sleep', '1000');
       expect(await host.ok('inspect', '-f', '{{.HostConfig.CgroupnsMode}}', 'grouped')).toBe(mode);
       const own = await host.ok('exec', 'grouped', 'sh', '-c', 'grep -cv ":/$" /proc/self/cgroup || true');
       expect(own === '0').toBe(mode === 'private');

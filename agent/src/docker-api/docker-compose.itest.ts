@@ -68,8 +68,8 @@ describe.skipIf(!hasCompose)('docker-compose 1.29', () => {
 
   test('services reach each other by name and alias', async () => {
     for (const name of ['web', 'shop', 'shop_web_1']) {
-      const answer = await compose('exec', '-T', 'worker', 'wget', '-qO-', `http://${name}`);
-      expect(answer.stdout).toBe('served by shop\n');
+      const response = await compose('exec', '-T', 'worker', 'wget', '-qO-', `http://${name}`);
+      expect(response.stdout).toBe('served by shop\n');
     }
   });
 
@@ -108,8 +108,8 @@ describe.skipIf(!hasCompose)('docker-compose 1.29', () => {
     writeFileSync(join(project, 'docker-compose.yml'), FILE.replace('NAME: shop', 'NAME: market'));
     await compose('up', '-d');
     expect((await compose('ps', '-q', 'web')).stdout).not.toBe(before);
-    const answer = await compose('exec', '-T', 'worker', 'wget', '-qO-', 'http://web');
-    expect(answer.stdout).toBe('served by market\n');
+    const response = await compose('exec', '-T', 'worker', 'wget', '-qO-', 'http://web');
+    expect(response.stdout).toBe('served by market\n');
   });
 
   test('stop, start, pause, unpause, restart and kill', async () => {
@@ -120,7 +120,7 @@ describe.skipIf(!hasCompose)('docker-compose 1.29', () => {
         '{{.State.Status}}',
         (await compose('ps', '-q', 'worker')).stdout.trim(),
       );
-    for (const [verb, wanted] of [
+    for (const [verb, expected] of [
       ['stop', 'exited'],
       ['start', 'running'],
       ['pause', 'paused'],
@@ -129,7 +129,7 @@ describe.skipIf(!hasCompose)('docker-compose 1.29', () => {
       ['kill', 'exited'],
     ] as const) {
       await compose(verb, 'worker');
-      expect(await state(), verb).toBe(wanted);
+      expect(await state(), verb).toBe(expected);
     }
   });
 

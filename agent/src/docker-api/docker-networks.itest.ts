@@ -3,7 +3,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { SwarmdFixture, hasDockerCli } from './testing/swarmd-fixture.ts';
 
 /** The test server listens again after each connection, so it is briefly unreachable in between. */
-const PATIENT = { timeout: 10_000 };
+const POLL = { timeout: 10_000 };
 
 /** Tests local networks with the unmodified docker CLI on the real kernel. Needs root. */
 describe.skipIf(!hasDockerCli())('docker networks', () => {
@@ -37,12 +37,12 @@ describe.skipIf(!hasDockerCli())('docker networks', () => {
   const inside = (container: string, script: string): Promise<string> =>
     host.ok('exec', container, 'sh', '-c', script);
   const outside = (script: string): string => host.onHost(`ip netns exec outside sh -c '${script}'`);
-  const answer = (address: string, port: number): string =>
+  const readPort = (address: string, port: number): string =>
     `timeout 3 busybox nc -w 2 ${address} ${String(port)} </dev/null 2>&1`;
   const addressOf = (container: string, network: string): Promise<string> =>
     host.ok('inspect', '-f', `{{(index .NetworkSettings.Networks "${network}").IPAddress}}`, container);
   /** Starts a UDP echo server in a container's network namespace. */
-  const echoDatagrams = async (container: string, port: number): Promise<() => Promise<void>> => {
+  const startUdpEcho = async (container: string, port: number): Promise<() => Promise<void>> => {
     const pid = await host.ok('inspect', '-f', '{{.State.Pid}}', container);
     const script =
       "const s = require('dgram').createSocket('udp6'); s.bind(+process.argv[1]);" +
@@ -50,7 +50,7 @@ describe.skipIf(!hasDockerCli())('docker networks', () => {
     return host.inNamespaces('nsenter', ['-t', pid, '-n', process.execPath, '-e', script, String(port)]).stop;
   };
   /** Sends a datagram from the external host and returns the reply. */
-  const askDatagram = (address: string, port: number): string =>
+  const sendDatagram = (address: string, port: number): string =>
     host.onHost(
       `ip netns exec outside ${process.execPath} -e '` +
         'const [host, port] = process.argv.slice(1);' +
@@ -59,7 +59,7 @@ describe.skipIf(!hasDockerCli())('docker networks', () => {
         `s.send("ask", +port, host); setTimeout(() => process.exit(), 1000)' ${address} ${String(port)}`,
     );
   /** Returns the image and command of a container that sends `word` to every client. */
-  const speaker = (word: string): string[] => [
+  const serverCommand = (word: string): string[] => [
     'busybox',
     'sh',
     '-c',
@@ -161,7 +161,13 @@ describe.skipIf(!hasDockerCli())('docker networks', () => {
       await host.ok('network', 'create', '--label', 'tier=web', 'two');
       await host.ok('run', '-d', '--name', 'user', '--network', 'one', ...SLEEP);
       const list = (...filters: string[]): Promise<string> =>
-        host.ok('network', 'ls', '--format', '{{.Name}}', ...filters.flatMap((one) => ['--filter', one]));
+        host.ok(
+          'network',
+          'ls',
+          '--format',
+          '{{.Name}}',
+          ...filters.flatMap((filter) => ['--filter', filter]),
+        );
       expect(await list()).toBe('bridge\nhost\nnone\none\ntwo');
       expect(await list('type=custom')).toBe('one\ntwo');
       expect(await list('type=builtin', 'driver=null')).toBe('none');
@@ -371,10 +377,10 @@ describe.skipIf(!hasDockerCli())('docker networks', () => {
 
     test('container:<name> shares the network of another container', async () => {
       await host.ok('network', 'create', 'shared');
-      await host.ok('run', '-d', '--name', 'owner', '--network', 'shared', ...speaker('owner'));
+      await host.ok('run', '-d', '--name', 'owner', '--network', 'shared', ...serverCommand('owner'));
       const share = ['run', '--rm', '--network', 'container:owner', 'busybox', 'sh', '-c'];
       await expect
-        .poll(() => host.ok(...share, `${answer('127.0.0.1', 80)}; hostname; cat /etc/hostname`), PATIENT)
+        .poll(() => host.ok(...share, `${readPort('127.0.0.1', 80)}; hostname; cat /etc/hostname`), POLL)
         .toMatch(/^owner\n([0-9a-f]{12})\n\1$/);
       expect(await host.ok(...share, 'nslookup -type=a owner 127.0.0.11 | grep -c ^Address')).not.toBe('0');
       const ports = ['run', '--rm', '--network', 'container:owner', '-p', '80:80', 'busybox', 'true'];
@@ -403,13 +409,13 @@ describe.skipIf(!hasDockerCli())('docker networks', () => {
         network,
         '-p',
         '80',
-        ...speaker(network),
+        ...serverCommand(network),
       );
     }
     expect(await host.ok('inspect', '-f', '{{.Internal}}', 'vault')).toBe('true');
     expect(await inside('in-one', ping('10.99.0.254'))).toBe('reached');
     expect(await inside('in-one', ping('10.52.0.2'))).toBe('lost');
-    expect(await inside('in-one', `${answer('10.52.0.2', 80)}; true`)).not.toContain('two');
+    expect(await inside('in-one', `${readPort('10.52.0.2', 80)}; true`)).not.toContain('two');
     // An internal network has no outbound or inbound traffic and no published ports. Its containers reach each other.
     expect(await inside('in-vault', `${ping('10.99.0.254')}; ip route`)).toMatch(
       /^lost\n10\.53\.0\.0\/24 [^\n]*$/,
@@ -419,28 +425,31 @@ describe.skipIf(!hasDockerCli())('docker networks', () => {
     expect(await host.ok('port', 'in-vault')).toBe('');
     await expect
       .poll(
-        () => host.ok('run', '--rm', '--network', 'vault', 'busybox', 'sh', '-c', answer('in-vault', 80)),
-        PATIENT,
+        () => host.ok('run', '--rm', '--network', 'vault', 'busybox', 'sh', '-c', readPort('in-vault', 80)),
+        POLL,
       )
       .toBe('vault');
     // An external host cannot reach a container by its address.
     host.onHost('ip netns exec outside ip route add 10.51.0.0/16 via 10.99.0.1');
-    expect(outside(answer('10.51.0.2', 80))).not.toContain('one');
+    expect(outside(readPort('10.51.0.2', 80))).not.toContain('one');
     await host.ok('rm', '-f', 'in-one', 'in-two', 'in-vault');
     await host.ok('network', 'rm', 'one', 'two', 'vault');
   });
 
   describe('published ports', () => {
     test('bind only to the specified host address', async () => {
-      await host.ok('run -d --name chosen -p 127.0.0.1:8080:80 -p 10.99.0.1:8081:80', ...speaker('here'));
+      await host.ok(
+        'run -d --name chosen -p 127.0.0.1:8080:80 -p 10.99.0.1:8081:80',
+        ...serverCommand('here'),
+      );
       expect((await host.ok('port', 'chosen')).split('\n').sort()).toEqual([
         '80/tcp -> 10.99.0.1:8081',
         '80/tcp -> 127.0.0.1:8080',
       ]);
-      await expect.poll(() => host.onHost(answer('127.0.0.1', 8080)), PATIENT).toBe('here');
-      await expect.poll(() => host.onHost(answer('10.99.0.1', 8081)), PATIENT).toBe('here');
-      await expect.poll(() => outside(answer('10.99.0.1', 8081)), PATIENT).toBe('here');
-      expect(outside(answer('10.99.0.1', 8080))).not.toContain('here');
+      await expect.poll(() => host.onHost(readPort('127.0.0.1', 8080)), POLL).toBe('here');
+      await expect.poll(() => host.onHost(readPort('10.99.0.1', 8081)), POLL).toBe('here');
+      await expect.poll(() => outside(readPort('10.99.0.1', 8081)), POLL).toBe('here');
+      expect(outside(readPort('10.99.0.1', 8080))).not.toContain('here');
       expect(await host.refused('run', '--rm', '-p', '203.0.113.9:80:80', 'busybox', 'true')).toContain(
         '203.0.113.9 is not an address of this host',
       );
@@ -448,14 +457,24 @@ describe.skipIf(!hasDockerCli())('docker networks', () => {
     });
 
     test('support TCP and UDP on the same port', async () => {
-      await host.ok('run', '-d', '--name', 'both', '-p', '5353:53/udp', '-p', '5353:80', ...speaker('tcp'));
-      const stop = await echoDatagrams('both', 53);
+      await host.ok(
+        'run',
+        '-d',
+        '--name',
+        'both',
+        '-p',
+        '5353:53/udp',
+        '-p',
+        '5353:80',
+        ...serverCommand('tcp'),
+      );
+      const stop = await startUdpEcho('both', 53);
       expect((await host.ok('port', 'both')).split('\n').sort()).toEqual([
         '53/udp -> 0.0.0.0:5353',
         '80/tcp -> 0.0.0.0:5353',
       ]);
-      await expect.poll(() => outside(answer('10.99.0.1', 5353)), PATIENT).toBe('tcp');
-      await expect.poll(() => askDatagram('10.99.0.1', 5353)).toBe('echo ask');
+      await expect.poll(() => outside(readPort('10.99.0.1', 5353)), POLL).toBe('tcp');
+      await expect.poll(() => sendDatagram('10.99.0.1', 5353)).toBe('echo ask');
       await stop();
       await host.ok('rm', '-f', 'both');
     });
@@ -465,13 +484,13 @@ describe.skipIf(!hasDockerCli())('docker networks', () => {
         'for p in 8000 8001 8002 8003 8004 8005; do (while :; do echo $p | nc -l -p $p; done) & done; wait';
       await host.ok('run -d --name range -p 8000-8005:8000-8005 busybox sh -c', listen);
       for (const port of [8000, 8003, 8005]) {
-        await expect.poll(() => outside(answer('10.99.0.1', port)), PATIENT).toBe(String(port));
+        await expect.poll(() => outside(readPort('10.99.0.1', port)), POLL).toBe(String(port));
       }
       expect((await host.ok('port', 'range')).split('\n')).toHaveLength(6);
       // Ports of the range that are in use are skipped.
-      await host.ok('run', '-d', '--name', 'pick', '-p', '8004-8010:80', ...speaker('picked'));
+      await host.ok('run', '-d', '--name', 'pick', '-p', '8004-8010:80', ...serverCommand('picked'));
       expect(await host.ok('port', 'pick', '80')).toBe('0.0.0.0:8006');
-      await expect.poll(() => outside(answer('10.99.0.1', 8006)), PATIENT).toBe('picked');
+      await expect.poll(() => outside(readPort('10.99.0.1', 8006)), POLL).toBe('picked');
       expect(await host.refused('run', '--rm', '-p', '8000-8005:80', 'busybox', 'true')).toContain(
         'port is already allocated',
       );
@@ -479,7 +498,18 @@ describe.skipIf(!hasDockerCli())('docker networks', () => {
     });
 
     test('support ephemeral ports and -P, and detect conflicts', async () => {
-      await host.ok('run', '-d', '--name', 'free', '-p', '80', '--expose', '90', '-P', ...speaker('free'));
+      await host.ok(
+        'run',
+        '-d',
+        '--name',
+        'free',
+        '-p',
+        '80',
+        '--expose',
+        '90',
+        '-P',
+        ...serverCommand('free'),
+      );
       const ports = (await host.ok('port', 'free')).split('\n').sort();
       expect(ports).toEqual([
         expect.stringMatching(/^80\/tcp -> 0\.0\.0\.0:\d{5}$/),
@@ -487,7 +517,7 @@ describe.skipIf(!hasDockerCli())('docker networks', () => {
       ]);
       const port = Number(ports[0]?.split(':')[1]);
       expect(port).toBeGreaterThanOrEqual(32_768);
-      await expect.poll(() => outside(answer('10.99.0.1', port)), PATIENT).toBe('free');
+      await expect.poll(() => outside(readPort('10.99.0.1', port)), POLL).toBe('free');
       const clash = await host.docker([
         'run',
         '--name',
@@ -511,12 +541,12 @@ describe.skipIf(!hasDockerCli())('docker networks', () => {
   test('names, addresses and ports survive a daemon crash', async () => {
     await host.ok('network', 'create', '--subnet', '10.61.0.0/24', 'lasting');
     const web = ['--name', 'lasting-web', '--network', 'lasting', '--network-alias', 'www', '-p', '8099:80'];
-    await host.ok('run', '-d', ...web, ...speaker('lasting'));
+    await host.ok('run', '-d', ...web, ...serverCommand('lasting'));
     await host.ok('run', '-d', '--name', 'lasting-box', '--network', 'lasting', ...SLEEP);
     await host.killDaemon();
-    await expect.poll(() => outside(answer('10.99.0.1', 8099)), PATIENT).toBe('lasting');
+    await expect.poll(() => outside(readPort('10.99.0.1', 8099)), POLL).toBe('lasting');
     await host.startDaemon();
-    await expect.poll(() => outside(answer('10.99.0.1', 8099)), PATIENT).toBe('lasting');
+    await expect.poll(() => outside(readPort('10.99.0.1', 8099)), POLL).toBe('lasting');
     expect(await inside('lasting-box', ping('www'))).toBe('reached');
     expect(await host.refused('run', '--rm', '-p', '8099:80', 'busybox', 'true')).toContain(
       'port is already allocated',

@@ -50,7 +50,7 @@ describe.skipIf(!hasDockerPy)('docker-py', () => {
   }
 
   test('run returns the output, and errors raise the matching exception', async () => {
-    const answer = await python(`
+    const output = await python(`
 answer = [client.containers.run('busybox', ['echo', 'hello'], remove=True).decode()]
 try:
     client.containers.run('busybox', 'sh -c "echo bad >&2; exit 3"', remove=True)
@@ -60,7 +60,7 @@ for call in [lambda: client.containers.get('nosuch'), lambda: client.images.get(
              lambda: client.networks.get('nosuch'), lambda: client.volumes.get('nosuch')]:
     answer.append(refusal(call)[:2])
 `);
-    expect(answer).toEqual([
+    expect(output).toEqual([
       'hello\n',
       3,
       'bad\n',
@@ -72,7 +72,7 @@ for call in [lambda: client.containers.get('nosuch'), lambda: client.images.get(
   });
 
   test('a detached container supports logs, exec, archives, stats, top and state changes', async () => {
-    const answer = await python(`
+    const output = await python(`
 box = client.containers.run('busybox', 'sh -c "echo one; echo two; exec sleep 1000"', name='box', detach=True,
     environment={'A': '1'}, labels={'x': 'y'}, mem_limit='64m', ports={'80/tcp': 8080})
 answer = {'follows': [next(line) for line in [box.logs(stream=True, follow=True)] for _ in range(1)][0].decode()}
@@ -104,7 +104,7 @@ box.start(); answer['running'] = refusal(box.remove)[1]
 box.remove(force=True, v=True)
 answer['left'] = len(client.containers.list(all=True))
 `);
-    expect(answer).toEqual({
+    expect(output).toEqual({
       follows: 'one\n',
       exec: [5, '12\n', 'oops\n'],
       terminal: expect.stringMatching(/^\/dev\/(pts\/\d+|console)\r\n$/) as string,
@@ -124,7 +124,7 @@ answer['left'] = len(client.containers.list(all=True))
   });
 
   test('exec and attach sockets are bidirectional', async () => {
-    const answer = await python(`
+    const output = await python(`
 def talk(socket):
     raw = socket._sock
     raw.sendall(b'typed\\n')
@@ -140,11 +140,11 @@ answer = [
 ]
 box.remove(force=True)
 `);
-    expect(answer).toEqual(['typed\n', 'typed\n']);
+    expect(output).toEqual(['typed\n', 'typed\n']);
   });
 
   test('images are built, tagged, saved, loaded, committed and removed', async () => {
-    const answer = await python(`
+    const output = await python(`
 context = tar(Dockerfile='FROM busybox\\nARG WORD\\nLABEL a=b\\nRUN echo $WORD > /word\\nCMD cat /word', other='')
 image, log = client.images.build(fileobj=context, custom_context=True, tag='made:1', buildargs={'WORD': 'built'}, rm=True)
 answer = {'said': any('Successfully built' in line.get('stream', '') for line in log), 'labels': image.labels}
@@ -164,7 +164,7 @@ answer['history'] = client.images.get('made:3').history()[0]['Tags']
 for tag in ['made:2', 'made:3']: client.images.remove(tag)
 answer['left'] = [image.tags for image in client.images.list()]
 `);
-    expect(answer).toEqual({
+    expect(output).toEqual({
       said: true,
       labels: { a: 'b' },
       ran: 'built\n',
@@ -177,7 +177,7 @@ answer['left'] = [image.tags for image in client.images.list()]
   });
 
   test('manages networks and volumes, and reports their events', async () => {
-    const answer = await python(`
+    const output = await python(`
 since = time.time()
 inside = client.networks.create('inside', driver='bridge', labels={'a': 'b'},
     ipam=docker.types.IPAMConfig(pool_configs=[docker.types.IPAMPool(subnet='10.77.0.0/24')]))
@@ -196,7 +196,7 @@ seen = client.events(since=since, until=time.time() + 1, decode=True, filters={'
 answer['events'] = sorted({event['Type'] + ' ' + event['Action'] for event in seen})
 answer['pruned'] = [sorted(part.prune()) for part in [client.containers, client.networks, client.volumes]]
 `);
-    expect(answer).toEqual({
+    expect(output).toEqual({
       ping: true,
       kept: 'kept\n',
       members: ['db'],
@@ -220,11 +220,11 @@ answer['pruned'] = [sorted(part.prune()) for part in [client.containers, client.
   });
 
   test('reports ping, version, info and disk usage', async () => {
-    const answer = await python(`
+    const output = await python(`
 usage = client.df()
 answer = [client.ping(), client.version()['Os'], client.info()['OSType'], sorted(usage)]
 `);
-    expect(answer).toEqual([
+    expect(output).toEqual([
       true,
       'linux',
       'linux',

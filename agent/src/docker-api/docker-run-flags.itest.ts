@@ -11,7 +11,7 @@ import { SwarmdFixture, hasDockerCli } from './testing/swarmd-fixture.ts';
 const limit = (version1: string, version2: string): string =>
   `cat /sys/fs/cgroup/${version1} 2>/dev/null || cat /sys/fs/cgroup/${version2}`;
 
-const NO_DIRECTORIES = {
+const DENY_MKDIR_PROFILE = {
   defaultAction: 'SCMP_ACT_ALLOW',
   syscalls: [{ names: ['mkdir', 'mkdirat'], action: 'SCMP_ACT_ERRNO' }],
 };
@@ -23,7 +23,7 @@ describe.skipIf(!hasDockerCli())('docker run flags', () => {
   beforeAll(async () => {
     host = await SwarmdFixture.start();
     writeFileSync(join(host.root, 'env'), 'ONE=1\n# a comment\nTWO=two words\n');
-    writeFileSync(join(host.root, 'profile.json'), JSON.stringify(NO_DIRECTORIES));
+    writeFileSync(join(host.root, 'profile.json'), JSON.stringify(DENY_MKDIR_PROFILE));
   });
 
   afterAll(async () => {
@@ -87,10 +87,10 @@ describe.skipIf(!hasDockerCli())('docker run flags', () => {
   });
 
   test('--security-opt seccomp= applies a custom profile', async () => {
-    const own = ['--security-opt', `seccomp=${join(host.root, 'profile.json')}`];
-    expect(await host.ok('run', '--rm', ...own, 'busybox', 'sh', '-c', 'mkdir /new 2>&1; echo $?')).toBe(
-      "mkdir: can't create directory '/new': Operation not permitted\n1",
-    );
+    const customProfile = ['--security-opt', `seccomp=${join(host.root, 'profile.json')}`];
+    expect(
+      await host.ok('run', '--rm', ...customProfile, 'busybox', 'sh', '-c', 'mkdir /new 2>&1; echo $?'),
+    ).toBe("mkdir: can't create directory '/new': Operation not permitted\n1");
   });
 
   test.each(['pid', 'ipc', 'uts'])(
@@ -117,10 +117,21 @@ describe.skipIf(!hasDockerCli())('docker run flags', () => {
 
   test('stop sends --stop-signal and waits for --stop-timeout', async () => {
     const signal = ['--stop-signal', 'USR1', '--stop-timeout', '60'];
-    const ends = "trap 'exit 7' USR1; echo ready; while :; do sleep 0.1; done";
-    await host.ok('run', '-d', '--name', 'polite', ...signal, 'busybox', 'sh', '-c', ends);
-    const stays = "trap '' TERM; echo ready; while :; do sleep 0.1; done";
-    await host.ok('run', '-d', '--name', 'stubborn', '--stop-timeout', '1', 'busybox', 'sh', '-c', stays);
+    const handlesSignal = "trap 'exit 7' USR1; echo ready; while :; do sleep 0.1; done";
+    await host.ok('run', '-d', '--name', 'polite', ...signal, 'busybox', 'sh', '-c', handlesSignal);
+    const ignoresSignal = "trap '' TERM; echo ready; while :; do sleep 0.1; done";
+    await host.ok(
+      'run',
+      '-d',
+      '--name',
+      'stubborn',
+      '--stop-timeout',
+      '1',
+      'busybox',
+      'sh',
+      '-c',
+      ignoresSignal,
+    );
     for (const name of ['polite', 'stubborn']) {
       await expect.poll(() => host.ok('logs', name), { timeout: 20_000 }).toBe('ready');
       await host.ok('stop', name);

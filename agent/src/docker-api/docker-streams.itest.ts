@@ -37,7 +37,7 @@ describe.skipIf(!hasDockerCli())('long streams of the docker CLI', () => {
     return spawn('docker', args, { env: host.environment, stdio: ['pipe', 'pipe', 'inherit'] });
   }
 
-  function ended(child: ChildProcess): Promise<number | null> {
+  function exitCodeOf(child: ChildProcess): Promise<number | null> {
     return new Promise((resolve) => child.once('close', resolve));
   }
 
@@ -47,7 +47,7 @@ describe.skipIf(!hasDockerCli())('long streams of the docker CLI', () => {
   }
 
   /** Returns the peak growth of swarmd's RSS while `work` runs. */
-  async function growth(work: () => Promise<void>): Promise<number> {
+  async function measureMemoryGrowth(work: () => Promise<void>): Promise<number> {
     // Writing 5 resets the peak RSS (proc(5), clear_refs).
     writeFileSync(`/proc/${String(host.pid)}/clear_refs`, '5');
     const before = memory('VmRSS');
@@ -59,18 +59,18 @@ describe.skipIf(!hasDockerCli())('long streams of the docker CLI', () => {
   function feed(child: ChildProcess, bytes: number): { readonly written: () => number; readonly hash: Hash } {
     const hash = createHash('md5');
     let offered = 0;
-    const more = (): void => {
+    const writeMore = (): void => {
       while (offered < bytes) {
         offered += BLOCK.length;
         hash.update(BLOCK);
         if (child.stdin?.write(BLOCK) === false) {
-          child.stdin.once('drain', more);
+          child.stdin.once('drain', writeMore);
           return;
         }
       }
       child.stdin?.end();
     };
-    more();
+    writeMore();
     return { written: () => offered, hash };
   }
 
@@ -90,12 +90,12 @@ describe.skipIf(!hasDockerCli())('long streams of the docker CLI', () => {
       child.stdout?.setEncoding('utf8').on('data', (text: string) => {
         output += text;
       });
-      const closed = ended(child);
+      const closed = exitCodeOf(child);
       let source: ReturnType<typeof feed> | undefined;
-      const grown = await growth(async () => {
+      const grown = await measureMemoryGrowth(async () => {
         await until(() => output.includes('ready'), 30_000);
         source = feed(child, STREAM_BYTES);
-        await untilStill(source.written);
+        await untilStable(source.written);
         expect(source.written()).toBeLessThan(IN_FLIGHT_BYTES_MAX);
         const name = args[0] === 'run' ? await host.ok('ps', '-lq') : 'box';
         await host.ok('exec', name, 'touch', '/go');
@@ -115,13 +115,13 @@ describe.skipIf(!hasDockerCli())('long streams of the docker CLI', () => {
     async (_verb, args) => {
       const script = `head -c ${String(STREAM_BYTES)} /dev/zero`;
       const child = start([...args, 'sh', '-c', script]);
-      const closed = ended(child);
+      const closed = exitCodeOf(child);
       let received = 0;
-      const grown = await growth(async () => {
+      const grown = await measureMemoryGrowth(async () => {
         // Nothing reads, so the client's pipe and every buffer behind it fill up.
         await until(() => (child.stdout?.readableLength ?? 0) > 0, 30_000);
         child.stdout?.pause();
-        await untilStill(() => child.stdout?.readableLength ?? 0);
+        await untilStable(() => child.stdout?.readableLength ?? 0);
         const container = args[0] === 'run' ? await host.ok('ps', '-lq') : 'box';
         expect(await host.ok('top', container)).toContain('head -c');
         child.stdout?.on('data', (chunk: Buffer) => {
@@ -146,7 +146,7 @@ describe.skipIf(!hasDockerCli())('long streams of the docker CLI', () => {
     child.stdout?.on('data', (chunk: Buffer) => {
       received += chunk.length;
     });
-    expect(await ended(child)).toBe(0);
+    expect(await exitCodeOf(child)).toBe(0);
     expect(received).toBe(bytes);
     expect((await host.ok('logs', '--tail', '1', 'logged')).slice(0, 15)).toBe('0123456789abcde');
     await host.ok('rm', 'logged');
@@ -154,7 +154,7 @@ describe.skipIf(!hasDockerCli())('long streams of the docker CLI', () => {
 });
 
 /** Waits until a value has not changed for one second. */
-async function untilStill(count: () => number): Promise<void> {
+async function untilStable(count: () => number): Promise<void> {
   let last = -1;
   let since = Date.now();
   await until(() => {

@@ -40,19 +40,19 @@ describe.skipIf(!hasDockerCli())('the docker CLI on a terminal', () => {
   }
 
   /** Repeats a command until it prints `expected`. The client sends the terminal size shortly after the start. */
-  async function answers(
+  async function untilPrints(
     terminal: Terminal,
     command: string,
-    answer: string,
-    beforehand: () => void = () => undefined,
+    expected: string,
+    beforeAttempt: () => void = () => undefined,
   ): Promise<void> {
     await until(() => terminal.text.includes('# '));
     await until(async () => {
-      beforehand();
+      beforeAttempt();
       terminal.clear();
       terminal.type(`${command}\n`);
       await until(() => terminal.text.includes('# '));
-      return terminal.text.includes(answer);
+      return terminal.text.includes(expected);
     });
   }
 
@@ -78,8 +78,8 @@ describe.skipIf(!hasDockerCli())('the docker CLI on a terminal', () => {
     ['exec', ['exec', '-it', 'box', 'sh']],
   ])('%s starts with the window size and follows resizes', async (_verb, args) => {
     const terminal = open(...args);
-    await answers(terminal, 'stty size', '30 100');
-    await answers(terminal, 'stty size', '41 132', resizer(terminal, { rows: 41, columns: 132 }));
+    await untilPrints(terminal, 'stty size', '30 100');
+    await untilPrints(terminal, 'stty size', '41 132', resizer(terminal, { rows: 41, columns: 132 }));
     terminal.type('exit 6\n');
     expect(await terminal.exit()).toBe(6);
   });
@@ -109,7 +109,7 @@ describe.skipIf(!hasDockerCli())('the docker CLI on a terminal', () => {
 
     const second = open('attach', 'detached');
     second.type('\n');
-    await answers(second, 'echo is $left', 'is behind');
+    await untilPrints(second, 'echo is $left', 'is behind');
     second.type('exit 7\n');
     expect(await second.exit()).toBe(7);
     expect(await host.ok('inspect', '-f', '{{.State.ExitCode}}', 'detached')).toBe('7');
@@ -168,7 +168,7 @@ describe.skipIf(!hasDockerCli())('the docker CLI on a terminal', () => {
     await host.ok('rm', 'again');
     await host.ok('create', '-it', '--name', 'on-terminal', ...SHELL);
     const terminal = open('start', '-ai', 'on-terminal');
-    await answers(terminal, 'stty size', '30 100');
+    await untilPrints(terminal, 'stty size', '30 100');
     terminal.type('exit 3\n');
     expect(await terminal.exit()).toBe(3);
     await host.ok('rm', 'on-terminal');

@@ -36,8 +36,8 @@ describe.skipIf(!hasDockerCli())('docker volumes', () => {
 
   describe('volume commands', () => {
     test('create is idempotent, and inspect, ls and rm handle the volume', async () => {
-      const made = ['volume', 'create', '--label', 'tier=db', '--label', 'empty', 'plain'];
-      expect(await host.ok(...made)).toBe('plain');
+      const createArgs = ['volume', 'create', '--label', 'tier=db', '--label', 'empty', 'plain'];
+      expect(await host.ok(...createArgs)).toBe('plain');
       expect(await host.ok('volume', 'create', 'plain')).toBe('plain');
       expect(JSON.parse(await host.ok('volume', 'inspect', 'plain'))).toEqual([
         {
@@ -120,10 +120,10 @@ describe.skipIf(!hasDockerCli())('docker volumes', () => {
 
   describe('first use', () => {
     test('populates an empty volume from the image once, preserving owners and modes', async () => {
-      const look = 'stat -c %u:%g:%a /seed /seed/a /seed/sub; cat /seed/a; readlink /seed/link';
+      const check = 'stat -c %u:%g:%a /seed /seed/a /seed/sub; cat /seed/a; readlink /seed/link';
       const seeded = '33:65534:2750\n33:65534:600\n33:65534:755\none\na';
       const run = ['run', '--rm', '-v', 'first:/seed', 'seeded', 'sh', '-c'];
-      expect(await host.ok(...run, look)).toBe(seeded);
+      expect(await host.ok(...run, check)).toBe(seeded);
       expect(host.onHost(`stat -c %u:%g:%a ${directoryOf('first')}`)).toBe('33:65534:2750');
       await host.ok(...run, 'echo two > /seed/a; rm /seed/link');
       expect(await host.ok(...run, 'cat /seed/a; ls /seed')).toBe('two\na\nsub');
@@ -148,10 +148,10 @@ describe.skipIf(!hasDockerCli())('docker volumes', () => {
     });
 
     test('leaves the volume empty with nocopy', async () => {
-      const look = ['seeded', 'sh', '-c', 'ls -A /seed | wc -l'];
-      expect(await host.ok('run', '--rm', '-v', 'bare:/seed:nocopy', ...look)).toBe('0');
+      const check = ['seeded', 'sh', '-c', 'ls -A /seed | wc -l'];
+      expect(await host.ok('run', '--rm', '-v', 'bare:/seed:nocopy', ...check)).toBe('0');
       const mount = 'type=volume,source=bare,target=/seed,volume-nocopy';
-      expect(await host.ok('run', '--rm', '--mount', mount, ...look)).toBe('0');
+      expect(await host.ok('run', '--rm', '--mount', mount, ...check)).toBe('0');
       await host.ok('volume', 'rm', 'bare');
     });
 
@@ -167,7 +167,7 @@ describe.skipIf(!hasDockerCli())('docker volumes', () => {
       const id = await host.ok('inspect', '-f', '{{.Id}}', 'teller');
       await host.ok('rm', 'teller');
       await host.ok('volume', 'rm', 'told');
-      const seen = async (): Promise<unknown[]> => {
+      const readEvents = async (): Promise<unknown[]> => {
         const filters = ['--since', since, '--until', '0s', '--filter', 'type=volume'];
         const lines = (await host.ok('events', ...filters, '--format', '{{json .}}'))
           .split('\n')
@@ -181,12 +181,17 @@ describe.skipIf(!hasDockerCli())('docker volumes', () => {
         action,
         { ID: 'told', Attributes: { driver: 'local', ...attributes } },
       ];
-      const begin = (destination: string, access: object): unknown =>
+      const mountEvent = (destination: string, access: object): unknown =>
         event('mount', { container: id, destination, propagation: '', ...access });
-      const end = event('unmount', { container: id });
-      const run = [begin('/a', { 'read/write': 'true' }), begin('/b', { 'read/write': 'false' }), end, end];
+      const unmountEvent = event('unmount', { container: id });
+      const run = [
+        mountEvent('/a', { 'read/write': 'true' }),
+        mountEvent('/b', { 'read/write': 'false' }),
+        unmountEvent,
+        unmountEvent,
+      ];
       await expect
-        .poll(seen, { timeout: 15_000 })
+        .poll(readEvents, { timeout: 15_000 })
         .toEqual([event('create'), ...run, ...run, event('destroy')]);
     });
 
@@ -329,11 +334,11 @@ describe.skipIf(!hasDockerCli())('docker volumes', () => {
     });
 
     test('reads a file, a directory or its contents from the volume', async () => {
-      const got = (name: string): string => join(host.root, name);
-      await host.ok('cp', 'cupboard:/stock/sent', got('one'));
-      await host.ok('cp', 'cupboard:/stock', got('whole'));
-      mkdirSync(got('into'));
-      await host.ok('cp', 'cupboard:/stock/.', got('into'));
+      const pathOf = (name: string): string => join(host.root, name);
+      await host.ok('cp', 'cupboard:/stock/sent', pathOf('one'));
+      await host.ok('cp', 'cupboard:/stock', pathOf('whole'));
+      mkdirSync(pathOf('into'));
+      await host.ok('cp', 'cupboard:/stock/.', pathOf('into'));
       expect(host.onHost(`cd ${host.root}; cat one; echo; ls whole into`)).toBe(
         'content\ninto:\nrenamed\nsent\n\nwhole:\nrenamed\nsent',
       );

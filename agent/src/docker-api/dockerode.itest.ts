@@ -23,7 +23,7 @@ describe.skipIf(!hasDockerCli())('dockerode', () => {
   });
 
   /** Demultiplexes a stream into stdout and stderr. Resolves when the stream ends. */
-  async function parted(stream: NodeJS.ReadableStream): Promise<readonly [string, string]> {
+  async function demux(stream: NodeJS.ReadableStream): Promise<readonly [string, string]> {
     const [out, err] = [new PassThrough(), new PassThrough()];
     docker.modem.demuxStream(stream, out, err);
     stream.on('end', () => {
@@ -75,7 +75,7 @@ describe.skipIf(!hasDockerCli())('dockerode', () => {
       if (hijack) {
         stream.end('typed\n');
       }
-      expect(await parted(stream)).toEqual(['typed\n', 'oops\n']);
+      expect(await demux(stream)).toEqual(['typed\n', 'oops\n']);
       expect(await exec.inspect()).toMatchObject({ Running: false, ExitCode: 5 });
     });
 
@@ -87,7 +87,7 @@ describe.skipIf(!hasDockerCli())('dockerode', () => {
         stderr: true,
         hijack: true,
       });
-      const heard = parted(stream);
+      const received = demux(stream);
       stream.write('one\n');
       await expect
         .poll(async () => (await box.logs({ stdout: true, stderr: true })).subarray(8).toString(), {
@@ -100,7 +100,7 @@ describe.skipIf(!hasDockerCli())('dockerode', () => {
       (followed as Readable).destroy();
       stream.end();
       (stream as unknown as Readable).push(null);
-      expect((await heard)[0]).toBe('got one\n');
+      expect((await received)[0]).toBe('got one\n');
     });
 
     test('supports archives, stats, top and inspect', async () => {
@@ -141,8 +141,8 @@ describe.skipIf(!hasDockerCli())('dockerode', () => {
 
   test('reports events for networks and volumes', async () => {
     const events = (await docker.getEvents({ filters: { type: ['network', 'volume'] } })) as Readable;
-    let heard = '';
-    events.on('data', (chunk) => (heard += String(chunk)));
+    let received = '';
+    events.on('data', (chunk) => (received += String(chunk)));
     const network = await docker.createNetwork({ Name: 'inside', CheckDuplicate: true });
     await docker.createVolume({ Name: 'data' });
     expect((await docker.listVolumes()).Volumes.map(({ Name }) => Name)).toEqual(['data']);
@@ -151,7 +151,7 @@ describe.skipIf(!hasDockerCli())('dockerode', () => {
     await expect
       .poll(
         () =>
-          heard
+          received
             .trim()
             .split('\n')
             .map((line) => (JSON.parse(line) as { Action: string }).Action),

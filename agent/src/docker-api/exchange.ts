@@ -4,9 +4,9 @@ import type { Duplex, Readable } from 'node:stream';
 import { parseExactJson, writeExactJson, type ApiVersion } from '@skep/docker-api';
 import { SwarmError } from '@skep/kernel';
 
-import { listPieces } from './list-pieces.ts';
-import { asksForUpgrade } from './takeover-request.ts';
-import { readBodyOfUpgrade } from './upgrade-body.ts';
+import { encodeJsonList } from './list-pieces.ts';
+import { requestsUpgrade } from './takeover-request.ts';
+import { readUpgradeBody } from './upgrade-body.ts';
 
 /** Size limit of a JSON body. A config of 1000 KiB takes 1.4 MB in base64. */
 export const JSON_BODY_BYTES_MAX = 4 * 1024 * 1024;
@@ -124,7 +124,7 @@ export class Exchange {
    * @throws SwarmError `too_large`, or `invalid_argument` for invalid JSON.
    */
   async json(): Promise<unknown> {
-    const bytes = await this.#bytes();
+    const bytes = await this.#readBody();
     if (bytes.length === 0) {
       return undefined;
     }
@@ -139,7 +139,7 @@ export class Exchange {
     try {
       json = parseExactJson(bytes.toString('utf8'));
     } catch (error) {
-      throw new SwarmError('invalid_argument', `invalid JSON: ${jsonFault(error)}`, { cause: error });
+      throw new SwarmError('invalid_argument', `invalid JSON: ${describeJsonError(error)}`, { cause: error });
     }
     this.checkJson?.(json);
     return json;
@@ -157,19 +157,19 @@ export class Exchange {
   /** Discards the request body, so that a hijacked stream starts after it. */
   async skipBody(): Promise<void> {
     if (this.#upgrade === undefined || this.header('content-length') !== undefined) {
-      await this.#bytes();
+      await this.#readBody();
     } else {
       this.#upgrade.socket.unshift(this.#upgrade.head);
     }
   }
 
-  async #bytes(): Promise<Buffer> {
+  async #readBody(): Promise<Buffer> {
     const declared = Number(this.header('content-length') ?? 0);
     if (declared > JSON_BODY_BYTES_MAX) {
       throw tooLarge();
     }
     if (this.#upgrade !== undefined) {
-      return readBodyOfUpgrade({
+      return readUpgradeBody({
         socket: this.#upgrade.socket,
         head: this.#upgrade.head,
         contentLength: declared,
@@ -202,7 +202,7 @@ export class Exchange {
    * converting thousands of items would block other clients and containers.
    */
   async sendList<T>(items: readonly T[], toJson: (item: T) => unknown): Promise<void> {
-    this.#sendBytes(200, 'application/json', await listPieces(items, toJson));
+    this.#sendBytes(200, 'application/json', await encodeJsonList(items, toJson));
   }
 
   sendText(status: number, text: string): void {
@@ -221,12 +221,12 @@ export class Exchange {
     this.#sendBytes(status, contentType, [Buffer.from(text)]);
   }
 
-  #sendBytes(status: number, contentType: string, pieces: readonly Buffer[]): void {
+  #sendBytes(status: number, contentType: string, chunks: readonly Buffer[]): void {
     this.#response.statusCode = status;
     this.#response.setHeader('Content-Type', contentType);
-    this.#response.setHeader('Content-Length', String(pieces.reduce((sum, { length }) => sum + length, 0)));
-    pieces.slice(0, -1).forEach((piece) => this.#response.write(piece));
-    this.#response.end(pieces.at(-1));
+    this.#response.setHeader('Content-Length', String(chunks.reduce((sum, { length }) => sum + length, 0)));
+    chunks.slice(0, -1).forEach((chunk) => this.#response.write(chunk));
+    this.#response.end(chunks.at(-1));
   }
 
   /** Flushes the status and headers, and returns the stream for the body. */
@@ -249,7 +249,7 @@ export class Exchange {
     const { socket } = this.#upgrade;
     this.#isHijacked = true;
     this.#response.detachSocket(this.request.socket);
-    const start = asksForUpgrade(this.request)
+    const start = requestsUpgrade(this.request)
       ? `HTTP/1.1 101 UPGRADED\r\nContent-Type: ${upgradedType}\r\nConnection: Upgrade\r\nUpgrade: ${this.header('upgrade') ?? 'tcp'}\r\n`
       : `HTTP/1.1 200 OK\r\nContent-Type: ${RAW_STREAM}\r\n`;
     const headers = Object.entries(this.#response.getHeaders())
@@ -275,7 +275,7 @@ function tooLarge(): SwarmError {
 }
 
 /** Describes a parse error without quoting the body, which may contain secrets. */
-function jsonFault(error: unknown): string {
+function describeJsonError(error: unknown): string {
   const text = error instanceof Error ? error.message : '';
   const position = /position \d+/.exec(text)?.[0];
   return /end of JSON/i.test(text)

@@ -64,8 +64,8 @@ const frames = (bytes: Buffer): [string, string][] =>
   new FrameDecoder().push(bytes).map(({ stream, payload }) => [stream, Buffer.from(payload).toString()]);
 
 async function createContainer(body: object): Promise<string> {
-  const answer = await harness.call('POST', '/containers/create', { body: { Image: 'busybox', ...body } });
-  return String(answer.json.Id);
+  const response = await harness.call('POST', '/containers/create', { body: { Image: 'busybox', ...body } });
+  return String(response.json.Id);
 }
 
 describe('attach', () => {
@@ -163,11 +163,11 @@ describe('exec', () => {
   async function createExec(config: object): Promise<string> {
     const id = await createContainer({ Cmd: ['sleep'] });
     await harness.call('POST', `/containers/${id}/start`);
-    const answer = await harness.call('POST', `/containers/${id}/exec`, {
+    const response = await harness.call('POST', `/containers/${id}/exec`, {
       body: { AttachStdout: true, AttachStderr: true, ...config },
     });
-    expect(answer.status).toBe(201);
-    return String(answer.json.Id);
+    expect(response.status).toBe(201);
+    return String(response.json.Id);
   }
 
   test('separates the request body from the input that follows it', async () => {
@@ -207,8 +207,8 @@ describe('exec', () => {
     [true, undefined, true],
     [false, true, false],
     [false, false, true],
-  ])('created with Tty %s and started with %s, multiplexed: %s', async (made, Tty, isFramed) => {
-    const id = await createExec({ Cmd: ['echo', 'hi'], Tty: made });
+  ])('created with Tty %s and started with %s, multiplexed: %s', async (execTty, Tty, isFramed) => {
+    const id = await createExec({ Cmd: ['echo', 'hi'], Tty: execTty });
     const { socket, head, received, ended } = await upgrade(`/exec/${id}/start`, JSON.stringify({ Tty }));
     await ended;
     expect(head).toContain(`vnd.docker.${isFramed ? 'multiplexed' : 'raw'}-stream`);
@@ -218,8 +218,8 @@ describe('exec', () => {
 
   test('responds immediately to a detached start', async () => {
     const id = await createExec({ Cmd: ['cat'] });
-    const answer = await harness.call('POST', `/exec/${id}/start`, { body: { Detach: true } });
-    expect([answer.status, answer.text]).toEqual([200, '']);
+    const response = await harness.call('POST', `/exec/${id}/start`, { body: { Detach: true } });
+    expect([response.status, response.text]).toEqual([200, '']);
   });
 
   test('detaches on the detach keys and leaves the command running', async () => {

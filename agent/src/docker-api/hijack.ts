@@ -26,19 +26,19 @@ export async function pipeStreams(
   streams: AttachedStreams,
   options: PipeOptions,
 ): Promise<{ readonly isDetached: boolean }> {
-  const left = { isDetached: false };
+  const result = { isDetached: false };
   const stopInput = pumpInput(socket, streams, {
     ...options,
     onDetach: () => {
-      left.isDetached = true;
+      result.isDetached = true;
     },
   });
   const onClose = (): void => {
-    left.isDetached ||= options.hasTerminal && streams.stdin !== undefined;
+    result.isDetached ||= options.hasTerminal && streams.stdin !== undefined;
     streams.detach();
   };
   socket.once('close', onClose);
-  const stopWaiting = options.hasTerminal ? afterInput(socket, onClose) : () => undefined;
+  const cancelLinger = options.hasTerminal ? lingerAfterInputEnd(socket, onClose) : () => undefined;
   if (socket.destroyed) {
     onClose();
   }
@@ -49,13 +49,13 @@ export async function pipeStreams(
         ? undefined
         : pumpOutput(streams.stderr, socket, options.isFramed ? 'stderr' : undefined),
     ]);
-    if (!left.isDetached) {
+    if (!result.isDetached) {
       await options.beforeEnd?.();
     }
-    return left;
+    return result;
   } finally {
     stopInput();
-    stopWaiting();
+    cancelLinger();
     socket.off('close', onClose);
     streams.detach();
     socket.end();
@@ -69,10 +69,10 @@ export async function pipeStreams(
 const TERMINAL_LINGER_MS = 1000;
 
 /** Calls `onTimeout` shortly after the client closes its input. Returns a function that cancels the call. */
-function afterInput(socket: Duplex, leave: () => void): () => void {
+function lingerAfterInputEnd(socket: Duplex, onTimeout: () => void): () => void {
   let timer: NodeJS.Timeout | undefined;
   const onEnd = (): void => {
-    timer = setTimeout(leave, TERMINAL_LINGER_MS);
+    timer = setTimeout(onTimeout, TERMINAL_LINGER_MS);
   };
   socket.once('end', onEnd);
   if (socket.readableEnded) {
@@ -123,7 +123,7 @@ async function pumpOutput(source: Readable, socket: Duplex, frame: StreamName | 
  * Frees the memory of a written chunk. Few objects are allocated here, so the garbage collector rarely runs, and a long
  * stream would accumulate tens of megabytes.
  */
-function giveBack(chunk: Uint8Array): void {
+function freeChunk(chunk: Uint8Array): void {
   const { buffer } = chunk;
   // A small chunk is a slice of a shared pool.
   if (buffer instanceof ArrayBuffer && buffer.byteLength === chunk.byteLength) {
@@ -135,7 +135,7 @@ function giveBack(chunk: Uint8Array): void {
 function pumpInput(
   socket: Duplex,
   streams: AttachedStreams,
-  how: PipeOptions & { readonly onDetach: () => void },
+  options: PipeOptions & { readonly onDetach: () => void },
 ): () => void {
   const { stdin } = streams;
   if (stdin === undefined) {
@@ -143,13 +143,13 @@ function pumpInput(
     socket.resume();
     return () => undefined;
   }
-  const filter = how.detachKeys === undefined ? undefined : new DetachKeyFilter(how.detachKeys);
+  const filter = options.detachKeys === undefined ? undefined : new DetachKeyFilter(options.detachKeys);
   const onData = (chunk: Buffer): void => {
     const filtered = filter === undefined ? { pass: chunk, isDetached: false } : filter.push(chunk);
     const { pass } = filtered;
     const release = (error?: Error | null): void => {
       if (!(error instanceof Error)) {
-        giveBack(pass);
+        freeChunk(pass);
       }
     };
     if (pass.length > 0 && !stdin.write(pass, release)) {
@@ -157,14 +157,14 @@ function pumpInput(
       stdin.once('drain', () => socket.resume());
     }
     if (filtered.isDetached) {
-      how.onDetach();
+      options.onDetach();
       streams.detach();
       socket.end();
     }
   };
   const onEnd = (): void => {
     // A TTY has no EOF: a client that leaves must not terminate the process.
-    if (!how.hasTerminal) {
+    if (!options.hasTerminal) {
       stdin.end();
     }
   };

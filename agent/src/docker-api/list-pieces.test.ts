@@ -1,12 +1,12 @@
 import { writeExactJson } from '@skep/docker-api';
 import { expect, test } from 'vitest';
 
-import { listPieces } from './list-pieces.ts';
+import { encodeJsonList } from './list-pieces.ts';
 
 const toJson = (value: number): unknown => ({ value, text: 'ä",', gone: undefined, large: 2n ** 63n - 1n });
 
 test('produces the same bytes as encoding the list at once, and yields between batches', async () => {
-  for (const [count, wanted] of [
+  for (const [count, expectedYields] of [
     [0, 0],
     [1, 0],
     [250, 0],
@@ -14,12 +14,12 @@ test('produces the same bytes as encoding the list at once, and yields between b
     [6000, 23],
   ] as const) {
     const items = Array.from({ length: count }, (_, index) => index);
-    let turns = 0;
-    const pieces = await listPieces(items, toJson, () => {
-      turns += 1;
+    let yields = 0;
+    const chunks = await encodeJsonList(items, toJson, () => {
+      yields += 1;
       return Promise.resolve();
     });
-    expect(Buffer.concat(pieces).toString()).toBe(`${writeExactJson(items.map(toJson))}\n`);
-    expect(turns).toBe(wanted);
+    expect(Buffer.concat(chunks).toString()).toBe(`${writeExactJson(items.map(toJson))}\n`);
+    expect(yields).toBe(expectedYields);
   }
 });

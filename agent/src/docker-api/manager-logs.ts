@@ -45,7 +45,7 @@ type Received =
   | { readonly closed: SwarmError | undefined };
 
 /** Queue of received frames that applies backpressure to the socket. */
-class Inbox {
+class FrameQueue {
   readonly #socket: WebSocket;
   readonly #received: Received[] = [];
   #wake: (() => void) | undefined;
@@ -81,10 +81,10 @@ class Inbox {
 function open(
   socketPath: string,
   options: SwarmLogOptions,
-): { readonly socket: WebSocket; readonly inbox: Inbox } {
+): { readonly socket: WebSocket; readonly inbox: FrameQueue } {
   const socket = new WebSocket(`ws+unix://${socketPath}:${API_PREFIX}${LOGS_PATH}`);
-  const inbox = new Inbox(socket);
-  const noAnswer = (message: string, cause?: unknown): SwarmError =>
+  const inbox = new FrameQueue(socket);
+  const streamError = (message: string, cause?: unknown): SwarmError =>
     new SwarmError('unavailable', `the manager's log stream ended: ${message}`, { cause });
   socket.once('open', () => {
     socket.send(JSON.stringify(startFrame(options)));
@@ -93,14 +93,14 @@ function open(
     try {
       inbox.put({ frame: JSON.parse(data.toString('utf8')) as LogsServerFrame, bytes: data.length });
     } catch (error) {
-      inbox.put({ closed: noAnswer('a frame is not valid JSON', error) });
+      inbox.put({ closed: streamError('a frame is not valid JSON', error) });
     }
   });
   socket.once('error', (error) => {
-    inbox.put({ closed: noAnswer(error.message, error) });
+    inbox.put({ closed: streamError(error.message, error) });
   });
   socket.once('close', (code) => {
-    inbox.put({ closed: code === 1000 ? undefined : noAnswer(`closed with code ${String(code)}`) });
+    inbox.put({ closed: code === 1000 ? undefined : streamError(`closed with code ${String(code)}`) });
   });
   return { socket, inbox };
 }

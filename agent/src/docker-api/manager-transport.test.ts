@@ -15,26 +15,26 @@ afterEach(() => {
   rmSync(folder, { recursive: true });
 });
 
-const QUESTION = { method: 'POST', path: '/api/v1/services', headers: {}, body: '{}' } as const;
+const REQUEST = { method: 'POST', path: '/api/v1/services', headers: {}, body: '{}' } as const;
 
 test('waits for the manager to start listening, and sends the request once', async () => {
   const path = join(folder, 'manager.sock');
   const connection = connectManager(path);
-  const answer = connection.transport(QUESTION);
-  const asked: (string | undefined)[] = [];
+  const pending = connection.transport(REQUEST);
+  const requestedUrls: (string | undefined)[] = [];
   const server = createServer((request, response) => {
-    asked.push(request.url);
+    requestedUrls.push(request.url);
     response.end('there');
   });
   setTimeout(() => server.listen(path), 150);
-  expect(await answer).toEqual({ status: 200, body: 'there' });
-  expect(asked).toEqual([QUESTION.path]);
+  expect(await pending).toEqual({ status: 200, body: 'there' });
+  expect(requestedUrls).toEqual([REQUEST.path]);
   await connection.close();
   server.close();
 });
 
 test('fails with unavailable if the manager does not start in time', async () => {
   const connection = connectManager(join(folder, 'manager.sock'), 200);
-  await expect(connection.transport(QUESTION)).rejects.toMatchObject({ code: 'unavailable' });
+  await expect(connection.transport(REQUEST)).rejects.toMatchObject({ code: 'unavailable' });
   await connection.close();
 });

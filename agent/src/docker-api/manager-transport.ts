@@ -5,13 +5,13 @@ import { SwarmError, defined, errorMessage } from '@skep/kernel';
 import { Agent, request } from 'undici';
 
 /** Response timeout. A write has to wait for a quorum. */
-const ANSWER_TIMEOUT_MS = 30_000;
+const RESPONSE_TIMEOUT_MS = 30_000;
 /**
  * How long a request is retried while the manager is not listening. At boot the manager starts shortly after swarmd,
  * and Docker clients do not retry.
  */
-const START_PATIENCE_MS = 5_000;
-const ASK_AGAIN_MS = 100;
+const CONNECT_TIMEOUT_MS = 5_000;
+const RETRY_INTERVAL_MS = 100;
 
 /** A connection to the local manager. */
 export interface ManagerConnection {
@@ -22,28 +22,28 @@ export interface ManagerConnection {
 /** Creates an HTTP transport over the manager's unix socket. Access to that socket grants administrator permissions. */
 export function connectManager(
   socketPath: string,
-  startPatienceMs: number = START_PATIENCE_MS,
+  connectTimeoutMs: number = CONNECT_TIMEOUT_MS,
 ): ManagerConnection {
   const agent = new Agent({
     connect: { socketPath },
-    headersTimeout: ANSWER_TIMEOUT_MS,
-    bodyTimeout: ANSWER_TIMEOUT_MS,
+    headersTimeout: RESPONSE_TIMEOUT_MS,
+    bodyTimeout: RESPONSE_TIMEOUT_MS,
   });
   const transport: Transport = async ({ method, path, headers, body, signal }) => {
-    const giveUpMs = performance.now() + startPatienceMs;
+    const deadlineMs = performance.now() + connectTimeoutMs;
     for (;;) {
       try {
-        const answer = await request(
+        const response = await request(
           `http://manager${path}`,
           defined({ method, headers: { ...headers }, dispatcher: agent, body, signal }),
         );
-        return { status: answer.statusCode, body: await answer.body.text() };
+        return { status: response.statusCode, body: await response.body.text() };
       } catch (error) {
-        if (!isNotListening(error) || signal?.aborted === true || performance.now() > giveUpMs) {
-          throw noAnswer(error, signal);
+        if (!isNotListening(error) || signal?.aborted === true || performance.now() > deadlineMs) {
+          throw toTransportError(error, signal);
         }
       }
-      await delay(ASK_AGAIN_MS);
+      await delay(RETRY_INTERVAL_MS);
     }
   };
   return { transport, close: () => agent.close() };
@@ -54,7 +54,7 @@ function isNotListening(error: unknown): boolean {
   return ['ENOENT', 'ECONNREFUSED'].includes((error as { readonly code?: string }).code ?? '');
 }
 
-function noAnswer(error: unknown, signal: AbortSignal | undefined): SwarmError {
+function toTransportError(error: unknown, signal: AbortSignal | undefined): SwarmError {
   if (signal?.aborted === true) {
     return new SwarmError('cancelled', 'the request was cancelled', { cause: error });
   }

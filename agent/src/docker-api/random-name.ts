@@ -1,4 +1,4 @@
-const QUALITIES = [
+const ADJECTIVES = [
   'amber',
   'brave',
   'bright',
@@ -31,7 +31,7 @@ const QUALITIES = [
   'wise',
 ] as const;
 
-const THINGS = [
+const NOUNS = [
   'acacia',
   'alder',
   'apiary',
@@ -69,5 +69,5 @@ const DIGITS_BOUND = 10_000;
 /** Generates a name such as `brave_clover4711` for an unnamed service. `random` returns numbers in [0, 1). */
 export function randomName(random: () => number): string {
   const pick = (words: readonly string[]): string => words[Math.floor(random() * words.length)] ?? '';
-  return `${pick(QUALITIES)}_${pick(THINGS)}${String(Math.floor(random() * DIGITS_BOUND))}`;
+  return `${pick(ADJECTIVES)}_${pick(NOUNS)}${String(Math.floor(random() * DIGITS_BOUND))}`;
 }

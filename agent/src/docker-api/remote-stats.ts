@@ -33,48 +33,48 @@ export async function findRemoteStats(
     return undefined;
   }
   const id = name.slice(name.lastIndexOf('.') + 1);
-  const ask = async (query: { id: string[] } | { name: string[] }): Promise<TaskUsage | undefined> =>
+  const fetchUsage = async (query: { id: string[] } | { name: string[] }): Promise<TaskUsage | undefined> =>
     (await swarm.call('listTaskUsage', { query })).items[0];
-  const found = await ask(TASK_ID.test(id) ? { id: [id] } : { name: [`=${name}`] });
+  const found = await fetchUsage(TASK_ID.test(id) ? { id: [id] } : { name: [`=${name}`] });
   if (found === undefined) {
     return undefined;
   }
   const container = { id: found.id, name: `${found.name}.${found.id}` };
   let last: TaskUsage | undefined = found;
-  let heardMs = nowMs();
-  let nextMs = dueMs(found, heardMs);
+  let fetchedMs = nowMs();
+  let nextMs = nextPollMs(found, fetchedMs);
   return {
     read: async () => {
       if (last !== undefined && nowMs() >= nextMs) {
         try {
-          last = await ask({ id: [found.id] });
-          heardMs = nowMs();
+          last = await fetchUsage({ id: [found.id] });
+          fetchedMs = nowMs();
         } catch (error: unknown) {
           // A leader election may be in progress. Keep the client connected and let the cached data age.
           if (!isSwarmError(error, 'unavailable')) {
             throw error;
           }
         }
-        nextMs = dueMs(last, nowMs());
+        nextMs = nextPollMs(last, nowMs());
       }
       if (last === undefined) {
         return emptyStatsToDocker(container);
       }
-      const isOld = nowMs() - heardMs > FRESH_PACES * (last.usage?.intervalMs ?? 0);
-      return isOld ? undefined : toDockerStats(container, last);
+      const isStale = nowMs() - fetchedMs > STALE_AFTER_INTERVALS * (last.usage?.intervalMs ?? 0);
+      return isStale ? undefined : toDockerStats(container, last);
     },
   };
 }
 
-const ASK_AGAIN_MS = 1_000;
+const POLL_INTERVAL_MIN_MS = 1_000;
 /** Data is stale after this many reporting intervals, as on the managers. */
-const FRESH_PACES = 3;
+const STALE_AFTER_INTERVALS = 3;
 
 /** Returns the time of the next poll. The managers have no new data before the next sample. */
-function dueMs(task: TaskUsage | undefined, nowMs: number): number {
+function nextPollMs(task: TaskUsage | undefined, nowMs: number): number {
   const { atMs, intervalMs } = task?.usage ?? { atMs: 0, intervalMs: 0 };
   // Clamped because of clock skew between hosts.
-  return Math.min(nowMs + intervalMs, Math.max(nowMs + ASK_AGAIN_MS, atMs + intervalMs));
+  return Math.min(nowMs + intervalMs, Math.max(nowMs + POLL_INTERVAL_MIN_MS, atMs + intervalMs));
 }
 
 /**
@@ -139,7 +139,7 @@ const NO_TRAFFIC = {
 };
 
 /** Error for a non-streaming request that arrives before the first sample. */
-export function notMeasuredYet(ref: string): SwarmError {
+export function noUsageDataError(ref: string): SwarmError {
   return new SwarmError(
     'unavailable',
     `no usage data for ${ref} yet: try again in a few seconds, or upgrade its node if it runs an older version of Skep`,

@@ -19,15 +19,15 @@ async function build(
   parameters: string,
   headers: Record<string, string> = {},
 ): Promise<{ status: number; lines: Record<string, unknown>[] }> {
-  const answer = await harness.call('POST', `/v1.44/build?${parameters}`, {
+  const response = await harness.call('POST', `/v1.44/build?${parameters}`, {
     raw: 'tar',
     headers: { 'content-type': 'application/x-tar', ...headers },
   });
-  const lines = answer.text
+  const lines = response.text
     .trim()
     .split('\n')
     .map((line) => JSON.parse(line) as Record<string, unknown>);
-  return { status: answer.status, lines };
+  return { status: response.status, lines };
 }
 
 test('streams the output, image ID and tags in Docker’s format', async () => {
@@ -105,9 +105,9 @@ test.each([
   ['memory=much', 400, /invalid value for memory/],
   ['cachefrom=x', 400, /error reading cachefrom/],
 ])('rejects %s', async (parameters, status, message) => {
-  const answer = await build(parameters);
-  expect(answer.status).toBe(status);
-  expect(String(answer.lines[0]?.['message'])).toMatch(message);
+  const response = await build(parameters);
+  expect(response.status).toBe(status);
+  expect(String(response.lines[0]?.['message'])).toMatch(message);
 });
 
 test('lists and prunes the build cache', async () => {

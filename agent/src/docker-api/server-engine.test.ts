@@ -15,11 +15,11 @@ afterEach(async () => {
 });
 
 async function create(body: object, name = 'box'): Promise<string> {
-  const answer = await harness.call('POST', `/v1.44/containers/create?name=${name}`, {
+  const response = await harness.call('POST', `/v1.44/containers/create?name=${name}`, {
     body: { Image: 'busybox', ...body },
   });
-  expect(answer.status).toBe(201);
-  return String(answer.json.Id);
+  expect(response.status).toBe(201);
+  return String(response.json.Id);
 }
 
 describe('containers', () => {
@@ -68,14 +68,14 @@ describe('containers', () => {
   });
 
   test('prepares the start of a `docker run --rm` container while its client is connected', async () => {
-    const passing = await create({ HostConfig: { AutoRemove: true } }, 'passing');
+    const autoRemoved = await create({ HostConfig: { AutoRemove: true } }, 'passing');
     await create(
       { HostConfig: { AutoRemove: true, PortBindings: { '80/tcp': [{ HostPort: '80' }] } } },
       'port',
     );
     await create({ HostConfig: { AutoRemove: true, NetworkMode: 'theirs' } }, 'network');
     await create({}, 'staying');
-    expect(harness.engine.containers.readied.map(({ ref }) => ref)).toEqual([passing]);
+    expect(harness.engine.containers.readied.map(({ ref }) => ref)).toEqual([autoRemoved]);
     const [{ until: end } = {}] = harness.engine.containers.readied;
     await until(() => end?.aborted === true);
   });
@@ -100,8 +100,8 @@ describe('containers', () => {
 
   test('inspect shows updated resource limits', async () => {
     await create({ HostConfig: { Memory: 1 << 27 } });
-    const answer = await harness.call('POST', '/containers/box/update', { body: { Memory: 1 << 28 } });
-    expect(answer.json).toEqual({ Warnings: null });
+    const response = await harness.call('POST', '/containers/box/update', { body: { Memory: 1 << 28 } });
+    expect(response.json).toEqual({ Warnings: null });
     const { json } = await harness.call('GET', '/containers/box/json');
     expect(json.HostConfig.Memory).toBe(1 << 28);
   });
@@ -138,7 +138,7 @@ describe('containers', () => {
     await harness.call('POST', '/containers/one/start');
     const names = async (query: string): Promise<string[]> => {
       const { json } = await harness.call('GET', `/containers/json?${query}`);
-      return (json as { Names: string[] }[]).map((one) => one.Names[0] ?? '');
+      return (json as { Names: string[] }[]).map((item) => item.Names[0] ?? '');
     };
     expect(await names('')).toEqual(['/one']);
     expect(await names('all=1')).toEqual(['/two', '/one']);
@@ -180,8 +180,8 @@ describe('containers', () => {
 
   test('rejects a logs request that selects no stream', async () => {
     await create({});
-    const answer = await harness.call('GET', '/containers/box/logs');
-    expect([answer.status, answer.json.message]).toEqual([
+    const response = await harness.call('GET', '/containers/box/logs');
+    expect([response.status, response.json.message]).toEqual([
       400,
       "must specify at least one of 'stdout' or 'stderr'",
     ]);
@@ -191,8 +191,8 @@ describe('containers', () => {
     await create({});
     const put = await harness.call('PUT', '/containers/box/archive?path=/tmp', { raw: 'tarbytes' });
     expect(put.status).toBe(200);
-    const got = await harness.call('GET', '/containers/box/archive?path=/tmp');
-    expect(got.text).toBe('tarbytes');
+    const downloaded = await harness.call('GET', '/containers/box/archive?path=/tmp');
+    expect(downloaded.text).toBe('tarbytes');
     const head = await harness.call('HEAD', '/containers/box/archive?path=/tmp');
     const stat = JSON.parse(
       Buffer.from(String(head.headers['x-docker-container-path-stat']), 'base64').toString(),
@@ -226,10 +226,10 @@ describe('containers', () => {
 describe('images', () => {
   test('a pull reports its progress and final status', async () => {
     const auth = Buffer.from('{"username":"u","password":"p"}').toString('base64url');
-    const answer = await harness.call('POST', '/images/create?fromImage=alpine&tag=3', {
+    const response = await harness.call('POST', '/images/create?fromImage=alpine&tag=3', {
       headers: { 'x-registry-auth': auth },
     });
-    const lines = answer.text
+    const lines = response.text
       .trim()
       .split('\r\n')
       .map((line) => JSON.parse(line) as unknown);
@@ -255,11 +255,11 @@ describe('images', () => {
 
   test('routes image names that contain slashes and ports', async () => {
     await harness.engine.images.tag('busybox', 'host:5000/a/b/c:1');
-    const answer = await harness.call('GET', '/images/host:5000/a/b/c:1/json');
-    expect(answer.json.RepoTags).toEqual(['host:5000/a/b/c:1']);
-    expect(answer.json).not.toHaveProperty('Descriptor');
-    const whole = await harness.call('GET', '/images/host:5000/a/b/c:1/json?manifests=1');
-    expect(whole.json.Descriptor).toEqual({ digest: `sha256:${'d'.repeat(64)}` });
+    const response = await harness.call('GET', '/images/host:5000/a/b/c:1/json');
+    expect(response.json.RepoTags).toEqual(['host:5000/a/b/c:1']);
+    expect(response.json).not.toHaveProperty('Descriptor');
+    const withManifests = await harness.call('GET', '/images/host:5000/a/b/c:1/json?manifests=1');
+    expect(withManifests.json.Descriptor).toEqual({ digest: `sha256:${'d'.repeat(64)}` });
     expect((await harness.call('GET', '/images/host:5000/a/b/c:1/history')).status).toBe(200);
     expect((await harness.call('GET', '/images/host:5000/a/b/c:1/get')).text).toContain('tar of');
     expect((await harness.call('DELETE', '/images/host:5000/a/b/c:1')).json).toEqual([
@@ -293,8 +293,8 @@ describe('images', () => {
   });
 
   test('returns the descriptor of a remote image', async () => {
-    const answer = await harness.call('GET', '/distribution/library/nginx:1/json');
-    expect(answer.json).toEqual({
+    const response = await harness.call('GET', '/distribution/library/nginx:1/json');
+    expect(response.json).toEqual({
       Descriptor: {
         mediaType: 'application/vnd.oci.image.index.v1+json',
         digest: `sha256:${'d'.repeat(64)}`,
@@ -336,10 +336,10 @@ describe('events', () => {
 
 describe('volumes and local networks', () => {
   test('creates, lists and removes a volume', async () => {
-    const made = await harness.call('POST', '/volumes/create', { body: { Name: 'data', Labels: null } });
-    expect([made.status, made.json.Name, made.json.Labels]).toEqual([201, 'data', null]);
+    const created = await harness.call('POST', '/volumes/create', { body: { Name: 'data', Labels: null } });
+    expect([created.status, created.json.Name, created.json.Labels]).toEqual([201, 'data', null]);
     const { json } = await harness.call('GET', '/volumes?filters={"name":["dat"]}');
-    expect((json.Volumes as { Name: string }[]).map((one) => one.Name)).toEqual(['data']);
+    expect((json.Volumes as { Name: string }[]).map((item) => item.Name)).toEqual(['data']);
     expect((await harness.call('DELETE', '/volumes/data')).status).toBe(204);
   });
 

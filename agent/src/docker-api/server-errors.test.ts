@@ -16,10 +16,10 @@ afterEach(async () => {
 
 describe('every response', () => {
   test('has the API version, OS type and server headers', async () => {
-    const answer = await harness.call('GET', '/_ping');
-    expect(answer.status).toBe(200);
-    expect(answer.text).toBe('OK');
-    expect(answer.headers).toMatchObject({
+    const response = await harness.call('GET', '/_ping');
+    expect(response.status).toBe(200);
+    expect(response.text).toBe('OK');
+    expect(response.headers).toMatchObject({
       'api-version': '1.51',
       ostype: 'linux',
       'docker-experimental': 'false',
@@ -30,9 +30,9 @@ describe('every response', () => {
   });
 
   test('HEAD has the headers and no body', async () => {
-    const answer = await harness.call('HEAD', '/_ping');
-    expect([answer.status, answer.text]).toEqual([200, '']);
-    expect(answer.headers['api-version']).toBe('1.51');
+    const response = await harness.call('HEAD', '/_ping');
+    expect([response.status, response.text]).toEqual([200, '']);
+    expect(response.headers['api-version']).toBe('1.51');
   });
 });
 
@@ -59,9 +59,9 @@ describe('errors', () => {
     ['GET', '/containers/json?limit=many', 400, /invalid value for limit/],
     ['GET', '/events?since=whenever', 400, /failed to parse value/],
   ])('%s %s', async (method, path, status, message) => {
-    const answer = await harness.call(method, path);
-    expect(answer.status).toBe(status);
-    expect(answer.json.message).toMatch(message);
+    const response = await harness.call(method, path);
+    expect(response.status).toBe(status);
+    expect(response.json.message).toMatch(message);
   });
 
   test('checks credentials against the given registry', async () => {
@@ -92,39 +92,39 @@ describe('errors', () => {
     ['{"Image":"busybox","HostConfig":{"Binds":["a:relative"]}}', 'mount path must be absolute'],
     ['{}', 'no image specified'],
   ])('rejects the create body %s', async (raw, message) => {
-    const answer = await harness.call('POST', '/containers/create', { raw });
-    expect(answer.status).toBeGreaterThanOrEqual(400);
-    expect(answer.status).not.toBe(500);
-    expect(answer.json.message).toContain(message);
+    const response = await harness.call('POST', '/containers/create', { raw });
+    expect(response.status).toBeGreaterThanOrEqual(400);
+    expect(response.status).not.toBe(500);
+    expect(response.json.message).toContain(message);
   });
 
   test('never quotes the body in an error, because it may contain secrets', async () => {
-    const answer = await harness.call('POST', '/secrets/create', { raw: '{"Name":"x","Data":hunter2}' });
-    expect(answer.status).toBe(400);
-    expect(answer.text).not.toContain('hunter2');
+    const response = await harness.call('POST', '/secrets/create', { raw: '{"Name":"x","Data":hunter2}' });
+    expect(response.status).toBe(400);
+    expect(response.text).not.toContain('hunter2');
   });
 
   test('rejects 10 MB of JSON with the size limit, and keeps serving', async () => {
     const raw = `{"Image":"${'x'.repeat(10 * 1024 * 1024)}"}`;
-    const answer = await harness.call('POST', '/containers/create', { raw }).catch((error: unknown) => {
+    const response = await harness.call('POST', '/containers/create', { raw }).catch((error: unknown) => {
       // The server may close the connection while the client is still writing.
       expect((error as NodeJS.ErrnoException).code).toMatch(/EPIPE|ECONNRESET/);
       return undefined;
     });
-    if (answer !== undefined) {
-      expect(answer.status).toBe(413);
-      expect(answer.json.message).toContain('larger than 4 MiB');
+    if (response !== undefined) {
+      expect(response.status).toBe(413);
+      expect(response.json.message).toContain('larger than 4 MiB');
     }
     expect((await harness.call('GET', '/_ping')).status).toBe(200);
   });
 
   test('applies the size limit to a chunked body', async () => {
-    const answer = await rawCall(
+    const response = await rawCall(
       harness.socketPath,
       'POST /containers/create HTTP/1.1\r\nHost: d\r\nContent-Type: application/json\r\nTransfer-Encoding: chunked\r\n\r\n' +
         `500000\r\n${'x'.repeat(0x50_00_00)}\r\n0\r\n\r\n`,
     );
-    expect(answer).toMatch(/^HTTP\/1\.1 413 /);
+    expect(response).toMatch(/^HTTP\/1\.1 413 /);
   });
 
   test('returns 400 for malformed HTTP, and keeps serving', async () => {

@@ -76,8 +76,8 @@ describe('with a platform that the image lacks', () => {
     ['GET', '/v1.48/images/get?names=busybox'],
     ['POST', '/v1.46/images/busybox/push?tag=latest'],
   ])('%s %s returns 404', async (method, path) => {
-    const answer = await harness.call(method, `${path}${path.includes('?') ? '&' : '?'}${arm}`);
-    expect([answer.status, answer.json.message]).toEqual([
+    const response = await harness.call(method, `${path}${path.includes('?') ? '&' : '?'}${arm}`);
+    expect([response.status, response.json.message]).toEqual([
       404,
       expect.stringContaining('was found but does not provide the specified platform (linux/arm64/v8)'),
     ]);
@@ -110,8 +110,8 @@ describe('disk usage', () => {
   });
 
   test('rejects an unknown type in API versions that support the parameter', async () => {
-    const answer = await harness.call('GET', '/system/df?type=foo');
-    expect([answer.status, answer.json.message]).toEqual([
+    const response = await harness.call('GET', '/system/df?type=foo');
+    expect([response.status, response.json.message]).toEqual([
       400,
       expect.stringMatching(/^unknown object type: foo/),
     ]);

@@ -15,7 +15,7 @@ afterEach(async () => {
   await harness.stop();
 });
 
-const NOT_YET =
+const NOT_A_MANAGER =
   'This node is not a swarm manager. Use "docker swarm init" or "docker swarm join" to connect this node to swarm and try again.';
 
 const SPEC = {
@@ -25,9 +25,9 @@ const SPEC = {
 };
 
 async function createService(body: object = SPEC): Promise<string> {
-  const answer = await harness.call('POST', '/services/create', { body });
-  expect(answer.status).toBe(201);
-  return String(answer.json.ID);
+  const response = await harness.call('POST', '/services/create', { body });
+  expect(response.status).toBe(201);
+  return String(response.json.ID);
 }
 
 describe('outside a swarm', () => {
@@ -42,13 +42,13 @@ describe('outside a swarm', () => {
     ['GET', '/configs'],
     ['GET', '/swarm/unlockkey'],
   ])('%s %s', async (method, path) => {
-    const answer = await harness.call(method, path);
-    expect([answer.status, answer.json.message]).toEqual([503, NOT_YET]);
+    const response = await harness.call(method, path);
+    expect([response.status, response.json.message]).toEqual([503, NOT_A_MANAGER]);
   });
 
   test('rejects leave', async () => {
-    const answer = await harness.call('POST', '/swarm/leave');
-    expect([answer.status, answer.json.message]).toEqual([503, 'This node is not part of a swarm']);
+    const response = await harness.call('POST', '/swarm/leave');
+    expect([response.status, response.json.message]).toEqual([503, 'This node is not part of a swarm']);
   });
 
   test('join requires an address and a token', async () => {
@@ -63,9 +63,9 @@ describe('outside a swarm', () => {
 
   test('a worker rejects cluster requests', async () => {
     await harness.node.join({ remoteAddrs: ['h:2377'], joinToken: 'SWMTKN-1-x' });
-    const answer = await harness.call('GET', '/services');
-    expect(answer.status).toBe(503);
-    expect(answer.json.message).toMatch(/Worker nodes can't be used to view or modify cluster state/);
+    const response = await harness.call('GET', '/services');
+    expect(response.status).toBe(503);
+    expect(response.json.message).toMatch(/Worker nodes can't be used to view or modify cluster state/);
     expect((await harness.call('GET', '/_ping')).headers['swarm']).toBe('active/worker');
     expect((await harness.call('GET', '/networks')).status).toBe(200);
   });
@@ -73,7 +73,7 @@ describe('outside a swarm', () => {
 
 describe('membership', () => {
   test('init returns the node ID and applies its settings', async () => {
-    const answer = await harness.call('POST', '/swarm/init', {
+    const response = await harness.call('POST', '/swarm/init', {
       body: {
         ListenAddr: '0.0.0.0:2377',
         AdvertiseAddr: '10.0.0.1',
@@ -85,7 +85,7 @@ describe('membership', () => {
         SubnetSize: 26,
       },
     });
-    expect([answer.status, answer.json]).toEqual([200, [...harness.swarm.nodes.keys()][0]]);
+    expect([response.status, response.json]).toEqual([200, [...harness.swarm.nodes.keys()][0]]);
     expect(harness.node.lastInit).toEqual({
       listenAddr: '0.0.0.0:2377',
       advertiseAddr: '10.0.0.1',
@@ -102,17 +102,17 @@ describe('membership', () => {
     ['with nulls', { DefaultAddrPool: null, SubnetSize: null, Spec: null, Availability: null }],
     ['with nothing', {}],
   ])('init %s uses the defaults', async (_, body) => {
-    const answer = await harness.call('POST', '/swarm/init', { body: { ListenAddr: '', ...body } });
-    expect(answer.status).toBe(200);
+    const response = await harness.call('POST', '/swarm/init', { body: { ListenAddr: '', ...body } });
+    expect(response.status).toBe(200);
     expect(harness.node.lastInit).toEqual({});
   });
 
   test('init rejects unsupported settings before it creates the swarm', async () => {
     const ExternalCAs = [{ Protocol: 'cfssl', URL: 'https://ca.example' }];
-    const answer = await harness.call('POST', '/swarm/init', {
+    const response = await harness.call('POST', '/swarm/init', {
       body: { Spec: { CAConfig: { ExternalCAs } } },
     });
-    expect([answer.status, answer.json.message]).toEqual([
+    expect([response.status, response.json.message]).toEqual([
       501,
       'Spec.CAConfig.ExternalCAs is not supported: omit --external-ca; the cluster uses its built-in CA',
     ]);
@@ -121,9 +121,9 @@ describe('membership', () => {
 
   test('rejects a second init with Docker’s message and status', async () => {
     await harness.makeManager();
-    const answer = await harness.call('POST', '/swarm/init', { body: {} });
-    expect(answer.status).toBe(503);
-    expect(answer.json.message).toMatch(/^This node is already part of a swarm\./);
+    const response = await harness.call('POST', '/swarm/init', { body: {} });
+    expect(response.status).toBe(503);
+    expect(response.json.message).toMatch(/^This node is already part of a swarm\./);
   });
 
   test('returns the join tokens and rotates one', async () => {
@@ -203,9 +203,9 @@ describe('services', () => {
 
   test('creates, inspects and lists a service, with its status on request', async () => {
     const id = await createService();
-    const shown = await harness.call('GET', '/services/web');
-    expect(shown.json).toMatchObject({ ID: id, Spec: { Mode: { Replicated: { Replicas: 2 } } } });
-    expect(shown.json).not.toHaveProperty('ServiceStatus');
+    const inspected = await harness.call('GET', '/services/web');
+    expect(inspected.json).toMatchObject({ ID: id, Spec: { Mode: { Replicated: { Replicas: 2 } } } });
+    expect(inspected.json).not.toHaveProperty('ServiceStatus');
     expect((await harness.call('GET', '/services')).json[0]).not.toHaveProperty('ServiceStatus');
     expect((await harness.call('GET', '/services?status=true')).json[0].ServiceStatus).toEqual({
       RunningTasks: 2,
@@ -237,8 +237,8 @@ describe('services', () => {
 
   test('rejects a duplicate name', async () => {
     await createService();
-    const answer = await harness.call('POST', '/services/create', { body: SPEC });
-    expect([answer.status, answer.json.message]).toEqual([
+    const response = await harness.call('POST', '/services/create', { body: SPEC });
+    expect([response.status, response.json.message]).toEqual([
       409,
       'name conflicts with an existing object: service web already exists',
     ]);
@@ -273,13 +273,13 @@ describe('services', () => {
   test('an update preserves fields that Docker’s JSON lacks', async () => {
     const id = await createService();
     const { spec } = harness.swarm.services.get(id) ?? {};
-    const unspoken = {
+    const nonDockerFields = {
       domainname: 'example.org',
       hostAccess: { privileged: true, deviceRules: ['c 10:229 rwm'] },
       hooks: { preStop: [{ command: ['sync'] }] },
       tuning: { cpuShares: 512 },
     };
-    const container = { image: 'busybox', ...unspoken, tuning: { cpuShares: 512, oomScoreAdj: 500 } };
+    const container = { image: 'busybox', ...nonDockerFields, tuning: { cpuShares: 512, oomScoreAdj: 500 } };
     await harness.swarm.call('putService', {
       params: { service: id },
       body: { ...spec, task: { ...spec?.task, container } } as ServiceSpec,
@@ -295,7 +295,7 @@ describe('services', () => {
     await update({ Image: 'busybox:2' });
     expect(containerNow()).toMatchObject({ ...container, image: 'busybox:2' });
     await update({ OomScoreAdj: 0 });
-    expect(containerNow()).toMatchObject(unspoken);
+    expect(containerNow()).toMatchObject(nonDockerFields);
     expect(containerNow()).toHaveProperty('tuning', { cpuShares: 512 });
   });
 
@@ -343,8 +343,8 @@ describe('services', () => {
     });
     expect(created.json.Warnings).toBeUndefined();
     expect(harness.swarm.registryLogins.get(created.json.ID)).toEqual({ username: 'u', password: 'hunter2' });
-    const shown = await harness.call('GET', `/services/${String(created.json.ID)}`);
-    expect(created.text + shown.text).not.toContain('hunter2');
+    const inspected = await harness.call('GET', `/services/${String(created.json.ID)}`);
+    expect(created.text + inspected.text).not.toContain('hunter2');
   });
 
   test.each([
@@ -354,8 +354,8 @@ describe('services', () => {
     new SwarmError('failed_precondition', 'logins to registries need newer managers than h2', {
       details: { nodes: ['h2'] },
     }),
-  ])('omits the credentials with a warning if the managers do not support them: $code', async (refusal) => {
-    harness.swarm.loginRefusal = refusal;
+  ])('omits the credentials with a warning if the managers do not support them: $code', async (error) => {
+    harness.swarm.loginRefusal = error;
     const headers = {
       'x-registry-auth': Buffer.from('{"username":"u","password":"p"}').toString('base64url'),
     };
@@ -370,17 +370,17 @@ describe('services', () => {
 
   test('returns Docker’s message when there is no leader', async () => {
     harness.swarm.failure = new SwarmError('unavailable', 'no quorum');
-    const answer = await harness.call('GET', '/services');
-    expect(answer.status).toBe(503);
-    expect(answer.json.message).toMatch(/^The swarm does not have a leader\./);
+    const response = await harness.call('GET', '/services');
+    expect(response.status).toBe(503);
+    expect(response.json.message).toMatch(/^The swarm does not have a leader\./);
   });
 
   test('names the fields that a manager rejects', async () => {
     harness.swarm.failure = new SwarmError('invalid_argument', 'the request is invalid', {
       fields: [{ path: 'task.container.image', code: 'x', message: 'image must be provided' }],
     });
-    const answer = await harness.call('POST', '/services/create', { body: SPEC });
-    expect([answer.status, answer.json.message]).toEqual([
+    const response = await harness.call('POST', '/services/create', { body: SPEC });
+    expect([response.status, response.json.message]).toEqual([
       400,
       'the request is invalid: task.container.image: image must be provided',
     ]);
@@ -398,12 +398,12 @@ describe('services', () => {
         ...{ stream: 'stderr', text: 'oops', taskId: 't2', service: 'web', slot: 2, node: 'n2' },
       },
     ];
-    const answer = await harness.call(
+    const response = await harness.call(
       'GET',
       '/services/web/logs?stdout=1&stderr=1&timestamps=1&details=1&tail=5&since=1700000000',
     );
-    expect(answer.headers['content-type']).toBe('application/vnd.docker.multiplexed-stream');
-    const frames = new FrameDecoder().push(answer.bytes);
+    expect(response.headers['content-type']).toBe('application/vnd.docker.multiplexed-stream');
+    const frames = new FrameDecoder().push(response.bytes);
     expect(frames.map(({ stream, payload }) => [stream, Buffer.from(payload).toString()])).toEqual([
       [
         'stdout',
@@ -457,8 +457,10 @@ describe('tasks, nodes, secrets and configs', () => {
   test('returns the data of a config but never that of a secret', async () => {
     const Data = Buffer.from('s3cr3t').toString('base64');
     for (const kind of ['secrets', 'configs']) {
-      const made = await harness.call('POST', `/${kind}/create`, { body: { Name: 'x', Labels: null, Data } });
-      expect(made.status).toBe(201);
+      const created = await harness.call('POST', `/${kind}/create`, {
+        body: { Name: 'x', Labels: null, Data },
+      });
+      expect(created.status).toBe(201);
     }
     const secret = await harness.call('GET', '/secrets/x');
     expect(secret.text).not.toContain(Data);
@@ -489,8 +491,8 @@ describe('tasks, nodes, secrets and configs', () => {
     const update = async (body: object): Promise<readonly [number, string | undefined]> => {
       const { json } = await harness.call('GET', `/${kind}/x`);
       const path = `/${kind}/x/update?version=${String(json.Version.Index)}`;
-      const answer = await harness.call('POST', path, { body: { Name: 'x', Labels: { a: 'b' }, ...body } });
-      return [answer.status, answer.json?.message];
+      const response = await harness.call('POST', path, { body: { Name: 'x', Labels: { a: 'b' }, ...body } });
+      return [response.status, response.json?.message];
     };
     expect(await update({ Data: base64('two') })).toEqual([400, 'only updates to Labels are allowed']);
     expect((await harness.call('GET', `/${kind}/x`)).json.Spec.Labels).toEqual({});

@@ -26,7 +26,7 @@ import { systemRoutes } from './routes/system.ts';
 import { taskRoutes } from './routes/tasks.ts';
 import { volumeRoutes } from './routes/volumes.ts';
 import { unservedRoutes, withRejections } from './support/enforce.ts';
-import { takeoverRequests } from './takeover-request.ts';
+import { hijackableRequestClass } from './takeover-request.ts';
 
 /** Group, mode and origin of the listening socket. */
 export interface SocketOptions {
@@ -36,8 +36,8 @@ export interface SocketOptions {
   readonly listen?: (server: Server) => Promise<void>;
 }
 
-const UNWANTED_BODY_BYTES_MAX = 256 * 1024;
-const UNWANTED_BODY_MS_MAX = 2000;
+const DRAIN_BYTES_MAX = 256 * 1024;
+const DRAIN_TIMEOUT_MS = 2000;
 const DEFAULT_SOCKET_MODE = 0o660;
 
 /** Returns all routes in matching order. */
@@ -81,7 +81,7 @@ export class DockerApiServer {
       requestTimeout: 0,
       headersTimeout: 30_000,
       keepAliveTimeout: 60_000,
-      IncomingMessage: takeoverRequests((method, url) => this.#takesOver(method, url)),
+      IncomingMessage: hijackableRequestClass((method, url) => this.#isHijackRoute(method, url)),
     });
     this.#server.on('request', (request, response) => {
       void this.#serve(request, response);
@@ -101,7 +101,7 @@ export class DockerApiServer {
   /** Listens on `socketPath`, replacing a stale socket file. */
   async listen(socketPath: string, options: SocketOptions = {}): Promise<void> {
     if (options.listen === undefined) {
-      await this.#listenAnew(socketPath);
+      await this.#createSocket(socketPath);
     } else {
       await options.listen(this.#server);
     }
@@ -112,7 +112,7 @@ export class DockerApiServer {
     this.#context.log.info({ socketPath }, 'Docker API is listening');
   }
 
-  async #listenAnew(socketPath: string): Promise<void> {
+  async #createSocket(socketPath: string): Promise<void> {
     await unlink(socketPath).catch((error: unknown) => {
       if ((error as NodeJS.ErrnoException).code !== 'ENOENT') {
         throw error;
@@ -139,7 +139,7 @@ export class DockerApiServer {
     await this.#builds.history.flush();
   }
 
-  #takesOver(method: string, url: string): boolean {
+  #isHijackRoute(method: string, url: string): boolean {
     const versioned = parseVersionedPath(pathOnly(url));
     return versioned.ok && this.#router.find(method, versioned.value.path)?.takesOver === true;
   }
@@ -193,7 +193,7 @@ export class DockerApiServer {
       );
       await match.handle(exchange);
     } catch (error) {
-      await this.#answerError(error, request, defined({ response, exchange }));
+      await this.#sendError(error, request, defined({ response, exchange }));
     }
     this.#context.log.debug(
       { method: request.method, url: pathOnly(request.url), durMs: performance.now() - startedMs },
@@ -201,31 +201,36 @@ export class DockerApiServer {
     );
   }
 
-  async #answerError(
+  async #sendError(
     error: unknown,
     request: IncomingMessage,
     { response, exchange }: { readonly response: ServerResponse; readonly exchange?: Exchange },
   ): Promise<void> {
-    const answer = answerForError(error);
-    const facts = { method: request.method, url: pathOnly(request.url), status: answer.status, err: error };
-    if (answer.status === 500) {
-      this.#context.log.error(facts, 'Docker API request failed');
+    const failure = answerForError(error);
+    const logFields = {
+      method: request.method,
+      url: pathOnly(request.url),
+      status: failure.status,
+      err: error,
+    };
+    if (failure.status === 500) {
+      this.#context.log.error(logFields, 'Docker API request failed');
     } else {
-      this.#context.log.debug(facts, 'Docker API request rejected');
+      this.#context.log.debug(logFields, 'Docker API request rejected');
     }
     if (exchange?.isStarted === true || response.headersSent) {
       exchange?.destroy();
       return;
     }
     if (!request.complete && exchange?.isHijackable !== true) {
-      await swallow(request);
+      await drainBody(request);
     }
     if (!request.complete) {
       // The rest of the body is not read, so the connection cannot be reused.
       response.setHeader('Connection', 'close');
     }
-    const text = `${JSON.stringify(answer.body)}\n`;
-    response.statusCode = answer.status;
+    const text = `${JSON.stringify(failure.body)}\n`;
+    response.statusCode = failure.status;
     response.setHeader('Content-Type', 'application/json');
     response.setHeader('Content-Length', String(Buffer.byteLength(text)));
     response.end(text);
@@ -237,13 +242,13 @@ export class DockerApiServer {
  * Discards the rest of a small request body. A client that is cut off while sending reports a broken pipe instead of
  * the error response.
  */
-function swallow(request: IncomingMessage): Promise<void> {
+function drainBody(request: IncomingMessage): Promise<void> {
   return new Promise((resolve) => {
     let size = 0;
-    const timer = setTimeout(done, UNWANTED_BODY_MS_MAX);
+    const timer = setTimeout(done, DRAIN_TIMEOUT_MS);
     function onData(chunk: Buffer): void {
       size += chunk.length;
-      if (size > UNWANTED_BODY_BYTES_MAX) {
+      if (size > DRAIN_BYTES_MAX) {
         done();
       }
     }

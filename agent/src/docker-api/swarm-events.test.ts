@@ -2,7 +2,7 @@ import type { StreamOp, StreamServerFrame, StreamTopic } from '@skep/contract';
 import { expect, test } from 'vitest';
 
 import { eventToJsonLine, matchesEvent } from './convert/event-json.ts';
-import { SwarmRows } from './swarm-rows.ts';
+import { SwarmEventTracker } from './swarm-rows.ts';
 
 const welcome = (epoch: string): StreamServerFrame => ({ t: 'welcome', epoch }) as StreamServerFrame;
 
@@ -25,8 +25,8 @@ const service = (version: number, image: string, replicas: number): Readonly<Rec
   },
 });
 
-function started(): SwarmRows {
-  const rows = new SwarmRows();
+function createTracker(): SwarmEventTracker {
+  const rows = new SwarmEventTracker();
   const first = snap('secrets', [{ id: 'x0', version: 1, spec: {} }]);
   const frames = [
     welcome('a'),
@@ -39,7 +39,7 @@ function started(): SwarmRows {
 }
 
 test('emits Docker’s create, update and remove events for a service', () => {
-  const rows = started();
+  const rows = createTracker();
   const { spec: scaled } = service(3, 'nginx:2', 5);
   const events = rows.receive(
     delta(
@@ -73,7 +73,7 @@ test('emits Docker’s create, update and remove events for a service', () => {
 });
 
 test('names a node by its hostname and reports its changed attributes', () => {
-  const rows = started();
+  const rows = createTracker();
   const node = {
     id: 'n1',
     version: 1,
@@ -101,7 +101,7 @@ test('names a node by its hostname and reports its changed attributes', () => {
 });
 
 test('emits missed events from the snapshot after a gap, but none for a new cluster epoch', () => {
-  const rows = started();
+  const rows = createTracker();
   const secrets = [{ id: 'x2', version: 7, spec: { name: 'new' } }];
   const missed = [welcome('a'), snap('secrets', secrets)].flatMap((frame) => rows.receive(frame));
   expect(missed.map(({ action, actorId }) => [action, actorId])).toEqual([
@@ -113,8 +113,8 @@ test('emits missed events from the snapshot after a gap, but none for a new clus
 });
 
 test('filters match swarm events', () => {
-  const [event] = started().receive(delta(['services', '+', 's1', service(2, 'nginx:1', 1)]));
-  const whole = { ...(event as NonNullable<typeof event>), timeMs: 1000, timeNano: 1_000_000_001n };
+  const [event] = createTracker().receive(delta(['services', '+', 's1', service(2, 'nginx:1', 1)]));
+  const timedEvent = { ...(event as NonNullable<typeof event>), timeMs: 1000, timeNano: 1_000_000_001n };
   const container = {
     kind: 'container' as const,
     action: 'start',
@@ -123,36 +123,36 @@ test('filters match swarm events', () => {
     timeMs: 1000,
     timeNano: 1_000_000_002n,
   };
-  const found = (key: string, value: string): boolean[] =>
-    [whole, container].map((one) => matchesEvent(one, new Map([[key, [value]]])));
-  expect(found('type', 'service')).toEqual([true, false]);
-  expect(found('scope', 'swarm')).toEqual([true, false]);
-  expect(found('scope', 'local')).toEqual([false, true]);
-  expect(found('service', 'web')).toEqual([true, false]);
-  expect(found('service', 's1')).toEqual([true, false]);
-  expect(found('service', 'other')).toEqual([false, false]);
+  const matches = (key: string, value: string): boolean[] =>
+    [timedEvent, container].map((candidate) => matchesEvent(candidate, new Map([[key, [value]]])));
+  expect(matches('type', 'service')).toEqual([true, false]);
+  expect(matches('scope', 'swarm')).toEqual([true, false]);
+  expect(matches('scope', 'local')).toEqual([false, true]);
+  expect(matches('service', 'web')).toEqual([true, false]);
+  expect(matches('service', 's1')).toEqual([true, false]);
+  expect(matches('service', 'other')).toEqual([false, false]);
   // A name prefix matches, for example all services of a stack.
-  expect(found('service', 'we')).toEqual([true, false]);
-  expect(found('node', 'web')).toEqual([false, false]);
-  expect(found('event', 'create')).toEqual([true, false]);
-  expect(found('label', 'tier=front')).toEqual([true, false]);
-  expect(found('label', 'tier=back')).toEqual([false, false]);
-  expect(JSON.parse(eventToJsonLine(whole))).toMatchObject({
+  expect(matches('service', 'we')).toEqual([true, false]);
+  expect(matches('node', 'web')).toEqual([false, false]);
+  expect(matches('event', 'create')).toEqual([true, false]);
+  expect(matches('label', 'tier=front')).toEqual([true, false]);
+  expect(matches('label', 'tier=back')).toEqual([false, false]);
+  expect(JSON.parse(eventToJsonLine(timedEvent))).toMatchObject({
     Type: 'service',
     Action: 'create',
     Actor: { ID: 's1', Attributes: { name: 'web' } },
     scope: 'swarm',
   });
-  expect(eventToJsonLine(whole)).not.toContain('tier');
+  expect(eventToJsonLine(timedEvent)).not.toContain('tier');
 });
 
 test.each([
   ['registry.example:5000/team/web:1', 'registry.example:5000/team/web'],
   ['docker.io/library/busybox:1.36', 'busybox'],
   ['busybox', 'busybox'],
-])('the image filter matches %s without its tag', (image, wanted) => {
+])('the image filter matches %s without its tag', (image, repository) => {
   const event = { kind: 'container', action: 'start', actorId: 'c1', timeMs: 1, timeNano: 1n } as const;
-  const found = (value: string): boolean =>
+  const matches = (value: string): boolean =>
     matchesEvent({ ...event, attributes: { image } }, new Map([['image', [value]]]));
-  expect([found(image), found(wanted), found('other')]).toEqual([true, true, false]);
+  expect([matches(image), matches(repository), matches('other')]).toEqual([true, true, false]);
 });

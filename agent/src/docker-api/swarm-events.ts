@@ -8,7 +8,7 @@ import { WebSocket } from 'ws';
 
 import type { EventApi } from '../engine/api/engine-api.ts';
 import { EVENT_TOPICS } from './convert/swarm-event.ts';
-import { SwarmRows } from './swarm-rows.ts';
+import { SwarmEventTracker } from './swarm-rows.ts';
 
 /** Bounds the delay until a started or restarted manager is detected. */
 const RETRY_MS = 200;
@@ -25,17 +25,17 @@ export interface SwarmEventsOptions {
  */
 export function followSwarmEvents(options: SwarmEventsOptions): () => void {
   const controller = new AbortController();
-  void keepFollowing(options, controller.signal);
+  void followWithRetry(options, controller.signal);
   return () => {
     controller.abort();
   };
 }
 
-async function keepFollowing(options: SwarmEventsOptions, signal: AbortSignal): Promise<void> {
-  const rows = new SwarmRows();
+async function followWithRetry(options: SwarmEventsOptions, signal: AbortSignal): Promise<void> {
+  const tracker = new SwarmEventTracker();
   while (!signal.aborted) {
     if (existsSync(options.managerSocket)) {
-      await followOnce(options, rows, signal);
+      await followOnce(options, tracker, signal);
     }
     await delay(RETRY_MS, undefined, { signal, ref: false }).catch(() => undefined);
   }
@@ -44,7 +44,7 @@ async function keepFollowing(options: SwarmEventsOptions, signal: AbortSignal): 
 /** Resolves when the connection closes for any reason. */
 function followOnce(
   { managerSocket, events, log }: SwarmEventsOptions,
-  rows: SwarmRows,
+  tracker: SwarmEventTracker,
   signal: AbortSignal,
 ): Promise<void> {
   return new Promise((resolve) => {
@@ -60,7 +60,7 @@ function followOnce(
     });
     socket.on('message', (data: Buffer) => {
       try {
-        rows.receive(JSON.parse(data.toString('utf8')) as StreamServerFrame).forEach((event) => {
+        tracker.receive(JSON.parse(data.toString('utf8')) as StreamServerFrame).forEach((event) => {
           events.publish(event);
         });
       } catch (error) {

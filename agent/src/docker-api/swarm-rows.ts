@@ -23,26 +23,26 @@ function withoutNulls(row: Row): SwarmRow {
  * Tracks cluster objects from the manager's watch stream and converts each frame to Docker events. A snapshot after a
  * gap yields the missed changes. The first snapshot of a cluster epoch yields no events.
  */
-export class SwarmRows {
+export class SwarmEventTracker {
   readonly #rows = new Map<EventTopic, Map<string, SwarmRow>>();
   /** Snapshots in progress: the IDs received so far, and whether this is the topic's first snapshot. */
-  readonly #reading = new Map<EventTopic, { readonly ids: Set<string>; readonly isFirst: boolean }>();
+  readonly #openSnapshots = new Map<EventTopic, { readonly ids: Set<string>; readonly isFirst: boolean }>();
   #epoch = '';
 
   receive(frame: StreamServerFrame): SwarmEvent[] {
     switch (frame.t) {
       case 'welcome':
-        this.#reading.clear();
+        this.#openSnapshots.clear();
         if (frame.epoch !== this.#epoch) {
           this.#epoch = frame.epoch;
           this.#rows.clear();
         }
         return [];
       case 'snap':
-        return isEventTopic(frame.topic) ? this.#snapshot(frame.topic, frame) : [];
+        return isEventTopic(frame.topic) ? this.#applySnapshot(frame.topic, frame) : [];
       case 'delta':
         return frame.ops.flatMap(([topic, op, id, columns]) =>
-          isEventTopic(topic) ? this.#change(topic, id, { op, columns }) : [],
+          isEventTopic(topic) ? this.#applyChange(topic, id, { op, columns }) : [],
         );
       case 'mark':
       case 'stats':
@@ -55,27 +55,27 @@ export class SwarmRows {
     }
   }
 
-  #snapshot(topic: EventTopic, frame: Extract<StreamServerFrame, { t: 'snap' }>): SwarmEvent[] {
+  #applySnapshot(topic: EventTopic, frame: Extract<StreamServerFrame, { t: 'snap' }>): SwarmEvent[] {
     const rows = frame.rows.map((values) =>
       withoutNulls(Object.fromEntries(frame.cols.map((column, index) => [column, values[index] ?? null]))),
     );
-    const reading = this.#reading.get(topic) ?? {
+    const snapshot = this.#openSnapshots.get(topic) ?? {
       ids: new Set<string>(),
       isFirst: !this.#rows.has(topic),
     };
-    this.#reading.set(topic, reading);
+    this.#openSnapshots.set(topic, snapshot);
     const events = rows.flatMap((row) => this.#put(topic, row.id, row));
-    rows.forEach(({ id }) => reading.ids.add(id));
+    rows.forEach(({ id }) => snapshot.ids.add(id));
     if (frame.last) {
-      this.#reading.delete(topic);
-      const gone = [...(this.#rows.get(topic)?.keys() ?? [])].filter((id) => !reading.ids.has(id));
-      events.push(...gone.flatMap((id) => this.#put(topic, id, undefined)));
+      this.#openSnapshots.delete(topic);
+      const removed = [...(this.#rows.get(topic)?.keys() ?? [])].filter((id) => !snapshot.ids.has(id));
+      events.push(...removed.flatMap((id) => this.#put(topic, id, undefined)));
       this.#rows.set(topic, this.#rows.get(topic) ?? new Map<string, SwarmRow>());
     }
-    return reading.isFirst ? [] : events;
+    return snapshot.isFirst ? [] : events;
   }
 
-  #change(
+  #applyChange(
     topic: EventTopic,
     id: string,
     { op, columns }: { readonly op: '+' | '~' | '-'; readonly columns: Row | undefined },

@@ -19,7 +19,7 @@ export interface UpgradeBodyOptions {
  * its options in a body before the streams start. Bytes after the body are pushed back onto the socket.
  * @throws SwarmError `too_large`, `invalid_argument` for bad chunks, or `cancelled` if the client disconnects.
  */
-export function readBodyOfUpgrade(options: UpgradeBodyOptions): Promise<Buffer> {
+export function readUpgradeBody(options: UpgradeBodyOptions): Promise<Buffer> {
   const { socket, head } = options;
   return new Promise((resolve, reject) => {
     let received: Buffer = head;
@@ -44,7 +44,7 @@ export function readBodyOfUpgrade(options: UpgradeBodyOptions): Promise<Buffer> 
     }, BODY_TIMEOUT_MS);
     const check = (): void => {
       try {
-        const body = takeBody(received, options);
+        const body = parseBody(received, options);
         if (body !== undefined) {
           finish(() => {
             if (body.rest.length > 0) {
@@ -73,15 +73,15 @@ export function readBodyOfUpgrade(options: UpgradeBodyOptions): Promise<Buffer> 
   });
 }
 
-interface TakenBody {
+interface ParsedBody {
   readonly bytes: Buffer;
   readonly rest: Buffer;
 }
 
 /** Returns the body, or undefined if it is still incomplete. */
-function takeBody(received: Buffer, options: UpgradeBodyOptions): TakenBody | undefined {
+function parseBody(received: Buffer, options: UpgradeBodyOptions): ParsedBody | undefined {
   if (options.isChunked) {
-    return takeChunks(received, options.bytesMax);
+    return parseChunked(received, options.bytesMax);
   }
   if (received.length < options.contentLength) {
     return undefined;
@@ -93,7 +93,7 @@ function takeBody(received: Buffer, options: UpgradeBodyOptions): TakenBody | un
 }
 
 /** Parses the chunked transfer coding (RFC 9112, section 7.1). Trailers are not supported. */
-function takeChunks(received: Buffer, bytesMax: number): TakenBody | undefined {
+function parseChunked(received: Buffer, bytesMax: number): ParsedBody | undefined {
   const parts: Buffer[] = [];
   let size = 0;
   let offset = 0;

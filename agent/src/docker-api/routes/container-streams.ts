@@ -12,7 +12,7 @@ import { emptyStatsToDocker, statsToDocker, type DockerStats } from '../convert/
 import { parseDetachKeys } from '../detach-keys.ts';
 import { RAW_STREAM, type Exchange } from '../exchange.ts';
 import { pipeStreams } from '../hijack.ts';
-import { findRemoteStats, notMeasuredYet } from '../remote-stats.ts';
+import { findRemoteStats, noUsageDataError } from '../remote-stats.ts';
 import type { Route } from '../router.ts';
 import { writeAll, writeJsonLine } from '../streams.ts';
 
@@ -205,7 +205,7 @@ async function stats(context: DockerApiContext, exchange: Exchange): Promise<voi
     if (remote === undefined) {
       throw error;
     }
-    await sendStats(exchange, () => remote.read(), notMeasuredYet(ref));
+    await sendStats(exchange, () => remote.read(), noUsageDataError(ref));
     return;
   }
   await localStats(context, exchange, container);
