@@ -18,15 +18,15 @@ import type { ReadTx } from '@skep/store';
 
 import { describeRange, hostRanges, type HostRange } from './host-ranges.ts';
 
-/** Subnet, gateway and range of a network as stored once allocated. */
+/** The allocated subnets of a network, each with its gateway and range. */
 export type NetworkIpam = NonNullable<Network['ipam']>;
 
-/** Whether a network is built by Skep over all hosts; others (`host`, `bridge`) belong to each host. */
+/** Whether a network spans the cluster. Other networks (`host`, `bridge`) are local to each node. */
 export function isOverlay(spec: NetworkSpec): boolean {
   return spec.driver === undefined || spec.driver === 'overlay';
 }
 
-/** Subnets of all networks, as given by users or chosen by the allocator. */
+/** Returns the configured or allocated subnets of all other networks. */
 function usedSubnets(tx: ReadTx, exceptId: string): IpPrefix[] {
   const used: IpPrefix[] = [];
   for (const network of tx.list('network')) {
@@ -43,9 +43,9 @@ function hasSubnet(config: IpamConfig): config is IpamConfig & { subnet: string 
 }
 
 /**
- * Chooses the subnets of a network: those its spec names, or the first free one of the cluster's pools. None that covers
- * addresses of `hosts`: they could not be reached from where the network is.
- * The 0th subnet of a pool is left to the ingress network, so that the first overlay gets 10.0.1.0/24 as in Swarm.
+ * Chooses a network's subnets: those in its spec, or the first free one in the cluster's address pools. A subnet must
+ * not overlap `hosts`, which would become unreachable from the network.
+ * The first subnet of a pool is reserved for the ingress network, so the first overlay gets 10.0.1.0/24, as in Swarm.
  */
 export function chooseSubnets(
   tx: ReadTx,
@@ -93,7 +93,7 @@ function chooseFromPools(
   const prefixLength = cluster?.subnetPrefixLength ?? 24;
   for (const poolText of cluster?.addressPools ?? []) {
     const pool = requirePrefix(poolText);
-    // A route to all of the pool and more does not say which part of it is in use.
+    // Ignore a host route that covers the entire pool: it does not show which part is in use.
     const hosts = taken.hosts
       .map(({ subnet }) => subnet)
       .filter((subnet) => subnet.prefixLength > pool.prefixLength || !holds(subnet, pool.first));
@@ -108,7 +108,7 @@ function chooseFromPools(
   );
 }
 
-/** By default a network's gateway. */
+/** Returns the default gateway of a subnet. */
 function firstAddressOf({ family, first }: IpPrefix): string {
   return formatIp({ family, value: first + 1n });
 }
@@ -116,7 +116,7 @@ function firstAddressOf({ family, first }: IpPrefix): string {
 const holds = (prefix: IpPrefix, value: bigint): boolean =>
   containsIp(prefix, { family: prefix.family, value });
 
-/** The first subnet of a pool, from number `first` on, that overlaps none in use. Jumps over what it meets. */
+/** Returns the first free subnet of a pool, starting at index `first`. */
 function firstFree(
   pool: IpPrefix,
   prefixLength: number,
@@ -142,8 +142,8 @@ function firstFree(
 }
 
 /**
- * Checks what a user asks of IPAM.
- * @throws SwarmError `invalid_argument` in Swarm's words, `unimplemented` for IPv6.
+ * Validates the IPAM options of a network.
+ * @throws SwarmError `invalid_argument` with Swarm's message, `unimplemented` for IPv6.
  */
 export function assertValidIpam(spec: NetworkSpec): void {
   if (spec.ipv6 === true) {
@@ -192,13 +192,13 @@ function assertValidConfig(config: IpamConfig): void {
 }
 
 /**
- * Chooses addresses. Which are in use is read from the store each time; what is kept here is only where to look next,
- * so that an address that was given back rests as long as possible before another task gets it.
+ * Next-fit IP address allocator. The store records which addresses are in use. This class holds only a cursor per
+ * subnet, so that a released address is reused as late as possible.
  */
 export class AddressPicker {
   readonly #cursors = new Map<string, bigint>();
 
-  /** A free address of the network in CIDR form, e.g. `10.0.1.7/24`. */
+  /** Returns a free address of the network in CIDR notation, such as `10.0.1.7/24`. */
   choose(tx: ReadTx, network: Network): Result<string> {
     for (const pool of network.ipam ?? []) {
       const address = this.#next(tx, network, pool);
@@ -218,7 +218,7 @@ export class AddressPicker {
     );
     const subnet = requirePrefix(pool.subnet);
     const range = pool.range === undefined ? subnet : requirePrefix(pool.range);
-    // Neither the network's own address nor the one of everybody.
+    // Exclude the network and broadcast addresses.
     const first = subnet.first + 1n > range.first ? subnet.first + 1n : range.first;
     const last = lastOf(subnet) - 1n < lastOf(range) ? lastOf(subnet) - 1n : lastOf(range);
     const count = last - first + 1n;

@@ -17,8 +17,8 @@ export function needsIngress(spec: Service['spec']): boolean {
 const isChosen = (port: PortConfig): boolean => port.publishedPort !== undefined && port.publishedPort !== 0;
 
 /**
- * The ports of a service with every ingress port given. A port that was chosen dynamically before stays as it is as
- * long as the spec asks for the same. Host-mode ports without a number are chosen by the node.
+ * Returns a service's ports with every ingress port allocated. A dynamic port is stable while its spec is unchanged.
+ * The node allocates dynamic host-mode ports.
  */
 export function choosePorts(tx: ReadTx, service: Service): Result<PortConfig[]> {
   const ports: PortConfig[] = [];
@@ -60,12 +60,12 @@ function firstFreePort(tx: ReadTx, protocol: string, taken: ReadonlySet<string>)
   return undefined;
 }
 
-/** Ports that each task of a service binds on its own node. */
+/** Returns the ports that each task binds on its node. */
 export function hostModePorts(spec: Service['spec']): PortConfig[] {
   return (spec.endpoint?.ports ?? []).filter((port) => port.publishMode === 'host');
 }
 
-/** Addresses that a node must have to open the ports of a service; those that every host has are left out. */
+/** Returns the host IPs that a node needs to publish a service's ports, excluding wildcard and loopback addresses. */
 export function hostAddressesOf(spec: Service['spec']): string[] {
   const addresses = hostModePorts(spec).flatMap(({ hostIp }) => oneAddress(hostIp) ?? []);
   return [...new Set(addresses)].filter((address) => !isLoopback(address));

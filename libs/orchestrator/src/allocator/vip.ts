@@ -12,24 +12,24 @@ import type { ReadTx } from '@skep/store';
 import { isOverlay, type AddressPicker } from './ipam.ts';
 import { choosePorts, needsIngress } from './ports.ts';
 
-/** The routing mesh's network; undefined when an administrator removed it. */
+/** Returns the routing mesh's network, or undefined if an administrator removed it. */
 export function ingressNetwork(tx: ReadTx): Network | undefined {
   return tx
     .list('network')
     .find((network) => network.spec.ingress === true && network.pendingDelete !== true);
 }
 
-/** A network that the tasks of a service join, with the names they have there. */
+/** A network that a service's tasks join, with their aliases on it. */
 export interface Membership {
   readonly network: Network;
   readonly aliases: readonly string[];
-  /** The address that the service asks for; absent: any. */
+  /** The static VIP, if the spec sets one. */
   readonly wanted?: string | undefined;
 }
 
 /**
- * The overlay networks that tasks of a service join: ingress first when it publishes ports on the mesh.
- * @returns `failed_precondition` when a network is gone or has no subnet yet.
+ * Returns the overlay networks that a service's tasks join, with ingress first if the service uses the routing mesh.
+ * Fails with `failed_precondition` if a network is missing or has no subnet yet.
  */
 export function membershipsOf(tx: ReadTx, spec: Service['spec']): Result<Membership[]> {
   const memberships: Membership[] = [];
@@ -60,7 +60,7 @@ export function membershipsOf(tx: ReadTx, spec: Service['spec']): Result<Members
       });
 }
 
-/** What a service is reached by: ports, and a virtual address on each network unless it answers by DNS alone. */
+/** Chooses a service's endpoint: its ports and, unless the mode is `dnsrr`, a VIP on each network. */
 export function chooseEndpoint(tx: ReadTx, service: Service, picker: AddressPicker): Result<ServiceEndpoint> {
   const ports = choosePorts(tx, service);
   if (!ports.ok) {
@@ -91,7 +91,7 @@ export function chooseEndpoint(tx: ReadTx, service: Service, picker: AddressPick
   return ok({ mode, ports: ports.value, virtualIps });
 }
 
-/** The address that a service asks for, in CIDR form. The checks of the spec have said the same in more words. */
+/** Returns a service's static VIP in CIDR notation. Spec validation has already reported any problem in more detail. */
 function fixedAddress(
   tx: ReadTx,
   network: Network,
@@ -106,7 +106,7 @@ function fixedAddress(
     : ok(`${wanted}/${pool.subnet.split('/')[1] ?? ''}`);
 }
 
-/** An address on each network for one task of a service. */
+/** Chooses an address on each network for one task. */
 export function chooseAttachments(
   tx: ReadTx,
   memberships: readonly Membership[],

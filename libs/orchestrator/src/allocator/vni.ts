@@ -1,14 +1,14 @@
 import { fail, ok, type Result } from '@skep/kernel';
 import type { ReadTx } from '@skep/store';
 
-/** First VXLAN network identifier given; smaller ones are left to the operator, as in Swarm. */
+/** The first VXLAN network identifier (VNI) to allocate. Lower ones are left to the operator, as in Swarm. */
 export const VNI_FIRST = 4097;
 const VNI_LAST = 0xff_ff_ff;
 
-/** The driver option by which a network asks for a certain VNI (Docker's name). */
+/** Docker's driver option that requests a specific VNI. */
 const VNI_OPTION = 'com.docker.network.driver.overlay.vxlanid_list';
 
-/** The lowest free VNI, or the one that the network's driver options ask for. */
+/** Returns the VNI that the driver options request, or else the lowest free one. */
 export function chooseVni(
   tx: ReadTx,
   driverOpts: Readonly<Record<string, string>> | undefined,

@@ -13,7 +13,7 @@ export function isGoodBackup({ rev, error }: Pick<BackupRecord, 'rev' | 'error'>
   return rev !== undefined && error === undefined;
 }
 
-/** What a backup lacks, each with the reason. */
+/** Lists the parts that are missing from a backup, each with its error. */
 export function missingBackupParts(record: Pick<BackupRecord, 'volumes' | 'images' | 'history'>): string[] {
   const { volumes = [], images = [], history } = record;
   return [
@@ -26,7 +26,10 @@ export function missingBackupParts(record: Pick<BackupRecord, 'volumes' | 'image
   ].flatMap(({ part, error }) => (error === undefined ? [] : [`${part}: ${error}`]));
 }
 
-/** `suspect`: the backup is damaged, but no check has blamed this copy. It may restore, but replaces no earlier copy. */
+/**
+ * `suspect`: the backup is damaged, but no check found damage in this copy. It may restore, but supersedes no earlier
+ * copy.
+ */
 type CopyHealth = 'good' | 'suspect' | 'damaged';
 
 /**

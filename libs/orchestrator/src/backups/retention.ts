@@ -23,7 +23,7 @@ type RecordFacts = Pick<
   'name' | 'rev' | 'error' | 'checkedAtMs' | 'volumes' | 'images' | 'isKeptForVolumes'
 >;
 
-/** The contents of one destination, and what the cluster knows about them. */
+/** The contents of one destination, and the cluster's records of them. */
 export interface RetentionInput {
   readonly keep: BackupKeep;
   /** Names of the state files. */
@@ -141,8 +141,8 @@ function lastCopies(input: RetentionInput): Set<StoredImageCopy> {
 }
 
 /**
- * The newest good copy, and a newer one that may still restore. If all copies are damaged, the newest: it is all that is left.
- * One backup can hold the same data from several nodes, and then all of those copies count.
+ * Returns the newest good copy, plus a newer suspect one. If all copies are damaged, returns the newest. One backup can
+ * hold the same data from several nodes, and then all of those copies count.
  */
 function newestUsable<T extends StoredImageCopy>(
   copies: readonly T[],

@@ -27,7 +27,7 @@ test('whoever leads finds the same: nothing is made twice, and what was missed i
   expect(dueBackup(plan, [first, made], lateMs + 1)).toBeUndefined();
   // The clock of the next leader is behind.
   expect(dueBackup(plan, [first, made], 4 * HOUR)).toBeUndefined();
-  // One made by hand is none of the plan's.
+  // A manual backup does not count for the schedule.
   expect(dueBackup(plan, [first, { rev: 9, endedAtMs: lateMs }], lateMs)).toBe(5 * HOUR);
 });
 

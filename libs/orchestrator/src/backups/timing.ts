@@ -37,7 +37,7 @@ export function nextBackupTime({ timing, createdAtMs }: Plan, nowMs: number): nu
   return Math.min(...times);
 }
 
-/** Times of a plan near a moment, at least one before it and one after. */
+/** Returns the scheduled times near `nowMs`, at least one before it and one after. */
 function timesAround(timing: BackupTiming, anchorMs: number, nowMs: number): number[] {
   if (timing.type === 'interval') {
     const last = anchorMs + Math.floor((nowMs - anchorMs) / timing.everyMs) * timing.everyMs;

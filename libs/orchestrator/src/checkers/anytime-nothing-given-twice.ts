@@ -5,7 +5,7 @@ import { Violation } from './violation.ts';
 
 type Claim = (what: string, holder: string) => void;
 
-/** anytime_nothingGivenTwice: no address, VNI, subnet or published port has two holders. */
+/** Invariant: no address, VNI, subnet or published port has two owners. */
 export function checkGivenOnce(tx: ReadTx): void {
   const holders = new Map<string, string>();
   const claim: Claim = (what, holder) => {
@@ -52,7 +52,7 @@ function claimOfService({ id, spec, endpoint, pendingDelete }: Service, claim: C
       claim(`${ipv4Address} on ${target}`, `service ${id}`);
     }
   }
-  // Its ports are free as soon as its removal was asked for.
+  // A service releases its ports as soon as it is marked for deletion.
   const ports = pendingDelete === true ? [] : (endpoint?.ports ?? []);
   for (const { publishMode, publishedPort, protocol } of ports) {
     if (publishMode === 'ingress' && publishedPort !== undefined && publishedPort > 0) {

@@ -4,11 +4,11 @@ import type { ReadTx, StoreEvent } from '@skep/store';
 import { Violation } from './violation.ts';
 
 /**
- * anytime_slotRunsOne: where the old task has to stop first, a place of a service never has two processes, and where the
- * new one starts first it has no third, on hosts that can be heard. Told by the engines, not by what was reported.
+ * Invariant: on reachable nodes, a slot runs at most one container, or two with start-first. Observes the engines, not
+ * the reported task states.
  */
 export class AnytimeSlotRunsOne {
-  /** Tasks that were on a node when it was called down: they may run unheard of. */
+  /** Tasks that were on a node when it stopped being ready. They may still be running. */
   readonly #lost = new Set<string>();
   /** Services that have had a start-first policy: their slots may have two running tasks for a while. */
   readonly #startFirst = new Set<string>();
@@ -55,7 +55,7 @@ export class AnytimeSlotRunsOne {
     }
   }
 
-  /** Slots that were taken away may be filled while the old task still stops. */
+  /** A removed slot may be refilled while its old task is still stopping. */
   #isExcused(taskId: string): boolean {
     const task = this.#tasks.get(taskId);
     return task === undefined || task.desiredState === 'remove' || this.#lost.has(taskId);

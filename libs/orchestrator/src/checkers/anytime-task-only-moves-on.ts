@@ -3,7 +3,7 @@ import type { StoreEvent } from '@skep/store';
 
 import { Violation } from './violation.ts';
 
-/** anytime_taskOnlyMovesOn: neither a task's state nor what is wanted of it goes back, and it never changes its node. */
+/** Invariant: a task's current and desired states are monotonic, and its node never changes. */
 export function checkTaskMoves(events: readonly StoreEvent[]): void {
   for (const event of events) {
     if (event.kind !== 'task' || event.old === undefined || event.new === undefined) {

@@ -13,25 +13,24 @@ import { Violation } from './violation.ts';
 
 /** A rollout of one version of a service's tasks. */
 interface Rollout {
-  /** The service as it last was at that version: with the policy that governs this rollout. */
+  /** The service's latest state at that version, which holds the rollout's policy. */
   service: Service;
   /** Slots whose serving task was stopped for a task of that version. */
   readonly out: Set<number>;
 }
 
-/** A plan takes no more entries than this to be applied. */
+/** Upper bound on the number of entries between computing a plan and applying it. */
 const PLAN_ENTRIES_MAX = 20;
 
 /**
- * anytime_updatePolicyHolds: a rolling update never has more places out of service at a time than its parallelism
- * allows. A place is out from when its running task is told to go for a newer one until a task runs there again, or the
- * newer one has ended by itself (which is the failure action's business). What an earlier rollout with another policy
- * left out of service does not count against the next one.
+ * Invariant: a rolling update never takes more than `parallelism` slots out of service. A slot is out from when its
+ * running task is stopped for a newer one until a task runs there again or the newer one exits, which the failure
+ * action handles. Slots that an earlier rollout left out of service do not count against the next one.
  */
 export class AnytimeUpdatePolicyHolds {
-  /** By service and version. A plan that is under way when the next version comes belongs to the one before. */
+  /** By service and spec version. A plan that is in flight when the spec changes belongs to the previous version. */
   readonly #rollouts = new Map<string, Map<number, Rollout>>();
-  /** When a node last changed, in applied entries: a plan may be of the time when it was drained. */
+  /** The entry count at each node's last change. A plan may date from when the node was drained. */
   readonly #nodesChanged = new Map<string, number>();
   #entries = 0;
 
@@ -83,7 +82,7 @@ export class AnytimeUpdatePolicyHolds {
       before !== undefined &&
       !isTerminalState(before.status.state) &&
       isTerminalState(after.status.state) &&
-      // One whose node was away may have failed before it was told to stop; that is heard afterwards.
+      // A task on an unreachable node may have failed before it was stopped, and is reported late.
       (compareTaskStates(before.desiredState, 'running') <= 0 || hasExited(after));
     if (isServing || hasEnded || after.desiredState === 'remove') {
       this.#rollouts.get(after.serviceId)?.forEach(({ out }) => out.delete(after.slot));
@@ -132,7 +131,7 @@ function hasFitnessChanged(before: Node | undefined, after: Node | undefined): b
   );
 }
 
-/** Whether nothing but the update called for the end of a task. */
+/** Whether the update is the only reason to stop the task. */
 function couldStay(tx: ReadTx, service: Service, task: Task): boolean {
   const node = tx.get('node', task.nodeId ?? '');
   const isServedAnyway = tx

@@ -3,7 +3,7 @@ import type { ReadTx } from '@skep/store';
 
 import { isTaskCurrent } from '../spec-change.ts';
 
-/** eventually_servicesConverge: once the faults stop, every service runs as it should. Answers the first that does not. */
+/** Liveness: once the faults stop, every service reaches its desired state. Describes the first violation, if any. */
 export function notConverged(tx: ReadTx): string | undefined {
   for (const service of tx.list('service')) {
     const problem = service.pendingDelete === true ? 'is not gone' : problemOf(tx, service);
@@ -33,7 +33,7 @@ function problemOf(tx: ReadTx, service: Service): string | undefined {
   const running = wanted.filter((task) => task.desiredState === 'running' && task.status.state === 'running');
   const { mode } = service.spec;
   const fit = tx.list('node').filter((node) => fits(service, node));
-  // A paused node keeps the tasks it has and gets no new ones.
+  // A paused node keeps its tasks and gets no new ones.
   const open = fit.filter(({ spec }) => spec.availability === 'active');
   if (mode.type === 'replicated' && placesOn(service, open.length) < Math.max(1, mode.replicas)) {
     return undefined;
@@ -58,7 +58,7 @@ function placesOn({ spec }: Service, nodeCount: number): number {
   return nodeCount === 0 ? 0 : nodeCount * (spec.task.placement?.maxReplicasPerNode ?? Infinity);
 }
 
-/** May keep tasks: not down, not drained, allowed by constraints. */
+/** Whether a node may keep the service's tasks: it is ready, not drained, and matches the constraints. */
 function fits(service: Service, node: Node): boolean {
   const constraints = parseConstraints(service.spec.task.placement?.constraints ?? []);
   return (

@@ -1,7 +1,10 @@
 import { isTerminalState } from '@skep/model';
 import type { ReadTx } from '@skep/store';
 
-/** finally_addressesAreHeld: each network counts the addresses that somebody has. Answers the first that does not. */
+/**
+ * Leak check: each network's address count equals the addresses that its owners hold. Describes the first mismatch, if
+ * any.
+ */
 export function unheldAddresses(tx: ReadTx): string | undefined {
   const held = new Map<string, number>();
   const hold = ({ networkId }: { readonly networkId: string }): void => {

@@ -1,4 +1,4 @@
-/** A property that did not hold. The name says which; the simulation stops there. */
+/** A violated property. It stops the simulation. */
 export class Violation extends Error {
   override readonly name = 'Violation';
   readonly property: string;

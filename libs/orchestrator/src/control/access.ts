@@ -20,21 +20,21 @@ export function createUser(tx: WriteTx, input: CreateUserInput, env: ControlEnv)
 }
 
 export interface UpdateUserInput {
-  /** Id or name. */
+  /** ID or name. */
   readonly user: string;
   readonly role?: UserRole;
   readonly passwordHash?: string;
   readonly disabled?: boolean;
   readonly locale?: string;
   readonly version?: number;
-  /** The token of the caller, which a new password does not end. */
+  /** The caller's token, which a password change does not revoke. */
   readonly keptTokenId?: string;
 }
 
 /**
- * Changes a user. A new password, another role or disabling ends the user's sessions; the first and the last also the
- * link by which they could choose a password. A new password also ends their CLI logins.
- * @throws SwarmError `failed_precondition` when no administrator would be left.
+ * Updates a user. Changing the password or role, or disabling the user, revokes their sessions. Changing the password
+ * or disabling also revokes their password link. Changing the password also revokes their CLI tokens.
+ * @throws SwarmError `failed_precondition` if no administrator would remain.
  */
 export function updateUser(tx: WriteTx, input: UpdateUserInput): User {
   const user = resolveUser(tx, input.user);
@@ -55,8 +55,8 @@ export function updateUser(tx: WriteTx, input: UpdateUserInput): User {
 }
 
 /**
- * Sets the one-time link by which a user chooses a password; the one before it ends.
- * @throws SwarmError `failed_precondition` for a disabled user, whom it would not let in.
+ * Sets a user's one-time password link, replacing any previous one.
+ * @throws SwarmError `failed_precondition` if the user is disabled.
  */
 export function setPasswordLink(tx: WriteTx, ref: string, link: NonNullable<User['link']>): User {
   const user = resolveUser(tx, ref);
@@ -66,7 +66,7 @@ export function setPasswordLink(tx: WriteTx, ref: string, link: NonNullable<User
   return tx.patch('user', user.id, { link });
 }
 
-/** Ends the browser sessions and CLI logins of a user, except the session or token `keptId`. Returns the user. */
+/** Revokes a user's browser sessions and CLI tokens, except `keptId`. Returns the user. */
 export function endSessions(tx: WriteTx, ref: string, keptId?: string): User {
   const user = resolveUser(tx, ref);
   removeSessionsOf(tx, user.id, keptId);
@@ -111,7 +111,7 @@ function assertAdminLeft(tx: ReadTx, before: User, after: User | undefined): voi
   }
 }
 
-/** Ends all browser sessions of a user, or all others than `keptId`; answers how many. */
+/** Removes a user's browser sessions, except `keptId`. Returns how many it removed. */
 function removeSessionsOf(tx: WriteTx, userId: string, keptId?: string): number {
   const sessions = tx.list('session').filter(({ id, userId: owner }) => owner === userId && id !== keptId);
   sessions.forEach((session) => tx.remove('session', session.id));
@@ -119,14 +119,14 @@ function removeSessionsOf(tx: WriteTx, userId: string, keptId?: string): number 
 }
 
 export interface CreateApiTokenInput extends Pick<ApiToken, 'name' | 'role' | 'tokenSha256' | 'expiresAtMs'> {
-  /** The user who makes it. Absent on a manager host: then nobody owns it, and no other token shares its owner. */
+  /** The user who creates the token. Absent on a manager host, where the token gets a unique placeholder owner. */
   readonly ownerId?: string;
 }
 
-/** Begins the owner of a token that no user owns. */
+/** Prefix of the placeholder owner of a token that belongs to no user. */
 const LOCAL_OWNER = 'local';
 
-/** @throws SwarmError `name_conflict` when the owner has a token of that name, `invalid_argument` for a past end. */
+/** @throws SwarmError `name_conflict` if the owner has a token with that name, `invalid_argument` for a past expiry. */
 export function createApiToken(tx: WriteTx, input: CreateApiTokenInput, env: ControlEnv): ApiToken {
   if (input.expiresAtMs <= tx.nowMs) {
     throw new SwarmError('invalid_argument', 'the expiry of the token must be in the future');
@@ -148,7 +148,7 @@ function isLocalNamed({ ownerId, name }: ApiToken, wanted: string): boolean {
   return isLocal && name.toLowerCase() === wanted.toLowerCase();
 }
 
-/** By id. @throws SwarmError `not_found`. */
+/** @throws SwarmError `not_found`. */
 export function removeApiToken(tx: WriteTx, id: string): ApiToken {
   const token = tx.get('apiToken', id);
   if (token === undefined) {
@@ -163,10 +163,12 @@ export type CreateSessionInput = Pick<
   'userId' | 'cookieSha256' | 'expiresAtMs' | 'endsAtMs' | 'from'
 >;
 
-/** Most sessions of one user; the oldest end first. */
+/** The oldest sessions are evicted first. */
 const SESSIONS_PER_USER_MAX = 50;
 
-/** Opens a browser session, which the user remembers. Removes those that have ended, and the oldest over 50. */
+/**
+ * Creates a browser session and records the sign-in time. Removes the user's expired sessions and those over the limit.
+ */
 export function createSession(tx: WriteTx, input: CreateSessionInput, env: ControlEnv): Session {
   const own = tx
     .list('session')
@@ -182,12 +184,12 @@ export function createSession(tx: WriteTx, input: CreateSessionInput, env: Contr
   return tx.create('session', { id: env.newId(), ...input });
 }
 
-/** Whether a session is over, by its sliding or its absolute end. */
+/** Whether a session has passed its sliding or absolute expiry. */
 export function isEnded(session: Session, nowMs: number): boolean {
   return nowMs >= session.expiresAtMs || nowMs >= session.endsAtMs;
 }
 
-/** Moves the sliding end of a session. False when it is gone. */
+/** Extends a session's sliding expiry. Returns false if the session does not exist. */
 export function extendSession(tx: WriteTx, id: string, expiresAtMs: number): boolean {
   const session = tx.get('session', id);
   if (session === undefined) {
@@ -197,12 +199,12 @@ export function extendSession(tx: WriteTx, id: string, expiresAtMs: number): boo
   return true;
 }
 
-/** Ends one session. False when it is gone. */
+/** Returns false if the session does not exist. */
 export function removeSession(tx: WriteTx, id: string): boolean {
   return tx.remove('session', id);
 }
 
-/** Removes at most 100 sessions and API tokens that ended; answers how many. */
+/** Removes up to 100 expired sessions. Returns how many it removed. */
 export function removeEndedAccess(tx: WriteTx): number {
   const sessions = tx.list('session').filter((session) => isEnded(session, tx.nowMs));
   const ended = sessions.slice(0, 100);

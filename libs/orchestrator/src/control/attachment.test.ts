@@ -8,7 +8,7 @@ import { setAttachments, type NodeContainer, type WantedNetwork } from './attach
 import { createNetwork, removeNetwork } from './network.ts';
 import { removeNode } from './node.ts';
 
-/** A store with two nodes, the attachable network `open` with few addresses, and `closed`. */
+/** A store with two nodes, a small attachable network `open`, and a non-attachable network `closed`. */
 class World extends TestStore {
   readonly picker = new AddressPicker();
 
@@ -22,7 +22,7 @@ class World extends TestStore {
     this.addNode('n2');
   }
 
-  /** What a node is answered for its containers, each `<address>` or `<code>: <message>`. */
+  /** Reports a node's containers. Returns `<address>` or `<code>: <message>` for each requested network. */
   tell(nodeId: string, ...containers: NodeContainer[]): string[] {
     const { places, isWhole } = this.run((tx) => setAttachments(tx, { nodeId, containers }, this));
     checkGivenOnce(this.view);

@@ -9,10 +9,10 @@ import { titleOfOwner } from './fixed-addresses.ts';
 import { assertManagersSupport } from './manager-level.ts';
 import { resolveNetwork } from './resolve.ts';
 
-/** Containers that one entry of the log changes at most. */
+/** Maximum number of containers changed in one log entry. */
 const CHANGES_MAX = 100;
 
-/** A container of a node that is no task, and the networks of the cluster that it is on or wants to be on. */
+/** A standalone container and the overlay networks that it has joined or requests. */
 export interface NodeContainer {
   readonly containerId: string;
   readonly name: string;
@@ -21,17 +21,17 @@ export interface NodeContainer {
 }
 
 export interface WantedNetwork {
-  /** Name or id. */
+  /** Name or ID. */
   readonly network: string;
-  /** Plain; absent: any, or the one that it has. */
+  /** A static address, without prefix length. If absent, the container keeps its address or gets a free one. */
   readonly address?: string | undefined;
   readonly aliases: readonly string[];
 }
 
-/** What became of one wish. */
+/** The result of one {@link AttachmentRequest}. */
 export type GivenPlace = {
   readonly containerId: string;
-  /** As it was asked for. */
+  /** The name or ID from the request. */
   readonly network: string;
 } & (
   | { readonly networkId: string; readonly networkName: string; readonly address: string }
@@ -39,9 +39,9 @@ export type GivenPlace = {
 );
 
 /**
- * Brings the attachments of a node in line with what the node says it has: all of its containers on networks of the cluster.
- * What it does not name is free again. Every wish is answered by itself. When `isWhole` is false there is more to change,
- * and the same call goes on with it.
+ * Reconciles a node's attachments with `containers`, the full list of its standalone containers on overlay networks.
+ * Releases the attachments of unlisted containers. Each request succeeds or fails independently. If `isWhole` is false,
+ * the batch limit was reached and the caller repeats the call.
  */
 export function setAttachments(
   tx: WriteTx,
@@ -78,7 +78,7 @@ export function setAttachments(
   return { places, isWhole: changes < CHANGES_MAX };
 }
 
-/** Whether anything had to be changed. */
+/** Returns whether the store changed. */
 function store(
   tx: WriteTx,
   wanted: {
@@ -132,7 +132,7 @@ function givePlaces(
   return { places, networks: [...joined.values()] };
 }
 
-/** In CIDR form. @throws SwarmError that says why there is none. */
+/** Returns an address in CIDR notation. @throws SwarmError if none can be allocated. */
 function addressFor(
   tx: ReadTx,
   network: Network,
@@ -184,7 +184,7 @@ function fixedAddress(tx: ReadTx, network: Network, wanted: string): string {
   return `${wanted}/${pool?.subnet.split('/')[1] ?? ''}`;
 }
 
-/** The containers that keep a network in use, for people: `web on h2`; undefined without any. */
+/** Lists the containers on a network for an error message, such as `web on h2`. Returns undefined if there are none. */
 export function containersOn(tx: ReadTx, networkId: string): string | undefined {
   const names = attachmentsOn(tx, networkId)
     .map(({ name, nodeId }) => {
@@ -198,7 +198,7 @@ export function containersOn(tx: ReadTx, networkId: string): string | undefined 
     : `${shown}${names.length > 5 ? ` and ${String(names.length - 5)} more` : ''}`;
 }
 
-/** A node that goes takes its containers along. */
+/** Releases the attachments of a removed node. */
 export function removeAttachmentsOf(tx: WriteTx, nodeId: string): void {
   for (const attachment of tx.list('attachment')) {
     if (attachment.nodeId === nodeId) {

@@ -57,7 +57,7 @@ test('of failures the last is kept with their number, until a new backup is good
     ['a', undefined],
     ['c', 3],
   ]);
-  // The drill of an old one changes nothing of that.
+  // Verifying an old backup does not clear the failure.
   good('a', 5);
   expect(shown()).toHaveLength(2);
   good('c', 6);

@@ -5,17 +5,17 @@ import type { WriteTx } from '@skep/store';
 import { invalidField, type ControlEnv } from './env.ts';
 import { assertManagersSupport } from './manager-level.ts';
 
-/** Limit on the number of records. The oldest are forgotten first; their files stay. */
+/** Maximum number of records. The oldest are deleted first; their files remain. */
 export const BACKUP_RECORDS_MAX = 1000;
 
 export type BackupPlanInput = Pick<BackupPlan, 'place' | 'timing' | 'keep' | 'volumes' | 'images'> & {
-  /** Absent: the one there is. */
+  /** Defaults to the current passphrase. */
   readonly passphrase?: string | undefined;
 };
 
 /**
- * Sets when and where the cluster backs itself up, in place of what was set.
- * @throws SwarmError `invalid_argument`, `failed_precondition` while a manager does not know backups.
+ * Creates or replaces the backup schedule.
+ * @throws SwarmError `invalid_argument`, or `failed_precondition` while a manager is too old.
  */
 export function setBackupPlan(tx: WriteTx, input: BackupPlanInput, env: ControlEnv): BackupPlan {
   assertManagersSupport(tx, 'scheduledBackups', 'scheduled backups');
@@ -28,12 +28,12 @@ export function setBackupPlan(tx: WriteTx, input: BackupPlanInput, env: ControlE
     throw invalidField('passphrase', 'a passphrase is required to encrypt backups');
   }
   clearPlans(tx);
-  // Earlier managers do not know `images`, so it is stored only when it is set.
+  // Older managers do not support `images`, so it is stored only when it is set.
   const images = input.images === true ? true : undefined;
   return tx.create('backupPlan', defined({ ...input, images, passphrase, id: env.newId() }));
 }
 
-/** Backups are made no more; those there are stay. @throws SwarmError `not_found`. */
+/** Removes the backup schedule. Existing backups remain. @throws SwarmError `not_found`. */
 export function removeBackupPlan(tx: WriteTx): BackupPlan {
   const [plan] = tx.list('backupPlan');
   if (plan === undefined) {
@@ -49,18 +49,18 @@ function clearPlans(tx: WriteTx): void {
   }
 }
 
-/** What is to be recorded of a backup. */
+/** The outcome of a backup attempt. */
 export type BackupResult = Omit<BackupRecord, 'id' | 'version' | 'createdAtMs' | 'updatedAtMs' | 'failures'>;
 
 /**
- * Records what became of a backup. It is made anew each time: earlier managers pass over these records, so no entry may
- * depend on one. Of failures the last is kept, with their number since the last good backup.
+ * Records the outcome of a backup. Always recreates the record, because older managers skip these objects and so no
+ * entry may depend on one. Keeps only the last failure, with the number of failures since the last successful backup.
  */
 export function recordBackup(tx: WriteTx, result: BackupResult, env: ControlEnv): BackupRecord {
   const records = tx.list('backup');
   const hasFailed = result.rev === undefined;
   const failed = records.filter(({ rev }) => rev === undefined);
-  // A backup that was there already and is checked once more says nothing of whether new ones can be made.
+  // Verifying an existing backup does not show that new backups work.
   const isNew = !records.some(({ name, rev }) => name === result.name && rev !== undefined);
   const same = records.filter(
     ({ name, place, rev }) =>
@@ -86,7 +86,7 @@ export function backupResultOf(record: BackupRecord): BackupResult {
   return result;
 }
 
-/** Changes that bring the records of one destination in line with its contents. */
+/** Changes that reconcile the records of one destination with its contents. */
 interface BackupRecordChanges {
   readonly place: string;
   /** Names of backups that no longer exist. */
@@ -100,7 +100,7 @@ export function updateBackupRecords(tx: WriteTx, changes: BackupRecordChanges, e
   const { place, forget } = changes;
   const records = tx.list('backup').filter((record) => record.rev !== undefined && record.place === place);
   const put = new Map(changes.put.map((result) => [result.name, result]));
-  // The schedule must still see that its last time was served, so a newer backup inherits that time.
+  // The schedule must not repeat its last run, so a newer backup inherits `dueAtMs`.
   const [served] = records.toSorted((a, b) => (b.dueAtMs ?? 0) - (a.dueAtMs ?? 0));
   if (served?.dueAtMs !== undefined && forget.includes(served.name)) {
     const heir = records.find(({ name }) => name > served.name && !forget.includes(name));

@@ -9,9 +9,9 @@ import { assertPrintableName, assertVersion, invalidField, type ControlEnv } fro
 import { assertManagersSupport } from './manager-level.ts';
 
 /**
- * Creates the cluster object and the ingress network of the routing mesh, which exists from the first moment. The node
- * of this host does not: its own networks are given by `hostNetworks`.
- * @throws SwarmError `invalid_argument` for a bad address pool, `already_exists`.
+ * Creates the cluster object and the ingress network. The first node is not in the store yet, so `hostNetworks`
+ * supplies the ranges to avoid.
+ * @throws SwarmError `invalid_argument` for an invalid address pool, `already_exists`.
  */
 export function createCluster(
   tx: WriteTx,
@@ -42,7 +42,7 @@ export function createCluster(
   return { cluster: created, ingress };
 }
 
-/** The cluster object. @throws SwarmError `failed_precondition` before `init`. */
+/** Returns the cluster object. @throws SwarmError `failed_precondition` before `init`. */
 export function theCluster(tx: ReadTx): Cluster {
   const cluster = tx.cluster();
   if (cluster === undefined) {
@@ -51,24 +51,20 @@ export function theCluster(tx: ReadTx): Cluster {
   return cluster;
 }
 
+/** Optional settings that are absent keep their values. */
 export interface UpdateClusterInput {
   readonly spec: ClusterSpec;
-  /** Absent: they stay as they are. */
   readonly deployerRights?: readonly HostRight[] | undefined;
-  /** Absent: it stays as it is. */
   readonly volumeFailover?: boolean | undefined;
-  /** Absent: it stays as it is. */
   readonly maskSensitiveValues?: boolean | undefined;
-  /** Absent: it stays as it is. */
   readonly restrictLoopback?: boolean | undefined;
-  /** Absent: it stays as it is. */
   readonly caForceRotate?: number | undefined;
   readonly version?: number;
 }
 
 /**
- * @throws SwarmError `version_conflict`, `invalid_argument` when the election would not outlast the heartbeat,
- *   `failed_precondition` while a manager would not heed the rights of deployers.
+ * @throws SwarmError `version_conflict`, `invalid_argument` unless the election tick exceeds the heartbeat tick,
+ * `failed_precondition` while a manager is too old for a setting.
  */
 export function updateCluster(tx: WriteTx, input: UpdateClusterInput): Cluster {
   const cluster = theCluster(tx);
@@ -114,7 +110,7 @@ function loopbackSetting(tx: ReadTx, restrictLoopback?: boolean): Pick<Cluster, 
   return restrictLoopback === undefined ? {} : { restrictLoopback };
 }
 
-/** Replaces join tokens; what is not given stays. */
+/** Replaces the given join tokens. */
 export function setJoinTokens(
   tx: WriteTx,
   tokens: { readonly worker?: string; readonly manager?: string },
@@ -123,7 +119,7 @@ export function setJoinTokens(
   return tx.update('cluster', { ...cluster, joinTokens: { ...cluster.joinTokens, ...tokens } });
 }
 
-/** Sets or (undefined) ends the one-time link by which a browser creates the first administrator. */
+/** Sets or clears the one-time link that creates the first administrator. */
 export function setSetupLink(tx: WriteTx, setup: Cluster['setup']): Cluster {
   return tx.patch('cluster', theCluster(tx).id, { setup });
 }

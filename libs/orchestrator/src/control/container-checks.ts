@@ -3,7 +3,7 @@ import type { TaskSpec } from '@skep/model';
 import { invalidField } from './env.ts';
 
 /**
- * Refuses limits that no node would start a container with, before there are tasks that fail for them.
+ * Rejects container settings that would fail on every node.
  * @throws SwarmError `invalid_argument` with the path of the field.
  */
 export function assertContainer(task: TaskSpec): void {

@@ -1,12 +1,12 @@
 import { escapeLine, SwarmError } from '@skep/kernel';
 
-/** What a command needs besides the transaction and its input. Time is the transaction's. */
+/** The dependencies of a command. The time comes from the transaction. */
 export interface ControlEnv {
-  /** A new 25-character object id. */
+  /** Returns a new 25-character object ID. */
   readonly newId: () => string;
 }
 
-/** The refusal of one field. `path` is a JSON path inside the request. */
+/** Builds a validation error for one field. `path` is a JSON path in the request. */
 export function invalidField(path: string, message: string, code = 'invalid'): SwarmError {
   return new SwarmError('invalid_argument', message, { fields: [{ path, code, message }] });
 }
@@ -17,16 +17,16 @@ interface Versioned {
 }
 
 /**
- * The version before somebody's last change: edits must be based on a later one. A write that is no reason to refuse an
- * edit under way leaves it as it is.
+ * Returns the object's version before the last user edit. A new edit must be based on a later version. Writes that must
+ * not conflict with edits preserve this value.
  */
 export function changedFromOf({ changedFrom, version }: Versioned): number {
   return changedFrom ?? version - 1;
 }
 
 /**
- * Checks the version that a client based its change on; undefined means it does not care. What the cluster itself wrote
- * since then is no reason to refuse the change.
+ * Optimistic concurrency check of the version that a client based its edit on. Skipped if `version` is undefined.
+ * Writes by the control plane since that version do not conflict.
  * @throws SwarmError `version_conflict` "update out of sequence".
  */
 export function assertVersion(object: Versioned & { readonly id: string }, version?: number): void {
@@ -37,7 +37,7 @@ export function assertVersion(object: Versioned & { readonly id: string }, versi
   }
 }
 
-/** Refuses a new name with control characters. An unchanged one passes, since older versions accepted any. */
+/** Rejects a new name with control characters. An unchanged name passes, because older versions accepted any. */
 export function assertPrintableName(name: string | undefined, before?: string): void {
   if (name !== undefined && name !== before && escapeLine(name) !== name) {
     throw invalidField('name', 'the name must not contain control characters or line breaks');

@@ -11,7 +11,7 @@ import { createService, removeService, updateService } from './service.ts';
 
 const SUBNET = { subnet: '10.20.0.0/28', auxAddresses: { printer: '10.20.0.2' } };
 
-/** A store with the network `inner`, which has few addresses, and `auto`, whose subnet is chosen. */
+/** A store with a small network `inner`, and a network `auto` with a dynamic subnet. */
 class World extends TestStore {
   readonly picker = new AddressPicker();
 
@@ -31,7 +31,7 @@ class World extends TestStore {
     this.run((tx) => createService(tx, this.spec(...args), this));
   }
 
-  /** What the allocator gives, service by service, and checks that hold after it. */
+  /** Runs the allocator, checks its invariants, and returns each service's VIP. */
   addresses(): Record<string, string | undefined> {
     this.run((tx) => tx.list('service').forEach((service) => allocateService(tx, service, this.picker)));
     checkGivenOnce(this.view);

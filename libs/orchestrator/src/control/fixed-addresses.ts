@@ -6,8 +6,8 @@ import { invalidField } from './env.ts';
 import { assertManagersSupport } from './manager-level.ts';
 
 /**
- * Checks the virtual addresses that a service asks for, its networks named by id.
- * @throws SwarmError `invalid_argument` that says why it cannot have one, and what to do.
+ * Validates a service's static VIPs. The spec must reference its networks by ID.
+ * @throws SwarmError `invalid_argument` with the cause and a remedy.
  */
 export function assertAddresses(tx: ReadTx, spec: ServiceSpec, ownId: string | undefined): void {
   spec.task.networks?.forEach(({ target, ipv4Address }, index) => {
@@ -45,12 +45,12 @@ export function assertAddresses(tx: ReadTx, spec: ServiceSpec, ownId: string | u
   });
 }
 
-/** Those that somebody chose: others change when the network is made anew. */
+/** Returns the user-configured subnets. A dynamic subnet can change when the network is recreated. */
 function subnetsOf({ spec }: Network): NonNullable<NonNullable<Network['spec']['ipam']>['configs']> {
   return (spec.ipam?.configs ?? []).filter(({ subnet = '' }) => subnet !== '');
 }
 
-/** Who has an address, for people. */
+/** Describes the owner of an address for an error message. */
 export function titleOfOwner(tx: ReadTx, { kind, id }: Owner): string {
   if (kind === 'attachment') {
     return `container ${tx.get('attachment', id)?.name ?? id}`;

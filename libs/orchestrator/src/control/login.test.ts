@@ -10,7 +10,7 @@ const HOST = 'registry.example.com';
 const as = (username: string) => ({ username, password: 'pw' });
 const running = (image: string): ServiceSpec => aSpec('web', { task: { container: { image } } });
 
-/** Who the logins for an image are, in their order. */
+/** Returns the user or helper names of the credentials for an image, in order. */
 const namesFor = (store: TestStore, image: string, serviceId = ''): (string | undefined)[] =>
   loginsFor(store.view, { image, serviceId }).map(
     ({ credentials, helper }) => credentials?.username ?? helper,

@@ -16,8 +16,8 @@ import { assertManagersSupport } from './manager-level.ts';
 export type LoginInput = Pick<Login, 'registry' | 'repositories' | 'credentials' | 'helper'>;
 
 /**
- * Sets the login of the cluster to a registry, or to some of its repositories, in place of the one there was.
- * @throws SwarmError `invalid_argument`, `failed_precondition` while a manager does not know logins.
+ * Creates or replaces the cluster's credentials for a registry, or for a repository prefix in it.
+ * @throws SwarmError `invalid_argument`, or `failed_precondition` while a manager is too old.
  */
 export function setLogin(tx: WriteTx, input: LoginInput, env: ControlEnv): Login {
   if ((input.credentials === undefined) === (input.helper === undefined)) {
@@ -36,10 +36,7 @@ export function removeLogin(tx: WriteTx, id: string): Login {
   return login;
 }
 
-/**
- * Keeps the credentials that came with a service, for the registry of its image. Those for other registries stay, so that a
- * rollback finds them.
- */
+/** Stores a service's credentials for the registry of its image. Keeps those for other registries, for a rollback. */
 export function giveServiceLogin(
   tx: WriteTx,
   { id, spec }: Service,
@@ -50,7 +47,7 @@ export function giveServiceLogin(
   replaceLogin(tx, { registry, serviceId: id, credentials }, env);
 }
 
-/** Removes the logins of a service that neither of its specs has a use for; without specs all of them. */
+/** Removes the credentials of a service that none of `specs` uses. */
 export function dropServiceLogins(tx: WriteTx, serviceId: string, specs: readonly ServiceSpec[] = []): void {
   const used = new Set(
     specs.flatMap(({ task }) => imagesOf(task.container)).map((image) => imagePlaceOf(image).registry),
@@ -63,8 +60,8 @@ export function dropServiceLogins(tx: WriteTx, serviceId: string, specs: readonl
 }
 
 /**
- * The logins for an image of a service, in the order in which they are to be tried. First the service's own: whoever deployed
- * it chose that account. Then those of the cluster, the one for the fewest repositories first.
+ * Returns the credentials for a service's image, in the order to try them: the service's own first, because its
+ * deployer chose that account, then the cluster's, most specific first.
  */
 export function loginsFor(
   tx: ReadTx,
@@ -89,7 +86,7 @@ function isWithin(repository: string, prefix: string | undefined): boolean {
 const rank = ({ serviceId, repositories }: Login): number =>
   serviceId === undefined ? (repositories?.length ?? 0) : Number.POSITIVE_INFINITY;
 
-/** Made anew each time: earlier managers pass over logins, so no entry may depend on one. */
+/** Always recreates the object, because older managers skip credentials and so no entry may depend on them. */
 function replaceLogin(tx: WriteTx, login: LoginInput & Pick<Login, 'serviceId'>, env: ControlEnv): Login {
   assertManagersSupport(tx, 'registryCredentials', 'registry credentials');
   for (const former of tx.list('login')) {

@@ -14,7 +14,8 @@ function managersWithout(tx: ReadTx, feature: ManagerFeature): string[] {
 }
 
 /**
- * Rejects a write that an older manager could not handle. `what` is the plural subject of the message: "scheduled backups".
+ * Rejects a write that an older manager could not handle. `subject` is the plural subject of the message: "scheduled
+ * backups".
  * @throws SwarmError `failed_precondition` that names the nodes to upgrade.
  */
 export function assertManagersSupport(tx: ReadTx, feature: ManagerFeature, what: string): void {

@@ -17,9 +17,9 @@ import { invalidField, type ControlEnv } from './env.ts';
 import { resolveNetwork } from './resolve.ts';
 
 /**
- * Creates a network of the cluster. VNI and subnet are given by the allocator right after.
- * @throws SwarmError `invalid_argument` (name, driver, IPAM), `name_conflict`, `failed_precondition` when a subnet overlaps
- *   another one, `unimplemented` for IPv6.
+ * Creates an overlay network. The allocator assigns its VNI and subnet afterwards.
+ * @throws SwarmError `invalid_argument` (name, driver, IPAM), `name_conflict`, `failed_precondition` if a subnet
+ * overlaps another, `unimplemented` for IPv6.
  */
 export function createNetwork(tx: WriteTx, spec: NetworkSpec, env: ControlEnv): Network {
   // Docker clients use `default` for the default bridge. Lookups by name ignore case.
@@ -62,8 +62,8 @@ export function createNetwork(tx: WriteTx, spec: NetworkSpec, env: ControlEnv): 
 }
 
 /**
- * Removes a network that no service and no container by itself uses. Its name is free at once; its subnet and VNI when the last task that still
- * holds an address on it has ended.
+ * Removes a network that no service or standalone container uses. The name is released immediately. The subnet and VNI
+ * are released when the last task with an address on the network terminates.
  * @throws SwarmError `failed_precondition` "network x is in use by service y".
  */
 export function removeNetwork(tx: WriteTx, ref: string): Network {

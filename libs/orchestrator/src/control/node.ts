@@ -7,15 +7,15 @@ import { assertPrintableName, assertVersion } from './env.ts';
 import { resolveNode } from './resolve.ts';
 
 export interface UpdateNodeInput {
-  /** Id, host name, or beginning of the id. */
+  /** ID, hostname or ID prefix. */
   readonly node: string;
   readonly spec: NodeSpec;
   readonly version?: number;
 }
 
 /**
- * Replaces the spec of a node: labels, availability, wanted role. The quorum check needs Raft and is the control
- * plane's; what can be told from the store is checked here.
+ * Replaces a node's spec: labels, availability and desired role. The control plane does the quorum check, which needs
+ * Raft.
  * @throws SwarmError `failed_precondition` "attempting to demote the last manager of the swarm".
  */
 export function updateNode(tx: WriteTx, input: UpdateNodeInput): Node {
@@ -37,14 +37,14 @@ function assertNotLastManager(tx: ReadTx, nodeId: string): void {
 
 export interface RemoveNodeInput {
   readonly node: string;
-  /** Removes it although it answers. */
+  /** Removes the node even if it is not down. */
   readonly force?: boolean;
 }
 
 /**
- * Removes a node that is down. Its tasks are given up and replaced by themselves; addresses of its other
- * containers are free.
- * @throws SwarmError `failed_precondition` when it answers and `force` is not set, or while it is a Raft member.
+ * Removes a node and releases the addresses of its standalone containers. The control loops then orphan and replace its
+ * tasks.
+ * @throws SwarmError `failed_precondition` if the node is a Raft member, or is not down and `force` is not set.
  */
 export function removeNode(tx: WriteTx, input: RemoveNodeInput): Node {
   const node = resolveNode(tx, input.node);

@@ -7,7 +7,7 @@ import { changedFromOf } from './env.ts';
 
 const CHANNELS_MAX = 16;
 
-/** Sets a channel, in place of the one of its name. @throws SwarmError `resource_exhausted`. */
+/** Creates or replaces a channel by name. @throws SwarmError `resource_exhausted`. */
 export function setNotificationChannel(tx: WriteTx, channel: NotificationChannel): NotificationChannel {
   const cluster = theCluster(tx);
   const others = (cluster.notificationChannels ?? []).filter(({ name }) => name !== channel.name);
@@ -37,7 +37,7 @@ export function removeNotificationChannel(tx: WriteTx, name: string): Notificati
   const { notified, ...rest } = cluster;
   tx.update('cluster', {
     ...rest,
-    // Without a channel nothing is told: the next one begins with what is wrong then.
+    // Clear the state with the last channel, so that the next channel receives all firing alerts.
     ...(left.length === 0 || notified === undefined ? {} : { notified }),
     notificationChannels: left,
     changedFrom: changedFromOf(cluster),
@@ -45,7 +45,7 @@ export function removeNotificationChannel(tx: WriteTx, name: string): Notificati
   return channel;
 }
 
-/** Notes what is told from now on, before it is sent. */
+/** Records which alerts have been notified. Called before the notifications are sent. */
 export function setNotified(tx: WriteTx, notified: Notified): void {
   const cluster = theCluster(tx);
   tx.patch('cluster', cluster.id, { notified, changedFrom: changedFromOf(cluster) });

@@ -3,15 +3,15 @@ import type { ReadTx, WriteTx } from '@skep/store';
 
 type PayloadKind = 'secret' | 'config';
 
-/** On a former version of a secret or config: the name that it had, which a newer one has now. */
+/** Label on a previous version of a secret or config. It holds the original name, which the newest version now has. */
 const FORMER_LABEL = 'skep.former';
 const NAME_LENGTH_MAX = 64;
 
 export const formerNameOf = ({ spec }: Secret | Config): string | undefined => spec.labels?.[FORMER_LABEL];
 
 /**
- * Takes its name from a secret or config, for a new version of it. It stays under a name with a number: services that
- * have it keep it, and a rollback finds it again.
+ * Renames a secret or config to `name.N`, freeing the name for a new version. Services keep using it, and a rollback
+ * can find it.
  */
 export function retirePayload(tx: WriteTx, kind: PayloadKind, payload: Secret | Config): void {
   const { name, labels } = payload.spec;
@@ -24,7 +24,7 @@ export function retirePayload(tx: WriteTx, kind: PayloadKind, payload: Secret | 
   tx.update(kind, { ...payload, spec });
 }
 
-/** Whether a secret or config that no service asks for now is asked for after a rollback, or by a task that still runs. */
+/** Whether a previous spec or a live task still references a secret or config. */
 export function isNeededAgain(tx: ReadTx, kind: PayloadKind, id: string): boolean {
   return tx.list('service').some(({ id: serviceId, previousSpec }) => {
     const live = tx.tasksByService(serviceId).filter(({ status }) => !isTerminalState(status.state));

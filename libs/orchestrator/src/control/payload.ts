@@ -54,10 +54,10 @@ export function createConfig(
 }
 
 export interface UpdatePayloadInput {
-  /** Id or name. */
+  /** ID or name. */
   readonly ref: string;
   readonly spec: SecretSpec;
-  /** When given it must be the data that is stored. */
+  /** If set, it must equal the stored data. */
   readonly data?: Uint8Array;
   readonly version?: number;
 }

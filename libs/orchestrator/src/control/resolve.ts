@@ -3,9 +3,9 @@ import type { ApiToken, Config, Network, Node, Secret, Service, Stack, Task, Use
 import { KIND_TITLES, type Kind, type NamedKind, type ObjectOf, type ReadTx } from '@skep/store';
 
 /**
- * References as people write them: a full id, a unique name, or the beginning of an id that fits only one object.
- * Each function answers the object or throws `not_found` ("service web not found"), or `invalid_argument` when several
- * fit. Objects on their way out are not found.
+ * Resolves a reference: a full ID, a unique name or a unique ID prefix. Objects that are pending deletion do not match.
+ * The other `resolve` functions work the same way.
+ * @throws SwarmError `not_found` "service web not found", or `invalid_argument` if the reference is ambiguous.
  */
 export function resolveService(tx: ReadTx, ref: string): Service {
   return resolveNamed(tx, 'service', ref);
@@ -35,17 +35,16 @@ export function resolveTask(tx: ReadTx, ref: string): Task {
   return resolveById(tx, 'task', ref);
 }
 
-/** By id, host name, or beginning of the id. */
+/** Resolves an ID, hostname or ID prefix. */
 export function resolveNode(tx: ReadTx, ref: string): Node {
   return resolveShared(tx, 'node', ref, (node) => [node.spec.name, node.description?.hostname].includes(ref));
 }
 
-/** By id, name, or beginning of the id. */
 export function resolveApiToken(tx: ReadTx, ref: string): ApiToken {
   return resolveShared(tx, 'apiToken', ref, ({ name }) => name === ref);
 }
 
-/** For kinds of which several may have one name. */
+/** Resolves a reference to a kind whose names are not unique. */
 function resolveShared<K extends Kind>(
   tx: ReadTx,
   kind: K,
@@ -90,7 +89,7 @@ function isLeaving(object: ObjectOf[Kind]): boolean {
   return 'pendingDelete' in object && object.pendingDelete === true;
 }
 
-/** "service web not found", as Docker says it. */
+/** Builds Docker's "service web not found" error. */
 export function notFound(kind: Kind, ref: string): SwarmError {
   return new SwarmError('not_found', `${KIND_TITLES[kind]} ${ref} not found`, { details: { kind, ref } });
 }

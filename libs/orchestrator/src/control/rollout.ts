@@ -9,7 +9,10 @@ import { resolveService } from './resolve.ts';
 import type { ServiceTarget } from './service.ts';
 
 export interface RolloutInput extends ServiceTarget {
-  /** Who asks; part of the message that clients show, and by which libs/reasons tells it from a failure. */
+  /**
+   * The requesting user. It appears in the status message, and libs/reasons uses it to distinguish a manual pause from
+   * a failure.
+   */
   readonly by: string;
 }
 
@@ -24,9 +27,9 @@ const RESUMED: Partial<Record<UpdateState, UpdateState>> = {
 };
 
 /**
- * Stops a rollout, or the way back, where it is. What is being replaced at the moment comes to its end; nothing else is
- * replaced until somebody resumes it, rolls back, or deploys anew. One that is paused already stays as it is.
- * @throws SwarmError `failed_precondition` "service web has no update under way".
+ * Pauses an update or rollback. Replacements in progress finish, and no more start until a resume, rollback or new
+ * deploy. Idempotent.
+ * @throws SwarmError `failed_precondition` "service web has no update in progress".
  */
 export function pauseRollout(tx: WriteTx, input: RolloutInput): Service {
   const service = resolveService(tx, input.service);
@@ -43,8 +46,8 @@ export function pauseRollout(tx: WriteTx, input: RolloutInput): Service {
 }
 
 /**
- * Goes on with a paused rollout. What failed before is tried again, and counts no more: else the same failures would
- * pause it at once. One that is under way stays as it is.
+ * Resumes a paused rollout. Earlier failures are retried and no longer count, or they would pause it again immediately.
+ * Idempotent.
  * @throws SwarmError `failed_precondition` "service web has no paused update".
  */
 export function resumeRollout(tx: WriteTx, input: RolloutInput): Service {
@@ -73,7 +76,7 @@ interface Move {
   readonly refusal: string;
 }
 
-/** The spec stays, so an edit that somebody has open is not refused for it. */
+/** Preserves `changedFrom`: the spec is unchanged, so a concurrent edit does not conflict. */
 function move(tx: WriteTx, service: Service, { states, what, by, refusal }: Move): Service {
   const { updateStatus: status } = service;
   const state = status === undefined ? undefined : states[status.state];

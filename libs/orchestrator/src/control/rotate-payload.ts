@@ -11,11 +11,11 @@ import { updateService } from './service.ts';
 type PayloadKind = 'secret' | 'config';
 
 export interface RotatePayloadInput {
-  /** Id or name. */
+  /** ID or name. */
   readonly ref: string;
-  /** The new value; absent: no new version is made, and the services get the newest there is. */
+  /** The new value. If absent, the services are updated to the newest existing version. */
   readonly data?: Uint8Array;
-  /** Services that get the new version now, by id or name. Others keep theirs until they are named here. */
+  /** IDs or names of the services to update. Other services keep their version. */
   readonly services: readonly string[];
 }
 
@@ -25,10 +25,10 @@ export interface RotatedPayload {
 }
 
 /**
- * Gives a secret or config a new value: a new version under the same name. The version before stays, under a name with a
- * number, for the services that still have it and for rollbacks.
- * @throws SwarmError `failed_precondition` "secret x has this value already"; `invalid_argument` for a former version, and
- *   for a service that does not use it; and what {@link createSecret} and {@link updateService} throw.
+ * Creates a new version of a secret or config under the same name. The previous version is renamed to `name.N` and kept
+ * for rollbacks and for the services that still use it.
+ * @throws SwarmError `failed_precondition` "secret x already has this value"; `invalid_argument` for a previous
+ * version, or a service that does not use it; and the errors of {@link createSecret} and {@link updateService}.
  */
 export function rotatePayload(
   tx: WriteTx,
@@ -63,7 +63,7 @@ export function rotatePayload(
   return { payload, services };
 }
 
-/** Services that still have a former version, by name. */
+/** Returns the services that still use a previous version, sorted by name. */
 export function servicesBehind(tx: ReadTx, kind: PayloadKind, payload: Secret | Config): readonly Service[] {
   const former = [...versionIds(tx, kind, payload)].filter((id) => id !== payload.id);
   const users = former.flatMap((id) => servicesThatNeed(tx, kind, id));
@@ -87,7 +87,7 @@ function addVersion(tx: WriteTx, kind: PayloadKind, { current, data, env }: Adde
   return kind === 'secret' ? createSecret(tx, { spec, data }, env) : createConfig(tx, { spec, data }, env);
 }
 
-/** Ids of all versions of a secret or config, the newest among them. */
+/** Returns the IDs of all versions of a secret or config, including the newest. */
 function versionIds(tx: ReadTx, kind: PayloadKind, { spec }: Secret | Config): ReadonlySet<string> {
   const all: readonly (Secret | Config)[] = tx.list(kind);
   return new Set(
@@ -97,7 +97,7 @@ function versionIds(tx: ReadTx, kind: PayloadKind, { spec }: Secret | Config): R
   );
 }
 
-/** The spec with one version in the place of any other; undefined when it has none. */
+/** Points a spec's references at version `id`. Returns undefined if the spec uses none of `versions`. */
 function withVersion(
   spec: ServiceSpec,
   kind: PayloadKind,
@@ -112,7 +112,7 @@ function withVersion(
   if (!hasOne) {
     return undefined;
   }
-  // The name is filled in: a service may have named a former version.
+  // Clear the name so that it is resolved again: the spec may have named a previous version.
   const next =
     kind === 'secret'
       ? {

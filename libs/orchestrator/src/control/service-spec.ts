@@ -24,9 +24,9 @@ import { formerNameOf } from './payload-versions.ts';
 import { resolveNetwork } from './resolve.ts';
 
 /**
- * Checks a service spec beyond its schema and resolves what it refers to: networks become ids; secrets and configs get
- * both id and name. The spec is not changed otherwise: defaults take effect when it is read.
- * @throws SwarmError `invalid_argument` in Swarm's words, with the path of the field.
+ * Validates a service spec beyond its schema, and resolves its references: networks to IDs, secrets and configs to ID
+ * and name. Defaults are not filled in; they apply when the spec is read.
+ * @throws SwarmError `invalid_argument` with Swarm's message and the path of the field.
  */
 export function resolveServiceSpec(tx: ReadTx, spec: ServiceSpec, ownId?: string): ServiceSpec {
   assertMounts(spec.task);
@@ -146,7 +146,7 @@ function assertMeshLabels(spec: ServiceSpec): void {
 
 const isChosen = (port: PortConfig): boolean => port.publishedPort !== undefined && port.publishedPort !== 0;
 
-/** An ingress port clashes with any other service's use of it; host-mode ports of different services may meet. */
+/** An ingress port conflicts with any use of that port by another service. Services may share a host-mode port. */
 function assertPortsFree(tx: ReadTx, spec: ServiceSpec, ownId: string | undefined): void {
   const ports = spec.endpoint?.ports ?? [];
   if (!ports.some(isChosen)) {
@@ -265,7 +265,7 @@ function resolvePayloads(tx: ReadTx, task: TaskSpec): TaskSpec {
   return { ...task, container };
 }
 
-/** A reference names its secret by id, by name (id empty), or by both, which then must agree. */
+/** Resolves references by ID, by name (empty ID), or by both, which must then agree. */
 function findPayloads(
   tx: ReadTx,
   kind: 'secret' | 'config',

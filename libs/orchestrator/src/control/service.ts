@@ -10,10 +10,10 @@ import { resolveService } from './resolve.ts';
 import { resolveServiceSpec } from './service-spec.ts';
 
 /**
- * Creates a service. Networks, secrets and configs may be given by name. Addresses, ports and tasks follow by
- * themselves once the entry is applied.
- * @throws SwarmError `invalid_argument`, `not_found` (a network), `name_conflict` ("name conflicts with an existing
- *   object: service web already exists"), `failed_precondition` (no ingress network).
+ * Creates a service. Networks, secrets and configs may be referenced by name. The control loops then allocate its
+ * addresses and ports and create its tasks.
+ * @throws SwarmError `invalid_argument`, `not_found` (a network), `name_conflict`, `failed_precondition` (no ingress
+ * network).
  */
 export function createService(tx: WriteTx, spec: ServiceSpec, env: ControlEnv): Service {
   return tx.create('service', {
@@ -29,19 +29,19 @@ const isJob = (spec: ServiceSpec): boolean =>
   spec.mode.type === 'replicated-job' || spec.mode.type === 'global-job';
 
 export interface UpdateServiceInput {
-  /** Id, name, or beginning of the id. */
+  /** ID, name or ID prefix. */
   readonly service: string;
   readonly spec: ServiceSpec;
-  /** The version the client has seen; absent: whatever is there. */
+  /** The version that the client last read. If absent, the update is unconditional. */
   readonly version?: number;
 }
 
 /**
- * Replaces the spec of a service. What needs new tasks begins a rolling update, as does the same spec again while one
- * is paused (Swarm's way to resume); anything else takes effect in place. For a job it begins a new run. The spec
- * before becomes `previousSpec`.
- * @throws SwarmError `not_found`, `version_conflict` "update out of sequence", `unimplemented` for another name or
- *   mode (Swarm's refusals), and what {@link createService} throws.
+ * Replaces a service's spec and keeps the old one as `previousSpec`. A change that needs new tasks starts a rolling
+ * update, or a new run of a job. Resubmitting the same spec restarts a paused update, as in Swarm. Other changes apply
+ * in place.
+ * @throws SwarmError `not_found`, `version_conflict` "update out of sequence", `unimplemented` for a new name or mode
+ * (as in Swarm), and the errors of {@link createService}.
  */
 export function updateService(tx: WriteTx, input: UpdateServiceInput): Service {
   const service = resolveService(tx, input.service);
@@ -78,7 +78,6 @@ function replaceSpec(tx: WriteTx, service: Service, spec: ServiceSpec): Service 
   });
 }
 
-/** Whether the rollout of a service has stopped and waits for a user. */
 function isPaused(service: Service): boolean {
   return service.updateStatus?.state === 'paused' || service.updateStatus?.state === 'rollback_paused';
 }
@@ -88,7 +87,7 @@ export function isRetryable(service: Service): boolean {
   return isPaused(service) || service.waitingFor?.failure?.cause === 'rolledBack';
 }
 
-/** The state of a rollout that is under way or paused: a change in place leaves it alone. */
+/** Returns the status of a running or paused rollout, which an in-place change preserves. */
 function unfinished(service: Service): UpdateStatus | undefined {
   const state = service.updateStatus?.state;
   return isPaused(service) || state === 'updating' || state === 'rollback_started'
@@ -102,13 +101,12 @@ export interface ServiceTarget {
 }
 
 export interface RollbackInput extends ServiceTarget {
-  /** The image of the spec before, with the digest that ran: its tag may lead to another one now. */
+  /** The previous image, pinned to the digest that ran, because its tag may have moved since. */
   readonly image?: string;
 }
 
 /**
- * Goes back to the spec before the last update, by the rollback policy. A second rollback comes forward again. A job
- * starts a new run.
+ * Restores the previous spec, using the rollback policy. A second rollback undoes the first. A job starts a new run.
  * @throws SwarmError `failed_precondition` "service web does not have a previous spec".
  */
 export function rollbackService(tx: WriteTx, input: RollbackInput): Service {
@@ -137,7 +135,7 @@ export function rollbackService(tx: WriteTx, input: RollbackInput): Service {
   });
 }
 
-/** Only the same image can be named more precisely: another change may have come between the question and the answer. */
+/** Pins the digest only if the image name matches, because another update may have raced with the request. */
 function withImage(spec: ServiceSpec, image: string | undefined): ServiceSpec {
   const { container } = spec.task;
   return image?.startsWith(`${container.image}@`) === true
@@ -145,7 +143,10 @@ function withImage(spec: ServiceSpec, image: string | undefined): ServiceSpec {
     : spec;
 }
 
-/** Going back is a change like others: a deploy of the same file leaves it. One that a failure caused is not: it is tried again. */
+/**
+ * Keeps the current file digest, so that redeploying the same file preserves a manual rollback. An automatic rollback
+ * restores the old digest, so a redeploy retries the update.
+ */
 function withFileOf({ labels }: ServiceSpec, spec: ServiceSpec): ServiceSpec {
   const digest = labels?.[FILE_DIGEST_LABEL];
   return digest === undefined ? spec : { ...spec, labels: { ...spec.labels, [FILE_DIGEST_LABEL]: digest } };
@@ -168,7 +169,7 @@ export function scaleService(tx: WriteTx, input: ServiceTarget & { readonly repl
   return updateService(tx, { ...input, spec: { ...service.spec, mode: next } });
 }
 
-/** Replaces every task by a new one, by the update policy, with nothing else changed (Docker's `--force`). */
+/** Replaces every task according to the update policy, like `docker service update --force`. */
 export function restartService(tx: WriteTx, input: ServiceTarget): Service {
   const service = resolveService(tx, input.service);
   const task = { ...service.spec.task, forceUpdate: nextCount(service.spec.task.forceUpdate) };
@@ -176,8 +177,8 @@ export function restartService(tx: WriteTx, input: ServiceTarget): Service {
 }
 
 /**
- * Removes a service: its name and ports are free at once, it is found no more, and its object goes away with its last
- * task. Answers the service as it was.
+ * Marks a service for deletion, which releases its name and ports immediately. The object is deleted with its last
+ * task. Returns the service as it was.
  */
 export function removeService(tx: WriteTx, ref: string): Service {
   const service = resolveService(tx, ref);

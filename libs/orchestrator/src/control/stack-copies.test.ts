@@ -4,7 +4,7 @@ import type { Stack, StackCopy } from '@skep/model';
 
 import { copiesOf } from './stack-copies.ts';
 
-/** Revisions whose copies are kept after each of these texts was deployed. */
+/** Deploys one file of each length, and returns the revisions whose copies are retained. */
 function kept(lengths: readonly (number | undefined)[]): (number | undefined)[] {
   let copies: StackCopy[] | undefined;
   lengths.forEach((length, index) => {

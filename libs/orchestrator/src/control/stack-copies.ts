@@ -1,11 +1,11 @@
 import type { Stack, StackCopy } from '@skep/model';
 
-/** Revisions that a stack can go back to without the history database. */
+/** Maximum number of revisions that a stack can roll back to without the history database. */
 const COPIES_MAX = 10;
-/** Of all copies of a stack together, in characters; the two newest are kept in any case. */
+/** Maximum total length of a stack's copies, in characters. The newest two are always kept. */
 const COPIES_LENGTH_MAX = 64 * 1024;
 
-/** The copies that a stack keeps once there is a new revision of it, which may be without one. */
+/** Returns the Compose file copies that a stack retains after a new revision. A revision need not have a copy. */
 export function copiesOf(
   existing: Stack | undefined,
   { revision, packed, payloads = {} }: Pick<StackCopy, 'revision'> & Partial<StackCopy>,

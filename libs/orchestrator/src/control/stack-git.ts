@@ -6,9 +6,9 @@ import { assertManagersSupport } from './manager-level.ts';
 import { resolveStack } from './resolve.ts';
 
 /**
- * What a new revision of a stack has of git: what is given, or what it had. The time of the revision goes with it, for the
- * stack is written without a deploy then.
- * @throws SwarmError `failed_precondition` while a manager does not know stacks that follow git.
+ * Returns the Git sync settings of a new revision: `requested`, or else the existing ones. Also records the deploy
+ * time, because Git sync writes the stack between deploys.
+ * @throws SwarmError `failed_precondition` while a manager is too old for Git sync.
  */
 export function gitOfRevision(
   tx: WriteTx,
@@ -22,7 +22,7 @@ export function gitOfRevision(
   return git === undefined ? {} : { git, deployedAtMs: tx.nowMs };
 }
 
-/** How a stack follows its repository. @throws SwarmError `not_found`, `failed_precondition` when it follows none. */
+/** Returns a stack's Git sync settings. @throws SwarmError `not_found`, or `failed_precondition` if it has none. */
 export function followedGit(tx: ReadTx, name: string): StackGit {
   const { git } = resolveStack(tx, name);
   if (git === undefined) {
@@ -34,7 +34,7 @@ export function followedGit(tx: ReadTx, name: string): StackGit {
   return git;
 }
 
-/** Changes that, or ends it; the stack itself stays as it is. @throws SwarmError as {@link followedGit} does. */
+/** Changes or removes a stack's Git sync settings without a new revision. Throws like {@link requireStackGit}. */
 export function changeStackGit(
   tx: WriteTx,
   name: string,

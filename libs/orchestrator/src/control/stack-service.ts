@@ -17,21 +17,21 @@ import type { StackChange } from './stack.ts';
 const DIGEST_LENGTH = 16;
 
 interface ServiceDeploy {
-  /** What the file calls its image, with the digest that it is to run by where it needs one. */
+  /** The file's image, pinned to a digest where needed. */
   readonly image: string;
   /** See DeployStackInput. */
   readonly isReset: boolean;
-  /** The file names no restart policy, and the service may be a one-shot. */
+  /** The file sets no restart policy, and the service may be a one-shot. */
   readonly mayRunOnce: boolean;
-  /** Secrets and configs with a new text, as `config/name`. */
+  /** The secrets and configs whose data changed, as `config/name`. */
   readonly replaced: ReadonlySet<string>;
   readonly env: ControlEnv;
 }
 
 /**
- * Makes a service what its file says. Where the file says the same as at the last deploy, what others changed since then
- * stays: a scale, a restart, another image. A new text of a secret or config still reaches it, as does a new build of its image,
- * and a paused update goes on.
+ * Creates or updates a service from its Compose definition. If the definition is unchanged since the last deploy, later
+ * manual changes (scale, restart, image) are preserved. New secret or config data and a new build of the image still
+ * apply, and a paused update restarts.
  */
 export function deployService(
   tx: WriteTx,
@@ -76,7 +76,7 @@ function withImage(spec: ServiceSpec, image: string): ServiceSpec {
     : { ...spec, task: { ...task, container: { ...task.container, image } } };
 }
 
-/** The digest that the file's image has got now, unless somebody has given the service another image meanwhile. */
+/** Applies the new digest of the file's image, unless the service was manually switched to another image. */
 function withNewBuild(present: ServiceSpec, file: ServiceSpec, image: string): ServiceSpec {
   const [name] = image.split('@');
   const isOfFile = imageOf(present) === imageOf(file) || imageOf(present).startsWith(`${name ?? ''}@`);
@@ -93,8 +93,8 @@ function changeService(tx: WriteTx, existing: Service, aim: ServiceSpec): 'none'
 }
 
 /**
- * Notes what the file says in services that are so already, but were not made so by it: at most `room` of them, the others
- * with the next deploy. Nobody asked for this change: it is not one that a rollback undoes.
+ * Stamps the file digest on up to `limit` services that match the file but were not deployed from it. The next deploy
+ * stamps the rest. This is not a user change, so it leaves `previousSpec` alone.
  */
 export function noteFile(tx: WriteTx, specs: readonly ServiceSpec[], room: number): void {
   let left = room;
@@ -109,7 +109,7 @@ export function noteFile(tx: WriteTx, specs: readonly ServiceSpec[], room: numbe
 
 const digestIn = ({ labels }: ServiceSpec): string | undefined => labels?.[FILE_DIGEST_LABEL];
 
-/** References in the spec are by name still: other text for a config is no other digest. */
+/** The spec still references secrets and configs by name, so new data does not change the digest. */
 const fileDigest = (spec: ServiceSpec): string => digestOf(canonicalSpec(spec));
 
 const digestOf = (spec: ServiceSpec): string =>
@@ -130,7 +130,7 @@ function withoutDigest(spec: ServiceSpec): ServiceSpec {
   return { ...spec, labels };
 }
 
-/** A counter raised by `service update --force` is not part of what the file says. */
+/** Preserves the counter of `service update --force`, which is not part of the file. */
 function withRestarts(spec: ServiceSpec, { spec: present }: Service): ServiceSpec {
   const { forceUpdate } = present.task;
   return spec.task.forceUpdate === undefined && forceUpdate !== undefined
@@ -138,7 +138,7 @@ function withRestarts(spec: ServiceSpec, { spec: present }: Service): ServiceSpe
     : spec;
 }
 
-/** Without ids, references to replaced secrets and configs find the new version. */
+/** Clears the IDs of replaced secrets and configs, so that the references resolve to the new versions. */
 function withNewPayloads(spec: ServiceSpec, replaced: ReadonlySet<string>): ServiceSpec {
   const { container } = spec.task;
   const { secrets, configs } = container;

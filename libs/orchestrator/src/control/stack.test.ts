@@ -128,7 +128,7 @@ describe('stacks', () => {
       spec: { name: 'demo_pw.1' },
       data: bytes('x'),
     });
-    // Docker's clients send the former spec back as they read it.
+    // Docker clients send the previous spec back as they read it.
     store.run((tx) => updateService(tx, { service: 'demo_web', spec: previousSpec! }));
     expect(secretOf(store)?.data).toEqual(bytes('x'));
     expect(ops('z')).toEqual(['replace demo_pw', 'update demo_web', 'remove demo_pw.2']);
@@ -195,7 +195,7 @@ describe('stacks', () => {
       store.run((tx) => rollbackService(tx, { service: 'demo_web' }));
       expect(opOf(deploy(store, stack('b', ['demo_web'])))).toBe('none');
       expect(web(store).spec.task.container.image).toBe('a');
-      // What the update's policy does when tasks fail.
+      // Simulate an automatic rollback.
       store.run((tx) => tx.update('service', { ...web(store), spec: former }));
       expect(opOf(deploy(store, stack('b', ['demo_web'])))).toBe('update');
     });

@@ -28,39 +28,39 @@ export { STACK_LABEL };
 
 export interface StackPayload<S> {
   readonly spec: S;
-  /** Absent: the stack has it already, and its data stays. */
+  /** If absent, the object must exist and keeps its data. */
   readonly data?: Uint8Array;
-  /** Id of a former version that comes back, if it is there still. */
+  /** ID of a previous version to restore, if it still exists. */
   readonly from?: string;
 }
 
 export interface DeployStackInput {
   readonly name: string;
-  /** All with the stack's label, and names already prefixed. */
+  /** All objects already have the stack's label and name prefix. */
   readonly networks: readonly NetworkSpec[];
   readonly secrets: readonly StackPayload<SecretSpec>[];
   readonly configs: readonly StackPayload<ConfigSpec>[];
   readonly services: readonly ServiceSpec[];
-  /** By service: its image with the digest that it is to run by, where it needs one. */
+  /** Images pinned to a digest, by service name. */
   readonly images?: ReadonlyMap<string, string>;
   /** Names of the services whose restart policy defaults to `on-failure`. */
   readonly oneShotCandidates?: readonly string[];
-  /** Ids by name of the services that earlier batches of this deploy changed. They stay as they are. */
+  /** IDs by name of the services that earlier batches of this deploy changed. They are skipped. */
   readonly deployed?: ReadonlyMap<string, string>;
   /** Removes services, and secrets, configs and networks no longer used, that are not in the input. */
   readonly prune?: boolean;
-  /** Brings back what was changed since the last deploy in services of which the file says the same as then. */
+  /** Reverts manual changes even in services whose definition is unchanged since the last deploy. */
   readonly isReset?: boolean;
-  /** For a plan: secrets that exist are not compared with the data given, so that nobody can guess them. */
+  /** Set for a plan. Existing secrets are not compared with the given data, so a plan cannot be used to guess them. */
   readonly isBlind?: boolean;
-  /** Text and variables without the secrets in them. */
+  /** The Compose file and its variables, with secrets removed. */
   readonly source?: string;
   readonly variables?: Readonly<Record<string, string>>;
   /** See StackCopy. */
   readonly packed?: string;
   readonly deployedBy: string;
   readonly message?: string;
-  /** Where it comes from, when it does; else it follows what it followed. */
+  /** The Git sync settings. If absent, the stack keeps its current ones. */
   readonly git?: StackGit;
 }
 
@@ -71,7 +71,7 @@ export interface StackChange {
   readonly op: 'create' | 'update' | 'replace' | 'none' | 'remove';
   readonly id: string;
   readonly name: string;
-  /** Of a service whose file did not change: what the file says, for it may run otherwise. */
+  /** Set for a service whose definition is unchanged: the spec from the file, which may differ from the running one. */
   readonly wanted?: ServiceSpec;
 }
 
@@ -81,9 +81,9 @@ export interface DeployStackResult {
 }
 
 /**
- * Creates or changes everything of a stack, and records a new revision. A deploy that does not fit into one Raft entry
- * calls {@link deployStackBatch} first, until nothing is left.
- * @throws SwarmError what the commands of the single objects throw.
+ * Creates or updates all objects of a stack, and records a new revision. For a deploy that exceeds one Raft entry, call
+ * {@link deployStackBatch} first until it returns no changes.
+ * @throws SwarmError the errors of the commands for the individual objects.
  */
 export function deployStack(tx: WriteTx, input: DeployStackInput, env: ControlEnv): DeployStackResult {
   const changes = [...deployObjects(tx, input, env)];
@@ -177,7 +177,7 @@ function payloadIds(changes: readonly StackChange[]): Readonly<Record<string, st
   return Object.fromEntries(present.map(({ kind, name, id }) => [`${kind}/${name}`, id]));
 }
 
-/** The stack itself is one more. */
+/** One change is reserved for the stack object. */
 const CHANGES_MAX = ENTRY_CHANGES_MAX - 1;
 
 function deployNetwork(tx: WriteTx, spec: NetworkSpec, env: ControlEnv): StackChange {
@@ -242,7 +242,7 @@ function deployPayload(
   return { kind, op: 'update', id: existing.id, name };
 }
 
-/** What another stack or person made is never replaced. */
+/** Prevents a deploy from replacing an object that the stack does not own. */
 function assertOfStack(kind: 'secret' | 'config', { spec }: Secret | Config, stack: string): void {
   if (spec.labels?.[STACK_LABEL] !== stack) {
     throw new SwarmError(
@@ -253,7 +253,7 @@ function assertOfStack(kind: 'secret' | 'config', { spec }: Secret | Config, sta
   }
 }
 
-/** Objects that carry the label of a stack. */
+/** Returns the objects that have a stack's label. */
 export function objectsOfStack(
   tx: ReadTx,
   name: string,
@@ -269,7 +269,10 @@ export function objectsOfStack(
   };
 }
 
-/** `isWhole`: the stack goes with all that it has. Else secrets and configs stay that a rollback would need. */
+/**
+ * Removes the stack's objects that are not in `keptIds`. Keeps the secrets and configs that a rollback needs, unless
+ * `isRemoval`.
+ */
 function* prune(
   tx: WriteTx,
   name: string,
@@ -292,12 +295,12 @@ function* prune(
   const isFree =
     (kind: 'secret' | 'config') =>
     (payload: Secret | Config): boolean => {
-      // Who needs it is asked of all services and tasks: not for what stays or goes anyway.
+      // The checks below scan all services and tasks, so skip them when they cannot matter.
       if (isWhole || kept.has(payload.id)) {
         return true;
       }
       const isInUse = servicesThatNeed(tx, kind, payload.id).length > 0;
-      // One that the file had and a service still needs is refused below, by the service's name.
+      // Removing a current version that is in use fails below, with an error that names the service.
       return isInUse ? formerNameOf(payload) === undefined : !isNeededAgain(tx, kind, payload.id);
     };
   yield* remove('secret', own.secrets.filter(isFree('secret')));
@@ -317,7 +320,7 @@ export type PutStackInput = Pick<
   'name' | 'source' | 'variables' | 'packed' | 'deployedBy' | 'message' | 'git'
 > & { readonly payloads?: StackCopy['payloads'] };
 
-/** Notes a new revision of a stack, without touching its objects. */
+/** Records a new revision of a stack without changing its objects. */
 export function putStack(tx: WriteTx, input: PutStackInput, env: ControlEnv): Stack {
   const existing = tx.byName('stack', input.name);
   const revision = (existing?.revision ?? 0) + 1;
@@ -340,10 +343,9 @@ export function putStack(tx: WriteTx, input: PutStackInput, env: ControlEnv): St
 }
 
 /**
- * Removes a stack with all its objects in one entry.
- * @throws SwarmError `not_found` "Nothing found in stack: x" when there is neither a stack nor an object of it;
- *   `failed_precondition` or `invalid_argument` when a service outside uses one of its networks, secrets or configs, or a
- *   container by itself is on one of its networks.
+ * Removes a stack and all its objects in one entry.
+ * @throws SwarmError `not_found` "Nothing found in stack: x" if neither the stack nor any of its objects exists;
+ * `failed_precondition` or `invalid_argument` if another service or a standalone container uses one of its objects.
  */
 export function removeStack(tx: WriteTx, name: string): readonly StackChange[] {
   const stack = tx.byName('stack', name);
