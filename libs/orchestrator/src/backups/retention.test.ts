@@ -46,7 +46,7 @@ test('the calendar agrees with Date', () => {
   }
 });
 
-test('only names that this cluster gives are its backups', () => {
+test("recognizes only this cluster's backup names", () => {
   const name = backupName(ID, START + 1234);
   expect([name, backupTimeOf(name)]).toEqual(['skep-abc123-20260101T000001Z.backup', START + 1000]);
   const others = [
@@ -59,13 +59,13 @@ test('only names that this cluster gives are its backups', () => {
   expect([name, ...others].filter((each) => isOwnBackup(ID, each))).toEqual([name]);
 });
 
-test('a new name sorts after all others, within one second and with a clock that is behind', () => {
+test('a new name sorts last, even within one second or when the clock is behind', () => {
   expect(backupTimeOf(newBackupName(ID, START + 500, [nameOf(0)]))).toBe(START + 1000);
   expect(newBackupName(ID, START, [nameOf(3), nameOf(1)]) > nameOf(3)).toBe(true);
   expect(newBackupName(ID, START + 6 * HOUR, [nameOf(0)])).toBe(nameOf(1));
 });
 
-describe('the rules', () => {
+describe('retention rules', () => {
   /** 100 days of backups, the newest at the end of 10 April. */
   function kept(more: Partial<RetentionInput>): string[] {
     const all = input(400, more);
@@ -98,7 +98,7 @@ describe('the newest good copy of a volume', () => {
     planRetention(input(4, { volumes }, facts)).volumes.map((each) => volumes.indexOf(each));
   const damaged = { error: 'bad', volumes: [{ node: 'a', name: 'db', error: 'damaged: bad' }] };
 
-  test('remains alone in its expired backup', () => {
+  test('is the only copy kept in an expired backup', () => {
     const volumes = [copy(0, 'a', 'x'), copy(1, 'a', 'x'), copy(1, 'b', 'y'), copy(3, 'b', 'y')];
     expect(planRetention(input(4, { volumes }))).toEqual({
       remove: [nameOf(0), nameOf(2)],
@@ -121,7 +121,7 @@ describe('the newest good copy of a volume', () => {
     expect(left([copy(0, 'a'), copy(3, 'a', 'x')], { 3: damaged })).toEqual([0, 1]);
   });
 
-  test('is the one before a damaged copy', () => {
+  test('is the previous copy if the newest is damaged', () => {
     const volumes = [copy(0, 'a', 'x'), copy(1, 'a', 'x')];
     expect(left(volumes, { 1: damaged })).toEqual([0]);
     expect(left(volumes, { 0: damaged, 1: damaged })).toEqual([1]);

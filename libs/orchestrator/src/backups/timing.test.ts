@@ -9,7 +9,7 @@ const at = (text: string): number => Date.parse(text);
 const daily = (time: string, timeZone: string): BackupTiming => ({ type: 'daily', at: time, timeZone });
 const hourly: BackupTiming = { type: 'interval', everyMs: HOUR };
 
-test('the first backup is due at once, and the next after the interval', () => {
+test('the first backup is due immediately, and the next after the interval', () => {
   const plan = { timing: hourly, createdAtMs: 1000 };
   expect(dueBackup(plan, [], 1000)).toBe(1000);
   const first = { dueAtMs: 1000, rev: 5, endedAtMs: 3000 };
@@ -18,7 +18,7 @@ test('the first backup is due at once, and the next after the interval', () => {
   expect(nextBackupTime(plan, 1000)).toBe(1000 + HOUR);
 });
 
-test('whoever leads finds the same: nothing is made twice, and what was missed is made up for once', () => {
+test('a new leader repeats no backup and catches up on missed ones once', () => {
   const plan = { timing: hourly, createdAtMs: 0 };
   const first = { dueAtMs: 0, rev: 5, endedAtMs: 10 };
   const lateMs = 5 * HOUR + 17;
@@ -31,7 +31,7 @@ test('whoever leads finds the same: nothing is made twice, and what was missed i
   expect(dueBackup(plan, [first, { rev: 9, endedAtMs: lateMs }], lateMs)).toBe(5 * HOUR);
 });
 
-test('a failed one is tried again after ten minutes', () => {
+test('retries a failed backup after ten minutes', () => {
   const plan = { timing: hourly, createdAtMs: 0 };
   const failed = { dueAtMs: 0, endedAtMs: 60_000 };
   expect(dueBackup(plan, [failed], 600_000)).toBeUndefined();
@@ -43,7 +43,7 @@ test.each([
   ['Europe/Paris', '2026-06-10T01:30:00Z'],
   ['America/St_Johns', '2026-06-10T06:00:00Z'],
   ['Pacific/Kiritimati', '2026-06-09T13:30:00Z'],
-])('half past three in %s', (timeZone, expected) => {
+])('schedules 03:30 local time in %s', (timeZone, expected) => {
   const plan = { timing: daily('03:30', timeZone), createdAtMs: 0 };
   expect(new Date(nextBackupTime(plan, at(expected) - 1)).toISOString()).toBe(
     new Date(expected).toISOString(),
@@ -51,7 +51,7 @@ test.each([
   expect(dueBackup(plan, [], at(expected))).toBe(at(expected));
 });
 
-test.each(['02:30', '00:00', '23:59'])('%s comes once a day, also when clocks change', (time) => {
+test.each(['02:30', '00:00', '23:59'])('%s is due once a day across daylight saving changes', (time) => {
   const plan = { timing: daily(time, 'Europe/Paris'), createdAtMs: at('2026-01-01T12:00:00Z') };
   let nowMs = plan.createdAtMs;
   const gaps: number[] = [];

@@ -13,8 +13,8 @@ import {
 import { createCluster, setJoinTokens, setSetupLink, updateCluster } from './cluster.ts';
 import { resolveApiToken } from './resolve.ts';
 
-describe('the cluster', () => {
-  test('settings, tokens and the set-up link', () => {
+describe('cluster', () => {
+  test('validates settings, updates join tokens and the setup link, and rejects a second cluster', () => {
     const store = new TestStore();
     const cluster = store.view.cluster()!;
     const spec = { ...cluster.spec, raft: { ...cluster.spec.raft, electionTick: 1 } };
@@ -33,7 +33,7 @@ describe('the cluster', () => {
 });
 
 describe('access', () => {
-  test('an administrator is always left, and changes end sessions', () => {
+  test('keeps the last administrator, and removes sessions on a role change or expiry', () => {
     const store = new TestStore();
     const admin = store.run((tx) => createUser(tx, { name: 'ann', role: 'admin', passwordHash: 'h' }, store));
     expect(store.refusal((tx) => updateUser(tx, { user: 'ann', role: 'viewer' }))).toBe(
@@ -54,7 +54,7 @@ describe('access', () => {
     expect(store.view.count('session')).toBe(0);
   });
 
-  test('sessions of a user are bounded, and tokens have one owner and name', () => {
+  test('limits sessions per user, and rejects a duplicate token name', () => {
     const store = new TestStore();
     const user = store.run((tx) => createUser(tx, { name: 'ann', role: 'admin', passwordHash: 'h' }, store));
     for (let i = 0; i < 60; i += 1) {
@@ -78,7 +78,7 @@ describe('access', () => {
   });
 });
 
-test('an API token is found by its name, its id, and the short id that lists show', () => {
+test('resolves an API token by name, ID or short ID', () => {
   const store = new TestStore();
   const input = { name: 'ci', role: 'viewer', tokenSha256: 'a', expiresAtMs: 9_000_000_000_000 } as const;
   const token = store.run((tx) => createApiToken(tx, input, store));

@@ -43,7 +43,7 @@ function aContainer(
   return { containerId: `${name}-id`, name, isRunning: true, networks, ...changes };
 }
 
-test('containers of all nodes get addresses that nobody else has, and keep them', () => {
+test('allocates unique, stable addresses across nodes', () => {
   const world = new World();
   expect(world.tell('n1', aContainer('a'), aContainer('b'))).toEqual(['10.20.0.3/29', '10.20.0.4/29']);
   expect(world.tell('n2', aContainer('a'))).toEqual(['10.20.0.5/29']);
@@ -52,7 +52,7 @@ test('containers of all nodes get addresses that nobody else has, and keep them'
   expect(world.view.list('attachment').every(({ version }) => version <= logIndex)).toBe(true);
 });
 
-test('what a node names no more is free, and a full network says so', () => {
+test('releases the addresses of unreported containers, and reports an exhausted network', () => {
   const world = new World();
   const four = ['a', 'b', 'c', 'd'].map((name) => aContainer(name));
   expect(world.tell('n1', ...four)).toHaveLength(4);
@@ -66,7 +66,7 @@ test('what a node names no more is free, and a full network says so', () => {
   expect(world.view.list('attachment')).toEqual([]);
 });
 
-test('an address can be asked for, and is refused with the reason', () => {
+test('allocates a static address, or explains why it cannot', () => {
   const world = new World();
   expect(world.tell('n1', aContainer('a', { address: '10.20.0.6' }))).toEqual(['10.20.0.6/29']);
   const wishes: [string, string][] = [
@@ -81,7 +81,7 @@ test('an address can be asked for, and is refused with the reason', () => {
   }
 });
 
-test('only attachable networks are joined, and one refusal does not touch the others', () => {
+test('rejects non-attachable and unknown networks without affecting other containers', () => {
   const world = new World();
   expect(
     world.tell(
@@ -97,7 +97,7 @@ test('only attachable networks are joined, and one refusal does not touch the ot
   ]);
 });
 
-test('a network with containers stays, and the refusal names them', () => {
+test('rejects removal of a network with containers, and lists them', () => {
   const world = new World();
   world.tell('n1', aContainer('web'));
   expect(world.refusal((tx) => removeNetwork(tx, 'open'))).toBe(
@@ -107,7 +107,7 @@ test('a network with containers stays, and the refusal names them', () => {
   world.run((tx) => removeNetwork(tx, 'open'));
 });
 
-test('a node that is removed frees the addresses of its containers', () => {
+test("removing a node releases its containers' addresses", () => {
   const world = new World();
   world.tell('n1', aContainer('web'));
   world.run((tx) => removeNode(tx, { node: 'n1', force: true }));
@@ -115,7 +115,7 @@ test('a node that is removed frees the addresses of its containers', () => {
   expect(unheldAddresses(world.view)).toBeUndefined();
 });
 
-test('nothing is written that a manager of an earlier version cannot read', () => {
+test('rejects attachments while a manager is too old to store them', () => {
   const world = new World();
   world.addNode('old');
   const manager = {

@@ -12,7 +12,7 @@ const plan = {
 const passphrase = 'a long passphrase';
 const about = { place: PLACE, nodeId: 'n1' };
 
-test('there is one schedule at most, which keeps its passphrase until another is given', () => {
+test('stores a single schedule, which keeps its passphrase until a new one is set', () => {
   const store = new TestStore();
   expect(store.refusal((tx) => setBackupPlan(tx, plan, store))).toMatch(/passphrase/);
   store.run((tx) => setBackupPlan(tx, { ...plan, passphrase }, store));
@@ -23,7 +23,7 @@ test('there is one schedule at most, which keeps its passphrase until another is
   expect(store.refusal(removeBackupPlan)).toMatch(/^not_found/);
 });
 
-test('is refused while a manager would pass over it, by its name', () => {
+test('rejects a schedule while a manager is too old, and names that manager', () => {
   const store = new TestStore();
   store.run((tx) =>
     tx.create('node', {
@@ -38,7 +38,7 @@ test('is refused while a manager would pass over it, by its name', () => {
   );
 });
 
-test('of failures the last is kept with their number, until a new backup is good', () => {
+test('keeps the last failure and a failure count until a new backup succeeds', () => {
   const store = new TestStore();
   const good = (name: string, endedAtMs: number) =>
     store.run((tx) => recordBackup(tx, { ...about, name, endedAtMs, rev: 7 }, store));

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { TestStore } from '../testing/test-store.ts';
 import { theCluster, updateCluster } from './cluster.ts';
 
-test('rights of deployers are not changed while a manager would pass over them', () => {
+test('rejects a change of deployer permissions while a manager is too old', () => {
   const store = new TestStore();
   const manager = { raftId: 1, addr: '10.1.0.1:2377', reachability: 'reachable', isLeader: false } as const;
   store.addNode('m1', { role: 'manager' });

@@ -15,7 +15,7 @@ test.each([
   ['swap without limit', task({ tuning: { memorySwapBytes: -1 } })],
   ['more swap than memory', task({ tuning: { memorySwapBytes: 64 * MIB } }, { memoryBytes: 32 * MIB })],
   ['the names of the node', task({ hostAccess: { utsMode: 'host' } })],
-])('%s is fine', (_what, spec) => {
+])('accepts %s', (_what, spec) => {
   expect(() => {
     assertContainer(spec);
   }).not.toThrow();
@@ -27,7 +27,7 @@ test.each([
   ['memorySwapBytes', task({ tuning: { memorySwapBytes: 64 * MIB } })],
   ['memorySwapBytes', task({ tuning: { memorySwapBytes: 16 * MIB } }, { memoryBytes: 32 * MIB })],
   ['hostname', task({ hostname: 'web', hostAccess: { utsMode: 'host' } })],
-])('what contradicts itself is refused at %s', (field, spec) => {
+])('rejects conflicting settings at %s', (field, spec) => {
   expect(() => {
     assertContainer(spec);
   }).toThrow(

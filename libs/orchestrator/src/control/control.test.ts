@@ -32,7 +32,7 @@ const withPorts = (name: string, ...ports: PortConfig[]): ServiceSpec => aSpec(n
 const file = { name: 'f', uid: '0', gid: '0', mode: 0o444 };
 
 describe('services', () => {
-  test('references are resolved to ids, and the rest of the spec stays as written', () => {
+  test('resolves references to IDs and leaves the rest of the spec unchanged', () => {
     const store = new TestStore();
     const network = store.run((tx) => createNetwork(tx, { name: 'net' }, store));
     const secret = store.run((tx) => createSecret(tx, { spec: { name: 'pw' }, data: bytes('x') }, store));
@@ -161,7 +161,7 @@ describe('services', () => {
         aSpec('b', { task: { container: { image: 'x' }, placement: { constraints: ['node.colour==red'] } } }),
       'invalid_argument: constraint "node.colour==red": unknown key "node.colour"; use node.id, node.hostname, node.role, node.ip, node.platform.os, node.platform.arch, node.labels.<key> or engine.labels.<key>',
     ],
-  ])('refused: %s', (_name, spec, refusal) => {
+  ])('rejects %s', (_name, spec, refusal) => {
     const store = new TestStore();
     const local = port(7070, { publishMode: 'host', hostIp: '127.0.0.1' });
     store.run((tx) =>
@@ -170,14 +170,14 @@ describe('services', () => {
     expect(store.refusal((tx) => createService(tx, spec(store), store))).toBe(refusal);
   });
 
-  test('one port on two addresses is two ports', () => {
+  test('allows the same port on two host addresses', () => {
     const store = new TestStore();
     const ports = ['127.0.0.1', '10.1.0.1'].map((hostIp) => port(80, { publishMode: 'host', hostIp }));
     const service = store.run((tx) => createService(tx, withPorts('a', ...ports), store));
     expect(service.spec.endpoint?.ports).toEqual(ports);
   });
 
-  test('host ports of different services may meet, and ports come free with the service', () => {
+  test('allows services to share a host-mode port, and releases ports on removal', () => {
     const store = new TestStore();
     const hostPort = port(9090, { publishMode: 'host' });
     store.run((tx) => createService(tx, withPorts('a', hostPort, port(8080)), store));
@@ -187,7 +187,7 @@ describe('services', () => {
     expect(store.refusal((tx) => removeService(tx, 'a'))).toBe('not_found: service a not found');
   });
 
-  test('updates: versions, name, mode, and what starts a rollout', () => {
+  test('checks version, name and mode on update, and starts a rollout only to replace tasks', () => {
     const store = new TestStore();
     const service = store.run((tx) => createService(tx, aSpec('web'), store));
     const update = (changes: Partial<ServiceSpec>, version?: number) =>
@@ -219,7 +219,7 @@ describe('services', () => {
     expect(store.view.get('service', service.id)!.specVersion).toBeGreaterThan(updated.specVersion);
   });
 
-  test('what the cluster writes meanwhile refuses no change of a user, and another user does', () => {
+  test("reports a version conflict after another user's edit, but not after a status write", () => {
     const store = new TestStore();
     const { id } = store.run((tx) => createService(tx, aSpec('web'), store));
     const version = (): number => store.view.get('service', id)!.version;
@@ -242,14 +242,14 @@ describe('services', () => {
     expect(update('from the future', version() + 1)).toMatch(/update out of sequence/);
   });
 
-  test('services spread over any label name: nodes without it are alike', () => {
+  test('accepts any label name in a spread preference', () => {
     const store = new TestStore();
     const placement = { preferences: [{ spread: 'datacenter' }, { spread: 'node.labels.rack/row' }] };
     const spec = aSpec('spread', { task: { container: { image: 'x' }, placement } });
     expect(store.run((tx) => createService(tx, spec, store)).spec.task.placement).toEqual(placement);
   });
 
-  test('ingress ports, restart policy and placement change in place', () => {
+  test('updates ingress ports, restart policy and placement in place', () => {
     const store = new TestStore();
     const service = store.run((tx) => createService(tx, withPorts('web', port(8080)), store));
     store.run((tx) =>
@@ -271,7 +271,7 @@ describe('services', () => {
     expect(store.view.ownerOfIngressPort('tcp', 8081)?.id).toBe(service.id);
   });
 
-  test('a rollback goes back and forth; without a previous spec it is refused', () => {
+  test('rollback swaps the current and previous spec, and fails without a previous spec', () => {
     const store = new TestStore();
     store.run((tx) => createService(tx, aSpec('web'), store));
     expect(store.refusal((tx) => rollbackService(tx, { service: 'web' }))).toBe(
@@ -288,7 +288,7 @@ describe('services', () => {
     expect(forth.spec.mode).toEqual({ type: 'replicated', replicas: 4 });
   });
 
-  test('a rollback takes the digest of the image that ran, and no other image', () => {
+  test('rollback pins the digest of the previous image and ignores other images', () => {
     const store = new TestStore();
     const { id } = store.run((tx) => createService(tx, aSpec('web'), store));
     const before = store.view.get('service', id)!.spec;
@@ -302,7 +302,7 @@ describe('services', () => {
     expect(back('third:1@sha256:cd')).toBe(`${container.image}@sha256:ab`);
   });
 
-  test('scale and restart', () => {
+  test('rejects scaling a global service, and restarts it with forceUpdate', () => {
     const store = new TestStore();
     store.run((tx) => createService(tx, aSpec('agent', { mode: { type: 'global' } }), store));
     expect(store.refusal((tx) => scaleService(tx, { service: 'agent', replicas: 2 }))).toBe(
@@ -352,13 +352,13 @@ describe('networks', () => {
       { name: 'n', ipam: { configs: [{ subnet: '10.0.0.0/16' }] } },
       'failed_precondition: Pool overlaps with other one on this address space',
     ],
-  ])('refused: %s', (_name, spec, refusal) => {
+  ])('rejects %s', (_name, spec, refusal) => {
     const store = new TestStore();
     store.run((tx) => createNetwork(tx, { name: 'taken' }, store));
     expect(store.refusal((tx) => createNetwork(tx, spec, store))).toBe(refusal);
   });
 
-  test('none covers what hosts need among themselves', () => {
+  test('subnets never overlap host networks', () => {
     const store = new TestStore();
     const { description, ...node } = store.addNode('n1');
     const labels = { [HOST_NETWORKS_LABEL]: '10.79.0.0/16,10.0.2.0/23,10.0.0.0/8' };
@@ -381,7 +381,7 @@ describe('networks', () => {
     expect(store.view.get('network', id)?.ipam?.[0]?.subnet).toBe('10.0.4.0/24');
   });
 
-  test('the ingress network keeps away from those of the first host', () => {
+  test("the ingress network avoids the first host's networks", () => {
     const store = new Store();
     const { value } = store.plan(
       (tx) =>
@@ -403,7 +403,7 @@ describe('networks', () => {
     expect(value.ingress.ipam?.[0]?.subnet).toBe('10.1.0.0/24');
   });
 
-  test('one in use cannot be removed; ingress only without users', () => {
+  test('rejects removal of a network that is in use, including ingress', () => {
     const store = new TestStore();
     const network = store.run((tx) => createNetwork(tx, { name: 'net' }, store));
     const spec = aSpec('web', { task: { container: { image: 'x' }, networks: [{ target: 'net' }] } });
@@ -428,7 +428,7 @@ describe('networks', () => {
 });
 
 describe('secrets and configs', () => {
-  test('sizes, names, labels and use', () => {
+  test('enforces size limits, unique names, label-only updates and the in-use check', () => {
     const store = new TestStore();
     expect(
       store.refusal((tx) => createSecret(tx, { spec: { name: 's' }, data: new Uint8Array(512_000) }, store)),
@@ -463,7 +463,7 @@ describe('secrets and configs', () => {
 });
 
 describe('nodes', () => {
-  test('the last manager stays, a member and a living node are not removed', () => {
+  test('rejects demoting the last manager, and removing a Raft member or a ready node', () => {
     const store = new TestStore();
     const node = store.addNode('n1', { role: 'manager' });
     store.addNode('n2');
@@ -485,7 +485,7 @@ describe('nodes', () => {
     expect(() => resolveNode(store.view, 'n2')).toThrow('node n2 not found');
   });
 
-  test('a name that several nodes have is ambiguous', () => {
+  test('rejects an ambiguous node name', () => {
     const store = new TestStore();
     store.addNode('n1', { name: 'x' });
     store.addNode('n2', { name: 'x' });

@@ -42,7 +42,7 @@ class World extends TestStore {
   }
 }
 
-test('a service gets the address that it asks for, whoever is served first', () => {
+test('reserves a static VIP regardless of allocation order', () => {
   const world = new World();
   world.create('first');
   world.create('dns', '10.20.0.3');
@@ -50,7 +50,7 @@ test('a service gets the address that it asks for, whoever is served first', () 
   expect(world.addresses()).toEqual({ first: '10.20.0.4/28', dns: '10.20.0.3/28' });
 });
 
-test('when it asks for another one the address moves, and no task is replaced', () => {
+test('changes a static VIP without replacing tasks', () => {
   const world = new World();
   world.create('dns', '10.20.0.3');
   world.addresses();
@@ -77,7 +77,7 @@ test.each<[string, string, Partial<ServiceSpec>, string]>([
     { endpoint: { mode: 'dnsrr' } },
     'is a virtual IP, which endpoint mode dnsrr',
   ],
-])('an address that is %s is refused with the reason', (_name, address, changes, reason) => {
+])('rejects an address that is %s', (_name, address, changes, reason) => {
   const world = new World();
   world.create('web', '10.20.0.4');
   world.addresses();
@@ -96,7 +96,7 @@ test.each<[string, string, Partial<ServiceSpec>, string]>([
   );
 });
 
-test('a network whose subnet nobody chose has no address to ask for, and a service that goes keeps its own', () => {
+test('rejects a static VIP on a dynamic subnet, or one held by a service being removed', () => {
   const world = new World();
   const spec = aSpec('dns', {
     task: { container: { image: 'sample' }, networks: [{ target: 'auto', ipv4Address: '10.0.1.5' }] },

@@ -16,8 +16,8 @@ const namesFor = (store: TestStore, image: string, serviceId = ''): (string | un
     ({ credentials, helper }) => credentials?.username ?? helper,
   );
 
-describe('logins of the cluster', () => {
-  test('serve every image of their registry, the narrowest first', () => {
+describe('cluster credentials', () => {
+  test('match every image of their registry, most specific first', () => {
     const store = new TestStore();
     store.run((tx) => setLogin(tx, { registry: HOST, credentials: as('all') }, store));
     store.run((tx) => setLogin(tx, { registry: HOST, repositories: 'team', helper: 'ecr-login' }, store));
@@ -29,7 +29,7 @@ describe('logins of the cluster', () => {
     expect(namesFor(store, `${HOST}:5000/web`)).toEqual([]);
   });
 
-  test('one is replaced by the next for the same repositories, and goes when it is removed', () => {
+  test('replace those for the same repositories, and can be removed', () => {
     const store = new TestStore();
     store.run((tx) => setLogin(tx, { registry: HOST, credentials: as('old') }, store));
     const { id } = store.run((tx) => setLogin(tx, { registry: HOST, credentials: as('new') }, store));
@@ -39,7 +39,7 @@ describe('logins of the cluster', () => {
     expect(store.refusal((tx) => removeLogin(tx, id))).toMatch(/^not_found: registry credentials/);
   });
 
-  test('are refused while a manager would pass over them, by its name', () => {
+  test('are rejected while a manager is too old, and the error names it', () => {
     const store = new TestStore();
     const manager = { raftId: 1, addr: '10.1.0.1:2377', reachability: 'reachable', isLeader: false } as const;
     for (const [id, level] of [
@@ -60,8 +60,8 @@ describe('logins of the cluster', () => {
   });
 });
 
-describe('the login that came with a service', () => {
-  test('comes before those of the cluster, for that service alone', () => {
+describe('service credentials', () => {
+  test('take precedence over cluster credentials, for that service only', () => {
     const store = new TestStore();
     const service = store.run((tx) => createService(tx, running(`${HOST}/web`), store));
     store.run((tx) =>
@@ -74,7 +74,7 @@ describe('the login that came with a service', () => {
     expect(namesFor(store, `${HOST}/web`, 'another')).toEqual(['cluster']);
   });
 
-  test('stays through an update, also for the way back from another registry, and goes with the service', () => {
+  test('are kept while the current or previous spec uses the registry, and removed with the service', () => {
     const store = new TestStore();
     const service = store.run((tx) => createService(tx, running(`${HOST}/web`), store));
     store.run((tx) => {

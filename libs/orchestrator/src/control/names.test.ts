@@ -16,14 +16,14 @@ test.each(['host', 'bridge', 'none', 'default', 'Host', 'BRIDGE'])(
   },
 );
 
-test.each(['', 'true'])('a network with encrypted=%j is refused at once', (encrypted) => {
+test.each(['', 'true'])('rejects a network with encrypted=%j', (encrypted) => {
   const spec = { name: 'front', driverOpts: { encrypted } };
   expect(() => new TestStore().run((tx) => createNetwork(tx, spec, env))).toThrow(
     'encrypted overlay networks are not supported',
   );
 });
 
-test.each(['a\nb', 'a\u001b[2J', 'a\u009b', 'a\u202e'])('%j is refused as a cluster or node name', (name) => {
+test.each(['a\nb', 'a\u001b[2J', 'a\u009b', 'a\u202e'])('rejects %j as a cluster or node name', (name) => {
   const cluster = new TestStore();
   cluster.addNode('n1');
   expect(() => cluster.run((tx) => updateCluster(tx, { spec: { ...theCluster(tx).spec, name } }))).toThrow(

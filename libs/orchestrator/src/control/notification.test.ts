@@ -20,7 +20,7 @@ const notified = (atMs: number) => ({
   sentMs: [atMs],
 });
 
-test('a channel takes the place of the one of its name, and there are sixteen at most', () => {
+test('replaces a channel by name, and allows at most 16 channels', () => {
   const store = new TestStore();
   for (let index = 0; index < 16; index += 1) {
     store.run((tx) => setNotificationChannel(tx, channel(`c${String(index)}`)));
@@ -35,7 +35,7 @@ test('a channel takes the place of the one of its name, and there are sixteen at
   );
 });
 
-test('what was told is forgotten with the last channel', () => {
+test('clears the notification state when the last channel is removed', () => {
   const store = new TestStore();
   store.run((tx) => setNotificationChannel(tx, channel('a')));
   store.run((tx) => setNotificationChannel(tx, channel('b')));
@@ -48,7 +48,7 @@ test('what was told is forgotten with the last channel', () => {
   expect(theCluster(store.view)).not.toHaveProperty('notified');
 });
 
-test('a message that goes out does not refuse whoever changes the settings meanwhile', () => {
+test('recording a notification does not conflict with a concurrent settings update', () => {
   const store = new TestStore();
   const { spec, version } = theCluster(store.view);
   for (const atMs of [5, 6]) {

@@ -41,7 +41,7 @@ function addTask(state: TaskState, specVersion: number): void {
 test.each<[UpdateState, UpdateState, string]>([
   ['updating', 'paused', 'update'],
   ['rollback_started', 'rollback_paused', 'rollback'],
-])('a rollout that is %s is paused and resumed, and keeps its beginning', (running, paused, what) => {
+])('pauses and resumes a rollout in state %s, and keeps its start time', (running, paused, what) => {
   setState(running);
   const { specVersion } = found();
   store.run((tx) => pauseRollout(tx, ada));
@@ -56,7 +56,7 @@ test.each<[UpdateState, UpdateState, string]>([
   expect(found().specVersion).toBe(specVersion);
 });
 
-test('what is as wanted already stays, and who paused it stays named', () => {
+test('pause and resume are idempotent, and keep the user who paused first', () => {
   setState('updating');
   store.run((tx) => resumeRollout(tx, ada));
   expect(found().updateStatus?.message).toBe('');
@@ -66,7 +66,7 @@ test('what is as wanted already stays, and who paused it stays named', () => {
 });
 
 test.each<[UpdateState | undefined]>([[undefined], ['completed'], ['rollback_completed']])(
-  'an update that is %s is neither paused nor resumed',
+  'rejects pause and resume in state %s',
   (state) => {
     if (state !== undefined) {
       setState(state);
@@ -80,7 +80,7 @@ test.each<[UpdateState | undefined]>([[undefined], ['completed'], ['rollback_com
   },
 );
 
-test('failures of before count no more after a resume; those of an earlier update never did', () => {
+test('resume bumps the spec version only if the current version has failed tasks', () => {
   setState('paused');
   const { specVersion } = found();
   addTask('failed', specVersion - 1);
@@ -92,7 +92,7 @@ test('failures of before count no more after a resume; those of an earlier updat
   expect(found().specVersion).toBeGreaterThan(specVersion);
 });
 
-test('a pause refuses no edit that somebody has open, and a new deploy takes its place', () => {
+test('a pause does not conflict with a concurrent edit, which starts a new update', () => {
   store.run((tx) => restartService(tx, { service: 'web' }));
   const { version, spec } = found();
   store.run((tx) => pauseRollout(tx, { ...ada, version }));

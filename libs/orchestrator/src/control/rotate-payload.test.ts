@@ -39,7 +39,7 @@ const rotate = (value: string | undefined, ...services: string[]) =>
     ),
   );
 
-test('a new value is a new version of the same name, for the services that are named', () => {
+test('creates a new version under the same name and updates only the listed services', () => {
   const { payload, services } = rotate('2', 'web');
   expect(payload.spec).toEqual({ name: 'pw', labels: { a: 'b' } });
   expect(services.map(({ after }) => [after.spec.name, after.updateStatus?.state])).toEqual([
@@ -49,7 +49,7 @@ test('a new value is a new version of the same name, for the services that are n
   expect(store.view.byName('secret', 'pw.1')?.spec.labels).toEqual({ a: 'b', 'skep.former': 'pw' });
 });
 
-test('the others follow later, over any number of versions; then the former ones can go', () => {
+test('updates the remaining services later, after which old versions can be removed', () => {
   rotate('2', 'web');
   const { payload } = rotate('3', 'web');
   expect(servicesBehind(store.view, 'secret', payload).map(({ spec }) => spec.name)).toEqual(['api']);
@@ -59,13 +59,13 @@ test('the others follow later, over any number of versions; then the former ones
   store.run((tx) => removeSecret(tx, 'pw.1'));
 });
 
-test('a rollback of the service has the version before', () => {
+test('a service rollback restores the previous version', () => {
   rotate('2', 'web');
   store.run((tx) => rollbackService(tx, { service: 'web' }));
   expect(valueOf('web')).toBe('1');
 });
 
-test('configs have versions as well', () => {
+test('rotates configs too', () => {
   store.run((tx) => createConfig(tx, { spec: { name: 'conf' }, data: bytes('a') }, store));
   const input = { ref: 'conf', data: bytes('b'), services: [] };
   store.run((tx) => rotatePayload(tx, 'config', input, store));
@@ -89,7 +89,7 @@ test.each<[string, { ref: string; data?: Uint8Array; services: string[] }, strin
     { ref: 'pw', services: ['other'] },
     'invalid_argument: service other does not use secret pw',
   ],
-])('%s is refused', (_what, input, refusal) => {
+])('rejects %s', (_what, input, refusal) => {
   rotate('2');
   expect(store.refusal((tx) => rotatePayload(tx, 'secret', input, store))).toBe(refusal);
 });

@@ -15,7 +15,7 @@ function kept(lengths: readonly (number | undefined)[]): (number | undefined)[] 
   return (copies ?? []).map(({ revision }) => revision);
 }
 
-test('the last ten revisions are kept, fewer when they are long, and always the one before', () => {
+test('retains the last ten revisions, fewer if they are large, and always the last two', () => {
   expect(kept(Array.from({ length: 12 }, () => 10))).toEqual([12, 11, 10, 9, 8, 7, 6, 5, 4, 3]);
   expect(kept([10, 30_000, 30_000, 30_000])).toEqual([4, 3]);
   expect(kept([10, 100_000, 100_000])).toEqual([3, 2]);

@@ -32,7 +32,7 @@ const both = (make: (order: Order) => ServiceSpec) =>
 const file = (name: string) => ({ name, uid: '0', gid: '0', mode: 0o444 });
 const port = (targetPort: number) => ({ protocol: 'tcp', targetPort, publishMode: 'host' }) as const;
 
-describe('the order of a list', () => {
+describe('list order', () => {
   test.each<[string, (order: Order) => ServiceSpec]>([
     ['mounts', (o) => aSpec({ mounts: o(['/a', '/z']).map((target) => ({ type: 'tmpfs', target })) })],
     ['env', (o) => aSpec({ env: o(['A=1', 'B=2']) })],
@@ -62,7 +62,7 @@ describe('the order of a list', () => {
       'constraints',
       (o) => aSpec({}, { task: { ...aSpec().task, placement: { constraints: o(['a==1', 'b==2']) } } }),
     ],
-  ])('is no change in %s', (_list, make) => {
+  ])('is ignored in %s', (_list, make) => {
     expect(specChange(...both(make))).toBe('none');
   });
 
@@ -72,11 +72,11 @@ describe('the order of a list', () => {
     ['arguments', (o) => aSpec({ args: o(['a', 'b']) })],
     ['DNS servers', (o) => aSpec({ dns: { nameservers: o(['10.0.0.1', '10.0.0.2']) } })],
     ['search domains', (o) => aSpec({ dns: { search: o(['a', 'b']) } })],
-  ])('replaces tasks in %s', (_list, make) => {
+  ])('is significant in %s', (_list, make) => {
     expect(specChange(...both(make))).toBe('replace');
   });
 
-  test('in a file neither updates the service nor undoes a scale', () => {
+  test('in a Compose file does not update the service or undo a scale', () => {
     const store = new TestStore();
     const [first, second] = both((o) => aSpec({ env: o(['A=1', 'B=2']) }));
     deploy(store, first);
@@ -88,13 +88,13 @@ describe('the order of a list', () => {
   });
 });
 
-test('empty objects that Docker clients send back are no change', () => {
+test('ignores the empty objects that Docker clients send back', () => {
   const task = { container: { image: 'app', dns: {} }, resources: { limits: {} }, placement: {} };
   expect(specChange(aSpec(), aSpec({}, { task, endpoint: { mode: 'vip' } }))).toBe('none');
 });
 
 describe('a service without a restart policy', () => {
-  test('is not restarted after exit code 0 if it is new, also after a change', () => {
+  test('gets on-failure if it is new, and keeps it after an update', () => {
     const store = new TestStore();
     expect([aSpec(), aSpec(), aSpec({ args: ['b'] })].map((spec) => deploy(store, spec))).toEqual([
       'create',
@@ -104,7 +104,7 @@ describe('a service without a restart policy', () => {
     expect(stored(store).task.restart).toEqual({ condition: 'on-failure' });
   });
 
-  test('keeps its restarts and its scale if 0.2.0 deployed it', () => {
+  test('keeps its restart policy and scale if 0.2.0 deployed it', () => {
     const store = new TestStore();
     const spec = aSpec({ env: ['B=2', 'A=1'] });
     const labels = { [FILE_DIGEST_LABEL]: sha256Hex(encodeCbor(spec)).slice(0, 16) };

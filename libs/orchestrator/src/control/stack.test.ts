@@ -38,7 +38,7 @@ describe('stacks', () => {
     deployedBy: 'ann',
   });
 
-  test('deploys, changes and prunes in one entry each', () => {
+  test('creates, updates and prunes, each in one entry', () => {
     const store = new TestStore();
     const ops = (image: string, services: string[]) =>
       store
@@ -65,7 +65,7 @@ describe('stacks', () => {
     expect(store.refusal((tx) => removeStack(tx, 'demo'))).toBe('not_found: Nothing found in stack: demo');
   });
 
-  test('a new build of an image that only nodes have is brought by the same file, and no other change is undone', () => {
+  test('redeploying the same file applies a new local build without undoing manual changes', () => {
     const store = new TestStore();
     const deploy = (digest: string): string | undefined => {
       const images = new Map([['demo_web', `app:latest@sha256:${digest}`]]);
@@ -87,7 +87,7 @@ describe('stacks', () => {
     expect(deploy('c')).toBe('other');
   });
 
-  test('nothing is done when one part is refused', () => {
+  test('changes nothing if one object is rejected', () => {
     const store = new TestStore();
     store.run((tx) => createService(tx, aSpec('demo_db'), store));
     const before = store.store.digest();
@@ -110,7 +110,7 @@ describe('stacks', () => {
     return store.view.get('secret', id);
   };
 
-  test('a secret with other data is a new version, and the former stays for as long as a rollback needs it', () => {
+  test('creates a new secret version for new data, and keeps the old one while a rollback needs it', () => {
     const store = new TestStore();
     const ops = (text: string) =>
       store
@@ -142,7 +142,7 @@ describe('stacks', () => {
     expect(store.view.list('secret')).toEqual([]);
   });
 
-  describe('a file that says the same as at the last deploy', () => {
+  describe('redeploying an unchanged file', () => {
     const deploy = (store: TestStore, more: Partial<DeployStackInput> = {}) =>
       store.run((tx) => deployStack(tx, { ...stack('a', ['demo_web']), ...more }, store));
     const opOf = ({ changes }: DeployStackResult) => changes.find(({ name }) => name === 'demo_web')?.op;
@@ -153,7 +153,7 @@ describe('stacks', () => {
       return store;
     };
 
-    test('leaves what was changed since then: a scale, a restart, an update, a rollback', () => {
+    test('preserves a later scale, restart, update or rollback', () => {
       const store = start();
       const changes: ((tx: WriteTx) => unknown)[] = [
         (tx) => scaleService(tx, { service: 'demo_web', replicas: 5 }),
@@ -177,7 +177,7 @@ describe('stacks', () => {
       expect(web(store).spec.mode).toMatchObject({ replicas: 5 });
     });
 
-    test('wins again when it says something new of the service, or a reset is asked for', () => {
+    test('overrides manual changes only if the definition changed or a reset is requested', () => {
       const store = start();
       const scale = () => store.run((tx) => scaleService(tx, { service: 'demo_web', replicas: 5 }));
       scale();
@@ -188,7 +188,7 @@ describe('stacks', () => {
       expect(web(store).spec.mode).toMatchObject({ replicas: 1 });
     });
 
-    test('a rollback by hand stays, one after a failure is tried again', () => {
+    test('preserves a manual rollback and retries after an automatic one', () => {
       const store = start();
       const former = web(store).spec;
       deploy(store, stack('b', ['demo_web']));
@@ -200,7 +200,7 @@ describe('stacks', () => {
       expect(opOf(deploy(store, stack('b', ['demo_web'])))).toBe('update');
     });
 
-    test('a new text of its secret reaches a service, whose scale stays', () => {
+    test('applies new secret data and preserves the scale', () => {
       const store = start();
       store.run((tx) => scaleService(tx, { service: 'demo_web', replicas: 5 }));
       expect(opOf(deploy(store, withSecret('y')))).toBe('update');
@@ -208,7 +208,7 @@ describe('stacks', () => {
       expect(web(store).spec.mode).toMatchObject({ replicas: 5 });
     });
 
-    test('a paused update goes on', () => {
+    test('restarts a paused update', () => {
       const store = start();
       store.run((tx) => scaleService(tx, { service: 'demo_web', replicas: 5 }));
       const updateStatus = { state: 'paused', startedAtMs: 1, message: '' } as const;
@@ -220,7 +220,7 @@ describe('stacks', () => {
       });
     });
 
-    test('wins over a service that another client deployed whole, and learns one that is so already', () => {
+    test('stamps a matching service, and overrides one that another client redeployed', () => {
       const store = start();
       const { version, previousSpec } = web(store);
       const asDocker = (replicas: number) =>
@@ -240,7 +240,7 @@ describe('stacks', () => {
     });
   });
 
-  test('a secret of somebody else with other data is refused by name', () => {
+  test('rejects new data for a secret that the stack does not own', () => {
     const store = new TestStore();
     store.run((tx) => createSecret(tx, { spec: { name: 'demo_pw' }, data: bytes('x') }, store));
     expect(store.refusal((tx) => deployStack(tx, withSecret('y'), store))).toBe(
@@ -248,7 +248,7 @@ describe('stacks', () => {
     );
   });
 
-  test('a secret without data stays as it is, and must be there', () => {
+  test('keeps a secret that is deployed without data, and requires that it exists', () => {
     const store = new TestStore();
     const kept = { ...stack('a', []), secrets: [{ spec: { name: 'demo_pw', labels } }] };
     expect(store.refusal((tx) => deployStack(tx, kept, store))).toBe(
@@ -260,7 +260,7 @@ describe('stacks', () => {
     expect(store.view.byName('secret', 'demo_pw')?.data).toEqual(bytes('x'));
   });
 
-  test('a plan says the same of every guess at a secret', () => {
+  test('a plan does not reveal whether a guess matches a secret', () => {
     const store = new TestStore();
     store.run((tx) => deployStack(tx, stack('a', []), store));
     const plans = ['x', 'y', ''].map((guess) => {
@@ -270,7 +270,7 @@ describe('stacks', () => {
     expect([plans[1], plans[2]]).toEqual([plans[0], plans[0]]);
   });
 
-  test('a batch makes at most its limit of changes, and the deploy after the batches has none left', () => {
+  test('a batch respects its limit, and the final deploy has no changes left', () => {
     const store = new TestStore();
     const input = stack('a', ['demo_a', 'demo_b', 'demo_c', 'demo_d', 'demo_e']);
     const batch = () => store.run((tx) => deployStackBatch(tx, { ...input, limit: 4 }, store));
