@@ -1,6 +1,6 @@
 import dns from 'node:dns/promises';
 
-import { theCluster } from '@skep/orchestrator';
+import { requireCluster } from '@skep/orchestrator';
 import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest';
 
 import type { Client } from '@skep/contract';
@@ -46,7 +46,7 @@ const REFUSAL =
 
 /** A cluster that was made by an earlier version. */
 function makeOld(): void {
-  cluster.commit((tx) => tx.patch('cluster', theCluster(tx).id, { deployerRights: undefined }));
+  cluster.commit((tx) => tx.patch('cluster', requireCluster(tx).id, { deployerRights: undefined }));
 }
 
 const give = (...rights: HostRight[]): Promise<unknown> =>

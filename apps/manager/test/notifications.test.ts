@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
 import { until } from '@skep/kernel/testing';
-import { setNotificationChannel, theCluster } from '@skep/orchestrator';
+import { setNotificationChannel, requireCluster } from '@skep/orchestrator';
 import { pino } from 'pino';
 import { SMTPServer } from 'smtp-server';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest';
@@ -309,7 +309,10 @@ test('a node that is down is told once by all leaders, and so is its return', as
   cluster.commit((tx) => {
     const destination = { type: 'webhook', format: 'json', url: hook.url } as const;
     const body = { destination, minSeverity: filter.least, language: filter.language };
-    setNotificationChannel(tx, channelOf(theCluster(tx), body, { name: 'team', setAtMs: 1, randomBytes }));
+    setNotificationChannel(
+      tx,
+      channelOf(requireCluster(tx), body, { name: 'team', setAtMs: 1, randomBytes }),
+    );
     for (const id of ['w1', 'w2']) {
       const spec = { name: id, role: 'worker', availability: 'active' } as const;
       tx.create('node', { id, spec, status: { state: 'down', addr: '127.0.0.1' } });

@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto';
 
-import { removeNode, resolveNode, setJoinTokens, theCluster, updateNode } from '@skep/orchestrator';
+import { removeNode, resolveNode, setJoinTokens, requireCluster, updateNode } from '@skep/orchestrator';
 import type { WriteTx } from '@skep/store';
 import { newJoinToken } from '@skep/wire';
 
@@ -62,7 +62,7 @@ export class NodeAdmin {
 
 /** Writes a new join token for a role and answers it. */
 export function rotateToken(tx: WriteTx, role: 'worker' | 'manager'): string {
-  const token = newJoinToken(theCluster(tx).ca.certificatePem, (count) => randomBytes(count));
+  const token = newJoinToken(requireCluster(tx).ca.certificatePem, (count) => randomBytes(count));
   setJoinTokens(tx, { [role]: token });
   return token;
 }

@@ -2,7 +2,7 @@ import { isDeepEqual, type SwarmError } from '@skep/kernel';
 import type { Network, Service, Task } from '@skep/model';
 import type { WriteTx } from '@skep/store';
 
-import { chooseSubnets, isOverlay, type AddressPicker } from './allocator/ipam.ts';
+import { chooseSubnets, isOverlay, type AddressAllocator } from './allocator/ipam.ts';
 import { chooseAttachments, chooseEndpoint, membershipsOf } from './allocator/vip.ts';
 import { chooseVni } from './allocator/vni.ts';
 
@@ -30,7 +30,7 @@ export function allocateNetwork(tx: WriteTx, network: Network): SwarmError | und
 export function allocateService(
   tx: WriteTx,
   service: Service,
-  picker: AddressPicker,
+  picker: AddressAllocator,
 ): { readonly service: Service; readonly error?: SwarmError } {
   if (service.pendingDelete === true) {
     return { service };
@@ -50,7 +50,7 @@ export function allocateService(
  * Allocates a new task's addresses and moves it from NEW to PENDING. On failure, the task stays NEW and its status
  * records the error. Returns whether the task can be scheduled.
  */
-export function allocateTask(tx: WriteTx, service: Service, task: Task, picker: AddressPicker): boolean {
+export function allocateTask(tx: WriteTx, service: Service, task: Task, picker: AddressAllocator): boolean {
   const memberships = membershipsOf(tx, service.spec);
   const attachments = memberships.ok ? chooseAttachments(tx, memberships.value, picker) : memberships;
   if (!attachments.ok) {

@@ -1,17 +1,17 @@
 export { allocateNetwork, allocateService, allocateTask } from './allocation.ts';
 export { unknownHostAddresses } from './allocator/host-ranges.ts';
-export { AddressPicker } from './allocator/ipam.ts';
+export { AddressAllocator } from './allocator/ipam.ts';
 export { ingressNetwork } from './allocator/vip.ts';
 export { applyTaskPlan } from './apply-task-plan.ts';
 export {
   createApiToken,
   createSession,
   createUser,
-  endSessions,
+  revokeSessions,
   extendSession,
-  isEnded,
+  isSessionExpired,
   removeApiToken,
-  removeEndedAccess,
+  removeExpiredSessions,
   removeSession,
   removeUser,
   setPasswordLink,
@@ -23,15 +23,15 @@ export {
 } from './control/access.ts';
 export {
   setAttachments,
-  type GivenPlace,
+  type AttachmentResult,
   type NodeContainer,
-  type WantedNetwork,
+  type AttachmentRequest,
 } from './control/attachment.ts';
 export {
   createCluster,
   setJoinTokens,
   setSetupLink,
-  theCluster,
+  requireCluster,
   updateCluster,
   type UpdateClusterInput,
 } from './control/cluster.ts';
@@ -62,7 +62,12 @@ export {
 } from './backups/retention.ts';
 export { dueBackup, nextBackupTime } from './backups/timing.ts';
 export { assertVersion, type ControlEnv } from './control/env.ts';
-export { giveServiceLogin, loginsFor, removeLogin, setLogin } from './control/login.ts';
+export {
+  setServiceCredentials,
+  credentialsFor,
+  removeRegistryCredentials,
+  setRegistryCredentials,
+} from './control/login.ts';
 export { createNetwork, removeNetwork } from './control/network.ts';
 export { removeNotificationChannel, setNotificationChannel, setNotified } from './control/notification.ts';
 export { removeNode, updateNode, type RemoveNodeInput, type UpdateNodeInput } from './control/node.ts';
@@ -88,7 +93,7 @@ export {
 } from './control/resolve.ts';
 export {
   rotatePayload,
-  servicesBehind,
+  servicesOnOldVersions,
   type RotatedPayload,
   type RotatePayloadInput,
 } from './control/rotate-payload.ts';
@@ -117,11 +122,11 @@ export {
   type StackChange,
   type StackPayload,
 } from './control/stack.ts';
-export { changeStackGit, followedGit } from './control/stack-git.ts';
+export { changeStackGit, requireStackGit } from './control/stack-git.ts';
 export { forecastTasks } from './forecast.ts';
 export { isTaskCurrent, specChange, type SpecChange } from './spec-change.ts';
 export { reapService, reapTasks, removeServiceIfEmpty } from './reap-service.ts';
-export { formerNameOf } from './control/payload-versions.ts';
+export { originalNameOf } from './control/payload-versions.ts';
 export { reconcileService } from './reconcile-service.ts';
 export { continueScaleUp, isSettled, reconcileSlots, type RolloutProgress } from './reconcile-places.ts';
 export { canStoreRolloutState } from './control/manager-level.ts';

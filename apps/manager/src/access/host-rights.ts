@@ -2,7 +2,7 @@ import { listNames, type StackSpecs } from '@skep/compose';
 import { holdsHostRight, type FieldProblem } from '@skep/contract';
 import { SwarmError } from '@skep/kernel';
 import { HostRight, addedHostRights, type HostNeed, type Role, type Service } from '@skep/model';
-import { theCluster } from '@skep/orchestrator';
+import { requireCluster } from '@skep/orchestrator';
 import type { ReadTx } from '@skep/store';
 
 /** What a change has a service do to its hosts that it did not do before. */
@@ -16,7 +16,7 @@ interface HostDemand {
 /** Compares the services in `tx` with those that were there `before` the change. */
 function demandsOf(tx: ReadTx, before: readonly Service[], role: Role): HostDemand[] {
   const former = new Map(before.map((service) => [service.id, service]));
-  const { deployerRights } = theCluster(tx);
+  const { deployerRights } = requireCluster(tx);
   return tx.list('service').flatMap((service) => {
     const was = former.get(service.id);
     const needs = was === service ? [] : addedHostRights(was?.spec, service.spec);
@@ -93,7 +93,7 @@ function toProblem({ service, needs: [first], message }: Remark, places?: Places
 }
 
 function refusalsOf(tx: ReadTx, demands: readonly HostDemand[], role: Role): Remark[] {
-  const given = theCluster(tx).deployerRights ?? HostRight.options;
+  const given = requireCluster(tx).deployerRights ?? HostRight.options;
   return demands
     .filter(({ denied }) => denied.length > 0)
     .map(({ service, denied: needs }) => {

@@ -3,7 +3,7 @@ import { Inject, Injectable } from '@nestjs/common';
 import type { ControlPlane } from '@skep/controlplane';
 import { SwarmError, defined, type Clock, type RandomBytes } from '@skep/kernel';
 import type { User } from '@skep/model';
-import { createSession, extendSession, removeEndedAccess, removeSession } from '@skep/orchestrator';
+import { createSession, extendSession, removeExpiredSessions, removeSession } from '@skep/orchestrator';
 
 import { FailureAudit } from '../audit/failure-audit.ts';
 import { Ids } from '../core/ids.ts';
@@ -87,7 +87,7 @@ export class SessionService {
         audit: { action: 'session.create', target: { kind: 'user', id: user.id, name: user.name } },
       },
       (tx) => {
-        removeEndedAccess(tx);
+        removeExpiredSessions(tx);
         return createSession(
           tx,
           {

@@ -4,7 +4,7 @@ import type { ControlPlane } from '@skep/controlplane';
 import { SwarmError, defined, type Clock, type RandomBytes } from '@skep/kernel';
 import type { Cluster, User } from '@skep/model';
 import type { SetupTokenView } from '@skep/contract';
-import { createUser, setSetupLink, theCluster } from '@skep/orchestrator';
+import { createUser, setSetupLink, requireCluster } from '@skep/orchestrator';
 
 import { Ids } from '../core/ids.ts';
 import { LEADER_WAIT_MS } from '../core/leader-gate.ts';
@@ -85,7 +85,7 @@ export class SetupService {
       }
     };
     this.controlPlane.view((tx) => {
-      assertToken(theCluster(tx), this.clock.nowMs());
+      assertToken(requireCluster(tx), this.clock.nowMs());
     });
     this.throttle.succeeded(attempt);
     const passwordHash = await this.hasher.hash(request.password);
@@ -97,7 +97,7 @@ export class SetupService {
         audit: (user: User) => ({ action: 'setup', target: { kind: 'user', id: user.id, name: user.name } }),
       },
       (tx) => {
-        assertToken(theCluster(tx), tx.nowMs);
+        assertToken(requireCluster(tx), tx.nowMs);
         setSetupLink(tx, undefined);
         return createUser(
           tx,

@@ -1,6 +1,6 @@
 import type { ExportInput } from '@skep/compose';
 import { SwarmError } from '@skep/kernel';
-import { formerNameOf, objectsOfStack } from '@skep/orchestrator';
+import { originalNameOf, objectsOfStack } from '@skep/orchestrator';
 import type { ReadTx } from '@skep/store';
 
 import { withNetworkNames } from './readable-spec.ts';
@@ -18,9 +18,9 @@ export function exportInput(tx: ReadTx, name: string): ExportInput {
     name,
     services: services.map(({ spec }) => withNetworkNames(tx, spec)),
     networks: networks.map(({ spec }) => spec),
-    secrets: secrets.filter((secret) => formerNameOf(secret) === undefined).map(({ spec }) => spec),
+    secrets: secrets.filter((secret) => originalNameOf(secret) === undefined).map(({ spec }) => spec),
     configs: configs
-      .filter((config) => formerNameOf(config) === undefined)
+      .filter((config) => originalNameOf(config) === undefined)
       .map(({ spec, data }) => ({ ...spec, data })),
   };
 }

@@ -7,7 +7,7 @@ import {
   type SecretReference,
   type ServiceSpec,
 } from '@skep/model';
-import { formerNameOf } from '@skep/orchestrator';
+import { originalNameOf } from '@skep/orchestrator';
 import type { ReadTx } from '@skep/store';
 
 /** A service's spec with the names of its networks in place of their ids. */
@@ -44,7 +44,7 @@ export function readableSpec(tx: ReadTx, spec: ServiceSpec): unknown {
 /** Of a secret's text not even a digest is told, only that it is a former one. */
 function withVersion(tx: ReadTx, { secretId, ...reference }: SecretReference): unknown {
   const secret = tx.get('secret', secretId);
-  return secret === undefined || formerNameOf(secret) === undefined
+  return secret === undefined || originalNameOf(secret) === undefined
     ? reference
     : { ...reference, version: secret.spec.name };
 }

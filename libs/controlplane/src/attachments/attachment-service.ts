@@ -1,5 +1,5 @@
 import { SwarmError, errorMessage, isSwarmError } from '@skep/kernel';
-import { AddressPicker, resolveNetwork, setAttachments, type GivenPlace } from '@skep/orchestrator';
+import { AddressAllocator, resolveNetwork, setAttachments, type AttachmentResult } from '@skep/orchestrator';
 import {
   AttachmentsQuestion,
   decodeFrame,
@@ -26,7 +26,7 @@ export type AttachmentPorts = Pick<PartPorts, 'newId' | 'view' | 'update' | 'lea
 /** Gives addresses on networks of the cluster to containers that are no tasks, as their nodes tell of them. */
 export class AttachmentService {
   readonly #ports: AttachmentPorts;
-  readonly #picker = new AddressPicker();
+  readonly #picker = new AddressAllocator();
 
   constructor(ports: AttachmentPorts) {
     this.#ports = ports;
@@ -103,7 +103,7 @@ export class AttachmentService {
   }
 }
 
-function toWire(place: GivenPlace): AttachmentPlace {
+function toWire(place: AttachmentResult): AttachmentPlace {
   const { containerId, network } = place;
   if ('error' in place) {
     return { containerId, network, error: toWireError(place.error) };

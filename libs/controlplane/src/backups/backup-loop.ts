@@ -1,6 +1,6 @@
 import { SwarmError, defined, errorMessage, isSwarmError } from '@skep/kernel';
 import { backupPlaceTitle, type BackupPlan, type BackupRecord } from '@skep/model';
-import { dueBackup, newBackupName, nextBackupTime, resolveNode, theCluster } from '@skep/orchestrator';
+import { dueBackup, newBackupName, nextBackupTime, resolveNode, requireCluster } from '@skep/orchestrator';
 
 import type { LeaderDuty } from '../leadership.ts';
 import {
@@ -229,7 +229,7 @@ export class BackupLoop implements LeaderDuty {
     const nameAfter = (stored: Iterable<string>): string =>
       ports.view((tx) => {
         const recorded = recordsIn(tx, place).map(({ name }) => name);
-        return newBackupName(theCluster(tx).id, ports.clock.nowMs(), [...stored, ...recorded]);
+        return newBackupName(requireCluster(tx).id, ports.clock.nowMs(), [...stored, ...recorded]);
       });
     let attempt: BackupAttempt = defined({ name: nameAfter([]), place, nodeId: ports.nodeId, dueAtMs });
     const record = await this.#operate(term, { plan, job }, async (operation) => {

@@ -6,7 +6,7 @@ import {
   type Login,
   type RegistryCredentials,
 } from '@skep/model';
-import { loginsFor } from '@skep/orchestrator';
+import { credentialsFor } from '@skep/orchestrator';
 import type { ReadTx } from '@skep/store';
 import { PullLoginRequest, decodeFrame, encodeFrame, toWireError, type PullLoginAnswer } from '@skep/wire';
 import type { Logger } from 'pino';
@@ -105,7 +105,9 @@ export class LoginService {
       if (!isNeeded) {
         throw new SwarmError('permission_denied', `no task on this node currently needs ${image}`);
       }
-      return loginsFor(tx, { serviceId: task.serviceId, image }).filter(({ id }) => !refused.includes(id));
+      return credentialsFor(tx, { serviceId: task.serviceId, image }).filter(
+        ({ id }) => !refused.includes(id),
+      );
     });
   }
 

@@ -1,4 +1,4 @@
-import { notConverged } from '@skep/orchestrator/checkers';
+import { convergenceProblem } from '@skep/orchestrator/checkers';
 import { describe, expect, test } from 'vitest';
 
 import { crashLoopOf, type ServiceSpec, type UpdateConfig } from '@skep/model';
@@ -267,7 +267,7 @@ describe('nodes', () => {
     const cluster = setUp(2);
     const web = deploy(cluster, aSpec('web', 4));
     const everywhere = deploy(cluster, aSpec('all', 1, { mode: { type: 'global' } }));
-    const settle = () => cluster.until(() => notConverged(cluster.store.view()) === undefined);
+    const settle = () => cluster.until(() => convergenceProblem(cluster.store.view()) === undefined);
     settle();
     cluster.patchNode('n2', { availability: 'pause' });
     cluster.run((tx) => scaleService(tx, { service: 'web', replicas: 6 }));

@@ -1,5 +1,5 @@
 import type { Clock, Timers } from '@skep/kernel';
-import { AddressPicker, ORPHAN_AFTER_MS, removeEndedAccess } from '@skep/orchestrator';
+import { AddressAllocator, ORPHAN_AFTER_MS, removeExpiredSessions } from '@skep/orchestrator';
 import type { AppliedEntry, WriteTx } from '@skep/store';
 
 import type { ReadsState } from '../state-access.ts';
@@ -56,7 +56,7 @@ export class ControlLoops {
   readonly #ports: ControlLoopPorts;
   readonly #work = new WorkList();
   readonly #wakeTimes = new WakeTimes();
-  #picker = new AddressPicker();
+  #picker = new AddressAllocator();
   #stops: (() => void)[] = [];
   #cancelTurn: (() => void) | undefined;
   #turnAtMs = Number.POSITIVE_INFINITY;
@@ -80,7 +80,7 @@ export class ControlLoops {
     this.#term += 1;
     this.#isTurning = false;
     this.#failures = 0;
-    this.#picker = new AddressPicker();
+    this.#picker = new AddressAllocator();
     this.#stops = [
       this.#ports.onApplied((applied) => this.#noteApplied(applied)),
       this.#ports.onRestored(() => this.#rebuild()),
@@ -240,7 +240,7 @@ export class ControlLoops {
     this.#scheduleTurn();
     this.#ports.change(
       (tx) => {
-        removeEndedAccess(tx);
+        removeExpiredSessions(tx);
       },
       () => undefined,
     );

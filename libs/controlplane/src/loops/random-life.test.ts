@@ -1,10 +1,10 @@
 import {
-  AnytimeSlotRunsOne,
-  AnytimeUpdatePolicyHolds,
-  checkGivenOnce,
-  checkTaskMoves,
-  notConverged,
-  unheldAddresses,
+  SlotExclusivityChecker,
+  UpdateParallelismChecker,
+  checkUniqueAllocations,
+  checkTaskTransitions,
+  convergenceProblem,
+  findAddressLeak,
 } from '@skep/orchestrator/checkers';
 import type { StoreEvent } from '@skep/store';
 import { describe, expect, test } from 'vitest';
@@ -39,8 +39,8 @@ class RandomLife {
   readonly #prng: Prng;
   readonly #work = new WorkList();
   readonly #dead = new Set<string>();
-  readonly #slots = new AnytimeSlotRunsOne();
-  readonly #updates = new AnytimeUpdatePolicyHolds();
+  readonly #slots = new SlotExclusivityChecker();
+  readonly #updates = new UpdateParallelismChecker();
   #lastStep = '';
 
   constructor(seed: number) {
@@ -68,8 +68,8 @@ class RandomLife {
 
   #check(events: readonly StoreEvent[]): void {
     const view = this.cluster.store.view();
-    checkTaskMoves(events);
-    checkGivenOnce(view);
+    checkTaskTransitions(events);
+    checkUniqueAllocations(view);
     this.#slots.onApplied(view, events);
     this.#updates.onApplied(view, events);
     for (const event of events) {
@@ -115,9 +115,9 @@ class RandomLife {
       }
     }
     try {
-      this.cluster.until(() => notConverged(this.cluster.store.view()) === undefined, 300_000);
+      this.cluster.until(() => convergenceProblem(this.cluster.store.view()) === undefined, 300_000);
     } catch (error) {
-      throw new Error(`${String(notConverged(this.cluster.store.view()))}: ${String(error)}`, {
+      throw new Error(`${String(convergenceProblem(this.cluster.store.view()))}: ${String(error)}`, {
         cause: error,
       });
     }
@@ -126,7 +126,7 @@ class RandomLife {
   /** A node goes and returns; then a new leader, which looks at everything, finds nothing that was left undone. */
   losesNode(): void {
     const { cluster } = this;
-    const isConverged = (): boolean => notConverged(cluster.store.view()) === undefined;
+    const isConverged = (): boolean => convergenceProblem(cluster.store.view()) === undefined;
     cluster.killNode('n2', 10);
     cluster.pass(5_000);
     cluster.reviveNode('n2');
@@ -143,7 +143,7 @@ class RandomLife {
   assertNothingLeaked(): void {
     const view = this.cluster.store.view();
     expect(describeNodes(this.#work.nodes)).toBe(describeNodes(NodeSet.fromStore(view)));
-    expect(unheldAddresses(view)).toBeUndefined();
+    expect(findAddressLeak(view)).toBeUndefined();
   }
 
   #step(): void {

@@ -1,4 +1,4 @@
-import { AddressPicker, createService, removeService } from '@skep/orchestrator';
+import { AddressAllocator, createService, removeService } from '@skep/orchestrator';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 
 import { MiniCluster, aSpec } from './testing/mini-cluster.ts';
@@ -31,7 +31,7 @@ describe('a service that is as it should be', () => {
           work,
           createMax: 100,
           wakeTimes: new WakeTimes(),
-          picker: new AddressPicker(),
+          picker: new AddressAllocator(),
           newId: cluster.newId,
           onProblem: () => undefined,
         });

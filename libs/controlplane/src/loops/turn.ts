@@ -6,7 +6,7 @@ import {
   allocateTask,
   groupTasks,
   scheduleTasks,
-  type AddressPicker,
+  type AddressAllocator,
 } from '@skep/orchestrator';
 import type { ReadTx, WriteTx } from '@skep/store';
 
@@ -22,7 +22,7 @@ export interface TurnContext {
   readonly createMax: number;
   readonly work: WorkList;
   readonly wakeTimes: WakeTimes;
-  readonly picker: AddressPicker;
+  readonly picker: AddressAllocator;
   readonly newId: () => string;
   /** Told of what could not be allocated. */
   readonly onProblem: (problem: {

@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
-import { updateCluster, theCluster } from '@skep/orchestrator';
+import { updateCluster, requireCluster } from '@skep/orchestrator';
 import { afterEach, describe, expect, test, vi } from 'vitest';
 
 import type { ControlPlane, UpdateContext } from '../control-plane-api.ts';
@@ -173,7 +173,7 @@ describe('backup and restore', () => {
 describe('auto-lock', () => {
   const setLock = (manager: ControlPlane, isOn: boolean): Promise<unknown> =>
     manager.update(context(), (tx) => {
-      const { spec } = theCluster(tx);
+      const { spec } = requireCluster(tx);
       settleUnlockKey(tx, updateCluster(tx, { spec: { ...spec, autoLockManagers: isOn } }), bytes);
     });
   const keyFile = (dir: string): string => readFileSync(join(dir, 'raft', 'data-key.json'), 'utf8');
@@ -211,7 +211,7 @@ describe('auto-lock', () => {
     await (
       await made.leader()
     ).update(context(), (tx) => {
-      replaceUnlockKey(tx, theCluster(tx), (count) => new Uint8Array(Buffer.alloc(count, 9)));
+      replaceUnlockKey(tx, requireCluster(tx), (count) => new Uint8Array(Buffer.alloc(count, 9)));
     });
     await eventually('the old key opens nothing any more', () =>
       dirs.every((dir) => {
@@ -251,7 +251,7 @@ test('snapshots follow the Raft settings of the cluster, also after a restart', 
   cluster = made;
   const first = await made.bootstrap();
   await first.update(context(), (tx) => {
-    const { spec } = theCluster(tx);
+    const { spec } = requireCluster(tx);
     updateCluster(tx, {
       spec: { ...spec, raft: { ...spec.raft, snapshotInterval: 2, keepOldSnapshots: 5 } },
     });

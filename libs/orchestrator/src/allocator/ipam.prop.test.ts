@@ -6,7 +6,7 @@ import { containsIp, isSwarmError, lastOf, overlapsPrefix, requireIp, requirePre
 import { allocateNetwork } from '../allocation.ts';
 import { createNetwork, removeNetwork } from '../control/network.ts';
 import { TestStore } from '../testing/test-store.ts';
-import { AddressPicker } from './ipam.ts';
+import { AddressAllocator } from './ipam.ts';
 
 const Step = fc.record({
   remove: fc.boolean(),
@@ -76,7 +76,7 @@ test('allocates every address of the range except the gateway, network and broad
         });
         const subnet = requirePrefix(text);
         const seen = new Set<string>();
-        const picker = new AddressPicker();
+        const picker = new AddressAllocator();
         for (;;) {
           const stored = store.view.get('network', network.id)!;
           const chosen = picker.choose(store.view, stored);

@@ -65,11 +65,11 @@ export function chooseSubnets(
         details: { subnet: config.subnet },
       });
     }
-    const clash = hosts.find((host) => overlapsPrefix(host.subnet, subnet));
-    if (clash !== undefined) {
+    const conflict = hosts.find((host) => overlapsPrefix(host.subnet, subnet));
+    if (conflict !== undefined) {
       return fail(
         'failed_precondition',
-        `subnet ${config.subnet} overlaps ${describeRange(clash)}, which containers could then not reach; choose another subnet`,
+        `subnet ${config.subnet} overlaps ${describeRange(conflict)}, which containers could then not reach; choose another subnet`,
         { details: { subnet: config.subnet } },
       );
     }
@@ -96,7 +96,7 @@ function chooseFromPools(
     // Ignore a host route that covers the entire pool: it does not show which part is in use.
     const hosts = taken.hosts
       .map(({ subnet }) => subnet)
-      .filter((subnet) => subnet.prefixLength > pool.prefixLength || !holds(subnet, pool.first));
+      .filter((subnet) => subnet.prefixLength > pool.prefixLength || !containsValue(subnet, pool.first));
     const subnet = firstFree(pool, prefixLength, [...taken.used, ...hosts], isIngress ? 0 : 1);
     if (subnet !== undefined) {
       return ok([{ subnet: formatPrefix(subnet), gateway: firstAddressOf(subnet) }]);
@@ -113,7 +113,7 @@ function firstAddressOf({ family, first }: IpPrefix): string {
   return formatIp({ family, value: first + 1n });
 }
 
-const holds = (prefix: IpPrefix, value: bigint): boolean =>
+const containsValue = (prefix: IpPrefix, value: bigint): boolean =>
   containsIp(prefix, { family: prefix.family, value });
 
 /** Returns the first free subnet of a pool, starting at index `first`. */
@@ -131,12 +131,12 @@ function firstFree(
   }
   while (next + size <= end) {
     const candidate = { family: pool.family, first: next, prefixLength };
-    const obstacle = used.find((other) => overlapsPrefix(other, candidate));
-    if (obstacle === undefined) {
+    const overlapping = used.find((other) => overlapsPrefix(other, candidate));
+    if (overlapping === undefined) {
       return candidate;
     }
-    const behind = lastOf(obstacle) + 1n;
-    next = behind > next + size ? ((behind + size - 1n) / size) * size : next + size;
+    const afterOverlap = lastOf(overlapping) + 1n;
+    next = afterOverlap > next + size ? ((afterOverlap + size - 1n) / size) * size : next + size;
   }
   return undefined;
 }
@@ -159,35 +159,35 @@ export function assertValidIpam(spec: NetworkSpec): void {
 }
 
 function assertValidConfig(config: IpamConfig): void {
-  const refuse = (what: string): never => {
-    throw new SwarmError('invalid_argument', `ipam configuration: ${what}`);
+  const reject = (problem: string): never => {
+    throw new SwarmError('invalid_argument', `ipam configuration: ${problem}`);
   };
   const text = config.subnet ?? '';
-  const subnet = parsePrefix(text) ?? refuse(`invalid subnet ${text}`);
+  const subnet = parsePrefix(text) ?? reject(`invalid subnet ${text}`);
   if (subnet.family === 6) {
     throw new SwarmError('unimplemented', `IPv6 networks are not supported yet; remove the subnet ${text}`);
   }
   if (subnet.prefixLength > 29) {
-    refuse(`subnet ${text} is too small; use /29 or larger`);
+    reject(`subnet ${text} is too small; use /29 or larger`);
   }
   if (config.range !== undefined && config.range !== '') {
-    const range = parsePrefix(config.range) ?? refuse(`invalid range ${config.range}`);
+    const range = parsePrefix(config.range) ?? reject(`invalid range ${config.range}`);
     if (!containsIp(subnet, { family: range.family, value: range.first })) {
-      refuse(`subnet ${text} does not contain range ${config.range}`);
+      reject(`subnet ${text} does not contain range ${config.range}`);
     }
   }
   if (config.gateway !== undefined && config.gateway !== '') {
-    const gateway = parseIp(config.gateway) ?? refuse(`invalid gateway ${config.gateway}`);
+    const gateway = parseIp(config.gateway) ?? reject(`invalid gateway ${config.gateway}`);
     if (!containsIp(subnet, gateway)) {
-      refuse(`subnet ${text} does not contain gateway ${config.gateway}`);
+      reject(`subnet ${text} does not contain gateway ${config.gateway}`);
     }
   }
-  const strange = Object.entries(config.auxAddresses ?? {}).find(([, address]) => {
+  const invalidAux = Object.entries(config.auxAddresses ?? {}).find(([, address]) => {
     const reserved = parseIp(address);
     return reserved === undefined || !containsIp(subnet, reserved);
   });
-  if (strange !== undefined) {
-    refuse(`subnet ${text} does not contain auxiliary address ${strange.join('=')}`);
+  if (invalidAux !== undefined) {
+    reject(`subnet ${text} does not contain auxiliary address ${invalidAux.join('=')}`);
   }
 }
 
@@ -195,7 +195,7 @@ function assertValidConfig(config: IpamConfig): void {
  * Next-fit IP address allocator. The store records which addresses are in use. This class holds only a cursor per
  * subnet, so that a released address is reused as late as possible.
  */
-export class AddressPicker {
+export class AddressAllocator {
   readonly #cursors = new Map<string, bigint>();
 
   /** Returns a free address of the network in CIDR notation, such as `10.0.1.7/24`. */

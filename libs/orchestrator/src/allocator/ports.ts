@@ -14,7 +14,8 @@ export function needsIngress(spec: Service['spec']): boolean {
   return (spec.endpoint?.ports ?? []).some((port) => port.publishMode === 'ingress');
 }
 
-const isChosen = (port: PortConfig): boolean => port.publishedPort !== undefined && port.publishedPort !== 0;
+const hasStaticPort = (port: PortConfig): boolean =>
+  port.publishedPort !== undefined && port.publishedPort !== 0;
 
 /**
  * Returns a service's ports with every ingress port allocated. A dynamic port is stable while its spec is unchanged.
@@ -24,11 +25,11 @@ export function choosePorts(tx: ReadTx, service: Service): Result<PortConfig[]> 
   const ports: PortConfig[] = [];
   const taken = new Set<string>();
   for (const port of service.spec.endpoint?.ports ?? []) {
-    if (port.publishMode === 'host' || isChosen(port)) {
+    if (port.publishMode === 'host' || hasStaticPort(port)) {
       ports.push(port);
       continue;
     }
-    const former = service.endpoint?.ports.find(
+    const previous = service.endpoint?.ports.find(
       (other) =>
         other.publishMode === 'ingress' &&
         other.protocol === port.protocol &&
@@ -36,7 +37,7 @@ export function choosePorts(tx: ReadTx, service: Service): Result<PortConfig[]> 
         other.name === port.name &&
         !taken.has(keyOf(other.protocol, other.publishedPort)),
     );
-    const publishedPort = former?.publishedPort ?? firstFreePort(tx, port.protocol, taken);
+    const publishedPort = previous?.publishedPort ?? firstFreePort(tx, port.protocol, taken);
     if (publishedPort === undefined) {
       return fail(
         'resource_exhausted',

@@ -9,7 +9,7 @@ import {
 } from '@skep/model';
 import type { ReadTx } from '@skep/store';
 
-import { isOverlay, type AddressPicker } from './ipam.ts';
+import { isOverlay, type AddressAllocator } from './ipam.ts';
 import { choosePorts, needsIngress } from './ports.ts';
 
 /** Returns the routing mesh's network, or undefined if an administrator removed it. */
@@ -61,7 +61,11 @@ export function membershipsOf(tx: ReadTx, spec: Service['spec']): Result<Members
 }
 
 /** Chooses a service's endpoint: its ports and, unless the mode is `dnsrr`, a VIP on each network. */
-export function chooseEndpoint(tx: ReadTx, service: Service, picker: AddressPicker): Result<ServiceEndpoint> {
+export function chooseEndpoint(
+  tx: ReadTx,
+  service: Service,
+  picker: AddressAllocator,
+): Result<ServiceEndpoint> {
   const ports = choosePorts(tx, service);
   if (!ports.ok) {
     return ports;
@@ -75,14 +79,16 @@ export function chooseEndpoint(tx: ReadTx, service: Service, picker: AddressPick
     return memberships;
   }
   const virtualIps: ServiceEndpoint['virtualIps'] = [];
-  for (const { network, wanted } of memberships.value) {
-    const former = service.endpoint?.virtualIps.find(({ networkId }) => networkId === network.id);
-    if (former !== undefined && (wanted === undefined || former.address.startsWith(`${wanted}/`))) {
-      virtualIps.push(former);
+  for (const { network, wanted: staticIp } of memberships.value) {
+    const previous = service.endpoint?.virtualIps.find(({ networkId }) => networkId === network.id);
+    if (previous !== undefined && (staticIp === undefined || previous.address.startsWith(`${staticIp}/`))) {
+      virtualIps.push(previous);
       continue;
     }
     const address =
-      wanted === undefined ? picker.choose(tx, network) : fixedAddress(tx, network, { wanted, service });
+      staticIp === undefined
+        ? picker.choose(tx, network)
+        : staticAddress(tx, network, { wanted: staticIp, service });
     if (!address.ok) {
       return address;
     }
@@ -92,25 +98,25 @@ export function chooseEndpoint(tx: ReadTx, service: Service, picker: AddressPick
 }
 
 /** Returns a service's static VIP in CIDR notation. Spec validation has already reported any problem in more detail. */
-function fixedAddress(
+function staticAddress(
   tx: ReadTx,
   network: Network,
-  { wanted, service }: { readonly wanted: string; readonly service: Service },
+  { wanted: staticIp, service }: { readonly wanted: string; readonly service: Service },
 ): Result<string> {
-  const pool = (network.ipam ?? []).find((config) => addressProblem(wanted, [config]) === undefined);
-  const owner = tx.ownerOfAddress(network.id, wanted);
+  const pool = (network.ipam ?? []).find((config) => addressProblem(staticIp, [config]) === undefined);
+  const owner = tx.ownerOfAddress(network.id, staticIp);
   return pool === undefined || (owner !== undefined && owner.id !== service.id)
-    ? fail('failed_precondition', `cannot allocate the address ${wanted} on network ${network.spec.name}`, {
+    ? fail('failed_precondition', `cannot allocate the address ${staticIp} on network ${network.spec.name}`, {
         details: { network: network.spec.name, networkId: network.id },
       })
-    : ok(`${wanted}/${pool.subnet.split('/')[1] ?? ''}`);
+    : ok(`${staticIp}/${pool.subnet.split('/')[1] ?? ''}`);
 }
 
 /** Chooses an address on each network for one task. */
 export function chooseAttachments(
   tx: ReadTx,
   memberships: readonly Membership[],
-  picker: AddressPicker,
+  picker: AddressAllocator,
 ): Result<NetworkAttachment[]> {
   const attachments: NetworkAttachment[] = [];
   for (const { network, aliases } of memberships) {

@@ -13,11 +13,11 @@ export function chooseVni(
   tx: ReadTx,
   driverOpts: Readonly<Record<string, string>> | undefined,
 ): Result<number> {
-  const wanted = driverOpts?.[VNI_OPTION];
-  if (wanted !== undefined) {
-    const vni = Number(wanted.split(',')[0]);
+  const requested = driverOpts?.[VNI_OPTION];
+  if (requested !== undefined) {
+    const vni = Number(requested.split(',')[0]);
     if (!Number.isSafeInteger(vni) || vni < 1 || vni > VNI_LAST) {
-      return fail('invalid_argument', `invalid vxlan id value "${wanted}" passed`);
+      return fail('invalid_argument', `invalid vxlan id value "${requested}" passed`);
     }
     const owner = tx.ownerOfVni(vni);
     return owner === undefined

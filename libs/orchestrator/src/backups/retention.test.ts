@@ -11,15 +11,15 @@ const START = Date.parse('2026-01-01T00:00:00Z');
 
 /** One backup every six hours. */
 const nameOf = (index: number): string => backupName(ID, START + index * 6 * HOUR);
-type Facts = Partial<RetentionInput['records'][number]>;
+type RecordFields = Partial<RetentionInput['records'][number]>;
 
 function input(
   count: number,
-  more: Partial<RetentionInput>,
-  facts: Record<number, Facts> = {},
+  overrides: Partial<RetentionInput>,
+  fields: Record<number, RecordFields> = {},
 ): RetentionInput {
   const backups = Array.from({ length: count }, (_, index) => nameOf(index));
-  const records = backups.map((name, index) => ({ name, rev: 1, checkedAtMs: 1, ...facts[index] }));
+  const records = backups.map((name, index) => ({ name, rev: 1, checkedAtMs: 1, ...fields[index] }));
   const none = new Set<string>();
   return {
     keep: { last: 1 },
@@ -29,7 +29,7 @@ function input(
     images: [],
     inUse: none,
     neededImages: none,
-    ...more,
+    ...overrides,
   };
 }
 
@@ -67,35 +67,35 @@ test('a new name sorts last, even within one second or when the clock is behind'
 
 describe('retention rules', () => {
   /** 100 days of backups, the newest at the end of 10 April. */
-  function kept(more: Partial<RetentionInput>): string[] {
-    const all = input(400, more);
+  function retained(overrides: Partial<RetentionInput>): string[] {
+    const all = input(400, overrides);
     const { remove } = planRetention(all);
-    const left = all.backups.filter((name) => !remove.includes(name));
-    return left.map((name) => new Date(backupTimeOf(name)).toISOString().slice(5, 13));
+    const remaining = all.backups.filter((name) => !remove.includes(name));
+    return remaining.map((name) => new Date(backupTimeOf(name)).toISOString().slice(5, 13));
   }
 
   test('keep the newest backup of each period', () => {
-    expect(kept({ keep: { last: 2 } })).toEqual(['04-10T12', '04-10T18']);
-    expect(kept({ keep: { daily: 3 } })).toEqual(['04-08T18', '04-09T18', '04-10T18']);
+    expect(retained({ keep: { last: 2 } })).toEqual(['04-10T12', '04-10T18']);
+    expect(retained({ keep: { daily: 3 } })).toEqual(['04-08T18', '04-09T18', '04-10T18']);
     // 5 April and 29 March are Sundays.
-    expect(kept({ keep: { weekly: 3 } })).toEqual(['03-29T18', '04-05T18', '04-10T18']);
-    expect(kept({ keep: { monthly: 12 } })).toEqual(['01-31T18', '02-28T18', '03-31T18', '04-10T18']);
-    expect(kept({ keep: { last: 2, daily: 2 } })).toEqual(['04-09T18', '04-10T12', '04-10T18']);
+    expect(retained({ keep: { weekly: 3 } })).toEqual(['03-29T18', '04-05T18', '04-10T18']);
+    expect(retained({ keep: { monthly: 12 } })).toEqual(['01-31T18', '02-28T18', '03-31T18', '04-10T18']);
+    expect(retained({ keep: { last: 2, daily: 2 } })).toEqual(['04-09T18', '04-10T12', '04-10T18']);
   });
 
   test('keep the newest good backup and those in use, and everything if none is good', () => {
-    expect(kept({ records: [{ name: nameOf(7), rev: 1, checkedAtMs: 1 }] })).toEqual([
+    expect(retained({ records: [{ name: nameOf(7), rev: 1, checkedAtMs: 1 }] })).toEqual([
       '01-02T18',
       '04-10T18',
     ]);
-    expect(kept({ inUse: new Set([nameOf(0)]) })).toEqual(['01-01T00', '04-10T18']);
-    expect(kept({ records: [{ name: nameOf(7), rev: 0 }] })).toHaveLength(400);
+    expect(retained({ inUse: new Set([nameOf(0)]) })).toEqual(['01-01T00', '04-10T18']);
+    expect(retained({ records: [{ name: nameOf(7), rev: 0 }] })).toHaveLength(400);
   });
 });
 
 describe('the newest good copy of a volume', () => {
-  const left = (volumes: StoredVolumeCopy[], facts: Record<number, Facts> = {}): number[] =>
-    planRetention(input(4, { volumes }, facts)).volumes.map((each) => volumes.indexOf(each));
+  const remaining = (volumes: StoredVolumeCopy[], fields: Record<number, RecordFields> = {}): number[] =>
+    planRetention(input(4, { volumes }, fields)).volumes.map((each) => volumes.indexOf(each));
   const damaged = { error: 'bad', volumes: [{ node: 'a', name: 'db', error: 'damaged: bad' }] };
 
   test('is the only copy kept in an expired backup', () => {
@@ -111,26 +111,26 @@ describe('the newest good copy of a volume', () => {
   });
 
   test('follows a move, and is not replaced by other data of the same name', () => {
-    expect(left([copy(0, 'a', 'x'), copy(3, 'b', 'x')])).toEqual([1]);
-    expect(left([copy(0, 'a', 'x'), copy(3, 'a', 'empty')])).toEqual([0, 1]);
+    expect(remaining([copy(0, 'a', 'x'), copy(3, 'b', 'x')])).toEqual([1]);
+    expect(remaining([copy(0, 'a', 'x'), copy(3, 'a', 'empty')])).toEqual([0, 1]);
   });
 
   test('in the old format is released by a newer good copy from the same node', () => {
-    expect(left([copy(0, 'a'), copy(1, 'a'), copy(3, 'b', 'x')])).toEqual([1, 2]);
-    expect(left([copy(0, 'a'), copy(3, 'a', 'x')])).toEqual([1]);
-    expect(left([copy(0, 'a'), copy(3, 'a', 'x')], { 3: damaged })).toEqual([0, 1]);
+    expect(remaining([copy(0, 'a'), copy(1, 'a'), copy(3, 'b', 'x')])).toEqual([1, 2]);
+    expect(remaining([copy(0, 'a'), copy(3, 'a', 'x')])).toEqual([1]);
+    expect(remaining([copy(0, 'a'), copy(3, 'a', 'x')], { 3: damaged })).toEqual([0, 1]);
   });
 
   test('is the previous copy if the newest is damaged', () => {
     const volumes = [copy(0, 'a', 'x'), copy(1, 'a', 'x')];
-    expect(left(volumes, { 1: damaged })).toEqual([0]);
-    expect(left(volumes, { 0: damaged, 1: damaged })).toEqual([1]);
+    expect(remaining(volumes, { 1: damaged })).toEqual([0]);
+    expect(remaining(volumes, { 0: damaged, 1: damaged })).toEqual([1]);
     // Version 0.2.0 did not record which copy was damaged.
-    expect(left(volumes, { 1: { error: 'bad' } })).toEqual([0, 1]);
+    expect(remaining(volumes, { 1: { error: 'bad' } })).toEqual([0, 1]);
   });
 
   test('can be in a backup whose hook failed', () => {
-    expect(left([copy(0, 'a', 'x'), copy(1, 'a', 'x')], { 1: hookFailure('exit 1') })).toEqual([1]);
+    expect(remaining([copy(0, 'a', 'x'), copy(1, 'a', 'x')], { 1: hookFailure('exit 1') })).toEqual([1]);
   });
 });
 
@@ -145,8 +145,8 @@ test('a check clears earlier damage, but not the errors of the backup itself', (
     { node: 'a', name: 'db' },
     { node: 'a', name: 'dump', error: 'exit 1' },
   ];
-  const made = { name: 'n', place: '/p', nodeId: 'n1', endedAtMs: 1, volumes, ...hookFailure('exit 1') };
-  const marked = withCheckResult(made, [{ node: 'a', name: 'db', message: 'bad' }]);
+  const result = { name: 'n', place: '/p', nodeId: 'n1', endedAtMs: 1, volumes, ...hookFailure('exit 1') };
+  const marked = withCheckResult(result, [{ node: 'a', name: 'db', message: 'bad' }]);
   expect(marked.volumes?.map(({ error }) => error)).toEqual(['damaged: bad', 'exit 1']);
-  expect(withCheckResult(marked, [])).toEqual(made);
+  expect(withCheckResult(marked, [])).toEqual(result);
 });

@@ -18,7 +18,7 @@ export interface StoredVolumeCopy extends StoredImageCopy {
   readonly dataId?: string | undefined;
 }
 
-type RecordFacts = Pick<
+type RetentionRecord = Pick<
   BackupRecord,
   'name' | 'rev' | 'error' | 'checkedAtMs' | 'volumes' | 'images' | 'isKeptForVolumes'
 >;
@@ -30,7 +30,7 @@ export interface RetentionInput {
   readonly backups: readonly string[];
   readonly volumes: readonly StoredVolumeCopy[];
   readonly images: readonly StoredImageCopy[];
-  readonly records: readonly RecordFacts[];
+  readonly records: readonly RetentionRecord[];
   /** Backups that a restore is reading. They remain complete. */
   readonly inUse: ReadonlySet<string>;
   /** Images that services or their rollback need. */
@@ -85,7 +85,7 @@ export function lastCopiesIn(backup: string, input: RetentionInput): string[] {
   ];
 }
 
-const recordsByName = ({ records }: RetentionInput): Map<string, RecordFacts> =>
+const recordsByName = ({ records }: RetentionInput): Map<string, RetentionRecord> =>
   new Map(records.filter(({ rev }) => rev !== undefined).map((record) => [record.name, record]));
 
 /** Newest first. A trimmed backup does not count for a rule, because it lacks volumes. */
@@ -146,7 +146,7 @@ function lastCopies(input: RetentionInput): Set<StoredImageCopy> {
  */
 function newestUsable<T extends StoredImageCopy>(
   copies: readonly T[],
-  records: ReadonlyMap<string, RecordFacts>,
+  records: ReadonlyMap<string, RetentionRecord>,
 ): T[] {
   const newestOf = (some: readonly T[]): T[] => {
     const newest = some.reduce((name, { backup }) => (backup > name ? backup : name), '');

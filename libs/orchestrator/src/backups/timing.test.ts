@@ -23,10 +23,10 @@ test('a new leader repeats no backup and catches up on missed ones once', () => 
   const first = { dueAtMs: 0, rev: 5, endedAtMs: 10 };
   const lateMs = 5 * HOUR + 17;
   expect(dueBackup(plan, [first], lateMs)).toBe(5 * HOUR);
-  const made = { dueAtMs: 5 * HOUR, rev: 9, endedAtMs: lateMs };
-  expect(dueBackup(plan, [first, made], lateMs + 1)).toBeUndefined();
+  const catchUp = { dueAtMs: 5 * HOUR, rev: 9, endedAtMs: lateMs };
+  expect(dueBackup(plan, [first, catchUp], lateMs + 1)).toBeUndefined();
   // The clock of the next leader is behind.
-  expect(dueBackup(plan, [first, made], 4 * HOUR)).toBeUndefined();
+  expect(dueBackup(plan, [first, catchUp], 4 * HOUR)).toBeUndefined();
   // A manual backup does not count for the schedule.
   expect(dueBackup(plan, [first, { rev: 9, endedAtMs: lateMs }], lateMs)).toBe(5 * HOUR);
 });

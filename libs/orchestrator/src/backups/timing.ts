@@ -60,8 +60,8 @@ function zoneClock(timeZone: string): ZoneClock {
 }
 
 /** Converts a local time to an instant. A time that daylight saving skips uses the offset from before the change. */
-function toInstant(shownMs: number, zone: ZoneClock): number {
-  const first = shownMs - (zone(shownMs) - shownMs);
-  const second = shownMs - (zone(first) - first);
-  return zone(second) === shownMs ? second : first;
+function toInstant(localMs: number, zone: ZoneClock): number {
+  const first = localMs - (zone(localMs) - localMs);
+  const second = localMs - (zone(first) - first);
+  return zone(second) === localMs ? second : first;
 }

@@ -3,32 +3,32 @@ import type { ReadTx } from '@skep/store';
 
 import { Violation } from './violation.ts';
 
-type Claim = (what: string, holder: string) => void;
+type Claim = (resource: string, holder: string) => void;
 
 /** Invariant: no address, VNI, subnet or published port has two owners. */
-export function checkGivenOnce(tx: ReadTx): void {
+export function checkUniqueAllocations(tx: ReadTx): void {
   const holders = new Map<string, string>();
-  const claim: Claim = (what, holder) => {
-    const other = holders.get(what);
+  const claim: Claim = (resource, holder) => {
+    const other = holders.get(resource);
     if (other !== undefined && other !== holder) {
-      throw new Violation('anytime_nothingGivenTwice', `${other} and ${holder} both have ${what}`);
+      throw new Violation('anytime_nothingGivenTwice', `${other} and ${holder} both have ${resource}`);
     }
-    holders.set(what, holder);
+    holders.set(resource, holder);
   };
   tx.list('service').forEach((service) => {
-    claimOfService(service, claim);
+    claimServiceResources(service, claim);
   });
   for (const { id, status, networks } of tx.list('task')) {
     for (const { networkId, addresses } of isTerminalState(status.state) ? [] : networks) {
       addresses.forEach((address) => {
-        claim(`${plain(address)} on ${networkId}`, `task ${id}`);
+        claim(`${withoutPrefixLength(address)} on ${networkId}`, `task ${id}`);
       });
     }
   }
   for (const { id, networks } of tx.list('attachment')) {
     for (const { networkId, addresses } of networks) {
       addresses.forEach((address) => {
-        claim(`${plain(address)} on ${networkId}`, `container ${id}`);
+        claim(`${withoutPrefixLength(address)} on ${networkId}`, `container ${id}`);
       });
     }
   }
@@ -38,14 +38,14 @@ export function checkGivenOnce(tx: ReadTx): void {
     }
     ipam?.forEach(({ subnet, gateway }) => {
       claim(`subnet ${subnet}`, `network ${id}`);
-      claim(`${plain(gateway)} on ${id}`, `network ${id}`);
+      claim(`${withoutPrefixLength(gateway)} on ${id}`, `network ${id}`);
     });
   }
 }
 
-function claimOfService({ id, spec, endpoint, pendingDelete }: Service, claim: Claim): void {
+function claimServiceResources({ id, spec, endpoint, pendingDelete }: Service, claim: Claim): void {
   for (const { networkId, address } of endpoint?.virtualIps ?? []) {
-    claim(`${plain(address)} on ${networkId}`, `service ${id}`);
+    claim(`${withoutPrefixLength(address)} on ${networkId}`, `service ${id}`);
   }
   for (const { target, ipv4Address } of pendingDelete === true ? [] : (spec.task.networks ?? [])) {
     if (ipv4Address !== undefined) {
@@ -61,6 +61,6 @@ function claimOfService({ id, spec, endpoint, pendingDelete }: Service, claim: C
   }
 }
 
-function plain(address: string): string {
+function withoutPrefixLength(address: string): string {
   return address.split('/')[0] ?? address;
 }

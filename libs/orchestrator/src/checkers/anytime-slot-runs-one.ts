@@ -7,7 +7,7 @@ import { Violation } from './violation.ts';
  * Invariant: on reachable nodes, a slot runs at most one container, or two with start-first. Observes the engines, not
  * the reported task states.
  */
-export class AnytimeSlotRunsOne {
+export class SlotExclusivityChecker {
   /** Tasks that were on a node when it stopped being ready. They may still be running. */
   readonly #lost = new Set<string>();
   /** Services that have had a start-first policy: their slots may have two running tasks for a while. */
@@ -37,9 +37,9 @@ export class AnytimeSlotRunsOne {
     const key = keyOf(task);
     const running = this.#running.get(key) ?? new Set();
     this.#running.set(key, running);
-    const others = [...running].filter((id) => !this.#isExcused(id));
+    const others = [...running].filter((id) => !this.#isExempt(id));
     const othersMax = this.#startFirst.has(task.serviceId) ? 1 : 0;
-    if (others.length > othersMax && !this.#isExcused(taskId)) {
+    if (others.length > othersMax && !this.#isExempt(taskId)) {
       throw new Violation(
         'anytime_slotRunsOne',
         `tasks ${[taskId, ...others].join(' and ')} all run in ${task.serviceName}.${String(task.slot)}`,
@@ -56,7 +56,7 @@ export class AnytimeSlotRunsOne {
   }
 
   /** A removed slot may be refilled while its old task is still stopping. */
-  #isExcused(taskId: string): boolean {
+  #isExempt(taskId: string): boolean {
     const task = this.#tasks.get(taskId);
     return task === undefined || task.desiredState === 'remove' || this.#lost.has(taskId);
   }

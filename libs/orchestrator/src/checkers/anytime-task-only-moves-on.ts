@@ -4,14 +4,14 @@ import type { StoreEvent } from '@skep/store';
 import { Violation } from './violation.ts';
 
 /** Invariant: a task's current and desired states are monotonic, and its node never changes. */
-export function checkTaskMoves(events: readonly StoreEvent[]): void {
+export function checkTaskTransitions(events: readonly StoreEvent[]): void {
   for (const event of events) {
     if (event.kind !== 'task' || event.old === undefined || event.new === undefined) {
       continue;
     }
     const [before, after] = [event.old, event.new];
-    const fail = (what: string): never => {
-      throw new Violation('anytime_taskOnlyMovesOn', `task ${after.id} ${what}`);
+    const fail = (problem: string): never => {
+      throw new Violation('anytime_taskOnlyMovesOn', `task ${after.id} ${problem}`);
     };
     if (TASK_STATE_ORDER[after.status.state] < TASK_STATE_ORDER[before.status.state]) {
       fail(`went back from ${before.status.state} to ${after.status.state}`);

@@ -27,7 +27,7 @@ const PLAN_ENTRIES_MAX = 20;
  * running task is stopped for a newer one until a task runs there again or the newer one exits, which the failure
  * action handles. Slots that an earlier rollout left out of service do not count against the next one.
  */
-export class AnytimeUpdatePolicyHolds {
+export class UpdateParallelismChecker {
   /** By service and spec version. A plan that is in flight when the spec changes belongs to the previous version. */
   readonly #rollouts = new Map<string, Map<number, Rollout>>();
   /** The entry count at each node's last change. A plan may date from when the node was drained. */
@@ -41,27 +41,27 @@ export class AnytimeUpdatePolicyHolds {
         this.#nodesChanged.set(event.id, this.#entries);
       }
       if (event.kind === 'service') {
-        this.#follow(event.id, event.new);
+        this.#trackService(event.id, event.new);
       }
       if (event.kind === 'task' && event.new !== undefined) {
-        this.#back(event.old, event.new);
+        this.#trackRecovery(event.old, event.new);
       }
     }
-    const made = new Map<string, number>();
+    const createdVersions = new Map<string, number>();
     for (const { kind, new: object, old } of events) {
       if (kind === 'task' && object !== undefined && old === undefined) {
-        made.set(`${object.serviceId}/${String(object.slot)}`, object.specVersion);
+        createdVersions.set(`${object.serviceId}/${String(object.slot)}`, object.specVersion);
       }
     }
     for (const event of events) {
       if (event.kind === 'task' && event.old !== undefined && event.new !== undefined) {
-        const version = made.get(`${event.new.serviceId}/${String(event.new.slot)}`);
-        this.#stopped(tx, { before: event.old, after: event.new, version });
+        const version = createdVersions.get(`${event.new.serviceId}/${String(event.new.slot)}`);
+        this.#checkStop(tx, { before: event.old, after: event.new, version });
       }
     }
   }
 
-  #follow(id: string, service: Service | undefined): void {
+  #trackService(id: string, service: Service | undefined): void {
     if (service === undefined) {
       this.#rollouts.delete(id);
       return;
@@ -76,7 +76,7 @@ export class AnytimeUpdatePolicyHolds {
     }
   }
 
-  #back(before: Task | undefined, after: Task): void {
+  #trackRecovery(before: Task | undefined, after: Task): void {
     const isServing = after.status.state === 'running' && after.desiredState === 'running';
     const hasEnded =
       before !== undefined &&
@@ -89,7 +89,7 @@ export class AnytimeUpdatePolicyHolds {
     }
   }
 
-  #stopped(
+  #checkStop(
     tx: ReadTx,
     {
       before,

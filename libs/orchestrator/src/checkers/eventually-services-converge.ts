@@ -4,7 +4,7 @@ import type { ReadTx } from '@skep/store';
 import { isTaskCurrent } from '../spec-change.ts';
 
 /** Liveness: once the faults stop, every service reaches its desired state. Describes the first violation, if any. */
-export function notConverged(tx: ReadTx): string | undefined {
+export function convergenceProblem(tx: ReadTx): string | undefined {
   for (const service of tx.list('service')) {
     const problem = service.pendingDelete === true ? 'is not gone' : problemOf(tx, service);
     if (problem !== undefined) {
@@ -12,9 +12,9 @@ export function notConverged(tx: ReadTx): string | undefined {
     }
   }
   for (const task of tx.list('task')) {
-    const isWanted = TASK_STATE_ORDER[task.desiredState] <= TASK_STATE_ORDER.running;
+    const isActive = TASK_STATE_ORDER[task.desiredState] <= TASK_STATE_ORDER.running;
     const hasEnded = TASK_STATE_ORDER[task.status.state] > TASK_STATE_ORDER.running;
-    if (!isWanted && !hasEnded && task.nodeId !== undefined) {
+    if (!isActive && !hasEnded && task.nodeId !== undefined) {
       return `task ${task.id} is ${task.status.state} although wanted ${task.desiredState}`;
     }
     if (tx.get('service', task.serviceId) === undefined) {
@@ -29,19 +29,22 @@ export function notConverged(tx: ReadTx): string | undefined {
 
 function problemOf(tx: ReadTx, service: Service): string | undefined {
   const tasks = tx.tasksByService(service.id);
-  const wanted = tasks.filter((task) => TASK_STATE_ORDER[task.desiredState] <= TASK_STATE_ORDER.running);
-  const running = wanted.filter((task) => task.desiredState === 'running' && task.status.state === 'running');
+  const active = tasks.filter((task) => TASK_STATE_ORDER[task.desiredState] <= TASK_STATE_ORDER.running);
+  const running = active.filter((task) => task.desiredState === 'running' && task.status.state === 'running');
   const { mode } = service.spec;
   const fit = tx.list('node').filter((node) => fits(service, node));
   // A paused node keeps its tasks and gets no new ones.
-  const open = fit.filter(({ spec }) => spec.availability === 'active');
-  if (mode.type === 'replicated' && placesOn(service, open.length) < Math.max(1, mode.replicas)) {
+  const schedulable = fit.filter(({ spec }) => spec.availability === 'active');
+  if (
+    mode.type === 'replicated' &&
+    replicaCapacity(service, schedulable.length) < Math.max(1, mode.replicas)
+  ) {
     return undefined;
   }
-  const [least, most] =
-    mode.type === 'replicated' ? [mode.replicas, mode.replicas] : [open.length, fit.length];
-  if (running.length !== wanted.length || running.length < least || running.length > most) {
-    return `has ${String(running.length)} running and ${String(wanted.length)} wanted tasks of ${String(least)}`;
+  const [min, max] =
+    mode.type === 'replicated' ? [mode.replicas, mode.replicas] : [schedulable.length, fit.length];
+  if (running.length !== active.length || running.length < min || running.length > max) {
+    return `has ${String(running.length)} running and ${String(active.length)} wanted tasks of ${String(min)}`;
   }
   const misplaced = running.find(({ nodeId }) => !fit.some(({ id }) => id === nodeId));
   if (misplaced !== undefined) {
@@ -54,7 +57,7 @@ function problemOf(tx: ReadTx, service: Service): string | undefined {
   return state === 'updating' || state === 'rollback_started' ? 'is still being updated' : undefined;
 }
 
-function placesOn({ spec }: Service, nodeCount: number): number {
+function replicaCapacity({ spec }: Service, nodeCount: number): number {
   return nodeCount === 0 ? 0 : nodeCount * (spec.task.placement?.maxReplicasPerNode ?? Infinity);
 }
 

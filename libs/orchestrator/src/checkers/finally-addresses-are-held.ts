@@ -5,7 +5,7 @@ import type { ReadTx } from '@skep/store';
  * Leak check: each network's address count equals the addresses that its owners hold. Describes the first mismatch, if
  * any.
  */
-export function unheldAddresses(tx: ReadTx): string | undefined {
+export function findAddressLeak(tx: ReadTx): string | undefined {
   const held = new Map<string, number>();
   const hold = ({ networkId }: { readonly networkId: string }): void => {
     held.set(networkId, (held.get(networkId) ?? 0) + 1);
@@ -13,8 +13,8 @@ export function unheldAddresses(tx: ReadTx): string | undefined {
   tx.list('service').forEach(({ spec, endpoint, pendingDelete }) => {
     endpoint?.virtualIps.forEach(hold);
     for (const { target, ipv4Address = '' } of pendingDelete === true ? [] : (spec.task.networks ?? [])) {
-      const given = endpoint?.virtualIps.find(({ networkId }) => networkId === target)?.address;
-      if (ipv4Address !== '' && given?.startsWith(`${ipv4Address}/`) !== true) {
+      const allocated = endpoint?.virtualIps.find(({ networkId }) => networkId === target)?.address;
+      if (ipv4Address !== '' && allocated?.startsWith(`${ipv4Address}/`) !== true) {
         hold({ networkId: target });
       }
     }

@@ -6,7 +6,7 @@ import {
   createSession,
   createUser,
   extendSession,
-  removeEndedAccess,
+  removeExpiredSessions,
   removeUser,
   updateUser,
 } from './access.ts';
@@ -50,7 +50,7 @@ describe('access', () => {
     expect(store.view.count('session')).toBe(0);
     store.run((tx) => createSession(tx, { ...session, cookieSha256: 'c2' }, store));
     store.nowMs = 6000;
-    store.run((tx) => removeEndedAccess(tx));
+    store.run((tx) => removeExpiredSessions(tx));
     expect(store.view.count('session')).toBe(0);
   });
 

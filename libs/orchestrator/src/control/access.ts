@@ -40,16 +40,16 @@ export function updateUser(tx: WriteTx, input: UpdateUserInput): User {
   const user = resolveUser(tx, input.user);
   assertVersion(user, input.version);
   const { user: _ref, version: _version, keptTokenId, ...changes } = input;
-  const { link: _link, ...linkless } = user;
-  const isShut = input.passwordHash !== undefined || input.disabled === true;
-  const next: User = { ...(isShut ? linkless : user), ...changes };
-  assertAdminLeft(tx, user, next);
+  const { link: _link, ...withoutLink } = user;
+  const revokesAccess = input.passwordHash !== undefined || input.disabled === true;
+  const next: User = { ...(revokesAccess ? withoutLink : user), ...changes };
+  assertNotLastAdmin(tx, user, next);
   const updated = tx.update('user', next);
-  if (isShut || next.role !== user.role || next.disabled === true) {
+  if (revokesAccess || next.role !== user.role || next.disabled === true) {
     removeSessionsOf(tx, user.id);
   }
   if (input.passwordHash !== undefined) {
-    removeLoginsOf(tx, user.id, keptTokenId);
+    removeCliTokensOf(tx, user.id, keptTokenId);
   }
   return updated;
 }
@@ -67,14 +67,14 @@ export function setPasswordLink(tx: WriteTx, ref: string, link: NonNullable<User
 }
 
 /** Revokes a user's browser sessions and CLI tokens, except `keptId`. Returns the user. */
-export function endSessions(tx: WriteTx, ref: string, keptId?: string): User {
+export function revokeSessions(tx: WriteTx, ref: string, keptId?: string): User {
   const user = resolveUser(tx, ref);
   removeSessionsOf(tx, user.id, keptId);
-  removeLoginsOf(tx, user.id, keptId);
+  removeCliTokensOf(tx, user.id, keptId);
   return user;
 }
 
-function removeLoginsOf(tx: WriteTx, userId: string, keptId: string | undefined): void {
+function removeCliTokensOf(tx: WriteTx, userId: string, keptId: string | undefined): void {
   for (const token of tx.list('apiToken')) {
     if (token.ownerId === userId && token.id !== keptId && isLoginToken(token)) {
       tx.remove('apiToken', token.id);
@@ -85,7 +85,7 @@ function removeLoginsOf(tx: WriteTx, userId: string, keptId: string | undefined)
 /** Removes a user with its sessions and API tokens. @throws SwarmError `failed_precondition` for the last administrator. */
 export function removeUser(tx: WriteTx, ref: string): User {
   const user = resolveUser(tx, ref);
-  assertAdminLeft(tx, user, undefined);
+  assertNotLastAdmin(tx, user, undefined);
   removeSessionsOf(tx, user.id);
   for (const token of tx.list('apiToken')) {
     if (token.ownerId === user.id) {
@@ -98,7 +98,7 @@ export function removeUser(tx: WriteTx, ref: string): User {
 
 const isAdmin = (user: User | undefined): boolean => user?.role === 'admin' && user.disabled !== true;
 
-function assertAdminLeft(tx: ReadTx, before: User, after: User | undefined): void {
+function assertNotLastAdmin(tx: ReadTx, before: User, after: User | undefined): void {
   if (!isAdmin(before) || isAdmin(after)) {
     return;
   }
@@ -143,9 +143,9 @@ export function createApiToken(tx: WriteTx, input: CreateApiTokenInput, env: Con
   return tx.create('apiToken', { ownerId: `${LOCAL_OWNER}:${id}`, ...input, id });
 }
 
-function isLocalNamed({ ownerId, name }: ApiToken, wanted: string): boolean {
+function isLocalNamed({ ownerId, name }: ApiToken, requested: string): boolean {
   const isLocal = ownerId === LOCAL_OWNER || ownerId.startsWith(`${LOCAL_OWNER}:`);
-  return isLocal && name.toLowerCase() === wanted.toLowerCase();
+  return isLocal && name.toLowerCase() === requested.toLowerCase();
 }
 
 /** @throws SwarmError `not_found`. */
@@ -170,14 +170,14 @@ const SESSIONS_PER_USER_MAX = 50;
  * Creates a browser session and records the sign-in time. Removes the user's expired sessions and those over the limit.
  */
 export function createSession(tx: WriteTx, input: CreateSessionInput, env: ControlEnv): Session {
-  const own = tx
+  const sessions = tx
     .list('session')
     .filter((session) => session.userId === input.userId)
     .sort((a, b) => a.createdAtMs - b.createdAtMs || (a.id < b.id ? -1 : 1));
-  const ended = own.filter((session) => isEnded(session, tx.nowMs));
-  const live = own.filter((session) => !isEnded(session, tx.nowMs));
+  const expired = sessions.filter((session) => isSessionExpired(session, tx.nowMs));
+  const live = sessions.filter((session) => !isSessionExpired(session, tx.nowMs));
   const surplus = live.slice(0, Math.max(0, live.length - SESSIONS_PER_USER_MAX + 1));
-  [...ended, ...surplus].forEach((session) => tx.remove('session', session.id));
+  [...expired, ...surplus].forEach((session) => tx.remove('session', session.id));
   if (tx.get('user', input.userId) !== undefined) {
     tx.patch('user', input.userId, { signedInAtMs: tx.nowMs });
   }
@@ -185,7 +185,7 @@ export function createSession(tx: WriteTx, input: CreateSessionInput, env: Contr
 }
 
 /** Whether a session has passed its sliding or absolute expiry. */
-export function isEnded(session: Session, nowMs: number): boolean {
+export function isSessionExpired(session: Session, nowMs: number): boolean {
   return nowMs >= session.expiresAtMs || nowMs >= session.endsAtMs;
 }
 
@@ -205,9 +205,9 @@ export function removeSession(tx: WriteTx, id: string): boolean {
 }
 
 /** Removes up to 100 expired sessions. Returns how many it removed. */
-export function removeEndedAccess(tx: WriteTx): number {
-  const sessions = tx.list('session').filter((session) => isEnded(session, tx.nowMs));
-  const ended = sessions.slice(0, 100);
-  ended.forEach((session) => tx.remove('session', session.id));
-  return ended.length;
+export function removeExpiredSessions(tx: WriteTx): number {
+  const sessions = tx.list('session').filter((session) => isSessionExpired(session, tx.nowMs));
+  const expired = sessions.slice(0, 100);
+  expired.forEach((session) => tx.remove('session', session.id));
+  return expired.length;
 }

@@ -1,16 +1,16 @@
 import { expect, test } from 'vitest';
 
 import { allocateNetwork } from '../allocation.ts';
-import { AddressPicker } from '../allocator/ipam.ts';
-import { checkGivenOnce, unheldAddresses } from '../checkers/index.ts';
+import { AddressAllocator } from '../allocator/ipam.ts';
+import { checkUniqueAllocations, findAddressLeak } from '../checkers/index.ts';
 import { TestStore } from '../testing/test-store.ts';
-import { setAttachments, type NodeContainer, type WantedNetwork } from './attachment.ts';
+import { setAttachments, type NodeContainer, type AttachmentRequest } from './attachment.ts';
 import { createNetwork, removeNetwork } from './network.ts';
 import { removeNode } from './node.ts';
 
 /** A store with two nodes, a small attachable network `open`, and a non-attachable network `closed`. */
-class World extends TestStore {
-  readonly picker = new AddressPicker();
+class AttachmentFixture extends TestStore {
+  readonly picker = new AddressAllocator();
 
   constructor() {
     super();
@@ -25,18 +25,18 @@ class World extends TestStore {
   /** Reports a node's containers. Returns `<address>` or `<code>: <message>` for each requested network. */
   tell(nodeId: string, ...containers: NodeContainer[]): string[] {
     const { places, isWhole } = this.run((tx) => setAttachments(tx, { nodeId, containers }, this));
-    checkGivenOnce(this.view);
-    expect(unheldAddresses(this.view)).toBeUndefined();
+    checkUniqueAllocations(this.view);
+    expect(findAddressLeak(this.view)).toBeUndefined();
     expect(isWhole).toBe(true);
-    return places.map((place) =>
-      'error' in place ? `${place.error.code}: ${place.error.message}` : place.address,
+    return places.map((result) =>
+      'error' in result ? `${result.error.code}: ${result.error.message}` : result.address,
     );
   }
 }
 
 function aContainer(
   name: string,
-  network: Partial<WantedNetwork> = {},
+  network: Partial<AttachmentRequest> = {},
   changes: Partial<NodeContainer> = {},
 ): NodeContainer {
   const networks = [{ network: 'open', aliases: [], ...network }];
@@ -44,47 +44,47 @@ function aContainer(
 }
 
 test('allocates unique, stable addresses across nodes', () => {
-  const world = new World();
-  expect(world.tell('n1', aContainer('a'), aContainer('b'))).toEqual(['10.20.0.3/29', '10.20.0.4/29']);
-  expect(world.tell('n2', aContainer('a'))).toEqual(['10.20.0.5/29']);
-  const { logIndex } = world.view;
-  expect(world.tell('n1', aContainer('a'), aContainer('b'))).toEqual(['10.20.0.3/29', '10.20.0.4/29']);
-  expect(world.view.list('attachment').every(({ version }) => version <= logIndex)).toBe(true);
+  const fixture = new AttachmentFixture();
+  expect(fixture.tell('n1', aContainer('a'), aContainer('b'))).toEqual(['10.20.0.3/29', '10.20.0.4/29']);
+  expect(fixture.tell('n2', aContainer('a'))).toEqual(['10.20.0.5/29']);
+  const { logIndex } = fixture.view;
+  expect(fixture.tell('n1', aContainer('a'), aContainer('b'))).toEqual(['10.20.0.3/29', '10.20.0.4/29']);
+  expect(fixture.view.list('attachment').every(({ version }) => version <= logIndex)).toBe(true);
 });
 
 test('releases the addresses of unreported containers, and reports an exhausted network', () => {
-  const world = new World();
+  const fixture = new AttachmentFixture();
   const four = ['a', 'b', 'c', 'd'].map((name) => aContainer(name));
-  expect(world.tell('n1', ...four)).toHaveLength(4);
-  expect(world.tell('n2', aContainer('e'))).toEqual([
+  expect(fixture.tell('n1', ...four)).toHaveLength(4);
+  expect(fixture.tell('n2', aContainer('e'))).toEqual([
     'resource_exhausted: could not find an available IP on network open',
   ]);
-  world.tell('n1', aContainer('b'));
-  expect(world.tell('n2', aContainer('e'))).toEqual(['10.20.0.3/29']);
-  world.tell('n2');
-  world.tell('n1');
-  expect(world.view.list('attachment')).toEqual([]);
+  fixture.tell('n1', aContainer('b'));
+  expect(fixture.tell('n2', aContainer('e'))).toEqual(['10.20.0.3/29']);
+  fixture.tell('n2');
+  fixture.tell('n1');
+  expect(fixture.view.list('attachment')).toEqual([]);
 });
 
 test('allocates a static address, or explains why it cannot', () => {
-  const world = new World();
-  expect(world.tell('n1', aContainer('a', { address: '10.20.0.6' }))).toEqual(['10.20.0.6/29']);
-  const wishes: [string, string][] = [
+  const fixture = new AttachmentFixture();
+  expect(fixture.tell('n1', aContainer('a', { address: '10.20.0.6' }))).toEqual(['10.20.0.6/29']);
+  const cases: [string, string][] = [
     ['10.20.0.6', 'is in use by container a; choose another address, or omit it'],
     ['10.20.0.2', "is reserved for printer by the network's aux_addresses; choose another"],
     ['10.30.0.2', "is not in the network's subnet 10.20.0.0/29; choose an address in that subnet"],
   ];
-  for (const [address, reason] of wishes) {
-    expect(world.tell('n2', aContainer('b', { address }))).toEqual([
+  for (const [address, reason] of cases) {
+    expect(fixture.tell('n2', aContainer('b', { address }))).toEqual([
       `invalid_argument: network open: the address ${address} ${reason}`,
     ]);
   }
 });
 
 test('rejects non-attachable and unknown networks without affecting other containers', () => {
-  const world = new World();
+  const fixture = new AttachmentFixture();
   expect(
-    world.tell(
+    fixture.tell(
       'n1',
       aContainer('a', { network: 'closed' }),
       aContainer('b', { network: 'nowhere' }),
@@ -98,26 +98,26 @@ test('rejects non-attachable and unknown networks without affecting other contai
 });
 
 test('rejects removal of a network with containers, and lists them', () => {
-  const world = new World();
-  world.tell('n1', aContainer('web'));
-  expect(world.refusal((tx) => removeNetwork(tx, 'open'))).toBe(
+  const fixture = new AttachmentFixture();
+  fixture.tell('n1', aContainer('web'));
+  expect(fixture.refusal((tx) => removeNetwork(tx, 'open'))).toBe(
     'failed_precondition: network open is in use by containers: web on host-n1; remove or disconnect them first',
   );
-  world.tell('n1');
-  world.run((tx) => removeNetwork(tx, 'open'));
+  fixture.tell('n1');
+  fixture.run((tx) => removeNetwork(tx, 'open'));
 });
 
 test("removing a node releases its containers' addresses", () => {
-  const world = new World();
-  world.tell('n1', aContainer('web'));
-  world.run((tx) => removeNode(tx, { node: 'n1', force: true }));
-  expect(world.view.list('attachment')).toEqual([]);
-  expect(unheldAddresses(world.view)).toBeUndefined();
+  const fixture = new AttachmentFixture();
+  fixture.tell('n1', aContainer('web'));
+  fixture.run((tx) => removeNode(tx, { node: 'n1', force: true }));
+  expect(fixture.view.list('attachment')).toEqual([]);
+  expect(findAddressLeak(fixture.view)).toBeUndefined();
 });
 
 test('rejects attachments while a manager is too old to store them', () => {
-  const world = new World();
-  world.addNode('old');
+  const fixture = new AttachmentFixture();
+  fixture.addNode('old');
   const manager = {
     raftId: 2,
     addr: '10.1.0.2:2377',
@@ -125,9 +125,9 @@ test('rejects attachments while a manager is too old to store them', () => {
     reachability: 'reachable',
     level: 5,
   } as const;
-  world.run((tx) => tx.patch('node', 'old', { manager }));
-  expect(world.tell('n1', aContainer('web'))).toEqual([
+  fixture.run((tx) => tx.patch('node', 'old', { manager }));
+  expect(fixture.tell('n1', aContainer('web'))).toEqual([
     'failed_precondition: standalone containers on overlay networks require a newer version of Skep on all managers: upgrade host-old, then try again',
   ]);
-  expect(world.view.list('attachment')).toEqual([]);
+  expect(fixture.view.list('attachment')).toEqual([]);
 });

@@ -2,10 +2,10 @@ import { SwarmError, isDeepEqual, isSwarmError } from '@skep/kernel';
 import { addressProblem, type Attachment, type Network, type NetworkAttachment } from '@skep/model';
 import { addressOf, attachmentsOn, type ReadTx, type WriteTx } from '@skep/store';
 
-import type { AddressPicker } from '../allocator/ipam.ts';
+import type { AddressAllocator } from '../allocator/ipam.ts';
 import { nameOfNode } from '../upgrade/plan.ts';
 import type { ControlEnv } from './env.ts';
-import { titleOfOwner } from './fixed-addresses.ts';
+import { describeOwner } from './fixed-addresses.ts';
 import { assertManagersSupport } from './manager-level.ts';
 import { resolveNetwork } from './resolve.ts';
 
@@ -17,10 +17,10 @@ export interface NodeContainer {
   readonly containerId: string;
   readonly name: string;
   readonly isRunning: boolean;
-  readonly networks: readonly WantedNetwork[];
+  readonly networks: readonly AttachmentRequest[];
 }
 
-export interface WantedNetwork {
+export interface AttachmentRequest {
   /** Name or ID. */
   readonly network: string;
   /** A static address, without prefix length. If absent, the container keeps its address or gets a free one. */
@@ -29,7 +29,7 @@ export interface WantedNetwork {
 }
 
 /** The result of one {@link AttachmentRequest}. */
-export type GivenPlace = {
+export type AttachmentResult = {
   readonly containerId: string;
   /** The name or ID from the request. */
   readonly network: string;
@@ -46,42 +46,42 @@ export type GivenPlace = {
 export function setAttachments(
   tx: WriteTx,
   { nodeId, containers }: { readonly nodeId: string; readonly containers: readonly NodeContainer[] },
-  env: ControlEnv & { readonly picker: AddressPicker },
-): { readonly places: readonly GivenPlace[]; readonly isWhole: boolean } {
+  env: ControlEnv & { readonly picker: AddressAllocator },
+): { readonly places: readonly AttachmentResult[]; readonly isWhole: boolean } {
   if (tx.get('node', nodeId) === undefined) {
     throw new SwarmError('not_found', `node ${nodeId} is not part of this cluster`);
   }
-  const former = new Map(
+  const existing = new Map(
     tx
       .list('attachment')
       .filter((attachment) => attachment.nodeId === nodeId)
       .map((attachment) => [attachment.containerId, attachment]),
   );
-  const named = new Set(containers.map(({ containerId }) => containerId));
+  const reportedIds = new Set(containers.map(({ containerId }) => containerId));
   let changes = 0;
-  for (const { id, containerId } of former.values()) {
-    if (!named.has(containerId) && changes < CHANGES_MAX) {
+  for (const { id, containerId } of existing.values()) {
+    if (!reportedIds.has(containerId) && changes < CHANGES_MAX) {
       tx.remove('attachment', id);
       changes += 1;
     }
   }
-  const places: GivenPlace[] = [];
+  const results: AttachmentResult[] = [];
   for (const container of containers) {
     if (changes >= CHANGES_MAX) {
-      return { places, isWhole: false };
+      return { places: results, isWhole: false };
     }
-    const before = former.get(container.containerId);
-    const given = givePlaces(tx, container, { before, picker: env.picker });
-    places.push(...given.places);
-    changes += store(tx, { nodeId, container, before, networks: given.networks }, env) ? 1 : 0;
+    const before = existing.get(container.containerId);
+    const allocated = allocateAddresses(tx, container, { before, picker: env.picker });
+    results.push(...allocated.places);
+    changes += writeAttachment(tx, { nodeId, container, before, networks: allocated.networks }, env) ? 1 : 0;
   }
-  return { places, isWhole: changes < CHANGES_MAX };
+  return { places: results, isWhole: changes < CHANGES_MAX };
 }
 
 /** Returns whether the store changed. */
-function store(
+function writeAttachment(
   tx: WriteTx,
-  wanted: {
+  desired: {
     readonly nodeId: string;
     readonly container: NodeContainer;
     readonly before: Attachment | undefined;
@@ -89,8 +89,8 @@ function store(
   },
   env: ControlEnv,
 ): boolean {
-  const { nodeId, before, networks } = wanted;
-  const { containerId, name, isRunning } = wanted.container;
+  const { nodeId, before, networks } = desired;
+  const { containerId, name, isRunning } = desired.container;
   if (before === undefined) {
     if (networks.length > 0) {
       tx.create('attachment', { id: env.newId(), nodeId, containerId, name, isRunning, networks });
@@ -107,45 +107,45 @@ function store(
   return true;
 }
 
-function givePlaces(
+function allocateAddresses(
   tx: ReadTx,
   { containerId, networks }: NodeContainer,
-  from: { readonly before: Attachment | undefined; readonly picker: AddressPicker },
-): { readonly places: GivenPlace[]; readonly networks: NetworkAttachment[] } {
-  const places: GivenPlace[] = [];
+  context: { readonly before: Attachment | undefined; readonly picker: AddressAllocator },
+): { readonly places: AttachmentResult[]; readonly networks: NetworkAttachment[] } {
+  const results: AttachmentResult[] = [];
   const joined = new Map<string, NetworkAttachment>();
-  for (const wish of networks) {
+  for (const request of networks) {
     try {
-      const network = resolveNetwork(tx, wish.network);
-      const address = addressFor(tx, network, { wish, ...from });
-      const aliases = wish.aliases.length > 0 ? { aliases: [...wish.aliases] } : {};
+      const network = resolveNetwork(tx, request.network);
+      const address = addressFor(tx, network, { wish: request, ...context });
+      const aliases = request.aliases.length > 0 ? { aliases: [...request.aliases] } : {};
       joined.set(network.id, { networkId: network.id, addresses: [address], ...aliases });
       const { name: networkName } = network.spec;
-      places.push({ containerId, network: wish.network, networkId: network.id, networkName, address });
+      results.push({ containerId, network: request.network, networkId: network.id, networkName, address });
     } catch (error) {
       if (!isSwarmError(error)) {
         throw error;
       }
-      places.push({ containerId, network: wish.network, error });
+      results.push({ containerId, network: request.network, error });
     }
   }
-  return { places, networks: [...joined.values()] };
+  return { places: results, networks: [...joined.values()] };
 }
 
 /** Returns an address in CIDR notation. @throws SwarmError if none can be allocated. */
 function addressFor(
   tx: ReadTx,
   network: Network,
-  given: {
-    readonly wish: WantedNetwork;
+  context: {
+    readonly wish: AttachmentRequest;
     readonly before: Attachment | undefined;
-    readonly picker: AddressPicker;
+    readonly picker: AddressAllocator;
   },
 ): string {
   const { name, attachable } = network.spec;
-  const wanted = given.wish.address;
-  const held = given.before?.networks.find(({ networkId }) => networkId === network.id)?.addresses[0];
-  if (held !== undefined && (wanted === undefined || addressOf(held) === wanted)) {
+  const staticIp = context.wish.address;
+  const held = context.before?.networks.find(({ networkId }) => networkId === network.id)?.addresses[0];
+  if (held !== undefined && (staticIp === undefined || addressOf(held) === staticIp)) {
     return held;
   }
   if (attachable !== true) {
@@ -155,33 +155,33 @@ function addressFor(
   if (network.ipam === undefined) {
     throw new SwarmError('failed_precondition', `network ${name} has no subnet yet; try again in a moment`);
   }
-  if (wanted === undefined) {
-    const chosen = given.picker.choose(tx, network);
+  if (staticIp === undefined) {
+    const chosen = context.picker.choose(tx, network);
     if (!chosen.ok) {
       throw chosen.error;
     }
     return chosen.value;
   }
-  return fixedAddress(tx, network, wanted);
+  return staticAddress(tx, network, staticIp);
 }
 
-function fixedAddress(tx: ReadTx, network: Network, wanted: string): string {
-  const refuse = (reason: string): SwarmError =>
-    new SwarmError('invalid_argument', `network ${network.spec.name}: the address ${wanted} ${reason}`);
+function staticAddress(tx: ReadTx, network: Network, staticIp: string): string {
+  const invalidAddress = (reason: string): SwarmError =>
+    new SwarmError('invalid_argument', `network ${network.spec.name}: the address ${staticIp} ${reason}`);
   const configs = (network.ipam ?? []).map((pool) => {
-    const own = network.spec.ipam?.configs?.find(({ subnet }) => subnet === pool.subnet);
-    return own?.auxAddresses === undefined ? pool : { ...pool, auxAddresses: own.auxAddresses };
+    const configured = network.spec.ipam?.configs?.find(({ subnet }) => subnet === pool.subnet);
+    return configured?.auxAddresses === undefined ? pool : { ...pool, auxAddresses: configured.auxAddresses };
   });
-  const problem = addressProblem(wanted, configs);
+  const problem = addressProblem(staticIp, configs);
   if (problem !== undefined) {
-    throw refuse(problem);
+    throw invalidAddress(problem);
   }
-  const owner = tx.ownerOfAddress(network.id, wanted);
+  const owner = tx.ownerOfAddress(network.id, staticIp);
   if (owner !== undefined) {
-    throw refuse(`is in use by ${titleOfOwner(tx, owner)}; choose another address, or omit it`);
+    throw invalidAddress(`is in use by ${describeOwner(tx, owner)}; choose another address, or omit it`);
   }
-  const pool = configs.find((config) => addressProblem(wanted, [config]) === undefined);
-  return `${wanted}/${pool?.subnet.split('/')[1] ?? ''}`;
+  const pool = configs.find((config) => addressProblem(staticIp, [config]) === undefined);
+  return `${staticIp}/${pool?.subnet.split('/')[1] ?? ''}`;
 }
 
 /** Lists the containers on a network for an error message, such as `web on h2`. Returns undefined if there are none. */

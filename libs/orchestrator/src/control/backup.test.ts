@@ -3,14 +3,14 @@ import { expect, test } from 'vitest';
 import { TestStore } from '../testing/test-store.ts';
 import { recordBackup, removeBackupPlan, setBackupPlan, updateBackupRecords } from './backup.ts';
 
-const PLACE = '/mnt/backups';
+const DESTINATION = '/mnt/backups';
 const plan = {
-  place: { type: 'folder', path: PLACE },
+  place: { type: 'folder', path: DESTINATION },
   timing: { type: 'interval', everyMs: 3_600_000 },
   keep: { last: 3 },
 } as const;
 const passphrase = 'a long passphrase';
-const about = { place: PLACE, nodeId: 'n1' };
+const common = { place: DESTINATION, nodeId: 'n1' };
 
 test('stores a single schedule, which keeps its passphrase until a new one is set', () => {
   const store = new TestStore();
@@ -41,10 +41,10 @@ test('rejects a schedule while a manager is too old, and names that manager', ()
 test('keeps the last failure and a failure count until a new backup succeeds', () => {
   const store = new TestStore();
   const good = (name: string, endedAtMs: number) =>
-    store.run((tx) => recordBackup(tx, { ...about, name, endedAtMs, rev: 7 }, store));
+    store.run((tx) => recordBackup(tx, { ...common, name, endedAtMs, rev: 7 }, store));
   const failed = (name: string, endedAtMs: number) =>
-    store.run((tx) => recordBackup(tx, { ...about, name, endedAtMs, error: 'no room' }, store));
-  const shown = () =>
+    store.run((tx) => recordBackup(tx, { ...common, name, endedAtMs, error: 'no room' }, store));
+  const listed = () =>
     store.view
       .list('backup')
       .map(({ name, failures }) => [name, failures])
@@ -53,20 +53,20 @@ test('keeps the last failure and a failure count until a new backup succeeds', (
   failed('b', 2);
   failed('b', 3);
   failed('c', 4);
-  expect(shown()).toEqual([
+  expect(listed()).toEqual([
     ['a', undefined],
     ['c', 3],
   ]);
   // Verifying an old backup does not clear the failure.
   good('a', 5);
-  expect(shown()).toHaveLength(2);
+  expect(listed()).toHaveLength(2);
   good('c', 6);
-  expect(shown()).toEqual([
+  expect(listed()).toEqual([
     ['a', undefined],
     ['c', undefined],
   ]);
   store.run((tx) => {
-    updateBackupRecords(tx, { place: PLACE, forget: ['c'], put: [] }, store);
+    updateBackupRecords(tx, { place: DESTINATION, forget: ['c'], put: [] }, store);
   });
-  expect(shown()).toEqual([['a', undefined]]);
+  expect(listed()).toEqual([['a', undefined]]);
 });

@@ -22,8 +22,8 @@ export function setBackupPlan(tx: WriteTx, input: BackupPlanInput, env: ControlE
   if (input.images === true) {
     assertManagersSupport(tx, 'imageBackups', 'images in backups');
   }
-  const [former] = tx.list('backupPlan');
-  const passphrase = input.passphrase ?? former?.passphrase;
+  const [previous] = tx.list('backupPlan');
+  const passphrase = input.passphrase ?? previous?.passphrase;
   if (passphrase === undefined) {
     throw invalidField('passphrase', 'a passphrase is required to encrypt backups');
   }
@@ -66,14 +66,14 @@ export function recordBackup(tx: WriteTx, result: BackupResult, env: ControlEnv)
     ({ name, place, rev }) =>
       name === result.name && place === result.place && (!hasFailed || rev === undefined),
   );
-  const gone = new Set([...same, ...(hasFailed || isNew ? failed : [])].map(({ id }) => id));
+  const superseded = new Set([...same, ...(hasFailed || isNew ? failed : [])].map(({ id }) => id));
   // Retention depends on records of damage, and on those of backups that are kept for their volumes.
   const weight = ({ error, isKeptForVolumes }: BackupRecord): number =>
     Number(error !== undefined || isKeptForVolumes === true);
-  const left = records
-    .filter(({ id }) => !gone.has(id))
+  const remaining = records
+    .filter(({ id }) => !superseded.has(id))
     .sort((a, b) => weight(b) - weight(a) || b.endedAtMs - a.endedAtMs);
-  for (const id of [...gone, ...left.slice(BACKUP_RECORDS_MAX - 1).map((record) => record.id)]) {
+  for (const id of [...superseded, ...remaining.slice(BACKUP_RECORDS_MAX - 1).map((record) => record.id)]) {
     tx.remove('backup', id);
   }
   const failures = hasFailed ? Math.max(0, ...failed.map((record) => record.failures ?? 0)) + 1 : undefined;
@@ -101,11 +101,14 @@ export function updateBackupRecords(tx: WriteTx, changes: BackupRecordChanges, e
   const records = tx.list('backup').filter((record) => record.rev !== undefined && record.place === place);
   const put = new Map(changes.put.map((result) => [result.name, result]));
   // The schedule must not repeat its last run, so a newer backup inherits `dueAtMs`.
-  const [served] = records.toSorted((a, b) => (b.dueAtMs ?? 0) - (a.dueAtMs ?? 0));
-  if (served?.dueAtMs !== undefined && forget.includes(served.name)) {
-    const heir = records.find(({ name }) => name > served.name && !forget.includes(name));
-    if (heir !== undefined) {
-      put.set(heir.name, { ...(put.get(heir.name) ?? backupResultOf(heir)), dueAtMs: served.dueAtMs });
+  const [lastScheduled] = records.toSorted((a, b) => (b.dueAtMs ?? 0) - (a.dueAtMs ?? 0));
+  if (lastScheduled?.dueAtMs !== undefined && forget.includes(lastScheduled.name)) {
+    const successor = records.find(({ name }) => name > lastScheduled.name && !forget.includes(name));
+    if (successor !== undefined) {
+      put.set(successor.name, {
+        ...(put.get(successor.name) ?? backupResultOf(successor)),
+        dueAtMs: lastScheduled.dueAtMs,
+      });
     }
   }
   for (const { id } of records.filter(({ name }) => forget.includes(name) || put.has(name))) {

@@ -1,20 +1,20 @@
 import { expect, test } from 'vitest';
 
 import { TestStore } from '../testing/test-store.ts';
-import { theCluster, updateCluster } from './cluster.ts';
+import { requireCluster, updateCluster } from './cluster.ts';
 
 test('rejects a change of deployer permissions while a manager is too old', () => {
   const store = new TestStore();
   const manager = { raftId: 1, addr: '10.1.0.1:2377', reachability: 'reachable', isLeader: false } as const;
   store.addNode('m1', { role: 'manager' });
   store.run((tx) => tx.patch('node', 'm1', { manager: { ...manager, level: 3 } }));
-  const { spec } = theCluster(store.view);
-  const refusalOf = (deployerRights?: readonly 'host.paths'[]): string =>
+  const { spec } = requireCluster(store.view);
+  const errorOf = (deployerRights?: readonly 'host.paths'[]): string =>
     store.refusal((tx) => updateCluster(tx, { spec, deployerRights }));
-  expect(refusalOf(['host.paths'])).toMatch(
+  expect(errorOf(['host.paths'])).toMatch(
     /^failed_precondition: host permissions for deployers .*: upgrade host-m1/,
   );
-  expect(refusalOf()).toBe('not refused');
+  expect(errorOf()).toBe('not refused');
   store.run((tx) => tx.patch('node', 'm1', { manager: { ...manager, level: 4 } }));
-  expect(refusalOf(['host.paths'])).toBe('not refused');
+  expect(errorOf(['host.paths'])).toBe('not refused');
 });

@@ -43,7 +43,7 @@ export function createCluster(
 }
 
 /** Returns the cluster object. @throws SwarmError `failed_precondition` before `init`. */
-export function theCluster(tx: ReadTx): Cluster {
+export function requireCluster(tx: ReadTx): Cluster {
   const cluster = tx.cluster();
   if (cluster === undefined) {
     throw new SwarmError('failed_precondition', 'the cluster is not initialised yet');
@@ -67,7 +67,7 @@ export interface UpdateClusterInput {
  * `failed_precondition` while a manager is too old for a setting.
  */
 export function updateCluster(tx: WriteTx, input: UpdateClusterInput): Cluster {
-  const cluster = theCluster(tx);
+  const cluster = requireCluster(tx);
   assertVersion(cluster, input.version);
   assertPrintableName(input.spec.name, cluster.spec.name);
   if (input.spec.raft.electionTick <= input.spec.raft.heartbeatTick) {
@@ -115,11 +115,11 @@ export function setJoinTokens(
   tx: WriteTx,
   tokens: { readonly worker?: string; readonly manager?: string },
 ): Cluster {
-  const cluster = theCluster(tx);
+  const cluster = requireCluster(tx);
   return tx.update('cluster', { ...cluster, joinTokens: { ...cluster.joinTokens, ...tokens } });
 }
 
 /** Sets or clears the one-time link that creates the first administrator. */
 export function setSetupLink(tx: WriteTx, setup: Cluster['setup']): Cluster {
-  return tx.patch('cluster', theCluster(tx).id, { setup });
+  return tx.patch('cluster', requireCluster(tx).id, { setup });
 }

@@ -15,7 +15,7 @@ test.each([
   ['swap without limit', task({ tuning: { memorySwapBytes: -1 } })],
   ['more swap than memory', task({ tuning: { memorySwapBytes: 64 * MIB } }, { memoryBytes: 32 * MIB })],
   ['the names of the node', task({ hostAccess: { utsMode: 'host' } })],
-])('accepts %s', (_what, spec) => {
+])('accepts %s', (_name, spec) => {
   expect(() => {
     assertContainer(spec);
   }).not.toThrow();

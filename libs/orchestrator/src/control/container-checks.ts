@@ -7,7 +7,7 @@ import { invalidField } from './env.ts';
  * @throws SwarmError `invalid_argument` with the path of the field.
  */
 export function assertContainer(task: TaskSpec): void {
-  assertProcessors(task);
+  assertCpuLimits(task);
   assertSwap(task);
   const { hostname = '', domainname = '', hostAccess } = task.container;
   if (hostAccess?.utsMode === 'host' && `${hostname}${domainname}` !== '') {
@@ -18,7 +18,7 @@ export function assertContainer(task: TaskSpec): void {
   }
 }
 
-function assertProcessors({ container: { tuning }, resources }: TaskSpec): void {
+function assertCpuLimits({ container: { tuning }, resources }: TaskSpec): void {
   const field = (['cpuPeriodMicros', 'cpuQuotaMicros'] as const).find((name) => tuning?.[name] !== undefined);
   if (field !== undefined && (resources?.limits?.nanoCpus ?? 0) > 0) {
     throw invalidField(

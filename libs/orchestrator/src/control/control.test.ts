@@ -223,7 +223,7 @@ describe('services', () => {
     const store = new TestStore();
     const { id } = store.run((tx) => createService(tx, aSpec('web'), store));
     const version = (): number => store.view.get('service', id)!.version;
-    const ownWrite = (state: 'updating' | 'completed'): void => {
+    const writeStatus = (state: 'updating' | 'completed'): void => {
       const updateStatus = { state, startedAtMs: 1, message: state };
       store.run((tx) => tx.patch('service', id, { updateStatus }));
     };
@@ -232,11 +232,11 @@ describe('services', () => {
         updateService(tx, { service: id, spec: { ...aSpec('web'), labels: { label } }, version: seen }),
       );
     const created = version();
-    ownWrite('updating');
+    writeStatus('updating');
     expect(version()).toBeGreaterThan(created);
     expect(update('first', created)).toBe('not refused');
     const first = version();
-    ownWrite('completed');
+    writeStatus('completed');
     expect(update('of somebody who has not seen the first', created)).toMatch(/update out of sequence/);
     expect(update('second', first)).toBe('not refused');
     expect(update('from the future', version() + 1)).toMatch(/update out of sequence/);
@@ -284,8 +284,8 @@ describe('services', () => {
       state: 'rollback_started',
       message: 'manually requested rollback',
     });
-    const forth = store.run((tx) => rollbackService(tx, { service: 'web' }));
-    expect(forth.spec.mode).toEqual({ type: 'replicated', replicas: 4 });
+    const forward = store.run((tx) => rollbackService(tx, { service: 'web' }));
+    expect(forward.spec.mode).toEqual({ type: 'replicated', replicas: 4 });
   });
 
   test('rollback pins the digest of the previous image and ignores other images', () => {

@@ -3,8 +3,8 @@ import { expect, test } from 'vitest';
 import type { ServiceSpec } from '@skep/model';
 
 import { allocateNetwork, allocateService, allocateTask } from '../allocation.ts';
-import { AddressPicker } from '../allocator/ipam.ts';
-import { checkGivenOnce, unheldAddresses } from '../checkers/index.ts';
+import { AddressAllocator } from '../allocator/ipam.ts';
+import { checkUniqueAllocations, findAddressLeak } from '../checkers/index.ts';
 import { TestStore, aSpec } from '../testing/test-store.ts';
 import { createNetwork } from './network.ts';
 import { createService, removeService, updateService } from './service.ts';
@@ -12,8 +12,8 @@ import { createService, removeService, updateService } from './service.ts';
 const SUBNET = { subnet: '10.20.0.0/28', auxAddresses: { printer: '10.20.0.2' } };
 
 /** A store with a small network `inner`, and a network `auto` with a dynamic subnet. */
-class World extends TestStore {
-  readonly picker = new AddressPicker();
+class AddressFixture extends TestStore {
+  readonly picker = new AddressAllocator();
 
   constructor() {
     super();
@@ -27,15 +27,15 @@ class World extends TestStore {
     return aSpec(name, { task: { container: { image: 'sample' }, networks: [network] }, ...changes });
   }
 
-  create(...args: Parameters<World['spec']>): void {
+  create(...args: Parameters<AddressFixture['spec']>): void {
     this.run((tx) => createService(tx, this.spec(...args), this));
   }
 
   /** Runs the allocator, checks its invariants, and returns each service's VIP. */
   addresses(): Record<string, string | undefined> {
     this.run((tx) => tx.list('service').forEach((service) => allocateService(tx, service, this.picker)));
-    checkGivenOnce(this.view);
-    expect(unheldAddresses(this.view)).toBeUndefined();
+    checkUniqueAllocations(this.view);
+    expect(findAddressLeak(this.view)).toBeUndefined();
     return Object.fromEntries(
       this.view.list('service').map(({ spec, endpoint }) => [spec.name, endpoint?.virtualIps[0]?.address]),
     );
@@ -43,26 +43,26 @@ class World extends TestStore {
 }
 
 test('reserves a static VIP regardless of allocation order', () => {
-  const world = new World();
-  world.create('first');
-  world.create('dns', '10.20.0.3');
-  expect(unheldAddresses(world.view)).toBeUndefined();
-  expect(world.addresses()).toEqual({ first: '10.20.0.4/28', dns: '10.20.0.3/28' });
+  const fixture = new AddressFixture();
+  fixture.create('first');
+  fixture.create('dns', '10.20.0.3');
+  expect(findAddressLeak(fixture.view)).toBeUndefined();
+  expect(fixture.addresses()).toEqual({ first: '10.20.0.4/28', dns: '10.20.0.3/28' });
 });
 
 test('changes a static VIP without replacing tasks', () => {
-  const world = new World();
-  world.create('dns', '10.20.0.3');
-  world.addresses();
-  const updated = world.run((tx) =>
-    updateService(tx, { service: 'dns', spec: world.spec('dns', '10.20.0.9') }),
+  const fixture = new AddressFixture();
+  fixture.create('dns', '10.20.0.3');
+  fixture.addresses();
+  const updated = fixture.run((tx) =>
+    updateService(tx, { service: 'dns', spec: fixture.spec('dns', '10.20.0.9') }),
   );
   expect(updated.updateStatus).toBeUndefined();
-  expect(world.addresses()).toEqual({ dns: '10.20.0.9/28' });
-  world.create('next', '10.20.0.3');
-  expect(world.addresses()).toEqual({ dns: '10.20.0.9/28', next: '10.20.0.3/28' });
-  world.run((tx) => updateService(tx, { service: 'dns', spec: world.spec('dns') }));
-  expect(world.addresses()['dns']).toBe('10.20.0.9/28');
+  expect(fixture.addresses()).toEqual({ dns: '10.20.0.9/28' });
+  fixture.create('next', '10.20.0.3');
+  expect(fixture.addresses()).toEqual({ dns: '10.20.0.9/28', next: '10.20.0.3/28' });
+  fixture.run((tx) => updateService(tx, { service: 'dns', spec: fixture.spec('dns') }));
+  expect(fixture.addresses()['dns']).toBe('10.20.0.9/28');
 });
 
 test.each<[string, string, Partial<ServiceSpec>, string]>([
@@ -78,34 +78,34 @@ test.each<[string, string, Partial<ServiceSpec>, string]>([
     'is a virtual IP, which endpoint mode dnsrr',
   ],
 ])('rejects an address that is %s', (_name, address, changes, reason) => {
-  const world = new World();
-  world.create('web', '10.20.0.4');
-  world.addresses();
-  world.run((tx) => {
+  const fixture = new AddressFixture();
+  fixture.create('web', '10.20.0.4');
+  fixture.addresses();
+  fixture.run((tx) => {
     const [service] = tx.list('service');
     const task = tx.create('task', {
       ...{ id: 't1', serviceId: service!.id, serviceName: 'web', slot: 1, specVersion: 1 },
       ...{ spec: service!.spec.task, desiredState: 'running', networks: [] },
       status: { state: 'new', atMs: 0, message: '' },
     });
-    allocateTask(tx, service!, task, world.picker);
+    allocateTask(tx, service!, task, fixture.picker);
   });
-  expect(world.view.get('task', 't1')?.networks[0]?.addresses).toEqual(['10.20.0.3/28']);
-  expect(world.refusal((tx) => createService(tx, world.spec('dns', address, changes), world))).toContain(
-    `invalid_argument: service dns: the address ${address} ${reason}`,
-  );
+  expect(fixture.view.get('task', 't1')?.networks[0]?.addresses).toEqual(['10.20.0.3/28']);
+  expect(
+    fixture.refusal((tx) => createService(tx, fixture.spec('dns', address, changes), fixture)),
+  ).toContain(`invalid_argument: service dns: the address ${address} ${reason}`);
 });
 
 test('rejects a static VIP on a dynamic subnet, or one held by a service being removed', () => {
-  const world = new World();
+  const fixture = new AddressFixture();
   const spec = aSpec('dns', {
     task: { container: { image: 'sample' }, networks: [{ target: 'auto', ipv4Address: '10.0.1.5' }] },
   });
-  expect(world.refusal((tx) => createService(tx, spec, world))).toContain('auto has none');
-  world.create('dns', '10.20.0.3');
-  world.addresses();
-  world.run((tx) => removeService(tx, 'dns'));
-  expect(world.refusal((tx) => createService(tx, world.spec('dns', '10.20.0.3'), world))).toContain(
+  expect(fixture.refusal((tx) => createService(tx, spec, fixture))).toContain('auto has none');
+  fixture.create('dns', '10.20.0.3');
+  fixture.addresses();
+  fixture.run((tx) => removeService(tx, 'dns'));
+  expect(fixture.refusal((tx) => createService(tx, fixture.spec('dns', '10.20.0.3'), fixture))).toContain(
     'is in use by service dns, which is being removed',
   );
 });

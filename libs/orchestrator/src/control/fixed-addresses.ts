@@ -9,49 +9,49 @@ import { assertManagersSupport } from './manager-level.ts';
  * Validates a service's static VIPs. The spec must reference its networks by ID.
  * @throws SwarmError `invalid_argument` with the cause and a remedy.
  */
-export function assertAddresses(tx: ReadTx, spec: ServiceSpec, ownId: string | undefined): void {
+export function assertStaticAddresses(tx: ReadTx, spec: ServiceSpec, ownId: string | undefined): void {
   spec.task.networks?.forEach(({ target, ipv4Address }, index) => {
     if (ipv4Address === undefined) {
       return;
     }
     assertManagersSupport(tx, 'staticAddresses', 'static IP addresses for services');
-    const refuse = (reason: string): SwarmError =>
+    const invalidAddress = (reason: string): SwarmError =>
       invalidField(
         `task.networks[${String(index)}].ipv4Address`,
         `service ${spec.name}: the address ${ipv4Address} ${reason}`,
       );
     if (spec.endpoint?.mode === 'dnsrr') {
-      throw refuse(
+      throw invalidAddress(
         'is a virtual IP, which endpoint mode dnsrr does not use; remove the address, or use endpoint mode vip',
       );
     }
     const network = tx.get('network', target);
-    const subnets = network === undefined ? [] : subnetsOf(network);
+    const subnets = network === undefined ? [] : configuredSubnets(network);
     if (network === undefined || subnets.length === 0) {
-      throw refuse(
+      throw invalidAddress(
         `requires a network with a user-configured subnet; ${network?.spec.name ?? target} has none`,
       );
     }
     const problem = addressProblem(ipv4Address, subnets);
     if (problem !== undefined) {
-      throw refuse(`on network ${network.spec.name} ${problem}`);
+      throw invalidAddress(`on network ${network.spec.name} ${problem}`);
     }
     const owner = tx.ownerOfAddress(target, ipv4Address);
     if (owner !== undefined && owner.id !== ownId) {
-      throw refuse(
-        `on network ${network.spec.name} is in use by ${titleOfOwner(tx, owner)}; choose another, preferably outside the network's ip_range, which is used for dynamic allocation`,
+      throw invalidAddress(
+        `on network ${network.spec.name} is in use by ${describeOwner(tx, owner)}; choose another, preferably outside the network's ip_range, which is used for dynamic allocation`,
       );
     }
   });
 }
 
 /** Returns the user-configured subnets. A dynamic subnet can change when the network is recreated. */
-function subnetsOf({ spec }: Network): NonNullable<NonNullable<Network['spec']['ipam']>['configs']> {
+function configuredSubnets({ spec }: Network): NonNullable<NonNullable<Network['spec']['ipam']>['configs']> {
   return (spec.ipam?.configs ?? []).filter(({ subnet = '' }) => subnet !== '');
 }
 
 /** Describes the owner of an address for an error message. */
-export function titleOfOwner(tx: ReadTx, { kind, id }: Owner): string {
+export function describeOwner(tx: ReadTx, { kind, id }: Owner): string {
   if (kind === 'attachment') {
     return `container ${tx.get('attachment', id)?.name ?? id}`;
   }

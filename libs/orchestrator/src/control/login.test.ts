@@ -3,25 +3,36 @@ import { describe, expect, test } from 'vitest';
 import type { ServiceSpec } from '@skep/model';
 
 import { TestStore, aSpec } from '../testing/test-store.ts';
-import { giveServiceLogin, loginsFor, removeLogin, setLogin } from './login.ts';
+import {
+  setServiceCredentials,
+  credentialsFor,
+  removeRegistryCredentials,
+  setRegistryCredentials,
+} from './login.ts';
 import { createService, removeService, updateService } from './service.ts';
 
 const HOST = 'registry.example.com';
-const as = (username: string) => ({ username, password: 'pw' });
-const running = (image: string): ServiceSpec => aSpec('web', { task: { container: { image } } });
+const credentialsOf = (username: string) => ({ username, password: 'pw' });
+const specWithImage = (image: string): ServiceSpec => aSpec('web', { task: { container: { image } } });
 
 /** Returns the user or helper names of the credentials for an image, in order. */
 const namesFor = (store: TestStore, image: string, serviceId = ''): (string | undefined)[] =>
-  loginsFor(store.view, { image, serviceId }).map(
+  credentialsFor(store.view, { image, serviceId }).map(
     ({ credentials, helper }) => credentials?.username ?? helper,
   );
 
 describe('cluster credentials', () => {
   test('match every image of their registry, most specific first', () => {
     const store = new TestStore();
-    store.run((tx) => setLogin(tx, { registry: HOST, credentials: as('all') }, store));
-    store.run((tx) => setLogin(tx, { registry: HOST, repositories: 'team', helper: 'ecr-login' }, store));
-    store.run((tx) => setLogin(tx, { registry: 'index.docker.io', credentials: as('hub') }, store));
+    store.run((tx) =>
+      setRegistryCredentials(tx, { registry: HOST, credentials: credentialsOf('all') }, store),
+    );
+    store.run((tx) =>
+      setRegistryCredentials(tx, { registry: HOST, repositories: 'team', helper: 'ecr-login' }, store),
+    );
+    store.run((tx) =>
+      setRegistryCredentials(tx, { registry: 'index.docker.io', credentials: credentialsOf('hub') }, store),
+    );
     expect(namesFor(store, `${HOST}/team/web:1`)).toEqual(['ecr-login', 'all']);
     expect(namesFor(store, `${HOST}/team`)).toEqual(['ecr-login', 'all']);
     expect(namesFor(store, `${HOST}/teamwork`)).toEqual(['all']);
@@ -31,12 +42,18 @@ describe('cluster credentials', () => {
 
   test('replace those for the same repositories, and can be removed', () => {
     const store = new TestStore();
-    store.run((tx) => setLogin(tx, { registry: HOST, credentials: as('old') }, store));
-    const { id } = store.run((tx) => setLogin(tx, { registry: HOST, credentials: as('new') }, store));
+    store.run((tx) =>
+      setRegistryCredentials(tx, { registry: HOST, credentials: credentialsOf('old') }, store),
+    );
+    const { id } = store.run((tx) =>
+      setRegistryCredentials(tx, { registry: HOST, credentials: credentialsOf('new') }, store),
+    );
     expect(namesFor(store, `${HOST}/web`)).toEqual(['new']);
-    store.run((tx) => removeLogin(tx, id));
+    store.run((tx) => removeRegistryCredentials(tx, id));
     expect(namesFor(store, `${HOST}/web`)).toEqual([]);
-    expect(store.refusal((tx) => removeLogin(tx, id))).toMatch(/^not_found: registry credentials/);
+    expect(store.refusal((tx) => removeRegistryCredentials(tx, id))).toMatch(
+      /^not_found: registry credentials/,
+    );
   });
 
   test('are rejected while a manager is too old, and the error names it', () => {
@@ -52,7 +69,9 @@ describe('cluster credentials', () => {
       );
     }
     const set = (): string =>
-      store.refusal((tx) => setLogin(tx, { registry: HOST, credentials: as('a') }, store));
+      store.refusal((tx) =>
+        setRegistryCredentials(tx, { registry: HOST, credentials: credentialsOf('a') }, store),
+      );
     expect(set()).toMatch(/^failed_precondition: .*: upgrade host-m2/);
     expect(set()).not.toContain('host-m1');
     store.run((tx) => tx.patch('node', 'm2', { manager: { ...manager, level: 1 } }));
@@ -63,12 +82,16 @@ describe('cluster credentials', () => {
 describe('service credentials', () => {
   test('take precedence over cluster credentials, for that service only', () => {
     const store = new TestStore();
-    const service = store.run((tx) => createService(tx, running(`${HOST}/web`), store));
+    const service = store.run((tx) => createService(tx, specWithImage(`${HOST}/web`), store));
     store.run((tx) =>
-      setLogin(tx, { registry: HOST, repositories: 'web', credentials: as('cluster') }, store),
+      setRegistryCredentials(
+        tx,
+        { registry: HOST, repositories: 'web', credentials: credentialsOf('cluster') },
+        store,
+      ),
     );
     store.run((tx) => {
-      giveServiceLogin(tx, service, as('own'), store);
+      setServiceCredentials(tx, service, credentialsOf('own'), store);
     });
     expect(namesFor(store, `${HOST}/web`, service.id)).toEqual(['own', 'cluster']);
     expect(namesFor(store, `${HOST}/web`, 'another')).toEqual(['cluster']);
@@ -76,12 +99,12 @@ describe('service credentials', () => {
 
   test('are kept while the current or previous spec uses the registry, and removed with the service', () => {
     const store = new TestStore();
-    const service = store.run((tx) => createService(tx, running(`${HOST}/web`), store));
+    const service = store.run((tx) => createService(tx, specWithImage(`${HOST}/web`), store));
     store.run((tx) => {
-      giveServiceLogin(tx, service, as('own'), store);
+      setServiceCredentials(tx, service, credentialsOf('own'), store);
     });
     const update = (image: string): void => {
-      store.run((tx) => updateService(tx, { service: 'web', spec: running(image) }));
+      store.run((tx) => updateService(tx, { service: 'web', spec: specWithImage(image) }));
     };
     update(`${HOST}/web:2`);
     update('other.example.com/web');
@@ -90,7 +113,7 @@ describe('service credentials', () => {
     update('other.example.com/web:2');
     expect(store.view.count('login')).toBe(0);
     store.run((tx) => {
-      giveServiceLogin(tx, tx.get('service', service.id)!, as('own'), store);
+      setServiceCredentials(tx, tx.get('service', service.id)!, credentialsOf('own'), store);
     });
     store.run((tx) => removeService(tx, 'web'));
     expect(store.view.count('login')).toBe(0);

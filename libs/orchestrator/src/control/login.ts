@@ -13,21 +13,21 @@ import type { ReadTx, WriteTx } from '@skep/store';
 import { invalidField, type ControlEnv } from './env.ts';
 import { assertManagersSupport } from './manager-level.ts';
 
-export type LoginInput = Pick<Login, 'registry' | 'repositories' | 'credentials' | 'helper'>;
+export type CredentialsInput = Pick<Login, 'registry' | 'repositories' | 'credentials' | 'helper'>;
 
 /**
  * Creates or replaces the cluster's credentials for a registry, or for a repository prefix in it.
  * @throws SwarmError `invalid_argument`, or `failed_precondition` while a manager is too old.
  */
-export function setLogin(tx: WriteTx, input: LoginInput, env: ControlEnv): Login {
+export function setRegistryCredentials(tx: WriteTx, input: CredentialsInput, env: ControlEnv): Login {
   if ((input.credentials === undefined) === (input.helper === undefined)) {
     throw invalidField('credentials', 'specify either credentials or the name of a credential helper');
   }
-  return replaceLogin(tx, { ...input, registry: registryName(input.registry) }, env);
+  return replaceCredentials(tx, { ...input, registry: registryName(input.registry) }, env);
 }
 
 /** @throws SwarmError `not_found`. */
-export function removeLogin(tx: WriteTx, id: string): Login {
+export function removeRegistryCredentials(tx: WriteTx, id: string): Login {
   const login = tx.get('login', id);
   if (login === undefined) {
     throw new SwarmError('not_found', `registry credentials ${id} not found`);
@@ -37,18 +37,22 @@ export function removeLogin(tx: WriteTx, id: string): Login {
 }
 
 /** Stores a service's credentials for the registry of its image. Keeps those for other registries, for a rollback. */
-export function giveServiceLogin(
+export function setServiceCredentials(
   tx: WriteTx,
   { id, spec }: Service,
   credentials: RegistryCredentials,
   env: ControlEnv,
 ): void {
   const { registry } = imagePlaceOf(spec.task.container.image);
-  replaceLogin(tx, { registry, serviceId: id, credentials }, env);
+  replaceCredentials(tx, { registry, serviceId: id, credentials }, env);
 }
 
 /** Removes the credentials of a service that none of `specs` uses. */
-export function dropServiceLogins(tx: WriteTx, serviceId: string, specs: readonly ServiceSpec[] = []): void {
+export function pruneServiceCredentials(
+  tx: WriteTx,
+  serviceId: string,
+  specs: readonly ServiceSpec[] = [],
+): void {
   const used = new Set(
     specs.flatMap(({ task }) => imagesOf(task.container)).map((image) => imagePlaceOf(image).registry),
   );
@@ -63,17 +67,17 @@ export function dropServiceLogins(tx: WriteTx, serviceId: string, specs: readonl
  * Returns the credentials for a service's image, in the order to try them: the service's own first, because its
  * deployer chose that account, then the cluster's, most specific first.
  */
-export function loginsFor(
+export function credentialsFor(
   tx: ReadTx,
-  wanted: { readonly serviceId: string; readonly image: string },
+  query: { readonly serviceId: string; readonly image: string },
 ): Login[] {
-  const { registry, repository } = imagePlaceOf(wanted.image);
+  const { registry, repository } = imagePlaceOf(query.image);
   return tx
     .list('login')
     .filter(
       (login) =>
         login.registry === registry &&
-        (login.serviceId === undefined || login.serviceId === wanted.serviceId) &&
+        (login.serviceId === undefined || login.serviceId === query.serviceId) &&
         isWithin(repository, login.repositories),
     )
     .sort((a, b) => rank(b) - rank(a) || b.createdAtMs - a.createdAtMs || (a.id < b.id ? -1 : 1));
@@ -87,15 +91,19 @@ const rank = ({ serviceId, repositories }: Login): number =>
   serviceId === undefined ? (repositories?.length ?? 0) : Number.POSITIVE_INFINITY;
 
 /** Always recreates the object, because older managers skip credentials and so no entry may depend on them. */
-function replaceLogin(tx: WriteTx, login: LoginInput & Pick<Login, 'serviceId'>, env: ControlEnv): Login {
+function replaceCredentials(
+  tx: WriteTx,
+  login: CredentialsInput & Pick<Login, 'serviceId'>,
+  env: ControlEnv,
+): Login {
   assertManagersSupport(tx, 'registryCredentials', 'registry credentials');
-  for (const former of tx.list('login')) {
+  for (const existing of tx.list('login')) {
     const isSame =
-      former.registry === login.registry &&
-      former.repositories === login.repositories &&
-      former.serviceId === login.serviceId;
+      existing.registry === login.registry &&
+      existing.repositories === login.repositories &&
+      existing.serviceId === login.serviceId;
     if (isSame) {
-      tx.remove('login', former.id);
+      tx.remove('login', existing.id);
     }
   }
   return tx.create('login', { ...login, id: env.newId() });

@@ -18,12 +18,12 @@ function managersWithout(tx: ReadTx, feature: ManagerFeature): string[] {
  * backups".
  * @throws SwarmError `failed_precondition` that names the nodes to upgrade.
  */
-export function assertManagersSupport(tx: ReadTx, feature: ManagerFeature, what: string): void {
+export function assertManagersSupport(tx: ReadTx, feature: ManagerFeature, subject: string): void {
   const old = managersWithout(tx, feature);
   if (old.length > 0) {
     throw new SwarmError(
       'failed_precondition',
-      `${what} require a newer version of Skep on all managers: upgrade ${old.join(', ')}, then try again`,
+      `${subject} require a newer version of Skep on all managers: upgrade ${old.join(', ')}, then try again`,
       { details: { nodes: old } },
     );
   }

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 
 import { TestStore } from '../testing/test-store.ts';
-import { theCluster, updateCluster } from './cluster.ts';
+import { requireCluster, updateCluster } from './cluster.ts';
 import { createNetwork } from './network.ts';
 import { updateNode } from './node.ts';
 
@@ -26,9 +26,9 @@ test.each(['', 'true'])('rejects a network with encrypted=%j', (encrypted) => {
 test.each(['a\nb', 'a\u001b[2J', 'a\u009b', 'a\u202e'])('rejects %j as a cluster or node name', (name) => {
   const cluster = new TestStore();
   cluster.addNode('n1');
-  expect(() => cluster.run((tx) => updateCluster(tx, { spec: { ...theCluster(tx).spec, name } }))).toThrow(
-    'control characters',
-  );
+  expect(() =>
+    cluster.run((tx) => updateCluster(tx, { spec: { ...requireCluster(tx).spec, name } })),
+  ).toThrow('control characters');
   expect(() =>
     cluster.run((tx) => updateNode(tx, { node: 'n1', spec: { ...tx.get('node', 'n1')!.spec, name } })),
   ).toThrow('control characters');

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import type { NotificationChannel } from '@skep/model';
 
 import { TestStore } from '../testing/test-store.ts';
-import { theCluster, updateCluster } from './cluster.ts';
+import { requireCluster, updateCluster } from './cluster.ts';
 import { removeNotificationChannel, setNotificationChannel, setNotified } from './notification.ts';
 
 const channel = (name: string): NotificationChannel => ({
@@ -27,7 +27,7 @@ test('replaces a channel by name, and allows at most 16 channels', () => {
   }
   store.run((tx) => setNotificationChannel(tx, { ...channel('c3'), least: 'error' }));
   expect(store.refusal((tx) => setNotificationChannel(tx, channel('more')))).toMatch(/^resource_exhausted/);
-  const channels = theCluster(store.view).notificationChannels ?? [];
+  const channels = requireCluster(store.view).notificationChannels ?? [];
   expect(channels).toHaveLength(16);
   expect(channels.filter(({ least }) => least === 'error').map(({ name }) => name)).toEqual(['c3']);
   expect(store.refusal((tx) => removeNotificationChannel(tx, 'more'))).toMatch(
@@ -43,14 +43,14 @@ test('clears the notification state when the last channel is removed', () => {
     setNotified(tx, notified(5));
   });
   store.run((tx) => removeNotificationChannel(tx, 'a'));
-  expect(theCluster(store.view).notified).toEqual(notified(5));
+  expect(requireCluster(store.view).notified).toEqual(notified(5));
   store.run((tx) => removeNotificationChannel(tx, 'b'));
-  expect(theCluster(store.view)).not.toHaveProperty('notified');
+  expect(requireCluster(store.view)).not.toHaveProperty('notified');
 });
 
 test('recording a notification does not conflict with a concurrent settings update', () => {
   const store = new TestStore();
-  const { spec, version } = theCluster(store.view);
+  const { spec, version } = requireCluster(store.view);
   for (const atMs of [5, 6]) {
     store.run((tx) => {
       setNotified(tx, notified(atMs));
@@ -60,7 +60,7 @@ test('recording a notification does not conflict with a concurrent settings upda
     store.refusal((tx) =>
       updateCluster(tx, { spec: { ...spec, name: `at-${String(since)}` }, version: since }),
     );
-  expect(theCluster(store.view).version).toBeGreaterThan(version);
+  expect(requireCluster(store.view).version).toBeGreaterThan(version);
   expect(change(version)).toBe('not refused');
   expect(change(version)).toMatch(/^version_conflict/);
 });

@@ -2,14 +2,14 @@ import { SwarmError } from '@skep/kernel';
 import type { NotificationChannel, Notified } from '@skep/model';
 import type { WriteTx } from '@skep/store';
 
-import { theCluster } from './cluster.ts';
+import { requireCluster } from './cluster.ts';
 import { changedFromOf } from './env.ts';
 
 const CHANNELS_MAX = 16;
 
 /** Creates or replaces a channel by name. @throws SwarmError `resource_exhausted`. */
 export function setNotificationChannel(tx: WriteTx, channel: NotificationChannel): NotificationChannel {
-  const cluster = theCluster(tx);
+  const cluster = requireCluster(tx);
   const others = (cluster.notificationChannels ?? []).filter(({ name }) => name !== channel.name);
   if (others.length >= CHANNELS_MAX) {
     throw new SwarmError(
@@ -24,7 +24,7 @@ export function setNotificationChannel(tx: WriteTx, channel: NotificationChannel
 
 /** @throws SwarmError `not_found`. */
 export function removeNotificationChannel(tx: WriteTx, name: string): NotificationChannel {
-  const cluster = theCluster(tx);
+  const cluster = requireCluster(tx);
   const channels = cluster.notificationChannels ?? [];
   const channel = channels.find((each) => each.name === name);
   if (channel === undefined) {
@@ -33,13 +33,13 @@ export function removeNotificationChannel(tx: WriteTx, name: string): Notificati
       `notification channel ${name} not found; list channels with "swarm notification ls"`,
     );
   }
-  const left = channels.filter((each) => each !== channel);
+  const remaining = channels.filter((each) => each !== channel);
   const { notified, ...rest } = cluster;
   tx.update('cluster', {
     ...rest,
     // Clear the state with the last channel, so that the next channel receives all firing alerts.
-    ...(left.length === 0 || notified === undefined ? {} : { notified }),
-    notificationChannels: left,
+    ...(remaining.length === 0 || notified === undefined ? {} : { notified }),
+    notificationChannels: remaining,
     changedFrom: changedFromOf(cluster),
   });
   return channel;
@@ -47,6 +47,6 @@ export function removeNotificationChannel(tx: WriteTx, name: string): Notificati
 
 /** Records which alerts have been notified. Called before the notifications are sent. */
 export function setNotified(tx: WriteTx, notified: Notified): void {
-  const cluster = theCluster(tx);
+  const cluster = requireCluster(tx);
   tx.patch('cluster', cluster.id, { notified, changedFrom: changedFromOf(cluster) });
 }

@@ -4,10 +4,11 @@ import type { ReadTx, WriteTx } from '@skep/store';
 type PayloadKind = 'secret' | 'config';
 
 /** Label on a previous version of a secret or config. It holds the original name, which the newest version now has. */
-const FORMER_LABEL = 'skep.former';
+const ORIGINAL_NAME_LABEL = 'skep.former';
 const NAME_LENGTH_MAX = 64;
 
-export const formerNameOf = ({ spec }: Secret | Config): string | undefined => spec.labels?.[FORMER_LABEL];
+export const originalNameOf = ({ spec }: Secret | Config): string | undefined =>
+  spec.labels?.[ORIGINAL_NAME_LABEL];
 
 /**
  * Renames a secret or config to `name.N`, freeing the name for a new version. Services keep using it, and a rollback
@@ -20,12 +21,12 @@ export function retirePayload(tx: WriteTx, kind: PayloadKind, payload: Secret | 
   while (tx.byName(kind, numbered()) !== undefined) {
     number += 1;
   }
-  const spec = { name: numbered(), labels: { ...labels, [FORMER_LABEL]: name } };
+  const spec = { name: numbered(), labels: { ...labels, [ORIGINAL_NAME_LABEL]: name } };
   tx.update(kind, { ...payload, spec });
 }
 
 /** Whether a previous spec or a live task still references a secret or config. */
-export function isNeededAgain(tx: ReadTx, kind: PayloadKind, id: string): boolean {
+export function isStillReferenced(tx: ReadTx, kind: PayloadKind, id: string): boolean {
   return tx.list('service').some(({ id: serviceId, previousSpec }) => {
     const live = tx.tasksByService(serviceId).filter(({ status }) => !isTerminalState(status.state));
     const specs = [previousSpec?.task, ...live.map(({ spec }) => spec)];

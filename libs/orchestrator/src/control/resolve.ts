@@ -37,15 +37,17 @@ export function resolveTask(tx: ReadTx, ref: string): Task {
 
 /** Resolves an ID, hostname or ID prefix. */
 export function resolveNode(tx: ReadTx, ref: string): Node {
-  return resolveShared(tx, 'node', ref, (node) => [node.spec.name, node.description?.hostname].includes(ref));
+  return resolveNonUnique(tx, 'node', ref, (node) =>
+    [node.spec.name, node.description?.hostname].includes(ref),
+  );
 }
 
 export function resolveApiToken(tx: ReadTx, ref: string): ApiToken {
-  return resolveShared(tx, 'apiToken', ref, ({ name }) => name === ref);
+  return resolveNonUnique(tx, 'apiToken', ref, ({ name }) => name === ref);
 }
 
 /** Resolves a reference to a kind whose names are not unique. */
-function resolveShared<K extends Kind>(
+function resolveNonUnique<K extends Kind>(
   tx: ReadTx,
   kind: K,
   ref: string,
@@ -67,14 +69,14 @@ function resolveShared<K extends Kind>(
 
 function resolveNamed<K extends NamedKind>(tx: ReadTx, kind: K, ref: string): ObjectOf[K] {
   const exact = tx.get(kind, ref);
-  if (exact !== undefined && !isLeaving(exact)) {
+  if (exact !== undefined && !isPendingDelete(exact)) {
     return exact;
   }
   return tx.byName(kind, ref) ?? resolveById(tx, kind, ref);
 }
 
 function resolveById<K extends Kind>(tx: ReadTx, kind: K, ref: string): ObjectOf[K] {
-  const found = ref === '' ? [] : tx.byIdPrefix(kind, ref, 3).filter((object) => !isLeaving(object));
+  const found = ref === '' ? [] : tx.byIdPrefix(kind, ref, 3).filter((object) => !isPendingDelete(object));
   if (found.length > 1) {
     throw ambiguous(kind, ref, found.length);
   }
@@ -85,7 +87,7 @@ function resolveById<K extends Kind>(tx: ReadTx, kind: K, ref: string): ObjectOf
   return object;
 }
 
-function isLeaving(object: ObjectOf[Kind]): boolean {
+function isPendingDelete(object: ObjectOf[Kind]): boolean {
   return 'pendingDelete' in object && object.pendingDelete === true;
 }
 

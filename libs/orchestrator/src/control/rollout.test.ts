@@ -16,7 +16,7 @@ beforeEach(() => {
   ({ id } = store.run((tx) => createService(tx, aSpec('web'), store)));
 });
 
-const found = (): Service => store.view.get('service', id)!;
+const current = (): Service => store.view.get('service', id)!;
 
 function setState(state: UpdateState): void {
   const updateStatus = { state, startedAtMs: 7, message: '' };
@@ -29,7 +29,7 @@ function addTask(state: TaskState, specVersion: number): void {
     serviceId: id,
     serviceName: 'web',
     slot: 1,
-    spec: found().spec.task,
+    spec: current().spec.task,
     specVersion,
     status: { state, atMs: 1, message: '' },
     desiredState: 'running' as const,
@@ -41,28 +41,32 @@ function addTask(state: TaskState, specVersion: number): void {
 test.each<[UpdateState, UpdateState, string]>([
   ['updating', 'paused', 'update'],
   ['rollback_started', 'rollback_paused', 'rollback'],
-])('pauses and resumes a rollout in state %s, and keeps its start time', (running, paused, what) => {
+])('pauses and resumes a rollout in state %s, and keeps its start time', (running, paused, operation) => {
   setState(running);
-  const { specVersion } = found();
+  const { specVersion } = current();
   store.run((tx) => pauseRollout(tx, ada));
-  expect(found().updateStatus).toEqual({
+  expect(current().updateStatus).toEqual({
     state: paused,
     startedAtMs: 7,
-    message: `${what} paused by ada`,
+    message: `${operation} paused by ada`,
     pausedBy: 'ada',
   });
   store.run((tx) => resumeRollout(tx, ada));
-  expect(found().updateStatus).toEqual({ state: running, startedAtMs: 7, message: `${what} resumed by ada` });
-  expect(found().specVersion).toBe(specVersion);
+  expect(current().updateStatus).toEqual({
+    state: running,
+    startedAtMs: 7,
+    message: `${operation} resumed by ada`,
+  });
+  expect(current().specVersion).toBe(specVersion);
 });
 
 test('pause and resume are idempotent, and keep the user who paused first', () => {
   setState('updating');
   store.run((tx) => resumeRollout(tx, ada));
-  expect(found().updateStatus?.message).toBe('');
+  expect(current().updateStatus?.message).toBe('');
   store.run((tx) => pauseRollout(tx, ada));
   store.run((tx) => pauseRollout(tx, { service: 'web', by: 'bob' }));
-  expect(found().updateStatus?.message).toBe('update paused by ada');
+  expect(current().updateStatus?.message).toBe('update paused by ada');
 });
 
 test.each<[UpdateState | undefined]>([[undefined], ['completed'], ['rollback_completed']])(
@@ -82,23 +86,23 @@ test.each<[UpdateState | undefined]>([[undefined], ['completed'], ['rollback_com
 
 test('resume bumps the spec version only if the current version has failed tasks', () => {
   setState('paused');
-  const { specVersion } = found();
+  const { specVersion } = current();
   addTask('failed', specVersion - 1);
   store.run((tx) => resumeRollout(tx, ada));
-  expect(found().specVersion).toBe(specVersion);
+  expect(current().specVersion).toBe(specVersion);
   addTask('failed', specVersion);
   store.run((tx) => pauseRollout(tx, ada));
   store.run((tx) => resumeRollout(tx, ada));
-  expect(found().specVersion).toBeGreaterThan(specVersion);
+  expect(current().specVersion).toBeGreaterThan(specVersion);
 });
 
 test('a pause does not conflict with a concurrent edit, which starts a new update', () => {
   store.run((tx) => restartService(tx, { service: 'web' }));
-  const { version, spec } = found();
+  const { version, spec } = current();
   store.run((tx) => pauseRollout(tx, { ...ada, version }));
   store.run((tx) =>
     updateService(tx, { service: 'web', version, spec: { ...spec, task: { container: { image: 'new' } } } }),
   );
-  expect(found().updateStatus).toMatchObject({ state: 'updating', message: 'update in progress' });
+  expect(current().updateStatus).toMatchObject({ state: 'updating', message: 'update in progress' });
   expect(store.refusal((tx) => pauseRollout(tx, { ...ada, version }))).toMatch(/^version_conflict/);
 });

@@ -37,7 +37,7 @@ export function pauseRollout(tx: WriteTx, input: RolloutInput): Service {
   const state = service.updateStatus?.state;
   return state !== undefined && RESUMED[state] !== undefined
     ? service
-    : move(tx, service, {
+    : transition(tx, service, {
         states: PAUSED,
         what: 'paused',
         by: input.by,
@@ -58,7 +58,7 @@ export function resumeRollout(tx: WriteTx, input: RolloutInput): Service {
     return service;
   }
   const specVersion = hasFailures(tx, service) ? nextSpecVersion(tx, service) : service.specVersion;
-  return move(
+  return transition(
     tx,
     { ...service, specVersion },
     { states: RESUMED, what: 'resumed', by: input.by, refusal: 'has no paused update' },
@@ -69,7 +69,7 @@ function hasFailures(tx: ReadTx, { id, specVersion }: Service): boolean {
   return tx.tasksByService(id).some((task) => task.specVersion === specVersion && hasExited(task));
 }
 
-interface Move {
+interface Transition {
   readonly states: Partial<Record<UpdateState, UpdateState>>;
   readonly what: 'paused' | 'resumed';
   readonly by: string;
@@ -77,11 +77,15 @@ interface Move {
 }
 
 /** Preserves `changedFrom`: the spec is unchanged, so a concurrent edit does not conflict. */
-function move(tx: WriteTx, service: Service, { states, what, by, refusal }: Move): Service {
+function transition(
+  tx: WriteTx,
+  service: Service,
+  { states, what: verb, by, refusal: errorSuffix }: Transition,
+): Service {
   const { updateStatus: status } = service;
   const state = status === undefined ? undefined : states[status.state];
   if (status === undefined || state === undefined) {
-    throw new SwarmError('failed_precondition', `service ${service.spec.name} ${refusal}`);
+    throw new SwarmError('failed_precondition', `service ${service.spec.name} ${errorSuffix}`);
   }
   const subject = state.startsWith('rollback') ? 'rollback' : 'update';
   const { pausedBy: _earlier, ...rest } = status;
@@ -89,6 +93,6 @@ function move(tx: WriteTx, service: Service, { states, what, by, refusal }: Move
   return tx.update('service', {
     ...service,
     changedFrom: changedFromOf(service),
-    updateStatus: { ...rest, state, message: `${subject} ${what} by ${by}`, ...actor },
+    updateStatus: { ...rest, state, message: `${subject} ${verb} by ${by}`, ...actor },
   });
 }

@@ -4,7 +4,7 @@ import type { ServiceSpec } from '@skep/model';
 
 import { TestStore, aSpec } from '../testing/test-store.ts';
 import { createConfig, createSecret, removeSecret } from './payload.ts';
-import { rotatePayload, servicesBehind } from './rotate-payload.ts';
+import { rotatePayload, servicesOnOldVersions } from './rotate-payload.ts';
 import { createService, rollbackService } from './service.ts';
 
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text);
@@ -52,7 +52,7 @@ test('creates a new version under the same name and updates only the listed serv
 test('updates the remaining services later, after which old versions can be removed', () => {
   rotate('2', 'web');
   const { payload } = rotate('3', 'web');
-  expect(servicesBehind(store.view, 'secret', payload).map(({ spec }) => spec.name)).toEqual(['api']);
+  expect(servicesOnOldVersions(store.view, 'secret', payload).map(({ spec }) => spec.name)).toEqual(['api']);
   expect(store.refusal((tx) => removeSecret(tx, 'pw.1'))).toMatch(/in use by the following service: api/);
   rotate(undefined, 'api');
   expect([valueOf('web'), valueOf('api')]).toEqual(['3', '3']);
@@ -89,7 +89,7 @@ test.each<[string, { ref: string; data?: Uint8Array; services: string[] }, strin
     { ref: 'pw', services: ['other'] },
     'invalid_argument: service other does not use secret pw',
   ],
-])('rejects %s', (_what, input, refusal) => {
+])('rejects %s', (_name, input, error) => {
   rotate('2');
-  expect(store.refusal((tx) => rotatePayload(tx, 'secret', input, store))).toBe(refusal);
+  expect(store.refusal((tx) => rotatePayload(tx, 'secret', input, store))).toBe(error);
 });

@@ -3,7 +3,7 @@ import type { Config, Secret, Service, ServiceSpec } from '@skep/model';
 import { servicesThatNeed, type ReadTx, type WriteTx } from '@skep/store';
 
 import type { ControlEnv } from './env.ts';
-import { formerNameOf, retirePayload } from './payload-versions.ts';
+import { originalNameOf, retirePayload } from './payload-versions.ts';
 import { createConfig, createSecret } from './payload.ts';
 import { resolveConfig, resolveSecret, resolveService } from './resolve.ts';
 import { updateService } from './service.ts';
@@ -38,7 +38,7 @@ export function rotatePayload(
 ): RotatedPayload {
   const current: Secret | Config =
     kind === 'secret' ? resolveSecret(tx, input.ref) : resolveConfig(tx, input.ref);
-  const newest = formerNameOf(current);
+  const newest = originalNameOf(current);
   if (newest !== undefined) {
     throw new SwarmError(
       'invalid_argument',
@@ -64,9 +64,13 @@ export function rotatePayload(
 }
 
 /** Returns the services that still use a previous version, sorted by name. */
-export function servicesBehind(tx: ReadTx, kind: PayloadKind, payload: Secret | Config): readonly Service[] {
-  const former = [...versionIds(tx, kind, payload)].filter((id) => id !== payload.id);
-  const users = former.flatMap((id) => servicesThatNeed(tx, kind, id));
+export function servicesOnOldVersions(
+  tx: ReadTx,
+  kind: PayloadKind,
+  payload: Secret | Config,
+): readonly Service[] {
+  const previousIds = [...versionIds(tx, kind, payload)].filter((id) => id !== payload.id);
+  const users = previousIds.flatMap((id) => servicesThatNeed(tx, kind, id));
   return [...new Map(users.map((service) => [service.id, service])).values()].sort((a, b) =>
     a.spec.name < b.spec.name ? -1 : 1,
   );
@@ -92,7 +96,7 @@ function versionIds(tx: ReadTx, kind: PayloadKind, { spec }: Secret | Config): R
   const all: readonly (Secret | Config)[] = tx.list(kind);
   return new Set(
     all
-      .filter((each) => each.spec.name === spec.name || formerNameOf(each) === spec.name)
+      .filter((each) => each.spec.name === spec.name || originalNameOf(each) === spec.name)
       .map(({ id }) => id),
   );
 }

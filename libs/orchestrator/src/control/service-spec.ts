@@ -18,9 +18,9 @@ import { ingressNetwork } from '../allocator/vip.ts';
 import { needsIngress } from '../allocator/ports.ts';
 import { assertContainer } from './container-checks.ts';
 import { invalidField } from './env.ts';
-import { assertAddresses } from './fixed-addresses.ts';
+import { assertStaticAddresses } from './fixed-addresses.ts';
 import { assertManagersSupport } from './manager-level.ts';
-import { formerNameOf } from './payload-versions.ts';
+import { originalNameOf } from './payload-versions.ts';
 import { resolveNetwork } from './resolve.ts';
 
 /**
@@ -55,7 +55,7 @@ export function resolveServiceSpec(tx: ReadTx, spec: ServiceSpec, ownId?: string
     );
   }
   const task = resolveNetworks(tx, spec.task);
-  assertAddresses(tx, { ...spec, task }, ownId);
+  assertStaticAddresses(tx, { ...spec, task }, ownId);
   return { ...spec, task: resolvePayloads(tx, task) };
 }
 
@@ -117,7 +117,7 @@ function assertPorts(spec: ServiceSpec): void {
         `EndpointSpec: cannot publish on ${port.hostIp} because tasks have no IPv6 address; publish the port on an IPv4 address`,
       );
     }
-    if (!isChosen(port)) {
+    if (!hasStaticPort(port)) {
       return;
     }
     const isTaken = seen.some(
@@ -144,28 +144,29 @@ function assertMeshLabels(spec: ServiceSpec): void {
   }
 }
 
-const isChosen = (port: PortConfig): boolean => port.publishedPort !== undefined && port.publishedPort !== 0;
+const hasStaticPort = (port: PortConfig): boolean =>
+  port.publishedPort !== undefined && port.publishedPort !== 0;
 
 /** An ingress port conflicts with any use of that port by another service. Services may share a host-mode port. */
 function assertPortsFree(tx: ReadTx, spec: ServiceSpec, ownId: string | undefined): void {
   const ports = spec.endpoint?.ports ?? [];
-  if (!ports.some(isChosen)) {
+  if (!ports.some(hasStaticPort)) {
     return;
   }
   const others = tx.list('service').filter(({ id, pendingDelete }) => id !== ownId && pendingDelete !== true);
   ports.forEach((port, index) => {
-    if (!isChosen(port)) {
+    if (!hasStaticPort(port)) {
       return;
     }
     const owner = tx.ownerOfIngressPort(port.protocol, port.publishedPort ?? 0);
     const holder = owner === undefined || owner.id === ownId ? undefined : tx.get('service', owner.id);
     if (holder !== undefined) {
-      throw portClash(port, index, { service: holder, use: 'an ingress' });
+      throw portConflictError(port, index, { service: holder, use: 'an ingress' });
     }
     const hostUser =
       port.publishMode === 'host' ? undefined : others.find((other) => usesHostPort(other, port));
     if (hostUser !== undefined) {
-      throw portClash(port, index, { service: hostUser, use: 'a host-published' });
+      throw portConflictError(port, index, { service: hostUser, use: 'a host-published' });
     }
   });
 }
@@ -177,7 +178,7 @@ function usesHostPort(service: Service, port: PortConfig): boolean {
   );
 }
 
-function portClash(
+function portConflictError(
   port: PortConfig,
   index: number,
   { service, use }: { readonly service: Service; readonly use: string },
@@ -275,7 +276,7 @@ function findPayloads(
   const byFile = new Map<string, string>();
   const found = references.map(({ id, name, fileName }) => {
     const payload = id === '' ? tx.byName(kind, name) : (tx.get(kind, id) ?? tx.byName(kind, id));
-    const names = payload === undefined ? [] : [payload.spec.name, formerNameOf(payload)];
+    const names = payload === undefined ? [] : [payload.spec.name, originalNameOf(payload)];
     if (payload === undefined || (name !== '' && !names.includes(name))) {
       missing.push(name === '' ? id : name);
       return { id, name };

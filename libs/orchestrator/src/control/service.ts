@@ -5,7 +5,7 @@ import type { WriteTx } from '@skep/store';
 import { specChange } from '../spec-change.ts';
 import { nextSpecVersion } from '../spec-version.ts';
 import { assertVersion, type ControlEnv } from './env.ts';
-import { dropServiceLogins } from './login.ts';
+import { pruneServiceCredentials } from './login.ts';
 import { resolveService } from './resolve.ts';
 import { resolveServiceSpec } from './service-spec.ts';
 
@@ -57,15 +57,15 @@ export function updateService(tx: WriteTx, input: UpdateServiceInput): Service {
 
 function replaceSpec(tx: WriteTx, service: Service, spec: ServiceSpec): Service {
   const change = specChange(service.spec, spec);
-  const { updateStatus: _former, waitingFor: _stale, ...rest } = service;
+  const { updateStatus: _status, waitingFor: _stale, ...rest } = service;
   const isNewRun = isJob(spec) && change !== 'in-place';
   const isRollout = !isJob(spec) && (change === 'replace' || (change === 'none' && isRetryable(service)));
   const status = isRollout
     ? ({ state: 'updating', startedAtMs: tx.nowMs, message: 'update in progress' } as const)
     : isJob(spec)
       ? undefined
-      : unfinished(service);
-  dropServiceLogins(tx, service.id, [spec, service.spec]);
+      : unfinishedStatus(service);
+  pruneServiceCredentials(tx, service.id, [spec, service.spec]);
   return tx.update('service', {
     ...rest,
     changedFrom: service.version,
@@ -88,7 +88,7 @@ export function isRetryable(service: Service): boolean {
 }
 
 /** Returns the status of a running or paused rollout, which an in-place change preserves. */
-function unfinished(service: Service): UpdateStatus | undefined {
+function unfinishedStatus(service: Service): UpdateStatus | undefined {
   const state = service.updateStatus?.state;
   return isPaused(service) || state === 'updating' || state === 'rollback_started'
     ? service.updateStatus
@@ -116,9 +116,9 @@ export function rollbackService(tx: WriteTx, input: RollbackInput): Service {
   if (previousSpec === undefined) {
     throw new SwarmError('failed_precondition', `service ${input.service} does not have a previous spec`);
   }
-  const before = withImage(previousSpec, input.image);
-  const spec = resolveServiceSpec(tx, withFileOf(service.spec, before), service.id);
-  const { updateStatus: _former, waitingFor: _stale, ...rest } = service;
+  const before = withPinnedImage(previousSpec, input.image);
+  const spec = resolveServiceSpec(tx, withFileDigestOf(service.spec, before), service.id);
+  const { updateStatus: _status, waitingFor: _stale, ...rest } = service;
   const updateStatus = {
     state: 'rollback_started',
     startedAtMs: tx.nowMs,
@@ -136,7 +136,7 @@ export function rollbackService(tx: WriteTx, input: RollbackInput): Service {
 }
 
 /** Pins the digest only if the image name matches, because another update may have raced with the request. */
-function withImage(spec: ServiceSpec, image: string | undefined): ServiceSpec {
+function withPinnedImage(spec: ServiceSpec, image: string | undefined): ServiceSpec {
   const { container } = spec.task;
   return image?.startsWith(`${container.image}@`) === true
     ? { ...spec, task: { ...spec.task, container: { ...container, image } } }
@@ -147,7 +147,7 @@ function withImage(spec: ServiceSpec, image: string | undefined): ServiceSpec {
  * Keeps the current file digest, so that redeploying the same file preserves a manual rollback. An automatic rollback
  * restores the old digest, so a redeploy retries the update.
  */
-function withFileOf({ labels }: ServiceSpec, spec: ServiceSpec): ServiceSpec {
+function withFileDigestOf({ labels }: ServiceSpec, spec: ServiceSpec): ServiceSpec {
   const digest = labels?.[FILE_DIGEST_LABEL];
   return digest === undefined ? spec : { ...spec, labels: { ...spec.labels, [FILE_DIGEST_LABEL]: digest } };
 }
@@ -183,6 +183,6 @@ export function restartService(tx: WriteTx, input: ServiceTarget): Service {
 export function removeService(tx: WriteTx, ref: string): Service {
   const service = resolveService(tx, ref);
   tx.update('service', { ...service, pendingDelete: true });
-  dropServiceLogins(tx, service.id);
+  pruneServiceCredentials(tx, service.id);
   return service;
 }

@@ -5,7 +5,7 @@ import type { Stack, StackCopy } from '@skep/model';
 import { copiesOf } from './stack-copies.ts';
 
 /** Deploys one file of each length, and returns the revisions whose copies are retained. */
-function kept(lengths: readonly (number | undefined)[]): (number | undefined)[] {
+function retainedRevisions(lengths: readonly (number | undefined)[]): (number | undefined)[] {
   let copies: StackCopy[] | undefined;
   lengths.forEach((length, index) => {
     const stack = copies === undefined ? undefined : ({ copies } as unknown as Stack);
@@ -16,8 +16,8 @@ function kept(lengths: readonly (number | undefined)[]): (number | undefined)[] 
 }
 
 test('retains the last ten revisions, fewer if they are large, and always the last two', () => {
-  expect(kept(Array.from({ length: 12 }, () => 10))).toEqual([12, 11, 10, 9, 8, 7, 6, 5, 4, 3]);
-  expect(kept([10, 30_000, 30_000, 30_000])).toEqual([4, 3]);
-  expect(kept([10, 100_000, 100_000])).toEqual([3, 2]);
-  expect(kept([10, undefined, 10])).toEqual([3, 1]);
+  expect(retainedRevisions(Array.from({ length: 12 }, () => 10))).toEqual([12, 11, 10, 9, 8, 7, 6, 5, 4, 3]);
+  expect(retainedRevisions([10, 30_000, 30_000, 30_000])).toEqual([4, 3]);
+  expect(retainedRevisions([10, 100_000, 100_000])).toEqual([3, 2]);
+  expect(retainedRevisions([10, undefined, 10])).toEqual([3, 1]);
 });

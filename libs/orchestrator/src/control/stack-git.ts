@@ -12,18 +12,18 @@ import { resolveStack } from './resolve.ts';
  */
 export function gitOfRevision(
   tx: WriteTx,
-  former: Stack | undefined,
-  given: StackGit | undefined,
+  existing: Stack | undefined,
+  requested: StackGit | undefined,
 ): Pick<Stack, 'git' | 'deployedAtMs'> {
-  if (given !== undefined) {
+  if (requested !== undefined) {
     assertManagersSupport(tx, 'gitSync', 'stacks with Git sync');
   }
-  const git = given ?? former?.git;
+  const git = requested ?? existing?.git;
   return git === undefined ? {} : { git, deployedAtMs: tx.nowMs };
 }
 
 /** Returns a stack's Git sync settings. @throws SwarmError `not_found`, or `failed_precondition` if it has none. */
-export function followedGit(tx: ReadTx, name: string): StackGit {
+export function requireStackGit(tx: ReadTx, name: string): StackGit {
   const { git } = resolveStack(tx, name);
   if (git === undefined) {
     throw new SwarmError(
@@ -40,7 +40,7 @@ export function changeStackGit(
   name: string,
   change: (git: StackGit) => StackGit | undefined,
 ): Stack {
-  const git = change(followedGit(tx, name));
+  const git = change(requireStackGit(tx, name));
   const stack = resolveStack(tx, name);
   const { deployedAtMs = stack.updatedAtMs } = stack;
   return tx.update('stack', defined<Stack>({ ...stack, deployedAtMs, git }));

@@ -8,19 +8,19 @@ import { TestStore } from '../testing/test-store.ts';
 import { createService, scaleService } from './service.ts';
 import { deployService } from './stack-service.ts';
 
-function aSpec(container: Partial<ContainerSpec> = {}, more: Partial<ServiceSpec> = {}): ServiceSpec {
+function aSpec(container: Partial<ContainerSpec> = {}, overrides: Partial<ServiceSpec> = {}): ServiceSpec {
   return {
     name: 'app',
     labels: {},
     task: { container: { image: 'app', ...container } },
     mode: { type: 'replicated', replicas: 1 },
-    ...more,
+    ...overrides,
   };
 }
 
 function deploy(store: TestStore, spec: ServiceSpec): string {
-  const how = { image: 'app', isReset: false, mayRunOnce: true, replaced: new Set<string>(), env: store };
-  return store.run((tx) => deployService(tx, spec, how)).op;
+  const options = { image: 'app', isReset: false, mayRunOnce: true, replaced: new Set<string>(), env: store };
+  return store.run((tx) => deployService(tx, spec, options)).op;
 }
 
 const stored = (store: TestStore): ServiceSpec => store.view.byName('service', 'app')!.spec;

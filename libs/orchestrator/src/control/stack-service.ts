@@ -39,24 +39,24 @@ export function deployService(
   { image, isReset, mayRunOnce, replaced, env }: ServiceDeploy,
 ): StackChange {
   const existing = tx.byName('service', spec.name);
-  const marked = withDigest(mayRunOnce ? withDefaultRestart(spec, existing) : spec, fileDigest(spec));
+  const stamped = withDigest(mayRunOnce ? withDefaultRestart(spec, existing) : spec, fileDigest(spec));
   if (existing === undefined) {
     return {
       kind: 'service',
       op: 'create',
-      id: createService(tx, withImage(marked, image), env).id,
+      id: createService(tx, withImage(stamped, image), env).id,
       name: spec.name,
     };
   }
-  const wanted = withRestarts(withImage(marked, image), existing);
+  const fromFile = withForceUpdate(withImage(stamped, image), existing);
   const isUnchanged = isFromFile(existing.spec, spec) && !isReset;
-  const aim = isUnchanged ? withNewPayloads(withNewBuild(existing.spec, spec, image), replaced) : wanted;
+  const target = isUnchanged ? withNewPayloads(withNewBuild(existing.spec, spec, image), replaced) : fromFile;
   return {
     kind: 'service',
-    op: changeService(tx, existing, aim),
+    op: changeService(tx, existing, target),
     id: existing.id,
     name: spec.name,
-    ...(isUnchanged ? { wanted } : {}),
+    ...(isUnchanged ? { wanted: fromFile } : {}),
   };
 }
 
@@ -77,16 +77,16 @@ function withImage(spec: ServiceSpec, image: string): ServiceSpec {
 }
 
 /** Applies the new digest of the file's image, unless the service was manually switched to another image. */
-function withNewBuild(present: ServiceSpec, file: ServiceSpec, image: string): ServiceSpec {
+function withNewBuild(current: ServiceSpec, file: ServiceSpec, image: string): ServiceSpec {
   const [name] = image.split('@');
-  const isOfFile = imageOf(present) === imageOf(file) || imageOf(present).startsWith(`${name ?? ''}@`);
-  return image !== imageOf(file) && isOfFile ? withImage(present, image) : present;
+  const isOfFile = imageOf(current) === imageOf(file) || imageOf(current).startsWith(`${name ?? ''}@`);
+  return image !== imageOf(file) && isOfFile ? withImage(current, image) : current;
 }
 
-function changeService(tx: WriteTx, existing: Service, aim: ServiceSpec): 'none' | 'update' {
-  const resolved = aim === existing.spec ? aim : resolveServiceSpec(tx, aim, existing.id);
+function changeService(tx: WriteTx, existing: Service, target: ServiceSpec): 'none' | 'update' {
+  const resolved = target === existing.spec ? target : resolveServiceSpec(tx, target, existing.id);
   if (isRetryable(existing) || !isSameSpec(withoutDigest(resolved), withoutDigest(existing.spec))) {
-    updateService(tx, { service: existing.id, spec: aim });
+    updateService(tx, { service: existing.id, spec: target });
     return 'update';
   }
   return 'none';
@@ -96,13 +96,13 @@ function changeService(tx: WriteTx, existing: Service, aim: ServiceSpec): 'none'
  * Stamps the file digest on up to `limit` services that match the file but were not deployed from it. The next deploy
  * stamps the rest. This is not a user change, so it leaves `previousSpec` alone.
  */
-export function noteFile(tx: WriteTx, specs: readonly ServiceSpec[], room: number): void {
-  let left = room;
+export function stampFileDigests(tx: WriteTx, specs: readonly ServiceSpec[], limit: number): void {
+  let remaining = limit;
   for (const spec of specs) {
     const service = tx.byName('service', spec.name);
-    if (left > 0 && service !== undefined && !isFromFile(service.spec, spec)) {
+    if (remaining > 0 && service !== undefined && !isFromFile(service.spec, spec)) {
       tx.update('service', { ...service, spec: withDigest(service.spec, fileDigest(spec)) });
-      left -= 1;
+      remaining -= 1;
     }
   }
 }
@@ -116,8 +116,8 @@ const digestOf = (spec: ServiceSpec): string =>
   sha256Hex(encodeCbor(withoutDigest(spec))).slice(0, DIGEST_LENGTH);
 
 /** Whether a service was last deployed from this file. Versions up to 0.2.0 took the digest of the spec as written. */
-function isFromFile(present: ServiceSpec, file: ServiceSpec): boolean {
-  const digest = digestIn(present);
+function isFromFile(current: ServiceSpec, file: ServiceSpec): boolean {
+  const digest = digestIn(current);
   return digest === fileDigest(file) || digest === digestOf(file);
 }
 
@@ -131,8 +131,8 @@ function withoutDigest(spec: ServiceSpec): ServiceSpec {
 }
 
 /** Preserves the counter of `service update --force`, which is not part of the file. */
-function withRestarts(spec: ServiceSpec, { spec: present }: Service): ServiceSpec {
-  const { forceUpdate } = present.task;
+function withForceUpdate(spec: ServiceSpec, { spec: current }: Service): ServiceSpec {
+  const { forceUpdate } = current.task;
   return spec.task.forceUpdate === undefined && forceUpdate !== undefined
     ? { ...spec, task: { ...spec.task, forceUpdate } }
     : spec;
@@ -163,7 +163,7 @@ function withNewPayloads(spec: ServiceSpec, replaced: ReadonlySet<string>): Serv
 }
 
 /** Runs a step of a deploy, and adds the service to the details of its error as `stackService`. */
-export function forService<T>(name: string, step: () => T): T {
+export function withServiceContext<T>(name: string, step: () => T): T {
   try {
     return step();
   } catch (error) {

@@ -122,9 +122,9 @@ describe('stacks', () => {
     expect([secretOf(store)?.spec.name, secretOf(store)?.data]).toEqual(['demo_pw', bytes('y')]);
     expect(ops('y')).toEqual([]);
     const { previousSpec } = store.view.byName('service', 'demo_web')!;
-    const former = previousSpec?.task.container.secrets?.[0];
-    expect(former?.secretName).toBe('demo_pw');
-    expect(store.view.get('secret', former!.secretId)).toMatchObject({
+    const previous = previousSpec?.task.container.secrets?.[0];
+    expect(previous?.secretName).toBe('demo_pw');
+    expect(store.view.get('secret', previous!.secretId)).toMatchObject({
       spec: { name: 'demo_pw.1' },
       data: bytes('x'),
     });
@@ -143,8 +143,8 @@ describe('stacks', () => {
   });
 
   describe('redeploying an unchanged file', () => {
-    const deploy = (store: TestStore, more: Partial<DeployStackInput> = {}) =>
-      store.run((tx) => deployStack(tx, { ...stack('a', ['demo_web']), ...more }, store));
+    const deploy = (store: TestStore, overrides: Partial<DeployStackInput> = {}) =>
+      store.run((tx) => deployStack(tx, { ...stack('a', ['demo_web']), ...overrides }, store));
     const opOf = ({ changes }: DeployStackResult) => changes.find(({ name }) => name === 'demo_web')?.op;
     const web = (store: TestStore) => store.view.byName('service', 'demo_web')!;
     const start = (): TestStore => {
@@ -190,13 +190,13 @@ describe('stacks', () => {
 
     test('preserves a manual rollback and retries after an automatic one', () => {
       const store = start();
-      const former = web(store).spec;
+      const previous = web(store).spec;
       deploy(store, stack('b', ['demo_web']));
       store.run((tx) => rollbackService(tx, { service: 'demo_web' }));
       expect(opOf(deploy(store, stack('b', ['demo_web'])))).toBe('none');
       expect(web(store).spec.task.container.image).toBe('a');
       // Simulate an automatic rollback.
-      store.run((tx) => tx.update('service', { ...web(store), spec: former }));
+      store.run((tx) => tx.update('service', { ...web(store), spec: previous }));
       expect(opOf(deploy(store, stack('b', ['demo_web'])))).toBe('update');
     });
 
@@ -250,12 +250,12 @@ describe('stacks', () => {
 
   test('keeps a secret that is deployed without data, and requires that it exists', () => {
     const store = new TestStore();
-    const kept = { ...stack('a', []), secrets: [{ spec: { name: 'demo_pw', labels } }] };
-    expect(store.refusal((tx) => deployStack(tx, kept, store))).toBe(
+    const withoutData = { ...stack('a', []), secrets: [{ spec: { name: 'demo_pw', labels } }] };
+    expect(store.refusal((tx) => deployStack(tx, withoutData, store))).toBe(
       'not_found: secret demo_pw is marked as unchanged but does not exist; provide its data',
     );
     store.run((tx) => deployStack(tx, stack('a', []), store));
-    const { changes } = store.run((tx) => deployStack(tx, kept, store));
+    const { changes } = store.run((tx) => deployStack(tx, withoutData, store));
     expect(changes.find(({ kind }) => kind === 'secret')?.op).toBe('none');
     expect(store.view.byName('secret', 'demo_pw')?.data).toEqual(bytes('x'));
   });

@@ -17,12 +17,12 @@ import { ENTRY_CHANGES_MAX, servicesThatNeed, type ReadTx, type WriteTx } from '
 
 import type { ControlEnv } from './env.ts';
 import { createNetwork, removeNetwork } from './network.ts';
-import { formerNameOf, isNeededAgain, retirePayload } from './payload-versions.ts';
+import { originalNameOf, isStillReferenced, retirePayload } from './payload-versions.ts';
 import { createConfig, createSecret, removeConfig, removeSecret } from './payload.ts';
 import { removeService } from './service.ts';
 import { copiesOf } from './stack-copies.ts';
 import { gitOfRevision } from './stack-git.ts';
-import { deployService, forService, noteFile } from './stack-service.ts';
+import { deployService, withServiceContext, stampFileDigests } from './stack-service.ts';
 
 export { STACK_LABEL };
 
@@ -89,7 +89,7 @@ export function deployStack(tx: WriteTx, input: DeployStackInput, env: ControlEn
   const changes = [...deployObjects(tx, input, env)];
   // A new version of a secret or config writes two objects.
   const written = 2 * changes.filter(({ op }) => op !== 'none').length;
-  noteFile(tx, servicesToDeploy(input), CHANGES_MAX - written);
+  stampFileDigests(tx, servicesToDeploy(input), CHANGES_MAX - written);
   return { stack: putStack(tx, { ...input, payloads: payloadIds(changes) }, env), changes };
 }
 
@@ -128,26 +128,26 @@ function takeChanges(steps: Iterable<StackChange>, limit: number): StackChange[]
 /** Deploys one object per step of the iteration. */
 function* deployObjects(tx: WriteTx, input: DeployStackInput, env: ControlEnv): Generator<StackChange> {
   const changes: StackChange[] = [];
-  const noted = (change: StackChange): StackChange => {
+  const track = (change: StackChange): StackChange => {
     changes.push(change);
     return change;
   };
   for (const spec of input.networks) {
-    yield noted(deployNetwork(tx, spec, env));
+    yield track(deployNetwork(tx, spec, env));
   }
-  for (const given of input.secrets) {
-    const payload = input.isBlind === true ? blind(tx, given) : given;
-    yield noted(deployPayload(tx, 'secret', { payload, input, env }));
+  for (const secret of input.secrets) {
+    const payload = input.isBlind === true ? withoutExistingData(tx, secret) : secret;
+    yield track(deployPayload(tx, 'secret', { payload, input, env }));
   }
   for (const payload of input.configs) {
-    yield noted(deployPayload(tx, 'config', { payload, input, env }));
+    yield track(deployPayload(tx, 'config', { payload, input, env }));
   }
   const replaced = replacedPayloads(tx.byName('stack', input.name), changes);
   for (const spec of servicesToDeploy(input)) {
     const image = input.images?.get(spec.name) ?? spec.task.container.image;
     const mayRunOnce = input.oneShotCandidates?.includes(spec.name) === true;
-    yield noted(
-      forService(spec.name, () =>
+    yield track(
+      withServiceContext(spec.name, () =>
         deployService(tx, spec, { image, isReset: input.isReset === true, mayRunOnce, replaced, env }),
       ),
     );
@@ -186,7 +186,7 @@ function deployNetwork(tx: WriteTx, spec: NetworkSpec, env: ControlEnv): StackCh
   return { kind: 'network', op: existing === undefined ? 'create' : 'none', id: network.id, name: spec.name };
 }
 
-function blind(tx: ReadTx, payload: StackPayload<SecretSpec>): StackPayload<SecretSpec> {
+function withoutExistingData(tx: ReadTx, payload: StackPayload<SecretSpec>): StackPayload<SecretSpec> {
   return tx.byName('secret', payload.spec.name) === undefined
     ? payload
     : defined({ spec: payload.spec, from: payload.from });
@@ -205,17 +205,17 @@ function deployPayload(
 ): StackChange {
   const { spec, data, from } = payload;
   const { name } = spec;
-  const create = (made: { spec: SecretSpec; data: Uint8Array }): string =>
-    (kind === 'secret' ? createSecret(tx, made, env) : createConfig(tx, made, env)).id;
+  const create = (fields: { spec: SecretSpec; data: Uint8Array }): string =>
+    (kind === 'secret' ? createSecret(tx, fields, env) : createConfig(tx, fields, env)).id;
   const existing: Secret | Config | undefined = tx.byName(kind, name);
-  const former = from === undefined ? undefined : tx.get(kind, from);
-  if (former !== undefined && !isDeepEqual(former.data, existing?.data)) {
+  const previous = from === undefined ? undefined : tx.get(kind, from);
+  if (previous !== undefined && !isDeepEqual(previous.data, existing?.data)) {
     if (existing !== undefined) {
-      assertOfStack(kind, existing, input.name);
+      assertOwnedByStack(kind, existing, input.name);
       retirePayload(tx, kind, existing);
     }
-    tx.update(kind, { ...former, spec });
-    return { kind, op: 'replace', id: former.id, name };
+    tx.update(kind, { ...previous, spec });
+    return { kind, op: 'replace', id: previous.id, name };
   }
   if (existing === undefined) {
     if (data === undefined) {
@@ -229,9 +229,9 @@ function deployPayload(
     }
     return { kind, op: 'create', id: create({ spec, data }), name };
   }
-  const isSameText = data === undefined || isDeepEqual(existing.data, data);
-  if (!isSameText || existing.spec.templating !== spec.templating) {
-    assertOfStack(kind, existing, input.name);
+  const isSameData = data === undefined || isDeepEqual(existing.data, data);
+  if (!isSameData || existing.spec.templating !== spec.templating) {
+    assertOwnedByStack(kind, existing, input.name);
     retirePayload(tx, kind, existing);
     return { kind, op: 'replace', id: create({ spec, data: data ?? existing.data }), name };
   }
@@ -243,7 +243,7 @@ function deployPayload(
 }
 
 /** Prevents a deploy from replacing an object that the stack does not own. */
-function assertOfStack(kind: 'secret' | 'config', { spec }: Secret | Config, stack: string): void {
+function assertOwnedByStack(kind: 'secret' | 'config', { spec }: Secret | Config, stack: string): void {
   if (spec.labels?.[STACK_LABEL] !== stack) {
     throw new SwarmError(
       'invalid_argument',
@@ -276,36 +276,36 @@ export function objectsOfStack(
 function* prune(
   tx: WriteTx,
   name: string,
-  kept: ReadonlySet<string>,
-  isWhole = false,
+  keptIds: ReadonlySet<string>,
+  isRemoval = false,
 ): Generator<StackChange> {
-  const own = objectsOfStack(tx, name);
+  const owned = objectsOfStack(tx, name);
   function* remove(
     kind: StackChange['kind'],
     objects: readonly (Service | Network | Secret | Config)[],
   ): Generator<StackChange> {
     for (const object of objects) {
-      if (!kept.has(object.id)) {
+      if (!keptIds.has(object.id)) {
         REMOVERS[kind](tx, object.id);
         yield { kind, op: 'remove', id: object.id, name: object.spec.name };
       }
     }
   }
-  yield* remove('service', own.services);
-  const isFree =
+  yield* remove('service', owned.services);
+  const isRemovable =
     (kind: 'secret' | 'config') =>
     (payload: Secret | Config): boolean => {
       // The checks below scan all services and tasks, so skip them when they cannot matter.
-      if (isWhole || kept.has(payload.id)) {
+      if (isRemoval || keptIds.has(payload.id)) {
         return true;
       }
       const isInUse = servicesThatNeed(tx, kind, payload.id).length > 0;
       // Removing a current version that is in use fails below, with an error that names the service.
-      return isInUse ? formerNameOf(payload) === undefined : !isNeededAgain(tx, kind, payload.id);
+      return isInUse ? originalNameOf(payload) === undefined : !isStillReferenced(tx, kind, payload.id);
     };
-  yield* remove('secret', own.secrets.filter(isFree('secret')));
-  yield* remove('config', own.configs.filter(isFree('config')));
-  yield* remove('network', own.networks);
+  yield* remove('secret', owned.secrets.filter(isRemovable('secret')));
+  yield* remove('config', owned.configs.filter(isRemovable('config')));
+  yield* remove('network', owned.networks);
 }
 
 const REMOVERS: Readonly<Record<StackChange['kind'], (tx: WriteTx, id: string) => unknown>> = {

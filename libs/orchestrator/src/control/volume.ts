@@ -9,7 +9,7 @@ import { assertNotInTransfer, precondition } from '../volumes/transfer-plan.ts';
 import { copyOn, repinServices } from '../volumes/transfer-steps.ts';
 import { VolumeIndex } from '../volumes/volume-index.ts';
 import { isCopyLost, nodeNames } from '../volumes/wait-reasons.ts';
-import { theCluster } from './cluster.ts';
+import { requireCluster } from './cluster.ts';
 import { assertManagersSupport } from './manager-level.ts';
 import { resolveNode, resolveService } from './resolve.ts';
 
@@ -141,7 +141,7 @@ export function forgetVolume(tx: WriteTx, input: { readonly volume: string; read
 
 /** Starts the recovery of a cluster that was restored from a backup: its services wait for their data. */
 export function beginRecovery(tx: WriteTx): void {
-  tx.patch('cluster', theCluster(tx).id, { recovery: { sinceMs: tx.nowMs } });
+  tx.patch('cluster', requireCluster(tx).id, { recovery: { sinceMs: tx.nowMs } });
   for (const { id } of new VolumeIndex(tx).activeTransfers()) {
     tx.patch('volumeTransfer', id, { isCancelRequested: true });
   }
@@ -149,7 +149,7 @@ export function beginRecovery(tx: WriteTx): void {
 
 /** Resumes scheduled backups. @throws SwarmError `failed_precondition` when no recovery is in progress. */
 export function endRecovery(tx: WriteTx): void {
-  const cluster = theCluster(tx);
+  const cluster = requireCluster(tx);
   if (cluster.recovery === undefined) {
     throw precondition('the cluster is not waiting for volumes');
   }

@@ -1,4 +1,4 @@
-import { unheldAddresses } from '@skep/orchestrator/checkers';
+import { findAddressLeak } from '@skep/orchestrator/checkers';
 import type { ReadTx } from '@skep/store';
 
 import type { SimEngine } from '../swarm/sim-engine.ts';
@@ -28,5 +28,5 @@ export function leftOver(tx: ReadTx, engines: ReadonlyMap<string, SimEngine>): s
       return `task ${task.id} is said to run and does not`;
     }
   }
-  return unheldAddresses(tx);
+  return findAddressLeak(tx);
 }

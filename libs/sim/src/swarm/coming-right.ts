@@ -1,4 +1,4 @@
-import { notConverged, Violation } from '@skep/orchestrator/checkers';
+import { convergenceProblem, Violation } from '@skep/orchestrator/checkers';
 
 import { roleNotTaken } from '../checkers/eventually-roles-are-taken.ts';
 import { leftOver } from '../checkers/finally-nothing-leaked.ts';
@@ -36,7 +36,7 @@ export function problemOf(hosts: readonly SimHost[]): Problem | undefined {
     return notYet(`${away.nodeId} has no session`);
   }
   const tx = leader.replica.store.view();
-  const wrong = notConverged(tx);
+  const wrong = convergenceProblem(tx);
   if (wrong !== undefined) {
     return notYet(wrong);
   }

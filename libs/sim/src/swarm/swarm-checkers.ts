@@ -1,9 +1,9 @@
 import type { Task } from '@skep/model';
 import {
-  checkGivenOnce,
-  AnytimeSlotRunsOne,
-  checkTaskMoves,
-  AnytimeUpdatePolicyHolds,
+  checkUniqueAllocations,
+  SlotExclusivityChecker,
+  checkTaskTransitions,
+  UpdateParallelismChecker,
 } from '@skep/orchestrator/checkers';
 import type { AppliedEntry, ReadTx, StoreEvent } from '@skep/store';
 
@@ -18,8 +18,8 @@ const isVolumeEviction = (event: StoreEvent): boolean =>
 
 /** All checkers of what the cluster does, fed with each log entry once: by the first manager that applies it. */
 export class SwarmCheckers {
-  readonly #slots = new AnytimeSlotRunsOne();
-  readonly #policy = new AnytimeUpdatePolicyHolds();
+  readonly #slots = new SlotExclusivityChecker();
+  readonly #policy = new UpdateParallelismChecker();
   readonly #tasks = new AnytimeTaskRunsOnce();
   readonly #known = new Map<string, Task>();
   #checkedIndex = 0;
@@ -42,14 +42,14 @@ export class SwarmCheckers {
       }
     }
     if (events.length > 0) {
-      checkTaskMoves(events);
+      checkTaskTransitions(events);
       this.#slots.onApplied(tx, events);
       this.#policy.onApplied(
         tx,
         events.filter((event) => !isVolumeEviction(event)),
       );
       if (events.some(({ kind }) => kind === 'task' || kind === 'service' || kind === 'network')) {
-        checkGivenOnce(tx);
+        checkUniqueAllocations(tx);
       }
     }
   }

@@ -4,7 +4,7 @@ import type { ClusterView, JoinTokensView, RaftView, RequestOf, ResponseOf } fro
 import { settleUnlockKey, type ControlPlane } from '@skep/controlplane';
 import { type RandomBytes, mergePatch } from '@skep/kernel';
 import { Cluster, ClusterSpec } from '@skep/model';
-import { theCluster, updateCluster } from '@skep/orchestrator';
+import { requireCluster, updateCluster } from '@skep/orchestrator';
 
 import { AuditNotes } from '../../audit/audit-notes.ts';
 import { summarize, fieldChanges } from '../../audit/diff.ts';
@@ -48,7 +48,7 @@ export class ClusterController {
 
   @Handles('getCluster')
   get(): ClusterView {
-    return this.controlPlane.view((tx) => toClusterView(theCluster(tx)));
+    return this.controlPlane.view((tx) => toClusterView(requireCluster(tx)));
   }
 
   @Handles('patchCluster')
@@ -80,7 +80,7 @@ export class ClusterController {
         detail: (cluster) => summarize(fieldChanges(before, settingsOf(toClusterView(cluster)))),
       },
       (tx) => {
-        const spec = validateValue(ClusterSpec, mergePatch(theCluster(tx).spec, patch));
+        const spec = validateValue(ClusterSpec, mergePatch(requireCluster(tx).spec, patch));
         const cluster = updateCluster(tx, { spec, deployerRights, ...extra, ...versionOf(query) });
         return settleUnlockKey(tx, cluster, this.randomBytes);
       },
@@ -96,7 +96,7 @@ export class ClusterController {
   }
 
   #joinTokens(): JoinTokensView {
-    return this.controlPlane.view((tx) => ({ ...theCluster(tx).joinTokens }));
+    return this.controlPlane.view((tx) => ({ ...requireCluster(tx).joinTokens }));
   }
 
   @Handles('rotateJoinToken')

@@ -5,7 +5,7 @@ import { Controller, Inject } from '@nestjs/common';
 import type { BackupView, RequestOf, UnlockKeyView } from '@skep/contract';
 import { replaceUnlockKey, type ControlPlane } from '@skep/controlplane';
 import type { Clock, RandomBytes } from '@skep/kernel';
-import { theCluster } from '@skep/orchestrator';
+import { requireCluster } from '@skep/orchestrator';
 
 import { AuditNotes } from '../../audit/audit-notes.ts';
 import { From, Handles, Input } from '../../request/endpoint.decorator.ts';
@@ -30,7 +30,7 @@ export class RecoveryController {
   @Handles('getUnlockKey')
   async getUnlockKey(@From() caller: Caller): Promise<UnlockKeyView> {
     await this.notes.disclosed(caller, 'unlockKey.read');
-    return this.controlPlane.view((tx) => ({ unlockKey: theCluster(tx).unlockKey ?? null }));
+    return this.controlPlane.view((tx) => ({ unlockKey: requireCluster(tx).unlockKey ?? null }));
   }
 
   @Handles('rotateUnlockKey')
@@ -38,7 +38,7 @@ export class RecoveryController {
     const { value } = await this.writer.write(
       caller,
       { action: 'unlockKey.rotate', target: { kind: 'cluster' } },
-      (tx) => replaceUnlockKey(tx, theCluster(tx), this.randomBytes),
+      (tx) => replaceUnlockKey(tx, requireCluster(tx), this.randomBytes),
     );
     return { unlockKey: value };
   }

@@ -4,7 +4,7 @@ import type { MissingNode } from '@skep/contract';
 import { HostClient, type ControlPlane } from '@skep/controlplane';
 import { errorMessage, isSwarmError } from '@skep/kernel';
 import { supports, type Node, type RegistryCredentials } from '@skep/model';
-import { loginsFor } from '@skep/orchestrator';
+import { credentialsFor } from '@skep/orchestrator';
 import type { ReadTx } from '@skep/store';
 import type { HostAnswer, HostQuestion } from '@skep/wire';
 
@@ -96,7 +96,7 @@ export class HostsService {
 
   /** With what a node is to ask for an image: the logins of its service, if there is one, and of the cluster. */
   loginsFor(image: string, serviceId = ''): RegistryCredentials[] {
-    const logins = this.view((tx) => loginsFor(tx, { serviceId, image }));
+    const logins = this.view((tx) => credentialsFor(tx, { serviceId, image }));
     const sent = logins.filter(({ credentials }) => credentials !== undefined).slice(0, LOGINS_MAX);
     for (const { id, registry } of sent) {
       const target = { kind: 'registryLogin', id, name: registry };

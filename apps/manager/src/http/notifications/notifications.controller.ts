@@ -4,7 +4,7 @@ import type { NotificationChannelView, RequestOf, ResponseOf } from '@skep/contr
 import type { ControlPlane } from '@skep/controlplane';
 import { defined, type Clock, type RandomBytes } from '@skep/kernel';
 import type { NotificationChannel } from '@skep/model';
-import { removeNotificationChannel, setNotificationChannel, theCluster } from '@skep/orchestrator';
+import { removeNotificationChannel, setNotificationChannel, requireCluster } from '@skep/orchestrator';
 
 import { AuditNotes } from '../../audit/audit-notes.ts';
 import { From, Handles, Input } from '../../request/endpoint.decorator.ts';
@@ -44,7 +44,7 @@ export class NotificationsController {
       (tx) => {
         const { randomBytes } = this;
         const setting = { name: params.channel, setAtMs: this.clock.nowMs(), randomBytes };
-        return setNotificationChannel(tx, channelOf(theCluster(tx), body, setting));
+        return setNotificationChannel(tx, channelOf(requireCluster(tx), body, setting));
       },
     );
     this.duty.renew(value.name);

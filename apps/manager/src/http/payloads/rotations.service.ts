@@ -7,7 +7,7 @@ import {
   resolveConfig,
   resolveSecret,
   rotatePayload,
-  servicesBehind,
+  servicesOnOldVersions,
   type RotatedPayload,
 } from '@skep/orchestrator';
 
@@ -84,7 +84,7 @@ export class RotationsService {
         const service = tx.get('service', after.id);
         return service === undefined ? [] : [toServiceView(tx, service)];
       }),
-      outdatedServices: servicesBehind(tx, kind, value.payload).map(({ id, spec }) => ({
+      outdatedServices: servicesOnOldVersions(tx, kind, value.payload).map(({ id, spec }) => ({
         id,
         name: spec.name,
       })),

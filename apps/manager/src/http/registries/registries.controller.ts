@@ -4,7 +4,7 @@ import type { RegistryLoginView, RequestOf, ResponseOf } from '@skep/contract';
 import type { ControlPlane } from '@skep/controlplane';
 import { defined } from '@skep/kernel';
 import type { Login } from '@skep/model';
-import { removeLogin, setLogin } from '@skep/orchestrator';
+import { removeRegistryCredentials, setRegistryCredentials } from '@skep/orchestrator';
 
 import { From, Handles, Input } from '../../request/endpoint.decorator.ts';
 import { Ids } from '../../core/ids.ts';
@@ -38,7 +38,7 @@ export class RegistriesController {
     const { value, rev } = await this.writer.write(
       caller,
       { action: 'registryLogin.create', target: targetOf, detail: detailOf },
-      (tx) => setLogin(tx, body, this.ids),
+      (tx) => setRegistryCredentials(tx, body, this.ids),
     );
     return { rev, item: toLoginView({ ...value, version: rev }) };
   }
@@ -51,7 +51,7 @@ export class RegistriesController {
     const { rev } = await this.writer.write(
       caller,
       { action: 'registryLogin.remove', target: targetOf },
-      (tx) => removeLogin(tx, params.login),
+      (tx) => removeRegistryCredentials(tx, params.login),
     );
     return { rev };
   }

@@ -6,7 +6,7 @@ import { defined, isDeepEqual, type Clock, mergePatch } from '@skep/kernel';
 import { ServiceSpec, type RegistryCredentials, type Service } from '@skep/model';
 import {
   createService,
-  giveServiceLogin,
+  setServiceCredentials,
   pauseRollout,
   removeService,
   resolveService,
@@ -135,7 +135,7 @@ export class ServicesService {
 
   #giveLogin(tx: WriteTx, service: Service, credentials: RegistryCredentials | undefined): void {
     if (credentials !== undefined) {
-      giveServiceLogin(tx, service, credentials, this.ids);
+      setServiceCredentials(tx, service, credentials, this.ids);
     }
   }
 

@@ -4,7 +4,7 @@ import type { Plan, RequestOf, ResponseOf, StackGitDeployed, StackGitView } from
 import type { ControlPlane } from '@skep/controlplane';
 import { SwarmError, defined, type Clock, type RandomBytes } from '@skep/kernel';
 import type { StackGit } from '@skep/model';
-import { changeStackGit, followedGit } from '@skep/orchestrator';
+import { changeStackGit, requireStackGit } from '@skep/orchestrator';
 
 import type { Caller } from '../../request/request-context.ts';
 import { Writer } from '../../audit/writer.ts';
@@ -64,7 +64,7 @@ export class StackGitService {
 
   /** Changes what is given; other files are deployed at once, so that what does not work is not kept. */
   async update(name: string, body: PatchBody, caller: Caller): Promise<StackGitDeployed> {
-    const former = this.controlPlane.view((tx) => followedGit(tx, name));
+    const former = this.controlPlane.view((tx) => requireStackGit(tx, name));
     const { prune, webhook, forgetHostKey, pollIntervalMs, ...given } = body;
     const webhookSecret = webhook === false ? undefined : (this.#newSecret(webhook) ?? former.webhookSecret);
     const changes = {
@@ -95,7 +95,7 @@ export class StackGitService {
 
   /** Deploys the newest commit, unless it is what runs. */
   async look(name: string, reset: boolean | undefined, caller: Caller): Promise<StackGitDeployed> {
-    const { revision } = this.controlPlane.view((tx) => followedGit(tx, name));
+    const { revision } = this.controlPlane.view((tx) => requireStackGit(tx, name));
     const isWhole = reset === true || this.stacks.find(name).revision !== revision;
     const order = { name, caller, limitMs: LIMIT_MS, isWhole, reset };
     return this.#answer(name, await this.deployer.deploy(order));

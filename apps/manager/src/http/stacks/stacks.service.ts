@@ -9,7 +9,7 @@ import {
   STACK_LABEL,
   deployStack,
   deployStackBatch,
-  formerNameOf,
+  originalNameOf,
   objectsOfStack,
   type DeployStackInput,
   type StackPayload,
@@ -364,7 +364,7 @@ function snapshotOf(tx: WriteTx, name: string): ReadonlyMap<string, PlannedObjec
 
 /** A secret or config that has a newer version. It goes when nobody needs it, and the stack stays what it is. */
 function isFormerVersion(object: PlannedObject | undefined): boolean {
-  return object !== undefined && 'data' in object && formerNameOf(object) !== undefined;
+  return object !== undefined && 'data' in object && originalNameOf(object) !== undefined;
 }
 
 function ownPayloads(

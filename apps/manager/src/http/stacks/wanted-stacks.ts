@@ -10,7 +10,7 @@ import {
 import type { ControlPlane } from '@skep/controlplane';
 import { SwarmError, defined, isSwarmError } from '@skep/kernel';
 import type { StackCopy } from '@skep/model';
-import { formerNameOf, objectsOfStack, resolveStack } from '@skep/orchestrator';
+import { originalNameOf, objectsOfStack, resolveStack } from '@skep/orchestrator';
 import type { ReadTx } from '@skep/store';
 
 import { HistoryReader } from '../../history/history-reader.ts';
@@ -176,7 +176,7 @@ function keptPayloads(tx: ReadTx, name: string): KeptPayloads {
   const { secrets, configs } = objectsOfStack(tx, name);
   return new Map(
     [...secrets, ...configs]
-      .filter((payload) => formerNameOf(payload) === undefined)
+      .filter((payload) => originalNameOf(payload) === undefined)
       .map(({ spec }) => [spec.name, spec.labels?.[FILE_LABEL]]),
   );
 }

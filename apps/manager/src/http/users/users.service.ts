@@ -4,7 +4,14 @@ import type { RequestOf, ResponseOf, UserView } from '@skep/contract';
 import type { ControlPlane } from '@skep/controlplane';
 import { SwarmError, defined, type Clock, type RandomBytes } from '@skep/kernel';
 import { isLoginToken, type ApiToken, type User } from '@skep/model';
-import { createUser, endSessions, isEnded, removeUser, resolveUser, updateUser } from '@skep/orchestrator';
+import {
+  createUser,
+  revokeSessions,
+  isSessionExpired,
+  removeUser,
+  resolveUser,
+  updateUser,
+} from '@skep/orchestrator';
 import type { ReadTx } from '@skep/store';
 
 import { coded } from '../../audit/audit-detail.ts';
@@ -43,7 +50,7 @@ export class UsersService {
   #viewIn(tx: ReadTx): (user: User) => UserView {
     const nowMs = this.clock.nowMs();
     const open = Map.groupBy(
-      tx.list('session').filter((session) => !isEnded(session, nowMs)),
+      tx.list('session').filter((session) => !isSessionExpired(session, nowMs)),
       ({ userId }) => userId,
     );
     const logins = Map.groupBy(this.#validTokens(tx).filter(isLoginToken), ({ ownerId }) => ownerId);
@@ -94,7 +101,7 @@ export class UsersService {
     const { value, rev } = await this.writer.write(
       caller,
       { action: 'session.remove', target: targetOf, detail: coded('allLogins') },
-      (tx) => endSessions(tx, ref, caller.principal.sessionId ?? caller.principal.tokenId),
+      (tx) => revokeSessions(tx, ref, caller.principal.sessionId ?? caller.principal.tokenId),
     );
     const remainingTokens = this.controlPlane.view((tx) =>
       this.#validTokens(tx)
@@ -133,7 +140,7 @@ export class UsersService {
         if (passwordHash === undefined) {
           return tx.patch('user', user.id, changes);
         }
-        endSessions(tx, user.id, sessionId);
+        revokeSessions(tx, user.id, sessionId);
         return tx.patch('user', user.id, { ...changes, link: undefined });
       },
     );
