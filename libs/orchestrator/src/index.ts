@@ -67,7 +67,7 @@ export {
   credentialsFor,
   removeRegistryCredentials,
   setRegistryCredentials,
-} from './control/login.ts';
+} from './control/credentials.ts';
 export { createNetwork, removeNetwork } from './control/network.ts';
 export { removeNotificationChannel, setNotificationChannel, setNotified } from './control/notification.ts';
 export { removeNode, updateNode, type RemoveNodeInput, type UpdateNodeInput } from './control/node.ts';

@@ -1,7 +1,7 @@
-export { checkUniqueAllocations } from './anytime-nothing-given-twice.ts';
-export { SlotExclusivityChecker } from './anytime-slot-runs-one.ts';
-export { checkTaskTransitions } from './anytime-task-only-moves-on.ts';
-export { UpdateParallelismChecker } from './anytime-update-policy-holds.ts';
-export { convergenceProblem } from './eventually-services-converge.ts';
-export { findAddressLeak } from './finally-addresses-are-held.ts';
+export { checkUniqueAllocations } from './unique-allocations.ts';
+export { SlotExclusivityChecker } from './slot-exclusivity.ts';
+export { checkTaskTransitions } from './task-transitions.ts';
+export { UpdateParallelismChecker } from './update-parallelism.ts';
+export { convergenceProblem } from './convergence.ts';
+export { findAddressLeak } from './address-leaks.ts';
 export { Violation } from './violation.ts';

@@ -5,7 +5,7 @@ import { addressOf, attachmentsOn, type ReadTx, type WriteTx } from '@skep/store
 import type { AddressAllocator } from '../allocator/ipam.ts';
 import { nameOfNode } from '../upgrade/plan.ts';
 import type { ControlEnv } from './env.ts';
-import { describeOwner } from './fixed-addresses.ts';
+import { describeOwner } from './static-addresses.ts';
 import { assertManagersSupport } from './manager-level.ts';
 import { resolveNetwork } from './resolve.ts';
 

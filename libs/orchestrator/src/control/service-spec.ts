@@ -18,7 +18,7 @@ import { ingressNetwork } from '../allocator/vip.ts';
 import { needsIngress } from '../allocator/ports.ts';
 import { assertContainer } from './container-checks.ts';
 import { invalidField } from './env.ts';
-import { assertStaticAddresses } from './fixed-addresses.ts';
+import { assertStaticAddresses } from './static-addresses.ts';
 import { assertManagersSupport } from './manager-level.ts';
 import { originalNameOf } from './payload-versions.ts';
 import { resolveNetwork } from './resolve.ts';

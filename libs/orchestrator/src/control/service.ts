@@ -5,7 +5,7 @@ import type { WriteTx } from '@skep/store';
 import { specChange } from '../spec-change.ts';
 import { nextSpecVersion } from '../spec-version.ts';
 import { assertVersion, type ControlEnv } from './env.ts';
-import { pruneServiceCredentials } from './login.ts';
+import { pruneServiceCredentials } from './credentials.ts';
 import { resolveService } from './resolve.ts';
 import { resolveServiceSpec } from './service-spec.ts';
 

@@ -8,7 +8,7 @@ import {
   credentialsFor,
   removeRegistryCredentials,
   setRegistryCredentials,
-} from './login.ts';
+} from './credentials.ts';
 import { createService, removeService, updateService } from './service.ts';
 
 const HOST = 'registry.example.com';
