@@ -4,7 +4,7 @@ import type { ReactNode } from 'react';
 
 import { SessionProvider } from '../features/session/session.tsx';
 import { Providers } from '../features/shell/providers.tsx';
-import { BEFORE_PAINT } from '../ui/before-paint.ts';
+import { BEFORE_PAINT } from '../ui/browser/before-paint.ts';
 import '../styles/theme.css';
 
 const geist = localFont({

@@ -6,8 +6,8 @@ import { IntlProvider } from 'use-intl';
 
 import type { Texts } from '@skep/reasons';
 
-import { resolveLocale, usePreferences } from '../ui/preferences.ts';
-import type { Locale } from '../ui/preferences.ts';
+import { resolveLocale, usePreferences } from '../ui/browser/preferences.ts';
+import type { Locale } from '../ui/browser/preferences.ts';
 import type { Messages } from './messages.ts';
 
 interface Catalogue {

@@ -7,7 +7,19 @@ import { messages as en } from '../messages/en/index.ts';
 import { messages as fr } from '../messages/fr/index.ts';
 
 const ROOT = join(import.meta.dirname, '..');
-const FOLDERS = ['app', 'features', 'ui', 'live', 'logs', 'edit', 'api', 'i18n', 'terminal'];
+const FOLDERS = [
+  'app',
+  'features',
+  'components',
+  'navigation',
+  'ui',
+  'live',
+  'logs',
+  'edit',
+  'api',
+  'i18n',
+  'terminal',
+];
 
 function flatten(value: object, path = ''): Map<string, string> {
   const found = new Map<string, string>();

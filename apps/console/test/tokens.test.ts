@@ -3,7 +3,7 @@ import { join, relative } from 'node:path';
 
 import { describe, expect, test } from 'vitest';
 
-import { HUES } from '../ui/series.tsx';
+import { HUES } from '../ui/charts/series.tsx';
 
 const ROOT = join(import.meta.dirname, '..');
 
@@ -14,7 +14,7 @@ function filesUnder(folder: string): string[] {
   });
 }
 
-const sources = ['app', 'features', 'ui', 'edit', 'terminal', 'styles']
+const sources = ['app', 'features', 'components', 'navigation', 'ui', 'edit', 'terminal', 'styles']
   .flatMap((folder) => filesUnder(join(ROOT, folder)))
   .filter((path) => /\.(tsx?|css)$/.test(path) && !path.endsWith('tokens.css') && !path.includes('.test.'));
 
@@ -28,7 +28,19 @@ test('colours are named only in tokens.css', () => {
 });
 
 test('zod never enters the bundle: the contract and the model give types only', () => {
-  const loud = ['app', 'features', 'ui', 'edit', 'live', 'logs', 'api', 'i18n', 'terminal']
+  const loud = [
+    'app',
+    'features',
+    'components',
+    'navigation',
+    'ui',
+    'edit',
+    'live',
+    'logs',
+    'api',
+    'i18n',
+    'terminal',
+  ]
     .flatMap((folder) => filesUnder(join(ROOT, folder)))
     .filter((path) => /\.tsx?$/.test(path) && !path.includes('.test.'))
     .filter((path) =>

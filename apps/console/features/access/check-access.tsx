@@ -5,9 +5,9 @@ import { useTranslations } from 'use-intl';
 
 import { call } from '../../api/call.ts';
 import { useAsk } from '../../api/use-call.ts';
-import { Choice } from '../../ui/choice.tsx';
-import { Field, Select } from '../../ui/field.tsx';
-import { Banner, Panel } from '../../ui/screens.tsx';
+import { Choice } from '../../ui/controls/choice.tsx';
+import { Field, Select } from '../../ui/controls/field.tsx';
+import { Banner, Panel } from '../../ui/layout/screens.tsx';
 import { useCan, useMe } from '../session/session.tsx';
 import { HOST_RIGHTS, byKind, mayDo } from './may-do.ts';
 import type { Deed, Role, Rules } from './may-do.ts';

@@ -5,10 +5,10 @@ import { useTranslations } from 'use-intl';
 
 import { call } from '../../api/call.ts';
 import { useAction } from '../../api/use-call.ts';
-import { Button } from '../../ui/button.tsx';
-import { Dialog } from '../../ui/dialog.tsx';
-import { Field, TextInput } from '../../ui/field.tsx';
-import { InlineProblem } from '../../ui/problem.tsx';
+import { Button } from '../../ui/controls/button.tsx';
+import { Dialog } from '../../ui/dialogs/dialog.tsx';
+import { Field, TextInput } from '../../ui/controls/field.tsx';
+import { InlineProblem } from '../../ui/status/problem.tsx';
 import type { UserRole } from './may-do.ts';
 import { LinkToSend, makeLink, usePasswordWay } from './password-way.tsx';
 import type { MadeLink } from './password-way.tsx';

@@ -5,10 +5,10 @@ import type { ReactNode } from 'react';
 import { useFormatter, useTranslations } from 'use-intl';
 
 import { call } from '../../api/call.ts';
-import { Choice } from '../../ui/choice.tsx';
-import { CopyField } from '../../ui/copy.tsx';
-import { Field, TextInput } from '../../ui/field.tsx';
-import { Banner } from '../../ui/screens.tsx';
+import { Choice } from '../../ui/controls/choice.tsx';
+import { CopyField } from '../../ui/controls/copy.tsx';
+import { Field, TextInput } from '../../ui/controls/field.tsx';
+import { Banner } from '../../ui/layout/screens.tsx';
 import { PASSWORD_LENGTH_MIN } from '../session/password-length.ts';
 import { welcomeLink } from './people.ts';
 

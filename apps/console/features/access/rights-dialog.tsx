@@ -6,11 +6,11 @@ import { useTranslations } from 'use-intl';
 import { call } from '../../api/call.ts';
 import { useAction } from '../../api/use-call.ts';
 import { useSettled } from '../../live/live.tsx';
-import { AsCommand } from '../../ui/as-command.tsx';
-import { Button } from '../../ui/button.tsx';
-import { Dialog } from '../../ui/dialog.tsx';
-import { Checkbox } from '../../ui/field.tsx';
-import { InlineProblem } from '../../ui/problem.tsx';
+import { AsCommand } from '../../ui/controls/as-command.tsx';
+import { Button } from '../../ui/controls/button.tsx';
+import { Dialog } from '../../ui/dialogs/dialog.tsx';
+import { Checkbox } from '../../ui/controls/field.tsx';
+import { InlineProblem } from '../../ui/status/problem.tsx';
 import { HOST_RIGHTS, givenRights } from './may-do.ts';
 import type { Rules } from './may-do.ts';
 

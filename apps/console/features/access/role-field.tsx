@@ -2,7 +2,7 @@
 
 import { useTranslations } from 'use-intl';
 
-import { Choice } from '../../ui/choice.tsx';
+import { Choice } from '../../ui/controls/choice.tsx';
 import { USER_ROLES } from './may-do.ts';
 import type { UserRole } from './may-do.ts';
 

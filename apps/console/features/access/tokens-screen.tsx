@@ -7,18 +7,18 @@ import { useFormatter, useTranslations } from 'use-intl';
 
 import { call } from '../../api/call.ts';
 import { useAsk } from '../../api/use-call.ts';
-import { Button, IconButton } from '../../ui/button.tsx';
-import { DataTable } from '../../ui/data-table.tsx';
-import type { Column } from '../../ui/data-table.tsx';
-import { toProblem } from '../../ui/problem.tsx';
-import { RelTime } from '../../ui/quantity.tsx';
-import { Empty, ErrorState, Loading } from '../../ui/screens.tsx';
+import { Button, IconButton } from '../../ui/controls/button.tsx';
+import { DataTable } from '../../ui/table/data-table.tsx';
+import type { Column } from '../../ui/table/data-table.tsx';
+import { toProblem } from '../../ui/status/problem.tsx';
+import { RelTime } from '../../ui/format/quantity.tsx';
+import { Empty, ErrorState, Loading } from '../../ui/layout/screens.tsx';
 import { useBlocked } from '../session/blocked.ts';
 import { AccessPage } from './access-page.tsx';
 import { curlCommand } from './curl.ts';
 
 const ConfirmRemoval = lazy(() =>
-  import('../../ui/confirm-removal.tsx').then((module) => ({ default: module.ConfirmRemoval })),
+  import('../../ui/dialogs/confirm-removal.tsx').then((module) => ({ default: module.ConfirmRemoval })),
 );
 const CreateToken = lazy(() =>
   import('./create-token.tsx').then((module) => ({ default: module.CreateToken })),

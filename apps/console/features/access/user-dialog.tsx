@@ -6,10 +6,10 @@ import { useTranslations } from 'use-intl';
 
 import { call } from '../../api/call.ts';
 import { useAction, useAsk } from '../../api/use-call.ts';
-import { Button } from '../../ui/button.tsx';
-import { ConfirmRemoval } from '../../ui/confirm-removal.tsx';
-import { Dialog } from '../../ui/dialog.tsx';
-import { InlineProblem } from '../../ui/problem.tsx';
+import { Button } from '../../ui/controls/button.tsx';
+import { ConfirmRemoval } from '../../ui/dialogs/confirm-removal.tsx';
+import { Dialog } from '../../ui/dialogs/dialog.tsx';
+import { InlineProblem } from '../../ui/status/problem.tsx';
 import { useMe } from '../session/session.tsx';
 import { LinkToSend, makeLink, usePasswordWay } from './password-way.tsx';
 import type { MadeLink } from './password-way.tsx';

@@ -4,8 +4,8 @@ import type { UserView } from '@skep/contract';
 import { Ellipsis } from 'lucide-react';
 import { useTranslations } from 'use-intl';
 
-import { IconButton } from '../../ui/button.tsx';
-import { Menu } from '../../ui/menu.tsx';
+import { IconButton } from '../../ui/controls/button.tsx';
+import { Menu } from '../../ui/popups/menu.tsx';
 import { useBlocked } from '../session/blocked.ts';
 
 export type UserVerb = 'role' | 'password' | 'sessions' | 'disable' | 'enable' | 'remove';

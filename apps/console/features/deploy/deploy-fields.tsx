@@ -4,12 +4,12 @@ import { Undo2 } from 'lucide-react';
 import type { ReactNode } from 'react';
 import { useTranslations } from 'use-intl';
 
-import { isEqual } from '../../edit/patch.ts';
-import { nameFromImage } from '../../edit/service-form.ts';
-import type { ServiceForm } from '../../edit/service-form.ts';
-import { IconButton } from '../../ui/button.tsx';
-import { Field, Stepper, TextArea, TextInput } from '../../ui/field.tsx';
-import { Panel } from '../../ui/screens.tsx';
+import { isEqual } from '../../edit/changes/patch.ts';
+import { nameFromImage } from '../../edit/service/service-form.ts';
+import type { ServiceForm } from '../../edit/service/service-form.ts';
+import { IconButton } from '../../ui/controls/button.tsx';
+import { Field, Stepper, TextArea, TextInput } from '../../ui/controls/field.tsx';
+import { Panel } from '../../ui/layout/screens.tsx';
 import type { FieldErrors } from './field-errors.ts';
 import { More } from './more-fields.tsx';
 import { PortRows } from './rows.tsx';

@@ -1,7 +1,7 @@
 import type { FieldProblem } from '@skep/contract';
 
-import { fieldOfPath } from '../../edit/service-form.ts';
-import type { FormError, FormField } from '../../edit/service-form.ts';
+import { fieldOfPath } from '../../edit/service/service-form.ts';
+import type { FormError, FormField } from '../../edit/service/service-form.ts';
 
 /** One sentence per field of the form. */
 export type FieldErrors = Partial<Record<FormField, string>>;

@@ -6,16 +6,16 @@ import { useTranslations } from 'use-intl';
 import { call } from '../../api/call.ts';
 import { useAsk } from '../../api/use-call.ts';
 import { useWritten } from '../../api/use-written.ts';
-import { rebaseForm } from '../../edit/rebase-form.ts';
-import type { Conflict } from '../../edit/rebase.ts';
-import type { ServiceForm } from '../../edit/service-form.ts';
-import { shortChange } from '../../edit/short-change.ts';
+import { rebaseForm } from '../../edit/service/rebase-form.ts';
+import type { Conflict } from '../../edit/changes/rebase.ts';
+import type { ServiceForm } from '../../edit/service/service-form.ts';
+import { shortChange } from '../../edit/changes/short-change.ts';
 import { personName } from '../../live/person-name.ts';
 import type { ServiceRow } from '../../live/rows.ts';
-import { Button, LinkButton } from '../../ui/button.tsx';
-import { RelTime } from '../../ui/quantity.tsx';
-import { routes } from '../../ui/routes.ts';
-import { Banner } from '../../ui/screens.tsx';
+import { Button, LinkButton } from '../../ui/controls/button.tsx';
+import { RelTime } from '../../ui/format/quantity.tsx';
+import { routes } from '../../navigation/routes.ts';
+import { Banner } from '../../ui/layout/screens.tsx';
 import { MergeFields } from './merge-fields.tsx';
 
 /** Changes since the form was opened that are looked at for who made them. */

@@ -3,11 +3,11 @@
 import clsx from 'clsx';
 import { useTranslations } from 'use-intl';
 
-import { isEqual } from '../../edit/patch.ts';
-import type { Conflict } from '../../edit/rebase.ts';
-import type { ServiceForm } from '../../edit/service-form.ts';
-import { Button } from '../../ui/button.tsx';
-import { Panel } from '../../ui/screens.tsx';
+import { isEqual } from '../../edit/changes/patch.ts';
+import type { Conflict } from '../../edit/changes/rebase.ts';
+import type { ServiceForm } from '../../edit/service/service-form.ts';
+import { Button } from '../../ui/controls/button.tsx';
+import { Panel } from '../../ui/layout/screens.tsx';
 
 const SIDES = ['base', 'theirs', 'mine'] as const;
 

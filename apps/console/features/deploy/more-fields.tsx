@@ -6,11 +6,11 @@ import { useEffect, useRef, useState } from 'react';
 import type { ReactNode } from 'react';
 import { useTranslations } from 'use-intl';
 
-import type { ServiceForm } from '../../edit/service-form.ts';
+import type { ServiceForm } from '../../edit/service/service-form.ts';
 import { useRows } from '../../live/live.tsx';
-import { Field, Select, TextArea } from '../../ui/field.tsx';
-import type { FormPart } from '../../ui/routes.ts';
-import { Panel } from '../../ui/screens.tsx';
+import { Field, Select, TextArea } from '../../ui/controls/field.tsx';
+import type { FormPart } from '../../navigation/routes.ts';
+import { Panel } from '../../ui/layout/screens.tsx';
 import type { ChangeMark, TextKey } from './deploy-fields.tsx';
 import type { FieldErrors } from './field-errors.ts';
 import { MountRows, PayloadRows } from './rows.tsx';

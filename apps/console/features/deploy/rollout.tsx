@@ -3,14 +3,14 @@
 import { useTranslations } from 'use-intl';
 
 import { useRows, useSummary } from '../../live/live.tsx';
-import { Button, LinkButton } from '../../ui/button.tsx';
-import { routes } from '../../ui/routes.ts';
-import { Banner, Panel } from '../../ui/screens.tsx';
-import { PortsCell } from '../../ui/service-cells.tsx';
-import { SlotBar } from '../../ui/slot-bar.tsx';
-import { Spoken } from '../../ui/spoken.tsx';
-import { StateBadge } from '../../ui/state-badge.tsx';
-import { useCause } from '../../ui/why.tsx';
+import { Button, LinkButton } from '../../ui/controls/button.tsx';
+import { routes } from '../../navigation/routes.ts';
+import { Banner, Panel } from '../../ui/layout/screens.tsx';
+import { PortsCell } from '../../components/cluster/service-cells.tsx';
+import { SlotBar } from '../../ui/status/slot-bar.tsx';
+import { Spoken } from '../../ui/status/spoken.tsx';
+import { StateBadge } from '../../ui/status/state-badge.tsx';
+import { useCause } from '../../components/cluster/why.tsx';
 
 /** Where the plan was: the service as it comes up. */
 export function Rollout({ name, onAnother }: { readonly name: string; readonly onAnother: () => void }) {

@@ -3,9 +3,9 @@
 import { Plus, X } from 'lucide-react';
 import { useTranslations } from 'use-intl';
 
-import type { MountLine, PayloadLine, PortLine } from '../../edit/service-form.ts';
-import { Button, IconButton } from '../../ui/button.tsx';
-import { Select, TextInput } from '../../ui/field.tsx';
+import type { MountLine, PayloadLine, PortLine } from '../../edit/service/service-form.ts';
+import { Button, IconButton } from '../../ui/controls/button.tsx';
+import { Select, TextInput } from '../../ui/controls/field.tsx';
 
 function replaceAt<T>(items: readonly T[], index: number, part: Partial<T>): readonly T[] {
   return items.map((item, at) => (at === index ? { ...item, ...part } : item));

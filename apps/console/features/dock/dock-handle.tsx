@@ -2,7 +2,7 @@
 
 import { useTranslations } from 'use-intl';
 
-import { HEIGHT_MAX_PX, HEIGHT_MIN_PX } from './dock-tabs.ts';
+import { HEIGHT_MAX_PX, HEIGHT_MIN_PX } from '../../components/dock/dock-tabs.ts';
 
 const STEP_PX = 32;
 

@@ -2,8 +2,8 @@
 
 import { useEffect } from 'react';
 
-import { keepForShell } from '../../ui/dock-door.ts';
-import { isShortcut } from '../../ui/keyboard.ts';
+import { keepForShell } from '../../components/dock/dock-door.ts';
+import { isShortcut } from '../../ui/keyboard/keyboard.ts';
 
 /** What a terminal sends for the keys that have no letter. */
 const SENT: Readonly<Record<string, string>> = { Enter: '\r', Backspace: '\u007f' };

@@ -3,8 +3,8 @@
 import { useEffect, useLayoutEffect, useRef } from 'react';
 import type { RefObject } from 'react';
 
-import { focusFirst, lastingPlace } from '../../ui/return-focus.ts';
-import type { DockTabs } from './dock-tabs.ts';
+import { focusFirst, lastingPlace } from '../../ui/keyboard/return-focus.ts';
+import type { DockTabs } from '../../components/dock/dock-tabs.ts';
 
 /** The terminal has the focus when the dock comes forward. When it is hidden, the focus goes back to the page. */
 export function useDockFocus(frame: RefObject<HTMLElement | null>, { isOpen, refused }: DockTabs): void {

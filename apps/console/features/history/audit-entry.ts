@@ -7,7 +7,7 @@ import { tellDetail } from '@skep/reasons';
 import { tellAction } from '@skep/reasons/actions';
 
 import { useReasonTexts } from '../../i18n/provider.tsx';
-import type { Facts } from '../../live/filter.ts';
+import type { Facts } from '../../ui/lists/filter.ts';
 import type { AuditEntry } from './revertible.ts';
 
 /** Entries of the audit in the reader's language. */

@@ -2,11 +2,11 @@
 
 import { useTranslations } from 'use-intl';
 
-import { useEventHistory } from '../../api/use-event-history.ts';
+import { useEventHistory } from '../../components/events/use-event-history.ts';
 import type { EventsWanted } from '../../api/use-event-rows.ts';
-import { EventLines } from '../../ui/event-line.tsx';
-import { toProblem } from '../../ui/problem.tsx';
-import { ErrorState, Loading } from '../../ui/screens.tsx';
+import { EventLines } from '../../components/events/event-line.tsx';
+import { toProblem } from '../../ui/status/problem.tsx';
+import { ErrorState, Loading } from '../../ui/layout/screens.tsx';
 import { OlderEvents } from './older-events.tsx';
 
 const PAGE = 200;

@@ -3,18 +3,18 @@
 import { useMemo } from 'react';
 import { useTranslations } from 'use-intl';
 
-import { useEventHistory } from '../../api/use-event-history.ts';
-import type { EventHistory } from '../../api/use-event-history.ts';
-import { matchesFilter, parseFilter } from '../../live/filter.ts';
+import { useEventHistory } from '../../components/events/use-event-history.ts';
+import type { EventHistory } from '../../components/events/use-event-history.ts';
+import { matchesFilter, parseFilter } from '../../ui/lists/filter.ts';
 import type { EventRow } from '../../live/rows.ts';
-import { Toolbar } from '../../ui/data-table.tsx';
-import { EventLines } from '../../ui/event-line.tsx';
-import { FilterBox } from '../../ui/filter-box.tsx';
-import { Page } from '../../ui/page.tsx';
-import { toProblem } from '../../ui/problem.tsx';
-import { useQueryState } from '../../ui/query-state.ts';
-import { Banner, Empty, ErrorState, Loading, NoMatch } from '../../ui/screens.tsx';
-import { ViewSwitch } from '../../ui/view-switch.tsx';
+import { Toolbar } from '../../ui/table/data-table.tsx';
+import { EventLines } from '../../components/events/event-line.tsx';
+import { FilterBox } from '../../ui/lists/filter-box.tsx';
+import { Page } from '../../ui/layout/page.tsx';
+import { toProblem } from '../../ui/status/problem.tsx';
+import { useQueryState } from '../../ui/browser/query-state.ts';
+import { Banner, Empty, ErrorState, Loading, NoMatch } from '../../ui/layout/screens.tsx';
+import { ViewSwitch } from '../../ui/controls/view-switch.tsx';
 import { OlderEvents } from './older-events.tsx';
 
 const PAGE = 500;

@@ -2,10 +2,10 @@
 
 import { useTranslations } from 'use-intl';
 
-import type { EventHistory } from '../../api/use-event-history.ts';
+import type { EventHistory } from '../../components/events/use-event-history.ts';
 import { EVENTS_MAX } from '../../live/event-list.ts';
-import { Button } from '../../ui/button.tsx';
-import { InlineProblem } from '../../ui/problem.tsx';
+import { Button } from '../../ui/controls/button.tsx';
+import { InlineProblem } from '../../ui/status/problem.tsx';
 
 /** Below a list of events: the way further back, while there is one. */
 export function OlderEvents({ history }: { readonly history: EventHistory }) {

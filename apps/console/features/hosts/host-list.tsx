@@ -5,11 +5,11 @@ import type { ComponentProps } from 'react';
 import { useTranslations } from 'use-intl';
 
 import type { Polled } from '../../api/use-polled.ts';
-import { ListScreen } from '../../ui/list-screen.tsx';
-import { EntityLink } from '../../ui/page.tsx';
-import { InlineProblem, toProblem } from '../../ui/problem.tsx';
-import { routes } from '../../ui/routes.ts';
-import { Banner, ErrorState, Loading } from '../../ui/screens.tsx';
+import { ListScreen } from '../../ui/lists/list-screen.tsx';
+import { EntityLink } from '../../ui/layout/page.tsx';
+import { InlineProblem, toProblem } from '../../ui/status/problem.tsx';
+import { routes } from '../../navigation/routes.ts';
+import { Banner, ErrorState, Loading } from '../../ui/layout/screens.tsx';
 
 /** Hosts are asked by each request, and the stream does not tell when something changes on them. */
 export const PACE_MS = 10_000;

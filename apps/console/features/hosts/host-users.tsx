@@ -3,8 +3,8 @@
 import type { HostUserView } from '@skep/contract';
 import { useTranslations } from 'use-intl';
 
-import { EntityLink } from '../../ui/page.tsx';
-import { routes } from '../../ui/routes.ts';
+import { EntityLink } from '../../ui/layout/page.tsx';
+import { routes } from '../../navigation/routes.ts';
 import { groupUsers } from './group-users.ts';
 
 const SHOWN_MAX = 3;

@@ -3,7 +3,7 @@
 import type { NodeResult } from '@skep/contract';
 import { useTranslations } from 'use-intl';
 
-import { StateGlyph } from '../../ui/state-glyph.tsx';
+import { StateGlyph } from '../../ui/status/state-glyph.tsx';
 
 interface NodeResultsProps {
   readonly results: readonly (NodeResult & { readonly about?: string })[];

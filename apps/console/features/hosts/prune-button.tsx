@@ -5,7 +5,7 @@ import { Eraser } from 'lucide-react';
 import { lazy, Suspense, useState } from 'react';
 import { useTranslations } from 'use-intl';
 
-import { Button } from '../../ui/button.tsx';
+import { Button } from '../../ui/controls/button.tsx';
 
 const PruneDialog = lazy(() =>
   import('./prune-dialog.tsx').then((module) => ({ default: module.PruneDialog })),

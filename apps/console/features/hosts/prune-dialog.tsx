@@ -6,12 +6,12 @@ import { useTranslations } from 'use-intl';
 
 import { call } from '../../api/call.ts';
 import { useAction, useAsk } from '../../api/use-call.ts';
-import { Button } from '../../ui/button.tsx';
-import { Dialog } from '../../ui/dialog.tsx';
-import { Checkbox, Field, TextInput } from '../../ui/field.tsx';
-import { InlineProblem } from '../../ui/problem.tsx';
-import { Bytes } from '../../ui/quantity.tsx';
-import { Loading } from '../../ui/screens.tsx';
+import { Button } from '../../ui/controls/button.tsx';
+import { Dialog } from '../../ui/dialogs/dialog.tsx';
+import { Checkbox, Field, TextInput } from '../../ui/controls/field.tsx';
+import { InlineProblem } from '../../ui/status/problem.tsx';
+import { Bytes } from '../../ui/format/quantity.tsx';
+import { Loading } from '../../ui/layout/screens.tsx';
 import { useBlocked } from '../session/blocked.ts';
 import { MissingBanner } from './host-list.tsx';
 import { NodeFailures } from './node-results.tsx';

@@ -8,12 +8,12 @@ import { useIsLoaded } from '../../live/live.tsx';
 import { choiceOf, listOf, queryOf } from '../../logs/choice.ts';
 import type { LogChoice } from '../../logs/choice.ts';
 import type { Cut } from '../../logs/histogram.ts';
-import { Button } from '../../ui/button.tsx';
-import { Checkbox } from '../../ui/field.tsx';
-import { Page, PageRest } from '../../ui/page.tsx';
-import { replaceQuery, useQueryState } from '../../ui/query-state.ts';
-import { Empty, Loading } from '../../ui/screens.tsx';
-import { StateGlyph } from '../../ui/state-glyph.tsx';
+import { Button } from '../../ui/controls/button.tsx';
+import { Checkbox } from '../../ui/controls/field.tsx';
+import { Page, PageRest } from '../../ui/layout/page.tsx';
+import { replaceQuery, useQueryState } from '../../ui/browser/query-state.ts';
+import { Empty, Loading } from '../../ui/layout/screens.tsx';
+import { StateGlyph } from '../../ui/status/state-glyph.tsx';
 import { SourcePicker } from './source-picker.tsx';
 import { ALL, isCut, isSpan, NAMES_MAX, rangeOf } from './sources.ts';
 import type { Chosen, Kind } from './sources.ts';
@@ -21,7 +21,7 @@ import { TimePicker } from './time-picker.tsx';
 import { useKnown, useSelection } from './use-selection.ts';
 
 const LogViewer = lazy(() =>
-  import('../../ui/log-viewer.tsx').then((module) => ({ default: module.LogViewer })),
+  import('../../components/logs/log-viewer.tsx').then((module) => ({ default: module.LogViewer })),
 );
 
 /** The logs of whatever is chosen as one stream. The address tells all of it, so that it can be sent to a colleague. */

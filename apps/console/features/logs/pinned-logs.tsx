@@ -2,8 +2,8 @@
 
 import type { LogsSelect } from '@skep/contract';
 
-import type { PinnedView } from '../../ui/dock-door.ts';
-import { LogViewer } from '../../ui/log-viewer.tsx';
+import type { PinnedView } from '../../components/dock/dock-door.ts';
+import { LogViewer } from '../../components/logs/log-viewer.tsx';
 import { fromText } from './sources.ts';
 import { useKnown, useSelection } from './use-selection.ts';
 

@@ -6,7 +6,7 @@ import { useId, useRef, useState } from 'react';
 import type { KeyboardEvent, RefObject } from 'react';
 import { useTranslations } from 'use-intl';
 
-import { fuzzyBest } from '../../live/fuzzy.ts';
+import { fuzzyBest } from '../../ui/lists/fuzzy.ts';
 import { ALL, KINDS, NAMES_MAX } from './sources.ts';
 import type { Chosen, Kind } from './sources.ts';
 

@@ -4,9 +4,9 @@ import { useState } from 'react';
 import { useTranslations } from 'use-intl';
 
 import type { Cut } from '../../logs/histogram.ts';
-import { Select } from '../../ui/field.tsx';
-import { usePreferences } from '../../ui/preferences.ts';
-import { fromWallTime, wallTime } from '../../ui/wall-time.ts';
+import { Select } from '../../ui/controls/field.tsx';
+import { usePreferences } from '../../ui/browser/preferences.ts';
+import { fromWallTime, wallTime } from '../../ui/format/wall-time.ts';
 import { isSpan, SPANS } from './sources.ts';
 import type { Span } from './sources.ts';
 

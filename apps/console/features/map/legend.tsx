@@ -3,8 +3,8 @@
 import type { ReactNode } from 'react';
 import { useFormatter, useTranslations } from 'use-intl';
 
-import { useBytesText } from '../../ui/quantity.tsx';
-import { StateGlyph } from '../../ui/state-glyph.tsx';
+import { useBytesText } from '../../ui/format/quantity.tsx';
+import { StateGlyph } from '../../ui/status/state-glyph.tsx';
 import { STEP_FILL } from './task-tile.tsx';
 import { LEGEND, OFF_VERSION, ON_VERSION, SCALES } from './tiles.ts';
 import type { ColourBy, Step } from './tiles.ts';

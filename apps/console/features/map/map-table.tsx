@@ -7,7 +7,7 @@ import { takesPlace } from '@skep/reasons';
 
 import { useAllTaskUsage } from '../../api/use-usage.ts';
 import { useTasksBySecond } from '../../live/live.tsx';
-import { TasksTable } from '../../ui/tasks-table.tsx';
+import { TasksTable } from '../../components/tasks/tasks-table.tsx';
 
 /** The tasks of the map in rows. */
 export function MapTable() {

@@ -11,11 +11,11 @@ import { useLive, useRow } from '../../live/live.tsx';
 import { nodeName, taskName } from '../../live/rows.ts';
 import type { TaskRow } from '../../live/rows.ts';
 import { useTaskState } from '../../live/task-state.ts';
-import { useKeys } from '../../ui/keyboard.ts';
-import { RelTime } from '../../ui/quantity.tsx';
-import { StateBadge } from '../../ui/state-badge.tsx';
-import { UsedCpus, UsedMemory } from '../../ui/use-gauges.tsx';
-import { useWhy } from '../../ui/why.tsx';
+import { useKeys } from '../../ui/keyboard/keyboard.ts';
+import { RelTime } from '../../ui/format/quantity.tsx';
+import { StateBadge } from '../../ui/status/state-badge.tsx';
+import { UsedCpus, UsedMemory } from '../../components/cluster/use-gauges.tsx';
+import { useWhy } from '../../components/cluster/why.tsx';
 
 /** Who passes over a tile does not ask for its use; who stays does. */
 const REST_MS = 250;

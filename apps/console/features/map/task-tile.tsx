@@ -1,9 +1,9 @@
 import clsx from 'clsx';
 import { memo } from 'react';
 
-import { routes } from '../../ui/routes.ts';
-import { seriesStyle } from '../../ui/series.tsx';
-import { FAMILY_TEXT, StateGlyph } from '../../ui/state-glyph.tsx';
+import { routes } from '../../navigation/routes.ts';
+import { seriesStyle } from '../../ui/charts/series.tsx';
+import { FAMILY_TEXT, StateGlyph } from '../../ui/status/state-glyph.tsx';
 import { isSameTile } from './tiles.ts';
 import type { Step, Tile } from './tiles.ts';
 

@@ -1,8 +1,8 @@
 import { TaskState } from '@skep/model';
 import { expect, test } from 'vitest';
 
-import { countFacts } from '../../live/chips.ts';
-import { parseFilter } from '../../live/filter.ts';
+import { countFacts } from '../../ui/lists/chips.ts';
+import { parseFilter } from '../../ui/lists/filter.ts';
 import { INDEXES } from '../../live/live.tsx';
 import { TOPICS, TOPIC_PERMISSIONS } from '../../live/protocol.ts';
 import type { Op, Row } from '../../live/protocol.ts';

@@ -1,11 +1,11 @@
 import type { ContainerUse } from '../../api/use-usage.ts';
-import { matchesFilter } from '../../live/filter.ts';
-import type { Counts, Term } from '../../live/filter.ts';
+import { matchesFilter } from '../../ui/lists/filter.ts';
+import type { Counts, Term } from '../../ui/lists/filter.ts';
 import { taskName } from '../../live/rows.ts';
 import type { NodeRow, ServiceRow, TaskRow } from '../../live/rows.ts';
 import { isOnVersion, takesPlace, taskStateAt } from '@skep/reasons';
 import type { Family, Glyph, ViewState } from '@skep/reasons';
-import { taskFacts } from '../../live/task-facts.ts';
+import { taskFacts } from '../../components/tasks/task-facts.ts';
 
 /** What the colour of a running task can tell. */
 export const COLOURS = ['state', 'service', 'cpu', 'memory', 'version'] as const;

@@ -5,8 +5,8 @@ import { useTranslations } from 'use-intl';
 
 import { useLive } from '../../live/live.tsx';
 import type { TaskRow } from '../../live/rows.ts';
-import { StateGlyph } from '../../ui/state-glyph.tsx';
-import { useWhy } from '../../ui/why.tsx';
+import { StateGlyph } from '../../ui/status/state-glyph.tsx';
+import { useWhy } from '../../components/cluster/why.tsx';
 import { groupUnplaced, isUnplaced, keepSame } from './layout.ts';
 import { TileField } from './tile-field.tsx';
 import { tilesOf } from './tiles.ts';

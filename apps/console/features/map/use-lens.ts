@@ -3,12 +3,12 @@
 import { useMemo } from 'react';
 
 import { useAllTaskUsage } from '../../api/use-usage.ts';
-import { countFacts } from '../../live/chips.ts';
-import { parseFilter } from '../../live/filter.ts';
+import { countFacts } from '../../ui/lists/chips.ts';
+import { parseFilter } from '../../ui/lists/filter.ts';
 import { useRows } from '../../live/live.tsx';
 import { nodeName } from '../../live/rows.ts';
 import { useLoopsNow } from '../../live/task-state.ts';
-import { useStateLabel } from '../../ui/state-badge.tsx';
+import { useStateLabel } from '../../ui/status/state-badge.tsx';
 import type { ColourBy, Lens } from './tiles.ts';
 
 /**

@@ -9,7 +9,9 @@ const ROOT = join(import.meta.dirname, '../..');
 
 /** Pages that the files with keys of their own are on; `/` stands for all. */
 const PAGES: Readonly<Record<string, readonly string[]>> = {
-  'features/hosts/containers-screen.tsx': ['/containers'],
+  'components/logs/log-viewer.tsx': ['/logs', '/service', '/task', '/container'],
+  'components/tasks/tasks-table.tsx': ['/service', '/node', '/map'],
+  'features/containers/containers-screen.tsx': ['/containers'],
   'features/map/map-screen.tsx': ['/map'],
   'features/map/pointing.tsx': ['/map'],
   'features/payloads/payloads-screen.tsx': ['/secrets', '/configs'],
@@ -20,8 +22,6 @@ const PAGES: Readonly<Record<string, readonly string[]>> = {
   'features/stacks/stacks-screen.tsx': ['/stacks'],
   'features/task/task-screen.tsx': ['/task'],
   'features/undo/undo-bar.tsx': ['/'],
-  'ui/log-viewer.tsx': ['/logs', '/service', '/task', '/container'],
-  'ui/tasks-table.tsx': ['/service', '/node', '/map'],
 };
 
 /** The keys that a source gives to `useKeys` and to rows. The formatter closes a block at the depth where it began. */
@@ -49,7 +49,7 @@ function listedOn(page: string): readonly string[] {
 }
 
 test('every key that a page takes is listed for it', () => {
-  const files = ['features', 'ui'].flatMap((folder) =>
+  const files = ['features', 'components', 'ui'].flatMap((folder) =>
     readdirSync(join(ROOT, folder), { recursive: true, encoding: 'utf8' }).map((name) => `${folder}/${name}`),
   );
   const taken = files

@@ -2,7 +2,7 @@
 
 import { useTranslations } from 'use-intl';
 
-import { Kbd } from '../../ui/kbd.tsx';
+import { Kbd } from '../../ui/keyboard/kbd.tsx';
 import type { KeyGroup } from './key-groups.ts';
 
 /** Keys and what they do, by where they act. */

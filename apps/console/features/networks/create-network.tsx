@@ -6,10 +6,10 @@ import { useTranslations } from 'use-intl';
 import { call } from '../../api/call.ts';
 import { useAction } from '../../api/use-call.ts';
 import { useSettled } from '../../live/live.tsx';
-import { Button } from '../../ui/button.tsx';
-import { Dialog } from '../../ui/dialog.tsx';
-import { Checkbox, Field, TextInput } from '../../ui/field.tsx';
-import { InlineProblem } from '../../ui/problem.tsx';
+import { Button } from '../../ui/controls/button.tsx';
+import { Dialog } from '../../ui/dialogs/dialog.tsx';
+import { Checkbox, Field, TextInput } from '../../ui/controls/field.tsx';
+import { InlineProblem } from '../../ui/status/problem.tsx';
 
 /** Asks what a new network is called, and who may reach it. */
 export function CreateNetwork({ onClose }: { readonly onClose: () => void }) {

@@ -5,9 +5,9 @@ import { useTranslations } from 'use-intl';
 import { call } from '../../api/call.ts';
 import { usePolled } from '../../api/use-polled.ts';
 import type { NetworkRow } from '../../live/rows.ts';
-import { EntityLink } from '../../ui/page.tsx';
-import { routes } from '../../ui/routes.ts';
-import { Panel } from '../../ui/screens.tsx';
+import { EntityLink } from '../../ui/layout/page.tsx';
+import { routes } from '../../navigation/routes.ts';
+import { Panel } from '../../ui/layout/screens.tsx';
 
 const PACE_MS = 5_000;
 

@@ -5,24 +5,24 @@ import { lazy, Suspense, useMemo, useState } from 'react';
 import { useTranslations } from 'use-intl';
 
 import { call } from '../../api/call.ts';
-import { matchesFilter, parseFilter } from '../../live/filter.ts';
+import { matchesFilter, parseFilter } from '../../ui/lists/filter.ts';
 import { useIsLoaded, useRows, useSettled } from '../../live/live.tsx';
 import { stackOf } from '../../live/rows.ts';
 import type { NetworkRow, ServiceRow } from '../../live/rows.ts';
-import { Button, IconButton } from '../../ui/button.tsx';
-import { DataTable } from '../../ui/data-table.tsx';
-import type { Column } from '../../ui/data-table.tsx';
-import { ListScreen } from '../../ui/list-screen.tsx';
-import { EntityLink, Page } from '../../ui/page.tsx';
-import { RelTime } from '../../ui/quantity.tsx';
-import { useQueryState } from '../../ui/query-state.ts';
-import { routes } from '../../ui/routes.ts';
-import { Empty } from '../../ui/screens.tsx';
+import { Button, IconButton } from '../../ui/controls/button.tsx';
+import { DataTable } from '../../ui/table/data-table.tsx';
+import type { Column } from '../../ui/table/data-table.tsx';
+import { ListScreen } from '../../ui/lists/list-screen.tsx';
+import { EntityLink, Page } from '../../ui/layout/page.tsx';
+import { RelTime } from '../../ui/format/quantity.tsx';
+import { useQueryState } from '../../ui/browser/query-state.ts';
+import { routes } from '../../navigation/routes.ts';
+import { Empty } from '../../ui/layout/screens.tsx';
 import { useBlocked } from '../session/blocked.ts';
 import { isOn } from './network-members.ts';
 
 const ConfirmRemoval = lazy(() =>
-  import('../../ui/confirm-removal.tsx').then((module) => ({ default: module.ConfirmRemoval })),
+  import('../../ui/dialogs/confirm-removal.tsx').then((module) => ({ default: module.ConfirmRemoval })),
 );
 const CreateNetwork = lazy(() =>
   import('./create-network.tsx').then((module) => ({ default: module.CreateNetwork })),

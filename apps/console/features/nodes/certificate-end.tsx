@@ -4,7 +4,7 @@ import { useFormatter, useTranslations } from 'use-intl';
 
 import { useNow } from '../../live/clock.ts';
 import type { NodeRow } from '../../live/rows.ts';
-import { useDuration } from '../../ui/quantity.tsx';
+import { useDuration } from '../../ui/format/quantity.tsx';
 import { certificateLife } from './certificate-life.ts';
 
 interface CertificateEndProps {

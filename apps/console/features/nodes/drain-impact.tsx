@@ -8,7 +8,7 @@ import { drainImpact } from '../../live/drain.ts';
 import type { DrainedService } from '../../live/drain.ts';
 import { useRows } from '../../live/live.tsx';
 import type { NodeRow } from '../../live/rows.ts';
-import { Banner } from '../../ui/screens.tsx';
+import { Banner } from '../../ui/layout/screens.tsx';
 
 interface DrainImpactProps {
   readonly node: NodeRow;

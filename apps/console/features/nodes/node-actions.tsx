@@ -7,8 +7,8 @@ import { useTranslations } from 'use-intl';
 
 import { nodeName } from '../../live/rows.ts';
 import type { NodeRow } from '../../live/rows.ts';
-import { Button, IconButton } from '../../ui/button.tsx';
-import { Menu } from '../../ui/menu.tsx';
+import { Button, IconButton } from '../../ui/controls/button.tsx';
+import { Menu } from '../../ui/popups/menu.tsx';
 import { useBlocked } from '../session/blocked.ts';
 
 const NodeDialog = lazy(() => import('./node-dialog.tsx').then((module) => ({ default: module.NodeDialog })));

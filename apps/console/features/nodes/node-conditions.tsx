@@ -3,9 +3,9 @@
 import { conditionFindings } from '@skep/reasons';
 
 import type { NodeRow } from '../../live/rows.ts';
-import { Banner } from '../../ui/screens.tsx';
-import { RelTime } from '../../ui/quantity.tsx';
-import { useSay } from '../../ui/why.tsx';
+import { Banner } from '../../ui/layout/screens.tsx';
+import { RelTime } from '../../ui/format/quantity.tsx';
+import { useSay } from '../../components/cluster/why.tsx';
 
 /** One banner per condition of a node, with the remedy. */
 export function NodeConditions({ node }: { readonly node: NodeRow }) {

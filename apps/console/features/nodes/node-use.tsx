@@ -6,9 +6,9 @@ import { clusterFill } from '../../live/fill.ts';
 import { useNodeUsage } from '../../api/use-usage.ts';
 import { useLive, useTasksOf } from '../../live/live.tsx';
 import type { NodeRow, ServiceRow } from '../../live/rows.ts';
-import { FlowGauge, Gauge, Gauges, ShareBar } from '../../ui/gauge.tsx';
-import { Bytes } from '../../ui/quantity.tsx';
-import { CapacityGauge } from '../../ui/use-gauges.tsx';
+import { FlowGauge, Gauge, Gauges, ShareBar } from '../../ui/charts/gauge.tsx';
+import { Bytes } from '../../ui/format/quantity.tsx';
+import { CapacityGauge } from '../../components/cluster/use-gauges.tsx';
 
 /** How much of the node is in use, and how much of it its tasks reserve. */
 export function NodeUse({ node }: { readonly node: NodeRow }) {

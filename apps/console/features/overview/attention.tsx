@@ -6,13 +6,13 @@ import { nodeState } from '@skep/reasons';
 import type { Problem } from '@skep/reasons';
 
 import { nodeName } from '../../live/rows.ts';
-import { LinkButton } from '../../ui/button.tsx';
-import { EntityLink } from '../../ui/page.tsx';
-import { RelTime } from '../../ui/quantity.tsx';
-import { routes } from '../../ui/routes.ts';
-import { useStateLabel } from '../../ui/state-badge.tsx';
-import { FAMILY_TEXT, StateGlyph } from '../../ui/state-glyph.tsx';
-import { useCause, useSay } from '../../ui/why.tsx';
+import { LinkButton } from '../../ui/controls/button.tsx';
+import { EntityLink } from '../../ui/layout/page.tsx';
+import { RelTime } from '../../ui/format/quantity.tsx';
+import { routes } from '../../navigation/routes.ts';
+import { useStateLabel } from '../../ui/status/state-badge.tsx';
+import { FAMILY_TEXT, StateGlyph } from '../../ui/status/state-glyph.tsx';
+import { useCause, useSay } from '../../components/cluster/why.tsx';
 
 const SHOWN_MAX = 8;
 

@@ -9,9 +9,9 @@ import { clusterFill } from '../../live/fill.ts';
 import { useTrends } from '../../api/use-trends.ts';
 import { useNodeUsage } from '../../api/use-usage.ts';
 import { useRows } from '../../live/live.tsx';
-import { Gauge, Gauges } from '../../ui/gauge.tsx';
-import { SlotBar } from '../../ui/slot-bar.tsx';
-import { CapacityGauge } from '../../ui/use-gauges.tsx';
+import { Gauge, Gauges } from '../../ui/charts/gauge.tsx';
+import { SlotBar } from '../../ui/status/slot-bar.tsx';
+import { CapacityGauge } from '../../components/cluster/use-gauges.tsx';
 import { usedOfAll } from '../../live/use.ts';
 import { useCan } from '../session/session.tsx';
 

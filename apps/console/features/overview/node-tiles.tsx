@@ -9,12 +9,12 @@ import { useIsCrowded, useTasksOf } from '../../live/live.tsx';
 import { nodeName } from '../../live/rows.ts';
 import type { NodeRow } from '../../live/rows.ts';
 import { useTaskState } from '../../live/task-state.ts';
-import { LeaderMark } from '../../ui/leader-mark.tsx';
-import { fieldHeight, useNearView } from '../../ui/near-view.ts';
-import { EntityLink } from '../../ui/page.tsx';
-import { routes } from '../../ui/routes.ts';
-import { StateBadge } from '../../ui/state-badge.tsx';
-import { FAMILY_FILL } from '../../ui/state-glyph.tsx';
+import { LeaderMark } from '../../components/cluster/leader-mark.tsx';
+import { fieldHeight, useNearView } from '../../ui/browser/near-view.ts';
+import { EntityLink } from '../../ui/layout/page.tsx';
+import { routes } from '../../navigation/routes.ts';
+import { StateBadge } from '../../ui/status/state-badge.tsx';
+import { FAMILY_FILL } from '../../ui/status/state-glyph.tsx';
 
 const TILES_MAX = 160;
 /** With the gap to the next one. */

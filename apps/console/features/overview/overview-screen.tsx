@@ -7,10 +7,10 @@ import { useTranslations } from 'use-intl';
 import { faultTolerance, problemsOf, verdictOf } from '@skep/reasons';
 
 import { useCluster, useIsLoaded } from '../../live/live.tsx';
-import { LinkButton } from '../../ui/button.tsx';
-import { Page } from '../../ui/page.tsx';
-import { routes } from '../../ui/routes.ts';
-import { Empty, Loading, Panel } from '../../ui/screens.tsx';
+import { LinkButton } from '../../ui/controls/button.tsx';
+import { Page } from '../../ui/layout/page.tsx';
+import { routes } from '../../navigation/routes.ts';
+import { Empty, Loading, Panel } from '../../ui/layout/screens.tsx';
 import { useCan } from '../session/session.tsx';
 import { Attention } from './attention.tsx';
 import { Figures } from './figures.tsx';

@@ -6,12 +6,12 @@ import { useTranslations } from 'use-intl';
 import type { SummarisedService } from '@skep/reasons';
 
 import { useUpgrade } from '../../api/use-upgrade.ts';
-import { EntityLink } from '../../ui/page.tsx';
-import { RelTime } from '../../ui/quantity.tsx';
-import { routes } from '../../ui/routes.ts';
-import { SlotBar } from '../../ui/slot-bar.tsx';
-import { StateBadge } from '../../ui/state-badge.tsx';
-import { isOpen, stepState, upgradeState } from '../settings/upgrade-state.ts';
+import { EntityLink } from '../../ui/layout/page.tsx';
+import { RelTime } from '../../ui/format/quantity.tsx';
+import { routes } from '../../navigation/routes.ts';
+import { SlotBar } from '../../ui/status/slot-bar.tsx';
+import { StateBadge } from '../../ui/status/state-badge.tsx';
+import { isOpen, stepState, upgradeState } from '../upgrade/upgrade-state.ts';
 
 /** An upgrade of the cluster is the business of everybody who looks at it. */
 function UpgradeLine({ upgrade }: { readonly upgrade: UpgradeView }) {

@@ -4,12 +4,12 @@ import { useTranslations } from 'use-intl';
 
 import { call } from '../../api/call.ts';
 import { useAsk } from '../../api/use-call.ts';
-import { textOfBase64 } from '../../edit/base64.ts';
+import { textOfBase64 } from '../../edit/files/base64.ts';
 import type { ConfigRow } from '../../live/rows.ts';
-import { CopyButton } from '../../ui/copy.tsx';
-import { Dialog } from '../../ui/dialog.tsx';
-import { InlineProblem } from '../../ui/problem.tsx';
-import { Loading } from '../../ui/screens.tsx';
+import { CopyButton } from '../../ui/controls/copy.tsx';
+import { Dialog } from '../../ui/dialogs/dialog.tsx';
+import { InlineProblem } from '../../ui/status/problem.tsx';
+import { Loading } from '../../ui/layout/screens.tsx';
 
 /** The content of a config. */
 export function ConfigDialog({

@@ -5,12 +5,12 @@ import { useTranslations } from 'use-intl';
 
 import { call } from '../../api/call.ts';
 import { useAction } from '../../api/use-call.ts';
-import { toBase64 } from '../../edit/base64.ts';
+import { toBase64 } from '../../edit/files/base64.ts';
 import { useSettled } from '../../live/live.tsx';
-import { Button } from '../../ui/button.tsx';
-import { Dialog } from '../../ui/dialog.tsx';
-import { Field, TextInput } from '../../ui/field.tsx';
-import { InlineProblem } from '../../ui/problem.tsx';
+import { Button } from '../../ui/controls/button.tsx';
+import { Dialog } from '../../ui/dialogs/dialog.tsx';
+import { Field, TextInput } from '../../ui/controls/field.tsx';
+import { InlineProblem } from '../../ui/status/problem.tsx';
 import { PayloadValueFields, usePayloadValue } from './payload-value.tsx';
 
 interface CreatePayloadProps {

@@ -6,10 +6,10 @@ import { useTranslations } from 'use-intl';
 
 import { stackOf } from '../../live/rows.ts';
 import type { ConfigRow, ServiceRow } from '../../live/rows.ts';
-import type { Column } from '../../ui/data-table.tsx';
-import { EntityLink } from '../../ui/page.tsx';
-import { RelTime } from '../../ui/quantity.tsx';
-import { routes } from '../../ui/routes.ts';
+import type { Column } from '../../ui/table/data-table.tsx';
+import { EntityLink } from '../../ui/layout/page.tsx';
+import { RelTime } from '../../ui/format/quantity.tsx';
+import { routes } from '../../navigation/routes.ts';
 import { allUsers } from './versions.ts';
 import type { Payload, PayloadKind, PayloadLine } from './versions.ts';
 

@@ -3,10 +3,10 @@
 import { useState } from 'react';
 import { useTranslations } from 'use-intl';
 
-import { Button } from '../../ui/button.tsx';
-import { Checkbox, Field, TextArea } from '../../ui/field.tsx';
-import { useLeaveGuard } from '../../ui/leave-guard.ts';
-import { Bytes } from '../../ui/quantity.tsx';
+import { Button } from '../../ui/controls/button.tsx';
+import { Checkbox, Field, TextArea } from '../../ui/controls/field.tsx';
+import { useLeaveGuard } from '../../ui/browser/leave-guard.ts';
+import { Bytes } from '../../ui/format/quantity.tsx';
 
 export interface PayloadValue {
   readonly bytes: Uint8Array;

@@ -6,12 +6,12 @@ import { useTranslations } from 'use-intl';
 import { call } from '../../api/call.ts';
 import { useAction } from '../../api/use-call.ts';
 import { useRows, useSettled } from '../../live/live.tsx';
-import { Button } from '../../ui/button.tsx';
-import { useLeaveGuard } from '../../ui/leave-guard.ts';
-import { EntityLink } from '../../ui/page.tsx';
-import { InlineProblem } from '../../ui/problem.tsx';
-import { routes } from '../../ui/routes.ts';
-import { StateGlyph } from '../../ui/state-glyph.tsx';
+import { Button } from '../../ui/controls/button.tsx';
+import { useLeaveGuard } from '../../ui/browser/leave-guard.ts';
+import { EntityLink } from '../../ui/layout/page.tsx';
+import { InlineProblem } from '../../ui/status/problem.tsx';
+import { routes } from '../../navigation/routes.ts';
+import { StateGlyph } from '../../ui/status/state-glyph.tsx';
 import { isUnderWay, nextInTurn, stepOf } from './versions.ts';
 import type { PayloadKind, StepState } from './versions.ts';
 

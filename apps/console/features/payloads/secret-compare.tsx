@@ -5,9 +5,9 @@ import { useTranslations } from 'use-intl';
 
 import { call } from '../../api/call.ts';
 import { useAction } from '../../api/use-call.ts';
-import { toBase64 } from '../../edit/base64.ts';
-import { Button } from '../../ui/button.tsx';
-import { InlineProblem } from '../../ui/problem.tsx';
+import { toBase64 } from '../../edit/files/base64.ts';
+import { Button } from '../../ui/controls/button.tsx';
+import { InlineProblem } from '../../ui/status/problem.tsx';
 import { useBlocked } from '../session/blocked.ts';
 import { PayloadValueFields, usePayloadValue } from './payload-value.tsx';
 import { VersionSelect } from './version-select.tsx';

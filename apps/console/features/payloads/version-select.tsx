@@ -2,7 +2,7 @@
 
 import type { ReactNode } from 'react';
 
-import { Field, Select } from '../../ui/field.tsx';
+import { Field, Select } from '../../ui/controls/field.tsx';
 import type { PayloadLine } from './versions.ts';
 
 interface VersionSelectProps {

@@ -4,11 +4,11 @@ import type { ServiceRevisionView } from '@skep/contract';
 import { useState } from 'react';
 import { useTranslations } from 'use-intl';
 
-import { specChanges } from '../../edit/patch.ts';
+import { specChanges } from '../../edit/changes/patch.ts';
 import { splitImage } from '../../live/rows.ts';
-import { ChangeLine } from '../../ui/change-line.tsx';
-import { Choice } from '../../ui/choice.tsx';
-import { Dialog } from '../../ui/dialog.tsx';
+import { ChangeLine } from '../../components/changes/change-line.tsx';
+import { Choice } from '../../ui/controls/choice.tsx';
+import { Dialog } from '../../ui/dialogs/dialog.tsx';
 import { numberOf } from './version-number.ts';
 
 interface CompareVersionsProps {

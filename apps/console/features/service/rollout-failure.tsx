@@ -5,11 +5,11 @@ import { useTranslations } from 'use-intl';
 import type { ServiceSummary } from '@skep/reasons';
 
 import type { ServiceRow } from '../../live/rows.ts';
-import { LinkButton } from '../../ui/button.tsx';
-import { RelTime } from '../../ui/quantity.tsx';
-import { routes } from '../../ui/routes.ts';
-import { Banner } from '../../ui/screens.tsx';
-import { useWhy } from '../../ui/why.tsx';
+import { LinkButton } from '../../ui/controls/button.tsx';
+import { RelTime } from '../../ui/format/quantity.tsx';
+import { routes } from '../../navigation/routes.ts';
+import { Banner } from '../../ui/layout/screens.tsx';
+import { useWhy } from '../../components/cluster/why.tsx';
 import { LastLines } from '../task/last-lines.tsx';
 import type { RolloutFailure, RolloutReport } from './rollout-report.ts';
 

@@ -10,10 +10,10 @@ import { useNodeOf } from '../../live/live.tsx';
 import { nodeName } from '../../live/rows.ts';
 import type { TaskRow } from '../../live/rows.ts';
 import { useTaskState } from '../../live/task-state.ts';
-import { routes } from '../../ui/routes.ts';
-import { SlotBar } from '../../ui/slot-bar.tsx';
-import { StateBadge, useStateLabel } from '../../ui/state-badge.tsx';
-import { FAMILY_TEXT, StateGlyph } from '../../ui/state-glyph.tsx';
+import { routes } from '../../navigation/routes.ts';
+import { SlotBar } from '../../ui/status/slot-bar.tsx';
+import { StateBadge, useStateLabel } from '../../ui/status/state-badge.tsx';
+import { FAMILY_TEXT, StateGlyph } from '../../ui/status/state-glyph.tsx';
 import type { RolloutReport } from './rollout-report.ts';
 
 const TILES_MAX = 60;

@@ -5,10 +5,10 @@ import { useTranslations } from 'use-intl';
 
 import { useRows } from '../../live/live.tsx';
 import type { ServiceRow } from '../../live/rows.ts';
-import { MASK, Masked } from '../../ui/masked.tsx';
-import { useDuration } from '../../ui/quantity.tsx';
-import { Fact, Facts, Panel } from '../../ui/screens.tsx';
-import { EnvironmentFacts, MountFacts, Nothing } from '../../ui/spec-facts.tsx';
+import { MASK, Masked } from '../../ui/controls/masked.tsx';
+import { useDuration } from '../../ui/format/quantity.tsx';
+import { Fact, Facts, Panel } from '../../ui/layout/screens.tsx';
+import { EnvironmentFacts, MountFacts, Nothing } from '../../components/cluster/spec-facts.tsx';
 
 /** What the service is told to be, section by section. */
 export function ServiceConfig({ service }: { readonly service: ServiceRow }) {

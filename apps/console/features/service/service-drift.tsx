@@ -6,10 +6,10 @@ import { call } from '../../api/call.ts';
 import { useAsk } from '../../api/use-call.ts';
 import { useRows } from '../../live/live.tsx';
 import type { ServiceRow } from '../../live/rows.ts';
-import { LinkButton } from '../../ui/button.tsx';
-import { Changes } from '../../ui/plan-panel.tsx';
-import { routes } from '../../ui/routes.ts';
-import { Banner } from '../../ui/screens.tsx';
+import { LinkButton } from '../../ui/controls/button.tsx';
+import { Changes } from '../../components/changes/plan-panel.tsx';
+import { routes } from '../../navigation/routes.ts';
+import { Banner } from '../../ui/layout/screens.tsx';
 import { useForbidden } from '../session/blocked.ts';
 import { driftOf } from './drift.ts';
 

@@ -19,22 +19,22 @@ import type { ServiceSummary } from '@skep/reasons';
 
 import { useConnection, useIsLoaded, useRows, useSummary } from '../../live/live.tsx';
 import type { ServiceRow } from '../../live/rows.ts';
-import { Button, IconButton, LinkButton } from '../../ui/button.tsx';
-import { useKeys } from '../../ui/keyboard.ts';
-import { Menu } from '../../ui/menu.tsx';
-import { Page, PageRest, Tabs } from '../../ui/page.tsx';
-import { routes } from '../../ui/routes.ts';
-import { Banner, Empty, Loading } from '../../ui/screens.tsx';
-import { PortsCell } from '../../ui/service-cells.tsx';
-import { StateBadge } from '../../ui/state-badge.tsx';
-import { useLastKnown } from '../../ui/use-last-known.ts';
+import { Button, IconButton, LinkButton } from '../../ui/controls/button.tsx';
+import { useKeys } from '../../ui/keyboard/keyboard.ts';
+import { Menu } from '../../ui/popups/menu.tsx';
+import { Page, PageRest, Tabs } from '../../ui/layout/page.tsx';
+import { routes } from '../../navigation/routes.ts';
+import { Banner, Empty, Loading } from '../../ui/layout/screens.tsx';
+import { PortsCell } from '../../components/cluster/service-cells.tsx';
+import { StateBadge } from '../../ui/status/state-badge.tsx';
+import { useLastKnown } from '../../ui/browser/use-last-known.ts';
 import { useBlocked } from '../session/blocked.ts';
 import { ServiceActions, useServiceVerb } from '../services/service-actions.tsx';
 import { useServiceShell } from '../services/service-shell.ts';
 import { ServiceOverview } from './service-overview.tsx';
 
 const LogViewer = lazy(() =>
-  import('../../ui/log-viewer.tsx').then((module) => ({ default: module.LogViewer })),
+  import('../../components/logs/log-viewer.tsx').then((module) => ({ default: module.LogViewer })),
 );
 const ServiceConfig = lazy(() =>
   import('./service-config.tsx').then((module) => ({ default: module.ServiceConfig })),

@@ -5,7 +5,7 @@ import { useTranslations } from 'use-intl';
 import { useTaskUsage } from '../../api/use-usage.ts';
 import { useTasksOf } from '../../live/live.tsx';
 import type { ServiceRow } from '../../live/rows.ts';
-import { TasksTable } from '../../ui/tasks-table.tsx';
+import { TasksTable } from '../../components/tasks/tasks-table.tsx';
 
 export function ServiceTasks({ service }: { readonly service: ServiceRow }) {
   const t = useTranslations('service');

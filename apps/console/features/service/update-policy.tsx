@@ -4,7 +4,7 @@ import { useTranslations } from 'use-intl';
 
 import type { ServiceRow } from '../../live/rows.ts';
 import { updateOrder } from '../../live/update-order.ts';
-import { useDuration } from '../../ui/quantity.tsx';
+import { useDuration } from '../../ui/format/quantity.tsx';
 
 interface UpdatePolicyProps {
   readonly spec: ServiceRow['spec'];

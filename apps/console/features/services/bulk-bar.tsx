@@ -5,7 +5,7 @@ import { useTranslations } from 'use-intl';
 
 import type { SummarisedService } from '@skep/reasons';
 
-import { Button, IconButton } from '../../ui/button.tsx';
+import { Button, IconButton } from '../../ui/controls/button.tsx';
 import { useBlocked } from '../session/blocked.ts';
 
 export type BulkVerb = 'restart' | 'scale' | 'remove';

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 
 import type { ServiceRow } from '../../live/rows.ts';
-import { routes } from '../../ui/routes.ts';
+import { routes } from '../../navigation/routes.ts';
 import { isPageOf } from './page-of.ts';
 
 const web = { id: 'abc123', spec: { name: 'web' } } as unknown as ServiceRow;

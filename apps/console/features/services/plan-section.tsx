@@ -6,9 +6,9 @@ import { useTranslations } from 'use-intl';
 import { call } from '../../api/call.ts';
 import type { Asked } from '../../api/use-call.ts';
 import { usePlanned } from '../../api/use-planned.ts';
-import { PlanPanel } from '../../ui/plan-panel.tsx';
-import { PlanTime } from '../../ui/plan-time.tsx';
-import { InlineProblem } from '../../ui/problem.tsx';
+import { PlanPanel } from '../../components/changes/plan-panel.tsx';
+import { PlanTime } from '../../components/changes/plan-time.tsx';
+import { InlineProblem } from '../../ui/status/problem.tsx';
 
 const PLAN_AFTER_MS = 250;
 

@@ -7,11 +7,11 @@ import { call } from '../../api/call.ts';
 import { useAction } from '../../api/use-call.ts';
 import { useSettled } from '../../live/live.tsx';
 import type { ServiceRow } from '../../live/rows.ts';
-import { AsCommand } from '../../ui/as-command.tsx';
-import { Button } from '../../ui/button.tsx';
-import { Dialog } from '../../ui/dialog.tsx';
-import { InlineProblem } from '../../ui/problem.tsx';
-import { StateGlyph } from '../../ui/state-glyph.tsx';
+import { AsCommand } from '../../ui/controls/as-command.tsx';
+import { Button } from '../../ui/controls/button.tsx';
+import { Dialog } from '../../ui/dialogs/dialog.tsx';
+import { InlineProblem } from '../../ui/status/problem.tsx';
+import { StateGlyph } from '../../ui/status/state-glyph.tsx';
 
 interface PullDialogProps {
   readonly service: ServiceRow;

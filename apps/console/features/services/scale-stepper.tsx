@@ -8,8 +8,8 @@ import { useTranslations } from 'use-intl';
 import type { ServiceSummary, SummarisedService } from '@skep/reasons';
 
 import { useRow } from '../../live/live.tsx';
-import { IconButton } from '../../ui/button.tsx';
-import { SlotBar } from '../../ui/slot-bar.tsx';
+import { IconButton } from '../../ui/controls/button.tsx';
+import { SlotBar } from '../../ui/status/slot-bar.tsx';
 import { useBlocked } from '../session/blocked.ts';
 import { useLatestSteps, useScaleSteps, useWanted } from './scale-context.tsx';
 

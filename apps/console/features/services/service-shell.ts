@@ -6,7 +6,7 @@ import type { ServiceSummary, Slot } from '@skep/reasons';
 
 import { useNodeOf } from '../../live/live.tsx';
 import { shellName } from '../../live/rows.ts';
-import { askDock } from '../../ui/dock-door.ts';
+import { askDock } from '../../components/dock/dock-door.ts';
 
 /** The first task of a service that a shell can be opened in. */
 export function runningTask({ slots }: ServiceSummary): Slot['current'] {

@@ -2,7 +2,7 @@
 
 import { useTranslations } from 'use-intl';
 
-import { Dialog } from '../../ui/dialog.tsx';
+import { Dialog } from '../../ui/dialogs/dialog.tsx';
 import { useMe } from './session.tsx';
 import { SignInForm } from './sign-in-form.tsx';
 

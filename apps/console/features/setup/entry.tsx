@@ -1,6 +1,6 @@
 import type { ReactNode } from 'react';
 
-import { Mark } from '../../ui/slot-bar.tsx';
+import { Mark } from '../../ui/status/slot-bar.tsx';
 
 /** The frame of the pages before sign-in. */
 export function Entry({ title, children }: { readonly title: string; readonly children: ReactNode }) {

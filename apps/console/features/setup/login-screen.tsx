@@ -4,10 +4,10 @@ import { useRouter, useSearchParams } from 'next/navigation';
 import { useEffect } from 'react';
 import { useTranslations } from 'use-intl';
 
-import { routes } from '../../ui/routes.ts';
+import { routes } from '../../navigation/routes.ts';
 import { SignInForm } from '../session/sign-in-form.tsx';
 import { useSession } from '../session/session.tsx';
-import { Unreachable } from '../shell/unreachable.tsx';
+import { Unreachable } from '../session/unreachable.tsx';
 import { Entry } from './entry.tsx';
 
 /** Only addresses of this console are gone back to. */

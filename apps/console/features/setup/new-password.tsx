@@ -4,7 +4,7 @@ import { useState } from 'react';
 import type { ReactNode } from 'react';
 import { useTranslations } from 'use-intl';
 
-import { Checkbox, Field, TextInput } from '../../ui/field.tsx';
+import { Checkbox, Field, TextInput } from '../../ui/controls/field.tsx';
 import { PASSWORD_LENGTH_MIN } from '../session/password-length.ts';
 
 interface NewPassword {

@@ -7,9 +7,9 @@ import { useTranslations } from 'use-intl';
 
 import { useEventRows } from '../../api/use-event-rows.ts';
 import { ACTIVITY, unseenCount } from '../../live/activity.ts';
-import { IconButton } from '../../ui/button.tsx';
-import { useKeys } from '../../ui/keyboard.ts';
-import { setPreferences, usePreferences } from '../../ui/preferences.ts';
+import { IconButton } from '../../ui/controls/button.tsx';
+import { useKeys } from '../../ui/keyboard/keyboard.ts';
+import { setPreferences, usePreferences } from '../../ui/browser/preferences.ts';
 import { useRolloutNews } from './rollout-news.ts';
 
 const loadDrawer = () =>

@@ -1,4 +1,4 @@
-import { Mark } from '../../ui/slot-bar.tsx';
+import { Mark } from '../../ui/status/slot-bar.tsx';
 
 /** What the static page shows before the bundle speaks: the frame, without words. */
 export function Boot() {

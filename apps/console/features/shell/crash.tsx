@@ -3,8 +3,8 @@
 import { useEffect } from 'react';
 import { useTranslations } from 'use-intl';
 
-import { Button } from '../../ui/button.tsx';
-import { CopyButton } from '../../ui/copy.tsx';
+import { Button } from '../../ui/controls/button.tsx';
+import { CopyButton } from '../../ui/controls/copy.tsx';
 
 const RELOADED_KEY = 'skep.reloaded';
 const RELOAD_GUARD_MS = 60_000;

@@ -2,7 +2,7 @@
 
 import { lazy, Suspense, useEffect, useState } from 'react';
 
-import { askDock, DOCK_KEY, onDockRequest } from '../../ui/dock-door.ts';
+import { askDock, DOCK_KEY, onDockRequest } from '../../components/dock/dock-door.ts';
 import { EarlyShell } from '../dock/early-shell.tsx';
 
 const Dock = lazy(() => import('../dock/dock.tsx').then((module) => ({ default: module.Dock })));

@@ -6,19 +6,19 @@ import type { ReactNode } from 'react';
 import { useTranslations } from 'use-intl';
 
 import { useConnection } from '../../live/live.tsx';
-import { useKeys } from '../../ui/keyboard.ts';
-import { setPreferences, usePreferences } from '../../ui/preferences.ts';
-import { routes } from '../../ui/routes.ts';
+import { useKeys } from '../../ui/keyboard/keyboard.ts';
+import { setPreferences, usePreferences } from '../../ui/browser/preferences.ts';
+import { routes } from '../../navigation/routes.ts';
 import { useSession } from '../session/session.tsx';
 import { UndoBar } from '../undo/undo-bar.tsx';
 import { Boot } from './boot.tsx';
 import { DockPlace } from './dock-place.tsx';
 import { Header } from './header.tsx';
-import { rememberManagers } from './managers.ts';
+import { rememberManagers } from '../session/managers.ts';
 import { Navigation } from './navigation.tsx';
 import { BottomBar } from './phone-bar.tsx';
 import { SystemBars } from './system-bars.tsx';
-import { Unreachable } from './unreachable.tsx';
+import { Unreachable } from '../session/unreachable.tsx';
 
 const SignInDialog = lazy(() =>
   import('../session/sign-in.tsx').then((module) => ({ default: module.SignInDialog })),
@@ -37,7 +37,9 @@ function useEarlyParts(): void {
   useEffect(() => {
     const timer = setTimeout(() => {
       // Whether a part that did not come matters is known when somebody needs it.
-      void Promise.all([import('../../ui/menu-list.tsx'), import('../../ui/tip.tsx')]).catch(() => undefined);
+      void Promise.all([import('../../ui/popups/menu-list.tsx'), import('../../ui/popups/tip.tsx')]).catch(
+        () => undefined,
+      );
     }, PARTS_AFTER_MS);
     return () => {
       clearTimeout(timer);

@@ -4,7 +4,7 @@ import clsx from 'clsx';
 import { useFormatter, useTranslations } from 'use-intl';
 
 import { useConnection } from '../../live/live.tsx';
-import { Tooltip } from '../../ui/tooltip.tsx';
+import { Tooltip } from '../../ui/popups/tooltip.tsx';
 
 const DOTS = {
   connecting: 'bg-wait animate-pulse-soft',

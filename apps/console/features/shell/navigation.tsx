@@ -31,12 +31,12 @@ import { verdictOf } from '@skep/reasons';
 import type { Family } from '@skep/reasons';
 
 import { useCluster } from '../../live/live.tsx';
-import { IconButton } from '../../ui/button.tsx';
-import { useHasRoom } from '../../ui/media.ts';
-import { setPreferences, usePreferences } from '../../ui/preferences.ts';
-import { routes } from '../../ui/routes.ts';
-import { Mark } from '../../ui/slot-bar.tsx';
-import { Tooltip } from '../../ui/tooltip.tsx';
+import { IconButton } from '../../ui/controls/button.tsx';
+import { useHasRoom } from '../../ui/browser/media.ts';
+import { setPreferences, usePreferences } from '../../ui/browser/preferences.ts';
+import { routes } from '../../navigation/routes.ts';
+import { Mark } from '../../ui/status/slot-bar.tsx';
+import { Tooltip } from '../../ui/popups/tooltip.tsx';
 import { useMe } from '../session/session.tsx';
 
 export type EntryKey =

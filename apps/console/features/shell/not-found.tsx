@@ -2,9 +2,9 @@
 
 import { useTranslations } from 'use-intl';
 
-import { LinkButton } from '../../ui/button.tsx';
-import { routes } from '../../ui/routes.ts';
-import { Mark } from '../../ui/slot-bar.tsx';
+import { LinkButton } from '../../ui/controls/button.tsx';
+import { routes } from '../../navigation/routes.ts';
+import { Mark } from '../../ui/status/slot-bar.tsx';
 
 export function NotFound() {
   const t = useTranslations('shell');

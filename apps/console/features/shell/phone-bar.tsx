@@ -7,8 +7,8 @@ import { usePathname, useRouter } from 'next/navigation';
 import { memo } from 'react';
 import { useTranslations } from 'use-intl';
 
-import { useIsPhone } from '../../ui/media.ts';
-import { Menu } from '../../ui/menu.tsx';
+import { useIsPhone } from '../../ui/browser/media.ts';
+import { Menu } from '../../ui/popups/menu.tsx';
 import { ActivityBell } from './activity-bell.tsx';
 import { isHere, useBadges, useEntries } from './navigation.tsx';
 import type { Badge, Badges, EntryKey } from './navigation.tsx';

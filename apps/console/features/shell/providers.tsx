@@ -11,8 +11,8 @@ import type { Live } from '../../live/live.tsx';
 import { LiveStore } from '../../live/store.ts';
 import { StreamClient } from '../../live/stream-client.ts';
 import type { Socket, SocketHandlers } from '../../live/stream-client.ts';
-import { useClickCapture } from '../../ui/click-capture.ts';
-import { paintPreferences, preferences, resolveLocale } from '../../ui/preferences.ts';
+import { useClickCapture } from '../../ui/browser/click-capture.ts';
+import { paintPreferences, preferences, resolveLocale } from '../../ui/browser/preferences.ts';
 import { Boot } from './boot.tsx';
 
 /** The manager closes with it when the session has ended (`SOCKET_CLOSE` of the contract). */

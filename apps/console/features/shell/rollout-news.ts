@@ -12,8 +12,8 @@ import { endedRollouts, endingOf, rolloutsOf } from '../../live/activity.ts';
 import type { EndedRollout } from '../../live/activity.ts';
 import { useRows } from '../../live/live.tsx';
 import type { EventRow } from '../../live/rows.ts';
-import { usePreferences } from '../../ui/preferences.ts';
-import { routes } from '../../ui/routes.ts';
+import { usePreferences } from '../../ui/browser/preferences.ts';
+import { routes } from '../../navigation/routes.ts';
 
 /** The newest that are looked through for how rollouts ended. */
 const EVENTS_ASKED = 500;

@@ -6,11 +6,11 @@ import { useFormatter, useTranslations } from 'use-intl';
 
 import { useNow } from '../../live/clock.ts';
 import { useConnection } from '../../live/live.tsx';
-import { Button, LinkButton } from '../../ui/button.tsx';
-import { useDuration } from '../../ui/quantity.tsx';
-import { routes } from '../../ui/routes.ts';
-import { StateGlyph } from '../../ui/state-glyph.tsx';
-import { ManagerLinks } from './manager-links.tsx';
+import { Button, LinkButton } from '../../ui/controls/button.tsx';
+import { useDuration } from '../../ui/format/quantity.tsx';
+import { routes } from '../../navigation/routes.ts';
+import { StateGlyph } from '../../ui/status/state-glyph.tsx';
+import { ManagerLinks } from '../session/manager-links.tsx';
 
 interface Bar {
   readonly key: string;

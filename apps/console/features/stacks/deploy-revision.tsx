@@ -7,13 +7,13 @@ import { useTranslations } from 'use-intl';
 import { call } from '../../api/call.ts';
 import { answerOf, useAction, useAsk } from '../../api/use-call.ts';
 import { useRows, useSettled } from '../../live/live.tsx';
-import { AsCommand } from '../../ui/as-command.tsx';
-import { Button } from '../../ui/button.tsx';
-import { Dialog } from '../../ui/dialog.tsx';
-import { Checkbox, Field, TextInput } from '../../ui/field.tsx';
-import { PlanPanel, isDrifted } from '../../ui/plan-panel.tsx';
-import { InlineProblem } from '../../ui/problem.tsx';
-import { Banner } from '../../ui/screens.tsx';
+import { AsCommand } from '../../ui/controls/as-command.tsx';
+import { Button } from '../../ui/controls/button.tsx';
+import { Dialog } from '../../ui/dialogs/dialog.tsx';
+import { Checkbox, Field, TextInput } from '../../ui/controls/field.tsx';
+import { PlanPanel, isDrifted } from '../../components/changes/plan-panel.tsx';
+import { InlineProblem } from '../../ui/status/problem.tsx';
+import { Banner } from '../../ui/layout/screens.tsx';
 
 interface DeployRevisionProps {
   readonly name: string;

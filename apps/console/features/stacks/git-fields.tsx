@@ -3,8 +3,8 @@
 import { useTranslations } from 'use-intl';
 
 import { useRows } from '../../live/live.tsx';
-import { Checkbox, Field, Select, TextArea, TextInput } from '../../ui/field.tsx';
-import { useDuration } from '../../ui/quantity.tsx';
+import { Checkbox, Field, Select, TextArea, TextInput } from '../../ui/controls/field.tsx';
+import { useDuration } from '../../ui/format/quantity.tsx';
 import { PERIODS_MS } from './git-form.ts';
 import type { GitForm } from './git-form.ts';
 

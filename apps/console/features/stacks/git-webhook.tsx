@@ -7,10 +7,10 @@ import { useTranslations } from 'use-intl';
 import { call } from '../../api/call.ts';
 import { useAction } from '../../api/use-call.ts';
 import { useSettled } from '../../live/live.tsx';
-import { Button } from '../../ui/button.tsx';
-import { CopyField } from '../../ui/copy.tsx';
-import { InlineProblem } from '../../ui/problem.tsx';
-import { Banner, Panel } from '../../ui/screens.tsx';
+import { Button } from '../../ui/controls/button.tsx';
+import { CopyField } from '../../ui/controls/copy.tsx';
+import { InlineProblem } from '../../ui/status/problem.tsx';
+import { Banner, Panel } from '../../ui/layout/screens.tsx';
 import { useBlocked } from '../session/blocked.ts';
 
 interface GitWebhookProps {

@@ -7,14 +7,14 @@ import { useFormatter, useTranslations } from 'use-intl';
 
 import { call } from '../../api/call.ts';
 import { useAsk } from '../../api/use-call.ts';
-import { useDraft } from '../../edit/use-draft.ts';
+import { useDraft } from '../../edit/drafts/use-draft.ts';
 import { useRows } from '../../live/live.tsx';
 import { personName } from '../../live/person-name.ts';
-import { Button } from '../../ui/button.tsx';
-import { Page, Tabs } from '../../ui/page.tsx';
-import { toProblem } from '../../ui/problem.tsx';
-import { routes } from '../../ui/routes.ts';
-import { Banner, ErrorState, Loading } from '../../ui/screens.tsx';
+import { Button } from '../../ui/controls/button.tsx';
+import { Page, Tabs } from '../../ui/layout/page.tsx';
+import { toProblem } from '../../ui/status/problem.tsx';
+import { routes } from '../../navigation/routes.ts';
+import { Banner, ErrorState, Loading } from '../../ui/layout/screens.tsx';
 import { useMe } from '../session/session.tsx';
 import { StackEditor } from './stack-editor.tsx';
 import type { StackDraft } from './use-stack-plan.ts';
@@ -24,7 +24,7 @@ const NewGitStack = lazy(() =>
 );
 
 const NewTemplateStack = lazy(() =>
-  import('../templates/new-template-stack.tsx').then((module) => ({ default: module.NewTemplateStack })),
+  import('./new-template-stack.tsx').then((module) => ({ default: module.NewTemplateStack })),
 );
 
 const STARTER = `services:

@@ -6,12 +6,12 @@ import { useTranslations } from 'use-intl';
 
 import { call } from '../../api/call.ts';
 import { answerOf, useAsk } from '../../api/use-call.ts';
-import { ChangeLine } from '../../ui/change-line.tsx';
-import { CopyButton } from '../../ui/copy.tsx';
-import { InlineProblem } from '../../ui/problem.tsx';
-import { Loading } from '../../ui/screens.tsx';
-import { ViewSwitch } from '../../ui/view-switch.tsx';
-import { TextDiff } from '../../ui/text-diff.tsx';
+import { ChangeLine } from '../../components/changes/change-line.tsx';
+import { CopyButton } from '../../ui/controls/copy.tsx';
+import { InlineProblem } from '../../ui/status/problem.tsx';
+import { Loading } from '../../ui/layout/screens.tsx';
+import { ViewSwitch } from '../../ui/controls/view-switch.tsx';
+import { TextDiff } from '../../components/changes/text-diff.tsx';
 
 interface RevisionTextProps {
   readonly name: string;

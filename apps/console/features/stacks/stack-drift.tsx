@@ -6,10 +6,10 @@ import { useTranslations } from 'use-intl';
 
 import { call } from '../../api/call.ts';
 import { useAsk } from '../../api/use-call.ts';
-import { Button } from '../../ui/button.tsx';
-import { Changes } from '../../ui/plan-panel.tsx';
-import { useProblemText, toProblem } from '../../ui/problem.tsx';
-import { Banner } from '../../ui/screens.tsx';
+import { Button } from '../../ui/controls/button.tsx';
+import { Changes } from '../../components/changes/plan-panel.tsx';
+import { useProblemText, toProblem } from '../../ui/status/problem.tsx';
+import { Banner } from '../../ui/layout/screens.tsx';
 import { useBlocked } from '../session/blocked.ts';
 
 const DeployRevision = lazy(() =>

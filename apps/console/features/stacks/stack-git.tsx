@@ -11,18 +11,18 @@ import { usePolled } from '../../api/use-polled.ts';
 import { useSettled } from '../../live/live.tsx';
 import { personName } from '../../live/person-name.ts';
 import type { StackRow } from '../../live/rows.ts';
-import { Button } from '../../ui/button.tsx';
-import { CopyButton } from '../../ui/copy.tsx';
-import { EntityLink } from '../../ui/page.tsx';
-import { InlineProblem, toProblem } from '../../ui/problem.tsx';
-import { RelTime, useDuration } from '../../ui/quantity.tsx';
-import { routes } from '../../ui/routes.ts';
-import { Banner, Empty, ErrorState, Fact, Facts, Loading, Panel } from '../../ui/screens.tsx';
+import { Button } from '../../ui/controls/button.tsx';
+import { CopyButton } from '../../ui/controls/copy.tsx';
+import { EntityLink } from '../../ui/layout/page.tsx';
+import { InlineProblem, toProblem } from '../../ui/status/problem.tsx';
+import { RelTime, useDuration } from '../../ui/format/quantity.tsx';
+import { routes } from '../../navigation/routes.ts';
+import { Banner, Empty, ErrorState, Fact, Facts, Loading, Panel } from '../../ui/layout/screens.tsx';
 import { useBlocked } from '../session/blocked.ts';
 import { GitWebhook } from './git-webhook.tsx';
 
 const ConfirmRemoval = lazy(() =>
-  import('../../ui/confirm-removal.tsx').then((module) => ({ default: module.ConfirmRemoval })),
+  import('../../ui/dialogs/confirm-removal.tsx').then((module) => ({ default: module.ConfirmRemoval })),
 );
 const GitSetup = lazy(() => import('./git-setup.tsx').then((module) => ({ default: module.GitSetup })));
 

@@ -11,20 +11,20 @@ import { call } from '../../api/call.ts';
 import { useIsLoaded, useRows, useSettled } from '../../live/live.tsx';
 import { personName } from '../../live/person-name.ts';
 import { stackOf } from '../../live/rows.ts';
-import { Button, LinkButton } from '../../ui/button.tsx';
-import { EntityLink, Page, Tabs } from '../../ui/page.tsx';
-import { RelTime } from '../../ui/quantity.tsx';
-import { routes } from '../../ui/routes.ts';
-import { Empty, Loading, Panel } from '../../ui/screens.tsx';
-import { ImageName, PortsCell, TasksCell } from '../../ui/service-cells.tsx';
-import { StateBadge } from '../../ui/state-badge.tsx';
-import { useCause } from '../../ui/why.tsx';
+import { Button, LinkButton } from '../../ui/controls/button.tsx';
+import { EntityLink, Page, Tabs } from '../../ui/layout/page.tsx';
+import { RelTime } from '../../ui/format/quantity.tsx';
+import { routes } from '../../navigation/routes.ts';
+import { Empty, Loading, Panel } from '../../ui/layout/screens.tsx';
+import { ImageName, PortsCell, TasksCell } from '../../components/cluster/service-cells.tsx';
+import { StateBadge } from '../../ui/status/state-badge.tsx';
+import { useCause } from '../../components/cluster/why.tsx';
 import { useBlocked } from '../session/blocked.ts';
 import { useStacks } from './stacks-screen.tsx';
 import type { StackLine } from './stacks-screen.tsx';
 
 const ConfirmRemoval = lazy(() =>
-  import('../../ui/confirm-removal.tsx').then((module) => ({ default: module.ConfirmRemoval })),
+  import('../../ui/dialogs/confirm-removal.tsx').then((module) => ({ default: module.ConfirmRemoval })),
 );
 const StackGit = lazy(() => import('./stack-git.tsx').then((module) => ({ default: module.StackGit })));
 const StackRevisions = lazy(() =>

@@ -8,23 +8,23 @@ import { useTranslations } from 'use-intl';
 import { stackState } from '@skep/reasons';
 import type { SummarisedService, ViewState } from '@skep/reasons';
 
-import type { Facts } from '../../live/filter.ts';
+import type { Facts } from '../../ui/lists/filter.ts';
 import { useIsLoaded, useRows, useSummaries } from '../../live/live.tsx';
 import { personName } from '../../live/person-name.ts';
 import type { StackRow } from '../../live/rows.ts';
-import { stateFacts } from '../../live/state-facts.ts';
-import { LinkButton } from '../../ui/button.tsx';
-import { DataTable } from '../../ui/data-table.tsx';
-import type { Column } from '../../ui/data-table.tsx';
-import { useKeys } from '../../ui/keyboard.ts';
-import { ListScreen } from '../../ui/list-screen.tsx';
-import { EntityLink, Page } from '../../ui/page.tsx';
-import { RelTime } from '../../ui/quantity.tsx';
-import { routes } from '../../ui/routes.ts';
-import { Empty } from '../../ui/screens.tsx';
-import { SlotBar } from '../../ui/slot-bar.tsx';
-import { StateBadge, useStateLabel } from '../../ui/state-badge.tsx';
-import { useFiltered } from '../../ui/use-filtered.ts';
+import { stateFacts } from '../../components/cluster/state-facts.ts';
+import { LinkButton } from '../../ui/controls/button.tsx';
+import { DataTable } from '../../ui/table/data-table.tsx';
+import type { Column } from '../../ui/table/data-table.tsx';
+import { useKeys } from '../../ui/keyboard/keyboard.ts';
+import { ListScreen } from '../../ui/lists/list-screen.tsx';
+import { EntityLink, Page } from '../../ui/layout/page.tsx';
+import { RelTime } from '../../ui/format/quantity.tsx';
+import { routes } from '../../navigation/routes.ts';
+import { Empty } from '../../ui/layout/screens.tsx';
+import { SlotBar } from '../../ui/status/slot-bar.tsx';
+import { StateBadge, useStateLabel } from '../../ui/status/state-badge.tsx';
+import { useFiltered } from '../../ui/lists/use-filtered.ts';
 
 export interface StackLine {
   readonly name: string;

@@ -2,7 +2,7 @@
 
 import { useMemo } from 'react';
 
-import type { LiveNames } from '../../edit/live-names.ts';
+import type { LiveNames } from '../../edit/yaml/live-names.ts';
 import { useRows } from '../../live/live.tsx';
 import { splitImage } from '../../live/rows.ts';
 

@@ -2,7 +2,7 @@
 
 import { useMemo, useState } from 'react';
 
-import { toBase64 } from '../../edit/base64.ts';
+import { toBase64 } from '../../edit/files/base64.ts';
 import {
   FILE_BYTES_MAX,
   isSpokenOf,
@@ -12,8 +12,8 @@ import {
   sortFiles,
   suggestedName,
   textOf,
-} from '../../edit/stack-files.ts';
-import type { GivenFile } from '../../edit/stack-files.ts';
+} from '../../edit/files/stack-files.ts';
+import type { GivenFile } from '../../edit/files/stack-files.ts';
 
 type Values = Readonly<Record<string, string>>;
 

@@ -6,9 +6,9 @@ import { useCallback, useMemo, useState } from 'react';
 import { call } from '../../api/call.ts';
 import type { Asked } from '../../api/use-call.ts';
 import { usePlanned } from '../../api/use-planned.ts';
-import type { Remark } from '../../edit/code-mirror.ts';
-import { SOURCE_BYTES_MAX, textOf, usedVariables } from '../../edit/stack-files.ts';
-import { toProblem } from '../../ui/problem.tsx';
+import type { Remark } from '../../edit/yaml/code-mirror.ts';
+import { SOURCE_BYTES_MAX, textOf, usedVariables } from '../../edit/files/stack-files.ts';
+import { toProblem } from '../../ui/status/problem.tsx';
 import { useStackFiles } from './use-stack-files.ts';
 import type { StackFiles } from './use-stack-files.ts';
 

@@ -3,7 +3,7 @@
 import { useState } from 'react';
 import { useTranslations } from 'use-intl';
 
-import { useIsPhone } from '../../ui/media.ts';
+import { useIsPhone } from '../../ui/browser/media.ts';
 
 const ESCAPE = '\u001b';
 

@@ -8,9 +8,9 @@ import type { ViewState } from '@skep/reasons';
 
 import { useNow } from '../../live/clock.ts';
 import type { TaskRow } from '../../live/rows.ts';
-import { Clock, RelTime, useDuration } from '../../ui/quantity.tsx';
-import { FAMILY_FILL, FAMILY_TEXT, StateGlyph } from '../../ui/state-glyph.tsx';
-import { useStateLabel } from '../../ui/state-badge.tsx';
+import { Clock, RelTime, useDuration } from '../../ui/format/quantity.tsx';
+import { FAMILY_FILL, FAMILY_TEXT, StateGlyph } from '../../ui/status/state-glyph.tsx';
+import { useStateLabel } from '../../ui/status/state-badge.tsx';
 import { lifeOf, STEPS } from './life.ts';
 
 /**

@@ -8,7 +8,7 @@ import { call } from '../../api/call.ts';
 import { useAsk } from '../../api/use-call.ts';
 import { useReasonTexts } from '../../i18n/provider.tsx';
 import type { TaskRow } from '../../live/rows.ts';
-import { CopyButton } from '../../ui/copy.tsx';
+import { CopyButton } from '../../ui/controls/copy.tsx';
 
 const LINES_MAX = 12;
 const NAMES_MAX = 4;

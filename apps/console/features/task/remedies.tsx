@@ -3,9 +3,9 @@
 import { useTranslations } from 'use-intl';
 
 import type { TaskRow } from '../../live/rows.ts';
-import { LinkButton } from '../../ui/button.tsx';
-import { routes } from '../../ui/routes.ts';
-import { LoginLink } from '../settings/login-link.tsx';
+import { LinkButton } from '../../ui/controls/button.tsx';
+import { routes } from '../../navigation/routes.ts';
+import { LoginLink } from '../registries/login-link.tsx';
 
 type Remedy =
   | 'image'

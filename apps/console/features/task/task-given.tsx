@@ -5,10 +5,10 @@ import { useTranslations } from 'use-intl';
 import { call } from '../../api/call.ts';
 import { useAsk } from '../../api/use-call.ts';
 import type { TaskRow } from '../../live/rows.ts';
-import { LinkButton } from '../../ui/button.tsx';
-import { routes } from '../../ui/routes.ts';
-import { Facts, Panel } from '../../ui/screens.tsx';
-import { EnvironmentFacts, MountFacts } from '../../ui/spec-facts.tsx';
+import { LinkButton } from '../../ui/controls/button.tsx';
+import { routes } from '../../navigation/routes.ts';
+import { Facts, Panel } from '../../ui/layout/screens.tsx';
+import { EnvironmentFacts, MountFacts } from '../../components/cluster/spec-facts.tsx';
 
 /**
  * The variables and mounts that a task was made with. Its service may have others by now, and has the rest of its

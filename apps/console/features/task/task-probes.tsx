@@ -7,10 +7,10 @@ import { isEnded } from '@skep/reasons';
 import { call } from '../../api/call.ts';
 import { usePolled } from '../../api/use-polled.ts';
 import type { TaskRow } from '../../live/rows.ts';
-import { toProblem, useProblemText } from '../../ui/problem.tsx';
-import { RelTime, useDuration } from '../../ui/quantity.tsx';
-import { Panel } from '../../ui/screens.tsx';
-import { StateGlyph } from '../../ui/state-glyph.tsx';
+import { toProblem, useProblemText } from '../../ui/status/problem.tsx';
+import { RelTime, useDuration } from '../../ui/format/quantity.tsx';
+import { Panel } from '../../ui/layout/screens.tsx';
+import { StateGlyph } from '../../ui/status/state-glyph.tsx';
 
 const PACE_MS = 10_000;
 /** Of a task that has ended nothing new comes. */

@@ -11,19 +11,19 @@ import { useIsLoaded, useRemovedRow, useRow, useTasksOf } from '../../live/live.
 import { shellName, taskName } from '../../live/rows.ts';
 import type { TaskRow } from '../../live/rows.ts';
 import { useTaskState } from '../../live/task-state.ts';
-import { LinkButton } from '../../ui/button.tsx';
-import { askDock } from '../../ui/dock-door.ts';
-import { useKeys } from '../../ui/keyboard.ts';
-import { Page, PageRest, Tabs } from '../../ui/page.tsx';
-import { routes } from '../../ui/routes.ts';
-import { Banner, Empty, Loading } from '../../ui/screens.tsx';
-import { StateBadge } from '../../ui/state-badge.tsx';
-import { useLastKnown } from '../../ui/use-last-known.ts';
+import { LinkButton } from '../../ui/controls/button.tsx';
+import { askDock } from '../../components/dock/dock-door.ts';
+import { useKeys } from '../../ui/keyboard/keyboard.ts';
+import { Page, PageRest, Tabs } from '../../ui/layout/page.tsx';
+import { routes } from '../../navigation/routes.ts';
+import { Banner, Empty, Loading } from '../../ui/layout/screens.tsx';
+import { StateBadge } from '../../ui/status/state-badge.tsx';
+import { useLastKnown } from '../../ui/browser/use-last-known.ts';
 import { useBlocked } from '../session/blocked.ts';
 import { TaskOverview } from './task-overview.tsx';
 
 const LogViewer = lazy(() =>
-  import('../../ui/log-viewer.tsx').then((module) => ({ default: module.LogViewer })),
+  import('../../components/logs/log-viewer.tsx').then((module) => ({ default: module.LogViewer })),
 );
 
 const TaskShell = lazy(() => import('./task-shell.tsx').then((module) => ({ default: module.TaskShell })));

@@ -7,11 +7,11 @@ import type { Why } from '@skep/reasons';
 
 import { useNow } from '../../live/clock.ts';
 import type { TaskRow } from '../../live/rows.ts';
-import { LinkButton } from '../../ui/button.tsx';
-import { CopyButton } from '../../ui/copy.tsx';
-import { routes } from '../../ui/routes.ts';
-import { Banner } from '../../ui/screens.tsx';
-import { useLoopWhy, useTaskWhy } from '../../ui/why.tsx';
+import { LinkButton } from '../../ui/controls/button.tsx';
+import { CopyButton } from '../../ui/controls/copy.tsx';
+import { routes } from '../../navigation/routes.ts';
+import { Banner } from '../../ui/layout/screens.tsx';
+import { useLoopWhy, useTaskWhy } from '../../components/cluster/why.tsx';
 import { useExitNotes } from './exit-notes.ts';
 import { LastLines } from './last-lines.tsx';
 import { CommandLine, Placement } from './placement.tsx';

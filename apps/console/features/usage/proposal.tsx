@@ -4,11 +4,11 @@ import type { ResourceProposal, UsageProposal } from '@skep/contract';
 import type { ReactNode } from 'react';
 import { useTranslations } from 'use-intl';
 
-import { bytesText, cpusText } from '../../edit/value-text.ts';
-import { LinkButton } from '../../ui/button.tsx';
-import { Bytes, Cpus } from '../../ui/quantity.tsx';
-import { routes } from '../../ui/routes.ts';
-import { Banner } from '../../ui/screens.tsx';
+import { bytesText, cpusText } from '../../edit/changes/value-text.ts';
+import { LinkButton } from '../../ui/controls/button.tsx';
+import { Bytes, Cpus } from '../../ui/format/quantity.tsx';
+import { routes } from '../../navigation/routes.ts';
+import { Banner } from '../../ui/layout/screens.tsx';
 
 type Amount = (value: number) => ReactNode;
 

@@ -5,7 +5,7 @@ import { lazy, Suspense, useState } from 'react';
 import type { ReactNode } from 'react';
 import { useTranslations } from 'use-intl';
 
-import { Button } from '../../ui/button.tsx';
+import { Button } from '../../ui/controls/button.tsx';
 import { useBlocked } from '../session/blocked.ts';
 import { isForgettable, isNodeLocal, isNodeLost, otherCopies } from './copies.ts';
 import type { VolumeCopy } from './copies.ts';

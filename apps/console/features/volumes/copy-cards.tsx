@@ -2,12 +2,12 @@
 
 import { useTranslations } from 'use-intl';
 
-import { EntityLink } from '../../ui/page.tsx';
-import { RelTime } from '../../ui/quantity.tsx';
-import { routes } from '../../ui/routes.ts';
-import { Fact, Facts, Panel } from '../../ui/screens.tsx';
-import { StateBadge } from '../../ui/state-badge.tsx';
-import { VolumeSize } from '../hosts/volume-size.tsx';
+import { EntityLink } from '../../ui/layout/page.tsx';
+import { RelTime } from '../../ui/format/quantity.tsx';
+import { routes } from '../../navigation/routes.ts';
+import { Fact, Facts, Panel } from '../../ui/layout/screens.tsx';
+import { StateBadge } from '../../ui/status/state-badge.tsx';
+import { VolumeSize } from './volume-size.tsx';
 import { copyKey, copyState } from './copies.ts';
 import type { VolumeCopy } from './copies.ts';
 import { CopyButtons } from './copy-actions.tsx';

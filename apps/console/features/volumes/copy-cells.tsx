@@ -2,9 +2,9 @@
 
 import { useTranslations } from 'use-intl';
 
-import { EntityLink } from '../../ui/page.tsx';
-import { RelTime } from '../../ui/quantity.tsx';
-import { routes } from '../../ui/routes.ts';
+import { EntityLink } from '../../ui/layout/page.tsx';
+import { RelTime } from '../../ui/format/quantity.tsx';
+import { routes } from '../../navigation/routes.ts';
 import { HostUsers } from '../hosts/host-users.tsx';
 import { isNodeLost } from './copies.ts';
 import type { VolumeCopy } from './copies.ts';

@@ -4,9 +4,9 @@ import type { ResponseOf } from '@skep/contract';
 import { useTranslations } from 'use-intl';
 
 import { usePlacements } from '../../api/use-volumes.ts';
-import { LinkButton } from '../../ui/button.tsx';
-import { routes } from '../../ui/routes.ts';
-import { Banner } from '../../ui/screens.tsx';
+import { LinkButton } from '../../ui/controls/button.tsx';
+import { routes } from '../../navigation/routes.ts';
+import { Banner } from '../../ui/layout/screens.tsx';
 
 const NAMES_MAX = 5;
 

@@ -8,20 +8,20 @@ import { useBackupJob } from '../../api/use-backup-job.ts';
 import { call } from '../../api/call.ts';
 import { useAsk } from '../../api/use-call.ts';
 import { usePlacements, useTransfers } from '../../api/use-volumes.ts';
-import { Button, LinkButton } from '../../ui/button.tsx';
-import { Page } from '../../ui/page.tsx';
-import { InlineProblem, toProblem } from '../../ui/problem.tsx';
-import { RelTime } from '../../ui/quantity.tsx';
-import { routes } from '../../ui/routes.ts';
-import { Banner, ErrorState, Loading, Panel } from '../../ui/screens.tsx';
+import { Button, LinkButton } from '../../ui/controls/button.tsx';
+import { Page } from '../../ui/layout/page.tsx';
+import { InlineProblem, toProblem } from '../../ui/status/problem.tsx';
+import { RelTime } from '../../ui/format/quantity.tsx';
+import { routes } from '../../navigation/routes.ts';
+import { Banner, ErrorState, Loading, Panel } from '../../ui/layout/screens.tsx';
 import { useBlocked } from '../session/blocked.ts';
 import { useCan } from '../session/session.tsx';
-import { BackupJobStatus } from '../settings/backup-job-status.tsx';
+import { BackupJobStatus } from '../backups/backup-job-status.tsx';
 import { RecoveryPlan } from './recovery-plan.tsx';
 import { TransferList } from './transfer-list.tsx';
 
 const ConfirmRemoval = lazy(() =>
-  import('../../ui/confirm-removal.tsx').then((module) => ({ default: module.ConfirmRemoval })),
+  import('../../ui/dialogs/confirm-removal.tsx').then((module) => ({ default: module.ConfirmRemoval })),
 );
 
 /** Guided recovery of a lost node or cluster: restore the volumes, restore the images, resume backups. */

@@ -4,7 +4,7 @@ import { useTranslations } from 'use-intl';
 
 import { useRows } from '../../live/live.tsx';
 import { nodeName, nodeRef } from '../../live/rows.ts';
-import { Field, Select, TextInput } from '../../ui/field.tsx';
+import { Field, Select, TextInput } from '../../ui/controls/field.tsx';
 
 interface TargetNodeProps {
   /** A node name, or an id where two nodes share a name. Empty: automatic. */

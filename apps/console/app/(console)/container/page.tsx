@@ -1,4 +1,4 @@
-import { ContainerScreen } from '../../../features/hosts/container-screen.tsx';
+import { ContainerScreen } from '../../../features/containers/container-screen.tsx';
 
 export default function ContainerPage() {
   return <ContainerScreen />;

@@ -1,4 +1,4 @@
-import { ContainersScreen } from '../../../features/hosts/containers-screen.tsx';
+import { ContainersScreen } from '../../../features/containers/containers-screen.tsx';
 
 export default function ContainersPage() {
   return <ContainersScreen />;

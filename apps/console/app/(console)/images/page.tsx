@@ -1,4 +1,4 @@
-import { ImagesScreen } from '../../../features/hosts/images-screen.tsx';
+import { ImagesScreen } from '../../../features/images/images-screen.tsx';
 
 export default function ImagesPage() {
   return <ImagesScreen />;

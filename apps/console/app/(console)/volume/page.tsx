@@ -1,4 +1,4 @@
-import { VolumeScreen } from '../../../features/hosts/volume-screen.tsx';
+import { VolumeScreen } from '../../../features/volumes/volume-screen.tsx';
 
 export default function VolumePage() {
   return <VolumeScreen />;

@@ -1,4 +1,4 @@
-import { VolumesScreen } from '../../../features/hosts/volumes-screen.tsx';
+import { VolumesScreen } from '../../../features/volumes/volumes-screen.tsx';
 
 export default function VolumesPage() {
   return <VolumesScreen />;

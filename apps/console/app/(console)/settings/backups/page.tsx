@@ -1,4 +1,4 @@
-import { BackupsScreen } from '../../../../features/settings/backups-screen.tsx';
+import { BackupsScreen } from '../../../../features/backups/backups-screen.tsx';
 
 export default function BackupsPage() {
   return <BackupsScreen />;

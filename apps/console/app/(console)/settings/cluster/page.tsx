@@ -1,4 +1,4 @@
-import { ClusterScreen } from '../../../../features/settings/cluster-screen.tsx';
+import { ClusterScreen } from '../../../../features/cluster/cluster-screen.tsx';
 
 export default function ClusterPage() {
   return <ClusterScreen />;

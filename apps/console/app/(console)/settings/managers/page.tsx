@@ -1,4 +1,4 @@
-import { ManagersScreen } from '../../../../features/settings/managers-screen.tsx';
+import { ManagersScreen } from '../../../../features/managers/managers-screen.tsx';
 
 export default function ManagersPage() {
   return <ManagersScreen />;

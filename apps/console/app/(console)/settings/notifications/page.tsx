@@ -1,4 +1,4 @@
-import { NotificationsScreen } from '../../../../features/settings/notifications-screen.tsx';
+import { NotificationsScreen } from '../../../../features/notifications/notifications-screen.tsx';
 
 export default function NotificationsPage() {
   return <NotificationsScreen />;

@@ -1,4 +1,4 @@
-import { RegistriesScreen } from '../../../../features/settings/registries-screen.tsx';
+import { RegistriesScreen } from '../../../../features/registries/registries-screen.tsx';
 
 export default function RegistriesPage() {
   return <RegistriesScreen />;

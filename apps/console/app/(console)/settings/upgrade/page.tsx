@@ -1,4 +1,4 @@
-import { UpgradeScreen } from '../../../../features/settings/upgrade-screen.tsx';
+import { UpgradeScreen } from '../../../../features/upgrade/upgrade-screen.tsx';
 
 export default function UpgradePage() {
   return <UpgradeScreen />;

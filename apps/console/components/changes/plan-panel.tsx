@@ -1,0 +1,236 @@
+'use client';
+
+import type { FieldChange, FieldProblem, Plan, PlanAction } from '@skep/contract';
+import clsx from 'clsx';
+import { useTranslations } from 'use-intl';
+
+import { ChangeLine } from './change-line.tsx';
+import { StateGlyph } from '../../ui/status/state-glyph.tsx';
+
+const SIGNS: Readonly<Record<PlanAction['op'], { readonly sign: string; readonly tone: string }>> = {
+  create: { sign: '+', tone: 'text-ok' },
+  update: { sign: '~', tone: 'text-go' },
+  replace: { sign: '±', tone: 'text-warn' },
+  remove: { sign: '−', tone: 'text-bad' },
+  keep: { sign: '=', tone: 'text-off' },
+};
+
+/** What happens to the tasks of a service, as one short phrase each. */
+function useImpact(): (action: PlanAction) => string {
+  const t = useTranslations('plan');
+  return ({ tasksStarted, tasksRestarted, tasksStopped }) =>
+    [
+      tasksStarted > 0 ? t('starting', { count: tasksStarted }) : '',
+      tasksRestarted > 0 ? t('restarted', { count: tasksRestarted }) : '',
+      tasksStopped > 0 ? t('stopped', { count: tasksStopped }) : '',
+    ]
+      .filter((phrase) => phrase !== '')
+      .join(' · ');
+}
+
+const CHANGES_SHOWN = 40;
+
+interface ActionLineProps {
+  readonly action: PlanAction;
+  /** The only one: what it does to tasks is what the whole plan does. */
+  readonly isAlone: boolean;
+}
+
+function ActionLine({ action, isAlone }: ActionLineProps) {
+  const t = useTranslations('plan');
+  const impactOf = useImpact();
+  const impact = isAlone ? '' : impactOf(action);
+  const { sign, tone } = SIGNS[action.op];
+  return (
+    <li className="border-b border-line/60 py-2 last:border-b-0">
+      <div className="flex flex-wrap items-baseline gap-x-2">
+        <span aria-hidden="true" className={clsx('mono w-3 text-center font-bold', tone)}>
+          {sign}
+        </span>
+        <span className={clsx('font-medium', tone)}>{t(`op.${action.op}`)}</span>
+        <span className="text-muted">{t(`kind.${action.kind}`)}</span>
+        <code className="min-w-0 truncate font-semibold">{action.name}</code>
+        {impact === '' ? null : (
+          <span className="ml-auto text-xs whitespace-nowrap text-muted figures">{impact}</span>
+        )}
+      </div>
+      {action.waiting === undefined ? null : (
+        <p className="mt-1 ml-5 flex gap-2">
+          <StateGlyph glyph="attention" family="warn" className="mt-1" />
+          <span className="min-w-0 break-words">
+            {t('waiting', { count: action.waiting.tasks, because: action.waiting.reason })}
+          </span>
+        </p>
+      )}
+      <Changes changes={action.changes} />
+    </li>
+  );
+}
+
+export function Changes({ changes }: { readonly changes: readonly FieldChange[] }) {
+  return changes.length === 0 ? null : (
+    <ul className="mt-1 ml-5 text-xs">
+      {changes.slice(0, CHANGES_SHOWN).map((change) => (
+        <ChangeLine key={change.path} {...change} />
+      ))}
+    </ul>
+  );
+}
+
+/** Whether a service was changed since the last deploy, and stays so. */
+export const isDrifted = ({ drift = [] }: PlanAction) => drift.length > 0;
+
+/** Services that were changed since the last deploy, and stay so. */
+function Drifted({ actions }: { readonly actions: readonly PlanAction[] }) {
+  const t = useTranslations('plan');
+  return (
+    <div>
+      <p className="flex gap-2">
+        <StateGlyph glyph="attention" family="warn" className="mt-1" />
+        {t('drifted')}
+      </p>
+      <ul className="mt-1 ml-5 space-y-1">
+        {actions.map(({ name, drift = [] }) => (
+          <li key={name}>
+            <code className="font-semibold">{name}</code>
+            <Changes changes={drift} />
+          </li>
+        ))}
+      </ul>
+    </div>
+  );
+}
+
+interface RemarkProps {
+  readonly remark: FieldProblem;
+  readonly family: 'bad' | 'warn';
+  readonly onGo: PlanPanelProps['onGo'];
+}
+
+/** One thing that stands in the way, or should be known; its place in the text is a press away. */
+function RemarkLine({ remark: { line, column = 1, path, message }, family, onGo }: RemarkProps) {
+  const t = useTranslations('plan');
+  return (
+    <li className="flex gap-2">
+      <StateGlyph glyph={family === 'bad' ? 'failed' : 'attention'} family={family} className="mt-1" />
+      <span className="min-w-0 break-words">
+        {line === undefined ? null : onGo === undefined ? (
+          <span className="text-muted">{t('line', { line })} </span>
+        ) : (
+          <>
+            <button
+              type="button"
+              className="rounded-sm font-mono text-code text-muted underline underline-offset-2 hover:text-text"
+              onClick={() => {
+                onGo(line, column);
+              }}
+            >
+              {`${String(line)}:${String(column)}`}
+            </button>{' '}
+          </>
+        )}
+        {message}
+        {family === 'bad' && path.startsWith('services.') ? (
+          <span className="text-muted">{` (${path})`}</span>
+        ) : null}
+      </span>
+    </li>
+  );
+}
+
+export function Remarks({
+  remarks,
+  family,
+  onGo,
+}: {
+  readonly remarks: readonly FieldProblem[];
+  readonly family: 'bad' | 'warn';
+  readonly onGo?: PlanPanelProps['onGo'];
+}) {
+  return remarks.length === 0 ? null : (
+    <ul className="space-y-1">
+      {remarks.map((remark) => (
+        <RemarkLine
+          key={`${String(remark.line)} ${String(remark.column)} ${remark.path} ${remark.message}`}
+          remark={remark}
+          family={family}
+          onGo={onGo}
+        />
+      ))}
+    </ul>
+  );
+}
+
+/** Tasks that would find no node are told where their service is. */
+function isTold({ code, message }: FieldProblem, acting: readonly PlanAction[]): boolean {
+  return (
+    code === 'unplaceable' &&
+    acting.some(({ name, waiting }) => waiting !== undefined && message.startsWith(`${name}: `))
+  );
+}
+
+interface PlanPanelProps {
+  readonly plan: Plan;
+  /** Leads to a place in the text that was planned, where there is one to see. */
+  readonly onGo?: ((line: number, column: number) => void) | undefined;
+}
+
+/** What a change would do, resource by resource, before anything is done. */
+export function PlanPanel({ plan, onGo }: PlanPanelProps) {
+  const t = useTranslations('plan');
+  const acting = plan.actions.filter((action) => action.op !== 'keep');
+  const drifted = plan.actions.filter(isDrifted);
+  const kept = plan.actions.filter((action) => action.op === 'keep' && !drifted.includes(action));
+  const { tasksStarted, tasksRestarted, tasksStopped } = plan.impact;
+  return (
+    <div className="space-y-3">
+      <Remarks remarks={plan.blockers} family="bad" onGo={onGo} />
+      {acting.length === 0 && plan.blockers.length === 0 ? (
+        <p className="flex items-center gap-2 text-muted">
+          <StateGlyph glyph="complete" family="ok" />
+          {t('nothing')}
+        </p>
+      ) : (
+        <ul>
+          {acting.map((action) => (
+            <ActionLine
+              key={`${action.kind} ${action.name}`}
+              action={action}
+              isAlone={acting.filter(({ kind }) => kind === 'service').length === 1}
+            />
+          ))}
+        </ul>
+      )}
+      {drifted.length === 0 ? null : <Drifted actions={drifted} />}
+      {kept.length === 0 || acting.length === 0 ? null : <Kept actions={kept} />}
+      <Remarks
+        remarks={plan.warnings.filter((warning) => !isTold(warning, acting))}
+        family="warn"
+        onGo={onGo}
+      />
+      {acting.length === 0 ? null : (
+        <p className="border-t border-line pt-2 font-medium figures">
+          {t('impact', { started: tasksStarted, restarted: tasksRestarted, stopped: tasksStopped })}
+        </p>
+      )}
+    </div>
+  );
+}
+
+function Kept({ actions }: { readonly actions: readonly PlanAction[] }) {
+  const t = useTranslations('plan');
+  return (
+    <details className="text-xs text-muted">
+      <summary className="inline-block rounded-sm underline-offset-2 hover:underline">
+        {t('kept', { count: actions.length })}
+      </summary>
+      <ul className="mt-1 ml-5 space-y-0.5">
+        {actions.map(({ kind, name }) => (
+          <li key={`${kind} ${name}`}>
+            {t(`kind.${kind}`)} <code className="text-text">{name}</code>
+          </li>
+        ))}
+      </ul>
+    </details>
+  );
+}

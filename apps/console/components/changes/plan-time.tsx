@@ -1,0 +1,21 @@
+'use client';
+
+import type { Plan } from '@skep/contract';
+import { useTranslations } from 'use-intl';
+
+import { useRows } from '../../live/live.tsx';
+import { leastPlanMs } from '../../live/rollout-time.ts';
+import { useDuration } from '../../ui/format/quantity.tsx';
+
+/** Below this nobody plans their day by it. */
+const TOLD_MS_MIN = 10_000;
+
+/** How long an update takes at the least, from how its policy spaces the tasks. */
+export function PlanTime({ plan }: { readonly plan: Plan }) {
+  const t = useTranslations('plan');
+  const duration = useDuration();
+  const leastMs = leastPlanMs(plan.actions, useRows('services'));
+  return leastMs < TOLD_MS_MIN || plan.blockers.length > 0 ? null : (
+    <p className="mt-2 text-muted figures">{t('least', { least: duration(leastMs) })}</p>
+  );
+}

@@ -1,0 +1,80 @@
+'use client';
+
+import clsx from 'clsx';
+import { useMemo, useState } from 'react';
+import { useTranslations } from 'use-intl';
+
+import { diffParts, lineDiff } from '../../edit/changes/line-diff.ts';
+import type { DiffLine, DiffPart } from '../../edit/changes/line-diff.ts';
+
+const LOOKS = {
+  same: { sign: ' ', ground: '', tone: 'text-muted' },
+  added: { sign: '+', ground: 'tinted tone-ok', tone: 'text-ok' },
+  removed: { sign: '−', ground: 'tinted tone-bad', tone: 'text-bad' },
+} as const;
+
+interface TextDiffProps {
+  readonly label: string;
+  readonly before: string;
+  readonly after: string;
+}
+
+/** Two texts as one: lines that go, lines that come, and what is around them. The rest is a press away. */
+export function TextDiff({ label, before, after }: TextDiffProps) {
+  const parts = useMemo(() => diffParts(lineDiff(before, after)), [before, after]);
+  const digits = String(Math.max(...[before, after].map((text) => text.split('\n').length))).length;
+  return (
+    <div
+      role="group"
+      aria-label={label}
+      className="mono overflow-hidden rounded-sm border border-line bg-bg py-1"
+      style={{ '--digits': `${String(digits + 1)}ch` } as React.CSSProperties}
+    >
+      {parts.map((part) => (
+        <Part key={`${String(part.lines[0]?.before)} ${String(part.lines[0]?.after)}`} part={part} />
+      ))}
+    </div>
+  );
+}
+
+function Part({ part }: { readonly part: DiffPart }) {
+  const t = useTranslations('plan');
+  const [isShown, setShown] = useState(!part.isQuiet);
+  return isShown ? (
+    part.lines.map((line) => <Line key={`${String(line.before)} ${String(line.after)}`} line={line} />)
+  ) : (
+    <button
+      type="button"
+      className="my-0.5 block w-full bg-raised px-3 py-1 text-left font-sans text-xs text-muted hover:text-text focus-visible:outline-offset-[-2px]"
+      onClick={() => {
+        setShown(true);
+      }}
+    >
+      {t('unchangedLines', { count: part.lines.length })}
+    </button>
+  );
+}
+
+function Line({ line: { op, text, before, after } }: { readonly line: DiffLine }) {
+  const t = useTranslations('plan');
+  const { sign, ground, tone } = LOOKS[op];
+  const number = 'w-(--digits) shrink-0 text-right text-muted select-none max-sm:hidden';
+  const words = <span className="min-w-0 flex-1 break-words whitespace-pre-wrap">{text}</span>;
+  return (
+    <div className={clsx('flex gap-2 px-2', ground)}>
+      <span aria-hidden="true" className={number}>
+        {before}
+      </span>
+      <span aria-hidden="true" className={number}>
+        {after}
+      </span>
+      <span aria-hidden="true" className={clsx('w-3 shrink-0 text-center font-bold select-none', tone)}>
+        {sign}
+      </span>
+      {op === 'same' ? null : (
+        <span className="sr-only">{t(op === 'added' ? 'lineAdded' : 'lineRemoved')}</span>
+      )}
+      {words}
+    </div>
+  );
+}

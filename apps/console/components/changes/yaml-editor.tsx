@@ -1,0 +1,139 @@
+'use client';
+
+import { useEffect, useImperativeHandle, useRef, useState } from 'react';
+import type { Ref } from 'react';
+import { useLocale, useTranslations } from 'use-intl';
+
+import type { Editor, Remark } from '../../edit/yaml/code-mirror.ts';
+import { NO_NAMES } from '../../edit/yaml/live-names.ts';
+import type { LiveNames } from '../../edit/yaml/live-names.ts';
+import type { OutlineItem } from '../../edit/yaml/yaml-spot.ts';
+import { Select } from '../../ui/controls/field.tsx';
+
+/** Fewer things need no list to find them. */
+const OUTLINE_MIN = 4;
+
+export interface YamlEditorHandle {
+  readonly goTo: (line: number, column: number) => void;
+}
+
+interface YamlEditorProps {
+  readonly text: string;
+  readonly label: string;
+  readonly remarks?: readonly Remark[];
+  /** What the cluster has, to be proposed where it fits. */
+  readonly names?: LiveNames;
+  readonly onChange?: (text: string) => void;
+  readonly onSubmit?: () => void;
+  readonly ref?: Ref<YamlEditorHandle>;
+}
+
+/** The editor is a chunk of its own; until it is here a plain text field of the same size takes the typing. */
+export function YamlEditor({
+  text,
+  label,
+  remarks = [],
+  names = NO_NAMES,
+  onChange,
+  onSubmit,
+  ref,
+}: YamlEditorProps) {
+  const t = useTranslations('yamlEditor');
+  const locale = useLocale();
+  const [outline, setOutline] = useState<readonly OutlineItem[]>([]);
+  const parent = useRef<HTMLDivElement>(null);
+  const standIn = useRef<HTMLTextAreaElement>(null);
+  const editor = useRef<Editor>(undefined);
+  const [isReady, setReady] = useState(false);
+  const latest = useRef({ text, names, onChange, onSubmit, t });
+  useEffect(() => {
+    latest.current = { text, names, onChange, onSubmit, t };
+  });
+
+  useEffect(() => {
+    let isCurrent = true;
+    void import('../../edit/yaml/code-mirror.ts').then(({ createEditor }) => {
+      if (!isCurrent || parent.current === null) {
+        return;
+      }
+      const field = standIn.current;
+      const isInUse = field !== null && field === document.activeElement;
+      const made = createEditor({
+        parent: parent.current,
+        text: latest.current.text,
+        label,
+        isReadOnly: latest.current.onChange === undefined,
+        locale,
+        names: () => latest.current.names,
+        nameFix: (key) => latest.current.t('fix', { key }),
+        onOutline: setOutline,
+        onChange: (next) => latest.current.onChange?.(next),
+        onSubmit: () => latest.current.onSubmit?.(),
+      });
+      editor.current = made;
+      if (isInUse && field.readOnly) {
+        made.focus();
+      } else if (isInUse) {
+        // Whoever types goes on where they were.
+        made.goToOffset(field.selectionEnd, field.selectionStart);
+      }
+      setReady(true);
+    });
+    return () => {
+      isCurrent = false;
+      editor.current?.destroy();
+      editor.current = undefined;
+    };
+  }, [label, locale]);
+
+  useEffect(() => {
+    editor.current?.setText(text);
+  }, [text]);
+  useEffect(() => {
+    if (isReady) {
+      editor.current?.setRemarks(remarks);
+    }
+  }, [remarks, isReady]);
+  useImperativeHandle(
+    ref,
+    () => ({
+      goTo: (line: number, column: number) => editor.current?.goTo(line, column),
+    }),
+    [],
+  );
+  return (
+    <div className="flex h-full min-h-0 flex-col">
+      <div className="relative min-h-0 flex-1">
+        <div ref={parent} className="absolute inset-0" />
+        {isReady ? null : (
+          <textarea
+            ref={standIn}
+            aria-label={label}
+            readOnly={onChange === undefined}
+            spellCheck={false}
+            value={text}
+            onChange={(event) => onChange?.(event.target.value)}
+            className="absolute inset-0 h-full w-full resize-none bg-bg px-14 py-2 font-mono text-sm focus-visible:outline-offset-[-2px]"
+          />
+        )}
+      </div>
+      {outline.length < OUTLINE_MIN ? null : (
+        <Select
+          aria-label={t('outline')}
+          value=""
+          className="w-full! rounded-none! border-x-0! border-b-0!"
+          onChange={(event) => editor.current?.goToOffset(Number(event.target.value))}
+        >
+          <option value="" disabled>
+            {t('outline')}
+          </option>
+          {outline.map(({ section, name, from }) => (
+            <option key={`${section} ${name} ${String(from)}`} value={from}>
+              {section === 'services' ? name : `${section}: ${name}`}
+            </option>
+          ))}
+        </Select>
+      )}
+    </div>
+  );
+}

@@ -1,0 +1,99 @@
+'use client';
+
+import { useTranslations } from 'use-intl';
+
+import type { ServiceSummary } from '@skep/reasons';
+
+import type { ServiceRow } from '../../live/rows.ts';
+import { splitImage } from '../../live/rows.ts';
+import { SlotBar } from '../../ui/status/slot-bar.tsx';
+import { Tooltip } from '../../ui/popups/tooltip.tsx';
+
+type Port = NonNullable<NonNullable<ServiceRow['endpoint']>['ports']>[number];
+
+/** Shortens a long reference: the registry's host goes first, then the middle; the tag always stays. */
+export function middleEllipsis(full: string, max: number): string {
+  if (full.length <= max) {
+    return full;
+  }
+  const text = full.replace(/^[^/]*[.:][^/]*\//, '…/');
+  if (text.length <= max) {
+    return text;
+  }
+  const tail = Math.ceil((max - 1) * 0.6);
+  return `${text.slice(0, max - 1 - tail)}…${text.slice(-tail)}`;
+}
+
+export function ImageName({ image, max = 34 }: { readonly image: string; readonly max?: number }) {
+  const { name, digest } = splitImage(image);
+  return (
+    <Tooltip text={<code>{image}</code>}>
+      <span className="mono whitespace-nowrap">
+        {middleEllipsis(name, max)}
+        {digest === undefined ? null : <span className="text-muted">{` ${digest}`}</span>}
+      </span>
+    </Tooltip>
+  );
+}
+
+/** Segmented bar and figures of a service's slots. */
+export function TasksCell({ summary }: { readonly summary: ServiceSummary }) {
+  const t = useTranslations('services');
+  return (
+    <span className="flex items-center gap-2">
+      <SlotBar
+        slots={summary.bar}
+        label={t('tasksOf', { healthy: summary.healthy, desired: summary.desired })}
+        className="w-28 shrink-0"
+      />
+      <span aria-hidden="true" className="whitespace-nowrap figures">
+        {summary.healthy}
+        <span className="text-muted">/{summary.desired}</span>
+      </span>
+    </span>
+  );
+}
+
+interface PortsCellProps {
+  readonly service: ServiceRow;
+  /** How many are written out; the others are counted, and named in a tooltip. */
+  readonly max?: number;
+}
+
+function portText(port: Port): string {
+  const published = port.publishedPort ?? 0;
+  return `${port.hostIp ?? ''}${published === 0 ? '' : `:${String(published)}`}→${String(port.targetPort)}${port.protocol === 'tcp' ? '' : `/${port.protocol}`}`;
+}
+
+/** Published ports; those of the routing mesh are links to the host this console was opened on. */
+export function PortsCell({ service, max = 3 }: PortsCellProps) {
+  const ports = service.endpoint?.ports ?? service.spec.endpoint?.ports ?? [];
+  return (
+    <span className="mono flex gap-2 whitespace-nowrap">
+      {ports.slice(0, max).map((port) => {
+        const published = port.publishedPort ?? 0;
+        const key = `${port.hostIp ?? ''}-${String(published)}-${String(port.targetPort)}-${port.protocol}`;
+        const text = portText(port);
+        const isOpenable = port.protocol === 'tcp' && published > 0 && port.publishMode === 'ingress';
+        return isOpenable ? (
+          <a
+            key={key}
+            href={`http://${window.location.hostname}:${String(published)}`}
+            target="_blank"
+            rel="noreferrer"
+            className="rounded-sm underline-offset-2 hover:text-accent hover:underline"
+          >
+            {text}
+          </a>
+        ) : (
+          <span key={key}>{text}</span>
+        );
+      })}
+      {ports.length > max ? (
+        <Tooltip text={<code>{ports.slice(max).map(portText).join(' ')}</code>}>
+          <span className="text-muted">+{ports.length - max}</span>
+        </Tooltip>
+      ) : null}
+    </span>
+  );
+}

@@ -1,0 +1,58 @@
+'use client';
+
+import { useTranslations } from 'use-intl';
+
+import type { ServiceRow } from '../../live/rows.ts';
+import { MaskedValue } from '../../ui/controls/masked-value.tsx';
+import { EntityLink } from '../../ui/layout/page.tsx';
+import { routes } from '../../navigation/routes.ts';
+import { Fact } from '../../ui/layout/screens.tsx';
+
+type Container = ServiceRow['spec']['task']['container'];
+
+/** Said in the place of a list that is empty. */
+export function Nothing() {
+  const t = useTranslations('service');
+  return (
+    <Fact name={<span className="text-muted">{t('nothing')}</span>}>
+      <span />
+    </Fact>
+  );
+}
+
+/** The variables of a container, those that sound secret covered. */
+export function EnvironmentFacts({ env = [] }: { readonly env: Container['env'] }) {
+  return env.map((entry) => {
+    const at = entry.indexOf('=');
+    const name = at < 0 ? entry : entry.slice(0, at);
+    return (
+      <Fact key={name} name={<code className="break-all">{name}</code>}>
+        <MaskedValue name={name} value={at < 0 ? '' : entry.slice(at + 1)} />
+      </Fact>
+    );
+  });
+}
+
+interface MountFactsProps {
+  readonly mounts: Container['mounts'];
+  /** Where its volumes are, once it is somewhere. */
+  readonly node?: string | undefined;
+}
+
+/** What a container finds at which path. */
+export function MountFacts({ mounts = [], node }: MountFactsProps) {
+  const t = useTranslations('service');
+  return mounts.map(({ type, source = '', target, readOnly }) => (
+    <Fact key={target} name={<code className="break-all">{target}</code>}>
+      <span className="text-muted">{type}</span>{' '}
+      {type === 'volume' && source !== '' && node !== undefined ? (
+        <EntityLink href={routes.volume({ name: source, node })} className="mono">
+          {source}
+        </EntityLink>
+      ) : (
+        <code className="break-all">{source}</code>
+      )}{' '}
+      {readOnly === true ? <span className="text-muted">{t('readOnly')}</span> : null}
+    </Fact>
+  ));
+}

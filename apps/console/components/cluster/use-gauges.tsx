@@ -1,0 +1,227 @@
+'use client';
+
+import type { ServiceUsage } from '@skep/contract';
+import { useFormatter, useTranslations } from 'use-intl';
+
+import type { Fill } from '../../live/fill.ts';
+import type { ServiceRow } from '../../live/rows.ts';
+import { barOf } from '../../live/use.ts';
+import { FlowGauge, Gauge, Gauges, ShareBar } from '../../ui/charts/gauge.tsx';
+import { Bytes, Cpus } from '../../ui/format/quantity.tsx';
+import { Sparkline } from '../../ui/charts/sparkline.tsx';
+
+type Kind = 'cpu' | 'memory';
+
+/** CPU in billionths, memory in bytes. */
+function Amount({ kind, value }: { readonly kind: Kind; readonly value: number }) {
+  return kind === 'cpu' ? <Cpus nanos={value} /> : <Bytes value={value} />;
+}
+
+interface CapacityGaugeProps {
+  readonly kind: Kind;
+  readonly fill: Fill;
+  /** Undefined where nobody has measured it: then only the reservations are said. */
+  readonly used: number | undefined;
+  readonly isAsked: boolean;
+  readonly size?: 'small' | 'large';
+  /** What was used in the last hour. */
+  readonly trend?: readonly (number | null)[] | undefined;
+}
+
+/** How much of what hosts have is in use, and how much of it is reserved. */
+export function CapacityGauge({ kind, fill, used, isAsked, size = 'small', trend }: CapacityGaugeProps) {
+  const t = useTranslations('usage');
+  const format = useFormatter();
+  const { capacity, reserved } = fill;
+  const shareOf = (value: number) => (capacity === 0 ? 0 : value / capacity);
+  const percent = (value: number) =>
+    format.number(shareOf(value), { style: 'percent', maximumFractionDigits: 0 });
+  const amounts = {
+    reserved: () => <Amount kind={kind} value={reserved} />,
+    capacity: () => <Amount kind={kind} value={capacity} />,
+  };
+  if (used === undefined && isAsked) {
+    return (
+      <Gauge
+        size={size}
+        name={t(`reserved.${kind}`)}
+        value={percent(reserved)}
+        bar={
+          <ShareBar
+            share={shareOf(reserved)}
+            label={t('bar', { name: t(`reserved.${kind}`), percent: percent(reserved) })}
+          />
+        }
+        note={t.rich('reservedOf', amounts)}
+      />
+    );
+  }
+  return (
+    <Gauge
+      size={size}
+      name={t(`used.${kind}`)}
+      value={
+        <span className="flex items-center justify-between gap-3">
+          {used === undefined ? '–' : percent(used)}
+          {trend === undefined ? null : (
+            <Sparkline
+              values={trend}
+              // Trends are in whole CPUs.
+              top={kind === 'cpu' ? capacity / 1e9 : capacity}
+              className="h-5 w-20 min-w-0"
+            />
+          )}
+        </span>
+      }
+      bar={
+        <ShareBar
+          share={used === undefined ? undefined : shareOf(used)}
+          mark={shareOf(reserved)}
+          label={t('barWithMark', {
+            name: t(`used.${kind}`),
+            percent: used === undefined ? '–' : percent(used),
+            reserved: percent(reserved),
+          })}
+        />
+      }
+      note={t.rich('usedOf', {
+        ...amounts,
+        used: () => (used === undefined ? '–' : <Amount kind={kind} value={used} />),
+      })}
+    />
+  );
+}
+
+type Resources = NonNullable<ServiceRow['spec']['task']['resources']>;
+
+interface ContainerGaugeProps {
+  readonly kind: Kind;
+  readonly used: number | undefined;
+  readonly reserved: number | undefined;
+  readonly limit: number | undefined;
+}
+
+function ContainerGauge({ kind, used, reserved, limit }: ContainerGaugeProps) {
+  const t = useTranslations('usage');
+  const format = useFormatter();
+  const { share, mark } = barOf({ used, reserved, limit });
+  const bound = limit ?? reserved;
+  const percent =
+    used === undefined || bound === undefined
+      ? '–'
+      : format.number(used / bound, { style: 'percent', maximumFractionDigits: 0 });
+  return (
+    <Gauge
+      name={t(`used.${kind}`)}
+      value={used === undefined ? '–' : <Amount kind={kind} value={used} />}
+      bar={
+        <ShareBar
+          share={share}
+          mark={mark}
+          label={
+            bound === undefined
+              ? t('unbounded')
+              : t(limit === undefined ? 'barOfReserved' : 'barOfLimit', { name: t(`used.${kind}`), percent })
+          }
+        />
+      }
+      note={
+        <>
+          {reserved === undefined
+            ? t('noReservation')
+            : t.rich('reservedAmount', { amount: () => <Amount kind={kind} value={reserved} /> })}
+          {' · '}
+          {limit === undefined
+            ? t('noLimit')
+            : t.rich('limitAmount', { amount: () => <Amount kind={kind} value={limit} /> })}
+        </>
+      }
+    />
+  );
+}
+
+interface ContainerGaugesProps {
+  readonly use: ServiceUsage['usage'];
+  /** Of one task. */
+  readonly resources: Resources | undefined;
+  /** Tasks that `use` is the sum of. */
+  readonly tasks?: number;
+}
+
+/** What containers use, beside what is reserved for them and what they may use at most. */
+export function ContainerGauges({ use, resources, tasks = 1 }: ContainerGaugesProps) {
+  const t = useTranslations('usage');
+  const times = (value: number | undefined) => (value === undefined ? undefined : value * tasks);
+  const { reservations, limits } = resources ?? {};
+  return (
+    <Gauges>
+      <ContainerGauge
+        kind="cpu"
+        used={use?.cpusUsed === undefined ? undefined : use.cpusUsed * 1e9}
+        reserved={times(reservations?.nanoCpus)}
+        limit={times(limits?.nanoCpus)}
+      />
+      <ContainerGauge
+        kind="memory"
+        used={use?.memoryUsedBytes}
+        reserved={times(reservations?.memoryBytes)}
+        limit={times(limits?.memoryBytes)}
+      />
+      <FlowGauge
+        name={t('network')}
+        flows={[
+          { name: t('received'), bytesPerSecond: use?.receivedBytesPerSecond },
+          { name: t('sent'), bytesPerSecond: use?.sentBytesPerSecond },
+        ]}
+      />
+      <FlowGauge
+        name={t('diskTraffic')}
+        flows={[
+          { name: t('read'), bytesPerSecond: use?.readBytesPerSecond },
+          { name: t('written'), bytesPerSecond: use?.writtenBytesPerSecond },
+        ]}
+      />
+    </Gauges>
+  );
+}
+
+interface ShareCellProps {
+  readonly name: string;
+  readonly used: number | undefined;
+  readonly capacity: number | undefined;
+}
+
+/** The same in the cell of a table. */
+export function ShareCell({ name, used, capacity }: ShareCellProps) {
+  const t = useTranslations('usage');
+  const format = useFormatter();
+  if (used === undefined || capacity === undefined || capacity === 0) {
+    return <span className="text-muted">–</span>;
+  }
+  const percent = format.number(used / capacity, { style: 'percent', maximumFractionDigits: 0 });
+  return (
+    <span className="inline-flex items-center gap-2">
+      <ShareBar share={used / capacity} label={t('bar', { name, percent })} className="h-2 w-10" />
+      <span aria-hidden="true" className="w-9 text-right figures">
+        {percent}
+      </span>
+    </span>
+  );
+}
+
+/** CPU and memory of containers in the cells of a table. */
+export function UsedCpus({ use }: { readonly use: ServiceUsage['usage'] }) {
+  return use?.cpusUsed === undefined ? (
+    <span className="text-muted">–</span>
+  ) : (
+    <Cpus nanos={use.cpusUsed * 1e9} />
+  );
+}
+
+export function UsedMemory({ use }: { readonly use: ServiceUsage['usage'] }) {
+  return use?.memoryUsedBytes === undefined ? (
+    <span className="text-muted">–</span>
+  ) : (
+    <Bytes value={use.memoryUsedBytes} />
+  );
+}

@@ -1,0 +1,126 @@
+'use client';
+
+import { Fragment, useMemo, useState } from 'react';
+import type { ReactNode } from 'react';
+import { useFormatter, useTranslations } from 'use-intl';
+
+import type { Family } from '@skep/reasons';
+
+import { useNow } from '../../live/clock.ts';
+import { foldEvents } from '../../live/fold-events.ts';
+import type { FoldedEvent } from '../../live/fold-events.ts';
+import type { EventRow } from '../../live/rows.ts';
+import { Clock } from '../../ui/format/quantity.tsx';
+import { StateGlyph } from '../../ui/status/state-glyph.tsx';
+import { useReader } from '../cluster/why.tsx';
+
+export const SEVERITY_FAMILY: Readonly<Record<EventRow['severity'], Family>> = {
+  info: 'off',
+  warning: 'warn',
+  error: 'bad',
+};
+const SEVERITY_GLYPH = { info: 'stopped', warning: 'attention', error: 'failed' } as const;
+/** Single events shown of one line; a crash loop of a night has thousands. */
+const SINGLES_MAX = 100;
+
+interface EventLinesProps {
+  /** Newest first. */
+  readonly events: readonly EventRow[];
+  readonly maxLines?: number;
+}
+
+/** What happened in the cluster, a line each; what happened again and again takes one, which opens. */
+export function EventLines({ events, maxLines }: EventLinesProps) {
+  const { time } = useReader();
+  const dayHead = useDayHead();
+  const lines = useMemo(() => foldEvents(events).slice(0, maxLines), [events, maxLines]);
+  return lines.map((folded, at) => (
+    <Fragment key={folded.key}>
+      {dayHead(folded.event.atMs, lines[at - 1]?.event.atMs)}
+      <EventLine folded={folded} time={time} />
+    </Fragment>
+  ));
+}
+
+/** The date above what happened on another day than the line before it, and than today. */
+function useDayHead(): (atMs: number, newerMs: number | undefined) => ReactNode {
+  const format = useFormatter();
+  const nowMs = useNow(60_000);
+  const dayOf = (atMs: number) => format.dateTime(atMs, { dateStyle: 'long' });
+  return (atMs, newerMs = nowMs) => {
+    const day = dayOf(atMs);
+    return day === dayOf(newerMs) ? null : (
+      <li className="px-4 pt-2 pb-1 text-xs font-medium text-muted">{day}</li>
+    );
+  };
+}
+
+interface EventLineProps {
+  readonly folded: FoldedEvent;
+  readonly time: (atMs: number) => string;
+}
+
+/** One happening in the cluster: when, how grave, what, and how often since when if it is more than once. */
+function EventLine({ folded: { event, message, events }, time }: EventLineProps) {
+  const t = useTranslations('common');
+  const [isOpen, setOpen] = useState(false);
+  return (
+    <li className="px-4 py-1">
+      <div className="flex items-baseline gap-2">
+        <span className="mono shrink-0 text-xs text-muted">
+          <Clock atMs={event.atMs} isHourOnly />
+        </span>
+        <StateGlyph
+          glyph={SEVERITY_GLYPH[event.severity]}
+          family={SEVERITY_FAMILY[event.severity]}
+          size={10}
+          className="self-center"
+        />
+        <span className="min-w-0 break-words">
+          {message}
+          {events.length === 1 ? null : (
+            <>
+              {' '}
+              <button
+                type="button"
+                data-control=""
+                aria-expanded={isOpen}
+                onClick={() => {
+                  setOpen(!isOpen);
+                }}
+                className="inline-flex min-h-6 items-center rounded-sm border border-line px-1.5 text-xs whitespace-nowrap text-muted figures hover:bg-raised hover:text-text"
+              >
+                {t('timesSince', { count: events.length, first: time(events.at(-1)?.atMs ?? event.atMs) })}
+              </button>
+            </>
+          )}
+        </span>
+      </div>
+      {isOpen && events.length > 1 ? <SingleEvents events={events} /> : null}
+    </li>
+  );
+}
+
+function SingleEvents({ events }: { readonly events: readonly EventRow[] }) {
+  const t = useTranslations('common');
+  const dayHead = useDayHead();
+  const shown = events.slice(0, SINGLES_MAX);
+  return (
+    <ul className="my-1 ml-2 border-l border-line text-muted">
+      {shown.map(({ id, atMs, message }, at) => (
+        <Fragment key={id}>
+          {dayHead(atMs, shown[at - 1]?.atMs ?? atMs)}
+          <li className="flex items-baseline gap-2 px-4 py-0.5">
+            <span className="mono shrink-0 text-xs">
+              <Clock atMs={atMs} isHourOnly />
+            </span>
+            <span className="min-w-0 break-words">{message}</span>
+          </li>
+        </Fragment>
+      ))}
+      {events.length > shown.length ? (
+        <li className="px-4 py-0.5">{t('andEarlier', { count: events.length - shown.length })}</li>
+      ) : null}
+    </ul>
+  );
+}

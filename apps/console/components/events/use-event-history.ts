@@ -1,0 +1,61 @@
+'use client';
+
+import { useState } from 'react';
+
+import { NO_EVENTS, withNewest, withOlder } from '../../live/event-list.ts';
+import type { EventList } from '../../live/event-list.ts';
+import type { EventRow } from '../../live/rows.ts';
+import { useAction } from '../../api/use-call.ts';
+import type { Action, Asked } from '../../api/use-call.ts';
+import { askEvents, useEventRows } from '../../api/use-event-rows.ts';
+import type { EventPage, EventQuery } from '../../api/use-event-rows.ts';
+import { useTold } from './use-events.ts';
+
+/** The most that managers give at once: in a crash loop that is a quarter of an hour. */
+const OLDER_PAGE = 1_000;
+
+export interface EventHistory extends Pick<Asked<unknown>, 'error' | 'reload'> {
+  /** Newest first, in the reader's language; undefined until there is an answer. */
+  readonly events: readonly EventRow[] | undefined;
+  readonly source: EventPage['source'] | undefined;
+  readonly hasMore: boolean;
+  readonly older: Action<[], void>;
+}
+
+interface Known {
+  /** The question that the list answers. */
+  readonly key: string;
+  /** The newest page that is in the list. */
+  readonly page: EventPage | undefined;
+  readonly list: EventList;
+}
+
+/** Events as far back as was asked for. New ones come by themselves. */
+export function useEventHistory({ refreshMs, ...query }: EventQuery): EventHistory {
+  const key = JSON.stringify(query);
+  const { data, error, isLoading, reload } = useEventRows({
+    ...query,
+    ...(refreshMs === undefined ? {} : { refreshMs }),
+  });
+  const [known, setKnown] = useState<Known>({ key, page: undefined, list: NO_EVENTS });
+  // While a question is under way, `data` still answers the one before.
+  if (data !== undefined && !isLoading && data !== known.page) {
+    setKnown({ key, page: data, list: withNewest(known.key === key ? known.list : NO_EVENTS, data) });
+  }
+  const older = useAction(async () => {
+    const cursor = known.list.items.at(-1)?.id;
+    if (cursor === undefined) {
+      return;
+    }
+    const page = await askEvents({ ...query, limit: OLDER_PAGE }, { cursor });
+    // The list may have begun anew meanwhile, and the page would leave a gap.
+    setKnown((now) =>
+      now.key === key && now.list.items.at(-1)?.id === cursor
+        ? { ...now, list: withOlder(now.list, page) }
+        : now,
+    );
+  });
+  const page = known.key === key ? known.page : undefined;
+  const events = useTold(page === undefined ? undefined : known.list.items);
+  return { events, source: page?.source, hasMore: known.list.hasMore, older, error, reload };
+}

@@ -1,0 +1,223 @@
+'use client';
+
+import clsx from 'clsx';
+import { useCallback, useEffect, useLayoutEffect, useRef, useState } from 'react';
+import type { CSSProperties } from 'react';
+import { useTranslations } from 'use-intl';
+
+import { roomOf } from '../../logs/choice.ts';
+import type { Level } from '../../logs/histogram.ts';
+import type { ShownLine } from '../../logs/ring.ts';
+import { isoTime, millisecondsOf } from '../../logs/time.ts';
+import type { LogsHandle } from '../../logs/use-logs.ts';
+import { Ansi } from './ansi.tsx';
+import { useClock } from '../../ui/format/quantity.tsx';
+import { seriesStyle } from '../../ui/charts/series.tsx';
+
+const ROW_PX = 20;
+const OVERSCAN_ROWS = 30;
+const WRAPPED_ROWS = 400;
+
+export const LEVEL_TEXT: Readonly<Record<Level, string>> = {
+  E: 'text-bad font-bold',
+  W: 'text-warn font-bold',
+  I: 'text-muted',
+  D: 'text-off',
+};
+
+interface LinesProps {
+  readonly logs: LogsHandle;
+  readonly names: readonly string[];
+  /** The place of each task in the series of colours. */
+  readonly colours: readonly number[];
+  readonly isWrapped: boolean;
+  readonly isFollowing: boolean;
+  readonly onFollow: (isFollowing: boolean) => void;
+}
+
+/** Scroll position at which the last line shows, in px. */
+function endOf(element: HTMLElement): number {
+  return element.scrollHeight - element.clientHeight;
+}
+
+/** Whether the reader has scrolled up from where the end was. That lines came meanwhile is no leaving. */
+function hasLeft(element: HTMLElement, stuckAtPx: number): boolean {
+  return element.scrollTop < Math.min(stuckAtPx, endOf(element)) - ROW_PX;
+}
+
+/** What is selected must stay where it is. */
+function isSelecting(): boolean {
+  return (window.getSelection()?.toString() ?? '') !== '';
+}
+
+/** Fixed rows of 20 px when lines do not wrap; else the last few hundred, measured by the browser. */
+export function Lines({ logs, names, colours, isWrapped, isFollowing, onFollow }: LinesProps) {
+  const t = useTranslations('logs');
+  const clock = useClock();
+  const box = useRef<HTMLDivElement>(null);
+  const seenAt = useRef(0);
+  const stuckAt = useRef(0);
+  const [missed, setMissed] = useState(0);
+  const { setWindow, shown, from, lines } = logs;
+
+  const look = useCallback(() => {
+    const element = box.current;
+    if (element === null) {
+      return;
+    }
+    if (isWrapped) {
+      setWindow(Math.max(0, shown - WRAPPED_ROWS), shown + 50);
+      return;
+    }
+    const first = Math.floor(element.scrollTop / ROW_PX);
+    const count = Math.ceil(element.clientHeight / ROW_PX);
+    setWindow(Math.max(0, first - OVERSCAN_ROWS), first + count + OVERSCAN_ROWS);
+  }, [isWrapped, setWindow, shown]);
+
+  /** Forgets where the end was, or who follows again would be taken for one who has just left. */
+  const leave = useCallback(() => {
+    seenAt.current = shown;
+    stuckAt.current = 0;
+    onFollow(false);
+  }, [onFollow, shown]);
+
+  useLayoutEffect(() => {
+    const element = box.current;
+    if (element === null) {
+      return;
+    }
+    // The scroll event comes a frame late: a reader who just left the end must not be pulled back to it.
+    if (isFollowing && hasLeft(element, stuckAt.current)) {
+      leave();
+    } else if (isFollowing && !isSelecting()) {
+      element.scrollTop = endOf(element);
+      stuckAt.current = element.scrollTop;
+      seenAt.current = shown;
+      // What was missed follows from the scroll position, which only the DOM knows.
+      // oxlint-disable-next-line react/set-state-in-effect
+      setMissed(0);
+    } else {
+      setMissed(Math.max(0, shown - seenAt.current));
+    }
+    look();
+  }, [shown, isFollowing, leave, look, lines.length]);
+
+  // The histogram comes a second after the lines, and warnings at any time: the list gets lower, and its end would hide.
+  const resized = useRef<() => void>(() => undefined);
+  useLayoutEffect(() => {
+    resized.current = () => {
+      const element = box.current;
+      if (element !== null && isFollowing && !hasLeft(element, stuckAt.current) && !isSelecting()) {
+        element.scrollTop = endOf(element);
+        stuckAt.current = element.scrollTop;
+      }
+      look();
+    };
+  }, [isFollowing, look]);
+  useEffect(() => {
+    const observer = new ResizeObserver(() => {
+      resized.current();
+    });
+    if (box.current !== null) {
+      observer.observe(box.current);
+    }
+    return () => {
+      observer.disconnect();
+    };
+  }, []);
+
+  const rows = lines.map((line) => (
+    <Row
+      key={line.seq}
+      line={line}
+      clock={clock}
+      name={names[line.task] ?? ''}
+      colour={colours[line.task] ?? 0}
+      isWrapped={isWrapped}
+    />
+  ));
+  return (
+    <div className="relative min-h-0 flex-1">
+      <div
+        ref={box}
+        role="log"
+        aria-live="off"
+        aria-label={t('lines')}
+        tabIndex={0}
+        onScroll={() => {
+          const element = box.current;
+          if (element !== null && isFollowing && hasLeft(element, stuckAt.current)) {
+            leave();
+          } else if (element !== null && !isFollowing && endOf(element) - element.scrollTop < ROW_PX * 2) {
+            onFollow(true);
+          }
+          look();
+        }}
+        onKeyDown={(event) => {
+          if (event.key === 'End') {
+            onFollow(true);
+          }
+        }}
+        style={{ '--name': `${String(roomOf(names))}ch` } as CSSProperties}
+        className="absolute inset-0 overflow-auto bg-bg py-1 focus-visible:outline-offset-[-2px]"
+      >
+        {isWrapped ? (
+          <div>{rows}</div>
+        ) : (
+          <div className="relative min-w-full" style={{ height: shown * ROW_PX, width: 'max-content' }}>
+            <div style={{ transform: `translateY(${String(from * ROW_PX)}px)` }}>{rows}</div>
+          </div>
+        )}
+      </div>
+      {!isFollowing && missed > 0 ? (
+        <button
+          type="button"
+          onClick={() => {
+            onFollow(true);
+          }}
+          className="absolute bottom-3 left-1/2 -translate-x-1/2 animate-rise rounded-full border border-control bg-raised px-3 py-1 text-xs shadow-float"
+        >
+          {t('newLines', { count: missed })}
+        </button>
+      ) : null}
+    </div>
+  );
+}
+
+interface RowProps {
+  readonly line: ShownLine;
+  readonly clock: (atMs: number) => string;
+  readonly name: string;
+  readonly colour: number;
+  readonly isWrapped: boolean;
+}
+
+function Row({ line, clock, name, colour, isWrapped }: RowProps) {
+  const ms = millisecondsOf(line.tsNs);
+  const time = Number.isFinite(ms) ? `${clock(ms)}.${String(ms % 1000).padStart(3, '0')}` : '';
+  return (
+    <div
+      className={clsx(
+        'flex gap-2 px-4 font-mono text-xs leading-5 hover:bg-surface sm:px-6',
+        isWrapped ? 'max-sm:flex-wrap max-sm:gap-y-0' : 'h-5 whitespace-pre',
+        line.level === 'E' && 'bg-bad/10',
+      )}
+    >
+      <time dateTime={isoTime(line.tsNs)} className="shrink-0 text-muted select-none">
+        {time}
+      </time>
+      <span className={clsx('w-2 shrink-0', LEVEL_TEXT[line.level ?? 'I'])}>{line.level ?? ' '}</span>
+      <span title={name} className="series shrink-0 truncate sm:w-(--name)" style={seriesStyle(colour)}>
+        {name}
+      </span>
+      <span
+        className={clsx(
+          'min-w-0',
+          isWrapped ? 'break-words whitespace-pre-wrap max-sm:basis-full' : 'whitespace-pre',
+        )}
+      >
+        <Ansi text={line.text} marks={line.marks} />
+      </span>
+    </div>
+  );
+}

@@ -1,0 +1,179 @@
+'use client';
+
+import clsx from 'clsx';
+import { useFormatter, useTranslations } from 'use-intl';
+
+import { LEVELS } from '../../logs/histogram.ts';
+import type { Level } from '../../logs/histogram.ts';
+import type { LogsHandle } from '../../logs/use-logs.ts';
+import { IconButton } from '../../ui/controls/button.tsx';
+import { LEVEL_TEXT } from './log-lines.tsx';
+import { seriesPattern, seriesStyle } from '../../ui/charts/series.tsx';
+import { StateGlyph } from '../../ui/status/state-glyph.tsx';
+
+interface ToggleProps {
+  readonly label: string;
+  readonly isOn: boolean;
+  readonly onToggle: () => void;
+  readonly children: React.ReactNode;
+}
+
+export function Toggle({ label, isOn, onToggle, children }: ToggleProps) {
+  return (
+    <IconButton
+      label={label}
+      aria-pressed={isOn}
+      onClick={onToggle}
+      className={isOn ? 'border-accent! text-accent!' : ''}
+    >
+      {children}
+    </IconButton>
+  );
+}
+
+interface SocketStateProps {
+  readonly state: 'connecting' | 'open' | 'lost' | 'ended';
+  readonly isFollowing: boolean;
+}
+
+/** Whether new lines come, and whether they are shown as they come. */
+export function SocketState({ state, isFollowing }: SocketStateProps) {
+  const t = useTranslations('logs');
+  const isPaused = state === 'open' && !isFollowing;
+  return (
+    <span role="status" className="mr-1 inline-flex items-center gap-1.5 text-xs text-muted">
+      <span
+        aria-hidden="true"
+        className={clsx(
+          'size-2 rounded-full',
+          isPaused || state === 'ended' ? 'bg-off' : state === 'open' ? 'bg-ok' : 'bg-warn',
+        )}
+      />
+      {t(isPaused ? 'socket.paused' : `socket.${state}`)}
+    </span>
+  );
+}
+
+interface LevelTogglesProps {
+  readonly counts: Readonly<Record<Level, number>>;
+  readonly hidden: readonly string[];
+  readonly onChange: (hidden: readonly string[]) => void;
+}
+
+export function LevelToggles({ counts, hidden, onChange }: LevelTogglesProps) {
+  const t = useTranslations('logs');
+  const format = useFormatter();
+  return (
+    <div
+      role="group"
+      aria-label={t('levels')}
+      className="flex gap-px overflow-hidden rounded-sm border border-line"
+    >
+      {LEVELS.map((level) => {
+        const isShown = !hidden.includes(level);
+        return (
+          <button
+            key={level}
+            type="button"
+            aria-pressed={isShown}
+            onClick={() => {
+              onChange(isShown ? [...hidden, level] : hidden.filter((each) => each !== level));
+            }}
+            className={clsx(
+              'inline-flex h-7 min-w-7 items-center justify-center gap-1 px-1.5 text-xs figures hover:bg-raised focus-visible:outline-offset-[-2px]',
+              !isShown && 'line-through opacity-60',
+            )}
+          >
+            <span aria-hidden="true" className={clsx('mono', LEVEL_TEXT[level])}>
+              {level}
+            </span>
+            <span className="sr-only">{t(`levelNames.${level}`)}</span>
+            {level === 'E' || level === 'W' ? (
+              <span className="text-muted">{format.number(counts[level], { notation: 'compact' })}</span>
+            ) : null}
+          </button>
+        );
+      })}
+    </div>
+  );
+}
+
+const CHIPS_MAX = 14;
+
+interface TaskTogglesProps {
+  readonly names: readonly string[];
+  readonly hidden: readonly string[];
+  readonly onChange: (hidden: readonly string[]) => void;
+}
+
+/** One chip per place in its colour; a press hides its lines, alt or a double press shows it alone. */
+export function TaskToggles({ names, hidden, onChange }: TaskTogglesProps) {
+  const t = useTranslations('logs');
+  if (names.length < 2) {
+    return null;
+  }
+  return (
+    <div role="group" aria-label={t('tasks')} className="flex max-w-full flex-wrap gap-1">
+      {names.slice(0, CHIPS_MAX).map((name, index) => {
+        const isShown = !hidden.includes(name);
+        return (
+          <button
+            key={name}
+            type="button"
+            aria-pressed={isShown}
+            style={{ ...seriesStyle(index), borderLeftStyle: seriesPattern(index) }}
+            onClick={(event) => {
+              if (event.altKey) {
+                onChange(names.filter((each) => each !== name));
+              } else {
+                onChange(isShown ? [...hidden, name] : hidden.filter((each) => each !== name));
+              }
+            }}
+            onDoubleClick={() => {
+              onChange(names.filter((each) => each !== name));
+            }}
+            className={clsx(
+              'series h-6 rounded-sm border-l-[3px] bg-raised px-1.5 font-mono text-xs',
+              !isShown && 'line-through opacity-60',
+            )}
+          >
+            {name}
+          </button>
+        );
+      })}
+      {names.length > CHIPS_MAX ? (
+        <span className="text-xs text-muted">+{names.length - CHIPS_MAX}</span>
+      ) : null}
+      {hidden.length > 0 ? (
+        <button type="button" className="rounded-sm px-1 text-xs underline" onClick={() => onChange([])}>
+          {t('showAll')}
+        </button>
+      ) : null}
+    </div>
+  );
+}
+
+export function Notices({ logs, names }: { readonly logs: LogsHandle; readonly names: readonly string[] }) {
+  const t = useTranslations('logs');
+  const dropped = logs.notes.reduce((sum, note) => sum + note.dropped, 0);
+  const unreachable = logs.notes.filter((note) => note.state === 'unreachable');
+  const lines = [
+    logs.patternError === undefined ? undefined : t('badPattern', { error: logs.patternError }),
+    logs.isPatternSlow ? t('slowPattern') : undefined,
+    logs.refused?.message,
+    dropped > 0 ? t('dropped', { count: dropped }) : undefined,
+    ...unreachable.map((note) =>
+      t('unreachable', { task: names[note.task] ?? '', message: note.message ?? '' }),
+    ),
+  ].filter((line) => line !== undefined);
+  return lines.length === 0 ? null : (
+    <ul className="border-b border-line bg-raised px-4 py-1.5 text-xs sm:px-6" role="status">
+      {lines.map((line) => (
+        <li key={line} className="flex items-center gap-2">
+          <StateGlyph glyph="attention" family="warn" size={10} />
+          {line}
+        </li>
+      ))}
+    </ul>
+  );
+}

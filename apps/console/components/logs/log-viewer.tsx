@@ -1,0 +1,186 @@
+'use client';
+
+import type { LogsSelect } from '@skep/contract';
+import { ArrowDownToLine, CaseSensitive, Download, PanelBottom, Regex, WrapText } from 'lucide-react';
+import { useCallback, useEffect, useMemo, useState } from 'react';
+import { useTranslations } from 'use-intl';
+
+import { useLive } from '../../live/live.tsx';
+import type { TaskRow } from '../../live/rows.ts';
+import { isEnded } from '@skep/reasons';
+import { filterOf, FIRST_CHOICE, namesOf } from '../../logs/choice.ts';
+import type { LogChoice } from '../../logs/choice.ts';
+import type { LogRange } from '../../logs/messages.ts';
+import { useLogs } from '../../logs/use-logs.ts';
+import { IconButton } from '../../ui/controls/button.tsx';
+import { askDock } from '../dock/dock-door.ts';
+import { download } from '../../ui/browser/download.ts';
+import { FilterBox } from '../../ui/lists/filter-box.tsx';
+import { useKeys } from '../../ui/keyboard/keyboard.ts';
+import { LogHistogram } from './log-histogram.tsx';
+import { Lines } from './log-lines.tsx';
+import { LevelToggles, Notices, SocketState, TaskToggles, Toggle } from './log-toggles.tsx';
+import { useIsPhone } from '../../ui/browser/media.ts';
+
+const LAST_LINES: LogRange = { tail: 500 };
+const NO_KEYS: Readonly<Record<string, () => void>> = {};
+
+interface LogViewerProps {
+  readonly select: LogsSelect;
+  /** What was chosen, where names join or leave `select` by themselves: the lines stay as long as it is the same. */
+  readonly chosen?: string;
+  /** Another socket that speaks as that of the logs does. */
+  readonly path?: string;
+  /** For the name of the downloaded file. */
+  readonly name: string;
+  readonly emptyHint?: string;
+  readonly range?: LogRange;
+  /** Leaves out tasks that have ended. */
+  readonly isCurrentOnly?: boolean;
+  /** How the reader begins, and where each change of it is kept. */
+  readonly first?: LogChoice;
+  readonly onChoice?: (choice: LogChoice) => void;
+  /** It is in the dock already. */
+  readonly isPinned?: boolean;
+}
+
+/** Merged, labelled, filtered and followed logs. */
+export function LogViewer(props: LogViewerProps) {
+  return <Viewer key={JSON.stringify([props.chosen ?? props.select, props.range, props.path])} {...props} />;
+}
+
+function Viewer(props: LogViewerProps) {
+  const { select, name, emptyHint, range = LAST_LINES, first = FIRST_CHOICE, onChoice } = props;
+  const { isCurrentOnly = false, isPinned = false, path, chosen } = props;
+  const t = useTranslations('logs');
+  const c = useTranslations('common');
+  const logs = useLogs(select, range, path);
+  const isPhone = useIsPhone();
+  const [choice, setChoice] = useState(first);
+  const [wrapChoice, setWrap] = useState<boolean>();
+  const [isFollowing, setFollowing] = useState(true);
+  const isWrapped = wrapChoice ?? isPhone;
+  const names = useMemo(() => namesOf(logs.tasks), [logs.tasks]);
+  const places = useMemo(() => [...new Set(names)], [names]);
+  const colours = useMemo(() => names.map((each) => places.indexOf(each)), [names, places]);
+
+  const { store } = useLive();
+  const ended = isCurrentOnly
+    ? logs.tasks.flatMap(([index, id]) => {
+        const task = store.get('tasks', id) as unknown as TaskRow | undefined;
+        return task === undefined || isEnded(task) ? [index] : [];
+      })
+    : [];
+  // As text: tasks that join change the names, but seldom what is hidden.
+  const filter = JSON.stringify(filterOf(choice, names, new Set(ended)));
+  const { setFilter } = logs;
+  useEffect(() => {
+    setFilter(JSON.parse(filter) as ReturnType<typeof filterOf>);
+  }, [filter, setFilter]);
+
+  const change = useCallback(
+    (part: Partial<LogChoice>) => {
+      const wanted = { ...choice, ...part };
+      setChoice(wanted);
+      onChoice?.(wanted);
+    },
+    [choice, onChoice],
+  );
+  // A viewer in the dock is there on every page, hidden too: the keys are for the one of the page.
+  useKeys(isPinned ? NO_KEYS : { f: () => setFollowing(true), w: () => setWrap(!isWrapped) });
+  const save = () => {
+    void logs.toText(names).then((text) => {
+      download(`${name}_${new Date().toISOString().slice(0, 16).replaceAll(':', '-')}Z.log`, text);
+    });
+  };
+  const pin = () => {
+    const view = {
+      range,
+      isCurrentOnly,
+      first: choice,
+      ...(path === undefined ? {} : { path }),
+      ...(chosen === undefined ? {} : { chosen }),
+    };
+    askDock({ kind: 'logs', select, name, view });
+  };
+  return (
+    <section className="flex min-h-0 flex-1 flex-col" aria-label={t('title')}>
+      <div className="flex flex-wrap items-center gap-2 border-b border-line px-4 py-2 sm:px-6">
+        <FilterBox
+          isAside={isPinned}
+          value={choice.pattern}
+          onChange={(pattern) => change({ pattern })}
+          label={t('filter')}
+          placeholder={choice.isRegex ? t('filterRegex') : t('filter')}
+        />
+        <Toggle
+          label={t('regex')}
+          isOn={choice.isRegex}
+          onToggle={() => change({ isRegex: !choice.isRegex })}
+        >
+          <Regex size={14} />
+        </Toggle>
+        <Toggle
+          label={t('case')}
+          isOn={choice.isCaseSensitive}
+          onToggle={() => change({ isCaseSensitive: !choice.isCaseSensitive })}
+        >
+          <CaseSensitive size={16} />
+        </Toggle>
+        {logs.shown < logs.total ? (
+          <span className="text-xs text-muted figures">
+            {c('shownOf', { shown: logs.shown, total: logs.total })}
+          </span>
+        ) : null}
+        <LevelToggles
+          counts={logs.counts}
+          hidden={choice.hiddenLevels}
+          onChange={(hiddenLevels) => change({ hiddenLevels })}
+        />
+        <TaskToggles
+          names={places}
+          hidden={choice.hiddenNames}
+          onChange={(hiddenNames) => change({ hiddenNames })}
+        />
+        <span className="flex flex-1 items-center justify-end gap-1">
+          <SocketState state={logs.socket} isFollowing={isFollowing && choice.cut === undefined} />
+          <Toggle label={t('wrap')} isOn={isWrapped} onToggle={() => setWrap(!isWrapped)}>
+            <WrapText size={14} />
+          </Toggle>
+          <Toggle label={t('follow')} isOn={isFollowing} onToggle={() => setFollowing(!isFollowing)}>
+            <ArrowDownToLine size={14} />
+          </Toggle>
+          <IconButton label={t('download')} onClick={save}>
+            <Download size={14} />
+          </IconButton>
+          {isPinned ? null : (
+            <IconButton label={t('pin')} onClick={pin}>
+              <PanelBottom size={14} />
+            </IconButton>
+          )}
+        </span>
+      </div>
+      {logs.histogram === undefined ? null : (
+        <LogHistogram histogram={logs.histogram} cut={choice.cut} onCut={(cut) => change({ cut })} />
+      )}
+      <Notices logs={logs} names={names} />
+      {logs.shown === 0 && (logs.refused === undefined || logs.total > 0) ? (
+        <p className="px-4 py-8 text-muted sm:px-6">
+          {logs.socket === 'connecting'
+            ? c('loading')
+            : logs.total > 0
+              ? t('noMatch', { total: logs.total })
+              : (emptyHint ?? t('empty'))}
+        </p>
+      ) : null}
+      <Lines
+        logs={logs}
+        names={names}
+        colours={colours}
+        isWrapped={isWrapped}
+        isFollowing={isFollowing}
+        onFollow={setFollowing}
+      />
+    </section>
+  );
+}

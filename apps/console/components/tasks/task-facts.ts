@@ -1,0 +1,22 @@
+import type { Facts } from '../../ui/lists/filter.ts';
+import { nodeName, stackOf, taskName } from '../../live/rows.ts';
+import type { NodeRow, TaskRow } from '../../live/rows.ts';
+import { stateFacts } from '../cluster/state-facts.ts';
+import type { ViewState } from '@skep/reasons';
+
+/** What a list or the map of tasks can be asked about; `word` is the state in the reader's language. */
+export function taskFacts(
+  task: TaskRow,
+  node: NodeRow | undefined,
+  { state, word }: { readonly state: ViewState; readonly word: string },
+): Facts {
+  return {
+    name: taskName(task, node),
+    service: task.serviceName,
+    stack: stackOf(task.labels),
+    state: [...stateFacts(state, word), task.status.state],
+    node: node === undefined ? undefined : nodeName(node),
+    image: task.image,
+    id: task.id,
+  };
+}

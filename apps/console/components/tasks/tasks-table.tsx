@@ -1,0 +1,220 @@
+'use client';
+
+import { useRouter } from 'next/navigation';
+import { useCallback, useMemo } from 'react';
+import { useTranslations } from 'use-intl';
+
+import type { TaskUsage } from '@skep/contract';
+import { isEnded } from '@skep/reasons';
+import type { ViewState } from '@skep/reasons';
+
+import type { Usage } from '../../api/use-usage.ts';
+import { useNodeOf } from '../../live/live.tsx';
+import { nodeName, shellName, taskName } from '../../live/rows.ts';
+import type { NodeRow, TaskRow } from '../../live/rows.ts';
+import { taskFacts } from './task-facts.ts';
+import { useTaskState } from '../../live/task-state.ts';
+import { DataTable } from '../../ui/table/data-table.tsx';
+import type { Column } from '../../ui/table/data-table.tsx';
+import { askDock } from '../dock/dock-door.ts';
+import { FilterBar } from '../../ui/lists/filter-bar.tsx';
+import { EntityLink } from '../../ui/layout/page.tsx';
+import { RelTime } from '../../ui/format/quantity.tsx';
+import { routes } from '../../navigation/routes.ts';
+import { NoMatch } from '../../ui/layout/screens.tsx';
+import { ImageName } from '../cluster/service-cells.tsx';
+import { StateBadge, useStateLabel } from '../../ui/status/state-badge.tsx';
+import { TaskVerbs } from './task-verbs.tsx';
+import { useFiltered } from '../../ui/lists/use-filtered.ts';
+import { UsedCpus, UsedMemory } from '../cluster/use-gauges.tsx';
+import { useWhy } from '../cluster/why.tsx';
+
+interface Line {
+  readonly task: TaskRow;
+  readonly node: NodeRow | undefined;
+  readonly state: ViewState;
+}
+
+const CHOSEN_BY = ['state', 'node'];
+
+interface TasksTableProps {
+  readonly tasks: readonly TaskRow[];
+  readonly label: string;
+  readonly usage: Usage<TaskUsage>;
+}
+
+/** Tasks with what they use, and the reason of each that is not well, where it is listed. */
+export function TasksTable({ tasks, label, usage }: TasksTableProps) {
+  const t = useTranslations('tasks');
+  const router = useRouter();
+  const nodeOf = useNodeOf();
+  const stateOf = useTaskState();
+  const why = useWhy();
+  const stateLabel = useStateLabel();
+  const lines = useMemo<readonly Line[]>(
+    () =>
+      tasks
+        .map((task) => {
+          const node = task.nodeId === undefined ? undefined : nodeOf(task.nodeId);
+          return { task, node, state: stateOf(task, node) };
+        })
+        .toSorted(
+          (a, b) =>
+            Number(isEnded(a.task)) - Number(isEnded(b.task)) ||
+            a.task.slot - b.task.slot ||
+            b.task.createdAtMs - a.task.createdAtMs,
+        ),
+    [tasks, nodeOf, stateOf],
+  );
+  const factsOf = useCallback(
+    ({ task, node, state }: Line) => taskFacts(task, node, { state, word: stateLabel(state) }),
+    [stateLabel],
+  );
+  const { shown, filter, setFilter, chips, facts } = useFiltered(lines, factsOf, CHOSEN_BY);
+  const columns = useColumns(usage);
+  const reason = ({ task, state }: Line) =>
+    state.family === 'bad' || (state.family === 'wait' && task.status.reason !== undefined) ? (
+      <span className="flex gap-1.5">
+        <span aria-hidden="true" className="text-muted">
+          └
+        </span>
+        <span className="truncate">{why(task)}</span>
+      </span>
+    ) : null;
+  return (
+    <>
+      <div className="pt-3">
+        <FilterBar
+          total={lines.length}
+          shown={shown.length}
+          filter={filter}
+          onFilter={setFilter}
+          label={t('filter')}
+          example={t('filterHint')}
+          chips={chips}
+          facts={facts}
+        />
+      </div>
+      {shown.length === 0 && filter !== '' ? (
+        <NoMatch filter={filter} onClear={() => setFilter('')} />
+      ) : (
+        <DataTable
+          label={label}
+          columns={columns}
+          rows={shown}
+          rowKey={({ task }) => task.id}
+          rowHref={({ task }) => routes.task({ id: task.id })}
+          note={reason}
+          keys={{
+            l: ({ task }) => router.push(routes.task({ id: task.id, tab: 'logs' })),
+            x: ({ task, node }) => {
+              if (task.status.state === 'running') {
+                askDock({ kind: 'shell', taskId: task.id, name: shellName(task, node) });
+              }
+            },
+          }}
+          verbs={({ task, node }) => <TaskVerbs task={task} name={taskName(task, node)} />}
+          isDim={({ task }) => isEnded(task)}
+          card={({ task, node, state }) => (
+            <div className="space-y-0.5">
+              <div className="flex items-baseline justify-between gap-3">
+                <EntityLink href={routes.task({ id: task.id })} className="truncate py-1">
+                  {taskName(task, node)}
+                </EntityLink>
+                <StateBadge state={state} />
+              </div>
+              <p className="flex justify-between gap-3 text-xs text-muted">
+                <span>{node === undefined ? t('noNode') : nodeName(node)}</span>
+                <RelTime atMs={task.status.atMs} />
+              </p>
+              {state.family === 'bad' ? <p className="text-xs">{why(task)}</p> : null}
+            </div>
+          )}
+        />
+      )}
+    </>
+  );
+}
+
+function useColumns(usage: Usage<TaskUsage>): readonly Column<Line>[] {
+  const t = useTranslations('tasks');
+  return useMemo(
+    () => [
+      {
+        key: 'state',
+        header: t('state'),
+        width: '168px',
+        cell: ({ state }) => <StateBadge state={state} />,
+        sort: ({ state }) => state.label,
+      },
+      {
+        key: 'name',
+        header: t('task'),
+        cell: ({ task, node }) => (
+          <EntityLink href={routes.task({ id: task.id })} className="block truncate">
+            {taskName(task, node)}
+          </EntityLink>
+        ),
+        sort: ({ task, node }) => taskName(task, node),
+      },
+      {
+        key: 'node',
+        header: t('node'),
+        width: '180px',
+        cell: ({ node }) =>
+          node === undefined ? (
+            <span className="text-muted">{t('noNode')}</span>
+          ) : (
+            <EntityLink href={routes.node({ name: nodeName(node), id: node.id })} className="font-normal!">
+              {nodeName(node)}
+            </EntityLink>
+          ),
+        sort: ({ node }) => (node === undefined ? '' : nodeName(node)),
+      },
+      {
+        key: 'image',
+        header: t('image'),
+        width: '280px',
+        hideBelow: 'lg',
+        cell: ({ task }) => <ImageName image={task.image} />,
+      },
+      {
+        key: 'cpu',
+        header: t('cpu'),
+        width: '84px',
+        align: 'end',
+        hideBelow: 'md',
+        cell: ({ task }) => (isEnded(task) ? null : <UsedCpus use={usage.of(task.id)?.usage} />),
+        sort: ({ task }) => usage.of(task.id)?.usage?.cpusUsed ?? -1,
+      },
+      {
+        key: 'memory',
+        header: t('memory'),
+        width: '84px',
+        align: 'end',
+        hideBelow: 'md',
+        cell: ({ task }) => (isEnded(task) ? null : <UsedMemory use={usage.of(task.id)?.usage} />),
+        sort: ({ task }) => usage.of(task.id)?.usage?.memoryUsedBytes ?? -1,
+      },
+      {
+        key: 'since',
+        header: t('since'),
+        width: '120px',
+        cell: ({ task }) => (
+          <span className="text-muted">
+            <RelTime atMs={task.status.atMs} />
+          </span>
+        ),
+        sort: ({ task }) => task.status.atMs,
+      },
+      {
+        key: 'id',
+        header: t('id'),
+        width: '120px',
+        hideBelow: 'xl',
+        cell: ({ task }) => <code className="text-muted">{task.id.slice(0, 12)}</code>,
+      },
+    ],
+    [t, usage],
+  );
+}

@@ -1,0 +1,16 @@
+import { expect, test } from 'vitest';
+
+import { routes } from '../../navigation/routes.ts';
+import { filledIn } from './filled-in.ts';
+
+test('the edit form opens with what an address proposes, and with nothing else of it', () => {
+  const address = routes.editService({
+    name: 'web',
+    cpuReserved: '0.25',
+    memoryReserved: '',
+    memoryLimit: '384M',
+  });
+  const search = new URLSearchParams(address.split('?')[1]);
+  expect(search.get('service')).toBe('web');
+  expect(filledIn(search)).toEqual({ cpuReserved: '0.25', memoryLimit: '384M' });
+});

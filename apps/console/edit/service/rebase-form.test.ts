@@ -1,0 +1,66 @@
+import fc from 'fast-check';
+import { describe, expect, test } from 'vitest';
+
+import { mergeList } from '../changes/merge-list.ts';
+import { rebaseForm } from './rebase-form.ts';
+import { EMPTY_FORM } from './service-form.ts';
+import type { ServiceForm } from './service-form.ts';
+
+const port = (target: string, published: string) =>
+  ({ target, published, protocol: 'tcp', mode: 'ingress' }) as const;
+const form = (part: Partial<ServiceForm>): ServiceForm => ({ ...EMPTY_FORM, image: 'web:1', ...part });
+
+describe('two people change one service', () => {
+  test.each<[string, Partial<ServiceForm>, Partial<ServiceForm>, Partial<ServiceForm>, Partial<ServiceForm>]>(
+    [
+      ['variables', { env: 'A=1' }, { env: 'A=1\nTHEIRS=1' }, { env: 'A=2' }, { env: 'A=2\nTHEIRS=1' }],
+      ['a variable they removed', { env: 'A=1\nB=1' }, { env: 'A=1' }, { env: 'A=2\nB=1' }, { env: 'A=2' }],
+      ['labels', { labels: '' }, { labels: 'a=1' }, { labels: 'b=1' }, { labels: 'b=1\na=1' }],
+      [
+        'constraints of one key',
+        { constraints: 'node.labels.a!=1' },
+        { constraints: 'node.labels.a!=1\nnode.labels.a!=2' },
+        { constraints: 'node.labels.a!=1\nnode.labels.a!=3' },
+        { constraints: 'node.labels.a!=1\nnode.labels.a!=3\nnode.labels.a!=2' },
+      ],
+      [
+        'ports',
+        { ports: [] },
+        { ports: [port('80', '8080')] },
+        { ports: [port('443', '8443')] },
+        { ports: [port('443', '8443'), port('80', '8080')] },
+      ],
+      ['networks', { networks: ['a'] }, { networks: ['a', 'b'] }, { networks: [] }, { networks: ['b'] }],
+    ],
+  )('%s', (_name, base, theirs, mine, expected) => {
+    const { value, conflicts } = rebaseForm(form(base), form(theirs), form(mine));
+    expect(value).toEqual(form(expected));
+    expect(conflicts).toEqual([]);
+  });
+
+  test('one variable changed by both is told, and taking theirs keeps the rest of mine', () => {
+    const { value, conflicts } = rebaseForm(
+      form({ env: 'A=1' }),
+      form({ env: 'A=theirs\nT=1' }),
+      form({ env: 'A=mine\nM=1' }),
+    );
+    expect(value.env).toBe('A=mine\nM=1\nT=1');
+    expect(conflicts).toMatchObject([{ field: 'env', theirs: 'A=theirs\nM=1\nT=1' }]);
+  });
+});
+
+test('no entry that either side added or changed alone is ever lost', () => {
+  const side = fc.dictionary(fc.constantFrom('a', 'b', 'c', 'd'), fc.nat(2), { maxKeys: 4 });
+  const lines = (record: Record<string, number>) =>
+    Object.entries(record).map(([key, value]) => `${key}=${String(value)}`);
+  fc.assert(
+    fc.property(side, side, side, (base, theirs, mine) => {
+      const { value } = mergeList(lines(base), lines(theirs), lines(mine), (line) => line.charAt(0));
+      for (const key of ['a', 'b', 'c', 'd']) {
+        const expected = mine[key] === base[key] ? theirs[key] : mine[key];
+        const found = value.filter((line) => line.startsWith(key));
+        expect(found).toEqual(expected === undefined ? [] : [`${key}=${String(expected)}`]);
+      }
+    }),
+  );
+});

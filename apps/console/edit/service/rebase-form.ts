@@ -1,0 +1,49 @@
+import { mergeList } from '../changes/merge-list.ts';
+import type { MergedList } from '../changes/merge-list.ts';
+import { rebase } from '../changes/rebase.ts';
+import type { Mergers, Rebased } from '../changes/rebase.ts';
+import type { ServiceForm } from './service-form.ts';
+
+/** Entries of a text with one per line; `NAME=value` lines are one entry by their name. */
+function mergeLines(base: string, theirs: string, mine: string): MergedText {
+  const lines = (text: string) => (text === '' ? [] : text.split('\n'));
+  const merged = mergeList(lines(base), lines(theirs), lines(mine), nameOfLine);
+  return {
+    value: merged.value.join('\n'),
+    theirsFirst: merged.theirsFirst.join('\n'),
+    hasConflict: merged.hasConflict,
+  };
+}
+
+type MergedText = Pick<MergedList<string>, 'hasConflict'> & {
+  readonly value: string;
+  readonly theirsFirst: string;
+};
+
+function nameOfLine(line: string): string {
+  const text = line.trim();
+  // Constraints have `==` and `!=`, and several of them may speak of one key.
+  return /^[^=!]+=(?!=)/.test(text) ? text.slice(0, text.indexOf('=')).trim() : text;
+}
+
+function by<T>(
+  keyOf: (item: T) => string,
+): (base: readonly T[], theirs: readonly T[], mine: readonly T[]) => MergedList<T> {
+  return (base, theirs, mine) => mergeList(base, theirs, mine, keyOf);
+}
+
+const MERGERS: Mergers<ServiceForm> = {
+  env: mergeLines,
+  labels: mergeLines,
+  constraints: mergeLines,
+  ports: by(({ target, protocol, published, hostIp = '' }) => `${target}/${protocol}/${published}/${hostIp}`),
+  mounts: by(({ target }) => target),
+  networks: by((name) => name),
+  secrets: by(({ id }) => id),
+  configs: by(({ id }) => id),
+};
+
+/** Carries the changes of a service's form over to what others have made of the service meanwhile. */
+export function rebaseForm(base: ServiceForm, theirs: ServiceForm, mine: ServiceForm): Rebased<ServiceForm> {
+  return rebase(base, theirs, mine, MERGERS);
+}

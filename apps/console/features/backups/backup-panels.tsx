@@ -1,0 +1,154 @@
+'use client';
+
+import type { BackupScheduleView } from '@skep/contract';
+import { ShieldCheck } from 'lucide-react';
+import { useFormatter, useTranslations } from 'use-intl';
+
+import { Button } from '../../ui/controls/button.tsx';
+import { RelTime, useDuration } from '../../ui/format/quantity.tsx';
+import { Fact, Facts, Panel } from '../../ui/layout/screens.tsx';
+import { contentsOf } from './backup-state.ts';
+import type { Backup } from './backup-state.ts';
+import { RULES } from './schedule-form.ts';
+
+interface SchedulePanelProps {
+  readonly schedule: BackupScheduleView | undefined;
+  readonly blocked: string | undefined;
+  readonly onChange: () => void;
+  readonly onEnd: () => void;
+}
+
+/** The schedule in words. */
+export function SchedulePanel({ schedule, blocked, onChange, onEnd }: SchedulePanelProps) {
+  const t = useTranslations('backups');
+  if (schedule === undefined) {
+    return (
+      <Panel title={t('schedule')}>
+        <p className="text-muted">{t('off')}</p>
+      </Panel>
+    );
+  }
+  return (
+    <Panel
+      title={t('schedule')}
+      actions={
+        <>
+          <Button blocked={blocked} onClick={onChange}>
+            {t('change')}
+          </Button>
+          <Button tone="ghost" blocked={blocked} onClick={onEnd}>
+            {t('end')}
+          </Button>
+        </>
+      }
+    >
+      <ScheduleFacts schedule={schedule} />
+    </Panel>
+  );
+}
+
+function ScheduleFacts({ schedule }: { readonly schedule: BackupScheduleView }) {
+  const t = useTranslations('backups');
+  const format = useFormatter();
+  const duration = useDuration();
+  const { destination, frequency, retention, volumes = 'none', images, nextAtMs } = schedule;
+  const kept = RULES.flatMap((rule) => {
+    const count = retention[rule];
+    return count === undefined ? [] : [t(`kept.${rule}`, { count })];
+  });
+  return (
+    <Facts>
+      <Fact name={t('when')}>
+        {frequency.type === 'daily'
+          ? t('everyDay', { at: frequency.at, zone: frequency.timeZone })
+          : t('every', { time: duration(frequency.intervalMs) })}
+      </Fact>
+      <Fact name={t('next')}>
+        <NextTime atMs={nextAtMs} />
+      </Fact>
+      <Fact name={t('place')}>
+        <code className="break-all">
+          {destination.type === 'folder'
+            ? destination.path
+            : `s3://${destination.bucket}/${destination.prefix ?? ''}`}
+        </code>
+        {destination.type === 'folder' ? null : (
+          <span className="block text-xs break-all text-muted">{destination.endpoint}</span>
+        )}
+      </Fact>
+      <Fact name={t('keep')}>{format.list(kept)}</Fact>
+      <Fact name={t('volumes')}>
+        {Array.isArray(volumes) ? volumes.join(', ') : t(`volumeChoices.${volumes}`)}
+      </Fact>
+      <Fact name={t('images')}>{images === true ? t('imagesIncluded') : t('volumeChoices.none')}</Fact>
+    </Facts>
+  );
+}
+
+/** With its zone: the schedule above it can have another one than its reader. */
+function NextTime({ atMs }: { readonly atMs: number }) {
+  const format = useFormatter();
+  return (
+    <time dateTime={new Date(atMs).toISOString()} className="figures">
+      {format.dateTime(atMs, {
+        year: 'numeric',
+        month: 'short',
+        day: 'numeric',
+        hour: '2-digit',
+        minute: '2-digit',
+        hourCycle: 'h23',
+        timeZoneName: 'short',
+      })}
+    </time>
+  );
+}
+
+interface DrillPanelProps {
+  /** The newest that is good. */
+  readonly backup: Backup | undefined;
+  readonly blocked: string | undefined;
+  readonly isBusy: boolean;
+  readonly onCheck: (name: string) => void;
+}
+
+/** What would be there again after a restore. */
+export function DrillPanel({ backup, blocked, isBusy, onCheck }: DrillPanelProps) {
+  const t = useTranslations('backups');
+  const format = useFormatter();
+  if (backup === undefined) {
+    return (
+      <Panel title={t('newest')}>
+        <p className="text-muted">{t('noneGood')}</p>
+      </Panel>
+    );
+  }
+  const list = contentsOf(backup).map(({ kind, count }) => t(`contents.${kind}`, { count }));
+  return (
+    <Panel
+      title={t('newest')}
+      actions={
+        <Button
+          icon={<ShieldCheck size={14} strokeWidth={1.75} />}
+          blocked={blocked}
+          busy={isBusy}
+          onClick={() => onCheck(backup.name)}
+        >
+          {isBusy ? t('checking') : t('check')}
+        </Button>
+      }
+    >
+      <Facts>
+        <Fact name={t('ended')}>
+          <RelTime atMs={backup.endedAtMs} />
+        </Fact>
+        <Fact name={t('inIt')}>{list.length === 0 ? '–' : format.list(list)}</Fact>
+        <Fact name={t('lastCheck')}>
+          {backup.checkedAtMs === undefined ? '–' : <RelTime atMs={backup.checkedAtMs} />}
+        </Fact>
+        <Fact name={t('restore')}>
+          <code className="break-all">swarm restore {backup.name}</code>
+        </Fact>
+      </Facts>
+    </Panel>
+  );
+}

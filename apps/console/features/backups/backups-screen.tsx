@@ -1,0 +1,338 @@
+'use client';
+
+import type { BackupScheduleView } from '@skep/contract';
+import { Archive, CalendarClock, ShieldCheck, Trash2 } from 'lucide-react';
+import { lazy, Suspense, useMemo, useState } from 'react';
+import { useTranslations } from 'use-intl';
+
+import { useBackupJob } from '../../api/use-backup-job.ts';
+import type { BackupJob } from '../../api/use-backup-job.ts';
+import { call } from '../../api/call.ts';
+import { usePolled } from '../../api/use-polled.ts';
+import { useNodeOf } from '../../live/live.tsx';
+import { nodeName } from '../../live/rows.ts';
+import { Button, IconButton } from '../../ui/controls/button.tsx';
+import { DataTable } from '../../ui/table/data-table.tsx';
+import type { Column } from '../../ui/table/data-table.tsx';
+import { toProblem } from '../../ui/status/problem.tsx';
+import { Bytes, RelTime } from '../../ui/format/quantity.tsx';
+import { Banner, Empty, ErrorState, Loading } from '../../ui/layout/screens.tsx';
+import { StateBadge } from '../../ui/status/state-badge.tsx';
+import { useBlocked } from '../session/blocked.ts';
+import { BackupJobStatus, Incomplete } from './backup-job-status.tsx';
+import { backupState, bytesOf, failedParts, isGood } from './backup-state.ts';
+import type { Backup } from './backup-state.ts';
+import { DrillPanel, SchedulePanel } from './backup-panels.tsx';
+import { SettingsPage } from '../settings/settings-page.tsx';
+
+const ConfirmRemoval = lazy(() =>
+  import('../../ui/dialogs/confirm-removal.tsx').then((module) => ({ default: module.ConfirmRemoval })),
+);
+const RemoveBackup = lazy(() =>
+  import('./remove-backup.tsx').then((module) => ({ default: module.RemoveBackup })),
+);
+const ScheduleDialog = lazy(() =>
+  import('./schedule-dialog.tsx').then((module) => ({ default: module.ScheduleDialog })),
+);
+
+interface Backups {
+  readonly schedule: BackupScheduleView | null;
+  readonly items: readonly Backup[];
+}
+
+const PACE_MS = 15_000;
+/** The first backup of a new schedule is made at once: people wait for it. */
+const FIRST_PACE_MS = 1_500;
+
+function paceOf(backups: Backups | undefined): number {
+  const setAtMs = backups?.schedule?.setAtMs;
+  const isFirstAwaited =
+    setAtMs !== undefined && backups?.items.every(({ endedAtMs }) => endedAtMs < setAtMs) === true;
+  return isFirstAwaited ? FIRST_PACE_MS : PACE_MS;
+}
+
+async function ask(signal: AbortSignal): Promise<Backups> {
+  const [{ schedule }, { items }] = await Promise.all([
+    call('getBackupSchedule', { signal }),
+    call('listBackups', { signal }),
+  ]);
+  return { schedule, items };
+}
+
+/** Backups that the cluster makes by itself: when, where to, and whether they are good. */
+export function BackupsScreen() {
+  const t = useTranslations('backups');
+  const c = useTranslations('common');
+  const blocked = useBlocked('cluster.backup');
+  const { data, error, reload } = usePolled('backups', ask, paceOf);
+  const [isEditing, setEditing] = useState(false);
+  const [isEnding, setEnding] = useState(false);
+  const [deleted, setDeleted] = useState<string>();
+  const job = useBackupJob(reload);
+  const check = (name: string) => job.start({ type: 'check', name });
+  const schedule = data?.schedule ?? undefined;
+  const items = data?.items ?? [];
+  const newest = items.find(isGood);
+  const needsPlace =
+    blocked ?? (schedule === undefined ? t('needsSchedule') : job.isBusy ? t('jobBusy') : undefined);
+  return (
+    <SettingsPage
+      part="backups"
+      actions={
+        data === undefined ? null : (
+          <MainVerb
+            hasSchedule={schedule !== undefined}
+            blocked={schedule === undefined ? blocked : needsPlace}
+            isBusy={job.activeType === 'backup'}
+            onSet={() => setEditing(true)}
+            onMake={() => job.start({ type: 'backup' })}
+          />
+        )
+      }
+    >
+      {error !== undefined && data === undefined ? (
+        <ErrorState title={t('unread')} problem={toProblem(error)} onRetry={reload} />
+      ) : null}
+      {data === undefined && error === undefined ? <Loading rows={4} /> : null}
+      {data !== undefined && schedule === undefined && items.length === 0 ? (
+        <Empty title={t('empty')} command="swarm backup schedule --at 03:30 --directory /mnt/backups">
+          {t('emptyText')}
+        </Empty>
+      ) : null}
+      {schedule === undefined && items.length === 0 ? null : (
+        <div className="space-y-4 py-4">
+          <div className="space-y-4 px-4 empty:hidden sm:px-6">
+            <Trouble newest={items[0]} job={job} />
+            <BackupJobStatus job={job} />
+          </div>
+          <div className="grid items-start gap-4 px-4 sm:px-6 lg:grid-cols-2">
+            <SchedulePanel
+              schedule={schedule}
+              blocked={blocked}
+              onChange={() => setEditing(true)}
+              onEnd={() => setEnding(true)}
+            />
+            <DrillPanel
+              backup={newest}
+              blocked={needsPlace}
+              isBusy={job.activeType === 'check'}
+              onCheck={check}
+            />
+          </div>
+          <BackupsTable backups={items} blocked={needsPlace} onCheck={check} onDelete={setDeleted} />
+        </div>
+      )}
+      <Suspense>
+        {isEditing ? (
+          <ScheduleDialog
+            schedule={schedule}
+            onClose={() => setEditing(false)}
+            onSaved={() => {
+              setEditing(false);
+              reload();
+            }}
+          />
+        ) : null}
+        {deleted === undefined ? null : (
+          <RemoveBackup name={deleted} onClose={() => setDeleted(undefined)} onDone={reload} />
+        )}
+        {isEnding ? (
+          <ConfirmRemoval
+            title={t('endTitle')}
+            text={t('endText')}
+            verbs={{ act: t('end'), keep: c('cancel') }}
+            command="swarm backup unschedule"
+            onClose={() => setEnding(false)}
+            act={async () => {
+              await call('removeBackupSchedule');
+              reload();
+            }}
+          />
+        ) : null}
+      </Suspense>
+    </SettingsPage>
+  );
+}
+
+interface MainVerbProps {
+  readonly hasSchedule: boolean;
+  readonly blocked: string | undefined;
+  readonly isBusy: boolean;
+  readonly onSet: () => void;
+  readonly onMake: () => void;
+}
+
+/** Without a schedule nobody knows where a backup would go. */
+function MainVerb({ hasSchedule, blocked, isBusy, onSet, onMake }: MainVerbProps) {
+  const t = useTranslations('backups');
+  const Icon = hasSchedule ? Archive : CalendarClock;
+  return (
+    <Button
+      tone="primary"
+      icon={<Icon size={16} strokeWidth={1.75} />}
+      blocked={blocked}
+      busy={isBusy}
+      onClick={hasSchedule ? onMake : onSet}
+    >
+      {isBusy ? t('making') : t(hasSchedule ? 'make' : 'setSchedule')}
+    </Button>
+  );
+}
+
+/** Shown while the newest backup is failed, damaged or incomplete. */
+function Trouble({ newest, job }: { readonly newest: Backup | undefined; readonly job: BackupJob }) {
+  const t = useTranslations('backups');
+  // The result of the job reports the same.
+  if (newest === undefined || newest.name === job.job?.backup?.name) {
+    return null;
+  }
+  if (isGood(newest)) {
+    return failedParts(newest).length === 0 ? null : <Incomplete backup={newest} />;
+  }
+  return (
+    <Banner tone="bad" role="alert">
+      <p className="font-semibold">
+        {newest.rev === undefined ? t('lastFailed', { count: newest.failures ?? 1 }) : t('lastDamaged')}
+      </p>
+      <p className="break-words text-muted">{newest.error}</p>
+    </Banner>
+  );
+}
+
+interface BackupsTableProps {
+  readonly backups: readonly Backup[];
+  readonly blocked: string | undefined;
+  readonly onCheck: (name: string) => void;
+  readonly onDelete: (name: string) => void;
+}
+
+function BackupsTable({ backups, blocked, onCheck, onDelete }: BackupsTableProps) {
+  const t = useTranslations('backups');
+  const columns = useColumns();
+  const verbs = (backup: Backup) =>
+    backup.rev === undefined ? null : (
+      <>
+        <IconButton
+          label={t('checkOf', { name: backup.name })}
+          blocked={blocked}
+          onClick={() => onCheck(backup.name)}
+        >
+          <ShieldCheck size={14} />
+        </IconButton>
+        <IconButton
+          label={t('deleteOf', { name: backup.name })}
+          blocked={blocked}
+          onClick={() => onDelete(backup.name)}
+        >
+          <Trash2 size={14} />
+        </IconButton>
+      </>
+    );
+  const noteOf = (backup: Backup) => {
+    const kept = (backup.volumes ?? []).map(({ node, name }) => `${node}/${name}`).join(', ');
+    return (
+      backup.error ??
+      (backup.isKeptForVolumes === true ? t('keptFor', { list: kept }) : failedParts(backup).join('; '))
+    );
+  };
+  return backups.length === 0 ? (
+    <p className="px-4 text-muted sm:px-6">{t('firstAwaited')}</p>
+  ) : (
+    <DataTable
+      label={t('title')}
+      columns={columns}
+      rows={backups}
+      rowKey={({ id }) => id}
+      note={(backup) =>
+        noteOf(backup) === '' ? null : <span className="block truncate text-muted">└ {noteOf(backup)}</span>
+      }
+      verbs={verbs}
+      card={(backup) => (
+        <div className="flex items-center gap-2">
+          <div className="min-w-0 flex-1 space-y-0.5">
+            <p className="flex items-baseline justify-between gap-3">
+              <StateBadge state={backupState(backup)} />
+              <span className="text-xs text-muted">
+                <RelTime atMs={backup.endedAtMs} />
+              </span>
+            </p>
+            <p className="mono text-xs break-all text-muted">{backup.name}</p>
+            <p className="text-xs break-words empty:hidden">{noteOf(backup)}</p>
+          </div>
+          {verbs(backup)}
+        </div>
+      )}
+    />
+  );
+}
+
+function useColumns(): readonly Column<Backup>[] {
+  const t = useTranslations('backups');
+  const nodeOf = useNodeOf();
+  return useMemo(
+    () => [
+      {
+        key: 'state',
+        header: t('state'),
+        width: '170px',
+        cell: (backup) => <StateBadge state={backupState(backup)} />,
+        sort: (backup) => backupState(backup).label,
+      },
+      {
+        key: 'made',
+        header: t('ended'),
+        width: '110px',
+        cell: ({ endedAtMs }) => <RelTime atMs={endedAtMs} />,
+        sort: ({ endedAtMs }) => endedAtMs,
+      },
+      {
+        key: 'name',
+        header: t('name'),
+        cell: ({ name }) => <code>{name}</code>,
+        sort: ({ name }) => name,
+      },
+      ...(['sizeBytes', 'uploadedBytes'] as const).map((kind): Column<Backup> => ({
+        key: kind === 'sizeBytes' ? 'size' : 'uploaded',
+        header: t(kind === 'sizeBytes' ? 'size' : 'uploaded'),
+        width: '100px',
+        align: 'end',
+        cell: (backup) => {
+          const bytes = bytesOf(backup, kind);
+          return bytes === undefined ? null : <Bytes value={bytes} />;
+        },
+        sort: (backup) => bytesOf(backup, kind) ?? 0,
+      })),
+      {
+        key: 'place',
+        header: t('place'),
+        width: '220px',
+        hideBelow: 'xl',
+        cell: ({ destination }) => <code className="text-muted">{destination}</code>,
+        sort: ({ destination }) => destination,
+      },
+      {
+        key: 'manager',
+        header: t('madeBy'),
+        width: '120px',
+        hideBelow: '2xl',
+        cell: ({ nodeId }) => {
+          const node = nodeOf(nodeId);
+          return node === undefined ? nodeId.slice(0, 12) : nodeName(node);
+        },
+      },
+      {
+        key: 'checked',
+        header: t('lastCheck'),
+        width: '120px',
+        hideBelow: 'md',
+        cell: ({ checkedAtMs }) => (
+          <span className="text-muted">
+            {checkedAtMs === undefined ? '–' : <RelTime atMs={checkedAtMs} />}
+          </span>
+        ),
+        sort: ({ checkedAtMs = 0 }) => checkedAtMs,
+      },
+    ],
+    [t, nodeOf],
+  );
+}

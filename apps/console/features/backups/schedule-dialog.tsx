@@ -1,0 +1,345 @@
+'use client';
+
+import type { BackupScheduleView } from '@skep/contract';
+import { useState } from 'react';
+import type { ReactNode } from 'react';
+import { useTranslations } from 'use-intl';
+
+import { call } from '../../api/call.ts';
+import { useAction } from '../../api/use-call.ts';
+import { Button } from '../../ui/controls/button.tsx';
+import { Choice } from '../../ui/controls/choice.tsx';
+import { Dialog } from '../../ui/dialogs/dialog.tsx';
+import { Checkbox, Field, Select, TextArea, TextInput } from '../../ui/controls/field.tsx';
+import { InlineProblem } from '../../ui/status/problem.tsx';
+import { RULES, UNITS, VOLUME_CHOICES, bodyOf, formOf, missingIn } from './schedule-form.ts';
+import type { ScheduleForm } from './schedule-form.ts';
+
+interface ScheduleDialogProps {
+  readonly schedule: BackupScheduleView | undefined;
+  readonly onClose: () => void;
+  readonly onSaved: () => void;
+}
+
+interface PartProps {
+  readonly form: ScheduleForm;
+  readonly change: (part: Partial<ScheduleForm>) => void;
+}
+
+/** Where backups go, how often, what is kept, and what they are sealed with. */
+export function ScheduleDialog({ schedule, onClose, onSaved }: ScheduleDialogProps) {
+  const t = useTranslations('backups');
+  const c = useTranslations('common');
+  const [form, setForm] = useState(() => formOf(schedule, Intl.DateTimeFormat().resolvedOptions().timeZone));
+  const [isTouched, setTouched] = useState(false);
+  const change = (part: Partial<ScheduleForm>) => {
+    setTouched(true);
+    setForm((old) => ({ ...old, ...part }));
+  };
+  const action = useAction(async () => {
+    await call('putBackupSchedule', { body: bodyOf(form) });
+    onSaved();
+  });
+  const missing = missingIn(form, schedule !== undefined);
+  return (
+    <Dialog
+      open
+      width="wide"
+      onOpenChange={onClose}
+      isModal={isTouched}
+      title={schedule === undefined ? t('setSchedule') : t('changeSchedule')}
+      description={t('scheduleText')}
+      footer={
+        <>
+          <Button onClick={onClose}>{c('cancel')}</Button>
+          <Button
+            tone="primary"
+            type="submit"
+            form="schedule"
+            busy={action.isBusy}
+            blocked={missing === undefined ? undefined : t(`missing.${missing}`)}
+          >
+            {action.isBusy ? t('trying') : t('save')}
+          </Button>
+        </>
+      }
+    >
+      <form
+        id="schedule"
+        className="space-y-6"
+        onSubmit={(event) => {
+          event.preventDefault();
+          if (missing === undefined) {
+            void action.run();
+          }
+        }}
+      >
+        <PlaceFields form={form} change={change} hasKey={schedule?.destination.type === 's3'} />
+        <TimingFields form={form} change={change} />
+        <ContentFields form={form} change={change} />
+        <Group title={t('keep')} hint={t('keepHint')}>
+          <div className="grid grid-cols-2 gap-4 sm:grid-cols-4">
+            {RULES.map((rule) => (
+              <Field key={rule} label={t(`rules.${rule}`)}>
+                {(control) => (
+                  <TextInput
+                    {...control}
+                    inputMode="numeric"
+                    value={form.keep[rule]}
+                    onChange={(event) =>
+                      change({ keep: { ...form.keep, [rule]: event.target.value.replace(/\D/g, '') } })
+                    }
+                  />
+                )}
+              </Field>
+            ))}
+          </div>
+        </Group>
+        <Field
+          label={t('passphrase')}
+          hint={schedule === undefined ? t('passphraseHint') : t('passphraseStays')}
+        >
+          {(control) => (
+            <TextInput
+              {...control}
+              type="password"
+              autoComplete="new-password"
+              value={form.passphrase}
+              onChange={(event) => change({ passphrase: event.target.value })}
+            />
+          )}
+        </Field>
+        <InlineProblem error={action.error} />
+      </form>
+    </Dialog>
+  );
+}
+
+interface GroupProps {
+  readonly title: string;
+  readonly hint?: string;
+  readonly children: ReactNode;
+}
+
+function Group({ title, hint, children }: GroupProps) {
+  return (
+    <fieldset>
+      <legend className="mb-2 font-semibold">{title}</legend>
+      {children}
+      {hint === undefined ? null : <p className="mt-1.5 text-xs text-muted">{hint}</p>}
+    </fieldset>
+  );
+}
+
+function PlaceFields({ form, change, hasKey }: PartProps & { readonly hasKey: boolean }) {
+  const t = useTranslations('backups');
+  const text = (
+    name: 'endpoint' | 'region' | 'bucket' | 'prefix' | 'accessKeyId' | 'secretAccessKey',
+    part: { readonly example?: string; readonly hint?: string; readonly type?: 'password' } = {},
+  ) => (
+    <Field label={t(`fields.${name}`)} {...(part.hint === undefined ? {} : { hint: part.hint })}>
+      {(control) => (
+        <TextInput
+          {...control}
+          mono={part.type === undefined}
+          type={part.type ?? 'text'}
+          autoComplete={part.type === undefined ? 'off' : 'new-password'}
+          example={part.example}
+          value={form[name]}
+          onChange={(event) => change({ [name]: event.target.value })}
+        />
+      )}
+    </Field>
+  );
+  return (
+    <Group title={t('place')}>
+      <div className="space-y-4">
+        <div className="grid gap-4 sm:grid-cols-[220px_1fr]">
+          <Field label={t('kind')}>
+            {(control) => (
+              <Select
+                {...control}
+                autoFocus
+                value={form.type}
+                onChange={(event) => change({ type: event.target.value === 's3' ? 's3' : 'folder' })}
+              >
+                <option value="folder">{t('folder')}</option>
+                <option value="s3">{t('bucket')}</option>
+              </Select>
+            )}
+          </Field>
+          {form.type === 'folder' ? (
+            <Field label={t('fields.path')} hint={t('pathHint')}>
+              {(control) => (
+                <TextInput
+                  {...control}
+                  mono
+                  example="/mnt/backups"
+                  value={form.path}
+                  onChange={(event) => change({ path: event.target.value })}
+                />
+              )}
+            </Field>
+          ) : (
+            text('endpoint', { example: 'https://s3.eu-west-1.amazonaws.com' })
+          )}
+        </div>
+        {form.type === 'folder' ? null : (
+          <>
+            <div className="grid gap-4 sm:grid-cols-3">
+              {text('bucket', { example: 'skep-backups' })}
+              {text('region')}
+              {text('prefix', { example: 'production/' })}
+            </div>
+            <div className="grid gap-4 sm:grid-cols-2">
+              {text('accessKeyId')}
+              {text('secretAccessKey', {
+                type: 'password',
+                ...(hasKey ? { hint: t('secretAgain') } : {}),
+              })}
+            </div>
+            <Checkbox
+              label={t('pathStyle')}
+              hint={t('pathStyleHint')}
+              checked={form.isPathStyle}
+              onChange={(isPathStyle) => change({ isPathStyle })}
+            />
+            <details>
+              <summary className="inline-block rounded-sm text-xs text-muted underline-offset-2 hover:underline">
+                {t('ownAuthority')}
+              </summary>
+              <Field label={t('fields.caPem')} hint={t('caHint')} className="mt-2">
+                {(control) => (
+                  <TextArea
+                    {...control}
+                    mono
+                    rows={4}
+                    value={form.caPem}
+                    onChange={(event) => change({ caPem: event.target.value })}
+                  />
+                )}
+              </Field>
+            </details>
+          </>
+        )}
+      </div>
+    </Group>
+  );
+}
+
+function ContentFields({ form, change }: PartProps) {
+  const t = useTranslations('backups');
+  return (
+    <Group title={t('include')}>
+      <div className="space-y-4">
+        <div className="grid gap-4 sm:grid-cols-[220px_1fr]">
+          <Choice
+            label={t('volumes')}
+            value={form.volumes}
+            values={VOLUME_CHOICES}
+            name={(choice) => t(`volumeChoices.${choice}`)}
+            onChange={(volumes) => change({ volumes })}
+          />
+          {form.volumes === 'named' ? (
+            <Field label={t('volumeNames')}>
+              {(control) => (
+                <TextInput
+                  {...control}
+                  mono
+                  example="shop_pgdata, uploads"
+                  value={form.volumeNames}
+                  onChange={(event) => change({ volumeNames: event.target.value })}
+                />
+              )}
+            </Field>
+          ) : null}
+        </div>
+        <Checkbox
+          label={t('images')}
+          hint={t('imagesHint')}
+          checked={form.images}
+          onChange={(images) => change({ images })}
+        />
+      </div>
+    </Group>
+  );
+}
+
+function TimingFields({ form, change }: PartProps) {
+  const t = useTranslations('backups');
+  return (
+    <Group title={t('schedule')}>
+      <div className="grid gap-4 sm:grid-cols-[220px_1fr_1fr]">
+        <Field label={t('rhythm')}>
+          {(control) => (
+            <Select
+              {...control}
+              value={form.rhythm}
+              onChange={(event) =>
+                change({ rhythm: event.target.value === 'interval' ? 'interval' : 'daily' })
+              }
+            >
+              <option value="daily">{t('daily')}</option>
+              <option value="interval">{t('interval')}</option>
+            </Select>
+          )}
+        </Field>
+        {form.rhythm === 'daily' ? (
+          <>
+            <Field label={t('fields.at')}>
+              {(control) => (
+                <TextInput
+                  {...control}
+                  type="time"
+                  required
+                  value={form.at}
+                  onChange={(event) => change({ at: event.target.value })}
+                />
+              )}
+            </Field>
+            <Field label={t('fields.timeZone')}>
+              {(control) => (
+                <TextInput
+                  {...control}
+                  example="Europe/Paris"
+                  value={form.timeZone}
+                  onChange={(event) => change({ timeZone: event.target.value })}
+                />
+              )}
+            </Field>
+          </>
+        ) : (
+          <>
+            <Field label={t('fields.every')}>
+              {(control) => (
+                <TextInput
+                  {...control}
+                  inputMode="numeric"
+                  value={form.every}
+                  onChange={(event) => change({ every: event.target.value.replace(/\D/g, '') })}
+                />
+              )}
+            </Field>
+            <Field label={t('fields.unit')}>
+              {(control) => (
+                <Select
+                  {...control}
+                  value={form.unit}
+                  onChange={(event) =>
+                    change({ unit: UNITS.find((unit) => unit === event.target.value) ?? 'hours' })
+                  }
+                >
+                  {UNITS.map((unit) => (
+                    <option key={unit} value={unit}>
+                      {t(`units.${unit}`)}
+                    </option>
+                  ))}
+                </Select>
+              )}
+            </Field>
+          </>
+        )}
+      </div>
+    </Group>
+  );
+}

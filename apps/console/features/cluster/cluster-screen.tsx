@@ -1,0 +1,215 @@
+'use client';
+
+import type { ClusterView } from '@skep/contract';
+import { lazy, Suspense, useState } from 'react';
+import type { ReactNode } from 'react';
+import { useFormatter, useTranslations } from 'use-intl';
+
+import { useRows } from '../../live/live.tsx';
+import { Button, LinkButton } from '../../ui/controls/button.tsx';
+import { CopyField } from '../../ui/controls/copy.tsx';
+import { useDuration } from '../../ui/format/quantity.tsx';
+import { routes } from '../../navigation/routes.ts';
+import { Fact, Facts, Loading, Panel } from '../../ui/layout/screens.tsx';
+import { StateBadge } from '../../ui/status/state-badge.tsx';
+import { useBlocked } from '../session/blocked.ts';
+import { SettingsPage } from '../settings/settings-page.tsx';
+import { ValueMasking } from './value-masking.tsx';
+import { VolumeFailover } from './volume-failover.tsx';
+
+const ClusterDialog = lazy(() =>
+  import('./cluster-dialog.tsx').then((module) => ({ default: module.ClusterDialog })),
+);
+const JoinTokens = lazy(() => import('./join-tokens.tsx').then((module) => ({ default: module.JoinTokens })));
+const LockDialog = lazy(() => import('./lock-dialog.tsx').then((module) => ({ default: module.LockDialog })));
+
+const NS_PER_MS = 1e6;
+
+/** What holds for the cluster as a whole, with what each setting does. */
+export function ClusterScreen() {
+  const cluster = useRows('cluster')[0];
+  return (
+    <SettingsPage part="cluster">
+      {cluster === undefined ? (
+        <Loading />
+      ) : (
+        <div className="grid items-start gap-4 px-4 py-4 sm:px-6 xl:grid-cols-2">
+          <div className="min-w-0 space-y-4">
+            <Settings spec={cluster.spec} />
+            <VolumeFailover cluster={cluster} />
+            <ValueMasking cluster={cluster} />
+          </div>
+          <div className="min-w-0 space-y-4">
+            <Lock isOn={cluster.spec.autoLockManagers} />
+            <Joining />
+            <RootCertificate ca={cluster.ca} />
+          </div>
+        </div>
+      )}
+    </SettingsPage>
+  );
+}
+
+function Setting({
+  name,
+  value,
+  children,
+}: {
+  readonly name: string;
+  readonly value: ReactNode;
+  readonly children: ReactNode;
+}) {
+  return (
+    <div className="border-b border-line/60 py-2.5 first:pt-0 last:border-0 last:pb-0">
+      <dt className="flex items-baseline justify-between gap-4 font-medium">{name}</dt>
+      <dd className="min-w-0">
+        <span className="font-mono text-code break-words">{value}</span>
+        <span className="block text-xs text-muted">{children}</span>
+      </dd>
+    </div>
+  );
+}
+
+function Settings({ spec }: { readonly spec: ClusterView['spec'] }) {
+  const t = useTranslations('cluster');
+  const duration = useDuration();
+  const blocked = useBlocked('cluster.write');
+  const [isChanging, setChanging] = useState(false);
+  return (
+    <Panel
+      title={t('settings')}
+      actions={
+        <Button blocked={blocked} onClick={() => setChanging(true)}>
+          {t('change')}
+        </Button>
+      }
+    >
+      <dl>
+        <Setting name={t('fields.name')} value={spec.name}>
+          {t('texts.name')}
+        </Setting>
+        <Setting name={t('fields.history')} value={spec.orchestration.taskHistoryRetentionLimit}>
+          {t('texts.history')}
+        </Setting>
+        <Setting name={t('fields.certificateDays')} value={duration(spec.ca.nodeCertExpiryNs / NS_PER_MS)}>
+          {t('texts.certificateDays')}
+        </Setting>
+        <Setting
+          name={t('fields.heartbeatSeconds')}
+          value={duration(spec.dispatcher.heartbeatPeriodNs / NS_PER_MS)}
+        >
+          {t('texts.heartbeatSeconds')}
+        </Setting>
+      </dl>
+      {isChanging ? (
+        <Suspense>
+          <ClusterDialog spec={spec} onClose={() => setChanging(false)} />
+        </Suspense>
+      ) : null}
+    </Panel>
+  );
+}
+
+type LockWay = 'on' | 'off' | 'show' | 'rotate';
+
+/** Whether managers ask for a key when they start. */
+function Lock({ isOn }: { readonly isOn: boolean }) {
+  const t = useTranslations('cluster');
+  const write = useBlocked('cluster.write');
+  const read = useBlocked('unlockKey.read');
+  const rotate = useBlocked('unlockKey.rotate');
+  const [way, setWay] = useState<LockWay>();
+  const verbs: readonly (readonly [LockWay, string | undefined])[] = isOn
+    ? [
+        ['show', read],
+        ['rotate', rotate],
+        ['off', write],
+      ]
+    : [['on', write ?? read]];
+  return (
+    <Panel title={t('lock')}>
+      <div className="space-y-3">
+        <StateBadge
+          state={
+            isOn
+              ? { family: 'ok', glyph: 'complete', label: 'manager.locking' }
+              : { family: 'off', glyph: 'stopped', label: 'manager.notLocking' }
+          }
+        />
+        <p className="text-muted">{t('lockText')}</p>
+        <div className="flex flex-wrap gap-2">
+          {verbs.map(([verb, blocked]) => (
+            <Button key={verb} blocked={blocked} onClick={() => setWay(verb)}>
+              {t(`lockVerbs.${verb}`)}
+            </Button>
+          ))}
+        </div>
+      </div>
+      {way === undefined ? null : (
+        <Suspense>
+          <LockDialog way={way} onClose={() => setWay(undefined)} />
+        </Suspense>
+      )}
+    </Panel>
+  );
+}
+
+/** The join tokens are secrets, and who reads them is on record: they are fetched when somebody wants them. */
+function Joining() {
+  const t = useTranslations('cluster');
+  const blocked = useBlocked('joinToken.read');
+  const [isOpen, setOpen] = useState(false);
+  return (
+    <Panel title={t('tokens')}>
+      <div className="space-y-3">
+        <p className="text-muted">{t('tokensText')}</p>
+        <div className="flex flex-wrap gap-2">
+          <Button blocked={blocked} onClick={() => setOpen(true)}>
+            {t('showTokens')}
+          </Button>
+          <LinkButton href={routes.addNode()} tone="ghost">
+            {t('addNode')}
+          </LinkButton>
+        </div>
+      </div>
+      {isOpen ? (
+        <Suspense>
+          <JoinTokens onClose={() => setOpen(false)} />
+        </Suspense>
+      ) : null}
+    </Panel>
+  );
+}
+
+function RootCertificate({ ca }: { readonly ca: ClusterView['ca'] }) {
+  const t = useTranslations('cluster');
+  const format = useFormatter();
+  const ends = useRows('nodes').flatMap(({ certificate }) =>
+    certificate === undefined ? [] : [certificate.expiresAtMs],
+  );
+  return (
+    <Panel title={t('authority')}>
+      <div className="space-y-3">
+        <p className="text-muted">{t('authorityText')}</p>
+        <Facts>
+          {ca.expiresAtMs === undefined ? null : (
+            <Fact name={t('end')}>{format.dateTime(ca.expiresAtMs, { dateStyle: 'long' })}</Fact>
+          )}
+          {ends.length === 0 ? null : (
+            <Fact name={t('nodeEnd')}>
+              {format.dateTime(Math.min(...ends), { dateStyle: 'long' })}
+              <span className="block text-xs text-muted">{t('renewed')}</span>
+            </Fact>
+          )}
+        </Facts>
+        <CopyField isNamed label={t('fingerprint')} text={ca.fingerprint} />
+        <CopyField
+          isNamed
+          label={t('certificate')}
+          text={ca.certificatePem}
+          shown={`${ca.certificatePem.split('\n', 1)[0] ?? ''} …`}
+        />
+      </div>
+    </Panel>
+  );
+}

@@ -1,0 +1,63 @@
+'use client';
+
+import { useTranslations } from 'use-intl';
+
+import { call } from '../../api/call.ts';
+import { useAction, useAsk } from '../../api/use-call.ts';
+import { useRows } from '../../live/live.tsx';
+import { Button } from '../../ui/controls/button.tsx';
+import { CopyField } from '../../ui/controls/copy.tsx';
+import { Dialog } from '../../ui/dialogs/dialog.tsx';
+import { InlineProblem } from '../../ui/status/problem.tsx';
+import { Loading } from '../../ui/layout/screens.tsx';
+import { joinCommand } from '../nodes/join-command.ts';
+import { useBlocked } from '../session/blocked.ts';
+
+const ROLES = ['worker', 'manager'] as const;
+
+/** The commands by which hosts join, and the way to make them worthless. */
+export function JoinTokens({ onClose }: { readonly onClose: () => void }) {
+  const t = useTranslations('cluster');
+  const c = useTranslations('common');
+  const n = useTranslations('nodes');
+  const blocked = useBlocked('joinToken.rotate');
+  const asked = useAsk('join-tokens', (signal) => call('getJoinTokens', { signal }));
+  const nodes = useRows('nodes');
+  const rotating = useAction(async (role: (typeof ROLES)[number]) => {
+    await call('rotateJoinToken', { body: { role } });
+    asked.reload();
+  });
+  return (
+    <Dialog
+      open
+      onOpenChange={onClose}
+      width="wide"
+      title={t('tokens')}
+      description={t('tokensRotate')}
+      footer={<Button onClick={onClose}>{c('close')}</Button>}
+    >
+      <div className="space-y-4">
+        {asked.data === undefined && asked.error === undefined ? <Loading rows={2} /> : null}
+        {asked.data === undefined
+          ? null
+          : ROLES.map((role) => (
+              <section key={role} className="space-y-1">
+                <div className="flex items-center justify-between gap-2">
+                  <h3 className="font-medium">{n(`roles.${role}`)}</h3>
+                  <Button
+                    blocked={blocked}
+                    busy={rotating.isBusy}
+                    aria-label={t('replaceOf', { role: n(`roles.${role}`) })}
+                    onClick={() => void rotating.run(role)}
+                  >
+                    {t('replace')}
+                  </Button>
+                </div>
+                <CopyField label={n(`roles.${role}`)} text={joinCommand(asked.data?.[role] ?? '', nodes)} />
+              </section>
+            ))}
+        <InlineProblem error={rotating.error ?? asked.error} />
+      </div>
+    </Dialog>
+  );
+}

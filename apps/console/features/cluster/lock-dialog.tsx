@@ -1,0 +1,119 @@
+'use client';
+
+import { useState } from 'react';
+import { useTranslations } from 'use-intl';
+
+import { call } from '../../api/call.ts';
+import { useAction } from '../../api/use-call.ts';
+import { Button } from '../../ui/controls/button.tsx';
+import { ConfirmRemoval } from '../../ui/dialogs/confirm-removal.tsx';
+import { CopyField } from '../../ui/controls/copy.tsx';
+import { Dialog } from '../../ui/dialogs/dialog.tsx';
+import { Field, TextInput } from '../../ui/controls/field.tsx';
+import { InlineProblem } from '../../ui/status/problem.tsx';
+import { Banner } from '../../ui/layout/screens.tsx';
+
+/** Characters of the key that are typed again, to prove that it was kept. */
+const PROOF_LENGTH = 6;
+
+interface LockDialogProps {
+  readonly way: 'on' | 'off' | 'show' | 'rotate';
+  readonly onClose: () => void;
+}
+
+export function LockDialog({ way, onClose }: LockDialogProps) {
+  const t = useTranslations('cluster');
+  const c = useTranslations('common');
+  if (way !== 'off') {
+    return <KeyDialog way={way} onClose={onClose} />;
+  }
+  return (
+    <ConfirmRemoval
+      title={t('lockTitles.off')}
+      text={t('lockTexts.off')}
+      command="swarm update --autolock=false"
+      verbs={{ act: t('lockVerbs.off'), keep: c('cancel') }}
+      onClose={onClose}
+      act={async () => {
+        await call('patchCluster', { body: { autoLockManagers: false } });
+      }}
+    />
+  );
+}
+
+async function keyBy(way: 'on' | 'show' | 'rotate'): Promise<string> {
+  if (way === 'on') {
+    await call('patchCluster', { body: { autoLockManagers: true } });
+  }
+  const { unlockKey } = await call(way === 'rotate' ? 'rotateUnlockKey' : 'getUnlockKey');
+  return unlockKey ?? '';
+}
+
+/** Shows the unlock key, once. After a new one was made the dialog stays until its end was typed from elsewhere. */
+function KeyDialog({
+  way,
+  onClose,
+}: {
+  readonly way: 'on' | 'show' | 'rotate';
+  readonly onClose: () => void;
+}) {
+  const t = useTranslations('cluster');
+  const c = useTranslations('common');
+  const [key, setKey] = useState<string>();
+  const [proof, setProof] = useState('');
+  const action = useAction(async () => {
+    setKey(await keyBy(way));
+  });
+  if (key === undefined) {
+    return (
+      <Dialog
+        open
+        onOpenChange={onClose}
+        title={t(`lockTitles.${way}`)}
+        description={t(`lockTexts.${way}`)}
+        footer={
+          <>
+            <Button onClick={onClose}>{c('cancel')}</Button>
+            <Button tone="primary" busy={action.isBusy} onClick={() => void action.run()}>
+              {t(`lockVerbs.${way}`)}
+            </Button>
+          </>
+        }
+      >
+        <InlineProblem error={action.error} />
+      </Dialog>
+    );
+  }
+  const isKept = way === 'show' || proof.trim() === key.slice(-PROOF_LENGTH);
+  return (
+    <Dialog
+      open
+      onOpenChange={onClose}
+      isModal
+      title={t('key')}
+      footer={
+        <Button tone="primary" blocked={isKept ? undefined : t('proofFirst')} onClick={onClose}>
+          {t('kept')}
+        </Button>
+      }
+    >
+      <div className="space-y-4">
+        <Banner tone="warn">{t('keyText')}</Banner>
+        <CopyField label={t('key')} text={key} />
+        {way === 'show' ? null : (
+          <Field label={t('proof', { count: PROOF_LENGTH })} hint={t('proofHint')}>
+            {(control) => (
+              <TextInput
+                {...control}
+                mono
+                className="max-w-32"
+                value={proof}
+                onChange={(event) => setProof(event.target.value)}
+              />
+            )}
+          </Field>
+        )}
+      </div>
+    </Dialog>
+  );
+}

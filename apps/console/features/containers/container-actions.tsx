@@ -1,0 +1,153 @@
+'use client';
+
+import type { ContainerView } from '@skep/contract';
+import { Ellipsis, Play, RotateCw, Square, SquareTerminal, Trash2 } from 'lucide-react';
+import { createContext, lazy, Suspense, useContext, useMemo, useState } from 'react';
+import type { ReactNode } from 'react';
+import { useTranslations } from 'use-intl';
+
+import { call } from '../../api/call.ts';
+import { useAction } from '../../api/use-call.ts';
+import { IconButton } from '../../ui/controls/button.tsx';
+import { askDock } from '../../components/dock/dock-door.ts';
+import { Menu } from '../../ui/popups/menu.tsx';
+import { InlineProblem } from '../../ui/status/problem.tsx';
+import { useBlocked } from '../session/blocked.ts';
+import { isUp, shellNameOf } from './container-state.ts';
+
+const ContainerDialog = lazy(() =>
+  import('./container-dialog.tsx').then((module) => ({ default: module.ContainerDialog })),
+);
+
+/** Starting ends nothing, so it is the one that does not ask. */
+export type ContainerVerb = 'stop' | 'restart' | 'remove';
+
+interface Verbs {
+  readonly ask: (verb: ContainerVerb, container: ContainerView) => void;
+  readonly start: (container: ContainerView) => void;
+}
+
+const VerbsContext = createContext<Verbs>({ ask: () => undefined, start: () => undefined });
+
+interface ContainerActionsProps {
+  /** Something has changed on the host. */
+  readonly onDone: (verb: ContainerVerb | 'start') => void;
+  readonly children: ReactNode;
+}
+
+export function ContainerActions({ onDone, children }: ContainerActionsProps) {
+  const [wanted, setWanted] = useState<{ readonly verb: ContainerVerb; readonly container: ContainerView }>();
+  const starting = useAction(async ({ id, nodeId }: ContainerView) => {
+    await call('startContainer', { params: { container: id }, query: { node: nodeId } });
+    onDone('start');
+  });
+  const { run } = starting;
+  const verbs = useMemo<Verbs>(
+    () => ({
+      ask: (verb, container) => setWanted({ verb, container }),
+      start: (container) => void run(container),
+    }),
+    [run],
+  );
+  return (
+    <VerbsContext value={verbs}>
+      {starting.error === undefined ? null : (
+        <div className="px-4 pt-4 sm:px-6">
+          <InlineProblem error={starting.error} />
+        </div>
+      )}
+      {children}
+      {wanted === undefined ? null : (
+        <Suspense>
+          <ContainerDialog
+            {...wanted}
+            onClose={() => setWanted(undefined)}
+            onDone={() => onDone(wanted.verb)}
+          />
+        </Suspense>
+      )}
+    </VerbsContext>
+  );
+}
+
+export function useContainerVerbs(): Verbs {
+  return useContext(VerbsContext);
+}
+
+/** Why a container cannot be changed by this person, or by anybody but its service. */
+export function useContainerBlocked(): (container: ContainerView) => string | undefined {
+  const t = useTranslations('containers');
+  const blocked = useBlocked('container.write');
+  return ({ task }) => (task === undefined ? blocked : t('ofService', { service: task.serviceName }));
+}
+
+/** Opens a shell in the dock, or answers why there can be none. */
+export function useContainerShell(): {
+  readonly blockedOf: (container: ContainerView) => string | undefined;
+  readonly open: (container: ContainerView) => void;
+} {
+  const t = useTranslations('containers');
+  const blocked = useBlocked('container.exec');
+  return {
+    blockedOf: ({ state }) => (state === 'running' ? blocked : t('needsRunning')),
+    open: (container) => {
+      const { name, nodeId } = container;
+      askDock({ kind: 'shell', container: name, node: nodeId, name: shellNameOf(container) });
+    },
+  };
+}
+
+/** The verb that fits the state, and the others behind the dots. */
+export function ContainerMenu({ container }: { readonly container: ContainerView }) {
+  const t = useTranslations('containers');
+  const { ask, start } = useContainerVerbs();
+  const blocked = useContainerBlocked()(container);
+  const shell = useContainerShell();
+  const { name } = container;
+  const isRunning = isUp(container);
+  return (
+    <>
+      <IconButton
+        label={isRunning ? t('stopOf', { name }) : t('startOf', { name })}
+        blocked={blocked}
+        onClick={() => (isRunning ? ask('stop', container) : start(container))}
+      >
+        {isRunning ? <Square size={12} fill="currentColor" /> : <Play size={14} />}
+      </IconButton>
+      <Menu
+        trigger={
+          <IconButton label={t('actionsOn', { name })}>
+            <Ellipsis size={16} />
+          </IconButton>
+        }
+        entries={[
+          {
+            key: 'shell',
+            label: t('shell'),
+            icon: <SquareTerminal size={14} />,
+            shortcut: 'x',
+            blocked: shell.blockedOf(container),
+            onSelect: () => shell.open(container),
+          },
+          {
+            key: 'restart',
+            label: t('verbs.restart'),
+            icon: <RotateCw size={14} />,
+            shortcut: 'r',
+            blocked,
+            onSelect: () => ask('restart', container),
+          },
+          'line',
+          {
+            key: 'remove',
+            label: t('verbs.remove'),
+            icon: <Trash2 size={14} />,
+            tone: 'danger',
+            blocked,
+            onSelect: () => ask('remove', container),
+          },
+        ]}
+      />
+    </>
+  );
+}

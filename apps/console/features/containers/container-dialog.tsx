@@ -1,0 +1,54 @@
+'use client';
+
+import type { ContainerView } from '@skep/contract';
+import { useTranslations } from 'use-intl';
+
+import { call } from '../../api/call.ts';
+import { ConfirmRemoval } from '../../ui/dialogs/confirm-removal.tsx';
+import type { ContainerVerb } from './container-actions.tsx';
+import { isUp } from './container-state.ts';
+
+interface ContainerDialogProps {
+  readonly verb: ContainerVerb;
+  readonly container: ContainerView;
+  readonly onClose: () => void;
+  readonly onDone: () => void;
+}
+
+async function act(verb: ContainerVerb, container: ContainerView): Promise<void> {
+  const params = { container: container.id };
+  const query = { node: container.nodeId };
+  if (verb === 'remove') {
+    await call('removeContainer', { params, query: isUp(container) ? { ...query, force: true } : query });
+  } else {
+    await call(verb === 'stop' ? 'stopContainer' : 'restartContainer', { params, query });
+  }
+}
+
+function commandOf(verb: ContainerVerb, container: ContainerView): string {
+  const { name } = container;
+  return verb === 'remove'
+    ? `swarm container rm ${isUp(container) ? '--force ' : ''}${name}`
+    : `docker ${verb} ${name}`;
+}
+
+/** Asks before a program ends, or is gone with all that it wrote outside of volumes. */
+export function ContainerDialog({ verb, container, onClose, onDone }: ContainerDialogProps) {
+  const t = useTranslations('containers');
+  const c = useTranslations('common');
+  const { name, node } = container;
+  return (
+    <ConfirmRemoval
+      title={t(`ask.${verb}`, { name, node })}
+      text={verb === 'remove' && isUp(container) ? t('explain.removeRunning') : t(`explain.${verb}`)}
+      // The commands are about the host that they are typed on.
+      command={`${commandOf(verb, container)}   # ${node}`}
+      verbs={{ act: t(`verbs.${verb}`), keep: c('cancel') }}
+      onClose={onClose}
+      act={async () => {
+        await act(verb, container);
+        onDone();
+      }}
+    />
+  );
+}

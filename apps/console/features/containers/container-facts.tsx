@@ -1,0 +1,134 @@
+'use client';
+
+import type { ContainerView } from '@skep/contract';
+import { useTranslations } from 'use-intl';
+
+import { CopyButton } from '../../ui/controls/copy.tsx';
+import { EntityLink } from '../../ui/layout/page.tsx';
+import { Bytes, RelTime, useDuration } from '../../ui/format/quantity.tsx';
+import { routes } from '../../navigation/routes.ts';
+import { Banner, Fact, Facts, Panel } from '../../ui/layout/screens.tsx';
+import { ContainerOwner } from './container-owner.tsx';
+
+/** What a container is, what it may reach, and what it uses. */
+export function ContainerFacts({ container }: { readonly container: ContainerView }) {
+  const t = useTranslations('containers');
+  const duration = useDuration();
+  const { id, image, command, error, startedAtMs, finishedAtMs, memoryBytes, cpuSecondsTotal } = container;
+  const labels = Object.entries(container.labels);
+  return (
+    <div className="space-y-4 px-4 py-4 sm:px-6">
+      {error === undefined ? null : (
+        <Banner tone="bad">
+          <p className="font-semibold">{t('notStarted')}</p>
+          <p className="break-words">{error}</p>
+        </Banner>
+      )}
+      {container.task === undefined ? null : (
+        <Banner tone="off">{t('ofService', { service: container.task.serviceName })}</Banner>
+      )}
+      <div className="grid items-start gap-4 lg:grid-cols-2">
+        <Panel title={t('overview')}>
+          <Facts>
+            <Fact name={t('id')}>
+              <code>{id.slice(0, 12)}</code>
+              <CopyButton text={id} className="-my-1.5" />
+            </Fact>
+            <Fact name={t('owner')}>
+              <ContainerOwner container={container} />
+            </Fact>
+            <Fact name={t('image')}>
+              <code className="break-all">{image}</code>
+            </Fact>
+            <Fact name={t('command')}>
+              <code className="break-all">{command.join(' ')}</code>
+            </Fact>
+            <Fact name={t('created')}>
+              <RelTime atMs={container.createdAtMs} />
+            </Fact>
+            {startedAtMs === undefined ? null : (
+              <Fact name={t('started')}>
+                <RelTime atMs={startedAtMs} />
+              </Fact>
+            )}
+            {container.state !== 'exited' || finishedAtMs === undefined ? null : (
+              <Fact name={t('ended')}>
+                <RelTime atMs={finishedAtMs} /> {t('withCode', { code: container.exitCode })}
+              </Fact>
+            )}
+            {memoryBytes === undefined ? null : (
+              <Fact name={t('memory')}>
+                <Bytes value={memoryBytes} />
+              </Fact>
+            )}
+            {cpuSecondsTotal === undefined ? null : (
+              <Fact name={t('cpuTime')}>{duration(cpuSecondsTotal * 1_000)}</Fact>
+            )}
+          </Facts>
+        </Panel>
+        <div className="space-y-4">
+          <Reach container={container} />
+          {labels.length === 0 ? null : (
+            <Panel title={t('labels')}>
+              <ul className="mono space-y-0.5 break-all">
+                {labels.map(([key, value]) => (
+                  <li key={key}>
+                    {key}
+                    <span className="text-muted">={value}</span>
+                  </li>
+                ))}
+              </ul>
+            </Panel>
+          )}
+        </div>
+      </div>
+    </div>
+  );
+}
+
+function Reach({ container }: { readonly container: ContainerView }) {
+  const t = useTranslations('containers');
+  const { networks, ports, mounts, nodeId } = container;
+  return (
+    <Panel title={t('reach')}>
+      <Facts>
+        <Fact name={t('networks')}>{networks.length === 0 ? t('none') : networks.join(', ')}</Fact>
+        <Fact name={t('ports')}>
+          {ports.length === 0 ? (
+            t('none')
+          ) : (
+            <ul className="mono">
+              {ports.map(({ hostIp, publishedPort, targetPort, protocol }) => (
+                <li key={`${hostIp} ${String(publishedPort)} ${String(targetPort)} ${protocol}`}>
+                  {hostIp === '' ? '' : `${hostIp}:`}
+                  {publishedPort} → {targetPort}/{protocol}
+                </li>
+              ))}
+            </ul>
+          )}
+        </Fact>
+        <Fact name={t('mounts')}>
+          {mounts.length === 0 ? (
+            t('none')
+          ) : (
+            <ul className="mono space-y-0.5 break-all">
+              {mounts.map(({ type, source, target, isReadOnly }) => (
+                <li key={target}>
+                  {type === 'volume' ? (
+                    <EntityLink href={routes.volume({ name: source, node: nodeId })}>{source}</EntityLink>
+                  ) : type === 'bind' ? (
+                    source
+                  ) : (
+                    'tmpfs'
+                  )}{' '}
+                  → {target}
+                  {isReadOnly ? <span className="text-muted"> {t('readOnly')}</span> : null}
+                </li>
+              ))}
+            </ul>
+          )}
+        </Fact>
+      </Facts>
+    </Panel>
+  );
+}

@@ -1,0 +1,28 @@
+'use client';
+
+import type { ContainerView } from '@skep/contract';
+import { useTranslations } from 'use-intl';
+
+import { EntityLink } from '../../ui/layout/page.tsx';
+import { routes } from '../../navigation/routes.ts';
+
+/** Whose a container is, with the way there. */
+export function ContainerOwner({ container }: { readonly container: ContainerView }) {
+  const t = useTranslations('containers');
+  const { task, compose } = container;
+  if (task !== undefined) {
+    return (
+      <EntityLink href={routes.task({ id: task.id })} className="font-normal!">
+        {task.serviceName}
+      </EntityLink>
+    );
+  }
+  if (compose !== undefined) {
+    return (
+      <EntityLink href={routes.containers({ q: `project:"${compose.project}"` })} className="font-normal!">
+        {t('composeOf', { project: compose.project })}
+      </EntityLink>
+    );
+  }
+  return <span className="text-muted">{t('plain')}</span>;
+}

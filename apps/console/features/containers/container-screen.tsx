@@ -1,0 +1,170 @@
+'use client';
+
+import type { ContainerView, MissingNode, ResponseOf } from '@skep/contract';
+import { useRouter, useSearchParams } from 'next/navigation';
+import { lazy, Suspense } from 'react';
+import { useTranslations } from 'use-intl';
+
+import { call } from '../../api/call.ts';
+import type { Asked } from '../../api/use-call.ts';
+import { usePolled } from '../../api/use-polled.ts';
+import { LinkButton } from '../../ui/controls/button.tsx';
+import { EntityLink, Page, Tabs } from '../../ui/layout/page.tsx';
+import { toProblem } from '../../ui/status/problem.tsx';
+import { routes } from '../../navigation/routes.ts';
+import { Banner, Empty, ErrorState, Loading } from '../../ui/layout/screens.tsx';
+import { StateBadge } from '../../ui/status/state-badge.tsx';
+import { useLastKnown } from '../../ui/browser/use-last-known.ts';
+import { Allowed } from '../session/allowed.tsx';
+import { useForbidden } from '../session/blocked.ts';
+import { ContainerActions, ContainerMenu } from './container-actions.tsx';
+import { ContainerFacts } from './container-facts.tsx';
+import { containerState } from './container-state.ts';
+import { MissingNodes } from '../hosts/host-list.tsx';
+
+const ContainerLogs = lazy(() =>
+  import('./container-logs.tsx').then((module) => ({ default: module.ContainerLogs })),
+);
+
+const ContainerShell = lazy(() =>
+  import('./container-shell.tsx').then((module) => ({ default: module.ContainerShell })),
+);
+
+const PACE_MS = 5_000;
+const TABS = ['overview', 'logs', 'shell'] as const;
+type Tab = (typeof TABS)[number];
+
+/** One container of one node. */
+export function ContainerScreen() {
+  const t = useTranslations('containers');
+  const router = useRouter();
+  const search = useSearchParams();
+  const id = search.get('id') ?? '';
+  const node = search.get('node') ?? '';
+  const address = `${node}/${id}`;
+  const asked = usePolled(
+    id === '' || node === '' ? undefined : address,
+    (signal) => call('listContainers', { query: { node, id }, signal }),
+    () => PACE_MS,
+  );
+  const found = asked.data?.items[0];
+  const container = useLastKnown(found, address);
+  const crumbs = [{ label: t('title'), href: routes.containers() }];
+  if (container === undefined) {
+    return (
+      <Page title={id.slice(0, 12)} heading={t('one')} crumbs={crumbs}>
+        <Absent asked={asked} isNamed={id !== '' && node !== ''} />
+      </Page>
+    );
+  }
+  return (
+    <ContainerActions
+      onDone={(verb) => {
+        if (verb === 'remove') {
+          router.push(routes.containers());
+        } else {
+          asked.reload();
+        }
+      }}
+    >
+      <Known
+        container={container}
+        // A node that does not answer says nothing about what is gone.
+        isGone={found === undefined && asked.data?.missing.length === 0}
+        missing={asked.data?.missing ?? []}
+        tab={TABS.find((each) => each === search.get('tab')) ?? 'overview'}
+      />
+    </ContainerActions>
+  );
+}
+
+interface AbsentProps {
+  readonly asked: Omit<Asked<ResponseOf<'listContainers'>>, 'isLoading'>;
+  readonly isNamed: boolean;
+}
+
+/** Why there is no container to show, or not yet. */
+function Absent({ asked: { data, error, reload }, isNamed }: AbsentProps) {
+  const t = useTranslations('containers');
+  const missing = data?.missing ?? [];
+  if (!isNamed || (data !== undefined && missing.length === 0)) {
+    return (
+      <Empty title={t('unknown')} action={<LinkButton href={routes.containers()}>{t('toList')}</LinkButton>}>
+        {t('unknownText')}
+      </Empty>
+    );
+  }
+  return (
+    <>
+      <MissingNodes missing={missing} />
+      {error === undefined ? null : (
+        <ErrorState title={t('failed')} problem={toProblem(error)} onRetry={reload} />
+      )}
+      {data === undefined && error === undefined ? <Loading /> : null}
+    </>
+  );
+}
+
+interface KnownProps {
+  readonly missing: readonly MissingNode[];
+  readonly container: ContainerView;
+  readonly isGone: boolean;
+  readonly tab: Tab;
+}
+
+function Known({ container, isGone, missing, tab }: KnownProps) {
+  const t = useTranslations('containers');
+  const c = useTranslations('common');
+  const forbidden = { logs: useForbidden('container.logs'), shell: useForbidden('container.exec') };
+  const { id, name, node, nodeId } = container;
+  return (
+    <Page
+      title={name}
+      crumbs={[{ label: t('title'), href: routes.containers() }]}
+      aside={
+        <span className="flex items-center gap-4">
+          <StateBadge state={containerState(container)} />
+          <EntityLink href={routes.node({ name: node, id: nodeId })} className="font-normal! text-muted">
+            {node}
+          </EntityLink>
+        </span>
+      }
+      actions={isGone ? null : <ContainerMenu container={container} />}
+      tabs={
+        <Tabs
+          label={t('tabsLabel')}
+          current={tab}
+          tabs={TABS.map((key) => ({
+            key,
+            label: t(key),
+            href: routes.container({ id, node: nodeId, ...(key === 'overview' ? {} : { tab: key }) }),
+          }))}
+        />
+      }
+    >
+      <div className="pt-4 empty:hidden">
+        <MissingNodes missing={missing} />
+        {isGone ? (
+          <div className="px-4 sm:px-6">
+            <Banner tone="off" role="status">
+              {c('gone', { name })}
+            </Banner>
+          </div>
+        ) : null}
+      </div>
+      {tab === 'overview' ? <ContainerFacts container={container} /> : null}
+      <Suspense fallback={<Loading />}>
+        {tab === 'logs' ? (
+          <Allowed title={t('noLogs')} forbidden={forbidden.logs}>
+            <ContainerLogs key={id} container={container} />
+          </Allowed>
+        ) : null}
+        {tab === 'shell' ? (
+          <Allowed title={t('noShells')} forbidden={forbidden.shell}>
+            <ContainerShell key={id} container={container} />
+          </Allowed>
+        ) : null}
+      </Suspense>
+    </Page>
+  );
+}

@@ -1,0 +1,30 @@
+'use client';
+
+import type { ContainerView } from '@skep/contract';
+import { useState } from 'react';
+import { useTranslations } from 'use-intl';
+
+import { PageRest } from '../../ui/layout/page.tsx';
+import { Empty } from '../../ui/layout/screens.tsx';
+import { useBlocked } from '../session/blocked.ts';
+import { TaskShell } from '../task/task-shell.tsx';
+import { shellNameOf } from './container-state.ts';
+
+/** A shell in a container, of whatever it is. One that is open stays on the page when that ends: its last words are why. */
+export function ContainerShell({ container }: { readonly container: ContainerView }) {
+  const t = useTranslations('containers');
+  const blocked = useBlocked('container.exec');
+  const { name, nodeId, state } = container;
+  const [wasRunning, setWasRunning] = useState(false);
+  if (state === 'running' && !wasRunning) {
+    setWasRunning(true);
+  }
+  if (state !== 'running' && !wasRunning) {
+    return <Empty title={t('needsRunning')}>{t('needsRunningText')}</Empty>;
+  }
+  return (
+    <PageRest>
+      <TaskShell target={{ container: name, node: nodeId }} name={shellNameOf(container)} blocked={blocked} />
+    </PageRest>
+  );
+}

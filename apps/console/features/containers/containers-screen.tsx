@@ -1,0 +1,220 @@
+'use client';
+
+import type { ContainerView, ResponseOf } from '@skep/contract';
+import { useRouter } from 'next/navigation';
+import { useCallback, useMemo } from 'react';
+import { useTranslations } from 'use-intl';
+
+import { call } from '../../api/call.ts';
+import { usePolled } from '../../api/use-polled.ts';
+import type { Polled } from '../../api/use-polled.ts';
+import type { Facts } from '../../ui/lists/filter.ts';
+import { stateFacts } from '../../components/cluster/state-facts.ts';
+import { DataTable } from '../../ui/table/data-table.tsx';
+import type { Column } from '../../ui/table/data-table.tsx';
+import { EntityLink, Page } from '../../ui/layout/page.tsx';
+import { Bytes, RelTime } from '../../ui/format/quantity.tsx';
+import { routes } from '../../navigation/routes.ts';
+import { Empty } from '../../ui/layout/screens.tsx';
+import { ImageName } from '../../components/cluster/service-cells.tsx';
+import { StateBadge, useStateLabel } from '../../ui/status/state-badge.tsx';
+import { stateOrder } from '../../ui/status/state-order.ts';
+import { useFiltered } from '../../ui/lists/use-filtered.ts';
+import {
+  ContainerActions,
+  ContainerMenu,
+  useContainerBlocked,
+  useContainerShell,
+  useContainerVerbs,
+} from './container-actions.tsx';
+import { ContainerOwner } from './container-owner.tsx';
+import { containerState, kindOf } from './container-state.ts';
+import { HostList, PACE_MS } from '../hosts/host-list.tsx';
+import { PruneButton } from '../hosts/prune-button.tsx';
+
+const CHOSEN_BY = ['state', 'kind', 'node'];
+const NONE: readonly ContainerView[] = [];
+
+const hrefOf = ({ id, nodeId }: ContainerView) => routes.container({ id, node: nodeId });
+
+/** Every container of every node: those of services, of Compose projects, and those that somebody started by hand. */
+export function ContainersScreen() {
+  const t = useTranslations('containers');
+  const asked = usePolled(
+    'containers',
+    (signal) => call('listContainers', { signal }),
+    () => PACE_MS,
+  );
+  return (
+    <Page title={t('title')} actions={<PruneButton kind="container" onDone={asked.reload} />}>
+      <ContainerActions onDone={asked.reload}>
+        <Containers asked={asked} />
+      </ContainerActions>
+    </Page>
+  );
+}
+
+function Containers({ asked }: { readonly asked: Polled<ResponseOf<'listContainers'>> }) {
+  const t = useTranslations('containers');
+  const label = useStateLabel();
+  const router = useRouter();
+  const { ask } = useContainerVerbs();
+  const blockedOf = useContainerBlocked();
+  const shell = useContainerShell();
+  const containers = asked.data?.items ?? NONE;
+  const factsOf = useCallback(
+    (container: ContainerView): Facts => {
+      const state = containerState(container);
+      return {
+        name: container.name,
+        id: container.id,
+        node: container.node,
+        image: container.image,
+        state: [...stateFacts(state, label(state)), container.state],
+        kind: kindOf(container),
+        service: container.task?.serviceName ?? container.compose?.service,
+        project: container.compose?.project,
+        volume: container.mounts.flatMap(({ type, source }) => (type === 'volume' ? [source] : [])),
+        label: Object.entries(container.labels).map(([key, value]) => `${key}=${value}`),
+      };
+    },
+    [label],
+  );
+  const { shown, filter, setFilter, chips, facts } = useFiltered(containers, factsOf, CHOSEN_BY);
+  const columns = useColumns();
+  return (
+    <HostList
+      asked={asked}
+      failed={t('failed')}
+      total={containers.length}
+      shown={shown.length}
+      filter={filter}
+      onFilter={setFilter}
+      label={t('filter')}
+      example={t('filterHint')}
+      chips={chips}
+      facts={facts}
+      empty={
+        <Empty title={t('empty')} command="docker run -d --name web nginx:1.27">
+          {t('emptyText')}
+        </Empty>
+      }
+    >
+      <DataTable
+        label={t('title')}
+        columns={columns}
+        rows={shown}
+        rowKey={({ id, nodeId }) => `${nodeId}/${id}`}
+        rowHref={hrefOf}
+        initialSort="name"
+        isDim={(container) => containerState(container).family === 'off'}
+        note={({ error }) => (error === undefined ? null : <span className="text-muted">└ {error}</span>)}
+        verbs={(container) => <ContainerMenu container={container} />}
+        keys={{
+          l: ({ id, nodeId }) => router.push(routes.container({ id, node: nodeId, tab: 'logs' })),
+          x: (container) => {
+            if (shell.blockedOf(container) === undefined) {
+              shell.open(container);
+            }
+          },
+          r: (container) => {
+            if (blockedOf(container) === undefined) {
+              ask('restart', container);
+            }
+          },
+        }}
+        card={(container) => (
+          <div className="flex items-start gap-2">
+            <div className="min-w-0 flex-1 space-y-0.5">
+              <div className="flex items-baseline justify-between gap-3">
+                <EntityLink href={hrefOf(container)} className="truncate py-1 text-base">
+                  {container.name}
+                </EntityLink>
+                <StateBadge state={containerState(container)} />
+              </div>
+              <p className="flex justify-between gap-3 text-xs text-muted">
+                <span className="truncate">{container.image}</span>
+                {container.node}
+              </p>
+            </div>
+            <ContainerMenu container={container} />
+          </div>
+        )}
+      />
+    </HostList>
+  );
+}
+
+function useColumns(): readonly Column<ContainerView>[] {
+  const t = useTranslations('containers');
+  return useMemo(
+    () => [
+      {
+        key: 'state',
+        header: t('state'),
+        width: '150px',
+        cell: (container) => <StateBadge state={containerState(container)} />,
+        sort: (container) => stateOrder(containerState(container), container.name),
+      },
+      {
+        key: 'name',
+        header: t('name'),
+        cell: (container) => (
+          <EntityLink href={hrefOf(container)} className="block truncate">
+            {container.name}
+          </EntityLink>
+        ),
+        sort: ({ name }) => name,
+      },
+      {
+        key: 'node',
+        header: t('node'),
+        width: '140px',
+        cell: ({ node, nodeId }) => (
+          <EntityLink href={routes.node({ name: node, id: nodeId })} className="font-normal!">
+            {node}
+          </EntityLink>
+        ),
+        sort: ({ node }) => node,
+      },
+      {
+        key: 'owner',
+        header: t('owner'),
+        width: '170px',
+        hideBelow: 'md',
+        cell: (container) => <ContainerOwner container={container} />,
+        sort: ({ task, compose }) => task?.serviceName ?? compose?.project ?? '',
+      },
+      {
+        key: 'image',
+        header: t('image'),
+        width: '250px',
+        hideBelow: 'lg',
+        cell: ({ image }) => <ImageName image={image} max={30} />,
+        sort: ({ image }) => image,
+      },
+      {
+        key: 'memory',
+        header: t('memory'),
+        width: '100px',
+        align: 'end',
+        hideBelow: 'lg',
+        cell: ({ memoryBytes }) => (memoryBytes === undefined ? null : <Bytes value={memoryBytes} />),
+        sort: ({ memoryBytes }) => memoryBytes ?? -1,
+      },
+      {
+        key: 'created',
+        header: t('created'),
+        width: '110px',
+        hideBelow: 'xl',
+        cell: ({ createdAtMs }) => (
+          <span className="text-muted">
+            <RelTime atMs={createdAtMs} />
+          </span>
+        ),
+        sort: ({ createdAtMs }) => createdAtMs,
+      },
+    ],
+    [t],
+  );
+}

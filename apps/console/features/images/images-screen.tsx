@@ -1,0 +1,244 @@
+'use client';
+
+import type { ImageView } from '@skep/contract';
+import { Download, Forward, Trash2 } from 'lucide-react';
+import { lazy, Suspense, useCallback, useMemo, useState } from 'react';
+import { useTranslations } from 'use-intl';
+
+import { call } from '../../api/call.ts';
+import { usePolled } from '../../api/use-polled.ts';
+import type { Facts } from '../../ui/lists/filter.ts';
+import { Button, IconButton } from '../../ui/controls/button.tsx';
+import { DataTable } from '../../ui/table/data-table.tsx';
+import type { Column } from '../../ui/table/data-table.tsx';
+import { Page } from '../../ui/layout/page.tsx';
+import { Bytes, RelTime } from '../../ui/format/quantity.tsx';
+import { Empty } from '../../ui/layout/screens.tsx';
+import { ImageName } from '../../components/cluster/service-cells.tsx';
+import { useFiltered } from '../../ui/lists/use-filtered.ts';
+import { useBlocked } from '../session/blocked.ts';
+import { HostList, PACE_MS } from '../hosts/host-list.tsx';
+import { HostUsers } from '../hosts/host-users.tsx';
+import { ImageNote, imageNotes } from './image-note.tsx';
+import { imageTitle, shortImageId } from './image-title.ts';
+import { Presence } from './presence.tsx';
+import { PruneButton } from '../hosts/prune-button.tsx';
+import type { Source } from './pull-dialog.tsx';
+
+const PullDialog = lazy(() => import('./pull-dialog.tsx').then((module) => ({ default: module.PullDialog })));
+const RemoveImage = lazy(() =>
+  import('./remove-image.tsx').then((module) => ({ default: module.RemoveImage })),
+);
+
+const CHOSEN_BY = ['node'];
+const NONE: readonly ImageView[] = [];
+
+const usersOf = ({ nodes }: ImageView) =>
+  nodes.flatMap(({ nodeId, usedBy }) => usedBy.map((user) => ({ ...user, nodeId })));
+
+/**
+ * Whose image others are to get, where a pull by its name would not find this one: no registry has it, or the name means
+ * others as well.
+ */
+function sourceOf({ tags, nodes, isInRegistry, ambiguousTags = [] }: ImageView): Source | undefined {
+  const [image] = tags;
+  const node = nodes.find((each) => image !== undefined && each.tags.includes(image));
+  return image === undefined ||
+    node === undefined ||
+    (isInRegistry !== false && !ambiguousTags.includes(image))
+    ? undefined
+    : {
+        nodeId: node.nodeId,
+        holders: nodes.filter((each) => each.tags.includes(image)).map(({ nodeId }) => nodeId),
+      };
+}
+
+/** Images, each once, with the nodes that have it. */
+export function ImagesScreen() {
+  const t = useTranslations('images');
+  const asked = usePolled(
+    'images',
+    (signal) => call('listImages', { signal }),
+    () => PACE_MS,
+  );
+  const blocked = useBlocked('image.write');
+  const [pulled, setPulled] = useState<{ readonly image: string; readonly source?: Source | undefined }>();
+  const [removed, setRemoved] = useState<ImageView>();
+  const images = asked.data?.items ?? NONE;
+  const factsOf = useCallback(
+    (image: ImageView): Facts => ({
+      name: [...image.tags, ...image.digests],
+      id: image.id,
+      node: image.nodes.map(({ node }) => node),
+      service: image.services.map(({ name }) => name),
+      state: image.isUnused ? t('unused') : t('used'),
+      platform: `${image.os}/${image.architecture}`,
+    }),
+    [t],
+  );
+  const { shown, filter, setFilter, chips, facts } = useFiltered(images, factsOf, CHOSEN_BY);
+  const columns = useColumns();
+  const bringVerb = (image: ImageView) => {
+    const source = sourceOf(image);
+    return (
+      <IconButton
+        label={t(source === undefined ? 'pullOf' : 'bringOf', { name: imageTitle(image) })}
+        blocked={blocked ?? (image.tags.length === 0 ? t('nameless') : undefined)}
+        onClick={() => setPulled({ image: image.tags[0] ?? '', source })}
+      >
+        {source === undefined ? <Download size={14} /> : <Forward size={14} />}
+      </IconButton>
+    );
+  };
+  const verbs = (image: ImageView) => (
+    <>
+      {bringVerb(image)}
+      <IconButton
+        label={t('removeOf', { name: imageTitle(image) })}
+        blocked={blocked ?? (image.isUnused ? undefined : t('inUse'))}
+        onClick={() => setRemoved(image)}
+      >
+        <Trash2 size={14} />
+      </IconButton>
+    </>
+  );
+  return (
+    <Page
+      title={t('title')}
+      actions={
+        <>
+          <PruneButton kind="image" onDone={asked.reload} />
+          <Button
+            tone="primary"
+            icon={<Download size={16} />}
+            blocked={blocked}
+            onClick={() => setPulled({ image: '' })}
+          >
+            {t('pull')}
+          </Button>
+        </>
+      }
+    >
+      <HostList
+        asked={asked}
+        failed={t('failed')}
+        total={images.length}
+        shown={shown.length}
+        filter={filter}
+        onFilter={setFilter}
+        label={t('filter')}
+        example={t('filterHint')}
+        chips={chips}
+        facts={facts}
+        empty={
+          <Empty title={t('empty')} command="swarm image pull nginx:1.27">
+            {t('emptyText')}
+          </Empty>
+        }
+      >
+        <DataTable
+          label={t('title')}
+          columns={columns}
+          rows={shown}
+          rowKey={({ id }) => id}
+          initialSort="name"
+          verbs={verbs}
+          note={(image) => (imageNotes(image).length === 0 ? null : <ImageNote image={image} />)}
+          card={(image) => (
+            <div className="flex items-start gap-2">
+              <div className="min-w-0 flex-1 space-y-0.5">
+                <p className="mono font-medium break-all">{imageTitle(image)}</p>
+                <p className="flex items-center justify-between gap-3 text-xs text-muted">
+                  <Bytes value={image.sizeBytes} />
+                  <span className="-my-2">
+                    <Presence image={image} />
+                  </span>
+                </p>
+                <p className="text-xs">
+                  <HostUsers users={usersOf(image)} unused={t('unused')} />
+                </p>
+                {imageNotes(image).length === 0 ? null : (
+                  <p className="text-xs">
+                    <ImageNote image={image} isWhole />
+                  </p>
+                )}
+              </div>
+              {verbs(image)}
+            </div>
+          )}
+        />
+      </HostList>
+      <Suspense>
+        {pulled === undefined ? null : (
+          <PullDialog {...pulled} onClose={() => setPulled(undefined)} onDone={asked.reload} />
+        )}
+        {removed === undefined ? null : (
+          <RemoveImage image={removed} onClose={() => setRemoved(undefined)} onDone={asked.reload} />
+        )}
+      </Suspense>
+    </Page>
+  );
+}
+
+function useColumns(): readonly Column<ImageView>[] {
+  const t = useTranslations('images');
+  return useMemo(
+    () => [
+      {
+        key: 'name',
+        header: t('name'),
+        cell: (image) => (
+          <span className="whitespace-nowrap">
+            <ImageName image={imageTitle(image)} max={40} />
+            {image.tags.length > 1 ? <span className="text-muted"> +{image.tags.length - 1}</span> : null}
+          </span>
+        ),
+        sort: imageTitle,
+      },
+      {
+        key: 'size',
+        header: t('size'),
+        width: '100px',
+        align: 'end',
+        cell: ({ sizeBytes }) => <Bytes value={sizeBytes} />,
+        sort: ({ sizeBytes }) => sizeBytes,
+      },
+      {
+        key: 'nodes',
+        header: t('nodes'),
+        width: '240px',
+        hideBelow: 'md',
+        cell: (image) => <Presence image={image} />,
+        sort: ({ nodes }) => nodes.length,
+      },
+      {
+        key: 'users',
+        header: t('usedBy'),
+        width: '240px',
+        hideBelow: 'md',
+        cell: (image) => <HostUsers users={usersOf(image)} unused={t('unused')} />,
+        sort: (image) => usersOf(image).length,
+      },
+      {
+        key: 'id',
+        header: t('id'),
+        width: '120px',
+        hideBelow: 'xl',
+        cell: ({ id }) => <code className="text-muted">{shortImageId(id)}</code>,
+      },
+      {
+        key: 'created',
+        header: t('created'),
+        width: '110px',
+        hideBelow: 'lg',
+        cell: ({ createdAtMs }) => (
+          <span className="text-muted">
+            <RelTime atMs={createdAtMs} />
+          </span>
+        ),
+        sort: ({ createdAtMs }) => createdAtMs,
+      },
+    ],
+    [t],
+  );
+}

@@ -1,0 +1,79 @@
+'use client';
+
+import type { ImageView } from '@skep/contract';
+import clsx from 'clsx';
+import { useRouter } from 'next/navigation';
+import { useTranslations } from 'use-intl';
+
+import { useRows } from '../../live/live.tsx';
+import { nodeName } from '../../live/rows.ts';
+import { Button } from '../../ui/controls/button.tsx';
+import { Menu } from '../../ui/popups/menu.tsx';
+import { routes } from '../../navigation/routes.ts';
+import { imageTitle } from './image-title.ts';
+
+const SQUARES_MAX = 24;
+
+/**
+ * On which nodes an image is: a square for each node, full where containers have it, in the same order in each row. The
+ * number beside them opens their names.
+ */
+export function Presence({ image }: { readonly image: ImageView }) {
+  const t = useTranslations('images');
+  const router = useRouter();
+  const nodes = useRows('nodes');
+  const found = new Map(image.nodes.map((node) => [node.nodeId, node]));
+  const label = t('onNodes', {
+    count: image.nodes.length,
+    total: Math.max(nodes.length, image.nodes.length),
+  });
+  const which = t('whichNodes', { name: imageTitle(image) });
+  return (
+    <span className="flex items-center gap-2">
+      {nodes.length > SQUARES_MAX ? null : (
+        <span aria-hidden="true" className="flex gap-0.5">
+          {nodes
+            .toSorted((a, b) => (nodeName(a) < nodeName(b) ? -1 : 1))
+            .map(({ id }) => {
+              const here = found.get(id);
+              return (
+                <span
+                  key={id}
+                  className={clsx(
+                    'size-2.5 rounded-[1px] border',
+                    here === undefined ? 'border-dashed border-control/70' : 'border-muted',
+                    here !== undefined && here.usedBy.length > 0 && 'bg-muted',
+                  )}
+                />
+              );
+            })}
+        </span>
+      )}
+      <Menu
+        trigger={
+          <Button tone="ghost" className="-mx-1.5 px-1.5! figures">
+            <span>
+              {label}
+              <span className="sr-only">, {which}</span>
+            </span>
+          </Button>
+        }
+        heading={which}
+        entries={image.nodes
+          .toSorted((a, b) => (a.node < b.node ? -1 : 1))
+          .map(({ node, nodeId, usedBy }) => ({
+            key: nodeId,
+            label: (
+              <>
+                {node}
+                {usedBy.length > 0 ? <span className="text-muted"> · {t('used')}</span> : null}
+              </>
+            ),
+            onSelect: () => {
+              router.push(routes.node({ name: node, id: nodeId }));
+            },
+          }))}
+      />
+    </span>
+  );
+}

@@ -1,0 +1,173 @@
+'use client';
+
+import type { ResponseOf } from '@skep/contract';
+import { useEffect, useMemo, useRef, useState } from 'react';
+import { useTranslations } from 'use-intl';
+
+import { call } from '../../api/call.ts';
+import { useAction } from '../../api/use-call.ts';
+import { useRows } from '../../live/live.tsx';
+import { nodeName } from '../../live/rows.ts';
+import { Button } from '../../ui/controls/button.tsx';
+import { Dialog } from '../../ui/dialogs/dialog.tsx';
+import { Field, TextInput } from '../../ui/controls/field.tsx';
+import { ShareBar } from '../../ui/charts/gauge.tsx';
+import { InlineProblem } from '../../ui/status/problem.tsx';
+import { Bytes } from '../../ui/format/quantity.tsx';
+import { StateGlyph } from '../../ui/status/state-glyph.tsx';
+import { NodeChoice } from './node-choice.tsx';
+
+type Pull = ResponseOf<'pullImage'>['nodes'][number];
+
+/** The image as a node has it. */
+export interface Source {
+  readonly nodeId: string;
+  /** All nodes that have it under this name. */
+  readonly holders: readonly string[];
+}
+
+interface PullDialogProps {
+  /** Empty: it is typed here. */
+  readonly image: string;
+  /** Given: the nodes get it from there, not by its name. */
+  readonly source?: Source | undefined;
+  readonly onClose: () => void;
+  readonly onDone: () => void;
+}
+
+/** Has nodes fetch an image before a task needs it there, from a registry or from a node, and shows how far each has come. */
+export function PullDialog({ image: given, source, onClose, onDone }: PullDialogProps) {
+  const t = useTranslations('images');
+  const c = useTranslations('common');
+  const rows = useRows('nodes');
+  const nodes = useMemo(
+    () =>
+      rows
+        .filter(({ status }) => status.state === 'ready')
+        .toSorted((a, b) => (nodeName(a) < nodeName(b) ? -1 : 1)),
+    [rows],
+  );
+  const [image, setImage] = useState(given);
+  const [chosen, setChosen] = useState<ReadonlySet<string>>(
+    () => new Set(nodes.map(({ id }) => id).filter((id) => source?.holders.includes(id) !== true)),
+  );
+  const [pulls, setPulls] = useState<readonly Pull[]>([]);
+  const isClosed = useRef(false);
+  useEffect(() => {
+    isClosed.current = false;
+    return () => {
+      isClosed.current = true;
+    };
+  }, []);
+  const action = useAction(async () => {
+    setPulls([]);
+    // The same request follows a pull; each answers when something is over, or after a while.
+    for (let left = [...chosen]; left.length > 0 && !isClosed.current;) {
+      const answer = await call('pullImage', {
+        body: { image: image.trim(), nodes: left, ...(source && { from: source.nodeId }) },
+      });
+      setPulls((old) => [
+        ...old.filter(({ nodeId }) => !answer.nodes.some((pull) => pull.nodeId === nodeId)),
+        ...answer.nodes,
+      ]);
+      left = answer.nodes.filter(({ isDone }) => !isDone).map(({ nodeId }) => nodeId);
+    }
+    onDone();
+  });
+  const isOver = pulls.length > 0 && pulls.every(({ isDone }) => isDone);
+  const missing = image.trim() === '' ? t('needsName') : chosen.size === 0 ? t('needsNode') : undefined;
+  return (
+    <Dialog
+      open
+      onOpenChange={onClose}
+      title={source === undefined ? t('pull') : t('bring')}
+      description={source === undefined ? t('pullText') : t('bringText')}
+      footer={
+        <>
+          <Button onClick={onClose}>{action.isBusy || isOver ? c('close') : c('cancel')}</Button>
+          <Button tone="primary" busy={action.isBusy} blocked={missing} onClick={() => void action.run()}>
+            {source !== undefined ? t('bringNow') : isOver ? t('pullAgain') : t('pullNow')}
+          </Button>
+        </>
+      }
+    >
+      <form
+        className="space-y-4"
+        onSubmit={(event) => {
+          event.preventDefault();
+          if (missing === undefined && !action.isBusy) {
+            void action.run();
+          }
+        }}
+      >
+        <Field label={t('image')}>
+          {(control) => (
+            <TextInput
+              {...control}
+              mono
+              example="nginx:1.27"
+              autoFocus={given === ''}
+              readOnly={action.isBusy || source !== undefined}
+              value={image}
+              onChange={(event) => setImage(event.target.value)}
+            />
+          )}
+        </Field>
+        {pulls.length === 0 && !action.isBusy ? (
+          <NodeChoice nodes={nodes} chosen={chosen} onChange={setChosen} />
+        ) : null}
+        {action.isBusy && pulls.length === 0 ? (
+          <p role="status" className="text-muted">
+            {t('pullBegins')}
+          </p>
+        ) : null}
+        {pulls.length === 0 ? null : (
+          <ul className="space-y-2">
+            {pulls
+              .toSorted((a, b) => (a.node < b.node ? -1 : 1))
+              .map((pull) => (
+                <PullLine key={pull.nodeId} pull={pull} />
+              ))}
+          </ul>
+        )}
+        {action.isBusy ? <p className="text-xs text-muted">{t('pullGoesOn')}</p> : null}
+        <InlineProblem error={action.error} />
+        <button type="submit" className="hidden" aria-hidden="true" tabIndex={-1} />
+      </form>
+    </Dialog>
+  );
+}
+
+function PullLine({ pull }: { readonly pull: Pull }) {
+  const t = useTranslations('images');
+  const { node, isDone, status, error, currentBytes, totalBytes } = pull;
+  return (
+    <li>
+      <p className="flex items-center gap-2">
+        <StateGlyph
+          glyph={error !== undefined ? 'failed' : isDone ? 'complete' : 'starting'}
+          family={error !== undefined ? 'bad' : isDone ? 'ok' : 'go'}
+        />
+        <strong className="font-medium">{node}</strong>
+        <span className="min-w-0 flex-1 truncate text-muted">
+          {error !== undefined ? '' : isDone ? t('pulled') : status}
+        </span>
+        {isDone || currentBytes === undefined ? null : (
+          <span className="text-xs">
+            <Bytes value={currentBytes} />
+            {totalBytes === undefined ? null : (
+              <>
+                {' / '}
+                <Bytes value={totalBytes} />
+              </>
+            )}
+          </span>
+        )}
+      </p>
+      {error === undefined ? null : <p className="pl-5 break-words text-bad">{error.message}</p>}
+      {isDone || currentBytes === undefined || totalBytes === undefined || totalBytes === 0 ? null : (
+        <ShareBar share={currentBytes / totalBytes} isProgress label={status} className="mt-1 ml-5 h-1.5" />
+      )}
+    </li>
+  );
+}

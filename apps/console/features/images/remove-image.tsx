@@ -1,0 +1,69 @@
+'use client';
+
+import type { ImageView } from '@skep/contract';
+import { useState } from 'react';
+import { useTranslations } from 'use-intl';
+
+import { call } from '../../api/call.ts';
+import { useAction } from '../../api/use-call.ts';
+import { Button } from '../../ui/controls/button.tsx';
+import { Dialog } from '../../ui/dialogs/dialog.tsx';
+import { InlineProblem } from '../../ui/status/problem.tsx';
+import { imageTitle } from './image-title.ts';
+import { NodeFailures } from '../hosts/node-results.tsx';
+
+type Results = Parameters<typeof NodeFailures>[0]['results'];
+
+interface RemoveImageProps {
+  readonly image: ImageView;
+  readonly onClose: () => void;
+  readonly onDone: () => void;
+}
+
+/** Removes an image with all of its names from every node that has it. */
+export function RemoveImage({ image, onClose, onDone }: RemoveImageProps) {
+  const t = useTranslations('images');
+  const c = useTranslations('common');
+  const [results, setResults] = useState<Results>([]);
+  const action = useAction(async () => {
+    // Not by force: a container may have got it since the list was made.
+    const { items } = await call('pruneHosts', {
+      body: { items: image.nodes.map(({ nodeId }) => ({ kind: 'image' as const, nodeId, id: image.id })) },
+    });
+    setResults(items);
+    onDone();
+    if (items.every(({ error }) => error === undefined)) {
+      onClose();
+    }
+  });
+  return (
+    <Dialog
+      open
+      onOpenChange={onClose}
+      title={t('removeTitle', { name: imageTitle(image) })}
+      description={t('removeText', {
+        count: image.nodes.length,
+        isInRegistry: image.isInRegistry === false ? 'no' : 'yes',
+      })}
+      footer={
+        <>
+          <Button onClick={onClose}>{c('cancel')}</Button>
+          <Button tone="danger" busy={action.isBusy} onClick={() => void action.run()}>
+            {c('remove')}
+          </Button>
+        </>
+      }
+    >
+      <div className="space-y-3">
+        <ul className="mono break-all">
+          {(image.tags.length === 0 ? [image.id] : image.tags).map((name) => (
+            <li key={name}>{name}</li>
+          ))}
+        </ul>
+        <p className="text-muted">{image.nodes.map(({ node }) => node).join(', ')}</p>
+        <InlineProblem error={action.error} />
+        <NodeFailures results={results} />
+      </div>
+    </Dialog>
+  );
+}

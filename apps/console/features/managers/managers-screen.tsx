@@ -1,0 +1,291 @@
+'use client';
+
+import type { RaftView } from '@skep/contract';
+import { Crown, Trash2 } from 'lucide-react';
+import { lazy, Suspense, useMemo, useState } from 'react';
+import { useTranslations } from 'use-intl';
+
+import { call } from '../../api/call.ts';
+import { useAction } from '../../api/use-call.ts';
+import { usePolled } from '../../api/use-polled.ts';
+import { Button } from '../../ui/controls/button.tsx';
+import { DataTable } from '../../ui/table/data-table.tsx';
+import type { Column } from '../../ui/table/data-table.tsx';
+import { EntityLink } from '../../ui/layout/page.tsx';
+import { InlineProblem, toProblem } from '../../ui/status/problem.tsx';
+import { useDuration } from '../../ui/format/quantity.tsx';
+import { routes } from '../../navigation/routes.ts';
+import { Banner, ErrorState, Loading } from '../../ui/layout/screens.tsx';
+import { StateBadge } from '../../ui/status/state-badge.tsx';
+import { useBlocked } from '../session/blocked.ts';
+import { adviceOf, lagOf, logsOf, memberState, strengthOf } from './manager-state.ts';
+import type { LogFacts, Member } from './manager-state.ts';
+import { SettingsPage } from '../settings/settings-page.tsx';
+
+const ConfirmRemoval = lazy(() =>
+  import('../../ui/dialogs/confirm-removal.tsx').then((module) => ({ default: module.ConfirmRemoval })),
+);
+const Recovery = lazy(() => import('./recovery.tsx').then((module) => ({ default: module.Recovery })));
+
+const EVERY_MS = 2_000;
+
+interface Managers extends RaftView {
+  readonly logs: ReadonlyMap<string, LogFacts>;
+}
+
+/** As this manager sees it; how far the others are, only the leader knows. */
+async function askRaft(signal: AbortSignal): Promise<Managers> {
+  const own = await call('getRaft', { signal });
+  if (own.isLeader || !own.hasQuorum) {
+    return { ...own, logs: logsOf([own]) };
+  }
+  // A leader that is older, or just lost, cannot tell: then the page does without.
+  const leader = await call('getRaftProgress', { signal }).catch(() => own);
+  const { members, commitIndex } = leader;
+  return { ...own, members, commitIndex, logs: logsOf([own, leader]) };
+}
+
+/** The managers in words: who leads, who is there, how many more may fail, and what to do when too many did. */
+export function ManagersScreen() {
+  const t = useTranslations('managers');
+  const { data: raft, error, reload } = usePolled('raft', askRaft, () => EVERY_MS);
+  if (raft === undefined) {
+    return (
+      <SettingsPage part="managers">
+        {error === undefined ? (
+          <Loading rows={3} />
+        ) : (
+          <ErrorState title={t('failed')} problem={toProblem(error)} onRetry={reload} />
+        )}
+      </SettingsPage>
+    );
+  }
+  const isLost = !raft.hasQuorum && raft.isStalled !== true;
+  return (
+    <SettingsPage part="managers">
+      <div className="space-y-4 py-4">
+        <div className="space-y-3 px-4 sm:px-6">
+          <Verdict raft={raft} />
+          {adviceOf(raft).map((advice) => (
+            <Banner key={advice} tone="warn">
+              {t(`advice.${advice}`)}
+            </Banner>
+          ))}
+          {isLost ? (
+            <Suspense>
+              <Recovery raft={raft} />
+            </Suspense>
+          ) : null}
+        </div>
+        <Members raft={raft} onChanged={reload} />
+        {isLost ? null : <IfLost raft={raft} />}
+      </div>
+    </SettingsPage>
+  );
+}
+
+function Verdict({ raft }: { readonly raft: RaftView }) {
+  const t = useTranslations('managers');
+  const strength = strengthOf(raft);
+  return (
+    <p className="text-md font-medium">
+      {raft.hasQuorum ? t('strength', { ...strength }) : t('lost', { ...strength })}
+    </p>
+  );
+}
+
+/** The steps are there before they are needed: nobody should read them for the first time on the bad day. */
+function IfLost({ raft }: { readonly raft: RaftView }) {
+  const t = useTranslations('managers');
+  const [isOpen, setOpen] = useState(false);
+  return (
+    <div className="space-y-3 px-4 sm:px-6">
+      <Button tone="ghost" aria-expanded={isOpen} onClick={() => setOpen(!isOpen)}>
+        {t('ifLost')}
+      </Button>
+      {isOpen ? (
+        <Suspense>
+          <Recovery raft={raft} />
+        </Suspense>
+      ) : null}
+    </div>
+  );
+}
+
+function Members({ raft, onChanged }: { readonly raft: Managers; readonly onChanged: () => void }) {
+  const t = useTranslations('managers');
+  const n = useTranslations('nodes');
+  const lead = useBlocked('cluster.write');
+  const write = useBlocked('node.write');
+  const [removing, setRemoving] = useState<Member>();
+  const handing = useAction(async (member: Member) => {
+    await call('transferLeadership', { body: { node: member.nodeId } });
+    onChanged();
+  });
+  const columns = useColumns(raft);
+  const { managers, mayFail } = strengthOf(raft);
+  const verbs = (member: Member) =>
+    member.reachability === 'unreachable' ? (
+      <Button
+        tone="ghost"
+        aria-label={t('removeOf', { name: member.name })}
+        blocked={write}
+        icon={<Trash2 size={14} />}
+        onClick={() => setRemoving(member)}
+      >
+        {t('remove')}
+      </Button>
+    ) : (
+      <Button
+        tone="ghost"
+        aria-label={t('leadOf', { name: member.name })}
+        blocked={
+          lead ??
+          (member.isLeader ? t('leadsAlready') : member.role === 'learner' ? t('learnsStill') : undefined)
+        }
+        busy={handing.isBusy}
+        icon={<Crown size={14} />}
+        onClick={() => void handing.run(member)}
+      >
+        {t('lead')}
+      </Button>
+    );
+  const logLine = ({ nodeId }: Member) => {
+    const log = raft.logs.get(nodeId);
+    return log === undefined ? null : <LogLine log={log} />;
+  };
+  return (
+    <>
+      {handing.error === undefined ? null : (
+        <div className="px-4 sm:px-6">
+          <InlineProblem error={handing.error} />
+        </div>
+      )}
+      <DataTable
+        label={t('title')}
+        columns={columns}
+        rows={raft.members}
+        rowKey={({ nodeId }) => nodeId}
+        initialSort="name"
+        note={logLine}
+        verbs={verbs}
+        card={(member) => (
+          <div className="flex items-center gap-2">
+            <div className="min-w-0 flex-1">
+              <p className="flex flex-wrap items-baseline gap-x-3 text-base">
+                <MemberName member={member} />
+                <StateBadge state={memberState(member, raft)} />
+              </p>
+              <p className="text-xs text-muted">
+                <MemberRole member={member} /> · <Lag member={member} raft={raft} />
+              </p>
+              {logLine(member)}
+            </div>
+            {verbs(member)}
+          </div>
+        )}
+      />
+      {removing === undefined ? null : (
+        <Suspense>
+          <ConfirmRemoval
+            title={t('removeOf', { name: removing.name })}
+            text={t('removeText', {
+              tolerance: n('tolerance', {
+                before: managers,
+                after: managers - 1,
+                mayBefore: mayFail,
+                mayAfter: strengthOf({ members: raft.members.filter((member) => member !== removing) })
+                  .mayFail,
+              }),
+            })}
+            command={`swarm node rm --force ${removing.name}`}
+            onClose={() => setRemoving(undefined)}
+            act={async () => {
+              await call('removeNode', { params: { node: removing.nodeId }, query: { force: true } });
+              onChanged();
+            }}
+          />
+        </Suspense>
+      )}
+    </>
+  );
+}
+
+function MemberName({ member }: { readonly member: Member }) {
+  return <EntityLink href={routes.node({ name: member.name, id: member.nodeId })}>{member.name}</EntityLink>;
+}
+
+function MemberRole({ member }: { readonly member: Member }) {
+  const t = useTranslations('managers');
+  return t(member.isLeader ? 'leader' : member.role === 'learner' ? 'learner' : 'follower');
+}
+
+function Lag({ member, raft }: { readonly member: Member; readonly raft: RaftView }) {
+  const t = useTranslations('managers');
+  const lag = lagOf(member, raft);
+  return lag === undefined ? '–' : t('lag', { count: lag });
+}
+
+/** How long the log is that a manager reads when it starts, and how quick its disk is. */
+function LogLine({ log }: { readonly log: LogFacts }) {
+  const t = useTranslations('managers');
+  const duration = useDuration();
+  return (
+    <span className="block text-xs text-muted figures">
+      {t('log', { count: log.entries })}
+      {log.slowestWriteMs === undefined
+        ? null
+        : ` ${t('write', { time: duration(Math.max(1, log.slowestWriteMs)) })}`}
+    </span>
+  );
+}
+
+function useColumns(raft: RaftView): readonly Column<Member>[] {
+  const t = useTranslations('managers');
+  const c = useTranslations('common');
+  const n = useTranslations('nodes');
+  return useMemo(
+    () => [
+      {
+        key: 'name',
+        header: c('name'),
+        cell: (member) => <MemberName member={member} />,
+        sort: ({ name }) => name,
+      },
+      {
+        key: 'role',
+        header: n('role'),
+        width: '180px',
+        cell: (member) => <MemberRole member={member} />,
+        sort: ({ isLeader, role }) => (isLeader ? '0' : role),
+      },
+      {
+        key: 'state',
+        header: n('state'),
+        width: '170px',
+        cell: (member) => <StateBadge state={memberState(member, raft)} />,
+        sort: ({ reachability }) => reachability,
+      },
+      {
+        key: 'lag',
+        header: t('behind'),
+        width: '170px',
+        cell: (member) => (
+          <span className="text-muted figures">
+            <Lag member={member} raft={raft} />
+          </span>
+        ),
+        sort: (member) => lagOf(member, raft) ?? -1,
+      },
+      {
+        key: 'address',
+        header: n('address'),
+        width: '200px',
+        hideBelow: 'lg',
+        cell: ({ addr }) => <code>{addr}</code>,
+        sort: ({ addr }) => addr,
+      },
+    ],
+    [t, c, n, raft],
+  );
+}

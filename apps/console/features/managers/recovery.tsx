@@ -1,0 +1,68 @@
+'use client';
+
+import type { RaftView } from '@skep/contract';
+import type { ReactNode } from 'react';
+import { useFormatter, useTranslations } from 'use-intl';
+
+import { useConnection } from '../../live/live.tsx';
+import { CopyField } from '../../ui/controls/copy.tsx';
+import { Banner, Panel } from '../../ui/layout/screens.tsx';
+import { ManagerLinks } from '../session/manager-links.tsx';
+
+const COMMANDS = {
+  back: 'systemctl start skep',
+  compare: 'curl -s --unix-socket /run/skep/skep.sock http://x/api/v1/cluster/raft',
+  begin: 'swarm init --force-new-cluster',
+  grow: 'swarm join-token manager',
+} as const;
+
+/** What to do when the majority of the managers is lost: `docs/runbooks/lost-majority.md`, with this cluster's names. */
+export function Recovery({ raft }: { readonly raft: RaftView }) {
+  const t = useTranslations('recovery');
+  const format = useFormatter();
+  const { managers } = useConnection();
+  const missing = raft.members.filter(({ reachability }) => reachability === 'unreachable');
+  const here = raft.members.find(({ nodeId }) => nodeId === raft.nodeId);
+  return (
+    <Panel title={t('title')}>
+      <ol className="list-decimal space-y-5 pl-5 marker:font-semibold marker:text-muted">
+        <Step title={t('back')} command={COMMANDS.back}>
+          {missing.length === 0
+            ? t('backText')
+            : t('backNamed', { names: format.list(missing.map(({ name }) => name)) })}
+        </Step>
+        <Step title={t('choose')} command={COMMANDS.compare}>
+          {t('chooseText', { name: here?.name ?? raft.nodeId, index: raft.appliedIndex })}{' '}
+          <ManagerLinks managers={managers} />
+        </Step>
+        <Step title={t('off')}>{t('offText')}</Step>
+        <Step title={t('begin')} command={COMMANDS.begin}>
+          <Banner tone="warn">{t('beginText')}</Banner>
+        </Step>
+        <Step title={t('grow')} command={COMMANDS.grow}>
+          {t('growText')}
+        </Step>
+      </ol>
+    </Panel>
+  );
+}
+
+interface StepProps {
+  readonly title: string;
+  readonly command?: string;
+  readonly children: ReactNode;
+}
+
+function Step({ title, command, children }: StepProps) {
+  return (
+    <li className="min-w-0">
+      <p className="font-medium">{title}</p>
+      <div className="mt-0.5 text-muted">{children}</div>
+      {command === undefined ? null : (
+        <div className="mt-2">
+          <CopyField label={title} text={command} />
+        </div>
+      )}
+    </li>
+  );
+}

@@ -1,0 +1,103 @@
+'use client';
+
+import type { NotificationChannelView } from '@skep/contract';
+import { useTranslations } from 'use-intl';
+
+import { Choice } from '../../ui/controls/choice.tsx';
+import { Field, TextInput } from '../../ui/controls/field.tsx';
+import { SECURITIES, withSecurity } from './channel-form.ts';
+import type { ChannelForm } from './channel-form.ts';
+
+interface PlaceProps {
+  readonly form: ChannelForm;
+  readonly channel: NotificationChannelView | undefined;
+  readonly onChange: (form: ChannelForm) => void;
+}
+
+type Text = Exclude<keyof ChannelForm, 'form' | 'security' | 'minSeverity' | 'language' | 'kinds'>;
+
+/** What a text field of the form needs. */
+function textOf({ form, onChange }: PlaceProps, name: Text) {
+  return {
+    value: form[name],
+    onChange: (event: { readonly target: { readonly value: string } }) =>
+      onChange({ ...form, [name]: event.target.value }),
+  };
+}
+
+export function WebhookFields(props: PlaceProps) {
+  const t = useTranslations('notifications');
+  const isKept = props.channel?.destination.type === 'webhook';
+  return (
+    <>
+      <Field label={t('url')} hint={t(isKept ? 'urlKept' : 'urlHint')}>
+        {(control) => (
+          <TextInput
+            {...control}
+            {...textOf(props, 'url')}
+            mono
+            example="https://hooks.example.com/services/…"
+          />
+        )}
+      </Field>
+      {props.form.form === 'json' ? (
+        <Field label={t('signWith')} hint={t('signWithHint')}>
+          {(control) => (
+            <TextInput
+              {...control}
+              {...textOf(props, 'signingKey')}
+              type="password"
+              autoComplete="new-password"
+            />
+          )}
+        </Field>
+      ) : null}
+    </>
+  );
+}
+
+export function MailFields(props: PlaceProps) {
+  const t = useTranslations('notifications');
+  const { form, channel, onChange } = props;
+  const isKept = channel?.destination.type === 'email' && channel.destination.username !== undefined;
+  return (
+    <>
+      <div className="grid gap-4 sm:grid-cols-[1fr_80px_120px]">
+        <Field label={t('host')}>
+          {(control) => <TextInput {...control} {...textOf(props, 'host')} mono example="mail.example.com" />}
+        </Field>
+        <Field label={t('port')}>
+          {(control) => <TextInput {...control} {...textOf(props, 'port')} mono inputMode="numeric" />}
+        </Field>
+        <Choice
+          label={t('security')}
+          value={form.security}
+          values={SECURITIES}
+          name={(each) => t(`securities.${each}`)}
+          onChange={(security) => onChange(withSecurity(form, security))}
+        />
+      </div>
+      <div className="grid gap-4 sm:grid-cols-2">
+        <Field label={t('username')} hint={t('usernameHint')}>
+          {(control) => <TextInput {...control} {...textOf(props, 'username')} />}
+        </Field>
+        <Field label={t('password')} hint={isKept ? t('passwordKept') : undefined}>
+          {(control) => (
+            <TextInput
+              {...control}
+              {...textOf(props, 'password')}
+              type="password"
+              autoComplete="new-password"
+            />
+          )}
+        </Field>
+      </div>
+      <Field label={t('from')}>
+        {(control) => <TextInput {...control} {...textOf(props, 'from')} example="skep@example.com" />}
+      </Field>
+      <Field label={t('recipients')} hint={t('recipientsHint')}>
+        {(control) => <TextInput {...control} {...textOf(props, 'to')} example="ops@example.com" />}
+      </Field>
+    </>
+  );
+}

@@ -1,0 +1,217 @@
+'use client';
+
+import type { NotificationChannelView } from '@skep/contract';
+import { Pencil, Plus, Trash2 } from 'lucide-react';
+import { lazy, Suspense, useMemo, useState } from 'react';
+import { useTranslations } from 'use-intl';
+
+import { call } from '../../api/call.ts';
+import { useAction, useAsk } from '../../api/use-call.ts';
+import { Button, IconButton } from '../../ui/controls/button.tsx';
+import { DataTable } from '../../ui/table/data-table.tsx';
+import type { Column } from '../../ui/table/data-table.tsx';
+import { InlineProblem, toProblem } from '../../ui/status/problem.tsx';
+import { RelTime } from '../../ui/format/quantity.tsx';
+import { Banner, Empty, ErrorState, Loading } from '../../ui/layout/screens.tsx';
+import { StateBadge } from '../../ui/status/state-badge.tsx';
+import { useBlocked } from '../session/blocked.ts';
+import { SettingsPage } from '../settings/settings-page.tsx';
+
+const ConfirmRemoval = lazy(() =>
+  import('../../ui/dialogs/confirm-removal.tsx').then((module) => ({ default: module.ConfirmRemoval })),
+);
+const ChannelDialog = lazy(() =>
+  import('./channel-dialog.tsx').then((module) => ({ default: module.ChannelDialog })),
+);
+
+const FAILING = { family: 'bad', glyph: 'failed', label: 'outcome.failed' } as const;
+
+/** Who is told what happens in the cluster, and whether that arrives. */
+export function NotificationsScreen() {
+  const t = useTranslations('notifications');
+  const asked = useAsk('channels', (signal) => call('listNotificationChannels', { signal }));
+  const blocked = useBlocked('cluster.write');
+  const [isAdding, setAdding] = useState(false);
+  const [changing, setChanging] = useState<NotificationChannelView>();
+  const [removing, setRemoving] = useState<NotificationChannelView>();
+  const [tested, setTested] = useState<string>();
+  const test = useAction(async (channel: string) => {
+    setTested(undefined);
+    try {
+      await call('testNotificationChannel', { params: { channel } });
+      setTested(channel);
+    } finally {
+      // Whether it arrived is in the list as well.
+      asked.reload();
+    }
+  });
+  const columns = useColumns();
+  const channels = asked.data?.items ?? [];
+  const close = () => {
+    setAdding(false);
+    setChanging(undefined);
+  };
+  const verbs = (channel: NotificationChannelView) => (
+    <>
+      <Button
+        aria-label={t('testOf', { name: channel.name })}
+        blocked={blocked}
+        busy={test.isBusy}
+        onClick={() => void test.run(channel.name)}
+      >
+        {t('test')}
+      </Button>
+      <IconButton
+        label={t('changeOf', { name: channel.name })}
+        blocked={blocked}
+        onClick={() => setChanging(channel)}
+      >
+        <Pencil size={14} />
+      </IconButton>
+      <IconButton
+        label={t('removeOf', { name: channel.name })}
+        blocked={blocked}
+        onClick={() => setRemoving(channel)}
+      >
+        <Trash2 size={14} />
+      </IconButton>
+    </>
+  );
+  return (
+    <SettingsPage
+      part="notifications"
+      actions={
+        <Button tone="primary" icon={<Plus size={16} />} blocked={blocked} onClick={() => setAdding(true)}>
+          {t('add')}
+        </Button>
+      }
+    >
+      {asked.error !== undefined && asked.data === undefined ? (
+        <ErrorState title={t('failed')} problem={toProblem(asked.error)} onRetry={asked.reload} />
+      ) : null}
+      {asked.data === undefined && asked.error === undefined ? <Loading rows={3} /> : null}
+      {asked.data !== undefined && channels.length === 0 ? (
+        <Empty title={t('empty')} command="swarm notification set --webhook slack team">
+          {t('emptyText')}
+        </Empty>
+      ) : null}
+      {channels.length > 0 ? (
+        <>
+          <p className="px-4 py-3 text-muted sm:px-6">{t('text')}</p>
+          <div aria-live="polite" className="px-4 sm:px-6">
+            {test.error === undefined ? null : (
+              <div className="pb-3">
+                <InlineProblem error={test.error} />
+              </div>
+            )}
+            {tested === undefined ? null : (
+              <div className="pb-3">
+                <Banner tone="ok">{t('tested', { name: tested })}</Banner>
+              </div>
+            )}
+          </div>
+          <DataTable
+            label={t('title')}
+            columns={columns}
+            rows={channels}
+            rowKey={({ name }) => name}
+            verbs={verbs}
+            note={({ error }) => (error === undefined ? null : <span className="text-muted">└ {error}</span>)}
+            card={(channel) => (
+              <div className="flex flex-wrap items-center gap-2">
+                <div className="min-w-0 flex-1">
+                  <p className="font-medium break-all">{channel.name}</p>
+                  <p className="text-xs break-all text-muted">
+                    <Place channel={channel} />
+                  </p>
+                  <p className="text-xs">
+                    <State channel={channel} />
+                  </p>
+                  {channel.error === undefined ? null : (
+                    <p className="text-xs break-words text-muted">{channel.error}</p>
+                  )}
+                </div>
+                {verbs(channel)}
+              </div>
+            )}
+          />
+        </>
+      ) : null}
+      <Suspense>
+        {isAdding || changing !== undefined ? (
+          <ChannelDialog
+            channel={changing}
+            names={channels.map(({ name }) => name)}
+            onClose={close}
+            onSaved={() => {
+              close();
+              asked.reload();
+            }}
+          />
+        ) : null}
+        {removing === undefined ? null : (
+          <ConfirmRemoval
+            title={t('removeTitle', { name: removing.name })}
+            text={t('removeText')}
+            command={`swarm notification rm ${removing.name}`}
+            onClose={() => setRemoving(undefined)}
+            act={async () => {
+              await call('removeNotificationChannel', { params: { channel: removing.name } });
+              asked.reload();
+            }}
+          />
+        )}
+      </Suspense>
+    </SettingsPage>
+  );
+}
+
+function Place({ channel: { destination } }: { readonly channel: NotificationChannelView }) {
+  const t = useTranslations('notifications');
+  return destination.type === 'email'
+    ? destination.to.join(', ')
+    : t('webhookAt', { host: destination.host });
+}
+
+function State({ channel }: { readonly channel: NotificationChannelView }) {
+  const t = useTranslations('notifications');
+  const { error, sentAtMs, waiting } = channel;
+  if (error !== undefined) {
+    return (
+      <span>
+        <StateBadge state={FAILING} />
+        {waiting > 0 ? <span className="text-muted"> · {t('waiting', { count: waiting })}</span> : null}
+      </span>
+    );
+  }
+  return (
+    <span className="text-muted">
+      {sentAtMs === undefined ? t('quiet') : t.rich('arrives', { age: () => <RelTime atMs={sentAtMs} /> })}
+    </span>
+  );
+}
+
+function useColumns(): readonly Column<NotificationChannelView>[] {
+  const t = useTranslations('notifications');
+  return useMemo(
+    () => [
+      {
+        key: 'name',
+        header: t('name'),
+        width: '160px',
+        cell: ({ name }) => <span className="font-medium">{name}</span>,
+        sort: ({ name }) => name,
+      },
+      { key: 'to', header: t('to'), cell: (channel) => <Place channel={channel} /> },
+      {
+        key: 'least',
+        header: t('least'),
+        width: '220px',
+        hideBelow: 'md',
+        cell: ({ minSeverity }) => <span className="text-muted">{t(`leasts.${minSeverity}`)}</span>,
+      },
+      { key: 'state', header: t('state'), cell: (channel) => <State channel={channel} /> },
+    ],
+    [t],
+  );
+}

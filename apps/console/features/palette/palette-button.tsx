@@ -1,0 +1,74 @@
+'use client';
+
+import { Search } from 'lucide-react';
+import { lazy, Suspense, useCallback, useEffect, useState } from 'react';
+import { useTranslations } from 'use-intl';
+
+import { Kbd } from '../../ui/keyboard/kbd.tsx';
+import { EarlyTyping } from './early-typing.tsx';
+import type { PaletteWish } from './palette-wish.tsx';
+
+const loadPalette = () => import('./palette.tsx').then((module) => ({ default: module.Palette }));
+const Palette = lazy(loadPalette);
+const WishDialog = lazy(() =>
+  import('./palette-wish.tsx').then((module) => ({ default: module.WishDialog })),
+);
+
+/** "Search or run…", by pointer or by Control or Command with K. Its chunk comes when it is first pointed at. */
+export function PaletteButton() {
+  const t = useTranslations('palette');
+  const [isOpen, setOpen] = useState(false);
+  const [typed, setTyped] = useState('');
+  const [wish, setWish] = useState<PaletteWish>();
+  const close = useCallback(() => {
+    setOpen(false);
+    setTyped('');
+  }, []);
+  useEffect(() => {
+    const onKey = (event: globalThis.KeyboardEvent) => {
+      if (event.key.toLowerCase() === 'k' && (event.ctrlKey || event.metaKey) && !event.altKey) {
+        event.preventDefault();
+        setOpen(true);
+      }
+    };
+    window.addEventListener('keydown', onKey);
+    return () => {
+      window.removeEventListener('keydown', onKey);
+    };
+  }, []);
+  return (
+    <>
+      <button
+        type="button"
+        data-control=""
+        onPointerEnter={() => void loadPalette()}
+        onFocus={() => void loadPalette()}
+        onClick={() => {
+          setOpen(true);
+        }}
+        className="flex h-7 items-center justify-center gap-2 rounded-sm border border-line bg-bg px-2 text-muted hover:border-control hover:text-text sm:w-56"
+      >
+        <Search size={14} aria-hidden="true" />
+        <span className="text-left max-sm:sr-only sm:flex-1">{t('title')}</span>
+        <span aria-hidden="true" className="max-sm:hidden">
+          <Kbd>Ctrl K</Kbd>
+        </span>
+      </button>
+      {isOpen ? (
+        <Suspense fallback={<EarlyTyping onType={setTyped} onClose={close} />}>
+          <Palette first={typed} onClose={close} onWish={setWish} />
+        </Suspense>
+      ) : null}
+      {wish === undefined ? null : (
+        <Suspense>
+          <WishDialog
+            wish={wish}
+            onClose={() => {
+              setWish(undefined);
+            }}
+          />
+        </Suspense>
+      )}
+    </>
+  );
+}

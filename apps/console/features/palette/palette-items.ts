@@ -1,0 +1,272 @@
+'use client';
+
+import { usePathname, useRouter, useSearchParams } from 'next/navigation';
+import { useCallback, useMemo, useState } from 'react';
+import { useTranslations } from 'use-intl';
+
+import { nodeState } from '@skep/reasons';
+import type { ViewState } from '@skep/reasons';
+
+import { useRows, useSummaries } from '../../live/live.tsx';
+import { nodeName } from '../../live/rows.ts';
+import { setPreferences, usePreferences } from '../../ui/browser/preferences.ts';
+import { routes } from '../../navigation/routes.ts';
+import { useBlocked, useForbidden } from '../session/blocked.ts';
+import { useCan } from '../session/session.tsx';
+import { useEntries } from '../shell/navigation.tsx';
+import type { EntryKey } from '../shell/navigation.tsx';
+import type { Sort } from './palette-query.ts';
+import type { PaletteWish } from './palette-wish.tsx';
+import { recentChoices, recentFirst } from './recent-choices.ts';
+import { useDrafts } from './use-drafts.ts';
+
+export interface PaletteItem {
+  readonly key: string;
+  readonly label: string;
+  readonly sort: Sort;
+  readonly state?: ViewState;
+  readonly shortcut?: string | undefined;
+  /** Why it cannot be done now, or not by this person. */
+  readonly blocked?: string | undefined;
+  /** Is about the service or the node of the page that is open. */
+  readonly isHere?: boolean;
+  /** Opens a page, which then has the focus. */
+  readonly isPage?: boolean;
+  readonly run: () => void;
+}
+
+type Opened = Omit<PaletteItem, 'isPage' | 'run'>;
+
+function useOpen(): (item: Opened, href: string) => PaletteItem {
+  const router = useRouter();
+  return useCallback(
+    (item: Opened, href: string): PaletteItem => ({
+      ...item,
+      isPage: true,
+      run: () => {
+        router.push(href);
+      },
+    }),
+    [router],
+  );
+}
+
+const SHORTCUTS: Partial<Record<EntryKey, string>> = {
+  overview: 'g o',
+  map: 'g m',
+  services: 'g s',
+  stacks: 'g t',
+  nodes: 'g n',
+  logs: 'g l',
+  secrets: 'g c',
+  events: 'g e',
+};
+
+/** The pages of the navigation, with the parts of those that have some. */
+function usePages(): readonly PaletteItem[] {
+  const shell = useTranslations('shell');
+  const settings = useTranslations('settings');
+  const access = useTranslations('access');
+  const open = useOpen();
+  const groups = useEntries();
+  const canSeeUsers = useCan('user.read');
+  return useMemo(() => {
+    const page = (key: string, label: string, href: string) => open({ key, label, sort: 'page' }, href);
+    const setting = (key: string, label: string, href: string) => open({ key, label, sort: 'setting' }, href);
+    const entries = groups.flatMap((group) => group.entries);
+    return [
+      ...entries
+        .filter(({ key }) => key !== 'access' && key !== 'settings')
+        .map(({ key, href }) =>
+          open({ key, label: shell(`entries.${key}`), sort: 'page', shortcut: SHORTCUTS[key] }, href),
+        ),
+      ...(canSeeUsers ? [page('users', access('parts.users'), routes.users())] : []),
+      page('roles', access('parts.roles'), routes.roles()),
+      page('tokens', access('parts.tokens'), routes.tokens()),
+      ...(entries.some(({ key }) => key === 'settings')
+        ? [
+            setting('cluster', settings('parts.cluster'), routes.cluster()),
+            setting('managers', settings('parts.managers'), routes.managers()),
+            setting('registries', settings('parts.registries'), routes.registries()),
+            setting('backups', settings('parts.backups'), routes.backups()),
+            setting('notifications', settings('parts.notifications'), routes.notifications()),
+            setting('upgrade', settings('parts.upgrade'), routes.upgrade()),
+          ]
+        : []),
+      open({ key: 'me', label: shell('settings'), sort: 'setting', shortcut: 'g ,' }, routes.me()),
+    ];
+  }, [shell, settings, access, open, groups, canSeeUsers]);
+}
+
+/** What is begun from anywhere, with what was begun before first. */
+function useBeginnings(): readonly PaletteItem[] {
+  const t = useTranslations('palette');
+  const open = useOpen();
+  const drafts = useDrafts();
+  const noService = useForbidden('service.write');
+  const noStack = useForbidden('stack.write');
+  const noToken = useForbidden('joinToken.read');
+  return useMemo(() => {
+    const action = (key: string, label: string, href: string, blocked?: string) =>
+      open({ key, label, sort: 'action', blocked }, href);
+    return [
+      ...drafts.map(({ key, kind, name, href }) =>
+        action(`draft ${key}`, name === undefined ? t(`draftNew.${kind}`) : t('draft', { name }), href),
+      ),
+      action('deploy', t('deployService'), routes.deploy(), noService),
+      action('stack', t('deployStack'), routes.newStack(), noStack),
+      action('join', t('addNode'), routes.addNode(), noToken),
+    ];
+  }, [t, open, drafts, noService, noStack, noToken]);
+}
+
+function useThings(): readonly PaletteItem[] {
+  const open = useOpen();
+  const services = useSummaries();
+  const stacks = useRows('stacks');
+  const nodes = useRows('nodes');
+  return useMemo(
+    () => [
+      ...services.map(({ service: { id, spec }, summary }) =>
+        open(
+          { key: `service ${id}`, label: spec.name, sort: 'service', state: summary.state },
+          routes.service({ name: spec.name }),
+        ),
+      ),
+      ...stacks.map(({ id, name }) =>
+        open({ key: `stack ${id}`, label: name, sort: 'stack' }, routes.stack({ name })),
+      ),
+      ...nodes.map((node) =>
+        open(
+          { key: `node ${node.id}`, label: nodeName(node), sort: 'node', state: nodeState(node) },
+          routes.node({ name: nodeName(node), id: node.id }),
+        ),
+      ),
+    ],
+    [open, services, stacks, nodes],
+  );
+}
+
+type Wish = (wish: PaletteWish) => void;
+
+/** What can be done with each service. Made anew when a service changes, not with each of its tasks. */
+function useServiceActions(onWish: Wish): readonly PaletteItem[] {
+  const t = useTranslations('palette');
+  const s = useTranslations('services');
+  const open = useOpen();
+  const services = useRows('services');
+  const blocked = useBlocked('service.operate');
+  const pathname = usePathname();
+  const name = useSearchParams().get('name');
+  const shown = pathname === '/service' ? name : undefined;
+  return useMemo<readonly PaletteItem[]>(
+    () =>
+      services.flatMap((service) => {
+        const { id, spec, previousSpec } = service;
+        const about = { sort: 'action', isHere: spec.name === shown } as const;
+        const whyNoScale = spec.mode.type === 'replicated' ? blocked : s('scaleNot');
+        const whyNoWayBack = previousSpec === undefined ? s('rollbackNone') : blocked;
+        return [
+          open(
+            { ...about, key: `logs ${id}`, label: t('logs', { name: spec.name }) },
+            routes.service({ name: spec.name, tab: 'logs' }),
+          ),
+          {
+            ...about,
+            key: `scale ${id}`,
+            label: t('scale', { name: spec.name }),
+            shortcut: '+',
+            blocked: whyNoScale,
+            run: () => onWish({ verb: 'scale', service }),
+          },
+          {
+            ...about,
+            key: `restart ${id}`,
+            label: t('restart', { name: spec.name }),
+            shortcut: 'r',
+            blocked,
+            run: () => onWish({ verb: 'restart', service }),
+          },
+          {
+            ...about,
+            key: `rollback ${id}`,
+            label: t('rollback', { name: spec.name }),
+            shortcut: 'b',
+            blocked: whyNoWayBack,
+            run: () => onWish({ verb: 'rollback', service }),
+          },
+        ];
+      }),
+    [t, s, open, services, blocked, shown, onWish],
+  );
+}
+
+function useNodeActions(onWish: Wish): readonly PaletteItem[] {
+  const t = useTranslations('palette');
+  const nodes = useRows('nodes');
+  const blocked = useBlocked('node.operate');
+  const pathname = usePathname();
+  const name = useSearchParams().get('name');
+  const shown = pathname === '/node' ? name : undefined;
+  return useMemo<readonly PaletteItem[]>(
+    () =>
+      nodes.map((node) => {
+        const verb = node.spec.availability === 'active' ? 'drain' : 'active';
+        return {
+          key: `${verb} ${node.id}`,
+          label: t(verb === 'drain' ? 'drain' : 'activate', { name: nodeName(node) }),
+          sort: 'action',
+          blocked,
+          isHere: nodeName(node) === shown,
+          run: () => onWish({ verb, node }),
+        };
+      }),
+    [t, nodes, blocked, shown, onWish],
+  );
+}
+
+/** Things that are neither pages nor about one of the cluster's parts. */
+function useOwnActions(onWish: Wish): readonly PaletteItem[] {
+  const shell = useTranslations('shell');
+  const me = useTranslations('me');
+  const { theme } = usePreferences();
+  return useMemo<readonly PaletteItem[]>(() => {
+    const other = theme === 'dark' ? 'light' : 'dark';
+    return [
+      {
+        key: 'theme',
+        label: shell('switchTheme', { theme: shell(`themes.${other}`) }),
+        sort: 'action',
+        run: () => {
+          setPreferences({ theme: other });
+        },
+      },
+      {
+        key: 'keys',
+        label: me('keys.keysHere'),
+        sort: 'action',
+        shortcut: '?',
+        run: () => onWish('keys'),
+      },
+    ];
+  }, [shell, me, theme, onWish]);
+}
+
+/** Everything that can be opened or done, in the order shown before anything is typed. */
+export function usePaletteItems(onWish: Wish): readonly PaletteItem[] {
+  const pages = usePages();
+  const beginnings = useBeginnings();
+  const things = useThings();
+  const forServices = useServiceActions(onWish);
+  const forNodes = useNodeActions(onWish);
+  const own = useOwnActions(onWish);
+  const [recent] = useState(recentChoices);
+  return useMemo(() => {
+    const actions = [...forServices, ...forNodes];
+    const elsewhere = actions.filter(({ isHere }) => isHere !== true);
+    return [
+      ...actions.filter(({ isHere }) => isHere === true),
+      ...recentFirst([...beginnings, ...pages, ...own, ...things, ...elsewhere], recent),
+    ];
+  }, [pages, beginnings, things, forServices, forNodes, own, recent]);
+}

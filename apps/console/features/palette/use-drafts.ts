@@ -1,0 +1,66 @@
+'use client';
+
+import { useEffect, useMemo, useState } from 'react';
+
+import { draftOwner, draftPlace } from '../../edit/drafts/draft-places.ts';
+import { draftKeys } from '../../edit/drafts/draft-store.ts';
+import { useRows } from '../../live/live.tsx';
+import { routes } from '../../navigation/routes.ts';
+import { useMe } from '../session/session.tsx';
+
+interface OpenDraft {
+  readonly key: string;
+  readonly kind: 'service' | 'stack';
+  /** Undefined for something new. */
+  readonly name: string | undefined;
+  readonly href: string;
+}
+
+/** What this person began to edit in this browser and has not applied, with the way back to it. */
+export function useDrafts(): readonly OpenDraft[] {
+  const me = useMe()?.name ?? '';
+  const cluster = useRows('cluster')[0]?.id;
+  const services = useRows('services');
+  const owner = cluster === undefined ? undefined : draftOwner(cluster, me);
+  const [keys, setKeys] = useState<readonly string[]>([]);
+  useEffect(() => {
+    let isCurrent = true;
+    if (owner !== undefined) {
+      void draftKeys(owner).then((found) => {
+        if (isCurrent) {
+          setKeys(found);
+        }
+      });
+    }
+    return () => {
+      isCurrent = false;
+    };
+  }, [owner]);
+  return useMemo(
+    () =>
+      keys.flatMap((key): OpenDraft[] => {
+        const place = owner === undefined ? undefined : draftPlace(owner, key);
+        switch (place?.kind) {
+          case 'deploy':
+            return [{ key, kind: 'service', name: undefined, href: routes.deploy() }];
+          case 'stack':
+            return place.name === ''
+              ? [{ key, kind: 'stack', name: undefined, href: routes.newStack() }]
+              : [{ key, kind: 'stack', name: place.name, href: routes.newStack({ from: place.name }) }];
+          case 'service':
+          case 'text': {
+            const name = services.find(({ id }) => id === place.id)?.spec.name;
+            if (name === undefined) {
+              return [];
+            }
+            const isText = place.kind === 'text';
+            const href = isText ? routes.service({ name, tab: 'yaml' }) : routes.editService({ name });
+            return [{ key, kind: 'service', name, href }];
+          }
+          case undefined:
+            return [];
+        }
+      }),
+    [keys, owner, services],
+  );
+}

@@ -1,0 +1,156 @@
+'use client';
+
+import { useState } from 'react';
+import { useTranslations } from 'use-intl';
+
+import { call } from '../../api/call.ts';
+import { useAction } from '../../api/use-call.ts';
+import { Button } from '../../ui/controls/button.tsx';
+import { Dialog } from '../../ui/dialogs/dialog.tsx';
+import { Field, Select, TextInput } from '../../ui/controls/field.tsx';
+import { InlineProblem } from '../../ui/status/problem.tsx';
+import { placeOf } from './registry-place.ts';
+
+const WAYS = ['password', 'helper'] as const;
+
+interface LoginDialogProps {
+  /** What is known of the login already. */
+  readonly place: string;
+  /** A login that is changed stays at its place. */
+  readonly isPlaceFixed: boolean;
+  readonly username: string;
+  readonly helper: string;
+  readonly onClose: () => void;
+  readonly onSaved: () => void;
+}
+
+/** Sets a login of the cluster, in place of the one there was. */
+export function LoginDialog({ place, isPlaceFixed, username, helper, onClose, onSaved }: LoginDialogProps) {
+  const t = useTranslations('registries');
+  const c = useTranslations('common');
+  const [address, setAddress] = useState(place);
+  const [way, setWay] = useState<(typeof WAYS)[number]>(helper === '' ? 'password' : 'helper');
+  const [user, setUser] = useState(username);
+  const [password, setPassword] = useState('');
+  const [program, setProgram] = useState(helper);
+  const action = useAction(async () => {
+    await call('createRegistryLogin', {
+      body: {
+        ...placeOf(address),
+        ...(way === 'helper'
+          ? { helper: program.trim().replace(/^docker-credential-/, '') }
+          : { credentials: { username: user.trim(), password } }),
+      },
+    });
+    onSaved();
+  });
+  const missing =
+    address.trim() === ''
+      ? t('addressMissing')
+      : way === 'helper'
+        ? program.trim() === ''
+          ? t('helperMissing')
+          : undefined
+        : user.trim() === '' || password === ''
+          ? t('passwordMissing')
+          : undefined;
+  return (
+    <Dialog
+      open
+      onOpenChange={onClose}
+      title={place === '' ? t('add') : t('setTitle', { place })}
+      description={t('setText')}
+      isModal={password !== ''}
+      footer={
+        <>
+          <Button onClick={onClose}>{c('cancel')}</Button>
+          <Button tone="primary" type="submit" form="login" busy={action.isBusy} blocked={missing}>
+            {t('save')}
+          </Button>
+        </>
+      }
+    >
+      <form
+        id="login"
+        className="space-y-4"
+        onSubmit={(event) => {
+          event.preventDefault();
+          if (missing === undefined) {
+            void action.run();
+          }
+        }}
+      >
+        <Field label={t('registry')} hint={t('addressHint')}>
+          {(control) => (
+            <TextInput
+              {...control}
+              mono
+              autoFocus={place === ''}
+              example="registry.example.com"
+              readOnly={isPlaceFixed}
+              value={address}
+              onChange={(event) => setAddress(event.target.value)}
+            />
+          )}
+        </Field>
+        <Field label={t('way')} hint={t(`wayText.${way}`)}>
+          {(control) => (
+            <Select
+              {...control}
+              value={way}
+              onChange={(event) => setWay(event.target.value === 'helper' ? 'helper' : 'password')}
+            >
+              {WAYS.map((each) => (
+                <option key={each} value={each}>
+                  {t(`ways.${each}`)}
+                </option>
+              ))}
+            </Select>
+          )}
+        </Field>
+        {way === 'helper' ? (
+          <Field label={t('helper')}>
+            {(control) => (
+              <span className="flex items-center gap-1">
+                <code className="text-muted">docker-credential-</code>
+                <TextInput
+                  {...control}
+                  mono
+                  example="ecr-login"
+                  value={program}
+                  onChange={(event) => setProgram(event.target.value)}
+                />
+              </span>
+            )}
+          </Field>
+        ) : (
+          <div className="grid gap-4 sm:grid-cols-2">
+            <Field label={t('username')}>
+              {(control) => (
+                <TextInput
+                  {...control}
+                  autoFocus={place !== '' && username === ''}
+                  value={user}
+                  onChange={(event) => setUser(event.target.value)}
+                />
+              )}
+            </Field>
+            <Field label={t('password')}>
+              {(control) => (
+                <TextInput
+                  {...control}
+                  type="password"
+                  autoComplete="new-password"
+                  autoFocus={username !== ''}
+                  value={password}
+                  onChange={(event) => setPassword(event.target.value)}
+                />
+              )}
+            </Field>
+          </div>
+        )}
+        <InlineProblem error={action.error} />
+      </form>
+    </Dialog>
+  );
+}

@@ -1,0 +1,23 @@
+'use client';
+
+import { useTranslations } from 'use-intl';
+
+import type { TaskRow } from '../../live/rows.ts';
+import { LinkButton } from '../../ui/controls/button.tsx';
+import { routes } from '../../navigation/routes.ts';
+import { useCan } from '../session/session.tsx';
+
+const WANTS_LOGIN: ReadonlySet<string | undefined> = new Set(['image.login', 'image.auth']);
+
+/** The way out for a task whose image nobody gave to its node; nothing for other tasks, and for who may not set logins. */
+export function LoginLink({ task }: { readonly task: TaskRow }) {
+  const t = useTranslations('registries');
+  const canLogIn = useCan('cluster.write');
+  const { reason } = task.status;
+  const registry = WANTS_LOGIN.has(reason?.code) ? reason?.params?.['registry'] : undefined;
+  return registry === undefined || !canLogIn ? null : (
+    <LinkButton tone="primary" href={routes.registries({ login: registry })}>
+      {t('logInTo', { registry })}
+    </LinkButton>
+  );
+}

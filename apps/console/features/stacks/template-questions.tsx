@@ -1,0 +1,86 @@
+'use client';
+
+import { useEffect, useRef } from 'react';
+import { useLocale, useTranslations } from 'use-intl';
+
+import { isMade } from '@skep/templates';
+import type { Question } from '@skep/templates';
+
+import { useRows } from '../../live/live.tsx';
+import { CopyButton } from '../../ui/controls/copy.tsx';
+import { Field, Select, TextInput } from '../../ui/controls/field.tsx';
+import { Panel } from '../../ui/layout/screens.tsx';
+
+interface TemplateQuestionsProps {
+  readonly questions: readonly Question[];
+  readonly values: Readonly<Record<string, string>>;
+  /** The stack runs already, and keeps its secrets. */
+  readonly isThere: boolean;
+  /** Each goes to the first question without an answer; before the first one, none is called missing. */
+  readonly tries: number;
+  readonly onAnswer: (name: string, value: string) => void;
+}
+
+/** What a template needs to know. Keys that nobody has to know are not asked for. */
+export function TemplateQuestions(props: TemplateQuestionsProps) {
+  const { questions, values, isThere, tries, onAnswer } = props;
+  const t = useTranslations('templates');
+  const locale = useLocale();
+  const asked = questions.filter((question) => question.kind !== 'secret' && !(isThere && isMade(question)));
+  const hosts = useRows('nodes').flatMap(({ description }) => description?.hostname ?? []);
+  const list = useRef<HTMLDivElement>(null);
+  useEffect(() => {
+    const fields = [
+      ...(list.current?.querySelectorAll<HTMLInputElement | HTMLSelectElement>('input, select') ?? []),
+    ];
+    const open = tries === 0 ? undefined : fields.find(({ value }) => value.trim() === '');
+    (open ?? fields[0])?.focus();
+  }, [tries]);
+  return (
+    <Panel title={t('questions')}>
+      <div ref={list} className="space-y-3">
+        {asked.map(({ name, kind, ask, example }) => {
+          const value = values[name] ?? '';
+          return (
+            <Field
+              key={name}
+              label={ask[locale]}
+              hint={kind === 'password' ? t('passwordHint') : undefined}
+              error={tries > 0 && value.trim() === '' ? t('missing') : undefined}
+              aside={kind === 'password' ? <CopyButton text={value} /> : undefined}
+            >
+              {(control) =>
+                kind === 'node' ? (
+                  <Select
+                    {...control}
+                    value={value}
+                    onChange={(event) => {
+                      onAnswer(name, event.target.value);
+                    }}
+                  >
+                    {[...new Set([value, ...hosts])].sort().map((host) => (
+                      <option key={host} value={host}>
+                        {host}
+                      </option>
+                    ))}
+                  </Select>
+                ) : (
+                  <TextInput
+                    {...control}
+                    mono
+                    example={example}
+                    inputMode={kind === 'port' ? 'numeric' : 'text'}
+                    value={value}
+                    onChange={(event) => {
+                      onAnswer(name, event.target.value);
+                    }}
+                  />
+                )
+              }
+            </Field>
+          );
+        })}
+      </div>
+    </Panel>
+  );
+}

@@ -1,0 +1,86 @@
+'use client';
+
+import { useState } from 'react';
+import { useLocale, useTranslations } from 'use-intl';
+
+import { KEPT, firstAnswers, homeOf, isMade, openQuestions } from '@skep/templates';
+import type { Template } from '@skep/templates';
+
+import { useRows } from '../../live/live.tsx';
+import { LinkButton } from '../../ui/controls/button.tsx';
+import { routes } from '../../navigation/routes.ts';
+import { Banner } from '../../ui/layout/screens.tsx';
+import { StackEditor } from './stack-editor.tsx';
+import { TemplateQuestions } from './template-questions.tsx';
+
+type Values = Readonly<Record<string, string>>;
+
+const randomBytes = (count: number): Uint8Array => crypto.getRandomValues(new Uint8Array(count));
+const nothing = (): void => undefined;
+
+/** A template with its questions, its text and its plan. No draft is kept of it: there are secrets in its answers. */
+export function TemplateStack({ template }: { readonly template: Template }) {
+  const t = useTranslations('templates');
+  const locale = useLocale();
+  const stacks = useRows('stacks');
+  const home = homeOf(useRows('nodes'));
+  const [text, setText] = useState({ name: template.name, source: template.source });
+  const [answers, setAnswers] = useState<Values>(() =>
+    firstAnswers(template, { node: undefined, randomBytes }),
+  );
+  /** How often somebody wanted to deploy without an answer to every question. */
+  const [tries, setTries] = useState(0);
+  // Another password would lock the stack out of its own data.
+  const isThere = stacks.some(({ name }) => name === text.name.trim());
+  const hasNode = template.questions.some(({ kind }) => kind === 'node');
+  const made = template.questions.filter(isMade).map(({ name }) => name);
+  const variables: Values = {
+    ...(hasNode && home !== undefined ? { NODE: home } : {}),
+    ...answers,
+    ...(isThere ? Object.fromEntries(made.map((name) => [name, KEPT])) : {}),
+  };
+  return (
+    <>
+      <div className="space-y-3 px-4 pt-3 sm:px-6">
+        <div className="flex flex-wrap items-center gap-x-4 gap-y-2">
+          <p className="min-w-0 flex-1 basis-72">{template.about[locale]}</p>
+          <LinkButton href={routes.newStack({ way: 'template' })}>{t('others')}</LinkButton>
+        </div>
+        {isThere ? <Banner tone="warn">{t('isThere', { name: text.name.trim() })}</Banner> : null}
+      </div>
+      <StackEditor
+        value={{ ...text, variables }}
+        isNameFixed={false}
+        waitsFor={
+          openQuestions(template, variables).length === 0
+            ? undefined
+            : {
+                text: t('answerFirst'),
+                onTry: () => {
+                  setTries(tries + 1);
+                },
+              }
+        }
+        onDone={nothing}
+        onChange={({ variables: next, ...rest }) => {
+          setText(rest);
+          if (next !== variables) {
+            setAnswers({ ...next, ...Object.fromEntries(made.map((name) => [name, answers[name] ?? ''])) });
+          }
+        }}
+        answered={template.questions.map(({ name }) => name)}
+        questions={
+          <TemplateQuestions
+            questions={template.questions}
+            values={variables}
+            isThere={isThere}
+            tries={tries}
+            onAnswer={(name, value) => {
+              setAnswers({ ...answers, [name]: value });
+            }}
+          />
+        }
+      />
+    </>
+  );
+}

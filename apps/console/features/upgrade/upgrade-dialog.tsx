@@ -1,0 +1,270 @@
+'use client';
+
+import type { UpgradePlanView } from '@skep/contract';
+import { useEffect, useRef, useState } from 'react';
+import { useFormatter, useTranslations } from 'use-intl';
+
+import { call } from '../../api/call.ts';
+import { useAction } from '../../api/use-call.ts';
+import { Button } from '../../ui/controls/button.tsx';
+import { Dialog } from '../../ui/dialogs/dialog.tsx';
+import { Checkbox, Field, Stepper, TextInput } from '../../ui/controls/field.tsx';
+import { ShareBar } from '../../ui/charts/gauge.tsx';
+import { InlineProblem } from '../../ui/status/problem.tsx';
+import { Bytes } from '../../ui/format/quantity.tsx';
+import { Banner } from '../../ui/layout/screens.tsx';
+import { StateGlyph } from '../../ui/status/state-glyph.tsx';
+import { canDigest, sendPackage } from './send-package.ts';
+import type { UpgradePackage } from './send-package.ts';
+
+interface Sending {
+  readonly file: File;
+  readonly share: number;
+  readonly package?: UpgradePackage;
+}
+
+interface Options {
+  readonly parallel: number;
+  readonly monitorSeconds: number;
+  readonly skipMissing: boolean;
+}
+
+interface UpgradeDialogProps {
+  readonly onClose: () => void;
+  readonly onBegun: () => void;
+}
+
+/** Packages go to the leader, which says what would happen; only then it can be begun. */
+export function UpgradeDialog({ onClose, onBegun }: UpgradeDialogProps) {
+  const t = useTranslations('upgrade');
+  const c = useTranslations('common');
+  const [sendings, setSendings] = useState<readonly Sending[]>([]);
+  const [plan, setPlan] = useState<UpgradePlanView>();
+  const [options, setOptions] = useState<Options>({ parallel: 1, monitorSeconds: 10, skipMissing: false });
+  const isGone = useRef(false);
+  useEffect(() => {
+    isGone.current = false;
+    return () => {
+      isGone.current = true;
+    };
+  }, []);
+  const digests = sendings.flatMap((each) => (each.package === undefined ? [] : [each.package.digest]));
+  const sending = useAction(async (files: readonly File[]) => {
+    setPlan(undefined);
+    setSendings(files.map((file) => ({ file, share: 0 })));
+    const packages: UpgradePackage[] = [];
+    for (const file of files) {
+      const change = (part: Partial<Sending>) => {
+        if (isGone.current) {
+          throw new DOMException('the dialog was closed', 'AbortError');
+        }
+        setSendings((old) => old.map((each) => (each.file === file ? { ...each, ...part } : each)));
+      };
+      const whole = await sendPackage(file, (share) => {
+        change({ share });
+      });
+      change({ share: 1, package: whole });
+      packages.push(whole);
+    }
+    setPlan(await call('planUpgrade', { body: { packages: packages.map(({ digest }) => digest) } }));
+  });
+  const beginning = useAction(async () => {
+    await call('beginUpgrade', {
+      body: {
+        packages: digests,
+        parallel: options.parallel,
+        monitorMs: options.monitorSeconds * 1_000,
+        skipMissing: options.skipMissing,
+      },
+    });
+    onBegun();
+  });
+  const count = plan?.nodes.filter((node) => node.package !== undefined).length ?? 0;
+  const blocked =
+    plan === undefined
+      ? t('chooseFirst')
+      : plan.blockers.length > 0
+        ? t('refused')
+        : plan.missing.length > 0 && !options.skipMissing
+          ? t('missingFirst')
+          : undefined;
+  return (
+    <Dialog
+      open
+      width="wide"
+      onOpenChange={onClose}
+      isModal={sending.isBusy}
+      title={t('begin')}
+      description={t('beginText')}
+      footer={
+        <>
+          <Button onClick={onClose}>{c('cancel')}</Button>
+          <Button
+            tone="primary"
+            blocked={blocked}
+            busy={beginning.isBusy}
+            onClick={() => void beginning.run()}
+          >
+            {plan === undefined ? t('begin') : t('start', { count })}
+          </Button>
+        </>
+      }
+    >
+      <div className="space-y-5">
+        {canDigest() ? (
+          <Field label={t('packages')} hint={t('packagesHint')}>
+            {(control) => (
+              <input
+                {...control}
+                type="file"
+                autoFocus
+                multiple
+                accept=".deb,.gz,.tgz"
+                className="w-full text-sm text-muted file:mr-3 file:h-7 file:rounded-sm file:border file:border-control/70 file:bg-surface file:px-2.5 file:text-text"
+                onChange={(event) => {
+                  const files = [...(event.target.files ?? [])];
+                  // They are listed below. A field that kept them would not tell when the same are chosen again.
+                  event.target.value = '';
+                  if (files.length > 0) {
+                    void sending.run(files);
+                  }
+                }}
+              />
+            )}
+          </Field>
+        ) : (
+          <Banner tone="warn">{t('needsHttps')}</Banner>
+        )}
+        <Files sendings={sendings} />
+        <InlineProblem error={sending.error} />
+        {plan === undefined ? null : (
+          <>
+            <Plan plan={plan} />
+            {plan.missing.length === 0 ? null : (
+              <Checkbox
+                label={t('skip')}
+                hint={t('skipHint')}
+                checked={options.skipMissing}
+                onChange={(skipMissing) => setOptions({ ...options, skipMissing })}
+              />
+            )}
+            <Pace options={options} onChange={setOptions} />
+          </>
+        )}
+        <InlineProblem error={beginning.error} />
+      </div>
+    </Dialog>
+  );
+}
+
+function Files({ sendings }: { readonly sendings: readonly Sending[] }) {
+  const t = useTranslations('upgrade');
+  const format = useFormatter();
+  return sendings.length === 0 ? null : (
+    <ul className="divide-y divide-line/60 rounded-sm border border-line bg-bg">
+      {sendings.map(({ file, share, package: whole }) => {
+        const percent = format.number(share, { style: 'percent', maximumFractionDigits: 0 });
+        return (
+          <li key={file.name} className="px-3 py-2">
+            <p className="flex items-baseline justify-between gap-3">
+              <code className="min-w-0 truncate">{file.name}</code>
+              <span className="shrink-0 text-muted">
+                {whole === undefined ? (
+                  <span role="status" className="figures">
+                    {t('sent', { percent })}
+                  </span>
+                ) : (
+                  t('isPackage', { version: whole.version, architecture: whole.architecture })
+                )}{' '}
+                · <Bytes value={file.size} />
+              </span>
+            </p>
+            {whole === undefined ? (
+              <ShareBar isProgress share={share} label={t('sent', { percent })} className="mt-1.5 h-1.5" />
+            ) : null}
+          </li>
+        );
+      })}
+    </ul>
+  );
+}
+
+/** Who gets what, in the order in which it happens; what stands in the way comes first. */
+function Plan({ plan: { nodes, missing, blockers } }: { readonly plan: UpgradePlanView }) {
+  const t = useTranslations('upgrade');
+  return (
+    <section aria-label={t('plan')} className="space-y-3">
+      {blockers.map((blocker) => (
+        <Banner key={blocker} tone="bad" role="alert">
+          <p className="font-semibold">{t('cannotBegin')}</p>
+          <p className="break-words">{blocker}</p>
+        </Banner>
+      ))}
+      <h3 className="font-semibold">{t('order')}</h3>
+      <ol className="max-h-72 divide-y divide-line/60 overflow-y-auto rounded-sm border border-line bg-bg">
+        {nodes.map(({ nodeId, name, version, package: next }, index) => (
+          <li key={nodeId} className="flex items-baseline gap-3 px-3 py-1.5">
+            <span className="w-6 text-right text-muted figures">{index + 1}</span>
+            <span className="min-w-0 flex-1 truncate font-medium">{name}</span>
+            {next === undefined ? (
+              <span className="text-muted">{t('asItIs', { version })}</span>
+            ) : (
+              <code>
+                <span className="text-muted">{version}</span> → {next.version}
+              </code>
+            )}
+          </li>
+        ))}
+        {missing.map(({ nodeId, name, reason }) => (
+          <li key={nodeId} className="flex items-baseline gap-3 px-3 py-1.5">
+            <span className="flex w-6 justify-end">
+              <StateGlyph glyph="attention" family="warn" />
+            </span>
+            <span className="shrink-0 font-medium">{name}</span>
+            <span className="min-w-0 flex-1 text-right text-muted">{reason}</span>
+          </li>
+        ))}
+      </ol>
+    </section>
+  );
+}
+
+interface PaceProps {
+  readonly options: Options;
+  readonly onChange: (options: Options) => void;
+}
+
+function Pace({ options, onChange }: PaceProps) {
+  const t = useTranslations('upgrade');
+  return (
+    <div className="grid gap-4 sm:grid-cols-2">
+      <Field label={t('parallel')} hint={t('parallelHint')}>
+        {({ id }) => (
+          <Stepper
+            id={id}
+            label={t('parallel')}
+            value={options.parallel}
+            min={1}
+            max={100}
+            lessLabel={t('fewer')}
+            moreLabel={t('moreAtOnce')}
+            onChange={(parallel) => onChange({ ...options, parallel })}
+          />
+        )}
+      </Field>
+      <Field label={t('monitor')} hint={t('monitorHint')}>
+        {(control) => (
+          <TextInput
+            {...control}
+            inputMode="numeric"
+            className="max-w-24"
+            value={options.monitorSeconds}
+            onChange={(event) =>
+              onChange({ ...options, monitorSeconds: Number(event.target.value.replace(/\D/g, '')) })
+            }
+          />
+        )}
+      </Field>
+    </div>
+  );
+}

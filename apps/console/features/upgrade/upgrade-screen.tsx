@@ -1,0 +1,251 @@
+'use client';
+
+import type { UpgradeView } from '@skep/contract';
+import { CircleFadingArrowUp, Play } from 'lucide-react';
+import { lazy, Suspense, useMemo, useState } from 'react';
+import { useFormatter, useTranslations } from 'use-intl';
+
+import { call } from '../../api/call.ts';
+import { useAction } from '../../api/use-call.ts';
+import { useUpgrade } from '../../api/use-upgrade.ts';
+import { useIsLoaded, useRows } from '../../live/live.tsx';
+import { Button } from '../../ui/controls/button.tsx';
+import { DataTable } from '../../ui/table/data-table.tsx';
+import type { Column } from '../../ui/table/data-table.tsx';
+import { EntityLink } from '../../ui/layout/page.tsx';
+import { InlineProblem, toProblem } from '../../ui/status/problem.tsx';
+import { RelTime } from '../../ui/format/quantity.tsx';
+import { routes } from '../../navigation/routes.ts';
+import { ErrorState, Loading } from '../../ui/layout/screens.tsx';
+import { StateBadge } from '../../ui/status/state-badge.tsx';
+import { RoleName } from '../nodes/node-actions.tsx';
+import { useBlocked } from '../session/blocked.ts';
+import { SettingsPage } from '../settings/settings-page.tsx';
+import { Progress } from './upgrade-progress.tsx';
+import { nodeLines, isOpen, versionsOf } from './upgrade-state.ts';
+import type { NodeLine } from './upgrade-state.ts';
+
+const ConfirmRemoval = lazy(() =>
+  import('../../ui/dialogs/confirm-removal.tsx').then((module) => ({ default: module.ConfirmRemoval })),
+);
+const UpgradeDialog = lazy(() =>
+  import('./upgrade-dialog.tsx').then((module) => ({ default: module.UpgradeDialog })),
+);
+
+/** The versions of all nodes, and the upgrade that is under way. */
+export function UpgradeScreen() {
+  const t = useTranslations('upgrade');
+  const blocked = useBlocked('cluster.write');
+  const isLoaded = useIsLoaded();
+  const nodes = useRows('nodes');
+  const { data, error, reload } = useUpgrade();
+  const upgrade = data?.upgrade;
+  const [isBeginning, setBeginning] = useState(false);
+  const [isCancelling, setCancelling] = useState(false);
+  const resuming = useAction(async () => {
+    await call('resumeUpgrade');
+    reload();
+  });
+  const lines = useMemo(() => nodeLines(nodes, upgrade), [nodes, upgrade]);
+  const columns = useColumns(isOpen(upgrade));
+  if (!isLoaded || (data === undefined && error === undefined)) {
+    return (
+      <SettingsPage part="upgrade">
+        <Loading />
+      </SettingsPage>
+    );
+  }
+  const isPaused = upgrade?.state === 'paused';
+  return (
+    <SettingsPage
+      part="upgrade"
+      actions={
+        <>
+          {isOpen(upgrade) ? (
+            <Button tone="danger" blocked={blocked} onClick={() => setCancelling(true)}>
+              {t('cancel')}
+            </Button>
+          ) : null}
+          {upgrade?.state === 'running' ? null : (
+            <Button
+              tone={isPaused ? 'plain' : 'primary'}
+              icon={<CircleFadingArrowUp size={16} strokeWidth={1.75} />}
+              blocked={blocked}
+              onClick={() => setBeginning(true)}
+            >
+              {isPaused ? t('otherPackages') : t('begin')}
+            </Button>
+          )}
+          {isPaused ? (
+            <Button
+              tone="primary"
+              icon={<Play size={14} strokeWidth={1.75} />}
+              blocked={blocked}
+              busy={resuming.isBusy}
+              onClick={() => void resuming.run()}
+            >
+              {t('resume')}
+            </Button>
+          ) : null}
+        </>
+      }
+    >
+      {error !== undefined && data === undefined ? (
+        <ErrorState title={t('unread')} problem={toProblem(error)} onRetry={reload} />
+      ) : null}
+      <div className="space-y-4 py-4">
+        <div className="space-y-4 px-4 sm:px-6">
+          <InlineProblem error={resuming.error} />
+          {isOpen(upgrade) ? <Progress upgrade={upgrade} /> : <Versions upgrade={upgrade} />}
+        </div>
+        <DataTable
+          label={t('nodes')}
+          columns={columns}
+          rows={lines}
+          rowKey={({ id }) => id}
+          note={(line) =>
+            line.reason === undefined ? null : (
+              <span className="block truncate text-muted">└ {line.reason}</span>
+            )
+          }
+          card={(line) => <NodeCard line={line} />}
+        />
+      </div>
+      <Suspense>
+        {isBeginning ? (
+          <UpgradeDialog
+            onClose={() => setBeginning(false)}
+            onBegun={() => {
+              setBeginning(false);
+              reload();
+            }}
+          />
+        ) : null}
+        {isCancelling ? (
+          <ConfirmRemoval
+            title={t('cancel')}
+            text={t('cancelText')}
+            verbs={{ act: t('cancel'), keep: t('goOn') }}
+            command="swarm upgrade cancel"
+            onClose={() => setCancelling(false)}
+            act={async () => {
+              await call('cancelUpgrade');
+              reload();
+            }}
+          />
+        ) : null}
+      </Suspense>
+    </SettingsPage>
+  );
+}
+
+/** Which versions there are, and what became of the last upgrade. */
+function Versions({ upgrade }: { readonly upgrade: UpgradeView | undefined }) {
+  const t = useTranslations('upgrade');
+  const format = useFormatter();
+  const versions = versionsOf(useRows('nodes'));
+  const [first] = versions;
+  if (first === undefined) {
+    return null;
+  }
+  const wanted = upgrade?.packages[0]?.version;
+  return (
+    <div>
+      <h2 className="text-md font-semibold">
+        {versions.length === 1
+          ? t('oneVersion', { count: first.count, version: first.version })
+          : t('moreVersions', {
+              list: format.list(versions.map(({ version, count }) => t('versionCount', { version, count }))),
+            })}
+      </h2>
+      {upgrade === undefined || wanted === undefined ? (
+        <p className="text-muted">{t('text')}</p>
+      ) : (
+        <p className="text-muted">
+          {t(upgrade.state === 'cancelled' ? 'lastCancelled' : 'lastDone', { version: wanted })}{' '}
+          <RelTime atMs={upgrade.updatedAtMs} />
+        </p>
+      )}
+    </div>
+  );
+}
+
+function VersionCell({ line: { version, wanted } }: { readonly line: NodeLine }) {
+  return (
+    <code>
+      <span className={wanted === undefined ? undefined : 'text-muted'}>{version}</span>
+      {wanted === undefined ? null : ` → ${wanted}`}
+    </code>
+  );
+}
+
+function NodeTitle({ line: { node, name, id } }: { readonly line: NodeLine }) {
+  return node === undefined ? (
+    <span className="font-medium">{name}</span>
+  ) : (
+    <EntityLink href={routes.node({ name, id })} className="block truncate">
+      {name}
+    </EntityLink>
+  );
+}
+
+function NodeCard({ line }: { readonly line: NodeLine }) {
+  return (
+    <div className="space-y-0.5">
+      <p className="flex items-baseline justify-between gap-3">
+        <NodeTitle line={line} />
+        <StateBadge state={line.state} />
+      </p>
+      <p className="flex items-baseline justify-between gap-3 text-xs text-muted">
+        {line.node === undefined ? <span /> : <RoleName node={line.node} />}
+        <VersionCell line={line} />
+      </p>
+      {line.reason === undefined ? null : <p className="text-xs break-words">{line.reason}</p>}
+    </div>
+  );
+}
+
+function useColumns(isUpgrading: boolean): readonly Column<NodeLine>[] {
+  const t = useTranslations('upgrade');
+  return useMemo(
+    () => [
+      {
+        key: 'state',
+        header: t(isUpgrading ? 'step' : 'state'),
+        width: '220px',
+        cell: ({ state }) => <StateBadge state={state} />,
+      },
+      {
+        key: 'name',
+        header: t('node'),
+        cell: (line) => <NodeTitle line={line} />,
+        sort: ({ name }) => name,
+      },
+      {
+        key: 'role',
+        header: t('role'),
+        width: '160px',
+        cell: ({ node }) => (node === undefined ? null : <RoleName node={node} />),
+      },
+      {
+        key: 'version',
+        header: t('version'),
+        width: '260px',
+        cell: (line) => <VersionCell line={line} />,
+        sort: ({ version }) => version,
+      },
+      {
+        key: 'since',
+        header: t('since'),
+        width: '130px',
+        hideBelow: 'md',
+        cell: ({ sinceMs, node }) => (
+          <span className="text-muted">
+            <RelTime atMs={sinceMs ?? node?.status.sinceMs ?? node?.createdAtMs ?? 0} />
+          </span>
+        ),
+      },
+    ],
+    [t, isUpgrading],
+  );
+}

@@ -1,0 +1,92 @@
+'use client';
+
+import { useTranslations } from 'use-intl';
+
+import { call } from '../../api/call.ts';
+import { useAsk } from '../../api/use-call.ts';
+import { EntityLink } from '../../ui/layout/page.tsx';
+import { InlineProblem } from '../../ui/status/problem.tsx';
+import { Bytes, Moment, RelTime } from '../../ui/format/quantity.tsx';
+import { routes } from '../../navigation/routes.ts';
+import { StateGlyph } from '../../ui/status/state-glyph.tsx';
+import { useForbidden } from '../session/blocked.ts';
+import { volumeBackup } from './volume-backup.ts';
+
+/** Whether the cluster's backups have a volume. */
+export function VolumeBackupFacts({ volume }: { readonly volume: Parameters<typeof volumeBackup>[0] }) {
+  const t = useTranslations('volumes');
+  const forbidden = useForbidden('cluster.read');
+  const asked = useAsk(forbidden === undefined ? 'backups' : undefined, async (signal) => {
+    const [{ schedule }, { items }] = await Promise.all([
+      call('getBackupSchedule', { signal }),
+      call('listBackups', { signal }),
+    ]);
+    return { schedule, items };
+  });
+  if (forbidden !== undefined) {
+    return <p className="text-muted">{forbidden}</p>;
+  }
+  if (asked.data === undefined) {
+    return asked.error === undefined ? (
+      <p className="skeleton h-5 w-56" />
+    ) : (
+      <InlineProblem error={asked.error} />
+    );
+  }
+  const backup = volumeBackup(volume, asked.data.schedule, asked.data.items);
+  const toBackups = <EntityLink href={routes.backups()}>{t('toBackups')}</EntityLink>;
+  switch (backup.kind) {
+    case 'saved':
+      return (
+        <div className="space-y-3">
+          <p className="flex items-baseline gap-2">
+            <StateGlyph glyph="complete" family="ok" />
+            <span>
+              {t('saved')} <RelTime atMs={backup.atMs} />
+              {backup.sizeBytes === undefined ? null : (
+                <>
+                  {', '}
+                  <Bytes value={backup.sizeBytes} />
+                </>
+              )}
+            </span>
+          </p>
+          {toBackups}
+        </div>
+      );
+    case 'failed':
+      return (
+        <div className="space-y-2">
+          <p className="flex items-baseline gap-2">
+            <StateGlyph glyph="failed" family="bad" />
+            <span>
+              {t('notSaved')} <RelTime atMs={backup.atMs} />
+            </span>
+          </p>
+          <p className="break-words text-muted">{backup.error}</p>
+          {toBackups}
+        </div>
+      );
+    case 'next':
+      return (
+        <p>
+          {t('savedNext')} <Moment atMs={backup.atMs} /> · {toBackups}
+        </p>
+      );
+    case 'elsewhere':
+      return <p>{t('elsewhere', { place: backup.place })}</p>;
+    case 'anonymous':
+      return <p>{t('anonymousBackup')}</p>;
+    case 'left out':
+    case 'no schedule':
+      return (
+        <div className="space-y-2">
+          <p className="flex items-baseline gap-2">
+            <StateGlyph glyph="attention" family="warn" />
+            <span>{backup.kind === 'left out' ? t('leftOut') : t('noSchedule')}</span>
+          </p>
+          {toBackups}
+        </div>
+      );
+  }
+}

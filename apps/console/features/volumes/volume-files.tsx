@@ -1,0 +1,286 @@
+'use client';
+
+import type { VolumeFileView, VolumeView } from '@skep/contract';
+import { Download, FileText, Folder, Link2, Upload } from 'lucide-react';
+import { lazy, Suspense, useEffect, useMemo, useRef, useState } from 'react';
+import { useTranslations } from 'use-intl';
+
+import { call, linkTo } from '../../api/call.ts';
+import { useAction, useAsk } from '../../api/use-call.ts';
+import { Button } from '../../ui/controls/button.tsx';
+import { DataTable } from '../../ui/table/data-table.tsx';
+import type { Column } from '../../ui/table/data-table.tsx';
+import { pickFiles } from '../../ui/browser/pick-files.ts';
+import { InlineProblem, toProblem } from '../../ui/status/problem.tsx';
+import { Bytes, RelTime } from '../../ui/format/quantity.tsx';
+import { useQueryState } from '../../ui/browser/query-state.ts';
+import { Banner, ErrorState, Loading, Panel } from '../../ui/layout/screens.tsx';
+import { Allowed } from '../session/allowed.tsx';
+import { useBlocked, useForbidden } from '../session/blocked.ts';
+import { joinPath, modeText, trailOf } from './volume-paths.ts';
+
+const ReplaceFiles = lazy(() =>
+  import('./replace-files.tsx').then((module) => ({ default: module.ReplaceFiles })),
+);
+
+const ICONS = { file: FileText, folder: Folder, link: Link2, other: FileText } as const;
+
+/** What is in a volume, folder by folder: to look at, to take out, and to put in. */
+export function VolumeFiles({ volume }: { readonly volume: VolumeView }) {
+  const t = useTranslations('volumes');
+  const forbidden = useForbidden('volume.read');
+  return (
+    <Allowed title={t('noContent')} forbidden={forbidden}>
+      <Files volume={volume} />
+    </Allowed>
+  );
+}
+
+function Files({ volume }: { readonly volume: VolumeView }) {
+  const t = useTranslations('volumes');
+  const { name, nodeId } = volume;
+  const [path, setPath] = useQueryState('path', '/');
+  const blocked = useBlocked('volume.write');
+  const asked = useAsk(`${nodeId}/${name}${path}`, (signal) =>
+    call('listVolumeFiles', { params: { volume: name }, query: { node: nodeId, path }, signal }),
+  );
+  // What was read of this folder stays while it is read anew; that of another one does not.
+  const folder = asked.isLoading && asked.data?.path !== path ? undefined : asked.data;
+  const [awaiting, setAwaiting] = useState<readonly File[]>([]);
+  const [sent, setSent] = useState<string>();
+  const upload = useAction(async (files: readonly File[]) => {
+    setAwaiting([]);
+    try {
+      for (const file of files) {
+        setSent(file.name);
+        await call('uploadVolumeFile', {
+          params: { volume: name },
+          query: { node: nodeId, path: joinPath(path, file.name) },
+          body: file,
+        });
+      }
+    } finally {
+      setSent(undefined);
+      asked.reload();
+    }
+  });
+  const choose = async () => {
+    const files = await pickFiles({ isSeveral: true });
+    if (files.some((file) => folder?.items.some((item) => item.name === file.name))) {
+      setAwaiting(files);
+    } else if (files.length > 0) {
+      await upload.run(files);
+    }
+  };
+  const columns = useColumns({ volume, path, onOpen: setPath });
+  const here = useRef<HTMLSpanElement>(null);
+  const shownPath = useRef(path);
+  useEffect(() => {
+    // What opened the folder went with the former one, and the focus with it.
+    if (shownPath.current !== path && document.activeElement === document.body) {
+      here.current?.focus();
+    }
+    shownPath.current = path;
+  }, [path]);
+  return (
+    <Panel
+      isFlush
+      title={
+        <span className="flex flex-wrap items-center gap-x-1 whitespace-normal">
+          {trailOf(path).map((step, at, all) => (
+            <span key={step.path} className="inline-flex items-center gap-1">
+              {at > 1 ? <span className="text-muted">/</span> : null}
+              {at === all.length - 1 ? (
+                <span ref={here} tabIndex={-1} aria-current="page" className="break-all">
+                  {at === 0 ? t('content') : step.name}
+                </span>
+              ) : (
+                <button
+                  type="button"
+                  className="rounded-sm text-left font-normal break-all text-muted hover:text-text hover:underline"
+                  onClick={() => setPath(step.path)}
+                >
+                  {at === 0 ? t('content') : step.name}
+                  {at === 0 ? ' /' : ''}
+                </button>
+              )}
+            </span>
+          ))}
+        </span>
+      }
+      actions={
+        <>
+          <DownloadLink
+            href={linkTo('downloadVolume', { params: { volume: name }, query: { node: nodeId, path } })}
+            label={t('downloadAll')}
+          />
+          <Button
+            icon={<Upload size={14} />}
+            blocked={blocked}
+            busy={upload.isBusy}
+            onClick={() => void choose()}
+          >
+            {t('upload')}
+          </Button>
+        </>
+      }
+    >
+      {sent === undefined ? null : (
+        <p role="status" className="px-4 py-2 text-muted">
+          {t('uploading', { name: sent })}
+        </p>
+      )}
+      {upload.error === undefined ? null : (
+        <div className="p-4">
+          <InlineProblem error={upload.error} />
+        </div>
+      )}
+      {asked.error !== undefined ? (
+        <ErrorState title={t('unread')} problem={toProblem(asked.error)} onRetry={asked.reload} />
+      ) : folder === undefined ? (
+        <Loading rows={4} />
+      ) : folder.items.length === 0 ? (
+        <p className="px-4 py-6 text-muted">{t('emptyFolder')}</p>
+      ) : (
+        <>
+          {folder.isTruncated ? (
+            <div className="p-4">
+              <Banner tone="warn">{t('cut', { count: folder.items.length })}</Banner>
+            </div>
+          ) : null}
+          <DataTable
+            label={t('content')}
+            columns={columns}
+            rows={folder.items}
+            rowKey={(file) => file.name}
+            initialSort="name"
+            card={(file) => (
+              <div className="flex items-center justify-between gap-3">
+                <FileName file={file} volume={volume} path={path} onOpen={setPath} />
+                {file.type === 'file' ? <Bytes value={file.sizeBytes} /> : null}
+              </div>
+            )}
+          />
+        </>
+      )}
+      {awaiting.length === 0 ? null : (
+        <Suspense>
+          <ReplaceFiles
+            names={awaiting
+              .map((file) => file.name)
+              .filter((each) => folder?.items.some((item) => item.name === each))}
+            onClose={() => setAwaiting([])}
+            onReplace={() => void upload.run(awaiting)}
+          />
+        </Suspense>
+      )}
+    </Panel>
+  );
+}
+
+function DownloadLink({ href, label }: { readonly href: string; readonly label: string }) {
+  return (
+    <a
+      href={href}
+      download
+      data-control=""
+      className="inline-flex h-7 shrink-0 items-center gap-1.5 rounded-sm px-2.5 text-sm font-medium whitespace-nowrap text-muted hover:bg-raised hover:text-text comfortable:h-8"
+    >
+      <Download size={14} aria-hidden="true" />
+      <span className="max-sm:sr-only">{label}</span>
+    </a>
+  );
+}
+
+interface PlaceProps {
+  readonly volume: VolumeView;
+  readonly path: string;
+  readonly onOpen: (path: string) => void;
+}
+
+/** A folder opens, a file is saved; what is neither can only be seen. */
+function FileName({ file, volume, path, onOpen }: PlaceProps & { readonly file: VolumeFileView }) {
+  const Icon = ICONS[file.type];
+  const here = joinPath(path, file.name);
+  const link = 'min-w-0 truncate rounded-sm text-left font-medium hover:text-accent hover:underline';
+  return (
+    <span className="flex min-w-0 items-center gap-2">
+      <Icon size={14} strokeWidth={1.75} aria-hidden="true" className="shrink-0 text-muted" />
+      {file.type === 'folder' ? (
+        <button type="button" className={link} onClick={() => onOpen(here)}>
+          {file.name}
+        </button>
+      ) : file.type === 'file' ? (
+        <a
+          download
+          className={link}
+          href={linkTo('downloadVolumeFile', {
+            params: { volume: volume.name },
+            query: { node: volume.nodeId, path: here },
+          })}
+        >
+          {file.name}
+        </a>
+      ) : (
+        <span className="truncate">
+          {file.name}
+          {file.linkTarget === undefined ? null : <span className="text-muted"> → {file.linkTarget}</span>}
+        </span>
+      )}
+    </span>
+  );
+}
+
+function useColumns({ volume, path, onOpen }: PlaceProps): readonly Column<VolumeFileView>[] {
+  const t = useTranslations('volumes');
+  return useMemo(
+    () => [
+      {
+        key: 'name',
+        header: t('name'),
+        cell: (file) => <FileName file={file} volume={volume} path={path} onOpen={onOpen} />,
+        // Folders first, as everywhere.
+        sort: ({ type, name }) => `${type === 'folder' ? '0' : '1'} ${name}`,
+      },
+      {
+        key: 'size',
+        header: t('size'),
+        width: '110px',
+        align: 'end',
+        cell: ({ type, sizeBytes }) => (type === 'file' ? <Bytes value={sizeBytes} /> : null),
+        sort: ({ type, sizeBytes }) => (type === 'file' ? sizeBytes : -1),
+      },
+      {
+        key: 'mode',
+        header: t('mode'),
+        width: '110px',
+        hideBelow: 'md',
+        cell: ({ mode }) => <code className="text-muted">{modeText(mode)}</code>,
+      },
+      {
+        key: 'owner',
+        header: t('owner'),
+        width: '100px',
+        hideBelow: 'md',
+        cell: ({ uid, gid }) => (
+          <code className="text-muted">
+            {uid}:{gid}
+          </code>
+        ),
+        sort: ({ uid }) => uid,
+      },
+      {
+        key: 'modified',
+        header: t('modified'),
+        width: '130px',
+        cell: ({ modifiedAtMs }) => (
+          <span className="text-muted">
+            <RelTime atMs={modifiedAtMs} />
+          </span>
+        ),
+        sort: ({ modifiedAtMs }) => modifiedAtMs,
+      },
+    ],
+    [t, volume, path, onOpen],
+  );
+}

@@ -1,0 +1,237 @@
+'use client';
+
+import { useRouter, useSearchParams } from 'next/navigation';
+import { useCallback, useMemo } from 'react';
+import type { ReactNode } from 'react';
+import { useTranslations } from 'use-intl';
+
+import { call } from '../../api/call.ts';
+import { usePolled } from '../../api/use-polled.ts';
+import { usePlacements, useTransfers } from '../../api/use-volumes.ts';
+import { LinkButton } from '../../ui/controls/button.tsx';
+import { Page } from '../../ui/layout/page.tsx';
+import { InlineProblem, toProblem } from '../../ui/status/problem.tsx';
+import { RelTime } from '../../ui/format/quantity.tsx';
+import { routes } from '../../navigation/routes.ts';
+import { Banner, Empty, ErrorState, Fact, Facts, Loading, Panel } from '../../ui/layout/screens.tsx';
+import { StateBadge } from '../../ui/status/state-badge.tsx';
+import { useLastKnown } from '../../ui/browser/use-last-known.ts';
+import { copyKey, copyState, isNodeLost, mergeCopies } from './copies.ts';
+import type { VolumeCopy } from './copies.ts';
+import { CopyButtons, useCopyActions } from './copy-actions.tsx';
+import { CopyCards } from './copy-cards.tsx';
+import { CopyNode, CopyUsers, LastBackup } from './copy-cells.tsx';
+import { TransferList } from './transfer-list.tsx';
+import { MissingNodes, PACE_MS } from '../hosts/host-list.tsx';
+import { VolumeBackupFacts } from './volume-backup-facts.tsx';
+import { VolumeFiles } from './volume-files.tsx';
+import { volumePlace } from './volume-place.ts';
+import { VolumeSize } from './volume-size.tsx';
+
+/** Polls the copies of one name. `node` is queried even if the store has no record there, as for an anonymous volume. */
+function useCopies(name: string, node: string) {
+  const placements = usePlacements({ volume: name });
+  const records = useMemo(
+    () => placements.data?.items.filter((each) => each.name === name),
+    [placements.data, name],
+  );
+  const isRecorded = records?.some((each) => each.nodeId === node || each.node === node) === true;
+  const nodes = [
+    ...(records ?? [])
+      .filter((each) => each.type === 'volume' && !isNodeLost(each))
+      .map(({ nodeId }) => nodeId),
+    ...(node === '' || isRecorded ? [] : [node]),
+  ];
+  const hosts = usePolled(
+    name === '' || (records === undefined && placements.error === undefined)
+      ? undefined
+      : `${nodes.join()}/${name}`,
+    async (signal) =>
+      nodes.length === 0
+        ? { items: [], missing: [] }
+        : call('listVolumes', { query: { node: nodes, name: `=${name}` }, signal }),
+    () => PACE_MS,
+  );
+  const copies = useMemo(() => mergeCopies(hosts.data?.items ?? [], records ?? []), [hosts.data, records]);
+  const { reload: reloadPlacements } = placements;
+  const { reload: reloadHosts } = hosts;
+  const reload = useCallback(() => {
+    reloadPlacements();
+    reloadHosts();
+  }, [reloadPlacements, reloadHosts]);
+  return {
+    copies,
+    records: records ?? [],
+    missing: hosts.data?.missing,
+    error: placements.error ?? hosts.error,
+    reload,
+  };
+}
+
+/** One copy of a volume with its files, or all copies of a name when the address has no node. */
+export function VolumeScreen() {
+  const t = useTranslations('volumes');
+  const s = useTranslations('storage');
+  const router = useRouter();
+  const search = useSearchParams();
+  const name = search.get('name') ?? '';
+  const node = search.get('node') ?? '';
+  const { copies, records, missing, error, reload } = useCopies(name, node);
+  const transfers = useTransfers(reload);
+  const found = copies.find(({ nodeId }) => nodeId === node) ?? copies.find((each) => each.node === node);
+  const copy = useLastKnown(found, `${node}/${name}`);
+  const { actionsOf, dialog } = useCopyActions(records, (verb, target) => {
+    const isPageGone = copies.length === 1 || target.nodeId === copy?.nodeId;
+    if ((verb === 'remove' || verb === 'forget') && isPageGone) {
+      router.push(routes.volumes());
+    }
+    reload();
+    transfers.reload();
+  });
+  const others = copies.filter((each) => copy === undefined || copyKey(each) !== copyKey(copy));
+  // An unreachable node can still have the volume.
+  const isComplete = name === '' || (missing?.length === 0 && error === undefined);
+  const below = (
+    <>
+      <TransferList transfers={transfers} filter={({ volumes }) => volumes.includes(name)} />
+      {copy === undefined && others.length > 1 ? <p className="text-muted">{s('severalCopies')}</p> : null}
+      {others.length === 0 ? null : <CopyCards copies={others} actionsOf={actionsOf} />}
+    </>
+  );
+  return (
+    <Page
+      title={name}
+      crumbs={[{ label: t('title'), href: routes.volumes() }]}
+      aside={
+        copy === undefined ? null : (
+          <span className="flex items-center gap-4">
+            <StateBadge state={copyState(copy)} />
+            <CopyNode copy={copy} />
+          </span>
+        )
+      }
+      actions={found === undefined ? null : <CopyButtons actions={actionsOf(found)} />}
+    >
+      <MissingNodes missing={missing ?? []} />
+      <div className="space-y-4 px-4 pb-4 sm:px-6">
+        {copy === undefined && copies.length === 0 ? (
+          <NoCopy isComplete={isComplete} isLoading={missing === undefined} error={error} onRetry={reload} />
+        ) : (
+          <InlineProblem error={error} />
+        )}
+        {copy === undefined ? (
+          below
+        ) : (
+          <Known copy={copy} isGone={found === undefined && isComplete}>
+            {below}
+          </Known>
+        )}
+      </div>
+      {dialog}
+    </Page>
+  );
+}
+
+interface NoCopyProps {
+  readonly isComplete: boolean;
+  readonly isLoading: boolean;
+  readonly error: unknown;
+  readonly onRetry: () => void;
+}
+
+function NoCopy({ isComplete, isLoading, error, onRetry }: NoCopyProps) {
+  const t = useTranslations('volumes');
+  if (isComplete) {
+    return (
+      <Empty title={t('unknown')} action={<LinkButton href={routes.volumes()}>{t('toList')}</LinkButton>}>
+        {t('unknownText')}
+      </Empty>
+    );
+  }
+  if (error !== undefined) {
+    return <ErrorState title={t('failed')} problem={toProblem(error)} onRetry={onRetry} />;
+  }
+  return isLoading ? <Loading /> : null;
+}
+
+interface KnownProps {
+  readonly copy: VolumeCopy;
+  readonly isGone: boolean;
+  readonly children: ReactNode;
+}
+
+function Known({ copy, isGone, children }: KnownProps) {
+  const t = useTranslations('volumes');
+  const s = useTranslations('storage');
+  const c = useTranslations('common');
+  const { name, node, nodeId, host, placement } = copy;
+  return (
+    <>
+      {isGone ? (
+        <Banner tone="off" role="status">
+          {c('gone', { name })}
+        </Banner>
+      ) : null}
+      {placement?.state === 'lost' ? (
+        <Banner
+          tone="bad"
+          actions={<LinkButton href={routes.recovery({ node: nodeId })}>{s('recover')}</LinkButton>}
+        >
+          {s('lostText', { node })}
+        </Banner>
+      ) : null}
+      {placement?.stale === undefined ? null : (
+        <Banner tone="warn">{s(`stale.${placement.stale.reason}`)}</Banner>
+      )}
+      <div className="grid items-start gap-4 lg:grid-cols-2">
+        <Panel title={t('overview')}>
+          <CopyFacts copy={copy} />
+        </Panel>
+        <Panel title={t('backup')}>
+          {placement?.type === 'directory' ? (
+            <p>{s('directoryText')}</p>
+          ) : (
+            <VolumeBackupFacts volume={host ?? { name, node, isAnonymous: false }} />
+          )}
+        </Panel>
+      </div>
+      {children}
+      {isGone || host === undefined ? null : <VolumeFiles volume={host} />}
+    </>
+  );
+}
+
+function CopyFacts({ copy }: { readonly copy: VolumeCopy }) {
+  const t = useTranslations('volumes');
+  const s = useTranslations('storage');
+  const { host, placement } = copy;
+  const labels = Object.entries(host?.labels ?? {}).map(([key, value]) => `${key}=${value}`);
+  return (
+    <Facts>
+      <Fact name={t('usedBy')}>
+        <CopyUsers copy={copy} isWhole />
+      </Fact>
+      {placement === undefined ? null : (
+        <Fact name={s('lastBackup')}>
+          <LastBackup copy={copy} />
+        </Fact>
+      )}
+      {host === undefined ? null : (
+        <>
+          <Fact name={t('size')}>
+            <VolumeSize volume={host} isWhole />
+          </Fact>
+          <Fact name={t('storedOn')}>{volumePlace(host, t('thisNode'))}</Fact>
+          <Fact name={t('created')}>
+            <RelTime atMs={host.createdAtMs} />
+          </Fact>
+        </>
+      )}
+      {labels.length === 0 ? null : (
+        <Fact name={t('labels')}>
+          <code className="break-all">{labels.join(', ')}</code>
+        </Fact>
+      )}
+    </Facts>
+  );
+}

@@ -1,0 +1,243 @@
+'use client';
+
+import type { ResponseOf } from '@skep/contract';
+import { Ellipsis, Ruler } from 'lucide-react';
+import { useCallback, useMemo } from 'react';
+import { useTranslations } from 'use-intl';
+
+import { call } from '../../api/call.ts';
+import { useAction } from '../../api/use-call.ts';
+import { usePolled } from '../../api/use-polled.ts';
+import { usePlacements, useTransfers } from '../../api/use-volumes.ts';
+import type { Facts } from '../../ui/lists/filter.ts';
+import { Button, IconButton } from '../../ui/controls/button.tsx';
+import { DataTable } from '../../ui/table/data-table.tsx';
+import type { Column } from '../../ui/table/data-table.tsx';
+import { Menu } from '../../ui/popups/menu.tsx';
+import { EntityLink, Page } from '../../ui/layout/page.tsx';
+import { InlineProblem } from '../../ui/status/problem.tsx';
+import { routes } from '../../navigation/routes.ts';
+import { Empty } from '../../ui/layout/screens.tsx';
+import { StateBadge, useStateLabel } from '../../ui/status/state-badge.tsx';
+import { useFiltered } from '../../ui/lists/use-filtered.ts';
+import { copyKey, copyState, copyStateName, mergeCopies } from './copies.ts';
+import type { VolumeCopy } from './copies.ts';
+import { useCopyActions } from './copy-actions.tsx';
+import { CopyNode, CopyUsers, LastBackup } from './copy-cells.tsx';
+import { RecoveryBanner } from './recovery-notice.tsx';
+import { TransferList } from './transfer-list.tsx';
+import { HostList, PACE_MS } from '../hosts/host-list.tsx';
+import { PruneButton } from '../hosts/prune-button.tsx';
+import { volumePlace } from './volume-place.ts';
+import { VolumeSize } from './volume-size.tsx';
+
+const CHOSEN_BY = ['node'];
+
+const hrefOf = ({ name, nodeId }: VolumeCopy) => routes.volume({ name, node: nodeId });
+
+function useFactsOf(): (copy: VolumeCopy) => Facts {
+  const label = useStateLabel();
+  return useCallback(
+    (copy) => {
+      const { usedBy = [], labels = {}, driver = [] } = copy.host ?? {};
+      return {
+        name: copy.name,
+        node: copy.node,
+        driver,
+        state: [copyStateName(copy), label(copyState(copy))],
+        service: [
+          ...(copy.placement?.users.map(({ service }) => service) ?? []),
+          ...usedBy.flatMap(({ serviceName }) => serviceName ?? []),
+        ],
+        container: usedBy.map(({ name }) => name),
+        label: Object.entries(labels).map(([key, value]) => `${key}=${value}`),
+      };
+    },
+    [label],
+  );
+}
+
+/** The volumes and data directories of all nodes, including nodes that are down or removed. One row is one copy. */
+export function VolumesScreen() {
+  const t = useTranslations('volumes');
+  const s = useTranslations('storage');
+  const hosts = usePolled<ResponseOf<'listVolumes'>>(
+    'volumes',
+    (signal) => call('listVolumes', { signal }),
+    () => PACE_MS,
+  );
+  const placements = usePlacements();
+  const { reload: reloadHosts } = hosts;
+  const { reload: reloadPlacements } = placements;
+  const reload = useCallback(() => {
+    reloadHosts();
+    reloadPlacements();
+  }, [reloadHosts, reloadPlacements]);
+  const transfers = useTransfers(reload);
+  const { actionsOf, dialog } = useCopyActions(placements.data?.items ?? [], () => {
+    reload();
+    transfers.reload();
+  });
+  const measuring = useAction(async () => {
+    await call('listVolumes', { query: { measure: true } });
+    reloadHosts();
+  });
+  const copies = useMemo(
+    () => mergeCopies(hosts.data?.items ?? [], placements.data?.items ?? []),
+    [hosts.data, placements.data],
+  );
+  const { shown, filter, setFilter, chips, facts } = useFiltered(copies, useFactsOf(), CHOSEN_BY);
+  const columns = useColumns();
+  const verbs = (copy: VolumeCopy) => (
+    <Menu
+      trigger={
+        <IconButton label={s('actionsOf', { name: copy.name, node: copy.node })}>
+          <Ellipsis size={16} />
+        </IconButton>
+      }
+      entries={actionsOf(copy)}
+    />
+  );
+  // Without the records, a removal could not warn about bound services.
+  const isWaiting = placements.data === undefined && placements.error === undefined;
+  return (
+    <Page
+      title={t('title')}
+      actions={
+        <>
+          <Button icon={<Ruler size={14} />} busy={measuring.isBusy} onClick={() => void measuring.run()}>
+            {t('measure')}
+          </Button>
+          <PruneButton kind="volume" onDone={reload} />
+        </>
+      }
+    >
+      <div className="space-y-3 px-4 pb-3 empty:hidden sm:px-6">
+        <InlineProblem error={measuring.error ?? placements.error} />
+        <RecoveryBanner placements={placements.data} />
+        <TransferList transfers={transfers} />
+      </div>
+      <HostList
+        asked={isWaiting ? { ...hosts, data: undefined } : hosts}
+        failed={t('failed')}
+        total={copies.length}
+        shown={shown.length}
+        filter={filter}
+        onFilter={setFilter}
+        label={t('filter')}
+        example={t('filterHint')}
+        chips={chips}
+        facts={facts}
+        empty={
+          <Empty title={t('empty')} command="swarm volume create data">
+            {t('emptyText')}
+          </Empty>
+        }
+      >
+        <DataTable
+          label={t('title')}
+          columns={columns}
+          rows={shown}
+          rowKey={copyKey}
+          rowHref={hrefOf}
+          initialSort="name"
+          isDim={(copy) => copyStateName(copy) === 'unused'}
+          verbs={verbs}
+          card={(copy) => (
+            <div className="flex items-start gap-2">
+              <div className="min-w-0 flex-1 space-y-0.5">
+                <EntityLink href={hrefOf(copy)} className="block truncate py-1 text-base">
+                  {copy.name}
+                </EntityLink>
+                <p className="flex gap-3 text-xs text-muted">
+                  <StateBadge state={copyState(copy)} />
+                  <span className="flex-1">{copy.node}</span>
+                  {copy.host === undefined ? null : <VolumeSize volume={copy.host} />}
+                </p>
+                <p className="text-xs">
+                  <CopyUsers copy={copy} />
+                </p>
+              </div>
+              {verbs(copy)}
+            </div>
+          )}
+        />
+      </HostList>
+      {dialog}
+    </Page>
+  );
+}
+
+function useColumns(): readonly Column<VolumeCopy>[] {
+  const t = useTranslations('volumes');
+  const s = useTranslations('storage');
+  return useMemo(() => {
+    const placeOf = ({ host, placement }: VolumeCopy) =>
+      placement?.type === 'directory'
+        ? s('directory')
+        : host === undefined
+          ? ''
+          : volumePlace(host, t('thisNode'));
+    return [
+      {
+        key: 'state',
+        header: s('state'),
+        width: '130px',
+        cell: (copy) => <StateBadge state={copyState(copy)} />,
+        sort: copyStateName,
+      },
+      {
+        key: 'name',
+        header: t('name'),
+        cell: (copy) => (
+          <span className="whitespace-nowrap">
+            <EntityLink href={hrefOf(copy)}>
+              {copy.host?.isAnonymous === true ? copy.name.slice(0, 12) : copy.name}
+            </EntityLink>
+            {copy.host?.isAnonymous === true ? <span className="text-muted"> {t('anonymous')}</span> : null}
+          </span>
+        ),
+        sort: ({ name, node }) => `${name} ${node}`,
+      },
+      {
+        key: 'node',
+        header: t('node'),
+        width: '180px',
+        cell: (copy) => <CopyNode copy={copy} />,
+        sort: ({ node }) => node,
+      },
+      {
+        key: 'size',
+        header: t('size'),
+        width: '120px',
+        align: 'end',
+        cell: ({ host }) => (host === undefined ? null : <VolumeSize volume={host} />),
+        sort: ({ host }) => host?.sizeBytes ?? -1,
+      },
+      {
+        key: 'users',
+        header: t('usedBy'),
+        width: '200px',
+        hideBelow: 'md',
+        cell: (copy) => <CopyUsers copy={copy} />,
+        sort: ({ host, placement }) => Math.max(host?.usedBy.length ?? 0, placement?.users.length ?? 0),
+      },
+      {
+        key: 'backup',
+        header: s('lastBackup'),
+        width: '150px',
+        hideBelow: 'lg',
+        cell: (copy) => <LastBackup copy={copy} />,
+        sort: ({ placement }) => placement?.lastBackup?.atMs ?? 0,
+      },
+      {
+        key: 'from',
+        header: t('storedOn'),
+        width: '160px',
+        hideBelow: 'xl',
+        cell: (copy) => <span className="text-muted">{placeOf(copy)}</span>,
+        sort: placeOf,
+      },
+    ];
+  }, [t, s]);
+}

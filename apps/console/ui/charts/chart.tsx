@@ -1,0 +1,237 @@
+'use client';
+
+import clsx from 'clsx';
+import Link from 'next/link';
+import { lazy, Suspense, useState } from 'react';
+import { useFormatter, useTranslations } from 'use-intl';
+
+import { Button } from '../controls/button.tsx';
+import { placeMarks, summaryOf, textOf, toCsv } from './chart-model.ts';
+import type { ChartData, ChartMark, ChartUnit } from './chart-model.ts';
+import { download } from '../browser/download.ts';
+import { scaleBytes } from '../format/quantity.tsx';
+import { Panel } from '../layout/screens.tsx';
+import { seriesStyle } from './series.tsx';
+import { Tooltip } from '../popups/tooltip.tsx';
+
+/** uPlot comes with the first chart, never with the page. */
+const ChartCanvas = lazy(() =>
+  import('./chart-canvas.tsx').then((module) => ({ default: module.ChartCanvas })),
+);
+
+const DAY_MS = 86_400_000;
+/** Of the width of a chart: as much as a mark takes that a finger can hit, on a phone. */
+const MARK_SHARE = 0.08;
+const MARK_TONES = { go: 'text-go', warn: 'text-warn', bad: 'text-bad' } as const;
+
+function useValueText(unit: ChartUnit): (value: number) => string {
+  const format = useFormatter();
+  const t = useTranslations('common');
+  return (value) => {
+    if (unit === 'cpus') {
+      return `${format.number(value, { maximumFractionDigits: value < 1 ? 2 : 1 })} ${t('cpu')}`;
+    }
+    const scaled = scaleBytes(value);
+    const number = format.number(scaled.value, { maximumFractionDigits: scaled.value < 10 ? 1 : 0 });
+    return `${number} ${scaled.unit}${unit === 'bytesPerSecond' ? '/s' : ''}`;
+  };
+}
+
+/** The hour, and the day too where the chart has more than one. */
+function useTimeText({ lines, stepMs }: ChartData): (atMs: number) => string {
+  const format = useFormatter();
+  const isLong = (lines[0]?.avg.length ?? 0) * stepMs > 2 * DAY_MS;
+  return (atMs) =>
+    format.dateTime(atMs, {
+      ...(isLong ? { day: 'numeric', month: 'short' } : {}),
+      ...(isLong && stepMs >= DAY_MS ? {} : { hour: '2-digit', minute: '2-digit', hourCycle: 'h23' }),
+    });
+}
+
+interface ChartProps {
+  readonly title: string;
+  /** Must stay the same object until there are new figures. */
+  readonly data: ChartData;
+  /** What happened meanwhile. */
+  readonly marks: readonly ChartMark[];
+  /** Name of the file with the figures. */
+  readonly file: string;
+}
+
+/** Lines over time, with the same figures in words, as a table and as a file. */
+export function Chart({ title, data, marks, file }: ChartProps) {
+  const t = useTranslations('usage');
+  const [isTable, setTable] = useState(false);
+  return (
+    <Panel
+      title={title}
+      actions={
+        <>
+          <Button
+            tone="ghost"
+            aria-pressed={isTable}
+            aria-label={t('tableOf', { name: title })}
+            onClick={() => {
+              setTable(!isTable);
+            }}
+          >
+            {t('table')}
+          </Button>
+          <Button
+            tone="ghost"
+            aria-label={t('csvOf', { name: title })}
+            onClick={() => {
+              download(`${file}.csv`, toCsv(data), 'text/csv');
+            }}
+          >
+            CSV
+          </Button>
+        </>
+      }
+    >
+      {isTable ? (
+        <FigureTable title={title} data={data} />
+      ) : (
+        <Picture title={title} data={data} marks={marks} />
+      )}
+    </Panel>
+  );
+}
+
+function Picture({ title, data, marks }: Omit<ChartProps, 'file'>) {
+  const t = useTranslations('usage');
+  const valueText = useValueText(data.unit);
+  const timeText = useTimeText(data);
+  const [step, setStep] = useState<number>();
+  const said = data.lines.map((line) => {
+    const summary = summaryOf(line, data);
+    return summary === undefined
+      ? t('lineUnknown', { name: line.label })
+      : t('lineSummary', {
+          name: line.label,
+          average: valueText(summary.average),
+          peak: valueText(summary.peak),
+          time: timeText(summary.peakAtMs),
+        });
+  });
+  const steps = data.lines[0]?.avg.length ?? 0;
+  return (
+    <figure aria-label={[title, ...said].join('. ')} className="m-0">
+      <Marks data={data} marks={marks} untilMs={data.fromMs + Math.max(1, steps - 1) * data.stepMs} />
+      <Suspense fallback={<div className="h-[150px]" />}>
+        <ChartCanvas data={data} formatValue={valueText} formatTime={timeText} onStep={setStep} />
+      </Suspense>
+      <figcaption className="mt-2 flex flex-wrap gap-x-4 gap-y-1 text-xs text-muted figures">
+        {data.lines.map((line, index) => {
+          const value = step === undefined ? undefined : line.avg[step];
+          return (
+            <span key={line.key} className="inline-flex items-center gap-1.5">
+              <span
+                aria-hidden="true"
+                className="series h-0.5 w-3 rounded-full bg-current"
+                style={seriesStyle(index)}
+              />
+              {step === undefined
+                ? said[index]
+                : `${line.label} ${value === undefined || value === null ? '–' : valueText(value)}`}
+            </span>
+          );
+        })}
+        {data.bounds.map((bound, index) => (
+          <span key={bound.label} className="inline-flex items-center gap-1.5">
+            <span
+              aria-hidden="true"
+              className={clsx('w-3 border-t border-current', index === 0 ? 'border-dashed' : 'border-dotted')}
+            />
+            {bound.label} {valueText(bound.value)}
+          </span>
+        ))}
+        {step === undefined ? null : <span>{timeText(data.fromMs + step * data.stepMs)}</span>}
+      </figcaption>
+    </figure>
+  );
+}
+
+/** What happened, above the time when it did. */
+function Marks({ data, marks, untilMs }: Pick<ChartProps, 'data' | 'marks'> & { readonly untilMs: number }) {
+  const timeText = useTimeText(data);
+  const placed = placeMarks(marks, { fromMs: data.fromMs, untilMs }, MARK_SHARE);
+  return placed.length === 0 ? null : (
+    // As far from the left as the lines begin: beside the numbers of the scale.
+    <div className="relative ml-16 h-6">
+      {placed.map(({ place, marks: here }) => {
+        const text = textOf(here, timeText);
+        const worst =
+          here.find(({ tone }) => tone === 'bad') ?? here.find(({ tone }) => tone === 'warn') ?? here[0];
+        const look = {
+          'aria-label': text,
+          className: clsx(
+            'absolute inline-flex size-6 -translate-x-1/2 items-center justify-center rounded-sm text-xs',
+            MARK_TONES[worst?.tone ?? 'go'],
+          ),
+          style: { left: `${String(place * 100)}%` },
+        };
+        return (
+          <Tooltip key={place} text={text}>
+            {worst?.href === undefined ? (
+              <span role="img" tabIndex={0} {...look}>
+                {worst?.glyph}
+              </span>
+            ) : (
+              <Link href={worst.href} prefetch={false} {...look}>
+                {worst.glyph}
+              </Link>
+            )}
+          </Tooltip>
+        );
+      })}
+    </div>
+  );
+}
+
+function FigureTable({ title, data }: Pick<ChartProps, 'title' | 'data'>) {
+  const t = useTranslations('usage');
+  const valueText = useValueText(data.unit);
+  const timeText = useTimeText(data);
+  const cell = (value: number | null | undefined) =>
+    value === null || value === undefined ? '–' : valueText(value);
+  const steps = (data.lines[0]?.avg ?? []).map((_, step) => step).reverse();
+  return (
+    <div className="max-h-60 overflow-auto" tabIndex={0} role="region" aria-label={title}>
+      <table className="w-full text-right text-xs figures">
+        <thead className="text-muted">
+          <tr>
+            <th scope="col" className="py-1 text-left font-medium">
+              {t('time')}
+            </th>
+            {data.lines.flatMap(({ key, label }) => [
+              <th key={`${key} average`} scope="col" className="py-1 pl-3 font-medium">
+                {t('averageOf', { name: label })}
+              </th>,
+              <th key={`${key} peak`} scope="col" className="py-1 pl-3 font-medium">
+                {t('peakOf', { name: label })}
+              </th>,
+            ])}
+          </tr>
+        </thead>
+        <tbody>
+          {steps.map((step) => (
+            <tr key={step} className="border-t border-line/60">
+              <th scope="row" className="py-1 text-left font-normal">
+                {timeText(data.fromMs + step * data.stepMs)}
+              </th>
+              {data.lines.flatMap(({ key, avg, max }) => [
+                <td key={`${key} average`} className="pl-3">
+                  {cell(avg[step])}
+                </td>,
+                <td key={`${key} peak`} className="pl-3">
+                  {cell(max[step])}
+                </td>,
+              ])}
+            </tr>
+          ))}
+        </tbody>
+      </table>
+    </div>
+  );
+}

@@ -1,0 +1,165 @@
+'use client';
+
+import { Fragment } from 'react';
+import { useFormatter, useTranslations } from 'use-intl';
+
+import { useNow } from '../../live/clock.ts';
+import { usePreferences } from '../browser/preferences.ts';
+import { Tooltip } from '../popups/tooltip.tsx';
+import { dayParts } from './wall-time.ts';
+
+const BYTE_UNITS = ['B', 'KiB', 'MiB', 'GiB', 'TiB'] as const;
+
+/** Splits a number of bytes into a readable number and an IEC unit. */
+export function scaleBytes(bytes: number): {
+  readonly value: number;
+  readonly unit: string;
+  readonly digits: number;
+} {
+  let value = bytes;
+  let at = 0;
+  while (value >= 1024 && at < BYTE_UNITS.length - 1) {
+    value /= 1024;
+    at += 1;
+  }
+  return { value, unit: BYTE_UNITS[at] ?? 'B', digits: value < 10 && at > 0 && value % 1 !== 0 ? 1 : 0 };
+}
+
+/** A number of bytes in words, where no element can stand: in labels and sentences. */
+export function useBytesText(): (bytes: number) => string {
+  const format = useFormatter();
+  return (bytes) => {
+    const { value, unit, digits } = scaleBytes(bytes);
+    return `${format.number(value, { maximumFractionDigits: digits })} ${unit}`;
+  };
+}
+
+export function Bytes({
+  value,
+  isPerSecond = false,
+}: {
+  readonly value: number;
+  readonly isPerSecond?: boolean;
+}) {
+  const format = useFormatter();
+  const scaled = scaleBytes(value);
+  return (
+    <span className="whitespace-nowrap figures">
+      {format.number(scaled.value, { maximumFractionDigits: scaled.digits })}
+      <span className="text-muted">{` ${scaled.unit}${isPerSecond ? '/s' : ''}`}</span>
+    </span>
+  );
+}
+
+export function Cpus({ nanos }: { readonly nanos: number }) {
+  const format = useFormatter();
+  const t = useTranslations('common');
+  return (
+    <span className="whitespace-nowrap figures">
+      {format.number(nanos / 1e9, { maximumFractionDigits: 2 })}
+      <span className="text-muted">{` ${t('cpu')}`}</span>
+    </span>
+  );
+}
+
+/** `1 h 12 min`: the two largest units that matter. */
+export function useDuration(): (milliseconds: number) => string {
+  const t = useTranslations('common.duration');
+  return (milliseconds) => {
+    const seconds = Math.max(0, Math.round(milliseconds / 1_000));
+    if (milliseconds > 0 && milliseconds < 1_000) {
+      return t('milliseconds', { count: Math.round(milliseconds) });
+    }
+    if (seconds < 60) {
+      return t('seconds', { count: seconds });
+    }
+    const minutes = Math.floor(seconds / 60);
+    if (minutes < 60) {
+      return seconds % 60 === 0 || minutes > 9
+        ? t('minutes', { count: minutes })
+        : `${t('minutes', { count: minutes })} ${t('seconds', { count: seconds % 60 })}`;
+    }
+    const hours = Math.floor(minutes / 60);
+    if (hours < 48) {
+      return minutes % 60 === 0 || hours > 9
+        ? t('hours', { count: hours })
+        : `${t('hours', { count: hours })} ${t('minutes', { count: minutes % 60 })}`;
+    }
+    return t('days', { count: Math.floor(hours / 24) });
+  };
+}
+
+const MINUTE_MS = 60_000;
+const HOUR_MS = 3_600_000;
+const CLOCK = { hour: '2-digit', minute: '2-digit', second: '2-digit', hourCycle: 'h23' } as const;
+
+/** The hour to the second, with the day before it unless that is today. */
+export function useClock(): (atMs: number) => string {
+  const format = useFormatter();
+  const isUtc = usePreferences().time === 'utc';
+  const nowMs = useNow(MINUTE_MS);
+  return (atMs) => format.dateTime(atMs, { ...dayParts(atMs, nowMs, isUtc), ...CLOCK });
+}
+
+interface ClockProps {
+  readonly atMs: number;
+  /** The day stands above it. */
+  readonly isHourOnly?: boolean;
+}
+
+export function Clock({ atMs, isHourOnly = false }: ClockProps) {
+  const format = useFormatter();
+  const clock = useClock();
+  return (
+    <time dateTime={new Date(atMs).toISOString()} className="whitespace-nowrap figures">
+      {isHourOnly ? format.dateTime(atMs, CLOCK) : clock(atMs)}
+    </time>
+  );
+}
+
+/** Day and hour. */
+export function Moment({ atMs }: { readonly atMs: number }) {
+  const format = useFormatter();
+  return (
+    <time dateTime={new Date(atMs).toISOString()} className="figures">
+      {format.dateTime(atMs, { dateStyle: 'medium', timeStyle: 'short', hourCycle: 'h23' })}
+    </time>
+  );
+}
+
+/** Ages need one unit only: seconds below a minute, then minutes, then hours. */
+function wholeUnits(ageMs: number): number {
+  if (ageMs < MINUTE_MS) {
+    return ageMs;
+  }
+  return ageMs < HOUR_MS ? ageMs - (ageMs % MINUTE_MS) : ageMs - (ageMs % HOUR_MS);
+}
+
+/** When something was: an age that grows, or a date, as the reader prefers; the whole date is in the tooltip. */
+export function RelTime({ atMs }: { readonly atMs: number }) {
+  const format = useFormatter();
+  const { time } = usePreferences();
+  const t = useTranslations('common');
+  const ageSecond = useNow(1_000);
+  const ageMinute = useNow(30_000);
+  const duration = useDuration();
+  if (atMs === 0) {
+    return <Fragment>{t('never')}</Fragment>;
+  }
+  const full = format.dateTime(atMs, { dateStyle: 'medium', timeStyle: 'long', hourCycle: 'h23' });
+  const fresh = ageSecond - atMs;
+  const ageMs = fresh < 120_000 ? fresh : Math.max(120_000, ageMinute - atMs);
+  const text =
+    time === 'relative'
+      ? ageMs < 5_000
+        ? t('justNow')
+        : t('ago', { age: duration(wholeUnits(ageMs)) })
+      : format.dateTime(atMs, { month: 'short', day: 'numeric', ...CLOCK });
+  return (
+    <Tooltip text={full}>
+      <time dateTime={new Date(atMs).toISOString()} className="whitespace-nowrap figures">
+        {text}
+      </time>
+    </Tooltip>
+  );
+}

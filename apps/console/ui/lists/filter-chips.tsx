@@ -1,0 +1,85 @@
+'use client';
+
+import clsx from 'clsx';
+import { memo, useCallback } from 'react';
+import { useFormatter, useTranslations } from 'use-intl';
+
+import { areSameChips } from './chips.ts';
+import type { Chip } from './chips.ts';
+
+/** The filter has the same words in all languages; here is what they mean, where they are not names. */
+export function useValueName(): (key: string, value: string) => string {
+  const t = useTranslations('filters');
+  return useCallback(
+    (key, value) => {
+      const said = `values.${key}.${value}`;
+      return t.has(said as 'values.state.healthy') ? t(said as 'values.state.healthy') : value;
+    },
+    [t],
+  );
+}
+
+interface FilterChipsProps {
+  readonly chips: readonly Chip[];
+  readonly onFilter: (text: string) => void;
+}
+
+function Chips({ chips, onFilter }: FilterChipsProps) {
+  const t = useTranslations('filters');
+  const format = useFormatter();
+  const nameOf = useValueName();
+  const keys = [...new Set(chips.map(({ key }) => key))];
+  return keys.length === 0 ? null : (
+    // On a phone one row that scrolls sideways.
+    <div className="no-scrollbar flex min-w-0 grow basis-0 items-center gap-x-4 gap-y-1 max-sm:overflow-x-auto sm:basis-96 sm:flex-wrap">
+      {keys.map((key) => {
+        const keyName = t(`keys.${key as 'state'}`);
+        return (
+          <div
+            key={key}
+            role="group"
+            aria-label={keyName}
+            className="flex shrink-0 items-center gap-1 sm:shrink sm:flex-wrap"
+          >
+            {key === 'state' ? null : (
+              <span aria-hidden="true" className="text-xs text-muted">
+                {keyName}
+              </span>
+            )}
+            {chips
+              .filter((chip) => chip.key === key)
+              .map(({ value, count, choice, next }) => {
+                const name = nameOf(key, value);
+                return (
+                  <button
+                    key={value}
+                    type="button"
+                    aria-pressed={choice !== undefined}
+                    data-control=""
+                    onClick={() => {
+                      onFilter(next);
+                    }}
+                    className={clsx(
+                      'inline-flex h-7 shrink-0 items-center gap-1.5 rounded-sm border px-2 text-xs whitespace-nowrap focus-visible:outline-offset-[-2px] comfortable:h-8',
+                      choice === undefined
+                        ? 'border-line hover:border-control hover:bg-raised'
+                        : 'border-accent font-medium text-accent',
+                    )}
+                  >
+                    <span className="max-w-48 truncate">{choice === 'not' ? t('not', { name }) : name}</span>{' '}
+                    <span className="font-normal text-muted figures">{format.number(count)}</span>
+                  </button>
+                );
+              })}
+          </div>
+        );
+      })}
+    </div>
+  );
+}
+
+/** What one chooses most, with how many there are. A click writes it into the filter, or takes it out. */
+export const FilterChips = memo(
+  Chips,
+  (last, now) => last.onFilter === now.onFilter && areSameChips(last.chips, now.chips),
+);

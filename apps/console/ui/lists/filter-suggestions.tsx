@@ -1,0 +1,126 @@
+'use client';
+
+import clsx from 'clsx';
+import { useEffect, useId, useLayoutEffect, useMemo, useState } from 'react';
+import { useTranslations } from 'use-intl';
+
+import type { Facts } from './filter.ts';
+import { suggest } from './suggest.ts';
+import { useValueName } from './filter-chips.tsx';
+
+interface FilterSuggestionsProps {
+  /** Where somebody types; it keeps the focus, and the keys that are not for the list. */
+  readonly field: HTMLInputElement;
+  readonly text: string;
+  readonly facts: readonly Facts[];
+  readonly onPick: (text: string) => void;
+  readonly onClose: () => void;
+}
+
+const STEPS: Readonly<Record<string, number>> = { ArrowDown: 1, ArrowUp: -1 };
+
+/**
+ * How the filter could go on, below its field. Nothing is chosen until an arrow key says so: Enter and Tab do what they
+ * always do for those who type on.
+ */
+export function FilterSuggestions({ field, text, facts, onPick, onClose }: FilterSuggestionsProps) {
+  const t = useTranslations('filters');
+  const id = useId();
+  const nameOf = useValueName();
+  const found = useMemo(() => suggest(text, facts), [text, facts]);
+  const [active, setActive] = useState<{ readonly text: string; readonly next: string | undefined }>();
+  // By what it says, not by its place: rows come and go meanwhile.
+  const at = active?.text === text ? found.findIndex(({ next }) => next === active.next) : -1;
+  const isShown = found.length > 0;
+  const listId = `${id}-list`;
+  const activeId = at < 0 ? undefined : `${id}-${String(at)}`;
+
+  useEffect(() => {
+    if (!isShown) {
+      return undefined;
+    }
+    field.setAttribute('aria-controls', listId);
+    return () => {
+      field.removeAttribute('aria-controls');
+    };
+  }, [field, listId, isShown]);
+  useEffect(() => {
+    if (activeId === undefined) {
+      return undefined;
+    }
+    field.setAttribute('aria-activedescendant', activeId);
+    return () => {
+      field.removeAttribute('aria-activedescendant');
+    };
+  }, [field, activeId]);
+  // Together with the list: a key may follow as soon as it is seen.
+  useLayoutEffect(() => {
+    const onKey = (event: KeyboardEvent) => {
+      const step = STEPS[event.key];
+      const picked = found[at];
+      const isModified = event.shiftKey || event.ctrlKey || event.metaKey || event.altKey;
+      if (!isShown || isModified || event.isComposing) {
+        return;
+      }
+      if (step !== undefined) {
+        // Between the last and the first is the field itself.
+        const places = found.length + 1;
+        const next = found[((at + 1 + step + places) % places) - 1];
+        setActive({ text, next: next?.next });
+      } else if (picked !== undefined && (event.key === 'Enter' || event.key === 'Tab')) {
+        onPick(picked.next);
+      } else if (event.key === 'Escape') {
+        onClose();
+      } else {
+        return;
+      }
+      event.preventDefault();
+      // The field would take Escape for its own, and be emptied.
+      event.stopPropagation();
+    };
+    field.addEventListener('keydown', onKey);
+    return () => {
+      field.removeEventListener('keydown', onKey);
+    };
+  }, [field, text, found, at, isShown, onPick, onClose]);
+
+  return isShown ? (
+    <>
+      <p role="status" className="sr-only">
+        {t('found', { count: found.length })}
+      </p>
+      <ul
+        id={listId}
+        role="listbox"
+        aria-label={t('suggestions')}
+        className="absolute inset-x-0 top-full z-20 mt-1 rounded-md border border-line bg-surface p-1 shadow-float"
+      >
+        {found.map((suggestion, index) => {
+          const { key, text: own, next } = suggestion;
+          const name = key === undefined ? own : nameOf(key, own);
+          return (
+            <li
+              key={next}
+              id={`${id}-${String(index)}`}
+              role="option"
+              aria-selected={index === at}
+              data-control=""
+              onPointerDown={(event) => {
+                // The field keeps the focus.
+                event.preventDefault();
+                onPick(next);
+              }}
+              onPointerMove={() => {
+                setActive({ text, next });
+              }}
+              className={clsx('flex h-7 items-center gap-3 rounded-sm px-2', index === at && 'bg-raised')}
+            >
+              <span className="mono min-w-0 flex-1 truncate">{own}</span>
+              {name === own ? null : <span className="text-xs text-muted">{name}</span>}
+            </li>
+          );
+        })}
+      </ul>
+    </>
+  ) : null;
+}

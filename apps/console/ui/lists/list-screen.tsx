@@ -1,0 +1,34 @@
+'use client';
+
+import type { ReactNode } from 'react';
+
+import { FilterBar } from './filter-bar.tsx';
+import type { FilterBarProps } from './filter-bar.tsx';
+import { Loading, NoMatch } from '../layout/screens.tsx';
+
+interface ListScreenProps extends FilterBarProps {
+  readonly isLoaded?: boolean;
+  /** Instead of everything else, when there is nothing at all. */
+  readonly empty?: ReactNode;
+  /** Between the filter and the list. */
+  readonly note?: ReactNode;
+  readonly children: ReactNode;
+}
+
+/** The frame of a list: it loads, has nothing, has nothing that matches, or is shown under its filter. */
+export function ListScreen({ isLoaded = true, empty, note, children, ...bar }: ListScreenProps) {
+  const { total, shown, filter, onFilter } = bar;
+  if (!isLoaded) {
+    return <Loading />;
+  }
+  if (total === 0 && empty !== undefined) {
+    return empty;
+  }
+  return (
+    <>
+      <FilterBar {...bar} />
+      {note}
+      {shown === 0 ? <NoMatch filter={filter} onClear={() => onFilter('')} /> : children}
+    </>
+  );
+}

@@ -1,0 +1,54 @@
+'use client';
+
+import { useMemo } from 'react';
+
+import { chipsOf, countFacts } from './chips.ts';
+import type { Chip } from './chips.ts';
+import { matchesFilter, parseFilter } from './filter.ts';
+import type { Facts } from './filter.ts';
+import { useQueryState } from '../browser/query-state.ts';
+
+export interface Filtered<T> {
+  readonly shown: readonly T[];
+  readonly filter: string;
+  readonly setFilter: (text: string) => void;
+  readonly chips: readonly Chip[];
+  /** What can be said of the rows, for suggestions. */
+  readonly facts: readonly Facts[];
+}
+
+/** A row that is the same object as before has the same facts: a change costs what changed. */
+function remembering<T extends object>(factsOf: (row: T) => Facts): (row: T) => Facts {
+  const known = new WeakMap<T, Facts>();
+  return (row) => {
+    const last = known.get(row);
+    if (last !== undefined) {
+      return last;
+    }
+    const facts = factsOf(row);
+    known.set(row, facts);
+    return facts;
+  };
+}
+
+/**
+ * Rows under the filter of the address, and what can be chosen among them by the keys of `chosenBy`. Both it and
+ * `factsOf` stay the same from one drawing to the next.
+ */
+export function useFiltered<T extends object>(
+  rows: readonly T[],
+  factsOf: (row: T) => Facts,
+  chosenBy: readonly string[],
+): Filtered<T> {
+  const [filter, setFilter] = useQueryState('q');
+  const recall = useMemo(() => remembering(factsOf), [factsOf]);
+  const facts = useMemo(() => rows.map((row) => recall(row)), [rows, recall]);
+  const counts = useMemo(() => countFacts(facts, chosenBy), [facts, chosenBy]);
+  const total = rows.length;
+  const chips = useMemo(() => chipsOf(counts, filter, total), [counts, filter, total]);
+  const shown = useMemo(() => {
+    const terms = parseFilter(filter);
+    return rows.filter((row) => matchesFilter(terms, recall(row), counts));
+  }, [rows, recall, counts, filter]);
+  return { shown, filter, setFilter, chips, facts };
+}

@@ -1,0 +1,392 @@
+'use client';
+
+import clsx from 'clsx';
+import { ArrowDown, ArrowUp } from 'lucide-react';
+import { useRouter } from 'next/navigation';
+import { Fragment, memo, useMemo, useRef, useState } from 'react';
+import type { KeyboardEvent, ReactNode } from 'react';
+import { useTranslations } from 'use-intl';
+
+import { isInSequence } from '../keyboard/keyboard.ts';
+import { useIsPhone } from '../browser/media.ts';
+import { PhoneList } from './phone-list.tsx';
+import { useQueryState } from '../browser/query-state.ts';
+import { useRowWindow } from './row-window.ts';
+import { useFrozenOrder } from './frozen-order.ts';
+import { extended, toggled } from './selection.ts';
+
+export interface Column<T> {
+  readonly key: string;
+  readonly header: string;
+  readonly cell: (row: T) => ReactNode;
+  readonly sort?: (row: T) => string | number;
+  readonly align?: 'start' | 'end';
+  /** A CSS width, kept however much a cell holds; columns without one share what is left, and never vanish. */
+  readonly width?: string;
+  /** Columns of less weight leave where the table has little room. */
+  readonly hideBelow?: keyof typeof HIDE;
+}
+
+interface DataTableProps<T> {
+  readonly label: string;
+  readonly columns: readonly Column<T>[];
+  readonly rows: readonly T[];
+  readonly rowKey: (row: T) => string;
+  readonly rowHref?: (row: T) => string;
+  /** A second line across the row: why it is not well. */
+  readonly note?: (row: T) => ReactNode;
+  readonly verbs?: (row: T) => ReactNode;
+  /** How the row looks on a phone. */
+  readonly card: (row: T) => ReactNode;
+  /** Single keys that act on the row with the focus. */
+  readonly keys?: Readonly<Record<string, (row: T) => void>>;
+  readonly initialSort?: string;
+  readonly isDim?: (row: T) => boolean;
+  /** Rows can be selected: by Space, Shift with the arrows, or their boxes. */
+  readonly selection?: Selection<T>;
+}
+
+export interface Selection<T> {
+  readonly selected: ReadonlySet<string>;
+  readonly onChange: (selected: ReadonlySet<string>) => void;
+  /** What the box of a row says, and that of all rows. */
+  readonly labelOf: (row: T) => string;
+  readonly labelOfAll: string;
+}
+
+/** By the room of the table itself: the navigation beside it may be wide or narrow. */
+const HIDE = {
+  md: '@max-[712px]:hidden',
+  lg: '@max-[968px]:hidden',
+  xl: '@max-[1216px]:hidden',
+  '2xl': '@max-[1400px]:hidden',
+} as const;
+/** The first and the last cell keep the distance of the heading above: that of the page, or of the panel around. */
+const START = 'pl-[var(--edge,1.5rem)]';
+const END = 'pr-[var(--edge,1.5rem)]';
+/** What a column without a width keeps at least, so that names can be read. */
+const FREE_PX = 180;
+const ROW_PX = 32;
+const NOTE_PX = 24;
+
+const collator = new Intl.Collator(undefined, { numeric: true });
+
+function compare(a: string | number, b: string | number): number {
+  return typeof a === 'number' && typeof b === 'number' ? a - b : collator.compare(String(a), String(b));
+}
+
+function sortRows<T>(rows: readonly T[], columns: readonly Column<T>[], sort: string): readonly T[] {
+  const isDescending = sort.startsWith('-');
+  const column = columns.find((candidate) => candidate.key === sort.replace(/^-/, ''));
+  const by = column?.sort;
+  if (by === undefined) {
+    return rows;
+  }
+  const sign = isDescending ? -1 : 1;
+  return rows
+    .map((row) => ({ row, key: by(row) }))
+    .sort((a, b) => sign * compare(a.key, b.key))
+    .map(({ row }) => row);
+}
+
+/**
+ * A dense table that can be used by the keyboard alone. Rows do not jump while the pointer or the focus is on
+ * them; beyond 150 rows only those in view are in the document.
+ */
+export function DataTable<T>(props: DataTableProps<T>) {
+  const { label, columns, rows, rowKey, card, selection, initialSort = '' } = props;
+  const [sort, setSort] = useQueryState('sort', initialSort);
+  const isPhone = useIsPhone();
+  const [isBusy, setBusy] = useState(false);
+  const wanted = useMemo(() => sortRows(rows, columns, sort), [rows, columns, sort]);
+  const { ordered, isStale, refresh } = useFrozenOrder(wanted, rowKey, { isFrozen: isBusy, scope: sort });
+  const t = useTranslations('common');
+  if (isPhone) {
+    return <PhoneList label={label} rows={wanted} rowKey={rowKey} card={card} selection={selection} />;
+  }
+  return (
+    <div
+      className="relative"
+      onPointerEnter={() => {
+        setBusy(true);
+      }}
+      onPointerLeave={() => {
+        setBusy(false);
+      }}
+    >
+      {isStale ? (
+        <button
+          type="button"
+          onClick={refresh}
+          className="absolute -top-3 right-6 z-10 rounded-full border border-control bg-raised px-3 py-1 text-xs shadow-float"
+        >
+          {t('resort')}
+        </button>
+      ) : null}
+      <Grid {...props} rows={ordered} sort={sort} onSort={setSort} />
+    </div>
+  );
+}
+
+interface GridProps<T> extends DataTableProps<T> {
+  readonly sort: string;
+  readonly onSort: (sort: string) => void;
+}
+
+/** The row after or before one, past the notes between them. */
+function rowBeside(row: Element, step: number): HTMLElement | undefined {
+  const following = (element: Element) =>
+    step > 0 ? element.nextElementSibling : element.previousElementSibling;
+  for (let next = following(row); next !== null; next = following(next)) {
+    if (next instanceof HTMLElement && next.dataset['row'] !== undefined) {
+      return next;
+    }
+  }
+  return undefined;
+}
+
+function NoteRow({ span, children }: { readonly span: number; readonly children: ReactNode }) {
+  return (
+    <tr className="h-6 border-b border-line/60 align-top">
+      {/* A long note is cut: it must not make the table wider. */}
+      <td colSpan={span} className={clsx('max-w-0 pb-1.5 text-xs', START, END)}>
+        {children}
+      </td>
+    </tr>
+  );
+}
+
+/** What the boxes for selecting share: a component in each row would be drawn again whenever any row changes. */
+const SELECT_BOX = { type: 'checkbox', className: 'size-4 align-middle accent-accent' } as const;
+
+function Grid<T>(props: GridProps<T>) {
+  const { label, columns, rows, rowKey, rowHref, note, verbs, keys, sort, onSort, isDim, selection } = props;
+  const router = useRouter();
+  const t = useTranslations('common');
+  const body = useRef<HTMLTableElement>(null);
+  const [active, setActive] = useState<string>();
+  const notes = useMemo(() => rows.map((row) => note?.(row) ?? null), [rows, note]);
+  const heights = useMemo(() => notes.map((each) => (each === null ? ROW_PX : ROW_PX + NOTE_PX)), [notes]);
+  const visible = useRowWindow(body, heights);
+  const span = columns.length + (verbs === undefined ? 0 : 1) + (selection === undefined ? 0 : 1);
+  const anchor = useRef<string>(undefined);
+  const firstKey = rows[0] === undefined ? undefined : rowKey(rows[0]);
+  const activeKey = rows.some((row) => rowKey(row) === active) ? active : firstKey;
+
+  const move = (event: KeyboardEvent<HTMLTableRowElement>, step: number) => {
+    event.preventDefault();
+    const next = rowBeside(event.currentTarget, step);
+    if (next !== undefined) {
+      const { row: to = '' } = next.dataset;
+      if (event.shiftKey && selection !== undefined) {
+        const from = event.currentTarget.dataset['row'];
+        selection.onChange(extended(selection.selected, rows.map(rowKey), { from, to }));
+        anchor.current = to;
+      }
+      next.focus();
+      next.scrollIntoView({ block: 'nearest' });
+    }
+  };
+
+  const select = (key: string, isRange: boolean) => {
+    if (selection === undefined) {
+      return;
+    }
+    const range = { from: anchor.current, to: key };
+    selection.onChange(
+      isRange ? extended(selection.selected, rows.map(rowKey), range) : toggled(selection.selected, key),
+    );
+    anchor.current = key;
+  };
+
+  const onKey = (event: KeyboardEvent<HTMLTableRowElement>, row: T) => {
+    const isForPage = event.ctrlKey || event.metaKey || event.altKey || isInSequence(event);
+    if (event.target !== event.currentTarget || isForPage) {
+      return;
+    }
+    if (event.key === 'j' || event.key === 'ArrowDown') {
+      move(event, 1);
+    } else if (event.key === 'k' || event.key === 'ArrowUp') {
+      move(event, -1);
+    } else if (event.key === 'Enter' && rowHref !== undefined) {
+      router.push(rowHref(row));
+    } else if (event.key === ' ' && selection !== undefined) {
+      event.preventDefault();
+      select(rowKey(row), event.shiftKey);
+    } else if (event.key === 'Escape' && selection !== undefined && selection.selected.size > 0) {
+      selection.onChange(new Set());
+    } else {
+      const run = keys?.[event.key];
+      if (run !== undefined) {
+        event.preventDefault();
+        event.stopPropagation();
+        run(row);
+      }
+    }
+  };
+
+  return (
+    <div className="@container overflow-x-auto border-y border-line bg-surface">
+      <table
+        ref={body}
+        aria-label={label}
+        aria-rowcount={rows.length + 1}
+        className="w-full border-collapse text-left"
+      >
+        <thead className="text-xs text-muted">
+          <tr className="h-8 border-b border-line">
+            {selection === undefined ? null : (
+              <th scope="col" className={clsx('w-8', START)}>
+                <input
+                  {...SELECT_BOX}
+                  aria-label={selection.labelOfAll}
+                  checked={rows.length > 0 && rows.every((row) => selection.selected.has(rowKey(row)))}
+                  onChange={(event) => {
+                    selection.onChange(new Set(event.target.checked ? rows.map(rowKey) : []));
+                  }}
+                />
+              </th>
+            )}
+            {columns.map((column) => (
+              <HeaderCell key={column.key} column={column} sort={sort} onSort={onSort} />
+            ))}
+            {verbs === undefined ? null : (
+              <th scope="col" className="w-px">
+                <span className="sr-only">{t('actions')}</span>
+              </th>
+            )}
+          </tr>
+        </thead>
+        <tbody>
+          {visible.before > 0 ? <tr aria-hidden="true" style={{ height: visible.before }} /> : null}
+          {rows.slice(visible.from, visible.to).map((row, index) => {
+            const key = rowKey(row);
+            const line = notes[visible.from + index] ?? null;
+            return (
+              <Fragment key={key}>
+                <tr
+                  data-row={key}
+                  aria-rowindex={visible.from + index + 2}
+                  tabIndex={key === activeKey ? 0 : -1}
+                  onFocus={() => {
+                    setActive(key);
+                  }}
+                  onKeyDown={(event) => {
+                    onKey(event, row);
+                  }}
+                  className={clsx(
+                    'group h-8 hover:bg-raised/70 focus-visible:outline-offset-[-2px] comfortable:h-10',
+                    line === null && 'border-b border-line/60 last:border-b-0',
+                    isDim?.(row) === true && 'text-muted',
+                    // The bar for what is selected stands over the last rows.
+                    selection !== undefined && 'scroll-mb-14',
+                  )}
+                >
+                  {selection === undefined ? null : (
+                    <td className={clsx('w-8 py-0', START)}>
+                      {/* A row is selected by Space: its box is for the pointer, and no stop of the Tab key. */}
+                      <input
+                        {...SELECT_BOX}
+                        tabIndex={-1}
+                        aria-label={selection.labelOf(row)}
+                        checked={selection.selected.has(key)}
+                        onChange={(event) => {
+                          select(key, (event.nativeEvent as MouseEvent).shiftKey);
+                        }}
+                      />
+                    </td>
+                  )}
+                  <Cells row={row} columns={columns} isFirst={selection === undefined} />
+                  {verbs === undefined ? null : (
+                    <td className={clsx('py-0', END)}>
+                      <div className="flex items-center justify-end gap-0.5">{verbs(row)}</div>
+                    </td>
+                  )}
+                </tr>
+                {line === null ? null : <NoteRow span={span}>{line}</NoteRow>}
+              </Fragment>
+            );
+          })}
+          {visible.after > 0 ? <tr aria-hidden="true" style={{ height: visible.after }} /> : null}
+        </tbody>
+      </table>
+    </div>
+  );
+}
+
+interface CellsProps<T> {
+  readonly row: T;
+  readonly columns: readonly Column<T>[];
+  /** Whether nothing stands before them. */
+  readonly isFirst: boolean;
+}
+
+function CellsOf<T>({ row, columns, isFirst }: CellsProps<T>): ReactNode {
+  return columns.map((column, at) => (
+    <td
+      key={column.key}
+      style={{ maxWidth: column.width }}
+      className={clsx(
+        'truncate px-2 py-0',
+        at === 0 && isFirst && START,
+        column.align === 'end' && 'text-right',
+        column.hideBelow !== undefined && HIDE[column.hideBelow],
+        column.width === undefined && 'max-w-0',
+      )}
+    >
+      {column.cell(row)}
+    </td>
+  ));
+}
+
+/** Lists change many times a second: a row that is the same object as before is not drawn again. */
+const Cells = memo(CellsOf) as typeof CellsOf;
+
+interface HeaderCellProps<T> {
+  readonly column: Column<T>;
+  readonly sort: string;
+  readonly onSort: (sort: string) => void;
+}
+
+function HeaderCell<T>({ column, sort, onSort }: HeaderCellProps<T>) {
+  const isUp = sort === column.key;
+  const isDown = sort === `-${column.key}`;
+  const size = column.width === undefined ? { minWidth: FREE_PX } : { width: column.width };
+  const classes = clsx(
+    'px-2 font-medium whitespace-nowrap first:pl-[var(--edge,1.5rem)]',
+    column.align === 'end' && 'text-right',
+    column.hideBelow !== undefined && HIDE[column.hideBelow],
+  );
+  if (column.sort === undefined) {
+    return (
+      <th scope="col" style={size} className={classes}>
+        {column.header}
+      </th>
+    );
+  }
+  return (
+    <th
+      scope="col"
+      aria-sort={isUp ? 'ascending' : isDown ? 'descending' : 'none'}
+      style={size}
+      className={classes}
+    >
+      <button
+        type="button"
+        className="inline-flex h-6 items-center gap-1 rounded-sm hover:text-text"
+        onClick={() => {
+          onSort(isUp ? `-${column.key}` : column.key);
+        }}
+      >
+        {column.header}
+        {isUp ? <ArrowUp size={12} aria-hidden="true" /> : null}
+        {isDown ? <ArrowDown size={12} aria-hidden="true" /> : null}
+      </button>
+    </th>
+  );
+}
+
+/** The bar above a table: filter left, count, actions right. */
+export function Toolbar({ children }: { readonly children: ReactNode }) {
+  return <div className="flex flex-wrap items-center gap-2 px-4 pb-3 sm:px-6">{children}</div>;
+}

@@ -1,0 +1,122 @@
+'use client';
+
+import { useEffect, useRef, useState } from 'react';
+import type { ReactNode, RefObject } from 'react';
+import { useTranslations } from 'use-intl';
+
+import { Button } from '../controls/button.tsx';
+import type { Selection } from './data-table.tsx';
+import { watchView } from '../browser/near-view.ts';
+import { toggled } from './selection.ts';
+
+interface PhoneListProps<T> {
+  readonly label: string;
+  readonly rows: readonly T[];
+  readonly rowKey: (row: T) => string;
+  readonly card: (row: T) => ReactNode;
+  readonly selection?: Selection<T> | undefined;
+}
+
+/** Cards that are drawn at once. */
+const CARDS = 60;
+
+/** How many cards are drawn: more of them as the end comes near. */
+function useGrowing(total: number): {
+  readonly count: number;
+  readonly end: RefObject<HTMLLIElement | null>;
+} {
+  const [count, setCount] = useState(CARDS);
+  const end = useRef<HTMLLIElement>(null);
+  const hasMore = count < total;
+  useEffect(() => {
+    const element = end.current;
+    if (!hasMore || element === null) {
+      return undefined;
+    }
+    return watchView(element, '100%', ({ isIntersecting }) => {
+      if (isIntersecting) {
+        setCount(count + CARDS);
+      }
+    });
+  }, [hasMore, count]);
+  return { count, end };
+}
+
+/** Rows as cards. Boxes would take room that a phone has not, so they come when somebody wants to select. */
+export function PhoneList<T>({ label, rows, rowKey, card, selection }: PhoneListProps<T>) {
+  const [isWanted, setWanted] = useState(false);
+  const { count, end } = useGrowing(rows.length);
+  const shown = isWanted || (selection?.selected.size ?? 0) > 0 ? selection : undefined;
+  return (
+    <>
+      {selection === undefined ? null : (
+        <SelectBar
+          selection={selection}
+          keys={rows.map(rowKey)}
+          isOpen={shown !== undefined}
+          onOpen={setWanted}
+        />
+      )}
+      <ul aria-label={label} className="divide-y divide-line border-y border-line">
+        {rows.slice(0, count).map((row) => {
+          const key = rowKey(row);
+          return (
+            <li key={key} className="flex gap-1 px-4 py-2.5">
+              {shown === undefined ? null : (
+                // The label makes the box as large as a finger.
+                <label className="-my-2.5 -ml-4 flex w-11 shrink-0 justify-center pt-3.5">
+                  <input
+                    type="checkbox"
+                    aria-label={shown.labelOf(row)}
+                    checked={shown.selected.has(key)}
+                    onChange={() => {
+                      shown.onChange(toggled(shown.selected, key));
+                    }}
+                    className="size-4 accent-accent"
+                  />
+                </label>
+              )}
+              <div className="min-w-0 flex-1">{card(row)}</div>
+            </li>
+          );
+        })}
+        {count < rows.length ? <li ref={end} aria-hidden="true" className="h-px" /> : null}
+      </ul>
+    </>
+  );
+}
+
+interface SelectBarProps {
+  readonly selection: Pick<Selection<unknown>, 'onChange' | 'labelOfAll'>;
+  readonly keys: readonly string[];
+  readonly isOpen: boolean;
+  readonly onOpen: (isOpen: boolean) => void;
+}
+
+function SelectBar({ selection, keys, isOpen, onOpen }: SelectBarProps) {
+  const t = useTranslations('common');
+  return (
+    <div className="flex justify-end gap-2 px-4 pb-2">
+      {isOpen ? (
+        <Button
+          onClick={() => {
+            selection.onChange(new Set(keys));
+          }}
+        >
+          {selection.labelOfAll}
+        </Button>
+      ) : null}
+      <Button
+        aria-expanded={isOpen}
+        onClick={() => {
+          if (isOpen) {
+            selection.onChange(new Set());
+          }
+          onOpen(!isOpen);
+        }}
+      >
+        {t(isOpen ? 'selectEnd' : 'selectBegin')}
+      </Button>
+    </div>
+  );
+}
