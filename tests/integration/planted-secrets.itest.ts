@@ -44,7 +44,7 @@ secrets: {pin: {file: ./pin}}
 async function scheduleBackups(): Promise<void> {
   const address = fixture.report.registry.replace(/:\d+$/, '');
   const [enter = '', namespace = ''] = fixture.lab.client([]);
-  const server = fileURLToPath(new URL('../../apps/manager/test/tiny-s3.ts', import.meta.url));
+  const server = fileURLToPath(new URL('../../libs/controlplane/src/testing/tiny-s3.ts', import.meta.url));
   bucket = spawn(
     enter,
     [

@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 
+import { TinyS3 } from '@skep/controlplane/testing';
 import { until } from '@skep/kernel/testing';
 import { pino } from 'pino';
 import { afterEach, beforeEach, expect, test } from 'vitest';
@@ -14,7 +15,6 @@ import { SESSION_LEVEL_LABEL } from '@skep/model';
 import { Database } from '../src/history/database.ts';
 import { FakeCluster } from './fake-cluster.ts';
 import { TestEdge } from './test-edge.ts';
-import { TinyS3 } from './tiny-s3.ts';
 
 const PASSPHRASE = 'a long passphrase for backups';
 const HOUR = 3_600_000;

@@ -6,6 +6,7 @@ import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
+import { REACH, sendWebhook, testMessage } from '@skep/controlplane/notifications';
 import { until } from '@skep/kernel/testing';
 import { setNotificationChannel, requireCluster } from '@skep/orchestrator';
 import { pino } from 'pino';
@@ -13,15 +14,12 @@ import { SMTPServer } from 'smtp-server';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 
 import type { CallInput, Client } from '@skep/contract';
+import { readerFor } from '@skep/reasons/languages';
 
 import { Ids } from '../src/core/ids.ts';
-import { readerFor } from '../src/core/reads.ts';
 import { readConfig } from '../src/core/config.ts';
-import { channelOf } from '../src/notifications/channel-input.ts';
-import { testMessage } from '../src/notifications/message.ts';
+import { channelOf } from '../src/http/notifications/channel-input.ts';
 import { NotificationDuty } from '../src/notifications/notification-duty.ts';
-import { REACH } from '../src/notifications/reach.ts';
-import { sendWebhook } from '../src/notifications/send-webhook.ts';
 import { FakeCluster } from './fake-cluster.ts';
 import { TestEdge } from './test-edge.ts';
 

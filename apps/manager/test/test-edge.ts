@@ -23,8 +23,6 @@ import { Projector } from '../src/history/projector.ts';
 import { ComposeReader } from '../src/stacks/compose-reader.ts';
 import type { FakeManager } from './fake-cluster.ts';
 
-export { UsageSample } from '../src/http/usage/usage-sample.ts';
-
 export interface Answer {
   readonly status: number;
   readonly headers: Headers;

@@ -1,5 +1,6 @@
 export { RepeatedUses, credentialEntry, type CredentialUse } from './credential-audit.ts';
 export { HostClient } from './broker/host-client.ts';
+export { certificateExpiryMs } from './ca/certificate-expiry.ts';
 export { createControlPlane } from './control-plane.ts';
 export type { ControlPlaneOptions, LoopPorts } from './control-plane-options.ts';
 export type { Measured, UsageView } from './dispatcher/usage-book.ts';
@@ -10,6 +11,9 @@ export { ControlLoops, type ControlLoopPorts, type LoopLog } from './loops/contr
 export { openBackup, sealBackup } from './recovery/backup-file.ts';
 export { isLocked, unlockFolder } from './recovery/locked-folder.ts';
 export { managerAdvice } from './recovery/manager-advice.ts';
+export { serviceSummary } from './service-summary.ts';
+export { isMetadataAddress } from './transport/metadata-address.ts';
+export { within } from './within.ts';
 export { processTimers } from './process-timers.ts';
 export { assertVolumesKnown, type NodeVolumes } from './recovery/node-volumes.ts';
 export { replaceUnlockKey, settleUnlockKey } from './recovery/unlock-key.ts';

@@ -1,6 +1,5 @@
-import { USAGE_FIGURES, UsageHistory, UsageSteps } from '@skep/controlplane/usage-history';
+import { USAGE_FIGURES, UsageHistory, UsageSample, UsageSteps } from '@skep/controlplane/usage-history';
 
-import { UsageSample } from '../../../manager/test/test-edge.ts';
 import type { HoursWanted } from './history.ts';
 import { measuredUse, type Then } from './use.ts';
 import type { World } from './world.ts';

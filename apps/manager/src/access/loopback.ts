@@ -1,10 +1,10 @@
 import dns from 'node:dns/promises';
 
+import { within } from '@skep/controlplane';
 import { SwarmError, isLoopbackHost } from '@skep/kernel';
 import { imagesOf, imagePlaceOf, type ServiceSpec } from '@skep/model';
 import type { ReadTx } from '@skep/store';
 
-import { within } from '../core/within.ts';
 import type { Principal } from './principal.ts';
 import { deployerRightsIn, standingOf } from './standing.ts';
 

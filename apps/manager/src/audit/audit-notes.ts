@@ -2,7 +2,13 @@ import { Inject, Injectable } from '@nestjs/common';
 import type { Logger } from 'pino';
 import type { z } from 'zod';
 
-import { RepeatedUses, credentialEntry, type ControlPlane, type CredentialUse } from '@skep/controlplane';
+import {
+  RepeatedUses,
+  credentialEntry,
+  within,
+  type ControlPlane,
+  type CredentialUse,
+} from '@skep/controlplane';
 import { defined, errorMessage } from '@skep/kernel';
 import { AuditRecord, type Actor } from '@skep/model';
 
@@ -13,7 +19,6 @@ import { CONFIG, CONTROL_PLANE, LOGGER } from '../core/tokens.ts';
 import { Ids } from '../core/ids.ts';
 import { LeaderDoor } from '../core/leader-gate.ts';
 import { FROM_HEADER, type Caller } from '../request/request-context.ts';
-import { within } from '../core/within.ts';
 
 /** Where followers send what is to be audited; reached over the local socket only. */
 export const AUDIT_PATH = '/internal/v1/audit';

@@ -1,14 +1,13 @@
 import { Inject, Injectable } from '@nestjs/common';
 
 import type { Plan, ResponseOf } from '@skep/contract';
-import type { ControlPlane } from '@skep/controlplane';
+import { within, type ControlPlane } from '@skep/controlplane';
 import { SwarmError, assert, defined, errorMessage, isSwarmError, type Clock } from '@skep/kernel';
 import type { GitCommit, StackGit } from '@skep/model';
 import { changeStackGit } from '@skep/orchestrator';
 import type { Logger } from 'pino';
 
 import type { Caller } from '../request/request-context.ts';
-import { within } from '../core/within.ts';
 import { FOLLOWS_GIT, StacksService } from '../http/stacks/stacks.service.ts';
 import { WantedStacks } from '../http/stacks/wanted-stacks.ts';
 import type { ComposeReading, ComposeText } from '../stacks/compose.port.ts';

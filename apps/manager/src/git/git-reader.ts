@@ -1,7 +1,7 @@
 import { Inject, Injectable, type OnApplicationBootstrap, type OnApplicationShutdown } from '@nestjs/common';
 import type { Logger } from 'pino';
 
-import type { ControlPlane } from '@skep/controlplane';
+import { isMetadataAddress, type ControlPlane } from '@skep/controlplane';
 import { SwarmError, errorMessage, isLoopbackHost, unwrap, type Clock } from '@skep/kernel';
 import type { GitCommit, Secret, StackGit } from '@skep/model';
 
@@ -9,7 +9,6 @@ import { loopbackRefusal, mayReachLoopback } from '../access/loopback.ts';
 import type { Principal } from '../access/principal.ts';
 import { assertStanding } from '../access/standing.ts';
 import { AuditNotes } from '../audit/audit-notes.ts';
-import { isMetadataAddress } from '../core/metadata-address.ts';
 import type { Caller } from '../request/request-context.ts';
 import type { ManagerConfig } from '../core/config.ts';
 import type { ComposeReading, ComposeText } from '../stacks/compose.port.ts';

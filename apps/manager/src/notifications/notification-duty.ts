@@ -1,26 +1,36 @@
 import { Inject, Injectable, type OnApplicationBootstrap, type OnApplicationShutdown } from '@nestjs/common';
+import {
+  Outbox,
+  REACH,
+  VolumeEvents,
+  clusterFacts,
+  decide,
+  messageOf,
+  openKeys,
+  sendMail,
+  sendWebhook,
+  situationOf,
+  testMessage,
+  wanted,
+  type BoxState,
+  type Envelope,
+  type Letter,
+  type Message,
+  type Notice,
+  type Watch,
+} from '@skep/controlplane/notifications';
 import { setNotified } from '@skep/orchestrator';
 import type { Logger } from 'pino';
 
 import type { ControlPlane, EventDraft } from '@skep/controlplane';
 import { SwarmError, errorMessage, type Clock } from '@skep/kernel';
 import type { NotificationChannel, Notified } from '@skep/model';
+import { readerFor } from '@skep/reasons/languages';
 
 import { AuditNotes } from '../audit/audit-notes.ts';
 import { Ids } from '../core/ids.ts';
-import { readerFor } from '../core/reads.ts';
 import type { ManagerConfig } from '../core/config.ts';
 import { CLOCK, CONFIG, CONTROL_PLANE, LOGGER } from '../core/tokens.ts';
-import { clusterFacts } from './cluster-facts.ts';
-import { situationOf } from './conditions.ts';
-import { decide, type Notice, type Watch } from './decide.ts';
-import { messageOf, testMessage, wanted, type Envelope, type Message } from './message.ts';
-import { Outbox, type BoxState, type Letter } from './outbox.ts';
-import { REACH } from './reach.ts';
-import { openKeys } from './sealed-keys.ts';
-import { sendMail } from './send-mail.ts';
-import { sendWebhook } from './send-webhook.ts';
-import { VolumeEvents } from './volume-events.ts';
 
 const LOOK_MS = 10_000;
 /** Less than a follower waits for the leader. */

@@ -1,4 +1,4 @@
-import { X509Certificate, createHash } from 'node:crypto';
+import { createHash } from 'node:crypto';
 
 import {
   BASE_PERMISSIONS,
@@ -16,6 +16,7 @@ import {
   type TokenView,
   type UserView,
 } from '@skep/contract';
+import { certificateExpiryMs } from '@skep/controlplane';
 import { defined } from '@skep/kernel';
 import type {
   ApiToken,
@@ -60,18 +61,9 @@ export function toClusterView(cluster: Cluster): ClusterView {
     ca: defined({
       certificatePem: ca.certificatePem,
       fingerprint: fingerprintOf(ca.certificatePem),
-      expiresAtMs: certificateEnd(ca.certificatePem),
+      expiresAtMs: certificateExpiryMs(ca.certificatePem),
     }),
   };
-}
-
-/** When a certificate ends; undefined for what is none. */
-export function certificateEnd(certificatePem: string): number | undefined {
-  try {
-    return new X509Certificate(certificatePem).validToDate.getTime();
-  } catch {
-    return undefined;
-  }
 }
 
 /**

@@ -1,15 +1,14 @@
 import type { WhyView } from '@skep/contract';
+import { serviceSummary } from '@skep/controlplane';
 import type { Node, Service, Task } from '@skep/model';
 import {
   say,
   serviceTrouble,
-  summarise,
   taskFacts,
   taskTrouble,
   type Finding,
   type NodeLookup,
   type Reader,
-  type ServiceSummary,
 } from '@skep/reasons';
 import type { ReadTx } from '@skep/store';
 
@@ -41,11 +40,6 @@ export function troubleOfTask(tx: ReadTx, task: Task, nowMs: number): Finding | 
   return taskTrouble(taskFacts(task), nodesOf(tx), nowMs);
 }
 
-export function summaryOf(tx: ReadTx, service: Service, nowMs: number): ServiceSummary {
-  const tasks = tx.tasksByService(service.id).map(taskFacts);
-  return summarise(service, tasks, nodesOf(tx), nowMs);
-}
-
 export function troubleOfService(tx: ReadTx, service: Service, nowMs: number): Finding | undefined {
-  return serviceTrouble(service, summaryOf(tx, service, nowMs), nodesOf(tx));
+  return serviceTrouble(service, serviceSummary(tx, service, nowMs), nodesOf(tx));
 }

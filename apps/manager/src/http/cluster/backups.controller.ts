@@ -1,7 +1,7 @@
 import { Controller, Inject } from '@nestjs/common';
 
 import type { BackupScheduleView, RequestOf, ResponseOf } from '@skep/contract';
-import { assertVolumesKnown, type ControlPlane, type UpdateContext } from '@skep/controlplane';
+import { assertVolumesKnown, within, type ControlPlane, type UpdateContext } from '@skep/controlplane';
 import { theBackupPlan } from '@skep/controlplane/backups';
 import { defined, type Clock } from '@skep/kernel';
 import { backupPlaceTitle, type BackupPlan, type BackupRecord } from '@skep/model';
@@ -11,7 +11,6 @@ import { AuditNotes } from '../../audit/audit-notes.ts';
 import { From, Handles, Input } from '../../request/endpoint.decorator.ts';
 import { Ids } from '../../core/ids.ts';
 import type { Caller } from '../../request/request-context.ts';
-import { within } from '../../core/within.ts';
 import { Writer, toUpdateContext } from '../../audit/writer.ts';
 import { CLOCK, CONTROL_PLANE } from '../../core/tokens.ts';
 import { toJobView, toRecordView, toScheduleSettings, toStoredTiming } from './backup-views.ts';

@@ -1,7 +1,7 @@
 import { Controller, Inject } from '@nestjs/common';
 
 import { roleHolds, type ExplainView, type RequestOf } from '@skep/contract';
-import type { ControlPlane } from '@skep/controlplane';
+import { serviceSummary, type ControlPlane } from '@skep/controlplane';
 import { defined, type Clock } from '@skep/kernel';
 import { placeOf, type Task } from '@skep/model';
 import { fitsOf, hasLocalData, resolveService, resolveTask } from '@skep/orchestrator';
@@ -25,14 +25,7 @@ import type { Caller } from '../../request/request-context.ts';
 import { CLOCK, CONTROL_PLANE } from '../../core/tokens.ts';
 import { LogCollector } from '../../ws/log-collector.ts';
 import { NodesService } from '../nodes/nodes.service.ts';
-import {
-  nodesOf,
-  summaryOf,
-  troubleOfService,
-  troubleOfTask,
-  withWhy,
-  type Reading,
-} from '../../views/why.ts';
+import { nodesOf, troubleOfService, troubleOfTask, withWhy, type Reading } from '../../views/why.ts';
 
 const ATTEMPTS_MAX = 10;
 const LINES = 20;
@@ -74,7 +67,7 @@ export class ExplainController {
       const finding =
         troubleOfService(tx, found, nowMs) ??
         dataPathFailure(tx, overlayNodeIds(tx.tasksByService(found.id)));
-      const culprit = tx.get('task', summaryOf(tx, found, nowMs).culprit?.id ?? '');
+      const culprit = tx.get('task', serviceSummary(tx, found, nowMs).culprit?.id ?? '');
       const about = { name: found.spec.name, finding, task: finding === undefined ? undefined : culprit };
       return [explained(tx, about, { reader, nowMs }), about.task];
     });

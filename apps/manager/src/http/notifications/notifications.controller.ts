@@ -10,7 +10,7 @@ import { AuditNotes } from '../../audit/audit-notes.ts';
 import { From, Handles, Input } from '../../request/endpoint.decorator.ts';
 import type { Caller } from '../../request/request-context.ts';
 import { Writer } from '../../audit/writer.ts';
-import { channelOf } from '../../notifications/channel-input.ts';
+import { channelOf } from './channel-input.ts';
 import { NotificationDuty } from '../../notifications/notification-duty.ts';
 import { CLOCK, CONTROL_PLANE, RANDOM_BYTES } from '../../core/tokens.ts';
 import { toChannelSettings } from './channel-view.ts';

@@ -2,7 +2,7 @@ import { statfs } from 'node:fs/promises';
 
 import { Inject, Injectable, type OnApplicationShutdown } from '@nestjs/common';
 import type { HealthView } from '@skep/contract';
-import type { ControlPlane, ControlPlaneStatus } from '@skep/controlplane';
+import { certificateExpiryMs, type ControlPlane, type ControlPlaneStatus } from '@skep/controlplane';
 import { ERROR_CODES, type Clock } from '@skep/kernel';
 import { Counter, Histogram, Registry, collectDefaultMetrics } from 'prom-client';
 
@@ -10,7 +10,6 @@ import type { ManagerConfig } from '../../core/config.ts';
 import { CLOCK, CONFIG, CONTROL_PLANE } from '../../core/tokens.ts';
 import { SocketAdapter } from '../../ws/socket-adapter.ts';
 import { UsageService } from '../usage/usage.service.ts';
-import { certificateEnd } from '../../views/views.ts';
 import { clusterSamples } from './cluster-samples.ts';
 import { GaugeSet, type Sample } from './gauges.ts';
 import { HealthService } from './health.service.ts';
@@ -161,7 +160,7 @@ export class MetricsService implements OnApplicationShutdown {
 }
 
 function caSamples(certificatePem: string): Sample[] {
-  const endMs = certificateEnd(certificatePem);
+  const endMs = certificateExpiryMs(certificatePem);
   return endMs === undefined
     ? []
     : [{ name: 'skep_ca_certificate_expiry_timestamp_seconds', value: endMs / 1000 }];

@@ -1,5 +1,6 @@
 import { CONTAINER_USE_NAMES, type NodeUsage, type ServiceUsage, type TaskUsage } from '@skep/contract';
-import type { Measured, UsageView } from '@skep/controlplane';
+import type { UsageView } from '@skep/controlplane';
+import { hostUsage } from '@skep/controlplane/usage-history';
 import { defined } from '@skep/kernel';
 import type { Node, Service, Task } from '@skep/model';
 import type { ReadTx } from '@skep/store';
@@ -22,33 +23,8 @@ export function usageOfNode(tx: ReadTx, usage: UsageView, node: Node): NodeUsage
       0,
     ),
     memoryTotalBytes: node.description?.resources.memoryBytes ?? 0,
-    usage: measured === undefined ? undefined : useOfNode(measured),
+    usage: measured === undefined ? undefined : hostUsage(measured),
   });
-}
-
-export function useOfNode(measured: NonNullable<ReturnType<UsageView['node']>>): NodeUsage['usage'] {
-  const { figures, perSecond } = measured;
-  const { cpus, load1, load5, load15, memoryBytes, diskBytes, files } = figures;
-  return defined({
-    ...timesOf(measured),
-    cpus,
-    cpusUsed: perSecond.cpuSecondsTotal,
-    load1,
-    load5,
-    load15,
-    memoryBytes,
-    memoryUsedBytes: taken(memoryBytes, figures.memoryFreeBytes),
-    diskBytes,
-    diskUsedBytes: taken(diskBytes, figures.diskFreeBytes),
-    files,
-    filesUsed: taken(files, figures.filesFree),
-    receivedBytesPerSecond: perSecond.receivedBytesTotal,
-    sentBytesPerSecond: perSecond.sentBytesTotal,
-  });
-}
-
-function taken(size: number | undefined, free: number | undefined): number | undefined {
-  return size === undefined || free === undefined ? undefined : Math.max(0, size - free);
 }
 
 /** What one task uses, with its limits. */
@@ -76,7 +52,8 @@ function useOfTask(usage: UsageView, task: Task): TaskUsage['usage'] {
   }
   const { figures, perSecond } = measured;
   return defined({
-    ...timesOf(measured),
+    atMs: measured.atMs,
+    intervalMs: measured.everyMs,
     cpusUsed: perSecond.cpuSecondsTotal,
     memoryUsedBytes: figures.memoryBytes,
     receivedBytesPerSecond: perSecond.receivedBytesTotal,
@@ -120,11 +97,4 @@ export function usageOfService(tx: ReadTx, usage: UsageView, service: Service): 
 
 export function isRunning({ status }: Task): boolean {
   return status.state === 'running';
-}
-
-function timesOf({ atMs, everyMs }: Measured<object>): {
-  readonly atMs: number;
-  readonly intervalMs: number;
-} {
-  return { atMs, intervalMs: everyMs };
 }

@@ -2,14 +2,13 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 
 import { Inject, Injectable, type OnApplicationBootstrap, type OnApplicationShutdown } from '@nestjs/common';
 import type { ControlPlane } from '@skep/controlplane';
-import { UsageHistory, type UsageChanges } from '@skep/controlplane/usage-history';
+import { UsageHistory, UsageSample, type UsageChanges } from '@skep/controlplane/usage-history';
 import { SwarmError, decodeCbor, encodeCbor, errorMessage, type Clock } from '@skep/kernel';
 import type { Logger } from 'pino';
 
 import { CBOR_TYPE } from '../../request/body.ts';
 import { UsageHours } from '../../history/usage-hours.ts';
 import { CLOCK, CONTROL_PLANE, LOGGER, USAGE_HISTORY } from '../../core/tokens.ts';
-import { UsageSample } from './usage-sample.ts';
 
 /** Where managers ask the leader for what is new in the history, with `since` and `after`, and give it what it lacks. */
 export const USAGE_CHANGES_PATH = '/internal/v1/usage-changes';

@@ -1,4 +1,5 @@
 import type { RequestOf, UsageHistoryView } from '@skep/contract';
+import { WHOLE } from '@skep/controlplane/usage-history';
 import { defined } from '@skep/kernel';
 import type { Node, Task } from '@skep/model';
 import { resolveService, resolveTask } from '@skep/orchestrator';
@@ -6,7 +7,6 @@ import type { ReadTx } from '@skep/store';
 
 import { findNode, nodeName, taskName } from '../../core/lookup.ts';
 import { isRunning } from './current-use.ts';
-import { WHOLE } from './usage-sample.ts';
 
 const NANO = 1e9;
 

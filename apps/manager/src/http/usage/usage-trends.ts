@@ -1,12 +1,11 @@
 import type { RequestOf, UsageTrend, UsageTrendsView } from '@skep/contract';
-import { type UsageKind, UsageHistory } from '@skep/controlplane/usage-history';
+import { UsageHistory, WHOLE, type UsageKind } from '@skep/controlplane/usage-history';
 import { resolveService } from '@skep/orchestrator';
 import type { ReadTx } from '@skep/store';
 
 import { nodeName, taskName } from '../../core/lookup.ts';
 import { isRunning } from './current-use.ts';
 import { byDeviation } from './deviation.ts';
-import { WHOLE } from './usage-sample.ts';
 
 const MINUTE_MS = 60_000;
 /** An hour as small pictures in lists show it, and as tasks are compared. */

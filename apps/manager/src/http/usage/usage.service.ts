@@ -1,10 +1,9 @@
 import { Inject, Injectable } from '@nestjs/common';
 import type { Logger } from 'pino';
 
-import type { ControlPlane } from '@skep/controlplane';
+import { within, type ControlPlane } from '@skep/controlplane';
 import { errorMessage } from '@skep/kernel';
 
-import { within } from '../../core/within.ts';
 import { CONTROL_PLANE, LOGGER } from '../../core/tokens.ts';
 import { usageMetrics, type UsageMetrics } from './usage-metrics.ts';
 

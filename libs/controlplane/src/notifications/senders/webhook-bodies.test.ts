@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 
-import type { Message } from './message.ts';
+import type { Message } from '../message.ts';
 import { webhookBody } from './webhook-bodies.ts';
 
 type Body = Readonly<Record<string, unknown>>;

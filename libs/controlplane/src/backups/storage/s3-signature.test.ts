@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 
-import { signedHeaders } from './sign.ts';
+import { signedHeaders } from './s3-signature.ts';
 
 const KEY = {
   region: 'us-east-1',

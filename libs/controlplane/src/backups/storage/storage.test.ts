@@ -13,15 +13,15 @@ import { createServer, type AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
-import type { BackupStorage } from '@skep/controlplane/backups';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 
 import { BackupPlace, type BackupBucket } from '@skep/model';
 
-import { TinyS3 } from '../../test/tiny-s3.ts';
+import { TinyS3 } from '../../testing/tiny-s3.ts';
+import type { BackupStorage } from '../backup-storage.ts';
 import { openStorage } from './open-storage.ts';
-import { bucketUrl } from './s3/bucket-storage.ts';
-import { isMetadataAddress } from '../core/metadata-address.ts';
+import { bucketUrl } from './s3-storage.ts';
+import { isMetadataAddress } from '../../transport/metadata-address.ts';
 
 const WRITER = {
   nodeId: 'n1',

@@ -6,9 +6,9 @@ import { unescape as decoded } from 'node:querystring';
 import { SwarmError, defined, errorMessage } from '@skep/kernel';
 import type { WebhookPlace } from '@skep/model';
 
-import type { Message } from './message.ts';
-import { assertReachable, type Reach } from './reach.ts';
-import type { ChannelKeys } from './sealed-keys.ts';
+import type { Message } from '../message.ts';
+import { assertReachable, type Reach } from './egress-policy.ts';
+import type { ChannelKeys } from '../channel-credentials.ts';
 import { webhookBody } from './webhook-bodies.ts';
 
 /** What a person is shown of an answer. */

@@ -1,8 +1,8 @@
-import type { ControlPlane } from '@skep/controlplane';
 import type { EventRecord } from '@skep/model';
 import { stackOf } from '@skep/reasons';
 import type { ReadTx } from '@skep/store';
 
+import type { ControlPlane } from '../control-plane-api.ts';
 import { NEWS_MS, type VolumeIncident } from './conditions.ts';
 
 const ACTIONS: ReadonlySet<string> = new Set([

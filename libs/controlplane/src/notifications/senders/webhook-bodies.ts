@@ -1,6 +1,6 @@
 import type { WebhookForm } from '@skep/model';
 
-import type { Message } from './message.ts';
+import type { Message } from '../message.ts';
 
 /** Raised when a field changes its meaning or goes; new ones may come at any time. */
 const BODY_VERSION = 1;

@@ -2,8 +2,9 @@ import { open, readFile, readdir, rename, rm } from 'node:fs/promises';
 import { userInfo } from 'node:os';
 import { join } from 'node:path';
 
-import type { BackupStorage } from '@skep/controlplane/backups';
 import { SwarmError, errorMessage } from '@skep/kernel';
+
+import type { BackupStorage } from '../backup-storage.ts';
 
 /** Temporary files that this process is writing. */
 const partsInUse = new Set<string>();

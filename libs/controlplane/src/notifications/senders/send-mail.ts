@@ -6,10 +6,10 @@ import { SwarmError, errorMessage, formatHostPort } from '@skep/kernel';
 import type { MailPlace } from '@skep/model';
 import { createTransport } from 'nodemailer';
 
-import { within } from '../core/within.ts';
-import type { Message } from './message.ts';
-import { addressOf, type Reach } from './reach.ts';
-import type { ChannelKeys } from './sealed-keys.ts';
+import { within } from '../../within.ts';
+import type { Message } from '../message.ts';
+import { addressOf, type Reach } from './egress-policy.ts';
+import type { ChannelKeys } from '../channel-credentials.ts';
 import { plainText } from './webhook-bodies.ts';
 
 interface Sending {

@@ -3,13 +3,13 @@ import { request as httpsRequest } from 'node:https';
 import { isIP } from 'node:net';
 import { setTimeout as delay } from 'node:timers/promises';
 
-import type { BackupStorage } from '@skep/controlplane/backups';
 import { SwarmError, defined, errorMessage } from '@skep/kernel';
 import type { BackupBucket } from '@skep/model';
 
-import { isMetadataAddress, lookUpStorage } from '../../core/metadata-address.ts';
-import { ATTEMPTS_MAX, errnoOf, isTransientError, isTransientResponse, retryDelayMs } from './retry.ts';
-import { signedHeaders } from './sign.ts';
+import { isMetadataAddress, lookUpStorage } from '../../transport/metadata-address.ts';
+import type { BackupStorage } from '../backup-storage.ts';
+import { ATTEMPTS_MAX, errnoOf, isTransientError, isTransientResponse, retryDelayMs } from './s3-retry.ts';
+import { signedHeaders } from './s3-signature.ts';
 
 /** Idle timeout of a connection. */
 const SILENCE_MS = 60_000;

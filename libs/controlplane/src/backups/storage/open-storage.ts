@@ -1,8 +1,8 @@
-import type { BackupStorage } from '@skep/controlplane/backups';
 import type { BackupPlace } from '@skep/model';
 
-import { FolderStorage } from './folder-storage.ts';
-import { BucketStorage, type BucketOptions } from './s3/bucket-storage.ts';
+import type { BackupStorage } from '../backup-storage.ts';
+import { FolderStorage } from './directory-storage.ts';
+import { BucketStorage, type BucketOptions } from './s3-storage.ts';
 
 /** The manager that uses the storage. */
 interface BackupWriter extends BucketOptions {

@@ -1,11 +1,11 @@
+import { readerFor } from '@skep/reasons/languages';
 import type { ReadTx } from '@skep/store';
 import { expect, test } from 'vitest';
 
-import type { ControlPlane } from '@skep/controlplane';
 import type { EventRecord, Service } from '@skep/model';
 import { summarise, type TaskFacts } from '@skep/reasons';
 
-import { readerFor } from '../core/reads.ts';
+import type { ControlPlane } from '../control-plane-api.ts';
 import { NEWS_MS, situationOf, type ClusterFacts } from './conditions.ts';
 import { decide, type Memory } from './decide.ts';
 import { messageOf, type Message } from './message.ts';

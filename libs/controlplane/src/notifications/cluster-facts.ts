@@ -1,9 +1,9 @@
-import type { UsageView } from '@skep/controlplane';
 import { missingBackupParts } from '@skep/orchestrator';
 import type { ReadTx } from '@skep/store';
 
-import { summaryOf } from '../views/why.ts';
-import { certificateEnd } from '../views/views.ts';
+import { certificateExpiryMs } from '../ca/certificate-expiry.ts';
+import type { UsageView } from '../dispatcher/usage-book.ts';
+import { serviceSummary } from '../service-summary.ts';
 import type { ClusterFacts } from './conditions.ts';
 import { incidentOf, type VolumeEvent } from './volume-events.ts';
 
@@ -19,9 +19,9 @@ export function clusterFacts(
   const isScheduled = tx.list('backupPlan').length > 0;
   return {
     nodes: tx.list('node'),
-    services: tx.list('service').map((service) => ({ service, summary: summaryOf(tx, service, nowMs) })),
+    services: tx.list('service').map((service) => ({ service, summary: serviceSummary(tx, service, nowMs) })),
     diskOf: (nodeId) => usage.node(nodeId)?.figures,
-    rootEndsMs: cluster === undefined ? undefined : certificateEnd(cluster.ca.certificatePem),
+    rootEndsMs: cluster === undefined ? undefined : certificateExpiryMs(cluster.ca.certificatePem),
     backup:
       backup === undefined || !isScheduled
         ? undefined

@@ -4,10 +4,10 @@ import { text } from 'node:stream/consumers';
 
 import { SMTPServer } from 'smtp-server';
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { readerFor } from '@skep/reasons/languages';
 
-import { readerFor } from '../core/reads.ts';
-import { testMessage } from './message.ts';
-import { REACH } from './reach.ts';
+import { testMessage } from '../message.ts';
+import { REACH } from './egress-policy.ts';
 import { greetingName, sendMail } from './send-mail.ts';
 
 const received: { greeting: string; mail: string }[] = [];

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
+import { readerFor } from '@skep/reasons/languages';
 
-import { readerFor } from '../core/reads.ts';
 import type { Notice } from './decide.ts';
 import { messageOf, wanted } from './message.ts';
-import { plainText, webhookBody } from './webhook-bodies.ts';
+import { plainText, webhookBody } from './senders/webhook-bodies.ts';
 
 const envelope = { id: '1', atMs: 1, cluster: 'production' };
 const down = (name: string, stack?: string) => ({

@@ -1,14 +1,10 @@
-import type { UsageView } from '@skep/controlplane';
-import {
-  USAGE_FIGURES,
-  type UsageFigure,
-  type UsageKind,
-  UsageHistory,
-} from '@skep/controlplane/usage-history';
 import type { Node } from '@skep/model';
 import type { ReadTx } from '@skep/store';
 
-import { isRunning, useOfNode } from './current-use.ts';
+import type { UsageView } from '../dispatcher/usage-book.ts';
+import { hostUsage } from './host-usage.ts';
+import { USAGE_FIGURES, type UsageFigure, type UsageKind } from './shapes.ts';
+import type { UsageHistory } from './usage-history.ts';
 
 /** Id of the one cluster in the history. */
 export const WHOLE = 'all';
@@ -55,12 +51,12 @@ export class UsageSample {
     if (measured === undefined) {
       return;
     }
-    const use: Readonly<Partial<Record<UsageFigure, number | undefined>>> = useOfNode(measured) ?? {};
+    const use: Readonly<Partial<Record<UsageFigure, number | undefined>>> = hostUsage(measured) ?? {};
     const values = USAGE_FIGURES.node.map((name) => use[name] ?? Number.NaN);
     this.#cluster.add(values);
     this.#history.take('node', node.id, this.#atMs, values);
     for (const task of tx.tasksByNode(node.id)) {
-      const used = isRunning(task) ? usage.task(node.id, task.id) : undefined;
+      const used = task.status.state === 'running' ? usage.task(node.id, task.id) : undefined;
       if (used !== undefined) {
         for (let figure = 0; figure < READERS.length; figure += 1) {
           this.#task[figure] = READERS[figure]?.(used) ?? Number.NaN;

@@ -2,7 +2,7 @@ import { isIP, type LookupFunction } from 'node:net';
 
 import { SwarmError } from '@skep/kernel';
 
-import { isMetadataAddress, lookUpStorage } from '../core/metadata-address.ts';
+import { isMetadataAddress, lookUpStorage } from '../../transport/metadata-address.ts';
 
 /** Which servers may be spoken to. */
 export interface Reach {

@@ -1,9 +1,8 @@
 import type { RequestOf } from '@skep/contract';
+import { isMetadataAddress } from '@skep/controlplane';
+import { openKeys, sealKeys, type ChannelKeys } from '@skep/controlplane/notifications';
 import { SwarmError, defined, hostOf, type RandomBytes } from '@skep/kernel';
 import type { Cluster, MailPlace, NotificationChannel } from '@skep/model';
-
-import { isMetadataAddress } from '../core/metadata-address.ts';
-import { openKeys, sealKeys, type ChannelKeys } from './sealed-keys.ts';
 
 type Body = RequestOf<'putNotificationChannel'>['body'];
 type Place = Body['destination'];

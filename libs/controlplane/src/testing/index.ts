@@ -1,0 +1,1 @@
+export { TinyS3 } from './tiny-s3.ts';
