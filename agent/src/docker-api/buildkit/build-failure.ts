@@ -3,19 +3,19 @@ import { errorMessage, isSwarmError, type ErrorCode } from '@skep/kernel';
 
 const SOURCE_TYPE = 'github.com/moby/buildkit/errdefs.Source+json';
 
-/** What clients word by themselves; every other failure is told by its text alone. */
+/** Errors that clients handle by their code. All others are sent as `unknown` with only a message. */
 const CODES: Partial<Readonly<Record<ErrorCode, number>>> = {
   cancelled: GRPC.cancelled,
   unimplemented: GRPC.unknown,
 };
 
-/** The file that a failure is about. */
+/** The Dockerfile that an error refers to. */
 export interface FailedFile {
   readonly name: string;
   readonly text: string;
 }
 
-/** A failure as clients of BuildKit know them: with the lines of the Dockerfile that it is about, for them to show. */
+/** Converts an error to BuildKit's format, with the Dockerfile lines that the client shows beside it. */
 export function toGrpcError(error: unknown, file?: FailedFile): GrpcError {
   if (isGrpcError(error)) {
     return error;
@@ -34,7 +34,7 @@ export function toGrpcError(error: unknown, file?: FailedFile): GrpcError {
   return new GrpcError(code, message, FRONTEND.status.encode({ code, message, details }));
 }
 
-/** The failure that a client hands back: it ends the build with what it was told itself. */
+/** Converts the error of a Return call. A client fails its build by returning the error that it received. */
 export function returnedError(status: RpcStatus): GrpcError {
   return new GrpcError(status.code, status.message, FRONTEND.status.encode(status));
 }

@@ -6,20 +6,20 @@ import { newHexId } from '@skep/kernel';
 import { BuildLog } from './build-log.ts';
 import { ProgressBoard } from './progress-board.ts';
 
-/** One build as its client drives it: from `Solve` over what the client does meanwhile to the answer. */
+/** State of one build, from the Control.Solve request through the client's gateway calls to the response. */
 export class BuildRun {
   readonly request: SolveRequest;
   readonly ref: string;
   readonly sessionId: string;
   readonly board: ProgressBoard;
   readonly log = new BuildLog();
-  /** The first Status call reads the board. Later calls read the history. */
+  /** The first Status call reads the live progress. Later calls read the history. */
   isBoardTaken = false;
-  /** Fires when the build is given up, or over. */
+  /** Aborts when the build is cancelled or has finished. */
   readonly signal: AbortSignal;
-  /** Images that the client was told of: it hands back the id of the one that it wants. */
+  /** IDs of the images sent to the client. Its Return call names the one to export. */
   readonly images = new Set<string>();
-  /** Those that were not there before. */
+  /** IDs of the images that this build created. */
   readonly newImages = new Set<string>();
   /** `SOURCE_DATE_EPOCH` of each result, by image id. */
   readonly epochsMs = new Map<string, number | undefined>();
@@ -40,11 +40,11 @@ export class BuildRun {
     this.#returned = new Promise((resolve, reject) => {
       this.#settle = { resolve, reject };
     });
-    // Whoever waits for it is told; a build that was given up may have nobody left.
+    // Avoids an unhandled rejection: a cancelled build may have no waiter.
     this.#returned.catch(() => undefined);
   }
 
-  /** The client has its result, or nothing to export. */
+  /** Completes the build with the image to export, if any. */
   succeed(imageId: string | undefined): void {
     this.#settle?.resolve(imageId);
   }
@@ -53,12 +53,12 @@ export class BuildRun {
     this.#settle?.reject(error);
   }
 
-  /** The image that the client wants exported; undefined when it only asked what there is. */
+  /** Resolves to the image to export, or to undefined if the client only inspected the build. */
   result(): Promise<string | undefined> {
     return this.#returned;
   }
 
-  /** Stops what is under way. */
+  /** Cancels all work in progress. */
   end(reason: unknown): void {
     this.fail(reason);
     this.#end.abort(reason);

@@ -6,7 +6,7 @@ import type { BuildCacheRecord, CachePruneOptions } from '../../engine/api/build
 
 const NS_PER_MS = 1e6;
 
-/** A record of the build cache as `docker buildx du` knows it. */
+/** Converts a build cache record for `docker buildx du`. */
 export function toUsageRecord(record: BuildCacheRecord): UsageRecord {
   return {
     id: record.id,
@@ -38,7 +38,10 @@ const FIELDS: Readonly<Record<string, (record: UsageRecord) => string>> = {
   immutable: ({ mutable }) => String(!mutable),
 };
 
-/** `type==regular,id~=abc`: all parts must hold; of several filters one is enough. @throws SwarmError for an unknown field. */
+/**
+ * Compiles filters such as `type==regular,id~=abc`. A record must match every term of at least one filter.
+ * @throws SwarmError for an unknown field.
+ */
 export function usageFilter(filters: readonly string[]): Test {
   const tests = filters
     .filter((filter) => filter !== '')

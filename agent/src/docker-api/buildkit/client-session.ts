@@ -16,7 +16,7 @@ import type { RegistryCredentials } from '../../engine/api/image-api.ts';
 
 export const SHARED_KEY_HEADER = 'x-docker-expose-session-sharedkey';
 
-/** What the client of a build offers: its files, secrets, logins and keys. We call, it answers. */
+/** A BuildKit session: the daemon calls the client for its files, secrets, credentials and SSH agents. */
 export class ClientSession {
   readonly id: string;
   /** The same for all sessions of a client in one project directory. */
@@ -29,7 +29,7 @@ export class ClientSession {
     this.#client = new GrpcClient(connection);
   }
 
-  /** Fires when the client has gone. */
+  /** Aborts when the client disconnects. */
   get signal(): AbortSignal {
     return this.#client.signal;
   }
@@ -38,7 +38,7 @@ export class ClientSession {
     this.#client.close();
   }
 
-  /** Files of one of its directories: those below the paths, or all; without what the patterns exclude. */
+  /** Receives the files under `paths` (default: all) of a client directory, except those that match `excluded`. */
   files(
     directory: string,
     choice: { readonly paths?: readonly string[]; readonly excluded?: readonly string[] },
@@ -56,26 +56,28 @@ export class ClientSession {
     );
   }
 
-  /** An archive that the client has at hand, such as its standard input. */
+  /** Streams an archive from the client, such as its standard input. */
   upload(path: string, signal: AbortSignal): Readable {
     const metadata = { urlhost: ['buildkit-session'], urlpath: [path] };
     return openTunnel(this.#client.open('/moby.upload.v1.Upload/Pull', { metadata, signal })).end();
   }
 
-  /** Where the client wants a result: the index of its exporter tells which. */
+  /**
+   * Opens the stream that sends a result to the client. `exporter` is the index of the exporter in the Solve request.
+   */
   saveFiles(exporter: number, signal: AbortSignal): GrpcRequest {
     const metadata = { 'buildkit-attachable-exporter-id': [String(exporter)] };
     return this.#client.open('/moby.filesync.v1.FileSend/DiffCopy', { metadata, signal });
   }
 
-  /** Undefined: the client has no such secret. */
+  /** Returns undefined if the client has no such secret. */
   async secret(id: string): Promise<Uint8Array | undefined> {
     const request = SESSION.idRequest.encode({ id });
     const answer = await this.#askFor('/moby.buildkit.secrets.v1.Secrets/GetSecret', request);
     return answer === undefined ? undefined : SESSION.secret.decode(answer).data;
   }
 
-  /** Opens connections to the client's ssh-agent; undefined: it has none of this name. */
+  /** Returns a function that connects to the client's ssh-agent, or undefined if there is none with this ID. */
   async sshAgent(id: string): Promise<(() => Duplex) | undefined> {
     const request = SESSION.idRequest.encode({ id });
     const answer = await this.#askFor('/moby.sshforward.v1.SSH/CheckAgent', request).catch(
@@ -97,7 +99,7 @@ export class ClientSession {
           );
   }
 
-  /** The client's login to a registry; undefined: it has none. */
+  /** Returns the client's credentials for a registry, if any. */
   async credentials(host: string): Promise<RegistryCredentials | undefined> {
     const answer = await this.#askFor(
       '/moby.filesync.v1.Auth/Credentials',
@@ -110,7 +112,7 @@ export class ClientSession {
     return username === '' ? { identityToken: secret } : { username, password: secret };
   }
 
-  /** Undefined when the client has no such thing, or does not offer such things at all. */
+  /** Makes a unary call. Returns undefined if the item is not found or the client does not implement the service. */
   async #askFor(path: string, request: Uint8Array): Promise<Uint8Array | undefined> {
     try {
       return await this.#client.ask(path, request);

@@ -1,8 +1,10 @@
 import { posix } from 'node:path';
 
-/** What a client has to send for these sources of COPY and ADD; none: all it has. */
+/**
+ * Returns the `followpaths` that the client must send for these COPY and ADD sources. An empty list selects everything.
+ */
 export function followPaths(sources: readonly string[] | undefined): string[] {
-  // A path never leads out of the context: above it is its own root.
+  // `..` is resolved against the context root, so a path cannot escape it.
   const paths = (sources ?? ['.']).map((source) =>
     posix
       .join('/', source)

@@ -26,12 +26,12 @@ import { historyMethods, recordedError } from './history-service.ts';
 import { exportImage, exportersOf, wantsImage } from './image-exports.ts';
 import { checkSolveRequest, solveWarnings } from './solve-checks.ts';
 
-/** Clients replace `host-gateway` in `--add-host` by this. */
+/** Worker label with the address that clients substitute for `host-gateway` in `--add-host`. */
 const HOST_GATEWAY = 'org.mobyproject.buildkit.worker.moby.host-gateway-ip';
-/** A build that is over before its client asks how it goes is still told of. */
+/** How long a finished build stays registered, for a Status call that arrives late. */
 const REMEMBERED_MS = 10_000;
 
-/** What clients ask of a builder: `moby.buildkit.v1.Control`. Images that nobody wants to keep are added to `scraps`. */
+/** Implements `moby.buildkit.v1.Control`. Images that no exporter keeps are added to `temporaryImages`. */
 export function controlMethods(
   context: DockerApiContext,
   builds: BuildsUnderWay,
@@ -90,7 +90,10 @@ export function controlMethods(
   ]);
 }
 
-/** A client that drives the build itself names no frontend; others have all of it done here. */
+/**
+ * Handles Control.Solve. Without a frontend, the client drives the build through the gateway API. Otherwise the build
+ * runs here.
+ */
 async function solve(
   context: DockerApiContext,
   builds: BuildsUnderWay,
@@ -177,7 +180,10 @@ async function sendProgress(
   }
 }
 
-/** A further session of a client, inside a call: its bytes are another HTTP/2 connection, whose calls go the other way. */
+/**
+ * Handles Control.Session, which tunnels a session's HTTP/2 connection through the call. The daemon is the client on
+ * that connection.
+ */
 async function carrySession(builds: BuildsUnderWay, call: GrpcCall): Promise<void> {
   const id = call.metadata[SESSION_ID_HEADER]?.[0] ?? '';
   if (id === '') {
@@ -186,7 +192,7 @@ async function carrySession(builds: BuildsUnderWay, call: GrpcCall): Promise<voi
   await builds.keepSession(new ClientSession(id, openTunnel(call), call.metadata[SHARED_KEY_HEADER]?.[0]));
 }
 
-/** Of the host, as its containers reach it. */
+/** Returns the host's address on the default bridge network. */
 function bridgeAddress({ networks }: DockerApiContext): string {
   try {
     return networks.inspectNetwork('bridge').ipam[0]?.gateway?.replace(/\/.*$/, '') ?? '';

@@ -35,7 +35,7 @@ export interface DockerfileBuild {
   readonly signal: AbortSignal;
 }
 
-/** Builds what a client asks of the frontend `dockerfile.v0`, with what the client has. @throws GrpcError */
+/** Runs a `dockerfile.v0` solve request with the files of the client's session. @throws GrpcError */
 export async function buildDockerfile(build: DockerfileBuild): Promise<string | CallResult> {
   const seen: { file?: FailedFile } = {};
   try {
@@ -100,7 +100,7 @@ async function buildWith(
   }
 }
 
-/** What a build reads of its client. */
+/** Reads the Dockerfile and the build contexts from the client. */
 class ClientFiles {
   readonly #build: DockerfileBuild;
   readonly #options: FrontendOptions;
@@ -111,13 +111,13 @@ class ClientFiles {
     this.#options = options;
   }
 
-  /** The one that has a directory; the build's own when none is named. */
+  /** Returns the session that serves a directory. Defaults to the build's session. */
   session(directory = ''): Promise<ClientSession> {
     const { run, findSession } = this.#build;
     return findSession(this.#options.sessions[directory] ?? run.sessionId);
   }
 
-  /** The Dockerfile and the ignore file of its own; undefined when they lie in a context that is fetched elsewhere. */
+  /** Reads the Dockerfile and its `<name>.dockerignore`. Returns undefined if they are part of a remote context. */
   async dockerfile(): Promise<{ readonly text: string; readonly ignored: string | undefined } | undefined> {
     const { filename, dockerfileDirectory: directory } = this.#options;
     if (directory === undefined) {
@@ -125,7 +125,7 @@ class ClientFiles {
     }
     const step = this.#build.run.board.begin(`[internal] load build definition from ${filename}`);
     try {
-      // Docker takes a Dockerfile in lower case as well, unless a name was given.
+      // Like Docker, fall back to `dockerfile` for the default name.
       const names = [filename, ...(filename === 'Dockerfile' ? ['dockerfile'] : [])];
       const found = await this.#read(directory, [filename, `${filename}${IGNORE}`, ...names.slice(1)], step);
       const text = names.map((name) => found.get(name)).find((each) => each !== undefined);
@@ -143,7 +143,7 @@ class ClientFiles {
     }
   }
 
-  /** The context, as far as the Dockerfile asks for it. */
+  /** Returns the main build context. Only the files that the Dockerfile uses are transferred. */
   async source(place: ContextPlace, ignored: string | undefined): Promise<BuildSource> {
     if (place.kind !== 'local') {
       const other = await this.named(place);
@@ -175,7 +175,7 @@ class ClientFiles {
     };
   }
 
-  /** A context that has a name. */
+  /** Resolves a named context. */
   async named(place: ContextPlace): Promise<NamedContext> {
     const { request, signal } = this.#build;
     switch (place.kind) {
@@ -200,7 +200,7 @@ class ClientFiles {
     }
   }
 
-  /** Lets go of what the build has not read to its end. */
+  /** Closes the archives that the build has not fully read. */
   close(): void {
     this.#open.forEach((archive) => archive.destroy());
   }
@@ -237,7 +237,7 @@ class ClientFiles {
     }
   }
 
-  /** Small files by their paths. */
+  /** Reads small text files, keyed by path. */
   async #read(
     directory: string,
     paths: readonly string[],

@@ -7,27 +7,27 @@ import type { BuildCall } from '../../engine/api/build-report.ts';
 import { parseCall } from './build-calls.ts';
 import { exportersOf } from './image-exports.ts';
 
-/** Where a directory of the build comes from. */
+/** Location of a build context. */
 export type ContextPlace =
-  /** Of the client, by the name it has there. */
+  /** A client directory, by its name in the session. */
   | { readonly kind: 'local'; readonly name: string }
-  /** An archive that the client sends when asked. */
+  /** An archive that the client uploads on request. */
   | { readonly kind: 'upload'; readonly path: string }
   | { readonly kind: 'git' | 'url'; readonly url: string }
   | { readonly kind: 'image'; readonly reference: string }
-  /** The result of another build of the same run. */
+  /** The result of another target of the same client. */
   | { readonly kind: 'input'; readonly name: string };
 
-/** What a client wants built, in the engine's words. */
+/** The options of a Dockerfile build, converted for the engine. */
 export interface FrontendOptions {
   readonly call: BuildCall | undefined;
   /** Path of the Dockerfile in its directory. */
   readonly filename: string;
-  /** The client's name for the Dockerfile's directory; undefined: it lies in the context. */
+  /** Session name of the Dockerfile's directory. Undefined if the Dockerfile is in a remote context. */
   readonly dockerfileDirectory: string | undefined;
   readonly context: ContextPlace;
   readonly contexts: Readonly<Record<string, ContextPlace>>;
-  /** Directory of the client -> session that it is to be had from. */
+  /** Maps a client directory to the ID of the session that serves it. */
   readonly sessions: Readonly<Record<string, string>>;
   /** One for each option that has no effect. */
   readonly warnings: readonly string[];
@@ -51,7 +51,7 @@ const SESSION_UPLOAD = 'http://buildkit-session/';
 const CONTEXT = 'context';
 const DOCKERFILE = 'dockerfile';
 
-/** The options of the frontend `dockerfile.v0`. @throws SwarmError for what this builder cannot do. */
+/** Parses the options of the `dockerfile.v0` frontend. @throws SwarmError for unsupported options. */
 export function readFrontendOptions(options: Readonly<Record<string, string>>): FrontendOptions {
   refuseUnsupported(options);
   const text = (name: string): string | undefined => (options[name] === '' ? undefined : options[name]);
@@ -63,7 +63,7 @@ export function readFrontendOptions(options: Readonly<Record<string, string>>): 
     dockerfileDirectory: text('dockerfilekey') ?? (isRemote ? undefined : DOCKERFILE),
     context: isRemote ? placeOf(remote) : { kind: 'local', name: text('contextkey') ?? CONTEXT },
     contexts: Object.fromEntries(
-      // A context for one platform alone has it behind its name.
+      // A platform-specific context is named `<name>::<platform>`.
       [...prefixed(options, 'context:')].map(([name, where]) => [name.replace(/::.*$/, ''), placeOf(where)]),
     ),
     sessions: Object.fromEntries(prefixed(options, 'local-sessionid:')),
@@ -113,7 +113,7 @@ function refuseUnsupported(options: Readonly<Record<string, string>>): void {
   }
 }
 
-/** Keys that begin so, without the beginning. */
+/** Returns the options that start with `prefix`, with the prefix removed. */
 function prefixed(options: Readonly<Record<string, string>>, prefix: string): Map<string, string> {
   return new Map(
     Object.entries(options).flatMap(([key, value]): [string, string][] =>
@@ -122,7 +122,7 @@ function prefixed(options: Readonly<Record<string, string>>, prefix: string): Ma
   );
 }
 
-/** @throws SwarmError for what cannot be a context here. */
+/** @throws SwarmError for an unsupported context type. */
 export function placeOf(where: string): ContextPlace {
   const rest = (prefix: string): string => where.slice(prefix.length);
   if (where.startsWith('local:')) {
@@ -151,7 +151,7 @@ function listOf(text: string | undefined): string[] {
   return (text ?? '').split(',').filter((entry) => entry !== '');
 }
 
-/** `[{"Type":"registry","Attrs":{"ref":"app"}}]`; other kinds of caches cannot be read here, and are no error. */
+/** Returns the image references in `[{"Type":"registry","Attrs":{"ref":"app"}}]`. Other cache types are ignored. */
 function cacheSources(json: string | undefined): string[] {
   if (json === undefined) {
     return [];
@@ -188,7 +188,7 @@ function resourcesOf(options: Readonly<Record<string, string>>): BuildResources 
   });
 }
 
-/** `nofile=1024:2048`, or one number for both. */
+/** Parses `nofile=1024:2048`. A single number sets both limits. */
 function ulimitOf(entry: string): { readonly name: string; readonly soft: number; readonly hard: number } {
   const [, name, soft, hard = soft] = /^([a-z]+)=(-?\d+)(?::(-?\d+))?$/.exec(entry) ?? [];
   if (name === undefined) {

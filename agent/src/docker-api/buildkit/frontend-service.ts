@@ -23,7 +23,7 @@ import { checkSourcePolicies } from './solve-checks.ts';
 
 const BUILD_ID = 'buildkit-controlapi-buildid';
 
-/** Without `return` clients take their own builds for cancelled. */
+/** Without `return`, clients treat their builds as cancelled. */
 const FRONTEND_ABILITIES = [
   'solve.base',
   'return',
@@ -42,7 +42,7 @@ const STEP_ABILITIES = [
   ...POLICY_LOOKUP_CAPABILITIES,
 ];
 
-/** What a client asks while it drives a build: `moby.buildkit.v1.frontend.LLBBridge`. */
+/** Implements the gateway API, `moby.buildkit.v1.frontend.LLBBridge`, through which a client drives a build. */
 export function frontendMethods(
   context: DockerApiContext,
   builds: BuildsUnderWay,
@@ -117,7 +117,7 @@ export async function solveFrontend(
     );
   }
   const session = await builds.sessions.find(run.sessionId, signal);
-  // Whoever closes the session has left the build.
+  // Closing the session cancels the build.
   return buildDockerfile({
     engine,
     run,
@@ -144,7 +144,7 @@ async function resultOf(
     throw new GrpcError(GRPC.internal, `image ${imageId} has no platform`);
   }
   run.images.add(imageId);
-  // What clients hand on to a target that is built on this one.
+  // Clients pass this image config to targets that are based on this one.
   const described = {
     architecture,
     os,

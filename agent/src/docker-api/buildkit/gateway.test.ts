@@ -26,12 +26,12 @@ import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { Harness } from '../testing/harness.ts';
 import { solveWarnings } from './solve-checks.ts';
 
-/** One that the engine of the harness has. */
+/** An image that exists in the fake engine. */
 const IMAGE_ID = 'sha256:1';
 const BRIDGE = '/moby.buildkit.v1.frontend.LLBBridge';
 const CONTROLS = '/moby.buildkit.v1.Control';
 
-/** The order of calls as clients make them; what a build does with what it is given, the real plugins show. */
+/** Tests the call sequences of clients. The integration tests cover real builds with the real plugins. */
 describe('builds by BuildKit’s protocol', () => {
   let harness: Harness;
   let directory: string;
@@ -83,7 +83,7 @@ describe('builds by BuildKit’s protocol', () => {
     return id;
   }
 
-  /** Builds as buildx does: an empty solve, and then all else on the side. */
+  /** Builds as buildx does: sends an empty Control.Solve, then drives the build through the gateway API. */
   async function build(
     client: GrpcClient,
     how: {
@@ -292,7 +292,7 @@ describe('builds by BuildKit’s protocol', () => {
       code: GRPC.unimplemented,
     });
     const workers = CONTROL.workers.decode(await client.ask(`${CONTROLS}/ListWorkers`, new Uint8Array()));
-    // With this label clients would ask for what only containerd has.
+    // With this label, clients would request features of the containerd image store.
     expect(Object.keys(workers.workers[0]?.labels ?? {})).not.toContain(
       'org.mobyproject.buildkit.worker.snapshotter',
     );

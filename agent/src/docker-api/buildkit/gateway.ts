@@ -13,7 +13,7 @@ import { controlMethods } from './control-service.ts';
 import { frontendMethods } from './frontend-service.ts';
 import { Rendezvous } from './rendezvous.ts';
 
-/** Builds and their clients' sessions, which come over connections of their own. */
+/** Registry of running builds and client sessions, which arrive on separate connections. */
 export class BuildsUnderWay {
   readonly runs = new Rendezvous<BuildRun>('the build');
   readonly sessions = new Rendezvous<ClientSession>('the session');
@@ -23,7 +23,7 @@ export class BuildsUnderWay {
     this.history = new BuildHistory(buildHistoryDirectory, log);
   }
 
-  /** Settles when the client has closed it. */
+  /** Registers a session, and resolves when the client closes it. */
   async keepSession(session: ClientSession): Promise<void> {
     this.sessions.put(session.id, session);
     await new Promise<void>((resolve) => {
@@ -37,8 +37,8 @@ export class BuildsUnderWay {
 }
 
 /**
- * What `docker build`, `docker buildx` and Compose build with: BuildKit's protocol in front of our own builder. `/grpc` takes
- * a client's calls, `/session` is where we call the client.
+ * Serves the BuildKit API on top of Skep's builder, for `docker build`, `docker buildx` and Compose. `/grpc` receives
+ * the client's calls. On `/session` the daemon calls the client.
  */
 export function buildkitRoutes(context: DockerApiContext, builds: BuildsUnderWay): Route[] {
   return [
@@ -46,7 +46,7 @@ export function buildkitRoutes(context: DockerApiContext, builds: BuildsUnderWay
       method: 'POST',
       path: '/grpc',
       handle: async (exchange) => {
-        // A client that builds targets on each other still needs them while its connection lasts.
+        // One target can be based on another, so these images are kept until the connection closes.
         const scraps = new Set<string>();
         const methods = new Map([
           ...controlMethods(context, builds, scraps),

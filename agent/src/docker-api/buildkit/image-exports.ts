@@ -23,12 +23,15 @@ export function exportersOf(request: SolveRequest): readonly Exporter[] {
   return requested;
 }
 
-/** Whether the client wants an image in the engine, with or without a name. */
+/** Returns whether an exporter stores the image in the engine, with or without a name. */
 export function wantsImage(exporters: readonly Exporter[]): boolean {
   return exporters.some(({ type }) => IMAGE_TYPES.includes(type));
 }
 
-/** Names the image, or sends its files to the client. Answers what `--metadata-file` and `--iidfile` are written from. */
+/**
+ * Runs the exporters: tags the image or sends its files to the client. Returns the metadata for `--metadata-file` and
+ * `--iidfile`.
+ */
 export async function exportImage(request: ExportRequest): Promise<Record<string, string>> {
   const { run, exporters } = request;
   let response: Record<string, string> = {};
@@ -74,7 +77,7 @@ async function exportOne(
   return {};
 }
 
-/** Sends what is in an image to the client, as files or as one archive. */
+/** Sends the contents of an image to the client, as files or as a tar archive. */
 export async function saveFiles(
   engine: Pick<EngineApi, 'builds'>,
   imageId: string,
@@ -99,7 +102,7 @@ export async function saveFiles(
       call.end();
     }
     for await (const _said of call.messages) {
-      // The end tells whether the client has written everything.
+      // Wait for the final status, which reports whether the client wrote everything.
     }
   } finally {
     await files.close();

@@ -5,8 +5,8 @@ import { FRONTEND, type Definition } from '@skep/buildkit';
 const IMAGE = 'docker-image://';
 
 /**
- * An image as a step of BuildKit's language. A client that builds one target on another hands the first one's result to the
- * second as such steps, without looking into them.
+ * Encodes an image as an LLB definition. A client that bases one target on another passes the first result to the
+ * second build in this form, without inspecting it.
  */
 export function imageDefinition(
   imageId: string,
@@ -23,7 +23,7 @@ export function imageDefinition(
   return { def: [source, end], metadata: { [digest]: {} } };
 }
 
-/** The image that {@link imageDefinition} has made steps of; undefined for any others. */
+/** Returns the image of a definition from {@link imageDefinition}, or undefined for any other definition. */
 export function imageOfDefinition(definition: Definition): string | undefined {
   for (const bytes of definition.def) {
     const identifier = FRONTEND.step.decode(bytes).source?.identifier ?? '';

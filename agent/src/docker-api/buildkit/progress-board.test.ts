@@ -41,7 +41,7 @@ test('a client that comes late hears everything, each step whole every time', as
     },
   ]);
   expect(news?.logs).toMatchObject([{ vertex: 'sha256:1', stream: 2 }]);
-  // What was on its way is over with its step.
+  // Ending a step completes its open transfers.
   expect(news?.statuses?.map(({ completed }) => completed !== undefined)).toEqual([false, true]);
 });
 

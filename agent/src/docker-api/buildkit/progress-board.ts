@@ -1,27 +1,27 @@
 import { toTime, type StatusResponse, type Vertex, type VertexStatus } from '@skep/buildkit';
 
-/** Messages that wait for a client; beyond that the build waits, or output that nobody asked for is dropped. */
+/** Queue limit. Beyond it the build waits for its reader or, without a reader, output is dropped. */
 const WAITING_MAX = 2_000;
 
 export interface BoardPorts {
   readonly nowMs: () => number;
-  /** 64 hexadecimal digits, never the same: clients merge steps that share them. */
+  /** Returns a unique ID of 64 hex digits. Clients merge steps with the same ID. */
   readonly newId: () => string;
-  /** Receives every message, even when no client reads the board. */
+  /** Receives every message, even when there is no reader. */
   readonly onMessage?: (message: Partial<StatusResponse>) => void;
 }
 
-/** A step as it goes on. After `end` nothing more is told of it. */
+/** Reports the progress of one build step (a BuildKit vertex) until `end` is called. */
 export interface BoardStep {
   log(stream: 'stdout' | 'stderr', text: string): void;
   warn(text: string, details?: Partial<StatusResponse['warnings'][number]>): void;
-  /** How far a part of it is; without a total nobody knows how much there is. */
+  /** Reports the progress of a transfer. Omit the total if it is unknown. */
   transfer(name: string, currentBytes: number, totalBytes?: number): void;
   markCached(): void;
   end(error?: string): void;
 }
 
-/** What a build is at, as its client shows it. One client reads it, from the beginning whenever it comes. */
+/** Queue of a build's status messages. A single client reads it from the start, whenever it connects. */
 export class ProgressBoard {
   readonly #ports: BoardPorts;
   #waiting: Partial<StatusResponse>[] = [];
@@ -71,14 +71,14 @@ export class ProgressBoard {
     };
   }
 
-  /** Open while the client is behind with reading. */
+  /** Resolves once the reader has caught up (backpressure). */
   async settled(): Promise<void> {
     while (this.#isRead && !this.#isOver && this.#waiting.length > WAITING_MAX) {
       await new Promise<void>((resolve) => this.#wakeWriters.push(resolve));
     }
   }
 
-  /** All there is, and then what comes, until the board is closed. */
+  /** Yields the queued messages and follows new ones until the queue is closed. */
   async *read(signal: AbortSignal): AsyncGenerator<Partial<StatusResponse>, void, undefined> {
     this.#isRead = true;
     const stop = (): void => {
@@ -104,7 +104,6 @@ export class ProgressBoard {
     }
   }
 
-  /** Nothing more comes. */
   close(): void {
     this.#isOver = true;
     this.#wake();
@@ -126,7 +125,7 @@ export class ProgressBoard {
   }
 }
 
-/** Many small messages as one, in their order; undefined when there are none. */
+/** Merges messages into one, in order. Returns undefined for an empty list. */
 function merged(messages: readonly Partial<StatusResponse>[]): Partial<StatusResponse> | undefined {
   return messages.length === 0
     ? undefined

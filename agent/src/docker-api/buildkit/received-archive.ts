@@ -90,7 +90,7 @@ export function listedFile(stat: FileStat): ListedFile {
   };
 }
 
-/** Undefined for what no image can hold: a socket is nothing without who listens. */
+/** Returns undefined for a socket, which an image cannot contain. */
 export function tarEntryOf(stat: FileStat): TarEntryInput | undefined {
   const type = typeOf(stat);
   if (type === undefined) {

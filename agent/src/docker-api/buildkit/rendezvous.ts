@@ -1,16 +1,16 @@
 import { SwarmError } from '@skep/kernel';
 
-/** A client's calls reach us in any order: what one of them speaks of may only come with the next. */
+/** A client's calls arrive in any order, so one can refer to a build or session that is not registered yet. */
 const PATIENCE_MS = 5_000;
 
-/** Things that some calls bring and others ask for, by name. */
+/** Map whose lookups wait for an entry that another call is about to add. */
 export class Rendezvous<T> {
   readonly #what: string;
   readonly #patienceMs: number;
   readonly #here = new Map<string, T>();
   readonly #waiting = new Map<string, Set<(thing: T) => void>>();
 
-  /** `what` begins the sentence for what never came: "the session". */
+  /** `description` names the entries in the timeout error, such as "the session". */
   constructor(what: string, patienceMs: number = PATIENCE_MS) {
     this.#what = what;
     this.#patienceMs = patienceMs;
@@ -28,14 +28,14 @@ export class Rendezvous<T> {
     return this.#here.get(name);
   }
 
-  /** Forgets a thing, unless another has taken its name. */
+  /** Removes the entry, unless another value has replaced it. */
   remove(name: string, thing: T): void {
     if (this.#here.get(name) === thing) {
       this.#here.delete(name);
     }
   }
 
-  /** @throws SwarmError `not_found` when it does not come in time, or the signal's reason. */
+  /** @throws SwarmError `not_found` on timeout, or the signal's reason. */
   async find(name: string, signal: AbortSignal): Promise<T> {
     const here = this.#here.get(name);
     if (here !== undefined) {

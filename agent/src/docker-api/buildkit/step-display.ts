@@ -5,7 +5,7 @@ import type { TransferProgress } from '../../engine/api/image-api.ts';
 import { toGrpcError } from './build-failure.ts';
 import type { BoardStep, ProgressBoard } from './progress-board.ts';
 
-/** Shows the events of the builder on a client's progress board. */
+/** Translates builder events into BuildKit progress steps. */
 export class StepDisplay {
   readonly #board: ProgressBoard;
   readonly #running = new Map<number, BoardStep>();

@@ -6,7 +6,7 @@ interface DerValue {
   readonly end: number;
 }
 
-/** Tag and extent of the value at `offset` (X.690: definite lengths only, as DER has it). */
+/** Reads the tag and extent of the value at `offset`. DER has only definite lengths (X.690). */
 function readDer(bytes: Uint8Array, offset: number): DerValue {
   const tag = bytes[offset] ?? 0;
   const first = bytes[offset + 1] ?? 0;
@@ -25,14 +25,17 @@ function readDer(bytes: Uint8Array, offset: number): DerValue {
 
 const EXPLICIT_VERSION_TAG = 0xa0;
 
-/** The subject of an X.509 certificate as DER (RFC 5280 section 4.1: the sixth part of the TBSCertificate). */
+/**
+ * Returns the DER-encoded subject of an X.509 certificate: the sixth field of the TBSCertificate (RFC 5280, section
+ * 4.1).
+ */
 export function subjectOfCertificate(der: Uint8Array): Uint8Array {
   const tbs = readDer(der, readDer(der, 0).contentStart);
   let offset = tbs.contentStart;
   if (readDer(der, offset).tag === EXPLICIT_VERSION_TAG) {
     offset = readDer(der, offset).end;
   }
-  // serial number, signature algorithm, issuer, validity
+  // Skip the serial number, signature algorithm, issuer and validity.
   for (let i = 0; i < 4; i += 1) {
     offset = readDer(der, offset).end;
   }

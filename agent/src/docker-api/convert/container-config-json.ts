@@ -6,7 +6,7 @@ import { echoOf } from './create-echo.ts';
 
 const NANOS_PER_MS = 1e6;
 
-/** What was given, with the values that come from the image filled in. */
+/** Returns the `Config` of a container: the create request merged with the values from the image. */
 export function configToDocker(details: ContainerDetails): DockerContainerConfigJson {
   const { effective, config } = details;
   const { HostConfig: _host, NetworkingConfig: _networking, ...given } = echoOf(details) ?? {};
@@ -31,7 +31,7 @@ export function configToDocker(details: ContainerDetails): DockerContainerConfig
   };
 }
 
-/** What container and image say together, and the hardware address, which has a place here too. */
+/** Returns the fields that merge container and image settings, and the legacy `MacAddress`. */
 function inheritedToDocker({ config, shown }: ContainerDetails): Readonly<Record<string, unknown>> {
   return compact({
     Volumes: shown.volumes.length === 0 ? null : toObjects(shown.volumes),

@@ -16,7 +16,7 @@ import { resourcesOf, restartPolicyOf } from './resource-config.ts';
 const NAME_PATTERN = /^[a-zA-Z0-9][a-zA-Z0-9_.-]+$/;
 const NANOS_PER_MS = 1e6;
 
-/** @throws SwarmError `invalid_argument` with Docker's sentence. */
+/** @throws SwarmError `invalid_argument` with Docker's message. */
 export function checkContainerName(name: string): string {
   const bare = name.startsWith('/') ? name.slice(1) : name;
   if (!NAME_PATTERN.test(bare) || bare.length > 255) {
@@ -31,16 +31,15 @@ export function checkContainerName(name: string): string {
 export interface ContainerCreateOptions {
   readonly name?: string | undefined;
   readonly platform?: string | undefined;
-  /** Of the request; the newest when absent. */
+  /** API version of the request. Defaults to the latest. */
   readonly version?: ApiVersion;
-  /** The body as it came, for inspect to give back. */
+  /** The raw request body, which inspect returns. */
   readonly echo: unknown;
 }
 
 /**
- * The engine's configuration for a create request.
- * @throws SwarmError `invalid_argument` for what is malformed, `unimplemented` for what is not supported; the message
- * names the field.
+ * Converts a create request to the engine's container configuration.
+ * @throws SwarmError `invalid_argument` or `unimplemented`, with a message that names the field.
  */
 export function containerConfigOf(
   body: DockerContainerCreate,

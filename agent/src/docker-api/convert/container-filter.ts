@@ -33,13 +33,13 @@ const STATUSES = ['created', 'running', 'paused', 'restarting', 'removing', 'exi
 
 const HEALTHS = ['none', 'starting', 'healthy', 'unhealthy'];
 
-/** A list of containers as it was asked for. */
+/** Options of a container list request. */
 export interface ContainerSelection {
   readonly filters: Filters;
   readonly all: boolean;
   /** The images that the `ancestor` filter resolves to. */
   readonly imageIds: ReadonlySet<string>;
-  /** Only the newest ones, stopped ones among them; 0: no limit. */
+  /** Selects only the newest containers, including stopped ones. 0 means no limit. */
   readonly limit: number;
 }
 
@@ -66,12 +66,12 @@ export function checkContainerFilters(filters: Filters): void {
   }
 }
 
-/** Filters that ask for stopped containers, whatever `all` says. */
+/** A limit or a status filter includes stopped containers, regardless of `all`. */
 function wantsStopped({ filters, all, limit }: ContainerSelection): boolean {
   return all || limit > 0 || (filters.get('status') ?? []).length > 0;
 }
 
-/** Applies the selection; newest first, as Docker lists. */
+/** Returns the matching containers, newest first as in Docker. */
 export function selectContainers(
   containers: readonly ContainerSummary[],
   selection: ContainerSelection,

@@ -33,7 +33,7 @@ export function mountPointToDocker(mount: MountPoint): DockerMountPoint {
   });
 }
 
-/** `Up 5 minutes (healthy)`, `Exited (0) 2 hours ago`, `Created`. */
+/** Formats a status such as `Up 5 minutes (healthy)`, `Exited (0) 2 hours ago` or `Created`. */
 export function statusSentence(state: ContainerState, nowMs: number): string {
   const since = (timeMs: number): string => humanDuration(Math.max(0, nowMs - timeMs));
   switch (state.status) {
@@ -63,7 +63,7 @@ function healthNote(health: HealthState | undefined): string {
   return health.status === 'starting' ? ' (health: starting)' : ` (${health.status})`;
 }
 
-/** Command line of a list: arguments with spaces are quoted. */
+/** Formats the command for a container list. Arguments with spaces are quoted. */
 function commandLine(command: readonly string[]): string {
   return command
     .map((word, index) => (index > 0 && word.includes(' ') ? `'${word}'` : word))
@@ -94,7 +94,7 @@ export function containerSummaryToDocker(summary: ContainerSummary, nowMs: numbe
   });
 }
 
-/** What a stopped container still remembers of its network is not true any more. */
+/** Clears the network state of a stopped container, which is stale. */
 function asItIsNow<T extends ContainerSummary>(summary: T): T {
   return isUp(summary.state) ? summary : { ...summary, interfaces: [], ports: [], exposedPorts: [] };
 }
@@ -116,7 +116,7 @@ export function stateToDocker(state: ContainerState): DockerContainerState {
     Error: state.error,
     StartedAt: formatTimeMs(state.startedAtMs),
     FinishedAt: formatTimeMs(state.finishedAtMs),
-    // Nothing was looked at before the first start.
+    // No health check has run before the first start.
     ...(state.health === undefined || state.status === 'created'
       ? {}
       : { Health: healthToDocker(state.health) }),

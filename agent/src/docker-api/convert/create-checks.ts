@@ -5,7 +5,7 @@ import { SwarmError } from '@skep/kernel';
 import { parseBooleanOption } from '@skep/model';
 
 const MAC_PATTERN = /^([0-9a-f]{2}:){5}[0-9a-f]{2}$/i;
-/** What the modes of namespaces can be, besides `container:<name or id>`. */
+/** Valid namespace modes, in addition to `container:<name or id>`. */
 const MODES = {
   PidMode: { words: ['', 'host', 'private'], name: 'PID', isJoinable: true },
   IpcMode: { words: ['', 'host', 'private', 'shareable', 'none'], name: 'IPC', isJoinable: true },
@@ -13,8 +13,8 @@ const MODES = {
 } as const;
 
 /**
- * Refuses in a create request what would fail when the container starts, or be passed over in silence.
- * @throws SwarmError `invalid_argument` in Docker's words.
+ * Rejects settings in a create request that would fail at start or be silently ignored.
+ * @throws SwarmError `invalid_argument` with Docker's message.
  */
 export function checkCreate(body: DockerContainerCreate): void {
   const host = body.HostConfig ?? {};
@@ -106,7 +106,7 @@ function optionFault({
     : undefined;
 }
 
-/** Names the settings that are discarded, because a container works without them. */
+/** Returns a warning for each setting that is discarded because the container works without it. */
 export function discardWarnings({ KernelMemoryTCP, LogConfig }: DockerHostConfig = {}): string[] {
   const { mode, compress } = LogConfig?.Config ?? {};
   return [

@@ -4,7 +4,7 @@ type CreateEcho = Readonly<Record<string, unknown>> & {
   readonly HostConfig?: Readonly<Record<string, unknown>>;
 };
 
-/** The body of the create request, when this container was made by one. */
+/** Returns the stored create request, if the container was created through this API. */
 export function echoOf(details: Pick<ContainerDetails, 'config'>): CreateEcho | undefined {
   const { echo } = details.config;
   return typeof echo === 'object' && echo !== null && 'Image' in echo ? echo : undefined;

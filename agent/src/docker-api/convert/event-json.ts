@@ -3,7 +3,7 @@ import { familiarName, parseReference } from '@skep/oci';
 
 import type { EngineEvent } from '../../engine/api/engine-api.ts';
 
-/** One line of `GET /events`. Nanoseconds do not fit into a JSON number of JavaScript, so the text is made by hand. */
+/** Encodes one line of `GET /events`. `timeNano` exceeds the safe integer range, so it is appended as text. */
 export function eventToJsonLine(event: EngineEvent): string {
   const hasLegacyFields = event.kind === 'container' || event.kind === 'image';
   const message = {
@@ -18,19 +18,22 @@ export function eventToJsonLine(event: EngineEvent): string {
   return `${JSON.stringify(message).slice(0, -1)},"timeNano":${String(event.timeNano)}}\n`;
 }
 
-/** Filters that name one object, by the kind of its events. */
+/** Filters that select objects of one event type by name or ID. */
 const OBJECT_FILTERS = [
   ...['container', 'volume', 'network', 'daemon', 'plugin'],
   ...['service', 'node', 'secret', 'config'],
 ];
 
-/** An image without its tag and digest, as people write it. */
+/** Returns the familiar name of an image, without tag and digest. */
 function repositoryOf(image: string): string {
   const reference = parseReference(image);
   return reference.ok ? familiarName(reference.value) : image;
 }
 
-/** Filters of `docker events`; those of one key are alternatives, labels must all hold. Names may be cut short, as ids may. */
+/**
+ * Applies the filters of `docker events`. Any value of a key may match, but all labels must. Names and IDs match by
+ * prefix.
+ */
 export function matchesEvent(event: EngineEvent, filters: Filters): boolean {
   const isOneOf = (key: string, actual: readonly (string | undefined)[]): boolean => {
     const wanted = filters.get(key) ?? [];

@@ -5,14 +5,17 @@ import type { MountConfig, NamespaceConfig, ResourceConfig } from '../../engine/
 import { parseLink } from '../../engine/api/link-text.ts';
 import { echoOf } from './create-echo.ts';
 
-/** What was given, over Docker's defaults; limits and restart policy as they are now, after updates. */
+/**
+ * Returns the `HostConfig` of a container: the create request merged with Docker's defaults, with the current limits
+ * and restart policy.
+ */
 export function hostConfigToDocker(details: ContainerDetails): DockerHostConfigJson {
   const { config } = details;
   const { restartPolicy: restart } = config;
   const given = echoOf(details)?.HostConfig;
   return {
     ...HOST_CONFIG_DEFAULTS,
-    // Nothing is hidden from a privileged container.
+    // A privileged container has no masked or read-only paths.
     ...(config.security?.privileged === true ? { MaskedPaths: null, ReadonlyPaths: null } : {}),
     ...(echoOf(details) === undefined ? hostConfigOfTask(details) : withZeros(given ?? {})),
     NetworkMode: details.networkMode,
@@ -24,7 +27,7 @@ export function hostConfigToDocker(details: ContainerDetails): DockerHostConfigJ
   };
 }
 
-/** As the engine settled them. Containers from before the cgroup mode was kept are private. */
+/** Returns the effective namespace modes. Older containers have no stored cgroup mode, and are private. */
 function namespacesToDocker({ pid = '', ipc = 'private', cgroup = 'private' }: NamespaceConfig = {}): {
   readonly PidMode: string;
   readonly IpcMode: string;
@@ -40,12 +43,12 @@ interface GivenHostConfig {
   readonly ShmSize?: number;
 }
 
-/** What was given, with the fields that clients read without asking whether they are there. */
+/** Fills in the fields that clients read without checking that they exist. */
 function withZeros(given: GivenHostConfig): Readonly<Record<string, unknown>> {
   const { LogConfig: log, PortBindings: ports, Devices: devices } = given;
   return {
     ...given,
-    // Containers of 0.1.0 have a 0 that a client sent.
+    // Containers created by 0.1.0 have the client's 0 stored.
     ShmSize: given.ShmSize || HOST_CONFIG_DEFAULTS.ShmSize,
     ...compact({
       LogConfig: log && { Type: log.Type || 'json-file', Config: log.Config ?? {} },
@@ -65,12 +68,12 @@ function withZeros(given: GivenHostConfig): Readonly<Record<string, unknown>> {
   };
 }
 
-/** `/target:/container/alias`, which clients take apart again. */
+/** Formats links as `/target:/container/alias`, which clients parse. */
 function linksToDocker(
   { name, networkMode, config }: ContainerDetails,
   given: unknown,
 ): readonly string[] | null {
-  // Elsewhere links belong to the endpoint, unless the client wrote them here.
+  // On other networks, links belong to the endpoint unless the client set them in `HostConfig`.
   const isHere = networkMode === 'bridge' || Array.isArray(given);
   const links = isHere ? (config.network?.attachments?.[0]?.links ?? []) : [];
   return links.length === 0
@@ -78,7 +81,7 @@ function linksToDocker(
     : links.map(parseLink).map(({ target, alias }) => `/${target}:/${name}/${alias}`);
 }
 
-/** Docker's answers for limits that are not set. */
+/** Docker's values for unset limits. */
 const NO_LIMITS = {
   CpuShares: 0,
   Memory: 0,
@@ -97,7 +100,6 @@ const NO_LIMITS = {
   Ulimits: null,
 };
 
-/** The limits as they are now, in Docker's fields. */
 function limitsToDocker(resources: ResourceConfig): Readonly<Record<string, unknown>> {
   const { memoryBytes = 0, memorySwapBytes } = resources;
   return {
@@ -113,7 +115,7 @@ function limitsToDocker(resources: ResourceConfig): Readonly<Record<string, unkn
       CpusetCpus: resources.cpusetCpus,
       CpusetMems: resources.cpusetMems,
       MemoryReservation: resources.memoryReservationBytes,
-      // Without a word about it, there is as much swap as memory.
+      // By default, the swap allowance equals the memory limit.
       MemorySwap: memorySwapBytes ?? 2 * memoryBytes,
       MemorySwappiness: resources.memorySwappiness,
       OomKillDisable: resources.oomKillDisable,
@@ -123,7 +125,9 @@ function limitsToDocker(resources: ResourceConfig): Readonly<Record<string, unkn
   };
 }
 
-/** `HostConfig` of a container that was not made through this API (a task's); only what differs from the defaults. */
+/**
+ * Returns the non-default `HostConfig` fields of a container that was not created through this API, such as a task's.
+ */
 function hostConfigOfTask({ config }: ContainerDetails): Readonly<Record<string, unknown>> {
   const { security = {}, network = {}, namespaces = {}, resources = {}, logging } = config;
   return compact({

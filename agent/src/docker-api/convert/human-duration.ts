@@ -2,7 +2,7 @@ const SECOND_MS = 1000;
 const MINUTE_MS = 60 * SECOND_MS;
 const HOUR_MS = 60 * MINUTE_MS;
 
-/** A duration in Docker's words: `5 minutes`, `About an hour`, `3 weeks`. */
+/** Formats a duration as Docker does: `5 minutes`, `About an hour`, `3 weeks`. */
 export function humanDuration(durationMs: number): string {
   const seconds = Math.floor(durationMs / SECOND_MS);
   if (seconds < 1) {

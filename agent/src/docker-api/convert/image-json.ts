@@ -20,7 +20,7 @@ import type {
 
 const NANOS_PER_MS = 1e6;
 
-/** Until API 1.43 an image without a name shows `<none>` in both lists. */
+/** Before API 1.43, an untagged image shows `<none>` in both lists. */
 function namesOf(
   image: Pick<ImageSummary, 'tags' | 'digests'>,
   version: ApiVersion,
@@ -56,7 +56,7 @@ function toObjects(keys: readonly string[]): Readonly<Record<string, object>> {
   return Object.fromEntries(keys.map((key) => [key, {}]));
 }
 
-/** Fields of containers, which images had until API 1.50. */
+/** Container fields that the image config includes before API 1.50. */
 const CONTAINER_FIELDS = {
   Hostname: '',
   Domainname: '',
@@ -113,7 +113,7 @@ export function imageToDocker(image: ImageDetails, version: ApiVersion): DockerI
     Author: image.author,
     Config: config,
     ...(isAtLeast(version, 45) ? {} : { Container: '' }),
-    // Docker left it out from 1.45 on; docker-compose 1 takes any version, asks it for the volumes and breaks without it.
+    // Docker omits this from API 1.45 on, but docker-compose 1 reads the volumes from it with any API version.
     ContainerConfig: config,
     Architecture: image.architecture,
     ...(image.variant === '' ? {} : { Variant: image.variant }),

@@ -10,15 +10,15 @@ export interface InfoParts {
   readonly version: string;
   readonly labels: Readonly<Record<string, string>>;
   readonly proxies: ProxySettings;
-  /** Docker's `Swarm` part. */
+  /** The `Swarm` field of the response. */
   readonly swarm: Readonly<Record<string, unknown>>;
-  /** What stands in the way of this host's networks right now. */
+  /** Current network problems of this host, reported as warnings. */
   readonly networkProblems: readonly string[];
 }
 
 const UNAME_BY_GO_ARCHITECTURE: Readonly<Record<string, string>> = { amd64: 'x86_64', arm64: 'aarch64' };
 
-/** Answer of `GET /info`. */
+/** Builds the response of `GET /info`. */
 export function infoToDocker(parts: InfoParts): Readonly<Record<string, unknown>> {
   const { host } = parts;
   const { http = '', https = '', none = '' } = parts.proxies;
@@ -87,7 +87,7 @@ export function infoToDocker(parts: InfoParts): Readonly<Record<string, unknown>
   };
 }
 
-/** Limits that both versions of cgroups know. */
+/** Resource limits that both cgroup v1 and v2 support. */
 function limitsOf(): Readonly<Record<string, boolean>> {
   return {
     MemoryLimit: true,

@@ -14,7 +14,7 @@ import type { BindMountConfig, MountConfig, TmpfsMountConfig } from '../../engin
 type Propagation = NonNullable<BindMountConfig['propagation']>;
 
 const PROPAGATIONS: readonly string[] = ['private', 'rprivate', 'shared', 'rshared', 'slave', 'rslave'];
-/** Options of `-v` of which only one may be given. */
+/** Groups of mutually exclusive `-v` options. */
 const ALTERNATIVES: readonly (readonly string[])[] = [
   ['ro', 'rw'],
   ['z', 'Z'],
@@ -25,9 +25,9 @@ const ALTERNATIVES: readonly (readonly string[])[] = [
 const VOLUME_NAME = /^[a-zA-Z0-9][a-zA-Z0-9_.-]*$/;
 
 /**
- * All mounts of a create request: `Binds`, `Mounts` and `Tmpfs`. To clients before API 1.44 read-only means the mount
- * itself, and not what is mounted below it.
- * @throws SwarmError that names the bad one.
+ * Converts the `Binds`, `Mounts` and `Tmpfs` of a create request. Before API 1.44, read-only does not apply to
+ * submounts.
+ * @throws SwarmError that names the invalid mount.
  */
 export function mountsOf(host: DockerHostConfig, version?: ApiVersion): MountConfig[] {
   const isOld = version !== undefined && !isAtLeast(version, 44);
@@ -51,7 +51,7 @@ export function mountsOf(host: DockerHostConfig, version?: ApiVersion): MountCon
   return mounts;
 }
 
-/** `source:target[:options]`, as `docker run -v` sends it; a target alone gets an anonymous volume. */
+/** Parses `source:target[:options]` from `docker run -v`. A target without a source gets an anonymous volume. */
 export function parseBind(text: string, volumeDriver?: string): MountConfig {
   if (text.startsWith('/') && !text.includes(':')) {
     checkTarget(text, text);
@@ -141,7 +141,7 @@ function checkTarget(target: string, text: string): void {
   }
 }
 
-/** One of `HostConfig.Mounts`. */
+/** Converts an entry of `HostConfig.Mounts`. */
 export function mountOf(mount: DockerMount): MountConfig {
   const target = mount.Target ?? '';
   const invalid = (reason: string): SwarmError =>
@@ -265,7 +265,7 @@ function tmpfsOf(mount: DockerMount, target: string): TmpfsMountConfig {
   };
 }
 
-/** `--tmpfs /run:size=64m,mode=1777,exec`: the options stay as mount(8) takes them. */
+/** Parses `--tmpfs /run:size=64m,mode=1777,exec`. The options stay in mount(8) syntax. */
 function parseTmpfs(target: string, options: string): TmpfsMountConfig {
   if (!target.startsWith('/')) {
     throw new SwarmError('invalid_argument', `invalid tmpfs mount: '${target}' mount path must be absolute`);

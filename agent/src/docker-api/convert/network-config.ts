@@ -15,12 +15,12 @@ import type {
 import { parseEndpointOptions } from '../../network/endpoint-options.ts';
 import { withProtocol } from './port.ts';
 
-/** Mode as the engine names it: `default` and nothing are `bridge`. */
+/** Normalizes a network mode: `default` and an empty mode mean `bridge`. */
 export function networkModeOf(mode: string | undefined): string {
   return mode === undefined || mode === '' || mode === 'default' ? 'bridge' : mode;
 }
 
-/** The network part of a create request. @throws SwarmError that names the bad field. */
+/** Converts the network settings of a create request. @throws SwarmError that names the invalid field. */
 export function networkConfigOf(body: DockerContainerCreate): NetworkConfig {
   const host = body.HostConfig ?? {};
   const mode = body.NetworkDisabled === true ? 'none' : networkModeOf(host.NetworkMode);
@@ -69,7 +69,7 @@ function attachmentsOf(mode: string, body: DockerContainerCreate): NetworkAttach
   ];
 }
 
-/** How a container joins one network; for create and for `docker network connect`. */
+/** Converts the endpoint settings of a create or `docker network connect` request. */
 export function attachmentOf(network: string, config: DockerEndpointConfig): NetworkAttachment {
   // Invalid options fail the request, not the later start.
   parseEndpointOptions(config.DriverOpts);

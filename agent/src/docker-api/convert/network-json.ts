@@ -18,7 +18,7 @@ function splitCidr(cidr: string | undefined): { readonly address: string; readon
   return { address, length: Number(length) };
 }
 
-/** The ports of a list: published ones with their host side, the rest by themselves. */
+/** Returns the `Ports` of a container list entry. Only published ports have a host address. */
 export function portsOf(summary: Pick<ContainerSummary, 'ports' | 'exposedPorts'>): DockerPort[] {
   const published = summary.ports.map((port) => ({
     IP: port.hostAddress,
@@ -36,7 +36,7 @@ export function portsOf(summary: Pick<ContainerSummary, 'ports' | 'exposedPorts'
   return [...exposed, ...published];
 }
 
-/** `NetworkSettings.Ports`. */
+/** Returns `NetworkSettings.Ports`. */
 export function portMapOf(summary: Pick<ContainerSummary, 'ports' | 'exposedPorts'>): DockerPortMap {
   const map: Record<string, { HostIp: string; HostPort: string }[] | null> = {};
   for (const port of summary.exposedPorts) {
@@ -49,7 +49,7 @@ export function portMapOf(summary: Pick<ContainerSummary, 'ports' | 'exposedPort
   return map;
 }
 
-/** What Docker answers for an endpoint that is not made yet. */
+/** Docker's values for an endpoint that does not exist yet. */
 const NO_ENDPOINT: DockerEndpointSettings = {
   IPAMConfig: null,
   Links: null,
@@ -74,7 +74,7 @@ function wantedToDocker(wanted: NetworkAttachment): Partial<DockerEndpointSettin
   return compact<Partial<DockerEndpointSettings>>({
     ...(Object.values(addresses).some((one) => one !== undefined) ? { IPAMConfig: addresses } : {}),
     ...(wanted.aliases === undefined || wanted.aliases.length === 0 ? {} : { Aliases: wanted.aliases }),
-    // Those on the default bridge are told by the container's HostConfig.
+    // Links on the default bridge are reported in `HostConfig`.
     ...(wanted.links === undefined || wanted.network === 'bridge' ? {} : { Links: wanted.links }),
     ...(wanted.macAddress === undefined ? {} : { MacAddress: wanted.macAddress }),
     ...(wanted.driverOptions === undefined ? {} : { DriverOpts: wanted.driverOptions }),
@@ -110,7 +110,7 @@ function endpointToDocker(
   };
 }
 
-/** Networks by name: those the container is on, else (stopped) those it will be on. */
+/** Returns the endpoints by network name: the active ones or, for a stopped container, the configured ones. */
 export function networksToDocker(
   summary: Pick<ContainerSummary, 'interfaces' | 'networkMode' | 'attachments'>,
 ): Readonly<Record<string, DockerEndpointSettings>> {
@@ -159,7 +159,7 @@ export function networkSettingsOf(details: ContainerDetails): DockerNetworkSetti
   };
 }
 
-/** A network of this host, or the local view of one of the swarm. Lists leave the containers out, as Docker does. */
+/** Converts a local network, or this node's view of a cluster network. As in Docker, lists omit the containers. */
 export function localNetworkToDocker(network: NetworkDetails, withContainers: boolean): DockerNetwork {
   const containers = network.containers.map((container) => [
     container.containerId,

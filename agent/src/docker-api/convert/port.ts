@@ -2,10 +2,10 @@ import { SwarmError } from '@skep/kernel';
 
 import { parsePortRange, portsOfRange } from '../../engine/state/port-checks.ts';
 
-/** Most ports that one container can expose: all of three protocols. */
+/** Every port of TCP, UDP and SCTP. */
 const EXPOSED_MAX = 3 * 65_535;
 
-/** `80` is `80/tcp`. @throws SwarmError `invalid_argument` for anything that is no port. */
+/** Normalizes `80` to `80/tcp`. @throws SwarmError `invalid_argument` unless it is a single port. */
 export function withProtocol(port: string): string {
   const [only, ...more] = portsIn(port);
   if (only === undefined || more.length > 0) {
@@ -14,12 +14,12 @@ export function withProtocol(port: string): string {
   return only;
 }
 
-/** The ports of a filter: `80`, `80/udp` or `8000-8010/tcp`. @throws SwarmError `invalid_argument`. */
+/** Expands a filter value such as `80`, `80/udp` or `8000-8010/tcp`. @throws SwarmError `invalid_argument`. */
 export function portsIn(range: string): readonly string[] {
   return portsOfRange(requireRange(range));
 }
 
-/** Checks what a container is to expose, ranges too; they stay as they were written. @throws SwarmError. */
+/** Validates exposed ports and port ranges, and returns them unchanged. @throws SwarmError. */
 export function checkExposed(ports: readonly string[]): readonly string[] {
   const count = ports.map(requireRange).reduce((sum, { first, last }) => sum + last - first + 1, 0);
   if (count > EXPOSED_MAX) {

@@ -5,8 +5,8 @@ import { nameMatcher } from '../../engine/dockerfile/wildcards.ts';
 const PATTERN_CHARS_MAX = 512;
 
 /**
- * Whether an image name matches a `reference` filter: a glob over the whole name, or over the name without tag or
- * digest. `*` stays within one path component, as in Go's path.Match.
+ * Returns whether an image name matches a `reference` filter, a glob over the name with or without its tag or digest.
+ * `*` does not match a slash, as in Go's path.Match.
  */
 export function matchesReference(pattern: string, name: string): boolean {
   const bare = name.replace(/@.*$/, '').replace(/:[^/:]+$/, '');
@@ -19,7 +19,7 @@ export function matchesReference(pattern: string, name: string): boolean {
     );
 }
 
-/** One matcher for each part between slashes. */
+/** Returns one matcher per path component. */
 function matchersOf(pattern: string): readonly ((part: string) => boolean)[] {
   if (pattern.length > PATTERN_CHARS_MAX || /[[\\]/.test(pattern.replaceAll(/\[[^\]]+\]|\\./gs, ''))) {
     throw new SwarmError(

@@ -15,7 +15,7 @@ function given<T>(value: T | undefined): T | undefined {
   return orOmit(value);
 }
 
-/** The limits of a create or update request; also those that only `HostConfig` has. */
+/** Converts the resource limits of a create or update request. Docker uses zero for "not set". */
 export function resourcesOf(host: DockerHostConfig): ResourceConfig {
   const pids = host.PidsLimit;
   const resources = {
@@ -48,7 +48,7 @@ export function resourcesOf(host: DockerHostConfig): ResourceConfig {
   return defined(resources);
 }
 
-/** Docker's four lists as one; a rate of 0 is none. */
+/** Merges Docker's four lists. A rate of 0 means no limit. */
 function blockIoLimitsOf(host: DockerHostConfig): readonly BlockIoLimit[] | undefined {
   const lists = {
     readBytes: host.BlkioDeviceReadBps,
@@ -72,7 +72,7 @@ function deviceOf(device: NonNullable<DockerHostConfig['Devices']>[number]): Dev
   };
 }
 
-/** Of the other kinds that Docker has drivers for, none is on this host: it says so in Docker's words. */
+/** Only GPU and CDI requests are supported. Others fail with Docker's message for a missing driver. */
 function gpuOf(request: NonNullable<DockerHostConfig['DeviceRequests']>[number]): GpuRequest {
   const { Driver: driver = '', Count: count = 0, DeviceIDs: ids = [], Capabilities: wanted = [] } = request;
   if (driver !== 'cdi' && !wanted.some((all) => all.includes('gpu'))) {
@@ -111,7 +111,7 @@ export function restartPolicyOf(policy: DockerHostConfig['RestartPolicy']): Rest
   return { name, maximumRetryCount: count };
 }
 
-/** In an update a limit of pids of 0 or -1 takes the limit away. */
+/** Converts an update request. A `PidsLimit` of 0 or -1 removes the limit. */
 export function containerUpdateOf(body: DockerContainerUpdate): ContainerUpdate {
   // As in Docker, a container stays in its cgroup.
   const { cgroupParent: _parent, ...resources } = resourcesOf(body);

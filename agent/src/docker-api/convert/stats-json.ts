@@ -61,7 +61,7 @@ function networksToDocker(stats: ContainerStats): Readonly<Record<string, object
   );
 }
 
-/** `previous` is the sample before this one: clients compute the share of CPU from the two. */
+/** Converts a sample. Clients compute CPU usage from the difference to `previous`. */
 export function statsToDocker(
   container: { readonly id: string; readonly name: string },
   stats: ContainerStats,
@@ -81,7 +81,7 @@ export function statsToDocker(
     memory_stats: defined({
       usage: stats.memoryUsageBytes,
       max_usage: stats.memoryPeakBytes,
-      // Clients that know one version of cgroups only find there what they take off.
+      // Clients subtract the inactive page cache from the usage, using either the cgroup v1 or the v2 key.
       stats: {
         inactive_file: stats.memoryInactiveFileBytes,
         total_inactive_file: stats.memoryInactiveFileBytes,
@@ -93,7 +93,7 @@ export function statsToDocker(
   };
 }
 
-/** What a stopped container answers: zeros. */
+/** Returns the zero stats of a stopped container. */
 export function emptyStatsToDocker(container: { readonly id: string; readonly name: string }): DockerStats {
   return {
     name: `/${container.name}`,

@@ -2,11 +2,11 @@ import type { StreamRows } from '@skep/contract';
 
 import type { EngineEvent } from '../../engine/api/engine-api.ts';
 
-/** Topics of the managers' stream that Docker has events for. */
+/** Watch stream topics that have Docker events. */
 export const EVENT_TOPICS = ['services', 'nodes', 'secrets', 'configs', 'networks'] as const;
 export type EventTopic = (typeof EVENT_TOPICS)[number];
 
-/** A swarm object as the managers' stream carries it. */
+/** A cluster object in the format of the watch stream. */
 export type SwarmRow = StreamRows[EventTopic];
 
 export type SwarmEvent = Pick<EngineEvent, 'kind' | 'action' | 'actorId' | 'attributes' | 'labels' | 'scope'>;
@@ -19,12 +19,12 @@ const KINDS = {
   networks: 'network',
 } as const;
 
-/** An object that waits for its last task is gone for users. */
+/** Users see an object as removed while its deletion waits for its last task. */
 function isLive(row: SwarmRow | undefined): row is SwarmRow {
   return row !== undefined && !('pendingDelete' in row && row.pendingDelete === true);
 }
 
-/** What Docker tells of a change from `before` to `after`; undefined where it tells nothing. */
+/** Returns the Docker event for a change from `before` to `after`, if there is one. */
 export function swarmEvent(
   topic: EventTopic,
   before: SwarmRow | undefined,
@@ -57,7 +57,7 @@ function nameOf(row: SwarmRow): string {
 
 type Facts = Readonly<Record<string, string | undefined>>;
 
-/** What Docker names in the event of an update, by the name it has there. */
+/** Returns the attributes whose changes Docker reports in an update event. */
 function factsOf(row: SwarmRow): Facts {
   if ('task' in row.spec) {
     const service = row as StreamRows['services'];

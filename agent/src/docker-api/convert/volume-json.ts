@@ -3,15 +3,15 @@ import { defined } from '@skep/kernel';
 
 import type { VolumeDetails } from '../../volume/volume-api.ts';
 
-/** Docker marks anonymous volumes by this label. */
+/** Docker marks anonymous volumes with this label. */
 const ANONYMOUS_LABEL = 'com.docker.volume.anonymous';
 
-/** Labels as Docker's clients see and filter them. */
+/** Returns the labels that Docker clients see and filter by. */
 export function volumeLabels({ isAnonymous, labels }: VolumeDetails): Readonly<Record<string, string>> {
   return isAnonymous ? { [ANONYMOUS_LABEL]: '', ...labels } : labels;
 }
 
-/** `sizeBytes` is given for `docker system df` only. */
+/** `sizeBytes` is set only for `docker system df`. */
 export function volumeToDocker(volume: VolumeDetails, sizeBytes?: number): DockerVolume {
   const labels = volumeLabels(volume);
   return defined({

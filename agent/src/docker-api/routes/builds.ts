@@ -36,7 +36,7 @@ const CACHE_FILTERS = [
   'unused-for',
 ];
 
-/** Making images (the API of the classic builder), and the cache of steps. */
+/** Routes of the classic builder and the build cache. */
 export function buildRoutes(context: DockerApiContext, builds: BuildsUnderWay): Route[] {
   return [
     { method: 'POST', path: '/build', handle: (exchange) => build(context, builds, exchange) },
@@ -86,7 +86,7 @@ async function build(
   });
 }
 
-/** What `swarm build` has at hand for the builder to ask for: beside the request, which is plain HTTP. */
+/** Returns the session through which `swarm build` provides secrets, SSH agents and named contexts. */
 async function sessionOf(builds: BuildsUnderWay, exchange: Exchange): Promise<ClientSession | undefined> {
   const id = exchange.text('session');
   return id === undefined ? undefined : builds.sessions.find(id, exchange.signal);
@@ -200,7 +200,7 @@ async function prune({ engine }: DockerApiContext, exchange: Exchange): Promise<
   const until = filters.get('until') ?? filters.get('unused-for');
   const cutoffMs = pruneCutoff(new Map(until === undefined ? [] : [['until', until]]), ['until'], Date.now());
   const ids = filters.get('id') ?? [];
-  // Clients send 0 for the limits that are not given.
+  // Clients send 0 for unset limits.
   const limits = ['reserved-space', 'keep-storage', 'max-used-space'].map(
     (name) => exchange.integer(name) ?? 0,
   );

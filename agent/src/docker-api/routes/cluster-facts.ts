@@ -7,7 +7,9 @@ import { subjectOfCertificate } from '../convert/certificate-subject.ts';
 
 let last: { readonly pem: string; readonly info: DockerTlsInfo } | undefined;
 
-/** The cluster's CA as Docker shows it. Remembered for one certificate: node lists ask for it once per node. */
+/**
+ * Returns Docker's `TLSInfo` for the cluster CA. The last result is cached, because a node list needs it once per node.
+ */
 export function tlsInfoOf(certificatePem: string): DockerTlsInfo {
   if (last?.pem !== certificatePem) {
     last = { pem: certificatePem, info: readTlsInfo(certificatePem) };
@@ -26,7 +28,7 @@ function readTlsInfo(certificatePem: string): DockerTlsInfo {
       CertIssuerPublicKey: key.toString('base64'),
     };
   } catch {
-    // A certificate that cannot be read is shown as it is; nothing depends on the other two.
+    // Return only the PEM of a certificate that cannot be parsed. Nothing depends on the other two fields.
     return { TrustRoot: certificatePem };
   }
 }

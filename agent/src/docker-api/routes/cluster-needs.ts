@@ -65,8 +65,8 @@ function isReferenceTo({ id, tags, manifestDigest }: ImageDetails, text: string)
 }
 
 /**
- * Returns a test for the named volumes of this node that services are bound to. Without a leader all count as bound. A worker
- * cannot read the bindings, so none does there.
+ * Returns a predicate for the named volumes on this node that services are bound to. Without a leader, all count as
+ * bound. On a worker none does, because it cannot read the bindings.
  */
 export async function boundVolumes({
   node,

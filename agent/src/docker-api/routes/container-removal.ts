@@ -5,7 +5,7 @@ import type { DockerApiContext } from '../context.ts';
 import type { Exchange } from '../exchange.ts';
 import type { Route } from '../router.ts';
 
-/** `docker rm`, and `docker rm --link` for the links of old. */
+/** Routes of `docker rm`, and of `docker rm --link` for legacy links. */
 export function removalRoutes({ engine: { containers } }: DockerApiContext): Route[] {
   return [
     {
@@ -43,7 +43,7 @@ export function removalRoutes({ engine: { containers } }: DockerApiContext): Rou
   ];
 }
 
-/** Clients of the time before API 1.45 look for the sentence that engines had then. */
+/** Restores the message that Docker used before API 1.45, which older clients match on. */
 function asOfOld(error: unknown, exchange: Exchange, idOf: () => string): unknown {
   const state = isSwarmError(error) ? error.details['blockingStatus'] : undefined;
   if (
