@@ -29,7 +29,7 @@ test.each([
   [['id~=^(x|d)e'], ['def']],
   [['description~="^RUN m{1,2}",shared'], ['abc']],
   [['description!=RUN make'], []],
-])('the filters %o leave %o', (filters, ids) => {
+])('the filters %o match %o', (filters, ids) => {
   const matches = usageFilter(filters);
   expect(
     [step, mount]
@@ -39,11 +39,11 @@ test.each([
   ).toEqual(ids);
 });
 
-test('an unknown filter is refused', () => {
+test('rejects an unknown filter', () => {
   expect(() => usageFilter(['colour==red'])).toThrow(/unknown filter "colour==red"; use one of id/);
 });
 
-test('a prune spares what is young, what does not match, and as much as is to stay', () => {
+test('a prune keeps recent and non-matching records, and the reserved space', () => {
   const request = { filter: ['type==regular'], all: true, keepDuration: 5e9, reservedSpace: 7 };
   const { all, keepBytes, isPrunable } = pruneOptions(
     { ...request, maxUsedSpace: 0, minFreeSpace: 0 },

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { ignoreLines } from '../../engine/dockerfile/ignore-patterns.ts';
 import { followPaths } from './context-choice.ts';
 
-test('lines of an ignore file become patterns', () => {
+test('parses the lines of an ignore file into patterns', () => {
   const text =
     '\uFEFF# comment\r\n\r\n  node_modules/  \r\n/dist\r\n!dist/keep\r\n! /odd/../even\r\n**/*.log\r\n#no\r\n/\r\n';
   expect(ignoreLines(text)).toEqual(['node_modules', 'dist', '!dist/keep', '!even', '**/*.log', '/']);
@@ -18,6 +18,6 @@ test.each([
     ['/src/', './package*.json', 'src', '../outside'],
     ['src', 'package*.json', 'outside'],
   ],
-])('of %o the client sends %o', (sources, paths) => {
+])('the sources %o select the paths %o', (sources, paths) => {
   expect(followPaths(sources)).toEqual(paths);
 });

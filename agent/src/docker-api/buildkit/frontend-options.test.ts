@@ -2,8 +2,8 @@ import { describe, expect, test } from 'vitest';
 
 import { placeOf, readFrontendOptions } from './frontend-options.ts';
 
-describe('options of dockerfile.v0', () => {
-  test('none: the client has the Dockerfile and the context', () => {
+describe('dockerfile.v0 options', () => {
+  test('default to the client’s Dockerfile and context', () => {
     expect(readFrontendOptions({})).toMatchObject({
       filename: 'Dockerfile',
       dockerfileDirectory: 'dockerfile',
@@ -13,7 +13,7 @@ describe('options of dockerfile.v0', () => {
     });
   });
 
-  test('all that a command line can say', () => {
+  test('cover every command-line flag', () => {
     const { request, contexts, sessions } = readFrontendOptions({
       'build-arg:A': '1=2',
       'build-arg:EMPTY': '',
@@ -74,7 +74,7 @@ describe('options of dockerfile.v0', () => {
     });
   });
 
-  test('a context that is elsewhere brings its Dockerfile along, unless the client has one', () => {
+  test('a remote context provides the Dockerfile, unless the client sends one', () => {
     const context = 'https://host/repository.git#main';
     expect(readFrontendOptions({ context }).dockerfileDirectory).toBeUndefined();
     expect(readFrontendOptions({ context, dockerfilekey: 'd' }).dockerfileDirectory).toBe('d');
@@ -87,7 +87,7 @@ describe('options of dockerfile.v0', () => {
     [{ memory: 'much' }, /memory: "much" is not an integer/],
     [{ ulimit: 'nofile' }, /not NAME=SOFT:HARD/],
     [{ 'cache-imports': '{' }, /not valid JSON/],
-  ])('%o is refused with a reason', (options: Record<string, string>, reason) => {
+  ])('rejects %o with a reason', (options: Record<string, string>, reason) => {
     expect(() => readFrontendOptions(options)).toThrow(reason);
   });
 
@@ -97,7 +97,7 @@ describe('options of dockerfile.v0', () => {
     ['https://host/a.git', { kind: 'git', url: 'https://host/a.git' }],
     ['git@host:a/b', { kind: 'git', url: 'git@host:a/b' }],
     ['input:target-1', { kind: 'input', name: 'target-1' }],
-  ])('%s is a place', (where, place) => {
+  ])('parses the context location %s', (where, place) => {
     expect(placeOf(where)).toEqual(place);
   });
 });

@@ -32,7 +32,7 @@ const BRIDGE = '/moby.buildkit.v1.frontend.LLBBridge';
 const CONTROLS = '/moby.buildkit.v1.Control';
 
 /** Tests the call sequences of clients. The integration tests cover real builds with the real plugins. */
-describe('builds by BuildKit’s protocol', () => {
+describe('BuildKit API', () => {
   let harness: Harness;
   let directory: string;
   const open: Duplex[] = [];
@@ -110,7 +110,7 @@ describe('builds by BuildKit’s protocol', () => {
     return CONTROL.solveResponse.decode(await solved).exporterResponse;
   }
 
-  test('the session may come last; the image gets its names, and the client is told them', async () => {
+  test('accepts a session that arrives last, tags the image and returns its names', async () => {
     const client = new GrpcClient(await upgraded('/grpc'));
     const id = randomUUID();
     const building = build(client, { session: id, options: { 'build-arg:A': '1' } });
@@ -124,7 +124,7 @@ describe('builds by BuildKit’s protocol', () => {
     expect(harness.engine.builds.requests[0]).toMatchObject({ buildArgs: { A: '1' }, isFiltered: true });
   });
 
-  test('a failed build is told to the client, which hands it back as the end of its solve', async () => {
+  test('reports a failed build to the client, whose Return call fails the solve', async () => {
     const client = new GrpcClient(await upgraded('/grpc'));
     const session = await openSession();
     await expect(build(client, { session, options: { target: 'broken' } })).rejects.toMatchObject({
@@ -133,7 +133,7 @@ describe('builds by BuildKit’s protocol', () => {
     });
   });
 
-  test('progress is told from the beginning, and ends with the build', async () => {
+  test('streams progress from the start until the build ends', async () => {
     const client = new GrpcClient(await upgraded('/grpc'));
     const [session, ref] = [await openSession(), randomUUID()];
     const names = new Set<string>();
@@ -156,7 +156,7 @@ describe('builds by BuildKit’s protocol', () => {
     );
   });
 
-  test('secrets and logins come from the client; what it has not is nothing', async () => {
+  test('fetches secrets and credentials from the client, and returns undefined for missing ones', async () => {
     const client = new GrpcClient(await upgraded('/grpc'));
     const session = await openSession({
       '/moby.buildkit.secrets.v1.Secrets/GetSecret': answering(
@@ -198,7 +198,7 @@ describe('builds by BuildKit’s protocol', () => {
     ]);
   });
 
-  test('a client that goes ends its build', async () => {
+  test('cancels the build when the client disconnects', async () => {
     const client = new GrpcClient(await upgraded('/grpc'));
     const session = await openSession();
     const stopped = new Promise((resolve) => {
@@ -286,7 +286,7 @@ describe('builds by BuildKit’s protocol', () => {
     expect(await next()).toMatchObject({ record: { error: { message: 'it broke' } } });
   });
 
-  test('what is not served is refused in the way that clients go on from', async () => {
+  test('rejects unknown methods and invalid sessions, and does not advertise a snapshotter', async () => {
     const client = new GrpcClient(await upgraded('/grpc'));
     await expect(client.ask(`${CONTROLS}/NoSuchMethod`, new Uint8Array())).rejects.toMatchObject({
       code: GRPC.unimplemented,

@@ -19,7 +19,7 @@ async function readAll(
   return found;
 }
 
-test('a client that comes late hears everything, each step whole every time', async () => {
+test('a late reader receives all messages, each with the complete vertex', async () => {
   const told = board();
   const step = told.begin('[1/1] RUN make');
   step.log('stderr', 'hm');
@@ -45,7 +45,7 @@ test('a client that comes late hears everything, each step whole every time', as
   expect(news?.statuses?.map(({ completed }) => completed !== undefined)).toEqual([false, true]);
 });
 
-test('a build waits for a client that is behind, and not for one that has gone', async () => {
+test('applies backpressure for a slow reader, but not after it disconnects', async () => {
   const told = board();
   const leave = new AbortController();
   const reading = told.read(leave.signal);
@@ -64,7 +64,7 @@ test('a build waits for a client that is behind, and not for one that has gone',
   expect(isFree).toBe(true);
 });
 
-test('without a client output is dropped, steps are not', async () => {
+test('drops output but not steps when there is no reader', async () => {
   const told = board();
   const step = told.begin('noisy');
   for (let line = 0; line < 10_000; line += 1) {

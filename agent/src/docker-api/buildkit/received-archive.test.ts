@@ -33,7 +33,7 @@ test.each([
   expect(tarEntryOf({ ...file, ...stat })).toMatchObject(entry);
 });
 
-test('times keep what a number can hold, and sockets are left out', () => {
+test('keeps sub-millisecond times and skips sockets', () => {
   expect(tarEntryOf(file)?.modifiedAtMs).toBeCloseTo(1_700_000_000_123.456, 2);
   expect(tarEntryOf({ ...file, mode: FILE_MODE.socket })).toBeUndefined();
 });

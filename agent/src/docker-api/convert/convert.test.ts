@@ -17,8 +17,8 @@ const configOf = (body: object): ReturnType<typeof containerConfigOf> => {
   return config;
 };
 
-describe('create bodies', () => {
-  test('the body of `docker run` with many flags', () => {
+describe('create requests', () => {
+  test('converts the request of a `docker run` with many flags', () => {
     const config = configOf({
       Hostname: 'h',
       User: '1000:1000',
@@ -131,7 +131,7 @@ describe('create bodies', () => {
       { Driver: 'cdi', DeviceIDs: ['nvidia.com/gpu=0'] },
       { driver: 'cdi', ids: ['nvidia.com/gpu=0'] },
     ],
-  ])('a device request %j', (request, gpu) => {
+  ])('converts the device request %j', (request, gpu) => {
     expect(configOf({ HostConfig: { DeviceRequests: [request] } }).resources?.gpus).toEqual([gpu]);
   });
 
@@ -161,19 +161,19 @@ describe('create bodies', () => {
     ],
     [{ HostConfig: { ExtraHosts: ['a:1.2.3.4', 'x'] } }, 'bad format for add-host: "x"'],
     [{ HostConfig: { ShmSize: -1 } }, 'SHM size can not be less than 0'],
-  ])('%o is refused', (body, message) => {
+  ])('rejects %o', (body, message) => {
     expect(() => configOf(body)).toThrow(message);
   });
 });
 
-test('container names', () => {
+test('validates container names', () => {
   expect(checkContainerName('/web-1')).toBe('web-1');
   for (const name of ['x', '-ab', 'a b', 'ä1', '', 'a/b']) {
     expect(() => checkContainerName(name)).toThrow(/^Invalid container name/);
   }
 });
 
-test('the four lists of limits of disks become one; a rate of 0 is none', () => {
+test('merges the four block I/O limit lists and drops a rate of 0', () => {
   const HostConfig = {
     BlkioDeviceReadBps: [
       { Path: '/dev/sda', Rate: 1 },
@@ -231,11 +231,11 @@ describe('mounts', () => {
     '/a:/b:z,Z',
     'a b:/c',
     './x:/c',
-  ])('"%s" is refused', (text) => {
+  ])('rejects "%s"', (text) => {
     expect(() => parseBind(text)).toThrow(/invalid volume specification/);
   });
 
-  test('read-only goes down to what is mounted below, since API 1.44 and unless it is not to', () => {
+  test('read-only is recursive from API 1.44 on, unless disabled', () => {
     const submounts = (HostConfig: object, minor: number): unknown =>
       mountsOf(parseBody(DockerHostConfig, HostConfig), { major: 1, minor }).map((mount) =>
         mount.type === 'bind' ? mount.submounts : mount,
@@ -253,7 +253,7 @@ describe('mounts', () => {
     expect(() => submounts(mount(both), 44)).toThrow(/mount options conflict/);
   });
 
-  test('types that are known and not supported say so', () => {
+  test('rejects unsupported and unknown types, and a relative bind source', () => {
     expect(() => mountOf({ Type: 'npipe', Source: 'a', Target: '/x' })).toThrow(/not supported/);
     expect(() => mountOf({ Type: 'floppy', Target: '/x' })).toThrow(
       'invalid mount config for type "floppy": mount type unknown',
@@ -262,7 +262,7 @@ describe('mounts', () => {
   });
 });
 
-test('ports', () => {
+test('adds the default protocol to a port and rejects invalid ports', () => {
   expect(withProtocol('80')).toBe('80/tcp');
   expect(withProtocol('53/UDP')).toBe('53/udp');
   for (const port of ['0', '70000', 'http', '80/icmp', '']) {
@@ -270,7 +270,7 @@ test('ports', () => {
   }
 });
 
-describe('sentences for people', () => {
+describe('human-readable status', () => {
   const SECOND = 1000;
   const HOUR = 3600 * SECOND;
 
@@ -301,7 +301,7 @@ describe('sentences for people', () => {
     health: undefined,
   };
 
-  test('states', () => {
+  test('formats each container state', () => {
     expect(statusSentence(state, 6000)).toBe('Up 5 seconds');
     const health = { status: 'starting' as const, failingStreak: 0, log: [] };
     expect(statusSentence({ ...state, health }, 6000)).toBe('Up 5 seconds (health: starting)');
