@@ -6,7 +6,7 @@ import type { Duplex } from 'node:stream';
 import { API_VERSION_MAX, answerForError, formatApiVersion, parseVersionedPath } from '@skep/docker-api';
 import { SwarmError, defined, errorMessage } from '@skep/kernel';
 
-import { BuildsUnderWay, buildkitRoutes } from './buildkit/gateway.ts';
+import { ActiveBuilds, buildkitRoutes } from './buildkit/gateway.ts';
 import type { DockerApiContext } from './context.ts';
 import { Exchange } from './exchange.ts';
 import { Router, type Route } from './router.ts';
@@ -41,7 +41,7 @@ const DRAIN_TIMEOUT_MS = 2000;
 const DEFAULT_SOCKET_MODE = 0o660;
 
 /** Returns all routes in matching order. */
-export function apiRoutes(context: DockerApiContext, builds: BuildsUnderWay): Route[] {
+export function apiRoutes(context: DockerApiContext, builds: ActiveBuilds): Route[] {
   return [
     ...systemRoutes(context),
     ...unservedRoutes(),
@@ -66,7 +66,7 @@ export function apiRoutes(context: DockerApiContext, builds: BuildsUnderWay): Ro
 /** Serves the Docker Engine API on a unix socket, for `docker -H unix://<path>`. */
 export class DockerApiServer {
   readonly #context: DockerApiContext;
-  readonly #builds: BuildsUnderWay;
+  readonly #builds: ActiveBuilds;
   readonly #router: Router;
   readonly #server: Server;
   /** All open connections, including hijacked ones, which the HTTP server does not track. */
@@ -74,7 +74,7 @@ export class DockerApiServer {
 
   constructor(context: DockerApiContext) {
     this.#context = context;
-    this.#builds = new BuildsUnderWay(context);
+    this.#builds = new ActiveBuilds(context);
     this.#router = new Router(apiRoutes(context, this.#builds));
     // Streams have no time limit. Only the headers have a timeout.
     this.#server = createServer({

@@ -1,8 +1,8 @@
 import { SwarmError, errorMessage, isSwarmError } from '@skep/kernel';
 
 import type { BuildCall, BuildReport, CheckWarning } from '../../engine/api/build-report.ts';
-import { linesOf, type FailedFile } from './build-failure.ts';
-import type { ProgressBoard } from './progress-board.ts';
+import { linesOf, type SourceFile } from './build-failure.ts';
+import type { BuildProgress } from './progress-board.ts';
 
 /** The metadata of a result without an image. The client formats it. */
 export type CallResult = Readonly<Record<string, Uint8Array>>;
@@ -42,15 +42,15 @@ export function toCallResult(report: BuildReport, filename: string): CallResult 
 
 /** Shows the warnings of an ordinary build. */
 export function showWarnings(
-  board: ProgressBoard,
+  progress: BuildProgress,
   warnings: readonly CheckWarning[],
-  file: FailedFile,
+  file: SourceFile,
 ): void {
   if (warnings.length === 0) {
     return;
   }
   const info = { filename: file.name, data: Buffer.from(file.text) };
-  const step = board.begin(`[internal] check ${file.name}`);
+  const step = progress.begin(`[internal] check ${file.name}`);
   for (const { rule, message, description, lines } of warnings) {
     step.warn(`${rule}: ${message} (line ${lines[0]})`, {
       detail: [Buffer.from(description)],
@@ -64,15 +64,15 @@ export function showWarnings(
 function toJson(report: BuildReport, filename: string): object {
   const data = Buffer.from(report.text).toString('base64');
   if ('targets' in report) {
-    return { targets: located(report.targets), sources: [data] };
+    return { targets: withLocations(report.targets), sources: [data] };
   }
   if ('outline' in report) {
     const { args, secrets, ssh } = report.outline;
     return {
       ...report.outline,
-      args: located(args),
-      secrets: located(secrets),
-      ssh: located(ssh),
+      args: withLocations(args),
+      secrets: withLocations(secrets),
+      ssh: withLocations(ssh),
       sources: [data],
     };
   }
@@ -85,7 +85,7 @@ function toJson(report: BuildReport, filename: string): object {
     ...rest,
   }));
   return {
-    warnings: located(warnings) ?? null,
+    warnings: withLocations(warnings) ?? null,
     sources: [{ filename, language: 'Dockerfile', data }],
     buildError:
       error === undefined
@@ -94,7 +94,7 @@ function toJson(report: BuildReport, filename: string): object {
   };
 }
 
-function located(items: readonly { readonly lines: Lines }[]): readonly object[] | undefined {
+function withLocations(items: readonly { readonly lines: Lines }[]): readonly object[] | undefined {
   return items.length === 0
     ? undefined
     : items.map(({ lines, ...rest }) => ({ ...rest, location: locationOf(lines) }));

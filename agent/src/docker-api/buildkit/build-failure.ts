@@ -10,17 +10,17 @@ const CODES: Partial<Readonly<Record<ErrorCode, number>>> = {
 };
 
 /** The Dockerfile that an error refers to. */
-export interface FailedFile {
+export interface SourceFile {
   readonly name: string;
   readonly text: string;
 }
 
 /** Converts an error to BuildKit's format, with the Dockerfile lines that the client shows beside it. */
-export function toGrpcError(error: unknown, file?: FailedFile): GrpcError {
+export function toGrpcError(error: unknown, file?: SourceFile): GrpcError {
   if (isGrpcError(error)) {
     return error;
   }
-  const message = wordsOf(error);
+  const message = buildkitMessageOf(error);
   const code = (isSwarmError(error) ? CODES[error.code] : undefined) ?? GRPC.unknown;
   const lines = isSwarmError(error) ? linesOf(error.details['lines']) : undefined;
   if (file === undefined || lines === undefined) {
@@ -39,7 +39,7 @@ export function returnedError(status: RpcStatus): GrpcError {
   return new GrpcError(status.code, status.message, FRONTEND.status.encode(status));
 }
 
-function wordsOf(error: unknown): string {
+function buildkitMessageOf(error: unknown): string {
   if (isSwarmError(error)) {
     const { exitCode, command, missingPath } = error.details;
     if (typeof missingPath === 'string') {

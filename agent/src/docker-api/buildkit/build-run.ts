@@ -4,14 +4,14 @@ import type { SolveRequest } from '@skep/buildkit';
 import { newHexId } from '@skep/kernel';
 
 import { BuildLog } from './build-log.ts';
-import { ProgressBoard } from './progress-board.ts';
+import { BuildProgress } from './progress-board.ts';
 
 /** State of one build, from the Control.Solve request through the client's gateway calls to the response. */
 export class BuildRun {
   readonly request: SolveRequest;
   readonly ref: string;
   readonly sessionId: string;
-  readonly board: ProgressBoard;
+  readonly board: BuildProgress;
   readonly log = new BuildLog();
   /** The first Status call reads the live progress. Later calls read the history. */
   isBoardTaken = false;
@@ -23,7 +23,7 @@ export class BuildRun {
   readonly newImages = new Set<string>();
   /** `SOURCE_DATE_EPOCH` of each result, by image id. */
   readonly epochsMs = new Map<string, number | undefined>();
-  readonly #end = new AbortController();
+  readonly #abortController = new AbortController();
   readonly #returned: Promise<string | undefined>;
   #settle: { resolve(imageId: string | undefined): void; reject(error: unknown): void } | undefined;
 
@@ -31,8 +31,8 @@ export class BuildRun {
     this.request = request;
     this.ref = request.ref;
     this.sessionId = request.session;
-    this.signal = this.#end.signal;
-    this.board = new ProgressBoard({
+    this.signal = this.#abortController.signal;
+    this.board = new BuildProgress({
       nowMs: Date.now,
       newId: () => newHexId(randomBytes),
       onMessage: (message) => this.log.append(message),
@@ -61,7 +61,7 @@ export class BuildRun {
   /** Cancels all work in progress. */
   end(reason: unknown): void {
     this.fail(reason);
-    this.#end.abort(reason);
+    this.#abortController.abort(reason);
     this.board.close();
   }
 }

@@ -23,7 +23,7 @@ export function toUsageRecord(record: BuildCacheRecord): UsageRecord {
   };
 }
 
-type Test = (record: UsageRecord) => boolean;
+type UsagePredicate = (record: UsageRecord) => boolean;
 
 const FIELDS: Readonly<Record<string, (record: UsageRecord) => string>> = {
   id: ({ id }) => id,
@@ -42,11 +42,13 @@ const FIELDS: Readonly<Record<string, (record: UsageRecord) => string>> = {
  * Compiles filters such as `type==regular,id~=abc`. A record must match every term of at least one filter.
  * @throws SwarmError for an unknown field.
  */
-export function usageFilter(filters: readonly string[]): Test {
-  const tests = filters
+export function usageFilter(filters: readonly string[]): UsagePredicate {
+  const alternatives = filters
     .filter((filter) => filter !== '')
-    .map((filter) => (filter.match(/(?:"[^"]*"|[^,])+/g) ?? [filter]).map(partOf));
-  return (record) => tests.length === 0 || tests.some((parts) => parts.every((holds) => holds(record)));
+    .map((filter) => (filter.match(/(?:"[^"]*"|[^,])+/g) ?? [filter]).map(parseTerm));
+  return (record) =>
+    alternatives.length === 0 ||
+    alternatives.some((terms) => terms.every((matchesTerm) => matchesTerm(record)));
 }
 
 /** Whether a record matches the attribute filters of `POST /build/prune`. A filter without a value means true. */
@@ -59,9 +61,9 @@ export function matchesCacheFilters(record: BuildCacheRecord, filters: Filters):
   });
 }
 
-function partOf(text: string): Test {
-  const [, name = '', operator, written = ''] = /^\s*(\w+)\s*(?:(==|!=|~=|=)\s*(.*?))?\s*$/.exec(text) ?? [];
-  const value = written.replace(/^"(.*)"$/, '$1');
+function parseTerm(text: string): UsagePredicate {
+  const [, name = '', operator, rawValue = ''] = /^\s*(\w+)\s*(?:(==|!=|~=|=)\s*(.*?))?\s*$/.exec(text) ?? [];
+  const value = rawValue.replace(/^"(.*)"$/, '$1');
   const read = Object.hasOwn(FIELDS, name) ? FIELDS[name] : undefined;
   if (read === undefined) {
     throw new SwarmError(

@@ -41,14 +41,14 @@ export class ClientSession {
   /** Receives the files under `paths` (default: all) of a client directory, except those that match `excluded`. */
   files(
     directory: string,
-    choice: { readonly paths?: readonly string[]; readonly excluded?: readonly string[] },
+    filter: { readonly paths?: readonly string[]; readonly excluded?: readonly string[] },
     signal: AbortSignal,
     select?: Parameters<typeof receiveFiles>[1],
   ): AsyncGenerator<ReceivedFile, void, undefined> {
     const metadata: GrpcMetadata = {
       'dir-name': [directory],
-      followpaths: choice.paths ?? [],
-      'exclude-patterns': choice.excluded ?? [],
+      followpaths: filter.paths ?? [],
+      'exclude-patterns': filter.excluded ?? [],
     };
     return receiveFiles(
       this.#client.open('/moby.filesync.v1.FileSync/DiffCopy', { metadata, signal }),
@@ -73,14 +73,14 @@ export class ClientSession {
   /** Returns undefined if the client has no such secret. */
   async secret(id: string): Promise<Uint8Array | undefined> {
     const request = SESSION.idRequest.encode({ id });
-    const answer = await this.#askFor('/moby.buildkit.secrets.v1.Secrets/GetSecret', request);
-    return answer === undefined ? undefined : SESSION.secret.decode(answer).data;
+    const response = await this.#callOptional('/moby.buildkit.secrets.v1.Secrets/GetSecret', request);
+    return response === undefined ? undefined : SESSION.secret.decode(response).data;
   }
 
   /** Returns a function that connects to the client's ssh-agent, or undefined if there is none with this ID. */
   async sshAgent(id: string): Promise<(() => Duplex) | undefined> {
     const request = SESSION.idRequest.encode({ id });
-    const answer = await this.#askFor('/moby.sshforward.v1.SSH/CheckAgent', request).catch(
+    const response = await this.#callOptional('/moby.sshforward.v1.SSH/CheckAgent', request).catch(
       (error: unknown) => {
         // Clients report a missing agent without a specific code.
         if (isGrpcError(error, GRPC.unknown)) {
@@ -89,7 +89,7 @@ export class ClientSession {
         throw error;
       },
     );
-    return answer === undefined
+    return response === undefined
       ? undefined
       : () =>
           openTunnel(
@@ -101,11 +101,11 @@ export class ClientSession {
 
   /** Returns the client's credentials for a registry, if any. */
   async credentials(host: string): Promise<RegistryCredentials | undefined> {
-    const answer = await this.#askFor(
+    const response = await this.#callOptional(
       '/moby.filesync.v1.Auth/Credentials',
       SESSION.hostRequest.encode({ host }),
     );
-    const { username, secret } = SESSION.credentials.decode(answer ?? new Uint8Array());
+    const { username, secret } = SESSION.credentials.decode(response ?? new Uint8Array());
     if (secret === '') {
       return undefined;
     }
@@ -113,7 +113,7 @@ export class ClientSession {
   }
 
   /** Makes a unary call. Returns undefined if the item is not found or the client does not implement the service. */
-  async #askFor(path: string, request: Uint8Array): Promise<Uint8Array | undefined> {
+  async #callOptional(path: string, request: Uint8Array): Promise<Uint8Array | undefined> {
     try {
       return await this.#client.ask(path, request);
     } catch (error) {

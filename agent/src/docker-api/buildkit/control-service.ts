@@ -21,21 +21,21 @@ import { BuildRun } from './build-run.ts';
 import { cacheFilter, pruneOptions, toUsageRecord } from './cache-usage.ts';
 import { ClientSession, SHARED_KEY_HEADER } from './client-session.ts';
 import { solveFrontend } from './frontend-service.ts';
-import type { BuildsUnderWay } from './gateway.ts';
+import type { ActiveBuilds } from './gateway.ts';
 import { historyMethods, recordedError } from './history-service.ts';
-import { exportImage, exportersOf, wantsImage } from './image-exports.ts';
+import { exportImage, exportersOf, hasImageExporter } from './image-exports.ts';
 import { checkSolveRequest, solveWarnings } from './solve-checks.ts';
 
 /** Worker label with the address that clients substitute for `host-gateway` in `--add-host`. */
 const HOST_GATEWAY = 'org.mobyproject.buildkit.worker.moby.host-gateway-ip';
 /** How long a finished build stays registered, for a Status call that arrives late. */
-const REMEMBERED_MS = 10_000;
+const FINISHED_RUN_TTL_MS = 10_000;
 
 /** Implements `moby.buildkit.v1.Control`. Images that no exporter keeps are added to `temporaryImages`. */
 export function controlMethods(
   context: DockerApiContext,
-  builds: BuildsUnderWay,
-  scraps: Set<string>,
+  builds: ActiveBuilds,
+  temporaryImages: Set<string>,
 ): readonly (readonly [string, GrpcMethod])[] {
   const { engine, versions } = context;
   const methods: Readonly<Record<string, GrpcMethod>> = {
@@ -55,11 +55,11 @@ export function controlMethods(
       buildkit: { package: 'skep', version: `v${versions.product}`, revision: versions.gitCommit ?? '' },
     })),
     Solve: answering(CONTROL.solveRequest, CONTROL.solveResponse, async (request, call) => ({
-      exporterResponse: await solve(context, builds, { request, call, scraps }),
+      exporterResponse: await solve(context, builds, { request, call, scraps: temporaryImages }),
     })),
     Status: onRequest(CONTROL.statusRequest, ({ ref }, call) => sendProgress(builds, ref, call)),
     ...historyMethods(builds.history),
-    Session: (call) => carrySession(builds, call),
+    Session: (call) => tunnelSession(builds, call),
     DiskUsage: answering(CONTROL.usageFilter, CONTROL.usage, async ({ filter, ageLimit }) => {
       const matches = cacheFilter(filter, ageLimit, Date.now());
       return { records: (await engine.builds.cache()).filter(matches).map(toUsageRecord) };
@@ -96,28 +96,28 @@ export function controlMethods(
  */
 async function solve(
   context: DockerApiContext,
-  builds: BuildsUnderWay,
-  asked: { readonly request: SolveRequest; readonly call: GrpcCall; readonly scraps: Set<string> },
+  builds: ActiveBuilds,
+  options: { readonly request: SolveRequest; readonly call: GrpcCall; readonly scraps: Set<string> },
 ): Promise<Record<string, string>> {
-  const { request, call, scraps } = asked;
+  const { request, call, scraps: temporaryImages } = options;
   if (request.ref === '') {
     throw new GrpcError(GRPC.invalidArgument, 'the build has no ref');
   }
   const run = new BuildRun(request);
-  const giveUp = (): void => {
+  const cancel = (): void => {
     run.end(new SwarmError('cancelled', 'the build was cancelled'));
   };
-  call.signal.addEventListener('abort', giveUp, { once: true });
+  call.signal.addEventListener('abort', cancel, { once: true });
   builds.runs.put(run.ref, run);
-  let isKept = false;
-  let record: ((outcome: BuildOutcome) => void) | undefined;
+  let isExported = false;
+  let recordOutcome: ((outcome: BuildOutcome) => void) | undefined;
   try {
     // The run is registered first. Otherwise the other calls of a rejected build would wait for it until they time out.
     checkSolveRequest(request);
     const exporters = exportersOf(request);
     if (!request.internal) {
       const { ref, frontend, frontendAttrs } = request;
-      record = await builds.history.begin(
+      recordOutcome = await builds.history.begin(
         { ref, frontend, frontendAttrs, exporters: request.exporters },
         run.log,
       );
@@ -145,25 +145,25 @@ async function solve(
       imageId === undefined
         ? {}
         : await exportImage({ engine: context.engine, run, imageId, exporters, session });
-    isKept = wantsImage(exporters);
-    record?.({ exporterResponse: response });
+    isExported = hasImageExporter(exporters);
+    recordOutcome?.({ exporterResponse: response });
     return response;
   } catch (error) {
     run.end(error);
-    record?.({ error: recordedError(error) });
+    recordOutcome?.({ error: recordedError(error) });
     throw error;
   } finally {
-    if (!isKept) {
-      run.newImages.forEach((imageId) => scraps.add(imageId));
+    if (!isExported) {
+      run.newImages.forEach((imageId) => temporaryImages.add(imageId));
     }
-    call.signal.removeEventListener('abort', giveUp);
+    call.signal.removeEventListener('abort', cancel);
     run.end(new SwarmError('cancelled', 'the build has finished'));
-    setTimeout(() => builds.runs.remove(run.ref, run), REMEMBERED_MS).unref();
+    setTimeout(() => builds.runs.remove(run.ref, run), FINISHED_RUN_TTL_MS).unref();
   }
 }
 
 async function sendProgress(
-  { runs, history }: BuildsUnderWay,
+  { runs, history }: ActiveBuilds,
   ref: string,
   { send, signal }: GrpcCall,
 ): Promise<void> {
@@ -184,7 +184,7 @@ async function sendProgress(
  * Handles Control.Session, which tunnels a session's HTTP/2 connection through the call. The daemon is the client on
  * that connection.
  */
-async function carrySession(builds: BuildsUnderWay, call: GrpcCall): Promise<void> {
+async function tunnelSession(builds: ActiveBuilds, call: GrpcCall): Promise<void> {
   const id = call.metadata[SESSION_ID_HEADER]?.[0] ?? '';
   if (id === '') {
     throw new GrpcError(GRPC.invalidArgument, 'the session has no id');

@@ -8,24 +8,24 @@ import type { EngineApi } from '../../engine/api/engine-api.ts';
 import { ignoreLines } from '../../engine/dockerfile/ignore-patterns.ts';
 import { decodeBuildFile } from '../../engine/dockerfile/parse-dockerfile.ts';
 import { showWarnings, toCallResult, type CallResult } from './build-calls.ts';
-import { toGrpcError, type FailedFile } from './build-failure.ts';
+import { toGrpcError, type SourceFile } from './build-failure.ts';
 import type { BuildRun } from './build-run.ts';
 import type { ClientSession } from './client-session.ts';
 import {
   readFrontendOptions,
   solveSettings,
-  type ContextPlace,
+  type ContextLocation,
   type FrontendOptions,
 } from './frontend-options.ts';
 import { followPaths } from './context-choice.ts';
 import { imageOfDefinition } from './linked-results.ts';
-import type { BoardStep } from './progress-board.ts';
+import type { ProgressStep } from './progress-board.ts';
 import { archiveOf, listedFile } from './received-archive.ts';
-import { StepDisplay } from './step-display.ts';
+import { StepReporter } from './step-display.ts';
 
 const DOCKERFILE_BYTES_MAX = 1024 * 1024;
 const HUB = { domain: 'docker.io', host: 'registry-1.docker.io' };
-const IGNORE = '.dockerignore';
+const DOCKERIGNORE = '.dockerignore';
 
 export interface DockerfileBuild {
   readonly engine: Pick<EngineApi, 'builds' | 'info'>;
@@ -37,39 +37,41 @@ export interface DockerfileBuild {
 
 /** Runs a `dockerfile.v0` solve request with the files of the client's session. @throws GrpcError */
 export async function buildDockerfile(build: DockerfileBuild): Promise<string | CallResult> {
-  const seen: { file?: FailedFile } = {};
+  const errorContext: { file?: SourceFile } = {};
   try {
-    return await buildWith(build, readFrontendOptions(build.request.options), seen);
+    return await runBuild(build, readFrontendOptions(build.request.options), errorContext);
   } catch (error) {
-    throw toGrpcError(build.signal.aborted ? build.signal.reason : error, seen.file);
+    throw toGrpcError(build.signal.aborted ? build.signal.reason : error, errorContext.file);
   }
 }
 
-async function buildWith(
+async function runBuild(
   build: DockerfileBuild,
   options: FrontendOptions,
-  seen: { file?: FailedFile },
+  errorContext: { file?: SourceFile },
 ): Promise<string | CallResult> {
   const { engine, run, signal } = build;
   const files = new ClientFiles(build, options);
-  const found = await files.dockerfile();
-  if (found !== undefined) {
-    seen.file = { name: options.filename, text: found.text };
+  const dockerfile = await files.dockerfile();
+  if (dockerfile !== undefined) {
+    errorContext.file = { name: options.filename, text: dockerfile.text };
   }
   const contexts = Object.entries(options.contexts);
   const session = await files.session();
-  const steps = new StepDisplay(run.board);
+  const steps = new StepReporter(run.board);
   options.warnings.forEach((text) => steps.take({ kind: 'warning', text }));
-  const read = defined({ dockerfileText: found?.text, isFiltered: true });
+  const dockerfileOptions = defined({ dockerfileText: dockerfile?.text, isFiltered: true });
   try {
     const request: BuildRequest = {
       ...options.request,
-      ...read,
+      ...dockerfileOptions,
       ...solveSettings(run.request, options.request),
       dockerfile: options.filename,
-      source: await files.source(options.context, found?.ignored),
+      source: await files.source(options.context, dockerfile?.ignored),
       contexts: Object.fromEntries(
-        await Promise.all(contexts.map(async ([name, place]) => [name, await files.named(place)] as const)),
+        await Promise.all(
+          contexts.map(async ([name, location]) => [name, await files.named(location)] as const),
+        ),
       ),
       secret: (id) => session.secret(id),
       sshAgent: (id) => session.sshAgent(id),
@@ -104,7 +106,7 @@ async function buildWith(
 class ClientFiles {
   readonly #build: DockerfileBuild;
   readonly #options: FrontendOptions;
-  readonly #open: Readable[] = [];
+  readonly #openArchives: Readable[] = [];
 
   constructor(build: DockerfileBuild, options: FrontendOptions) {
     this.#build = build;
@@ -127,7 +129,11 @@ class ClientFiles {
     try {
       // Like Docker, fall back to `dockerfile` for the default name.
       const names = [filename, ...(filename === 'Dockerfile' ? ['dockerfile'] : [])];
-      const found = await this.#read(directory, [filename, `${filename}${IGNORE}`, ...names.slice(1)], step);
+      const found = await this.#read(
+        directory,
+        [filename, `${filename}${DOCKERIGNORE}`, ...names.slice(1)],
+        step,
+      );
       const text = names.map((name) => found.get(name)).find((each) => each !== undefined);
       if (text === undefined) {
         throw new SwarmError(
@@ -136,7 +142,7 @@ class ClientFiles {
         );
       }
       step.end();
-      return { text, ignored: found.get(`${filename}${IGNORE}`) };
+      return { text, ignored: found.get(`${filename}${DOCKERIGNORE}`) };
     } catch (error) {
       step.end(errorMessage(error));
       throw error;
@@ -144,9 +150,9 @@ class ClientFiles {
   }
 
   /** Returns the main build context. Only the files that the Dockerfile uses are transferred. */
-  async source(place: ContextPlace, ignored: string | undefined): Promise<BuildSource> {
-    if (place.kind !== 'local') {
-      const other = await this.named(place);
+  async source(location: ContextLocation, ignored: string | undefined): Promise<BuildSource> {
+    if (location.kind !== 'local') {
+      const other = await this.named(location);
       if (other.kind === 'image') {
         throw new SwarmError(
           'invalid_argument',
@@ -155,7 +161,7 @@ class ClientFiles {
       }
       return other;
     }
-    return this.#directory(place.name, ignored);
+    return this.#directory(location.name, ignored);
   }
 
   async #directory(name: string, ignored?: string): Promise<BuildSource> {
@@ -176,38 +182,38 @@ class ClientFiles {
   }
 
   /** Resolves a named context. */
-  async named(place: ContextPlace): Promise<NamedContext> {
+  async named(location: ContextLocation): Promise<NamedContext> {
     const { request, signal } = this.#build;
-    switch (place.kind) {
+    switch (location.kind) {
       case 'local':
-        return this.#directory(place.name);
+        return this.#directory(location.name);
       case 'upload': {
-        const archive = (await this.session()).upload(place.path, signal);
-        this.#open.push(archive);
+        const archive = (await this.session()).upload(location.path, signal);
+        this.#openArchives.push(archive);
         return { kind: 'archive', archive };
       }
       case 'input': {
-        const reference = imageOfDefinition(request.inputs[place.name] ?? { def: [], metadata: {} });
+        const reference = imageOfDefinition(request.inputs[location.name] ?? { def: [], metadata: {} });
         if (reference === undefined) {
-          throw new SwarmError('unimplemented', `build context ${place.name} has an unsupported type`);
+          throw new SwarmError('unimplemented', `build context ${location.name} has an unsupported type`);
         }
         return { kind: 'image', reference };
       }
       case 'git':
       case 'url':
       case 'image':
-        return place;
+        return location;
     }
   }
 
   /** Closes the archives that the build has not fully read. */
   close(): void {
-    this.#open.forEach((archive) => archive.destroy());
+    this.#openArchives.forEach((archive) => archive.destroy());
   }
 
   async #archive(
     directory: string,
-    choice: { readonly paths?: readonly string[]; readonly excluded: readonly string[] },
+    filter: { readonly paths?: readonly string[]; readonly excluded: readonly string[] },
     select: (listing: readonly FileStat[]) => ReadonlySet<string>,
   ): Promise<Readable> {
     const session = await this.session(directory);
@@ -218,19 +224,19 @@ class ClientFiles {
     );
     const { dataRoot } = await this.#build.engine.info();
     const onBytes = (bytes: number): void => step.transfer('transferring context:', bytes);
-    const archive = archiveOf(session.files(directory, choice, signal, select), onBytes, dataRoot);
+    const archive = archiveOf(session.files(directory, filter, signal, select), onBytes, dataRoot);
     archive.once('end', () => step.end());
     archive.once('error', (error) => step.end(errorMessage(error)));
-    this.#open.push(archive);
+    this.#openArchives.push(archive);
     return archive;
   }
 
   async #ignoreFile(directory: string): Promise<string> {
-    const step = this.#build.run.board.begin(`[internal] load ${IGNORE}`);
+    const step = this.#build.run.board.begin(`[internal] load ${DOCKERIGNORE}`);
     try {
-      const found = await this.#read(directory, [IGNORE], step);
+      const found = await this.#read(directory, [DOCKERIGNORE], step);
       step.end();
-      return found.get(IGNORE) ?? '';
+      return found.get(DOCKERIGNORE) ?? '';
     } catch (error) {
       step.end(errorMessage(error));
       throw error;
@@ -241,7 +247,7 @@ class ClientFiles {
   async #read(
     directory: string,
     paths: readonly string[],
-    step: BoardStep,
+    step: ProgressStep,
   ): Promise<ReadonlyMap<string, string>> {
     const session = await this.session(directory);
     const texts = new Map<string, string>();

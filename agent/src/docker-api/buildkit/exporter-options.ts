@@ -77,7 +77,7 @@ export function checkExporter({ type, attrs }: Exporter): void {
   )) {
     const [supported, remedy = 'remove the option'] = fixed.get(key) ?? [];
     if (supported === undefined || readBoolean(attrs, key) !== supported) {
-      throw rejected(attrs, key, `is not supported: ${remedy}`);
+      throw invalidOptionError(attrs, key, `is not supported: ${remedy}`);
     }
   }
   if (isImage) {
@@ -98,12 +98,16 @@ export function imageNamesOf(attrs: Attributes): readonly string[] {
 export function pushFormatOf(attrs: Attributes, platform?: Platform): PushFormat | undefined {
   const compression = COMPRESSIONS.get(attrs['compression'] ?? '');
   if (compression === undefined && 'compression' in attrs) {
-    throw rejected(attrs, 'compression', 'is not supported: use gzip, zstd or uncompressed');
+    throw invalidOptionError(attrs, 'compression', 'is not supported: use gzip, zstd or uncompressed');
   }
   const annotations = readAnnotations(attrs, platform);
   const isOci = readBoolean(attrs, 'oci-mediatypes');
   if (isOci === false && (compression === 'zstd' || annotations !== undefined)) {
-    throw rejected(attrs, 'oci-mediatypes', 'cannot be combined with zstd or annotations: remove the option');
+    throw invalidOptionError(
+      attrs,
+      'oci-mediatypes',
+      'cannot be combined with zstd or annotations: remove the option',
+    );
   }
   const format = defined<PushFormat>({
     compression,
@@ -118,7 +122,7 @@ export function pushFormatOf(attrs: Attributes, platform?: Platform): PushFormat
 function readLevel(attrs: Attributes, max: number): number | undefined {
   const text = attrs['compression-level'];
   if (text !== undefined && (!/^\d+$/.test(text) || Number(text) > max)) {
-    throw rejected(attrs, 'compression-level', `is invalid: use a number from 0 to ${String(max)}`);
+    throw invalidOptionError(attrs, 'compression-level', `is invalid: use a number from 0 to ${String(max)}`);
   }
   return text === undefined ? undefined : Number(text);
 }
@@ -130,17 +134,21 @@ function readAnnotations(
   // An annotation for one platform comes last, so it overrides the general one.
   const keys = Object.keys(attrs).sort((a, b) => Number(a.includes('[')) - Number(b.includes('[')));
   const entries = keys.flatMap((key): [string, string][] => {
-    const [, level = 'manifest', only, name] = ANNOTATION_PATTERN.exec(key) ?? [];
+    const [, level = 'manifest', platformText, name] = ANNOTATION_PATTERN.exec(key) ?? [];
     if (level !== 'manifest') {
-      throw rejected(
+      throw invalidOptionError(
         attrs,
         key,
         'is not supported: a single-platform image has no index, so annotate the manifest',
       );
     }
-    const wanted = only === undefined ? undefined : unwrap(parsePlatform(only));
-    if (wanted !== undefined && platform !== undefined && platformDistance(wanted, platform) === undefined) {
-      throw rejected(attrs, key, 'is invalid: the image has another platform');
+    const annotatedPlatform = platformText === undefined ? undefined : unwrap(parsePlatform(platformText));
+    if (
+      annotatedPlatform !== undefined &&
+      platform !== undefined &&
+      platformDistance(annotatedPlatform, platform) === undefined
+    ) {
+      throw invalidOptionError(attrs, key, 'is invalid: the image has another platform');
     }
     return name === undefined ? [] : [[name, attrs[key] ?? '']];
   });
@@ -155,12 +163,12 @@ function readBoolean(attrs: Attributes, key: string): boolean | undefined {
   const text = attrs[key];
   const value = text === '' || parseBooleanOption(text);
   if (text !== undefined && value === undefined) {
-    throw rejected(attrs, key, 'is invalid: use true or false');
+    throw invalidOptionError(attrs, key, 'is invalid: use true or false');
   }
   return value;
 }
 
-function rejected(attrs: Attributes, key: string, reason: string): SwarmError {
+function invalidOptionError(attrs: Attributes, key: string, reason: string): SwarmError {
   return new SwarmError(
     'invalid_argument',
     `--output ${`${key}=${attrs[key] ?? ''}`.slice(0, 200)} ${reason}`,

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 
-import { placeOf, readFrontendOptions } from './frontend-options.ts';
+import { parseContextLocation, readFrontendOptions } from './frontend-options.ts';
 
 describe('dockerfile.v0 options', () => {
   test('default to the client’s Dockerfile and context', () => {
@@ -97,7 +97,7 @@ describe('dockerfile.v0 options', () => {
     ['https://host/a.git', { kind: 'git', url: 'https://host/a.git' }],
     ['git@host:a/b', { kind: 'git', url: 'git@host:a/b' }],
     ['input:target-1', { kind: 'input', name: 'target-1' }],
-  ])('parses the context location %s', (where, place) => {
-    expect(placeOf(where)).toEqual(place);
+  ])('parses the context location %s', (text, location) => {
+    expect(parseContextLocation(text)).toEqual(location);
   });
 });

@@ -8,7 +8,7 @@ import { parseCall } from './build-calls.ts';
 import { exportersOf } from './image-exports.ts';
 
 /** Location of a build context. */
-export type ContextPlace =
+export type ContextLocation =
   /** A client directory, by its name in the session. */
   | { readonly kind: 'local'; readonly name: string }
   /** An archive that the client uploads on request. */
@@ -25,8 +25,8 @@ export interface FrontendOptions {
   readonly filename: string;
   /** Session name of the Dockerfile's directory. Undefined if the Dockerfile is in a remote context. */
   readonly dockerfileDirectory: string | undefined;
-  readonly context: ContextPlace;
-  readonly contexts: Readonly<Record<string, ContextPlace>>;
+  readonly context: ContextLocation;
+  readonly contexts: Readonly<Record<string, ContextLocation>>;
   /** Maps a client directory to the ID of the session that serves it. */
   readonly sessions: Readonly<Record<string, string>>;
   /** One for each option that has no effect. */
@@ -53,7 +53,7 @@ const DOCKERFILE = 'dockerfile';
 
 /** Parses the options of the `dockerfile.v0` frontend. @throws SwarmError for unsupported options. */
 export function readFrontendOptions(options: Readonly<Record<string, string>>): FrontendOptions {
-  refuseUnsupported(options);
+  rejectUnsupported(options);
   const text = (name: string): string | undefined => (options[name] === '' ? undefined : options[name]);
   const remote = text('context');
   const isRemote = remote !== undefined;
@@ -61,10 +61,13 @@ export function readFrontendOptions(options: Readonly<Record<string, string>>): 
     call: parseCall(text('requestid')),
     filename: text('filename') ?? 'Dockerfile',
     dockerfileDirectory: text('dockerfilekey') ?? (isRemote ? undefined : DOCKERFILE),
-    context: isRemote ? placeOf(remote) : { kind: 'local', name: text('contextkey') ?? CONTEXT },
+    context: isRemote ? parseContextLocation(remote) : { kind: 'local', name: text('contextkey') ?? CONTEXT },
     contexts: Object.fromEntries(
       // A platform-specific context is named `<name>::<platform>`.
-      [...prefixed(options, 'context:')].map(([name, where]) => [name.replace(/::.*$/, ''), placeOf(where)]),
+      [...prefixed(options, 'context:')].map(([name, location]) => [
+        name.replace(/::.*$/, ''),
+        parseContextLocation(location),
+      ]),
     ),
     sessions: Object.fromEntries(prefixed(options, 'local-sessionid:')),
     warnings:
@@ -106,10 +109,10 @@ export function solveSettings(
   };
 }
 
-function refuseUnsupported(options: Readonly<Record<string, string>>): void {
-  const refuse = (what: string): SwarmError => new SwarmError('unimplemented', what);
+function rejectUnsupported(options: Readonly<Record<string, string>>): void {
+  const unsupported = (message: string): SwarmError => new SwarmError('unimplemented', message);
   if (options['platform']?.includes(',') === true) {
-    throw refuse('multi-platform builds are not supported: build once for each --platform');
+    throw unsupported('multi-platform builds are not supported: build once for each --platform');
   }
 }
 
@@ -123,28 +126,28 @@ function prefixed(options: Readonly<Record<string, string>>, prefix: string): Ma
 }
 
 /** @throws SwarmError for an unsupported context type. */
-export function placeOf(where: string): ContextPlace {
-  const rest = (prefix: string): string => where.slice(prefix.length);
-  if (where.startsWith('local:')) {
+export function parseContextLocation(location: string): ContextLocation {
+  const rest = (prefix: string): string => location.slice(prefix.length);
+  if (location.startsWith('local:')) {
     return { kind: 'local', name: rest('local:') };
   }
-  if (where.startsWith('input:')) {
+  if (location.startsWith('input:')) {
     return { kind: 'input', name: rest('input:') };
   }
-  if (where.startsWith('docker-image://')) {
+  if (location.startsWith('docker-image://')) {
     return { kind: 'image', reference: rest('docker-image://') };
   }
-  if (where.startsWith(SESSION_UPLOAD)) {
+  if (location.startsWith(SESSION_UPLOAD)) {
     return { kind: 'upload', path: `/${rest(SESSION_UPLOAD)}` };
   }
-  if (where.startsWith('oci-layout:')) {
+  if (location.startsWith('oci-layout:')) {
     throw new SwarmError(
       'unimplemented',
       'an OCI layout is not supported as a build context: load the image first (docker load)',
     );
   }
-  const isArchive = /^https?:\/\//.test(where) && !/^[^#?]*\.git(?:[#?]|$)/.test(where);
-  return { kind: isArchive ? 'url' : 'git', url: where };
+  const isArchive = /^https?:\/\//.test(location) && !/^[^#?]*\.git(?:[#?]|$)/.test(location);
+  return { kind: isArchive ? 'url' : 'git', url: location };
 }
 
 function listOf(text: string | undefined): string[] {
@@ -184,12 +187,12 @@ function resourcesOf(options: Readonly<Record<string, string>>): BuildResources 
     cpusetCpus: options['cpusetcpus'],
     cpusetMems: options['cpusetmems'],
     shmBytes: number('shm-size'),
-    ulimits: listOf(options['ulimit']).map(ulimitOf),
+    ulimits: listOf(options['ulimit']).map(parseUlimit),
   });
 }
 
 /** Parses `nofile=1024:2048`. A single number sets both limits. */
-function ulimitOf(entry: string): { readonly name: string; readonly soft: number; readonly hard: number } {
+function parseUlimit(entry: string): { readonly name: string; readonly soft: number; readonly hard: number } {
   const [, name, soft, hard = soft] = /^([a-z]+)=(-?\d+)(?::(-?\d+))?$/.exec(entry) ?? [];
   if (name === undefined) {
     throw new SwarmError('invalid_argument', `ulimit: "${entry.slice(0, 50)}" is not NAME=SOFT:HARD`);

@@ -16,7 +16,7 @@ import type { CallResult } from './build-calls.ts';
 import { returnedError, toGrpcError } from './build-failure.ts';
 import type { BuildRun } from './build-run.ts';
 import { buildDockerfile } from './dockerfile-build.ts';
-import type { BuildsUnderWay } from './gateway.ts';
+import type { ActiveBuilds } from './gateway.ts';
 import { imageDefinition } from './linked-results.ts';
 import { POLICY_LOOKUP_CAPABILITIES, isRemoteSource, remoteFileError } from './policy-lookup.ts';
 import { checkSourcePolicies } from './solve-checks.ts';
@@ -24,7 +24,7 @@ import { checkSourcePolicies } from './solve-checks.ts';
 const BUILD_ID = 'buildkit-controlapi-buildid';
 
 /** Without `return`, clients treat their builds as cancelled. */
-const FRONTEND_ABILITIES = [
+const FRONTEND_CAPABILITIES = [
   'solve.base',
   'return',
   'reference.output',
@@ -35,7 +35,7 @@ const FRONTEND_ABILITIES = [
   'frontend.caps',
   'statfile',
 ];
-const STEP_ABILITIES = [
+const LLB_CAPABILITIES = [
   'source.image',
   'exporter.multiple',
   'gc.freespacefilter',
@@ -45,16 +45,16 @@ const STEP_ABILITIES = [
 /** Implements the gateway API, `moby.buildkit.v1.frontend.LLBBridge`, through which a client drives a build. */
 export function frontendMethods(
   context: DockerApiContext,
-  builds: BuildsUnderWay,
+  builds: ActiveBuilds,
 ): readonly (readonly [string, GrpcMethod])[] {
   const runOf = ({ metadata, signal }: GrpcCall): Promise<BuildRun> =>
     builds.runs.find(metadata[BUILD_ID]?.[0] ?? '', signal);
-  const able = (ids: readonly string[]): { readonly id: string; readonly enabled: boolean }[] =>
+  const toCapabilities = (ids: readonly string[]): { readonly id: string; readonly enabled: boolean }[] =>
     ids.map((id) => ({ id, enabled: true }));
   const methods: Readonly<Record<string, GrpcMethod>> = {
     Ping: answering(FRONTEND.solve, FRONTEND.pong, () => ({
-      frontend: able(FRONTEND_ABILITIES),
-      steps: able(STEP_ABILITIES),
+      frontend: toCapabilities(FRONTEND_CAPABILITIES),
+      steps: toCapabilities(LLB_CAPABILITIES),
     })),
     Solve: answering(FRONTEND.solve, FRONTEND.answer, async (request, call) => {
       const run = await runOf(call);
@@ -97,7 +97,7 @@ export function frontendMethods(
 /** Returns the image id, the result of `--call`, or undefined for an empty request. @throws GrpcError */
 export async function solveFrontend(
   { engine }: DockerApiContext,
-  builds: BuildsUnderWay,
+  builds: ActiveBuilds,
   build: { readonly run: BuildRun; readonly request: FrontendSolve; readonly signal: AbortSignal },
 ): Promise<string | CallResult | undefined> {
   const { run, request, signal } = build;
@@ -145,7 +145,7 @@ async function resultOf(
   }
   run.images.add(imageId);
   // Clients pass this image config to targets that are based on this one.
-  const described = {
+  const imageConfig = {
     architecture,
     os,
     config: {
@@ -160,6 +160,6 @@ async function resultOf(
   };
   return {
     ref: { id: imageId, def: imageDefinition(imageId, { architecture, os }) },
-    metadata: { 'containerimage.config': Buffer.from(JSON.stringify(described)) },
+    metadata: { 'containerimage.config': Buffer.from(JSON.stringify(imageConfig)) },
   };
 }

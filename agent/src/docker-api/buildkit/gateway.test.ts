@@ -28,8 +28,8 @@ import { solveWarnings } from './solve-checks.ts';
 
 /** An image that exists in the fake engine. */
 const IMAGE_ID = 'sha256:1';
-const BRIDGE = '/moby.buildkit.v1.frontend.LLBBridge';
-const CONTROLS = '/moby.buildkit.v1.Control';
+const GATEWAY_SERVICE = '/moby.buildkit.v1.frontend.LLBBridge';
+const CONTROL_SERVICE = '/moby.buildkit.v1.Control';
 
 /** Tests the call sequences of clients. The integration tests cover real builds with the real plugins. */
 describe('BuildKit API', () => {
@@ -52,14 +52,14 @@ describe('BuildKit API', () => {
   });
 
   async function upgraded(path: string, headers: Record<string, string> = {}): Promise<Duplex> {
-    const asked = request({
+    const upgradeRequest = request({
       socketPath: harness.socketPath,
       path,
       method: 'POST',
       headers: { host: '', connection: 'Upgrade', upgrade: 'h2c', ...headers },
     });
-    asked.end();
-    const [response, socket, head] = (await once(asked, 'upgrade')) as [
+    upgradeRequest.end();
+    const [response, socket, head] = (await once(upgradeRequest, 'upgrade')) as [
       { statusCode: number; headers: object },
       Duplex,
       Buffer,
@@ -70,7 +70,7 @@ describe('BuildKit API', () => {
     return socket;
   }
 
-  const sending: GrpcMethod = (call) =>
+  const sendContext: GrpcMethod = (call) =>
     sendFiles({ ...call, end: () => undefined }, join(directory, 'context'));
 
   async function openSession(methods: Readonly<Record<string, GrpcMethod>> = {}): Promise<string> {
@@ -78,7 +78,7 @@ describe('BuildKit API', () => {
     const socket = await upgraded('/session', { 'x-docker-expose-session-uuid': id });
     serveGrpc(
       socket,
-      new Map(Object.entries({ '/moby.filesync.v1.FileSync/DiffCopy': sending, ...methods })),
+      new Map(Object.entries({ '/moby.filesync.v1.FileSync/DiffCopy': sendContext, ...methods })),
     );
     return id;
   }
@@ -86,7 +86,7 @@ describe('BuildKit API', () => {
   /** Builds as buildx does: sends an empty Control.Solve, then drives the build through the gateway API. */
   async function build(
     client: GrpcClient,
-    how: {
+    spec: {
       readonly session: string;
       readonly options?: Record<string, string>;
       readonly exporters?: readonly Exporter[];
@@ -94,18 +94,21 @@ describe('BuildKit API', () => {
   ): Promise<Readonly<Record<string, string>>> {
     const ref = randomUUID();
     const metadata = { 'buildkit-controlapi-buildid': [ref] };
-    const { session, options = {}, exporters = [{ type: 'moby', attrs: { name: 'app,app:2' } }] } = how;
-    const ask = async (method: string, message: Uint8Array): Promise<Uint8Array> =>
-      client.ask(`${BRIDGE}/${method}`, message, { metadata });
-    const solved = client.ask(`${CONTROLS}/Solve`, CONTROL.solveRequest.encode({ ref, session, exporters }));
+    const { session, options = {}, exporters = [{ type: 'moby', attrs: { name: 'app,app:2' } }] } = spec;
+    const callGateway = async (method: string, message: Uint8Array): Promise<Uint8Array> =>
+      client.ask(`${GATEWAY_SERVICE}/${method}`, message, { metadata });
+    const solved = client.ask(
+      `${CONTROL_SERVICE}/Solve`,
+      CONTROL.solveRequest.encode({ ref, session, exporters }),
+    );
     solved.catch(() => undefined);
     try {
       const solve = FRONTEND.solve.encode({ frontend: 'dockerfile.v0', options });
-      const { result } = FRONTEND.answer.decode(await ask('Solve', solve));
-      await ask('Return', FRONTEND.return.encode({ result: { ref: null, metadata: {}, ...result } }));
+      const { result } = FRONTEND.answer.decode(await callGateway('Solve', solve));
+      await callGateway('Return', FRONTEND.return.encode({ result: { ref: null, metadata: {}, ...result } }));
     } catch (error) {
       const { code, message } = error as GrpcError;
-      await ask('Return', FRONTEND.return.encode({ error: { code, message, details: [] } }));
+      await callGateway('Return', FRONTEND.return.encode({ error: { code, message, details: [] } }));
     }
     return CONTROL.solveResponse.decode(await solved).exporterResponse;
   }
@@ -115,7 +118,7 @@ describe('BuildKit API', () => {
     const id = randomUUID();
     const building = build(client, { session: id, options: { 'build-arg:A': '1' } });
     const socket = await upgraded('/session', { 'x-docker-expose-session-uuid': id });
-    serveGrpc(socket, new Map([['/moby.filesync.v1.FileSync/DiffCopy', sending]]));
+    serveGrpc(socket, new Map([['/moby.filesync.v1.FileSync/DiffCopy', sendContext]]));
     expect(await building).toEqual({
       'containerimage.digest': IMAGE_ID,
       'containerimage.config.digest': IMAGE_ID,
@@ -138,14 +141,14 @@ describe('BuildKit API', () => {
     const [session, ref] = [await openSession(), randomUUID()];
     const names = new Set<string>();
     const watching = (async () => {
-      const call = client.open(`${CONTROLS}/Status`);
+      const call = client.open(`${CONTROL_SERVICE}/Status`);
       await call.send(CONTROL.statusRequest.encode({ ref }));
       for await (const message of call.messages) {
         CONTROL.statusResponse.decode(message).vertexes.forEach(({ name }) => names.add(name));
       }
     })();
     const solve = { ref, session, frontend: 'dockerfile.v0', exporters: [{ type: 'moby', attrs: {} }] };
-    await client.ask(`${CONTROLS}/Solve`, CONTROL.solveRequest.encode(solve));
+    await client.ask(`${CONTROL_SERVICE}/Solve`, CONTROL.solveRequest.encode(solve));
     await watching;
     expect([...names]).toEqual(
       expect.arrayContaining([
@@ -178,9 +181,9 @@ describe('BuildKit API', () => {
         }),
       ),
     });
-    let asked: unknown;
+    let fetched: unknown;
     harness.engine.builds.onBuild = async ({ secret, sshAgent, credentials }) => {
-      asked = await Promise.all([
+      fetched = await Promise.all([
         secret?.('known').then(String),
         secret?.('unknown'),
         sshAgent?.('default'),
@@ -189,7 +192,7 @@ describe('BuildKit API', () => {
       ]);
     };
     await build(client, { session });
-    expect(asked).toEqual([
+    expect(fetched).toEqual([
       'hush',
       undefined,
       undefined,
@@ -231,9 +234,11 @@ describe('BuildKit API', () => {
   ])('both Solve calls reject %j by name', async (fields, name) => {
     const client = new GrpcClient(await upgraded('/grpc'));
     const solve = CONTROL.solveRequest.encode({ ref: 'r', ...fields });
-    await expect(client.ask(`${CONTROLS}/Solve`, solve)).rejects.toThrow(name);
+    await expect(client.ask(`${CONTROL_SERVICE}/Solve`, solve)).rejects.toThrow(name);
     const metadata = { 'buildkit-controlapi-buildid': ['r'] };
-    await expect(client.ask(`${BRIDGE}/Solve`, new Uint8Array(), { metadata })).rejects.toThrow(name);
+    await expect(client.ask(`${GATEWAY_SERVICE}/Solve`, new Uint8Array(), { metadata })).rejects.toThrow(
+      name,
+    );
   });
 
   test.each([
@@ -248,15 +253,21 @@ describe('BuildKit API', () => {
 
   test('a remote source offers no policy file, and reading a bake file from it fails', async () => {
     const client = new GrpcClient(await upgraded('/grpc'));
-    const solved = client.ask(`${CONTROLS}/Solve`, CONTROL.solveRequest.encode({ ref: 'r', internal: true }));
-    const ask = (method: string, message: Uint8Array): Promise<Uint8Array> =>
-      client.ask(`${BRIDGE}/${method}`, message, { metadata: { 'buildkit-controlapi-buildid': ['r'] } });
+    const solved = client.ask(
+      `${CONTROL_SERVICE}/Solve`,
+      CONTROL.solveRequest.encode({ ref: 'r', internal: true }),
+    );
+    const callGateway = (method: string, message: Uint8Array): Promise<Uint8Array> =>
+      client.ask(`${GATEWAY_SERVICE}/${method}`, message, {
+        metadata: { 'buildkit-controlapi-buildid': ['r'] },
+      });
     const def = [
       FRONTEND.step.encode({ source: { identifier: 'git://git.test/app' } }),
       FRONTEND.step.encode({}),
     ];
-    await ask('Solve', FRONTEND.solve.encode({ definition: { def, metadata: {} } }));
-    const stat = (path: string): Promise<unknown> => ask('StatFile', FRONTEND.statFile.encode({ path }));
+    await callGateway('Solve', FRONTEND.solve.encode({ definition: { def, metadata: {} } }));
+    const stat = (path: string): Promise<unknown> =>
+      callGateway('StatFile', FRONTEND.statFile.encode({ path }));
     await expect(stat('Dockerfile.rego')).rejects.toMatchObject({ code: GRPC.notFound });
     await Promise.all(
       [solved, stat('docker-bake.hcl')].map((call) => expect(call).rejects.toThrow('use a local copy')),
@@ -267,7 +278,7 @@ describe('BuildKit API', () => {
     const client = new GrpcClient(await upgraded('/grpc'));
     const count = async (ageLimit: number): Promise<number> =>
       CONTROL.usage.decode(
-        await client.ask(`${CONTROLS}/DiskUsage`, CONTROL.usageFilter.encode({ ageLimit })),
+        await client.ask(`${CONTROL_SERVICE}/DiskUsage`, CONTROL.usageFilter.encode({ ageLimit })),
       ).records.length;
     expect([await count(1e9), await count(9e18)]).toEqual([1, 0]);
   });
@@ -276,7 +287,7 @@ describe('BuildKit API', () => {
     const client = new GrpcClient(await upgraded('/grpc'));
     const session = await openSession();
     await build(client, { session });
-    const call = client.open(`${CONTROLS}/ListenBuildHistory`);
+    const call = client.open(`${CONTROL_SERVICE}/ListenBuildHistory`);
     await call.send(HISTORY.request.encode({}));
     const messages = call.messages[Symbol.asyncIterator]();
     const next = async (): Promise<unknown> => HISTORY.event.decode((await messages.next()).value as Buffer);
@@ -288,10 +299,12 @@ describe('BuildKit API', () => {
 
   test('rejects unknown methods and invalid sessions, and does not advertise a snapshotter', async () => {
     const client = new GrpcClient(await upgraded('/grpc'));
-    await expect(client.ask(`${CONTROLS}/NoSuchMethod`, new Uint8Array())).rejects.toMatchObject({
+    await expect(client.ask(`${CONTROL_SERVICE}/NoSuchMethod`, new Uint8Array())).rejects.toMatchObject({
       code: GRPC.unimplemented,
     });
-    const workers = CONTROL.workers.decode(await client.ask(`${CONTROLS}/ListWorkers`, new Uint8Array()));
+    const workers = CONTROL.workers.decode(
+      await client.ask(`${CONTROL_SERVICE}/ListWorkers`, new Uint8Array()),
+    );
     // With this label, clients would request features of the containerd image store.
     expect(Object.keys(workers.workers[0]?.labels ?? {})).not.toContain(
       'org.mobyproject.buildkit.worker.snapshotter',

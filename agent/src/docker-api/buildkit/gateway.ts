@@ -14,7 +14,7 @@ import { frontendMethods } from './frontend-service.ts';
 import { Rendezvous } from './rendezvous.ts';
 
 /** Registry of running builds and client sessions, which arrive on separate connections. */
-export class BuildsUnderWay {
+export class ActiveBuilds {
   readonly runs = new Rendezvous<BuildRun>('the build');
   readonly sessions = new Rendezvous<ClientSession>('the session');
   readonly history: BuildHistory;
@@ -40,22 +40,22 @@ export class BuildsUnderWay {
  * Serves the BuildKit API on top of Skep's builder, for `docker build`, `docker buildx` and Compose. `/grpc` receives
  * the client's calls. On `/session` the daemon calls the client.
  */
-export function buildkitRoutes(context: DockerApiContext, builds: BuildsUnderWay): Route[] {
+export function buildkitRoutes(context: DockerApiContext, builds: ActiveBuilds): Route[] {
   return [
     {
       method: 'POST',
       path: '/grpc',
       handle: async (exchange) => {
         // One target can be based on another, so these images are kept until the connection closes.
-        const scraps = new Set<string>();
+        const temporaryImages = new Set<string>();
         const methods = new Map([
-          ...controlMethods(context, builds, scraps),
+          ...controlMethods(context, builds, temporaryImages),
           ...frontendMethods(context, builds),
         ]);
         serveGrpc(
-          await becomeHttp2(exchange),
+          await upgradeToHttp2(exchange),
           methods,
-          () => void removeScraps(context, scraps),
+          () => void removeTemporaryImages(context, temporaryImages),
           clockHeader,
         );
       },
@@ -69,7 +69,7 @@ export function buildkitRoutes(context: DockerApiContext, builds: BuildsUnderWay
           throw new SwarmError('invalid_argument', `the header ${SESSION_ID_HEADER} is missing`);
         }
         await builds.keepSession(
-          new ClientSession(id, await becomeHttp2(exchange), exchange.header(SHARED_KEY_HEADER)),
+          new ClientSession(id, await upgradeToHttp2(exchange), exchange.header(SHARED_KEY_HEADER)),
         );
       },
     },
@@ -81,8 +81,11 @@ function clockHeader(): Record<string, string> {
   return { 'buildkit-current-timestamp': new Date().toISOString() };
 }
 
-async function removeScraps({ engine, log }: DockerApiContext, scraps: ReadonlySet<string>): Promise<void> {
-  for (const imageId of scraps) {
+async function removeTemporaryImages(
+  { engine, log }: DockerApiContext,
+  temporaryImages: ReadonlySet<string>,
+): Promise<void> {
+  for (const imageId of temporaryImages) {
     try {
       if ((await engine.images.inspect(imageId)).tags.length === 0) {
         await engine.images.remove(imageId);
@@ -93,7 +96,7 @@ async function removeScraps({ engine, log }: DockerApiContext, scraps: ReadonlyS
   }
 }
 
-async function becomeHttp2(exchange: Exchange): Promise<Duplex> {
+async function upgradeToHttp2(exchange: Exchange): Promise<Duplex> {
   if (!exchange.isHijackable) {
     throw new SwarmError('invalid_argument', `${exchange.path} requires an upgrade to HTTP/2 (h2c)`);
   }

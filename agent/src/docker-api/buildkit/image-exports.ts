@@ -24,7 +24,7 @@ export function exportersOf(request: SolveRequest): readonly Exporter[] {
 }
 
 /** Returns whether an exporter stores the image in the engine, with or without a name. */
-export function wantsImage(exporters: readonly Exporter[]): boolean {
+export function hasImageExporter(exporters: readonly Exporter[]): boolean {
   return exporters.some(({ type }) => IMAGE_TYPES.includes(type));
 }
 
@@ -61,7 +61,7 @@ async function exportOne(
   index: number,
 ): Promise<Record<string, string>> {
   if (IMAGE_TYPES.includes(type)) {
-    const names = await nameImage(engine, imageId, attrs);
+    const names = await tagImage(engine, imageId, attrs);
     return {
       'containerimage.digest': imageId,
       'containerimage.config.digest': imageId,
@@ -81,14 +81,14 @@ async function exportOne(
 export async function saveFiles(
   engine: Pick<EngineApi, 'builds'>,
   imageId: string,
-  to: {
+  destination: {
     readonly type: 'local' | 'tar';
     readonly call: GrpcRequest;
     readonly signal: AbortSignal;
     readonly epochMs?: number | undefined;
   },
 ): Promise<void> {
-  const { type, call, signal, epochMs } = to;
+  const { type, call, signal, epochMs } = destination;
   const files = await engine.builds.openFiles(imageId);
   try {
     if (type === 'local') {
@@ -101,7 +101,7 @@ export async function saveFiles(
       }
       call.end();
     }
-    for await (const _said of call.messages) {
+    for await (const _message of call.messages) {
       // Wait for the final status, which reports whether the client wrote everything.
     }
   } finally {
@@ -109,7 +109,7 @@ export async function saveFiles(
   }
 }
 
-async function nameImage(
+async function tagImage(
   engine: Pick<EngineApi, 'images'>,
   imageId: string,
   attrs: Exporter['attrs'],

@@ -1,34 +1,34 @@
 import type { StatusResponse } from '@skep/buildkit';
 import { expect, test } from 'vitest';
 
-import { ProgressBoard } from './progress-board.ts';
+import { BuildProgress } from './progress-board.ts';
 
-function board(): ProgressBoard {
+function createProgress(): BuildProgress {
   let id = 0;
-  return new ProgressBoard({ nowMs: () => 1_000, newId: () => String((id += 1)) });
+  return new BuildProgress({ nowMs: () => 1_000, newId: () => String((id += 1)) });
 }
 
 async function readAll(
-  from: ProgressBoard,
+  progress: BuildProgress,
   signal = new AbortController().signal,
 ): Promise<Partial<StatusResponse>[]> {
-  const found: Partial<StatusResponse>[] = [];
-  for await (const message of from.read(signal)) {
-    found.push(message);
+  const messages: Partial<StatusResponse>[] = [];
+  for await (const message of progress.read(signal)) {
+    messages.push(message);
   }
-  return found;
+  return messages;
 }
 
 test('a late reader receives all messages, each with the complete vertex', async () => {
-  const told = board();
-  const step = told.begin('[1/1] RUN make');
+  const progress = createProgress();
+  const step = progress.begin('[1/1] RUN make');
   step.log('stderr', 'hm');
   step.transfer('layer', 5, 10);
   step.markCached();
   step.end('it broke');
-  told.close();
-  const [news] = await readAll(told);
-  expect(news?.vertexes).toEqual([
+  progress.close();
+  const [update] = await readAll(progress);
+  expect(update?.vertexes).toEqual([
     { digest: 'sha256:1', name: '[1/1] RUN make' },
     { digest: 'sha256:1', name: '[1/1] RUN make', started: { seconds: 1, nanos: 0 } },
     {
@@ -40,40 +40,40 @@ test('a late reader receives all messages, each with the complete vertex', async
       error: 'it broke',
     },
   ]);
-  expect(news?.logs).toMatchObject([{ vertex: 'sha256:1', stream: 2 }]);
+  expect(update?.logs).toMatchObject([{ vertex: 'sha256:1', stream: 2 }]);
   // Ending a step completes its open transfers.
-  expect(news?.statuses?.map(({ completed }) => completed !== undefined)).toEqual([false, true]);
+  expect(update?.statuses?.map(({ completed }) => completed !== undefined)).toEqual([false, true]);
 });
 
 test('applies backpressure for a slow reader, but not after it disconnects', async () => {
-  const told = board();
-  const leave = new AbortController();
-  const reading = told.read(leave.signal);
+  const progress = createProgress();
+  const disconnect = new AbortController();
+  const reading = progress.read(disconnect.signal);
   const first = reading.next();
-  const step = told.begin('noisy');
+  const step = progress.begin('noisy');
   await first;
   for (let line = 0; line < 3_000; line += 1) {
     step.log('stdout', 'line\n');
   }
-  let isFree = false;
-  const waiting = told.settled().then(() => (isFree = true));
+  let isUnblocked = false;
+  const waiting = progress.settled().then(() => (isUnblocked = true));
   await new Promise((resolve) => setImmediate(resolve));
-  expect(isFree).toBe(false);
-  leave.abort();
+  expect(isUnblocked).toBe(false);
+  disconnect.abort();
   await waiting;
-  expect(isFree).toBe(true);
+  expect(isUnblocked).toBe(true);
 });
 
 test('drops output but not steps when there is no reader', async () => {
-  const told = board();
-  const step = told.begin('noisy');
+  const progress = createProgress();
+  const step = progress.begin('noisy');
   for (let line = 0; line < 10_000; line += 1) {
     step.log('stdout', 'line\n');
   }
   step.end();
-  told.close();
-  await told.settled();
-  const [news] = await readAll(told);
-  expect(news?.logs?.length).toBeLessThan(2_100);
-  expect(news?.vertexes).toHaveLength(3);
+  progress.close();
+  await progress.settled();
+  const [update] = await readAll(progress);
+  expect(update?.logs?.length).toBeLessThan(2_100);
+  expect(update?.vertexes).toHaveLength(3);
 });

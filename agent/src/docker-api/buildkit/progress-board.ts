@@ -1,9 +1,9 @@
 import { toTime, type StatusResponse, type Vertex, type VertexStatus } from '@skep/buildkit';
 
 /** Queue limit. Beyond it the build waits for its reader or, without a reader, output is dropped. */
-const WAITING_MAX = 2_000;
+const QUEUE_LENGTH_MAX = 2_000;
 
-export interface BoardPorts {
+export interface BuildProgressPorts {
   readonly nowMs: () => number;
   /** Returns a unique ID of 64 hex digits. Clients merge steps with the same ID. */
   readonly newId: () => string;
@@ -12,7 +12,7 @@ export interface BoardPorts {
 }
 
 /** Reports the progress of one build step (a BuildKit vertex) until `end` is called. */
-export interface BoardStep {
+export interface ProgressStep {
   log(stream: 'stdout' | 'stderr', text: string): void;
   warn(text: string, details?: Partial<StatusResponse['warnings'][number]>): void;
   /** Reports the progress of a transfer. Omit the total if it is unknown. */
@@ -22,48 +22,48 @@ export interface BoardStep {
 }
 
 /** Queue of a build's status messages. A single client reads it from the start, whenever it connects. */
-export class ProgressBoard {
-  readonly #ports: BoardPorts;
-  #waiting: Partial<StatusResponse>[] = [];
-  #isRead = false;
-  #isOver = false;
+export class BuildProgress {
+  readonly #ports: BuildProgressPorts;
+  #queue: Partial<StatusResponse>[] = [];
+  #hasReader = false;
+  #isClosed = false;
   #wakeReader: () => void = () => undefined;
   #wakeWriters: (() => void)[] = [];
 
-  constructor(ports: BoardPorts) {
+  constructor(ports: BuildProgressPorts) {
     this.#ports = ports;
   }
 
-  begin(name: string): BoardStep {
+  begin(name: string): ProgressStep {
     const now = (): ReturnType<typeof toTime> => toTime(this.#ports.nowMs());
     const digest = `sha256:${this.#ports.newId()}`;
     let vertex: Vertex = { digest, name, started: now() };
     const transfers = new Map<string, VertexStatus>();
-    this.#tell({ vertexes: [{ digest, name }] });
-    this.#tell({ vertexes: [vertex] });
+    this.#publish({ vertexes: [{ digest, name }] });
+    this.#publish({ vertexes: [vertex] });
     return {
       log: (stream, text) => {
         const msg = Buffer.from(text);
-        this.#tell({
+        this.#publish({
           logs: [{ vertex: digest, timestamp: now(), stream: stream === 'stdout' ? 1 : 2, msg }],
         });
       },
       warn: (text, details) => {
-        this.#tell({ warnings: [{ ...details, vertex: digest, level: 1, short: Buffer.from(text) }] });
+        this.#publish({ warnings: [{ ...details, vertex: digest, level: 1, short: Buffer.from(text) }] });
       },
       transfer: (id, current, total = 0) => {
         const started = transfers.get(id)?.started ?? now();
-        const isWhole = total > 0 && current >= total;
+        const isComplete = total > 0 && current >= total;
         const status = { id, vertex: digest, current, total, timestamp: now(), started };
-        transfers.set(id, isWhole ? { ...status, completed: now() } : status);
-        this.#tell({ statuses: [transfers.get(id) ?? status] });
+        transfers.set(id, isComplete ? { ...status, completed: now() } : status);
+        this.#publish({ statuses: [transfers.get(id) ?? status] });
       },
       markCached: () => {
         vertex = { ...vertex, cached: true };
       },
       end: (error) => {
         const open = [...transfers.values()].filter(({ completed }) => completed === undefined);
-        this.#tell({
+        this.#publish({
           statuses: open.map((status) => ({ ...status, timestamp: now(), completed: now() })),
           vertexes: [{ ...vertex, completed: now(), ...(error === undefined ? {} : { error }) }],
         });
@@ -73,26 +73,26 @@ export class ProgressBoard {
 
   /** Resolves once the reader has caught up (backpressure). */
   async settled(): Promise<void> {
-    while (this.#isRead && !this.#isOver && this.#waiting.length > WAITING_MAX) {
+    while (this.#hasReader && !this.#isClosed && this.#queue.length > QUEUE_LENGTH_MAX) {
       await new Promise<void>((resolve) => this.#wakeWriters.push(resolve));
     }
   }
 
   /** Yields the queued messages and follows new ones until the queue is closed. */
   async *read(signal: AbortSignal): AsyncGenerator<Partial<StatusResponse>, void, undefined> {
-    this.#isRead = true;
+    this.#hasReader = true;
     const stop = (): void => {
-      this.#isRead = false;
+      this.#hasReader = false;
       this.#wake();
     };
     signal.addEventListener('abort', stop, { once: true });
     try {
       while (!signal.aborted) {
-        const found = merged(this.#waiting.splice(0));
+        const batch = mergeMessages(this.#queue.splice(0));
         this.#wake();
-        if (found !== undefined) {
-          yield found;
-        } else if (this.#isOver) {
+        if (batch !== undefined) {
+          yield batch;
+        } else if (this.#isClosed) {
           return;
         } else {
           await new Promise<void>((resolve) => (this.#wakeReader = resolve));
@@ -105,17 +105,17 @@ export class ProgressBoard {
   }
 
   close(): void {
-    this.#isOver = true;
+    this.#isClosed = true;
     this.#wake();
   }
 
-  #tell(message: Partial<StatusResponse>): void {
+  #publish(message: Partial<StatusResponse>): void {
     this.#ports.onMessage?.(message);
-    const isMere = message.vertexes === undefined;
-    if (isMere && !this.#isRead && this.#waiting.length > WAITING_MAX) {
+    const isDroppable = message.vertexes === undefined;
+    if (isDroppable && !this.#hasReader && this.#queue.length > QUEUE_LENGTH_MAX) {
       return;
     }
-    this.#waiting.push(message);
+    this.#queue.push(message);
     this.#wakeReader();
   }
 
@@ -126,7 +126,7 @@ export class ProgressBoard {
 }
 
 /** Merges messages into one, in order. Returns undefined for an empty list. */
-function merged(messages: readonly Partial<StatusResponse>[]): Partial<StatusResponse> | undefined {
+function mergeMessages(messages: readonly Partial<StatusResponse>[]): Partial<StatusResponse> | undefined {
   return messages.length === 0
     ? undefined
     : {

@@ -41,6 +41,6 @@ export function solveWarnings({ cache, sourcePolicySession, frontendAttrs }: Sol
   return warnings;
 }
 
-function unsupported(what: string, remedy: string): SwarmError {
-  return new SwarmError('unimplemented', `${what.slice(0, 100)} is not supported: ${remedy}`);
+function unsupported(feature: string, remedy: string): SwarmError {
+  return new SwarmError('unimplemented', `${feature.slice(0, 100)} is not supported: ${remedy}`);
 }

@@ -3,22 +3,22 @@ import { isSwarmError } from '@skep/kernel';
 import type { BuildEvent } from '../../engine/api/build-api.ts';
 import type { TransferProgress } from '../../engine/api/image-api.ts';
 import { toGrpcError } from './build-failure.ts';
-import type { BoardStep, ProgressBoard } from './progress-board.ts';
+import type { ProgressStep, BuildProgress } from './progress-board.ts';
 
 /** Translates builder events into BuildKit progress steps. */
-export class StepDisplay {
-  readonly #board: ProgressBoard;
-  readonly #running = new Map<number, BoardStep>();
-  #latest: BoardStep | undefined;
+export class StepReporter {
+  readonly #progress: BuildProgress;
+  readonly #running = new Map<number, ProgressStep>();
+  #latest: ProgressStep | undefined;
 
-  constructor(board: ProgressBoard) {
-    this.#board = board;
+  constructor(progress: BuildProgress) {
+    this.#progress = progress;
   }
 
   take(event: BuildEvent): void {
     switch (event.kind) {
       case 'step':
-        this.#latest = this.#board.begin(event.name);
+        this.#latest = this.#progress.begin(event.name);
         this.#running.set(event.step, this.#latest);
         return;
       case 'cached':
@@ -30,7 +30,7 @@ export class StepDisplay {
         this.#running.delete(event.step);
         return;
       case 'warning': {
-        const step = this.#board.begin('[internal] warning');
+        const step = this.#progress.begin('[internal] warning');
         step.warn(event.text);
         step.end();
       }

@@ -2,20 +2,20 @@ import { CONFIG_DEFAULTS, compact, type DockerContainerConfigJson } from '@skep/
 
 import type { ContainerDetails } from '../../engine/api/container-api.ts';
 import type { HealthcheckConfig } from '../../engine/api/container-config.ts';
-import { echoOf } from './create-echo.ts';
+import { createRequestOf } from './create-echo.ts';
 
 const NANOS_PER_MS = 1e6;
 
 /** Returns the `Config` of a container: the create request merged with the values from the image. */
 export function configToDocker(details: ContainerDetails): DockerContainerConfigJson {
   const { effective, config } = details;
-  const { HostConfig: _host, NetworkingConfig: _networking, ...given } = echoOf(details) ?? {};
+  const { HostConfig: _host, NetworkingConfig: _networking, ...requested } = createRequestOf(details) ?? {};
   return {
     ...CONFIG_DEFAULTS,
     Tty: config.tty ?? false,
     OpenStdin: config.openStdin ?? false,
     StdinOnce: config.stdinOnce ?? false,
-    ...given,
+    ...requested,
     Hostname: effective.hostname,
     Domainname: config.domainname ?? '',
     User: effective.user,

@@ -11,7 +11,7 @@ import { SwarmError } from '@skep/kernel';
 import type { ContainerSummary } from '../../engine/api/container-api.ts';
 import { portsIn } from './port.ts';
 
-const ACCEPTED = [
+const SUPPORTED_FILTERS = [
   'ancestor',
   'before',
   'exited',
@@ -31,7 +31,7 @@ const ACCEPTED = [
 
 const STATUSES = ['created', 'running', 'paused', 'restarting', 'removing', 'exited', 'dead'];
 
-const HEALTHS = ['none', 'starting', 'healthy', 'unhealthy'];
+const HEALTH_STATUSES = ['none', 'starting', 'healthy', 'unhealthy'];
 
 /** Options of a container list request. */
 export interface ContainerSelection {
@@ -45,7 +45,7 @@ export interface ContainerSelection {
 
 /** @throws SwarmError `invalid_argument` for unknown filters and values. */
 export function checkContainerFilters(filters: Filters): void {
-  checkFilters(filters, ACCEPTED);
+  checkFilters(filters, SUPPORTED_FILTERS);
   for (const status of filters.get('status') ?? []) {
     if (!STATUSES.includes(status)) {
       throw new SwarmError(
@@ -55,7 +55,7 @@ export function checkContainerFilters(filters: Filters): void {
     }
   }
   for (const health of filters.get('health') ?? []) {
-    if (!HEALTHS.includes(health)) {
+    if (!HEALTH_STATUSES.includes(health)) {
       throw new SwarmError('invalid_argument', `Unrecognised filter value for health: ${health}`);
     }
   }
@@ -67,7 +67,7 @@ export function checkContainerFilters(filters: Filters): void {
 }
 
 /** A limit or a status filter includes stopped containers, regardless of `all`. */
-function wantsStopped({ filters, all, limit }: ContainerSelection): boolean {
+function includesStopped({ filters, all, limit }: ContainerSelection): boolean {
   return all || limit > 0 || (filters.get('status') ?? []).length > 0;
 }
 
@@ -77,7 +77,7 @@ export function selectContainers(
   selection: ContainerSelection,
 ): ContainerSummary[] {
   const { filters } = selection;
-  const includeStopped = wantsStopped(selection);
+  const includeStopped = includesStopped(selection);
   const newestFirst = containers.toSorted((a, b) => b.createdAtMs - a.createdAtMs || (a.id < b.id ? -1 : 1));
   const before = findReference(containers, filters, 'before');
   const since = findReference(containers, filters, 'since');
@@ -136,11 +136,11 @@ function matchesExited({ state }: ContainerSummary, filters: Filters): boolean {
 }
 
 function matchesAncestor({ image, imageId }: ContainerSummary, filters: Filters): boolean {
-  const wanted = filters.get('ancestor') ?? [];
+  const values = filters.get('ancestor') ?? [];
   const named = image.includes(':') || image.includes('@') ? image : `${image}:latest`;
   return (
-    wanted.length === 0 ||
-    wanted.some(
+    values.length === 0 ||
+    values.some(
       (ancestor) =>
         ancestor === image ||
         `${ancestor}:latest` === named ||
@@ -152,24 +152,25 @@ function matchesAncestor({ image, imageId }: ContainerSummary, filters: Filters)
 }
 
 function matchesNetwork({ interfaces, networkMode }: ContainerSummary, filters: Filters): boolean {
-  const wanted = filters.get('network') ?? [];
+  const values = filters.get('network') ?? [];
   const names = [
     networkMode,
     ...interfaces.flatMap(({ networkId, networkName }) => [networkId, networkName]),
   ];
   return (
-    wanted.length === 0 ||
-    wanted.some(
-      (network) => names.includes(network) || interfaces.some((one) => one.networkId.startsWith(network)),
+    values.length === 0 ||
+    values.some(
+      (network) =>
+        names.includes(network) || interfaces.some((attached) => attached.networkId.startsWith(network)),
     )
   );
 }
 
 function matchesVolume({ mounts }: ContainerSummary, filters: Filters): boolean {
-  const wanted = filters.get('volume') ?? [];
+  const values = filters.get('volume') ?? [];
   return (
-    wanted.length === 0 ||
-    wanted.some((volume) =>
+    values.length === 0 ||
+    values.some((volume) =>
       mounts.some(({ name, destination, source }) => [name, destination, source].includes(volume)),
     )
   );
@@ -181,16 +182,16 @@ function matchesPorts({ ports, exposedPorts }: ContainerSummary, filters: Filter
     ...exposedPorts,
     ...ports.map(({ containerPort, protocol }) => `${String(containerPort)}/${protocol}`),
   ];
-  const holds = (key: string, actual: readonly string[]): boolean => {
-    const wanted = filters.get(key) ?? [];
+  const matches = (key: string, actual: readonly string[]): boolean => {
+    const values = filters.get(key) ?? [];
     return (
-      wanted.length === 0 || wanted.some((range) => portsIn(range).some((port) => actual.includes(port)))
+      values.length === 0 || values.some((range) => portsIn(range).some((port) => actual.includes(port)))
     );
   };
-  return holds('publish', published) && holds('expose', exposed);
+  return matches('publish', published) && matches('expose', exposed);
 }
 
 function matchesTask({ labels }: ContainerSummary, filters: Filters): boolean {
-  const wanted = booleanFilter(filters, 'is-task');
-  return wanted === undefined || wanted === Object.hasOwn(labels, 'com.docker.swarm.task.id');
+  const isTask = booleanFilter(filters, 'is-task');
+  return isTask === undefined || isTask === Object.hasOwn(labels, 'com.docker.swarm.task.id');
 }

@@ -34,11 +34,11 @@ export function mountPointToDocker(mount: MountPoint): DockerMountPoint {
 }
 
 /** Formats a status such as `Up 5 minutes (healthy)`, `Exited (0) 2 hours ago` or `Created`. */
-export function statusSentence(state: ContainerState, nowMs: number): string {
+export function formatStatus(state: ContainerState, nowMs: number): string {
   const since = (timeMs: number): string => humanDuration(Math.max(0, nowMs - timeMs));
   switch (state.status) {
     case 'running':
-      return `Up ${since(state.startedAtMs)}${healthNote(state.health)}`;
+      return `Up ${since(state.startedAtMs)}${healthSuffix(state.health)}`;
     case 'paused':
       return `Up ${since(state.startedAtMs)} (Paused)`;
     case 'restarting':
@@ -56,7 +56,7 @@ export function statusSentence(state: ContainerState, nowMs: number): string {
   }
 }
 
-function healthNote(health: HealthState | undefined): string {
+function healthSuffix(health: HealthState | undefined): string {
   if (health === undefined || health.status === 'none') {
     return '';
   }
@@ -66,7 +66,7 @@ function healthNote(health: HealthState | undefined): string {
 /** Formats the command for a container list. Arguments with spaces are quoted. */
 function commandLine(command: readonly string[]): string {
   return command
-    .map((word, index) => (index > 0 && word.includes(' ') ? `'${word}'` : word))
+    .map((arg, index) => (index > 0 && arg.includes(' ') ? `'${arg}'` : arg))
     .join(' ')
     .trim();
 }
@@ -79,23 +79,23 @@ export function containerSummaryToDocker(summary: ContainerSummary, nowMs: numbe
     ImageID: summary.imageId,
     Command: commandLine(summary.command),
     Created: Math.floor(summary.createdAtMs / 1000),
-    Ports: portsOf(asItIsNow(summary)),
+    Ports: portsOf(withoutStaleNetwork(summary)),
     SizeRw: summary.writableBytes,
     SizeRootFs: summary.rootfsBytes,
     Labels: summary.labels,
     State: summary.state.status,
-    Status: statusSentence(summary.state, nowMs),
+    Status: formatStatus(summary.state, nowMs),
     HostConfig: {
       NetworkMode: summary.networkMode,
       ...(summary.annotations && { Annotations: summary.annotations }),
     },
-    NetworkSettings: { Networks: networksToDocker(asItIsNow(summary)) },
+    NetworkSettings: { Networks: networksToDocker(withoutStaleNetwork(summary)) },
     Mounts: summary.mounts.map(mountPointToDocker),
   });
 }
 
 /** Clears the network state of a stopped container, which is stale. */
-function asItIsNow<T extends ContainerSummary>(summary: T): T {
+function withoutStaleNetwork<T extends ContainerSummary>(summary: T): T {
   return isUp(summary.state) ? summary : { ...summary, interfaces: [], ports: [], exposedPorts: [] };
 }
 
@@ -172,6 +172,6 @@ export function containerToDocker(details: ContainerDetails): DockerContainerIns
     SizeRootFs: details.rootfsBytes,
     Mounts: details.mounts.map(mountPointToDocker),
     Config: configToDocker(details),
-    NetworkSettings: networkSettingsOf(asItIsNow(details)),
+    NetworkSettings: networkSettingsOf(withoutStaleNetwork(details)),
   });
 }

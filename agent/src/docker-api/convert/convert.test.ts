@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 
 import type { ContainerState } from '../../engine/api/container-api.ts';
 import { checkContainerName, containerConfigOf } from './container-config.ts';
-import { statusSentence } from './container-json.ts';
+import { formatStatus } from './container-json.ts';
 import { humanDuration } from './human-duration.ts';
 import { mountOf, mountsOf, parseBind } from './mount-config.ts';
 import { withProtocol } from './port.ts';
@@ -302,14 +302,14 @@ describe('human-readable status', () => {
   };
 
   test('formats each container state', () => {
-    expect(statusSentence(state, 6000)).toBe('Up 5 seconds');
+    expect(formatStatus(state, 6000)).toBe('Up 5 seconds');
     const health = { status: 'starting' as const, failingStreak: 0, log: [] };
-    expect(statusSentence({ ...state, health }, 6000)).toBe('Up 5 seconds (health: starting)');
-    expect(statusSentence({ ...state, status: 'paused' }, 6000)).toBe('Up 5 seconds (Paused)');
-    expect(statusSentence({ ...state, status: 'exited', exitCode: 137, finishedAtMs: 2000 }, 6000)).toBe(
+    expect(formatStatus({ ...state, health }, 6000)).toBe('Up 5 seconds (health: starting)');
+    expect(formatStatus({ ...state, status: 'paused' }, 6000)).toBe('Up 5 seconds (Paused)');
+    expect(formatStatus({ ...state, status: 'exited', exitCode: 137, finishedAtMs: 2000 }, 6000)).toBe(
       'Exited (137) 4 seconds ago',
     );
-    expect(statusSentence({ ...state, status: 'created' }, 6000)).toBe('Created');
+    expect(formatStatus({ ...state, status: 'created' }, 6000)).toBe('Created');
   });
 });
 

@@ -18,27 +18,27 @@ const MODES = {
  */
 export function checkCreate(body: DockerContainerCreate): void {
   const host = body.HostConfig ?? {};
-  const fault =
-    environmentFault(body.Env ?? []) ??
-    modeFault(host) ??
-    macFault(body) ??
-    conflictFault(body) ??
-    optionFault(host) ??
-    hostsFault(host.ExtraHosts ?? []);
-  if (fault !== undefined) {
-    throw new SwarmError('invalid_argument', fault);
+  const message =
+    environmentError(body.Env ?? []) ??
+    namespaceModeError(host) ??
+    macAddressError(body) ??
+    conflictError(body) ??
+    optionError(host) ??
+    extraHostsError(host.ExtraHosts ?? []);
+  if (message !== undefined) {
+    throw new SwarmError('invalid_argument', message);
   }
   if ((host.ShmSize ?? 0) < 0) {
     throw new SwarmError('invalid_argument', 'SHM size can not be less than 0');
   }
 }
 
-function environmentFault(env: readonly string[]): string | undefined {
+function environmentError(env: readonly string[]): string | undefined {
   const nameless = env.find((entry) => entry === '' || entry.startsWith('='));
   return nameless === undefined ? undefined : `invalid environment variable: ${nameless}`;
 }
 
-function modeFault(host: DockerHostConfig): string | undefined {
+function namespaceModeError(host: DockerHostConfig): string | undefined {
   for (const field of ['PidMode', 'IpcMode', 'UTSMode'] as const) {
     const { words, name, isJoinable } = MODES[field];
     const mode = host[field] ?? '';
@@ -50,17 +50,17 @@ function modeFault(host: DockerHostConfig): string | undefined {
   return undefined;
 }
 
-function macFault(body: DockerContainerCreate): string | undefined {
+function macAddressError(body: DockerContainerCreate): string | undefined {
   const endpoints = Object.entries(body.NetworkingConfig?.EndpointsConfig ?? {});
-  const given = [
+  const addresses = [
     [body.HostConfig?.NetworkMode ?? 'bridge', body.MacAddress] as const,
     ...endpoints.map(([network, config]) => [network, config?.MacAddress] as const),
   ];
-  const bad = given.find(([, mac]) => mac !== undefined && mac !== '' && !MAC_PATTERN.test(mac));
+  const bad = addresses.find(([, mac]) => mac !== undefined && mac !== '' && !MAC_PATTERN.test(mac));
   return bad && `invalid config for network ${bad[0]}: invalid MAC address ${String(bad[1])}`;
 }
 
-function hostsFault(extraHosts: readonly string[]): string | undefined {
+function extraHostsError(extraHosts: readonly string[]): string | undefined {
   const bad = extraHosts.find((entry) => !/^[^:=]+[:=]./.test(entry));
   if (bad !== undefined) {
     return `bad format for add-host: "${bad}"`;
@@ -78,7 +78,7 @@ const JOINED_NETWORK_CONFLICTS = [
   ['PublishAllPorts', 'port publishing and the container type network mode'],
 ] as const;
 
-function conflictFault({ Hostname, HostConfig: host = {} }: DockerContainerCreate): string | undefined {
+function conflictError({ Hostname, HostConfig: host = {} }: DockerContainerCreate): string | undefined {
   if (Hostname && host.UTSMode === 'host') {
     return 'conflicting options: hostname and the UTS mode';
   }
@@ -86,7 +86,7 @@ function conflictFault({ Hostname, HostConfig: host = {} }: DockerContainerCreat
   return found && host.NetworkMode?.startsWith('container:') ? `conflicting options: ${found[1]}` : undefined;
 }
 
-function optionFault({
+function optionError({
   Annotations = {},
   VolumeDriver = 'local',
   LogConfig,

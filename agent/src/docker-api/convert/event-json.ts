@@ -36,23 +36,23 @@ function repositoryOf(image: string): string {
  */
 export function matchesEvent(event: EngineEvent, filters: Filters): boolean {
   const isOneOf = (key: string, actual: readonly (string | undefined)[]): boolean => {
-    const wanted = filters.get(key) ?? [];
-    return wanted.length === 0 || wanted.some((value) => actual.includes(value));
+    const values = filters.get(key) ?? [];
+    return values.length === 0 || values.some((value) => actual.includes(value));
   };
-  const ofKind = (kind: string): boolean => {
-    const wanted = filters.get(kind) ?? [];
-    if (wanted.length === 0) {
+  const matchesObject = (kind: string): boolean => {
+    const values = filters.get(kind) ?? [];
+    if (values.length === 0) {
       return true;
     }
     const names = [event.actorId, event.attributes['name'] ?? ''];
-    return event.kind === kind && wanted.some((value) => names.some((name) => name.startsWith(value)));
+    return event.kind === kind && values.some((value) => names.some((name) => name.startsWith(value)));
   };
   const image = event.attributes[event.kind === 'image' ? 'name' : 'image'];
   return (
     isOneOf('type', [event.kind]) &&
     isOneOf('event', [event.action, event.action.split(':')[0]]) &&
     isOneOf('scope', [event.scope ?? 'local']) &&
-    OBJECT_FILTERS.every(ofKind) &&
+    OBJECT_FILTERS.every(matchesObject) &&
     isOneOf('image', [
       event.kind === 'image' ? event.actorId : undefined,
       ...(image === undefined ? [] : [image, repositoryOf(image)]),

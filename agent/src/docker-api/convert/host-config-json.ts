@@ -3,7 +3,7 @@ import { HOST_CONFIG_DEFAULTS, compact, type DockerHostConfigJson } from '@skep/
 import type { ContainerDetails } from '../../engine/api/container-api.ts';
 import type { MountConfig, NamespaceConfig, ResourceConfig } from '../../engine/api/container-config.ts';
 import { parseLink } from '../../engine/api/link-text.ts';
-import { echoOf } from './create-echo.ts';
+import { createRequestOf } from './create-echo.ts';
 
 /**
  * Returns the `HostConfig` of a container: the create request merged with Docker's defaults, with the current limits
@@ -12,14 +12,16 @@ import { echoOf } from './create-echo.ts';
 export function hostConfigToDocker(details: ContainerDetails): DockerHostConfigJson {
   const { config } = details;
   const { restartPolicy: restart } = config;
-  const given = echoOf(details)?.HostConfig;
+  const requested = createRequestOf(details)?.HostConfig;
   return {
     ...HOST_CONFIG_DEFAULTS,
     // A privileged container has no masked or read-only paths.
     ...(config.security?.privileged === true ? { MaskedPaths: null, ReadonlyPaths: null } : {}),
-    ...(echoOf(details) === undefined ? hostConfigOfTask(details) : withZeros(given ?? {})),
+    ...(createRequestOf(details) === undefined
+      ? hostConfigOfTask(details)
+      : withRequiredFields(requested ?? {})),
     NetworkMode: details.networkMode,
-    Links: linksToDocker(details, given?.['Links']),
+    Links: linksToDocker(details, requested?.['Links']),
     ...namespacesToDocker(config.namespaces),
     Runtime: config.runtime ?? details.runtime,
     RestartPolicy: { Name: restart?.name ?? 'no', MaximumRetryCount: restart?.maximumRetryCount ?? 0 },
@@ -36,7 +38,7 @@ function namespacesToDocker({ pid = '', ipc = 'private', cgroup = 'private' }: N
   return { PidMode: pid, IpcMode: ipc, CgroupnsMode: cgroup };
 }
 
-interface GivenHostConfig {
+interface RequestedHostConfig {
   readonly LogConfig?: { readonly Type?: string; readonly Config?: object };
   readonly PortBindings?: Readonly<Record<string, readonly object[] | null>>;
   readonly Devices?: readonly object[];
@@ -44,12 +46,12 @@ interface GivenHostConfig {
 }
 
 /** Fills in the fields that clients read without checking that they exist. */
-function withZeros(given: GivenHostConfig): Readonly<Record<string, unknown>> {
-  const { LogConfig: log, PortBindings: ports, Devices: devices } = given;
+function withRequiredFields(requested: RequestedHostConfig): Readonly<Record<string, unknown>> {
+  const { LogConfig: log, PortBindings: ports, Devices: devices } = requested;
   return {
-    ...given,
+    ...requested,
     // Containers created by 0.1.0 have the client's 0 stored.
-    ShmSize: given.ShmSize || HOST_CONFIG_DEFAULTS.ShmSize,
+    ShmSize: requested.ShmSize || HOST_CONFIG_DEFAULTS.ShmSize,
     ...compact({
       LogConfig: log && { Type: log.Type || 'json-file', Config: log.Config ?? {} },
       PortBindings:
@@ -71,11 +73,11 @@ function withZeros(given: GivenHostConfig): Readonly<Record<string, unknown>> {
 /** Formats links as `/target:/container/alias`, which clients parse. */
 function linksToDocker(
   { name, networkMode, config }: ContainerDetails,
-  given: unknown,
+  requested: unknown,
 ): readonly string[] | null {
   // On other networks, links belong to the endpoint unless the client set them in `HostConfig`.
-  const isHere = networkMode === 'bridge' || Array.isArray(given);
-  const links = isHere ? (config.network?.attachments?.[0]?.links ?? []) : [];
+  const isInHostConfig = networkMode === 'bridge' || Array.isArray(requested);
+  const links = isInHostConfig ? (config.network?.attachments?.[0]?.links ?? []) : [];
   return links.length === 0
     ? null
     : links.map(parseLink).map(({ target, alias }) => `/${target}:/${name}/${alias}`);

@@ -37,7 +37,7 @@ export function infoToDocker(parts: InfoParts): Readonly<Record<string, unknown>
       Authorization: null,
       Log: ['json-file', 'local', 'none'],
     },
-    ...limitsOf(),
+    ...supportedLimits(),
     Debug: false,
     NFd: 0,
     OomKillDisable: host.cgroupVersion === 1,
@@ -88,7 +88,7 @@ export function infoToDocker(parts: InfoParts): Readonly<Record<string, unknown>
 }
 
 /** Resource limits that both cgroup v1 and v2 support. */
-function limitsOf(): Readonly<Record<string, boolean>> {
+function supportedLimits(): Readonly<Record<string, boolean>> {
   return {
     MemoryLimit: true,
     SwapLimit: true,

@@ -15,7 +15,7 @@ type Propagation = NonNullable<BindMountConfig['propagation']>;
 
 const PROPAGATIONS: readonly string[] = ['private', 'rprivate', 'shared', 'rshared', 'slave', 'rslave'];
 /** Groups of mutually exclusive `-v` options. */
-const ALTERNATIVES: readonly (readonly string[])[] = [
+const EXCLUSIVE_OPTIONS: readonly (readonly string[])[] = [
   ['ro', 'rw'],
   ['z', 'Z'],
   PROPAGATIONS,
@@ -30,15 +30,17 @@ const VOLUME_NAME = /^[a-zA-Z0-9][a-zA-Z0-9_.-]*$/;
  * @throws SwarmError that names the invalid mount.
  */
 export function mountsOf(host: DockerHostConfig, version?: ApiVersion): MountConfig[] {
-  const isOld = version !== undefined && !isAtLeast(version, 44);
-  if (isOld && host.Mounts?.some(({ BindOptions }) => BindOptions?.ReadOnlyForceRecursive === true)) {
+  const isBefore144 = version !== undefined && !isAtLeast(version, 44);
+  if (isBefore144 && host.Mounts?.some(({ BindOptions }) => BindOptions?.ReadOnlyForceRecursive === true)) {
     throw new SwarmError('invalid_argument', 'BindOptions.ReadOnlyForceRecursive needs API v1.44 or newer');
   }
-  const asMeant = (mount: MountConfig): MountConfig =>
-    isOld && mount.type === 'bind' && mount.readOnly === true ? { ...mount, submounts: 'writable' } : mount;
+  const forApiVersion = (mount: MountConfig): MountConfig =>
+    isBefore144 && mount.type === 'bind' && mount.readOnly === true
+      ? { ...mount, submounts: 'writable' }
+      : mount;
   const mounts = [
-    ...(host.Binds ?? []).map((text) => asMeant(parseBind(text, host.VolumeDriver))),
-    ...(host.Mounts ?? []).map((mount) => asMeant(mountOf(mount))),
+    ...(host.Binds ?? []).map((text) => forApiVersion(parseBind(text, host.VolumeDriver))),
+    ...(host.Mounts ?? []).map((mount) => forApiVersion(mountOf(mount))),
     ...Object.entries(host.Tmpfs ?? {}).map(([target, options]) => parseTmpfs(target, options)),
   ];
   const targets = new Set<string>();
@@ -96,23 +98,23 @@ function parsePair(text: string, volumeDriver: string | undefined): MountConfig 
   };
 }
 
-interface WrittenOptions {
+interface ParsedBindOptions {
   readonly readOnly: boolean;
   readonly noCopy: boolean;
   readonly propagation?: Propagation;
 }
 
-function parseBindOptions(options: string, text: string): WrittenOptions {
-  let parsed: WrittenOptions = { readOnly: false, noCopy: false };
-  const given = options === '' ? [] : options.split(',');
+function parseBindOptions(options: string, text: string): ParsedBindOptions {
+  let parsed: ParsedBindOptions = { readOnly: false, noCopy: false };
+  const names = options === '' ? [] : options.split(',');
   const invalid = new SwarmError(
     'invalid_argument',
     `invalid volume specification: '${text}': invalid mode: ${options}`,
   );
-  if (ALTERNATIVES.some((group) => given.filter((option) => group.includes(option)).length > 1)) {
+  if (EXCLUSIVE_OPTIONS.some((group) => names.filter((option) => group.includes(option)).length > 1)) {
     throw invalid;
   }
-  for (const option of given) {
+  for (const option of names) {
     if (option === 'ro') {
       parsed = { ...parsed, readOnly: true };
     } else if (option === 'nocopy') {
@@ -147,9 +149,9 @@ export function mountOf(mount: DockerMount): MountConfig {
   const invalid = (reason: string): SwarmError =>
     new SwarmError('invalid_argument', `invalid mount config for type "${mount.Type ?? ''}": ${reason}`);
   checkOptionsMatchType(mount);
-  const fault = targetFault(target) ?? subpathFault(mount);
-  if (fault !== undefined) {
-    throw invalid(fault);
+  const problem = targetError(target) ?? subpathError(mount);
+  if (problem !== undefined) {
+    throw invalid(problem);
   }
   switch (mount.Type) {
     case 'bind':
@@ -186,7 +188,7 @@ function checkOptionsMatchType(mount: DockerMount): void {
   }
 }
 
-function targetFault(target: string): string | undefined {
+function targetError(target: string): string | undefined {
   if (target === '') {
     return 'field Target must not be empty';
   }
@@ -196,7 +198,7 @@ function targetFault(target: string): string | undefined {
   return posix.normalize(target) === '/' ? "invalid specification: destination can't be '/'" : undefined;
 }
 
-function subpathFault({ Source, VolumeOptions, ImageOptions }: DockerMount): string | undefined {
+function subpathError({ Source, VolumeOptions, ImageOptions }: DockerMount): string | undefined {
   if (VolumeOptions?.Subpath && !Source) {
     return 'must not set Subpath when using anonymous volumes';
   }

@@ -24,19 +24,19 @@ export function networkModeOf(mode: string | undefined): string {
 export function networkConfigOf(body: DockerContainerCreate): NetworkConfig {
   const host = body.HostConfig ?? {};
   const mode = body.NetworkDisabled === true ? 'none' : networkModeOf(host.NetworkMode);
-  const isOwn = mode !== 'none' && mode !== 'host' && !mode.startsWith('container:');
+  const hasEndpoints = mode !== 'none' && mode !== 'host' && !mode.startsWith('container:');
   const publications = publicationsOf(host.PortBindings ?? {});
-  if (!isOwn && publications.length > 0 && mode.startsWith('container:')) {
+  if (!hasEndpoints && publications.length > 0 && mode.startsWith('container:')) {
     throw new SwarmError(
       'invalid_argument',
       'conflicting options: port publishing and the container type network mode',
     );
   }
-  const attachments = isOwn ? attachmentsOf(mode, body) : [];
+  const attachments = hasEndpoints ? attachmentsOf(mode, body) : [];
   return {
     mode,
     ...(attachments.length > 0 ? { attachments } : {}),
-    ...(isOwn && publications.length > 0 ? { publications } : {}),
+    ...(hasEndpoints && publications.length > 0 ? { publications } : {}),
     ...(host.PublishAllPorts === true ? { publishAllPorts: true } : {}),
     ...dnsOf(host),
     ...(host.ExtraHosts === undefined ? {} : { extraHosts: host.ExtraHosts }),
@@ -46,8 +46,8 @@ export function networkConfigOf(body: DockerContainerCreate): NetworkConfig {
 
 function dnsOf(host: DockerHostConfig): Pick<NetworkConfig, 'dns'> {
   const lists = { nameservers: host.Dns, searches: host.DnsSearch, options: host.DnsOptions };
-  const given = Object.entries(lists).filter(([, list]) => list !== undefined && list.length > 0);
-  return given.length === 0 ? {} : { dns: Object.fromEntries(given) };
+  const nonEmpty = Object.entries(lists).filter(([, list]) => list !== undefined && list.length > 0);
+  return nonEmpty.length === 0 ? {} : { dns: Object.fromEntries(nonEmpty) };
 }
 
 function attachmentsOf(mode: string, body: DockerContainerCreate): NetworkAttachment[] {

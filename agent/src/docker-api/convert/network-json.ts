@@ -26,9 +26,9 @@ export function portsOf(summary: Pick<ContainerSummary, 'ports' | 'exposedPorts'
     PublicPort: port.hostPort,
     Type: port.protocol,
   }));
-  const taken = new Set(published.map((port) => `${String(port.PrivatePort)}/${port.Type}`));
+  const publishedKeys = new Set(published.map((port) => `${String(port.PrivatePort)}/${port.Type}`));
   const exposed = summary.exposedPorts
-    .filter((port) => !taken.has(port))
+    .filter((port) => !publishedKeys.has(port))
     .map((port) => {
       const [number = '0', type = 'tcp'] = port.split('/');
       return { PrivatePort: Number(number), Type: type };
@@ -68,17 +68,19 @@ const NO_ENDPOINT: DockerEndpointSettings = {
   DNSNames: null,
 };
 
-function wantedToDocker(wanted: NetworkAttachment): Partial<DockerEndpointSettings> {
-  const { ipv4Address, ipv6Address, linkLocalAddresses } = wanted;
+function requestedToDocker(requested: NetworkAttachment): Partial<DockerEndpointSettings> {
+  const { ipv4Address, ipv6Address, linkLocalAddresses } = requested;
   const addresses = { IPv4Address: ipv4Address, IPv6Address: ipv6Address, LinkLocalIPs: linkLocalAddresses };
   return compact<Partial<DockerEndpointSettings>>({
-    ...(Object.values(addresses).some((one) => one !== undefined) ? { IPAMConfig: addresses } : {}),
-    ...(wanted.aliases === undefined || wanted.aliases.length === 0 ? {} : { Aliases: wanted.aliases }),
+    ...(Object.values(addresses).some((address) => address !== undefined) ? { IPAMConfig: addresses } : {}),
+    ...(requested.aliases === undefined || requested.aliases.length === 0
+      ? {}
+      : { Aliases: requested.aliases }),
     // Links on the default bridge are reported in `HostConfig`.
-    ...(wanted.links === undefined || wanted.network === 'bridge' ? {} : { Links: wanted.links }),
-    ...(wanted.macAddress === undefined ? {} : { MacAddress: wanted.macAddress }),
-    ...(wanted.driverOptions === undefined ? {} : { DriverOpts: wanted.driverOptions }),
-    ...(wanted.gatewayPriority === undefined ? {} : { GwPriority: wanted.gatewayPriority }),
+    ...(requested.links === undefined || requested.network === 'bridge' ? {} : { Links: requested.links }),
+    ...(requested.macAddress === undefined ? {} : { MacAddress: requested.macAddress }),
+    ...(requested.driverOptions === undefined ? {} : { DriverOpts: requested.driverOptions }),
+    ...(requested.gatewayPriority === undefined ? {} : { GwPriority: requested.gatewayPriority }),
   });
 }
 
@@ -101,11 +103,11 @@ function attachedToDocker(attached: AttachedInterface): Partial<DockerEndpointSe
 
 function endpointToDocker(
   attached: AttachedInterface | undefined,
-  wanted: NetworkAttachment | undefined,
+  requested: NetworkAttachment | undefined,
 ): DockerEndpointSettings {
   return {
     ...NO_ENDPOINT,
-    ...(wanted === undefined ? {} : wantedToDocker(wanted)),
+    ...(requested === undefined ? {} : requestedToDocker(requested)),
     ...(attached === undefined ? {} : attachedToDocker(attached)),
   };
 }
@@ -118,8 +120,8 @@ export function networksToDocker(
   if (interfaces.length > 0) {
     return Object.fromEntries(
       interfaces.map((attached) => {
-        const places = [attached.networkName, attached.networkId];
-        const request = attachments?.find(({ network }) => places.includes(network));
+        const networkRefs = [attached.networkName, attached.networkId];
+        const request = attachments?.find(({ network }) => networkRefs.includes(network));
         return [attached.networkName, endpointToDocker(attached, request)];
       }),
     );

@@ -74,9 +74,14 @@ function deviceOf(device: NonNullable<DockerHostConfig['Devices']>[number]): Dev
 
 /** Only GPU and CDI requests are supported. Others fail with Docker's message for a missing driver. */
 function gpuOf(request: NonNullable<DockerHostConfig['DeviceRequests']>[number]): GpuRequest {
-  const { Driver: driver = '', Count: count = 0, DeviceIDs: ids = [], Capabilities: wanted = [] } = request;
-  if (driver !== 'cdi' && !wanted.some((all) => all.includes('gpu'))) {
-    const capabilities = wanted.map((all) => `[${all.join(' ')}]`).join(' ');
+  const {
+    Driver: driver = '',
+    Count: count = 0,
+    DeviceIDs: ids = [],
+    Capabilities: capabilitySets = [],
+  } = request;
+  if (driver !== 'cdi' && !capabilitySets.some((set) => set.includes('gpu'))) {
+    const capabilities = capabilitySets.map((set) => `[${set.join(' ')}]`).join(' ');
     throw new SwarmError(
       'invalid_argument',
       `could not select device driver "${driver}" with capabilities: [${capabilities}]`,

@@ -30,18 +30,18 @@ export function swarmEvent(
   before: SwarmRow | undefined,
   after: SwarmRow | undefined,
 ): SwarmEvent | undefined {
-  const [old, now] = [isLive(before) ? before : undefined, isLive(after) ? after : undefined];
-  const shown = now ?? old;
-  if (shown === undefined || (old !== undefined && old.version === now?.version)) {
+  const [old, current] = [isLive(before) ? before : undefined, isLive(after) ? after : undefined];
+  const subject = current ?? old;
+  if (subject === undefined || (old !== undefined && old.version === current?.version)) {
     return undefined;
   }
-  const changes = old !== undefined && now !== undefined ? changesOf(old, now) : {};
+  const changes = old !== undefined && current !== undefined ? changesOf(old, current) : {};
   return {
     kind: KINDS[topic],
-    action: old === undefined ? 'create' : now === undefined ? 'remove' : 'update',
-    actorId: shown.id,
-    attributes: { name: nameOf(shown), ...changes },
-    ...(shown.spec.labels === undefined ? {} : { labels: shown.spec.labels }),
+    action: old === undefined ? 'create' : current === undefined ? 'remove' : 'update',
+    actorId: subject.id,
+    attributes: { name: nameOf(subject), ...changes },
+    ...(subject.spec.labels === undefined ? {} : { labels: subject.spec.labels }),
     scope: 'swarm',
   };
 }
@@ -55,10 +55,10 @@ function nameOf(row: SwarmRow): string {
       : '';
 }
 
-type Facts = Readonly<Record<string, string | undefined>>;
+type TrackedAttributes = Readonly<Record<string, string | undefined>>;
 
 /** Returns the attributes whose changes Docker reports in an update event. */
-function factsOf(row: SwarmRow): Facts {
+function trackedAttributesOf(row: SwarmRow): TrackedAttributes {
   if ('task' in row.spec) {
     const service = row as StreamRows['services'];
     const { mode, task } = service.spec;
@@ -82,9 +82,9 @@ function factsOf(row: SwarmRow): Facts {
 }
 
 function changesOf(before: SwarmRow, after: SwarmRow): Readonly<Record<string, string>> {
-  const [old, now] = [factsOf(before), factsOf(after)];
+  const [old, current] = [trackedAttributesOf(before), trackedAttributesOf(after)];
   const changes: Record<string, string> = {};
-  for (const [name, value] of Object.entries(now)) {
+  for (const [name, value] of Object.entries(current)) {
     const previous = old[name];
     if (value !== undefined && value !== previous) {
       changes[`${name}.new`] = value;

@@ -11,8 +11,8 @@ import { SwarmError, defined } from '@skep/kernel';
 import type { BuildRequest, BuildResources, BuildSource, NamedContext } from '../../engine/api/build-api.ts';
 import { matchesCacheFilters } from '../buildkit/cache-usage.ts';
 import type { ClientSession } from '../buildkit/client-session.ts';
-import { placeOf, type ContextPlace } from '../buildkit/frontend-options.ts';
-import type { BuildsUnderWay } from '../buildkit/gateway.ts';
+import { parseContextLocation, type ContextLocation } from '../buildkit/frontend-options.ts';
+import type { ActiveBuilds } from '../buildkit/gateway.ts';
 import { saveFiles } from '../buildkit/image-exports.ts';
 import type { DockerApiContext } from '../context.ts';
 import type { Exchange } from '../exchange.ts';
@@ -37,21 +37,17 @@ const CACHE_FILTERS = [
 ];
 
 /** Routes of the classic builder and the build cache. */
-export function buildRoutes(context: DockerApiContext, builds: BuildsUnderWay): Route[] {
+export function buildRoutes(context: DockerApiContext, builds: ActiveBuilds): Route[] {
   return [
     { method: 'POST', path: '/build', handle: (exchange) => build(context, builds, exchange) },
     { method: 'POST', path: '/build/prune', handle: (exchange) => prune(context, exchange) },
   ];
 }
 
-async function build(
-  { engine }: DockerApiContext,
-  builds: BuildsUnderWay,
-  exchange: Exchange,
-): Promise<void> {
-  refuseUnsupported(exchange);
+async function build({ engine }: DockerApiContext, builds: ActiveBuilds, exchange: Exchange): Promise<void> {
+  rejectUnsupported(exchange);
   const session = await sessionOf(builds, exchange);
-  const request = { ...readRequest(exchange), ...offersOf(session, exchange) };
+  const request = { ...readRequest(exchange), ...sessionInputsOf(session, exchange) };
   const isQuiet = exchange.flag('q');
   // Docker shows stderr in red. The swarm CLI sends no User-Agent and prints the text as it is.
   const isColoured = exchange.header('user-agent') !== undefined;
@@ -87,46 +83,49 @@ async function build(
 }
 
 /** Returns the session through which `swarm build` provides secrets, SSH agents and named contexts. */
-async function sessionOf(builds: BuildsUnderWay, exchange: Exchange): Promise<ClientSession | undefined> {
+async function sessionOf(builds: ActiveBuilds, exchange: Exchange): Promise<ClientSession | undefined> {
   const id = exchange.text('session');
   return id === undefined ? undefined : builds.sessions.find(id, exchange.signal);
 }
 
-function offersOf(
+function sessionInputsOf(
   session: ClientSession | undefined,
   exchange: Exchange,
 ): Pick<BuildRequest, 'secret' | 'sshAgent' | 'contexts'> {
   if (session === undefined) {
     return {};
   }
-  const places = Object.entries(parseStringMap(exchange.text('contexts'), 'contexts'));
+  const locations = Object.entries(parseStringMap(exchange.text('contexts'), 'contexts'));
   return {
     secret: (id) => session.secret(id),
     sshAgent: (id) => session.sshAgent(id),
     contexts: Object.fromEntries(
-      places.map(([name, where]) => [name, contextOf(placeOf(where), session, exchange.signal)]),
+      locations.map(([name, location]) => [
+        name,
+        contextOf(parseContextLocation(location), session, exchange.signal),
+      ]),
     ),
   };
 }
 
-function contextOf(place: ContextPlace, session: ClientSession, signal: AbortSignal): NamedContext {
-  switch (place.kind) {
+function contextOf(location: ContextLocation, session: ClientSession, signal: AbortSignal): NamedContext {
+  switch (location.kind) {
     case 'upload':
-      return { kind: 'archive', archive: session.upload(place.path, signal) };
+      return { kind: 'archive', archive: session.upload(location.path, signal) };
     case 'local':
     case 'input':
       throw new SwarmError(
         'invalid_argument',
-        `contexts: context type ${place.kind} is not supported by this endpoint`,
+        `contexts: context type ${location.kind} is not supported by this endpoint`,
       );
     case 'git':
     case 'url':
     case 'image':
-      return place;
+      return location;
   }
 }
 
-function refuseUnsupported(exchange: Exchange): void {
+function rejectUnsupported(exchange: Exchange): void {
   if (exchange.text('version') === '2') {
     throw new SwarmError(
       'unimplemented',
@@ -145,7 +144,7 @@ function refuseUnsupported(exchange: Exchange): void {
 }
 
 function readRequest(exchange: Exchange): BuildRequest {
-  const find = parseRegistryConfig(exchange.header('x-registry-config'));
+  const findAuth = parseRegistryConfig(exchange.header('x-registry-config'));
   const text = (name: string): string | undefined => exchange.text(name);
   const [dockerfile, target, platform, networkMode] = [
     ...[text('dockerfile'), text('target'), text('platform'), text('networkmode')],
@@ -167,7 +166,7 @@ function readRequest(exchange: Exchange): BuildRequest {
     pull: exchange.flag('pull'),
     resources: resourcesOf(exchange),
     credentials: (registry) => {
-      const auth = find(registry);
+      const auth = findAuth(registry);
       return auth === undefined ? undefined : toCredentials(auth);
     },
   });
@@ -177,7 +176,7 @@ function sourceOf(exchange: Exchange): BuildSource {
   const remote = exchange.text('remote');
   return remote === undefined
     ? { kind: 'archive', archive: exchange.body }
-    : { kind: placeOf(remote).kind === 'url' ? 'url' : 'git', url: remote };
+    : { kind: parseContextLocation(remote).kind === 'url' ? 'url' : 'git', url: remote };
 }
 
 function resourcesOf(exchange: Exchange): BuildResources {

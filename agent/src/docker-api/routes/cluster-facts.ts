@@ -5,16 +5,16 @@ import type { ClusterFacts, DockerTlsInfo } from '@skep/docker-api';
 
 import { subjectOfCertificate } from '../convert/certificate-subject.ts';
 
-let last: { readonly pem: string; readonly info: DockerTlsInfo } | undefined;
+let cached: { readonly pem: string; readonly info: DockerTlsInfo } | undefined;
 
 /**
  * Returns Docker's `TLSInfo` for the cluster CA. The last result is cached, because a node list needs it once per node.
  */
 export function tlsInfoOf(certificatePem: string): DockerTlsInfo {
-  if (last?.pem !== certificatePem) {
-    last = { pem: certificatePem, info: readTlsInfo(certificatePem) };
+  if (cached?.pem !== certificatePem) {
+    cached = { pem: certificatePem, info: readTlsInfo(certificatePem) };
   }
-  return last.info;
+  return cached.info;
 }
 
 function readTlsInfo(certificatePem: string): DockerTlsInfo {

@@ -23,7 +23,7 @@ export function removalRoutes({ engine: { containers } }: DockerApiContext): Rou
         try {
           await containers.remove(name, { force: exchange.flag('force'), removeVolumes: exchange.flag('v') });
         } catch (error) {
-          throw asOfOld(error, exchange, () => containers.resolve(name));
+          throw toLegacyError(error, exchange, () => containers.resolve(name));
         }
         exchange.sendEmpty(204);
       },
@@ -44,7 +44,7 @@ export function removalRoutes({ engine: { containers } }: DockerApiContext): Rou
 }
 
 /** Restores the message that Docker used before API 1.45, which older clients match on. */
-function asOfOld(error: unknown, exchange: Exchange, idOf: () => string): unknown {
+function toLegacyError(error: unknown, exchange: Exchange, idOf: () => string): unknown {
   const state = isSwarmError(error) ? error.details['blockingStatus'] : undefined;
   if (
     !isSwarmError(error) ||

@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 
-import { BuildsUnderWay } from '../buildkit/gateway.ts';
+import { ActiveBuilds } from '../buildkit/gateway.ts';
 import { apiRoutes } from '../server.ts';
 import { Harness } from '../testing/harness.ts';
 import { probe, type Outcome, type ProbeRequest } from '../testing/support-probe.ts';
@@ -57,7 +57,7 @@ afterAll(() => {
 describe('the table lists', () => {
   test('exactly the routes of the server', async () => {
     const harness = await Harness.start();
-    const routes = apiRoutes(harness.context, new BuildsUnderWay(harness.context)).map(
+    const routes = apiRoutes(harness.context, new ActiveBuilds(harness.context)).map(
       ({ method, path }) => `${method} ${path}`,
     );
     await harness.stop();
