@@ -2,7 +2,7 @@ import { SwarmError, errorMessage, isSwarmError } from '@skep/kernel';
 
 import type { BuildCall, BuildReport, CheckWarning } from '../../engine/api/build-report.ts';
 import { linesOf, type SourceFile } from './build-failure.ts';
-import type { BuildProgress } from './progress-board.ts';
+import type { BuildProgress } from './build-progress.ts';
 
 /** The metadata of a result without an image. The client formats it. */
 export type CallResult = Readonly<Record<string, Uint8Array>>;

@@ -4,7 +4,7 @@ import type { SolveRequest } from '@skep/buildkit';
 import { newHexId } from '@skep/kernel';
 
 import { BuildLog } from './build-log.ts';
-import { BuildProgress } from './progress-board.ts';
+import { BuildProgress } from './build-progress.ts';
 
 /** State of one build, from the Control.Solve request through the client's gateway calls to the response. */
 export class BuildRun {

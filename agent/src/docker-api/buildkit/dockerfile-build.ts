@@ -17,11 +17,11 @@ import {
   type ContextLocation,
   type FrontendOptions,
 } from './frontend-options.ts';
-import { followPaths } from './context-choice.ts';
-import { imageOfDefinition } from './linked-results.ts';
-import type { ProgressStep } from './progress-board.ts';
+import { followPaths } from './follow-paths.ts';
+import { imageOfDefinition } from './image-definition.ts';
+import type { ProgressStep } from './build-progress.ts';
 import { archiveOf, listedFile } from './received-archive.ts';
-import { StepReporter } from './step-display.ts';
+import { StepReporter } from './step-reporter.ts';
 
 const DOCKERFILE_BYTES_MAX = 1024 * 1024;
 const HUB = { domain: 'docker.io', host: 'registry-1.docker.io' };

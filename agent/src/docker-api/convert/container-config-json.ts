@@ -2,7 +2,7 @@ import { CONFIG_DEFAULTS, compact, type DockerContainerConfigJson } from '@skep/
 
 import type { ContainerDetails } from '../../engine/api/container-api.ts';
 import type { HealthcheckConfig } from '../../engine/api/container-config.ts';
-import { createRequestOf } from './create-echo.ts';
+import { createRequestOf } from './create-request.ts';
 
 const NANOS_PER_MS = 1e6;
 

@@ -3,7 +3,7 @@ import { HOST_CONFIG_DEFAULTS, compact, type DockerHostConfigJson } from '@skep/
 import type { ContainerDetails } from '../../engine/api/container-api.ts';
 import type { MountConfig, NamespaceConfig, ResourceConfig } from '../../engine/api/container-config.ts';
 import { parseLink } from '../../engine/api/link-text.ts';
-import { createRequestOf } from './create-echo.ts';
+import { createRequestOf } from './create-request.ts';
 
 /**
  * Returns the `HostConfig` of a container: the create request merged with Docker's defaults, with the current limits

@@ -24,7 +24,7 @@ import {
 import { matchesReference } from '../convert/reference-pattern.ts';
 import type { Exchange } from '../exchange.ts';
 import type { Route } from '../router.ts';
-import { neededImages } from './cluster-needs.ts';
+import { neededImages } from './prune-protection.ts';
 import { imageInPath, targetName } from './image-names.ts';
 import { checkPlatform, platformParameter, requirePlatform } from './image-platform.ts';
 import { pruneCutoff } from './prune.ts';

@@ -15,7 +15,7 @@ import type { DockerApiContext } from '../context.ts';
 import { volumeLabels, volumeToDocker } from '../convert/volume-json.ts';
 import type { Exchange } from '../exchange.ts';
 import type { Route } from '../router.ts';
-import { boundVolumes } from './cluster-needs.ts';
+import { boundVolumes } from './prune-protection.ts';
 
 export function volumeRoutes(context: DockerApiContext): Route[] {
   const { volumes } = context.engine;

@@ -3,7 +3,7 @@ import { isSwarmError } from '@skep/kernel';
 import type { BuildEvent } from '../../engine/api/build-api.ts';
 import type { TransferProgress } from '../../engine/api/image-api.ts';
 import { toGrpcError } from './build-failure.ts';
-import type { ProgressStep, BuildProgress } from './progress-board.ts';
+import type { ProgressStep, BuildProgress } from './build-progress.ts';
 
 /** Translates builder events into BuildKit progress steps. */
 export class StepReporter {

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 
 import { ignoreLines } from '../../engine/dockerfile/ignore-patterns.ts';
-import { followPaths } from './context-choice.ts';
+import { followPaths } from './follow-paths.ts';
 
 test('parses the lines of an ignore file into patterns', () => {
   const text =

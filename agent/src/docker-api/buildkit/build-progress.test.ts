@@ -1,7 +1,7 @@
 import type { StatusResponse } from '@skep/buildkit';
 import { expect, test } from 'vitest';
 
-import { BuildProgress } from './progress-board.ts';
+import { BuildProgress } from './build-progress.ts';
 
 function createProgress(): BuildProgress {
   let id = 0;
