@@ -129,7 +129,7 @@ module.exports = {
           '^libs/orchestrator/src/checkers/index\\.ts$',
           '^libs/oci/src/confined\\.ts$',
           '^libs/wire/src/tree-codec\\.ts$',
-          '^libs/kernel/src/testing/index\\.ts$',
+          '^libs/(kernel|oci)/src/testing/index\\.ts$',
           '^libs/kernel/src/(closest|errors|host-port|ip|units)\\.ts$',
           '^libs/compose/src/testing/used-keys\\.ts$',
           '^libs/compose/src/text/env-file\\.ts$',

@@ -4,7 +4,7 @@ import { text } from 'node:stream/consumers';
 
 import { SwarmError, errorMessage } from '@skep/kernel';
 import { benchOptions, median, type BenchFigure } from '@skep/kernel/testing';
-import { buildArchive, buildImage } from '@skep/oci';
+import { buildArchive, buildImage } from '@skep/oci/testing';
 
 import { must } from '../lab/command.ts';
 import type { Host } from '../lab/host.ts';

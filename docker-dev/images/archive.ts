@@ -3,7 +3,7 @@ import { existsSync, mkdirSync, readFileSync, renameSync, statSync, writeFileSyn
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
-import { buildArchive } from '@skep/oci';
+import { buildArchive } from '@skep/oci/testing';
 
 import { busyboxImage } from './busybox-image.ts';
 import { webImage } from './web-image.ts';

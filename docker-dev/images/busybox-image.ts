@@ -2,7 +2,7 @@ import { execFileSync } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
 
 import { SwarmError } from '@skep/kernel';
-import { buildImage, type BuiltImage, type ImageFile } from '@skep/oci';
+import { buildImage, type BuiltImage, type ImageFile } from '@skep/oci/testing';
 
 const BUSYBOX_PATHS = ['/bin/busybox', '/usr/bin/busybox'];
 

@@ -1,7 +1,7 @@
 import { execFileSync } from 'node:child_process';
 import { readFileSync, realpathSync } from 'node:fs';
 
-import { buildImage, type BuiltImage, type ImageFile } from '@skep/oci';
+import { buildImage, type BuiltImage, type ImageFile } from '@skep/oci/testing';
 
 import { BASE_FILES, busyboxFiles } from './busybox-image.ts';
 

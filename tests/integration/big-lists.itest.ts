@@ -4,7 +4,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 
 import { testSize } from '@skep/kernel/testing';
 import { callSocket, mustCall, waitUntil } from '@skep/lab';
-import { buildArchive, buildImage } from '@skep/oci';
+import { buildArchive, buildImage } from '@skep/oci/testing';
 import { expect, test } from 'vitest';
 
 import { LabFixture } from './lab-fixture.ts';

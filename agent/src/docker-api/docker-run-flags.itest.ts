@@ -1,7 +1,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
-import { buildArchive, buildBusyboxImage } from '@skep/oci';
+import { buildArchive, buildBusyboxImage } from '@skep/oci/testing';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 
 import { reservationShown } from '../engine/testing/soft-limit.ts';

@@ -6,7 +6,8 @@ import { join } from 'node:path';
 import { Readable } from 'node:stream';
 
 import { until } from '@skep/kernel/testing';
-import { ContentStore, buildArchive, buildImage, startRegistry, type RegistryProcess } from '@skep/oci';
+import { ContentStore } from '@skep/oci';
+import { buildArchive, buildImage, startRegistry, type RegistryProcess } from '@skep/oci/testing';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 
 import { mount, unmount } from './runtime/system-calls.ts';

@@ -5,7 +5,7 @@ import { buffer } from 'node:stream/consumers';
 import { setTimeout as pause } from 'node:timers/promises';
 
 import { until } from '@skep/kernel/testing';
-import { buildTar, startRegistry, type RegistryProcess } from '@skep/oci';
+import { buildTar, startRegistry, type RegistryProcess } from '@skep/oci/testing';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 
 import { EngineFixture, recordEvents } from './testing/engine-fixture.ts';

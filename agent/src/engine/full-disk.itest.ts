@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { Readable } from 'node:stream';
 
 import { until } from '@skep/kernel/testing';
-import { buildTar } from '@skep/oci';
+import { buildTar } from '@skep/oci/testing';
 import { afterEach, describe, expect, test } from 'vitest';
 import { z } from 'zod';
 

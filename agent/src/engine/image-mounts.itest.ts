@@ -1,7 +1,7 @@
 import { Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
 
-import { buildArchive, buildImage } from '@skep/oci';
+import { buildArchive, buildImage } from '@skep/oci/testing';
 import { afterEach, expect, test } from 'vitest';
 
 import { EngineFixture } from './testing/engine-fixture.ts';

@@ -4,7 +4,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 
-import { buildArchive, buildImage, type IdMap } from '@skep/oci';
+import type { IdMap } from '@skep/oci';
+import { buildArchive, buildImage } from '@skep/oci/testing';
 import { pino } from 'pino';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 

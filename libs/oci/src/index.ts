@@ -75,16 +75,6 @@ export { pushImage } from './io/push-image.ts';
 export { saveImages, type SavedImage } from './io/save-images.ts';
 export { loadImages, type LoadedImage } from './io/load-images.ts';
 export { describeLayer, registerImage } from './io/store-image.ts';
-export {
-  buildArchive,
-  buildImage,
-  buildTar,
-  type BuiltImage,
-  type ImageFile,
-  type ImageRecipe,
-} from './io/image-builder.ts';
-export { startRegistry, type RegistryProcess, type RegistryProcessOptions } from './io/registry-process.ts';
-export { buildBusyboxImage, type BusyboxRecipe } from './io/busybox-image.ts';
 export { isDiskFull, moveAside } from './io/no-space.ts';
 export { WriteRetry } from './io/write-retry.ts';
 export { decompress } from './io/decompress.ts';

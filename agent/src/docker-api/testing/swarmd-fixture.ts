@@ -9,7 +9,7 @@ import { fileURLToPath } from 'node:url';
 
 import { defined } from '@skep/kernel';
 import { commandWords } from '@skep/kernel/testing';
-import { buildArchive, buildBusyboxImage } from '@skep/oci';
+import { buildArchive, buildBusyboxImage } from '@skep/oci/testing';
 
 import { findDocker } from '@skep/lab/clients';
 

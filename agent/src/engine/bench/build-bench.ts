@@ -6,7 +6,7 @@ import { dirname, join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 
 import { benchOptions, figureTable, median, timesBetter, type BenchFigure } from '@skep/kernel/testing';
-import { buildArchive, buildBusyboxImage } from '@skep/oci';
+import { buildArchive, buildBusyboxImage } from '@skep/oci/testing';
 
 import { requireBuildx } from '../testing/buildx.ts';
 import { BenchHost } from './bench-host.ts';

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 
 import { benchOptions, median, timesBetter, type BenchFigure } from '@skep/kernel/testing';
-import { buildArchive, buildBusyboxImage, buildImage } from '@skep/oci';
+import { buildArchive, buildBusyboxImage, buildImage } from '@skep/oci/testing';
 
 import { BenchHost } from './bench-host.ts';
 

@@ -1,15 +1,8 @@
 import { Readable } from 'node:stream';
 
 import { unwrap } from '@skep/kernel';
-import {
-  MEDIA_TYPES,
-  RegistryClient,
-  buildTar,
-  parseReference,
-  platformFromNodeArch,
-  startRegistry,
-  type RegistryProcess,
-} from '@skep/oci';
+import { MEDIA_TYPES, RegistryClient, parseReference, platformFromNodeArch } from '@skep/oci';
+import { buildTar, startRegistry, type RegistryProcess } from '@skep/oci/testing';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 
 import type { BuildRequest } from '../api/build-api.ts';

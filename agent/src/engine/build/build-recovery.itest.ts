@@ -3,7 +3,7 @@ import { createReadStream, existsSync, readFileSync, readdirSync } from 'node:fs
 import { mkdir, writeFile } from 'node:fs/promises';
 
 import { until } from '@skep/kernel/testing';
-import { buildTar } from '@skep/oci';
+import { buildTar } from '@skep/oci/testing';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 
 import { EngineFixture } from '../testing/engine-fixture.ts';

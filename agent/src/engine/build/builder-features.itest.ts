@@ -8,7 +8,7 @@ import { gzipSync } from 'node:zlib';
 
 import { isSwarmError, type SwarmError } from '@skep/kernel';
 import { until } from '@skep/kernel/testing';
-import { buildTar } from '@skep/oci';
+import { buildTar } from '@skep/oci/testing';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 
 import type { BuildEvent, BuildRequest, BuildSource } from '../api/build-api.ts';

@@ -2,7 +2,7 @@ import { mkdirSync, readFileSync, readdirSync, rmdirSync, statSync, writeFileSyn
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 
-import { buildArchive, buildBusyboxImage, buildTar } from '@skep/oci';
+import { buildArchive, buildBusyboxImage, buildTar } from '@skep/oci/testing';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
 
 import { EngineFixture } from '../testing/engine-fixture.ts';

@@ -1,7 +1,8 @@
 import { readdirSync } from 'node:fs';
 import { Readable } from 'node:stream';
 
-import { buildTar, platformFromNodeArch } from '@skep/oci';
+import { platformFromNodeArch } from '@skep/oci';
+import { buildTar } from '@skep/oci/testing';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 
 import { EngineFixture } from '../testing/engine-fixture.ts';

@@ -3,7 +3,8 @@ import { join } from 'node:path';
 import { Readable } from 'node:stream';
 
 import { until } from '@skep/kernel/testing';
-import { TarReader, buildTar, type IdMap, type TarEntry } from '@skep/oci';
+import { TarReader, type IdMap, type TarEntry } from '@skep/oci';
+import { buildTar } from '@skep/oci/testing';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 
 import type { ContainerConfig } from '../api/container-config.ts';

@@ -6,7 +6,8 @@ import { basename, join } from 'node:path';
 import { Readable } from 'node:stream';
 
 import { until } from '@skep/kernel/testing';
-import { buildArchive, buildBusyboxImage, type BusyboxRecipe, type IdMap } from '@skep/oci';
+import type { IdMap } from '@skep/oci';
+import { buildArchive, buildBusyboxImage, type BusyboxRecipe } from '@skep/oci/testing';
 
 import type { ContainerConfig } from '../api/container-config.ts';
 import type { EngineEvent } from '../api/engine-api.ts';

@@ -1,4 +1,4 @@
-import { buildArchive, buildBusyboxImage } from '@skep/oci';
+import { buildArchive, buildBusyboxImage } from '@skep/oci/testing';
 
 /*
  * Looks at a container from inside, the same way whatever engine made it. The recorded answers of Docker are in

@@ -5,7 +5,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 
-import { ImageStore, buildArchive, buildImage, loadImages, type StoredImage } from '@skep/oci';
+import { ImageStore, loadImages, type StoredImage } from '@skep/oci';
+import { buildArchive, buildImage } from '@skep/oci/testing';
 import { pino } from 'pino';
 
 import { ImageExchange } from '../../engine/image/image-exchange.ts';

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
 
 import { ArchivePool } from './archive-pool.ts';
-import { buildTar } from './image-builder.ts';
+import { buildTar } from '../testing/image-builder.ts';
 
 const root = mkdtempSync(join(tmpdir(), 'skep-pool-'));
 

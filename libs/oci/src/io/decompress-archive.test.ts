@@ -7,7 +7,7 @@ import { gzipSync } from 'node:zlib';
 import { afterEach, describe, expect, test, vi } from 'vitest';
 
 import { decompressArchive, hasArchiveHeader } from './decompress-archive.ts';
-import { buildTar } from './image-builder.ts';
+import { buildTar } from '../testing/image-builder.ts';
 
 const TAR = Buffer.from(buildTar([{ path: 'BZh9', type: 'file', content: 'content' }]));
 

@@ -7,7 +7,7 @@ import { Readable } from 'node:stream';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { ArchivePool } from './archive-pool.ts';
 import type { UnpackResult } from './archive-job.ts';
-import { buildTar, type ImageFile } from './image-builder.ts';
+import { buildTar, type ImageFile } from '../testing/image-builder.ts';
 import { getXattr, listXattrs } from './native.ts';
 
 /*

@@ -10,7 +10,7 @@ import { testSize } from '@skep/kernel/testing';
 import { encodeTarHeader, tarEnd } from '../core/tar-writer.ts';
 import { ArchivePool } from './archive-pool.ts';
 import type { UnpackResult } from './archive-job.ts';
-import { buildTar, type ImageFile } from './image-builder.ts';
+import { buildTar, type ImageFile } from '../testing/image-builder.ts';
 import { getXattr } from './native.ts';
 
 /*

@@ -9,7 +9,7 @@ import { afterEach, beforeEach, expect, test } from 'vitest';
 import { Prng } from '@skep/kernel';
 import { testSize } from '@skep/kernel/testing';
 
-import { buildArchive, buildImage } from './image-builder.ts';
+import { buildArchive, buildImage } from '../testing/image-builder.ts';
 import { ImageStore } from './image-store.ts';
 import { loadImages } from './load-images.ts';
 

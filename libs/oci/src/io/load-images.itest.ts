@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { MEDIA_TYPES } from '../core/media-types.ts';
-import { buildArchive, buildImage, buildTar, type BuiltImage } from './image-builder.ts';
+import { buildArchive, buildImage, buildTar, type BuiltImage } from '../testing/image-builder.ts';
 import { ImageStore } from './image-store.ts';
 import { loadImages, type LoadRequest, type LoadedImage } from './load-images.ts';
 

@@ -9,15 +9,15 @@ import { afterAll, afterEach, beforeAll, beforeEach, expect, onTestFinished, tes
 import { MEDIA_TYPES } from '../core/media-types.ts';
 import type { PushFormat } from '../core/push-format.ts';
 import { parseReference, type ImageReference } from '../core/reference.ts';
-import { buildTar } from './image-builder.ts';
+import { buildTar } from '../testing/image-builder.ts';
 import { ImageStore, type StoredImage } from './image-store.ts';
 import { pullImage } from './pull-image.ts';
 import { pushImage } from './push-image.ts';
 import { RegistryClient } from './registry-client.ts';
-import { startRegistry, type RegistryProcess } from './registry-process.ts';
+import { startRegistry, type RegistryProcess } from '../testing/registry-process.ts';
 import { storeImage } from './store-image.ts';
-import { RegistryFront } from './testing/registry-front.ts';
-import { withStore } from './testing/with-store.ts';
+import { RegistryFront } from '../testing/registry-front.ts';
+import { withStore } from '../testing/with-store.ts';
 
 const platform = { os: 'linux', architecture: 'amd64' };
 const LAYER = buildTar([{ path: 'zeros', type: 'file', content: Buffer.alloc(1_000_000) }]);

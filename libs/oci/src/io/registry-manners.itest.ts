@@ -6,7 +6,7 @@ import { Readable } from 'node:stream';
 import { unwrap } from '@skep/kernel';
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
 import { parseReference } from '../core/reference.ts';
-import { buildArchive, buildImage, type BuiltImage } from './image-builder.ts';
+import { buildArchive, buildImage, type BuiltImage } from '../testing/image-builder.ts';
 import type { ImageStore } from './image-store.ts';
 import { loadImages } from './load-images.ts';
 import { pullImage, type PullProgress } from './pull-image.ts';
@@ -14,9 +14,9 @@ import { pushImage } from './push-image.ts';
 import { RegistryClient } from './registry-client.ts';
 import type { RegistryConfig } from './registry-config.ts';
 import { RegistryPauses } from './registry-patience.ts';
-import { startRegistry, type RegistryProcess } from './registry-process.ts';
-import { RegistryFront } from './testing/registry-front.ts';
-import { withStore } from './testing/with-store.ts';
+import { startRegistry, type RegistryProcess } from '../testing/registry-process.ts';
+import { RegistryFront } from '../testing/registry-front.ts';
+import { withStore } from '../testing/with-store.ts';
 
 /*
  * Goal: registries are asked for no more than is needed, left alone when they want that, and given the time they take.

@@ -7,15 +7,15 @@ import { unwrap } from '@skep/kernel';
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
 import type { ProxySettings } from '../core/proxy-choice.ts';
 import { parseReference } from '../core/reference.ts';
-import { buildArchive, buildImage } from './image-builder.ts';
+import { buildArchive, buildImage } from '../testing/image-builder.ts';
 import { ImageStore } from './image-store.ts';
 import { loadImages } from './load-images.ts';
 import { pullImage } from './pull-image.ts';
 import { pushImage } from './push-image.ts';
 import { RegistryClient } from './registry-client.ts';
-import { startRegistry, type RegistryProcess } from './registry-process.ts';
-import { makeCertificates, type TestCertificates } from './testing/certificates.ts';
-import { startProxy, type ProxyProcess } from './testing/proxy-process.ts';
+import { startRegistry, type RegistryProcess } from '../testing/registry-process.ts';
+import { makeCertificates, type TestCertificates } from '../testing/certificates.ts';
+import { startProxy, type ProxyProcess } from '../testing/proxy-process.ts';
 
 /*
  * Goal: images come and go through the host's HTTP proxy, and only what is excepted goes without it. Method: a real proxy

@@ -13,16 +13,16 @@ import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
 import { MEDIA_TYPES } from '../core/media-types.ts';
 import type { Platform } from '../core/platform.ts';
 import { formatReference, parseReference } from '../core/reference.ts';
-import { buildArchive, buildImage, type BuiltImage } from './image-builder.ts';
+import { buildArchive, buildImage, type BuiltImage } from '../testing/image-builder.ts';
 import type { ImageStore, StoredImage } from './image-store.ts';
 import { loadImages, type LoadedImage } from './load-images.ts';
 import { pullImage } from './pull-image.ts';
 import { pushImage } from './push-image.ts';
 import { RegistryClient } from './registry-client.ts';
-import { startRegistry, type RegistryProcess } from './registry-process.ts';
+import { startRegistry, type RegistryProcess } from '../testing/registry-process.ts';
 import { saveImages } from './save-images.ts';
-import { readCopy, skopeo } from './testing/skopeo.ts';
-import { withStore } from './testing/with-store.ts';
+import { readCopy, skopeo } from '../testing/skopeo.ts';
+import { withStore } from '../testing/with-store.ts';
 
 /*
  * Goal: what we write is what others read, and the other way round. Method: the real registry between us and skopeo,

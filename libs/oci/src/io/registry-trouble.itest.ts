@@ -8,16 +8,16 @@ import { Readable } from 'node:stream';
 import { unwrap } from '@skep/kernel';
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
 import { parseReference } from '../core/reference.ts';
-import { buildArchive, buildImage, type BuiltImage } from './image-builder.ts';
+import { buildArchive, buildImage, type BuiltImage } from '../testing/image-builder.ts';
 import { ImageStore } from './image-store.ts';
 import { loadImages } from './load-images.ts';
 import { pullImage } from './pull-image.ts';
 import { pushImage } from './push-image.ts';
 import type { Credentials } from './registry-auth.ts';
 import { RegistryClient } from './registry-client.ts';
-import { startRegistry, type RegistryProcess } from './registry-process.ts';
-import { RegistryFront } from './testing/registry-front.ts';
-import { withStore } from './testing/with-store.ts';
+import { startRegistry, type RegistryProcess } from '../testing/registry-process.ts';
+import { RegistryFront } from '../testing/registry-front.ts';
+import { withStore } from '../testing/with-store.ts';
 
 /*
  * Goal: pulls survive what real networks and registries do. Method: a real registry behind a server that cuts

@@ -9,7 +9,7 @@ import { promisify } from 'node:util';
 import { unwrap } from '@skep/kernel';
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
 import { parseReference, type ImageReference } from '../core/reference.ts';
-import { buildArchive, buildImage } from './image-builder.ts';
+import { buildArchive, buildImage } from '../testing/image-builder.ts';
 import { ImageStore } from './image-store.ts';
 import { loadImages } from './load-images.ts';
 import { pullImage } from './pull-image.ts';
@@ -18,11 +18,15 @@ import type { Credentials } from './registry-auth.ts';
 import { RegistryClient } from './registry-client.ts';
 import type { RegistryConfig } from './registry-config.ts';
 import { checkRegistryLogin } from './registry-login.ts';
-import { startRegistry, type RegistryProcess, type RegistryProcessOptions } from './registry-process.ts';
-import { makeCertificates, type TestCertificates } from './testing/certificates.ts';
-import { RegistryFront } from './testing/registry-front.ts';
-import { readCopy, skopeo } from './testing/skopeo.ts';
-import { startTokenService, type TokenService } from './testing/token-service.ts';
+import {
+  startRegistry,
+  type RegistryProcess,
+  type RegistryProcessOptions,
+} from '../testing/registry-process.ts';
+import { makeCertificates, type TestCertificates } from '../testing/certificates.ts';
+import { RegistryFront } from '../testing/registry-front.ts';
+import { readCopy, skopeo } from '../testing/skopeo.ts';
+import { startTokenService, type TokenService } from '../testing/token-service.ts';
 
 /*
  * Goal: whom we believe, and who believes us: certificates, accounts and tokens of real registries. Method: Debian's

@@ -6,14 +6,14 @@ import { Readable } from 'node:stream';
 import { unwrap } from '@skep/kernel';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { parseReference } from '../core/reference.ts';
-import { buildArchive, buildImage } from './image-builder.ts';
+import { buildArchive, buildImage } from '../testing/image-builder.ts';
 import { ImageStore } from './image-store.ts';
 import { loadImages } from './load-images.ts';
 import { getXattr } from './native.ts';
 import { pullImage, type PullProgress } from './pull-image.ts';
 import { pushImage } from './push-image.ts';
 import { RegistryClient } from './registry-client.ts';
-import { startRegistry, type RegistryProcess } from './registry-process.ts';
+import { startRegistry, type RegistryProcess } from '../testing/registry-process.ts';
 import { saveImages } from './save-images.ts';
 
 const platform = { os: 'linux', architecture: 'amd64' };

@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs';
 
-import { buildTar, platformFromNodeArch, type ImageFile } from '@skep/oci';
+import { platformFromNodeArch } from '@skep/oci';
+import { buildTar, type ImageFile } from '@skep/oci/testing';
 
 import { sha256 } from './image-summary.ts';
 

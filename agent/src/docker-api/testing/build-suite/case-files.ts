@@ -2,7 +2,7 @@ import { chmodSync, mkdirSync, utimesSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { zstdCompressSync } from 'node:zlib';
 
-import { buildTar, type ImageFile } from '@skep/oci';
+import { buildTar, type ImageFile } from '@skep/oci/testing';
 
 const CONTEXT_MTIME_SECONDS = 1000;
 /** cap_net_bind_service=ep */

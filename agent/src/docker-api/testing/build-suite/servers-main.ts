@@ -7,7 +7,7 @@ import { createServer, type IncomingMessage, type ServerResponse } from 'node:ht
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 
-import { startRegistry } from '@skep/oci';
+import { startRegistry } from '@skep/oci/testing';
 
 const root = process.argv[2] ?? '';
 

@@ -1,4 +1,4 @@
-import { buildArchive, buildBusyboxImage } from '@skep/oci';
+import { buildArchive, buildBusyboxImage } from '@skep/oci/testing';
 
 import {
   CLIENT_ERROR,

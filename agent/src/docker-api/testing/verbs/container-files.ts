@@ -1,4 +1,4 @@
-import { buildTar } from '@skep/oci';
+import { buildTar } from '@skep/oci/testing';
 
 import { CLIENT_ERROR, create, exec, run, shell, start } from './container-steps.ts';
 import type { Scenario } from './scenario.ts';

@@ -1,4 +1,4 @@
-import { buildTar } from '@skep/oci';
+import { buildTar } from '@skep/oci/testing';
 
 import { CLIENT_ERROR, create, inspect, untilField } from './container-steps.ts';
 import type { Difference, Scenario } from './scenario.ts';

@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 
 import { until } from '@skep/kernel/testing';
-import { buildTar } from '@skep/oci';
+import { buildTar } from '@skep/oci/testing';
 
 import { valueAt, type VerbResponse, type VerbSession } from './session.ts';
 

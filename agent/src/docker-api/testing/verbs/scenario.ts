@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 
-import { buildArchive, buildBusyboxImage } from '@skep/oci';
+import { buildArchive, buildBusyboxImage } from '@skep/oci/testing';
 
 import { VerbSession, valueAt } from './session.ts';
 

@@ -4,7 +4,7 @@ import { mkdir, writeFile } from 'node:fs/promises';
 import { connect } from 'node:net';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import { freePort } from '../registry-process.ts';
+import { freePort } from './registry-process.ts';
 
 const START_DEADLINE_MS = 10_000;
 

@@ -1,7 +1,7 @@
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { ImageStore } from '../image-store.ts';
+import { ImageStore } from '../io/image-store.ts';
 
 /** Gives a new and empty store to `work`, and removes it afterwards. */
 export async function withStore<T>(work: (store: ImageStore) => Promise<T>): Promise<T> {

@@ -2,9 +2,9 @@ import { execFileSync } from 'node:child_process';
 import { mkdtempSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { unwrap } from '@skep/kernel';
-import { parseReference } from '../../core/reference.ts';
-import { RegistryClient } from '../registry-client.ts';
-import { startRegistry } from '../registry-process.ts';
+import { parseReference } from '../core/reference.ts';
+import { RegistryClient } from '../io/registry-client.ts';
+import { startRegistry } from './registry-process.ts';
 
 /*
  * Runs in network and mount namespaces of its own. A registry has an IPv4 and an IPv6 address, of which this host reaches
