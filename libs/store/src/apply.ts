@@ -14,7 +14,7 @@ import { Overlay, assertWhen, outOfSequence, withFields } from './overlay.ts';
 import { assertReferences } from './references.ts';
 import type { AnyObject, StoreState } from './state.ts';
 
-/** One object that an applied entry changed; `kind` tells the type of `new` and `old`. */
+/** One object that an applied entry changed. `kind` discriminates the type of `new` and `old`. */
 export type StoreEvent = { [K in Kind]: StoreEventOf<K> }[Kind];
 
 export interface StoreEventOf<K extends Kind> {
@@ -27,10 +27,10 @@ export interface StoreEventOf<K extends Kind> {
   readonly old?: ObjectOf[K];
 }
 
-/** What applying one log entry did. A refused entry changed nothing but the log index. */
+/** The result of applying one log entry. A rejected entry changes only the log index. */
 export interface AppliedEntry {
   readonly logIndex: number;
-  /** '' for log entries that carry nothing for the store. */
+  /** Empty for log entries without a store payload. */
   readonly entryId: string;
   readonly requestId?: string;
   readonly error?: SwarmError;
@@ -39,10 +39,10 @@ export interface AppliedEntry {
 }
 
 /**
- * Applies an entry: the same bytes at the same index have the same effect on every manager. Conditions that no longer
- * hold make it refuse the whole entry.
- * @throws SwarmError `unimplemented` for an action of a newer version that must not be passed over: this manager has
- *   to stop, or it would differ from the others.
+ * Applies an entry deterministically: the same bytes at the same index have the same effect on every manager. If any
+ * precondition fails, the entire entry is rejected.
+ * @throws SwarmError `unimplemented` for a non-ignorable action of a newer version. This manager must then stop, or its
+ * state would diverge.
  */
 export function applyEntry(state: StoreState, entry: Entry, logIndex: number): AppliedEntry {
   const header = {
@@ -80,7 +80,7 @@ export function applyEntry(state: StoreState, entry: Entry, logIndex: number): A
   return { ...header, events, history };
 }
 
-/** Sorts by log index and sequence as text. */
+/** Returns an ID that sorts lexicographically by log index and sequence number. */
 function historyId(logIndex: number, seq: number): string {
   return `${String(logIndex).padStart(16, '0')}.${String(seq).padStart(4, '0')}`;
 }
@@ -155,7 +155,7 @@ function applySet(overlay: Overlay, action: SetAction): void {
   overlay.put(action.k, deepFreeze(withFields(current, { ...action.f, ...removed })));
 }
 
-/** Moves the overlay's changes into the state: all claims that end before all that begin. */
+/** Commits the overlay to the state. Releases all old claims before acquiring any new ones. */
 function commit(state: StoreState, overlay: Overlay, logIndex: number): StoreEvent[] {
   const events: StoreEvent[] = [];
   for (const { kind, id, base, next } of overlay.touches()) {

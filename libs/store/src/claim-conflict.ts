@@ -3,7 +3,7 @@ import { SwarmError } from '@skep/kernel';
 import { KIND_TITLES, titleOf, type Kind } from './objects.ts';
 import type { AnyObject } from './state.ts';
 
-/** The refusal of an object that wants what `holder` has, in Swarm's words where Swarm has any. */
+/** Builds the error for an object whose claim `holder` already owns. Uses Swarm's message where there is one. */
 export function claimConflict(
   claim: string,
   wanting: { readonly kind: Kind; readonly object: AnyObject },

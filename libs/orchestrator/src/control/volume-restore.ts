@@ -26,14 +26,14 @@ import {
 /** A volume in a backup. Backup names end in their time, so they sort by age. */
 export interface BackedUpVolume {
   readonly backup: string;
-  /** The name of its node, or the id if the name was not unique. */
+  /** The name of its node, or the ID if the name was not unique. */
   readonly node: string;
   readonly name: string;
 }
 
 export interface RestoreVolumeInput {
   readonly volume: string;
-  /** Everything that the backup destination holds. */
+  /** All volume copies in the backup destination. */
   readonly copies: readonly BackedUpVolume[];
   readonly node?: string | undefined;
   readonly backup?: string | undefined;
@@ -50,8 +50,8 @@ const isFrom = ({ node }: Pick<BackedUpVolume, 'node'>, { nodeId, nodeName }: Vo
   node === nodeId || node === nodeName;
 
 /**
- * Finds the newest copy that fits a request.
- * @throws SwarmError `not_found`, `invalid_argument` when it can mean the volumes of several nodes.
+ * Finds the newest copy that matches a request.
+ * @throws SwarmError `not_found`, or `invalid_argument` if volumes of several nodes match.
  */
 function findCopy(index: VolumeIndex, { copies, volume, node, backup }: RestoreVolumeInput): BackedUpVolume {
   const fitting = copies
@@ -68,7 +68,7 @@ function findCopy(index: VolumeIndex, { copies, volume, node, backup }: RestoreV
       `volume ${volume}${whose} not found in ${backup === undefined ? 'any backup' : `backup ${backup}`}`,
     );
   }
-  // The newest backup lacks the volume of a node that is lost, and that is the one that users usually mean.
+  // The newest backup lacks the volume of a lost node, which is usually the one that the user means.
   const lost = index.copies(volume).filter((copy) => copy.stale === undefined && isCopyLost(index.tx, copy));
   const rivals = fitting.filter(
     (copy) => copy.backup === newest.backup || lost.some((each) => isFrom(copy, each)),
@@ -85,8 +85,8 @@ function findCopy(index: VolumeIndex, { copies, volume, node, backup }: RestoreV
 }
 
 /**
- * Starts the restore of a volume. When the volume's node is lost, the restore includes the other volumes of its tasks, and
- * their services follow. The same request again returns that restore.
+ * Starts the restore of a volume. If the volume's node is lost, the restore includes the other volumes of its tasks,
+ * and their services follow. Repeating the request returns the same restore.
  * @throws SwarmError `not_found`, `invalid_argument`, `failed_precondition`.
  */
 export function restoreVolume(tx: WriteTx, input: RestoreVolumeInput, env: ControlEnv): VolumeTransfer {
@@ -102,7 +102,7 @@ interface Restore extends Pick<
   'copies' | 'toNode' | 'toVolume' | 'replace' | 'passphrase'
 > {
   readonly copy: BackedUpVolume;
-  /** The copy in the cluster that the backup was made of. */
+  /** The copy in the cluster that was backed up. */
   readonly origin: Volume | undefined;
 }
 
@@ -156,7 +156,7 @@ function startRestore(
   });
 }
 
-/** The current copy that a backup was made of. After a move, that is the only copy in use. */
+/** Returns the current copy that was backed up. After a move, that is the only copy in use. */
 function originOf(index: VolumeIndex, copy: BackedUpVolume): Volume | undefined {
   const current = index.copies(copy.name).filter(({ stale }) => stale === undefined);
   const named = current.filter((each) => isFrom(copy, each));
@@ -166,7 +166,7 @@ function originOf(index: VolumeIndex, copy: BackedUpVolume): Volume | undefined 
   );
 }
 
-/** Where a volume goes when no node is given: to its own node, or to a ready node that has taken that node's name. */
+/** Returns the default target of a restore: the volume's node, or a ready node with the same name. */
 function homeOf(tx: ReadTx, origin: Volume | undefined, backupNode: string): Node | undefined {
   const own = tx.get('node', origin?.nodeId ?? backupNode);
   return own?.status.state === 'ready' ? own : readyNodesNamed(tx, origin?.nodeName ?? backupNode)[0];
@@ -180,14 +180,14 @@ function lostGroup(index: VolumeIndex, lost: Volume, { copy, copies }: Restore):
 }
 
 export interface RecoverVolumesInput extends Pick<RestoreVolumeInput, 'copies' | 'passphrase'> {
-  /** Absent: every lost node. */
+  /** Defaults to all lost nodes. */
   readonly node?: string | undefined;
   readonly to?: string | undefined;
 }
 
 /**
- * Starts to restore every lost volume that a service is bound to.
- * @throws SwarmError `not_found`, `failed_precondition` for a node that is up.
+ * Starts a restore for every lost volume that a service is bound to.
+ * @throws SwarmError `not_found`, or `failed_precondition` for a node that is up.
  */
 export function recoverVolumes(tx: WriteTx, input: RecoverVolumesInput, env: ControlEnv): StartedTransfers {
   const index = new VolumeIndex(tx);
@@ -206,7 +206,7 @@ export function recoverVolumes(tx: WriteTx, input: RecoverVolumesInput, env: Con
   });
 }
 
-/** @throws SwarmError `not_found` with what the user can do instead. */
+/** @throws SwarmError `not_found` with a remedy. */
 function newestBackupOf(index: VolumeIndex, lost: Volume, copies: readonly BackedUpVolume[]): BackedUpVolume {
   const { name, nodeName } = lost;
   if (isDataDirectory(name)) {
@@ -214,7 +214,7 @@ function newestBackupOf(index: VolumeIndex, lost: Volume, copies: readonly Backe
     throw new SwarmError('not_found', `backups do not include bind-mounted directories; ${remedy}`);
   }
   const all = index.copies(name);
-  // A volume that was moved is in earlier backups under its former node. That is only certain if no other copy is in use.
+  // Earlier backups list a moved volume under its previous node. That match is safe only if no other copy is in use.
   const isOnlyOne = !all.some(
     (other) => other !== lost && other.stale === undefined && (other.users ?? []).length > 0,
   );

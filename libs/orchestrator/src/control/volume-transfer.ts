@@ -28,7 +28,7 @@ export interface MoveVolumeInput {
   readonly replace?: boolean | undefined;
 }
 
-/** A volume that a request for many volumes leaves out, and why. */
+/** A volume that a bulk request skipped, and why. */
 export interface SkippedCopy {
   readonly copy: Volume;
   readonly reason: string;
@@ -39,7 +39,7 @@ export interface StartedTransfers {
   readonly skipped: readonly SkippedCopy[];
 }
 
-/** Resolves the target of a transfer. Of several nodes with one name, the one that is ready is meant. */
+/** Resolves the target of a transfer. If several nodes have the name, chooses the one that is ready. */
 export function resolveTarget(tx: ReadTx, ref: string | undefined): Node | undefined {
   if (ref === undefined) {
     return undefined;
@@ -53,7 +53,7 @@ export function readyNodesNamed(tx: ReadTx, name: string): Node[] {
 }
 
 /**
- * Starts the move of a volume, and of the volumes that its tasks use as well. The same request again returns that move.
+ * Starts moving a volume and the other volumes that its tasks use. Repeating the request returns the same move.
  * @throws SwarmError `not_found`, `invalid_argument`, `failed_precondition`.
  */
 export function moveVolume(tx: WriteTx, input: MoveVolumeInput, env: ControlEnv): VolumeTransfer {
@@ -146,7 +146,7 @@ export function createTransfer(
   return tx.create('volumeTransfer', { ...transfer, phase: 'copying' });
 }
 
-/** Runs `start` for each copy that no transfer of this request covers yet, and collects the reasons of refusals. */
+/** Runs `start` for each copy that no transfer of this request covers yet. Rejected copies are returned as skipped. */
 export function startEach(
   copies: readonly Volume[],
   start: (copy: Volume) => VolumeTransfer,
@@ -180,8 +180,8 @@ export interface MoveNodeVolumesInput extends Pick<MoveVolumeInput, 'to' | 'repl
 }
 
 /**
- * Starts to move the volumes of a node that replicated services and jobs are bound to.
- * @throws SwarmError `failed_precondition` for a drain, when one of them cannot be moved.
+ * Starts moving a node's volumes that replicated services and jobs are bound to.
+ * @throws SwarmError `failed_precondition` for a drain, if one of them cannot be moved.
  */
 export function moveNodeVolumes(tx: WriteTx, input: MoveNodeVolumesInput, env: ControlEnv): StartedTransfers {
   const node = resolveNode(tx, input.node);
@@ -205,7 +205,7 @@ export function moveNodeVolumes(tx: WriteTx, input: MoveNodeVolumesInput, env: C
   return started;
 }
 
-/** Requests the end of a transfer. @throws SwarmError `not_found`, `failed_precondition` when it is too late. */
+/** Requests cancellation of a transfer. @throws SwarmError `not_found`, or `failed_precondition` if it has finished. */
 export function cancelTransfer(tx: WriteTx, ref: string): VolumeTransfer {
   const transfer = resolveTransfer(tx, ref);
   if (!isTransferActive(transfer)) {
@@ -214,7 +214,7 @@ export function cancelTransfer(tx: WriteTx, ref: string): VolumeTransfer {
   return tx.patch('volumeTransfer', transfer.id, { isCancelRequested: true });
 }
 
-/** By id, or by an unambiguous beginning of an id. */
+/** Resolves an ID or a unique ID prefix. */
 export function resolveTransfer(tx: ReadTx, ref: string): VolumeTransfer {
   const [transfer, other] = tx.byIdPrefix('volumeTransfer', ref);
   if (transfer === undefined || other !== undefined) {

@@ -13,7 +13,10 @@ import { requireCluster } from './cluster.ts';
 import { assertManagersSupport } from './manager-level.ts';
 import { resolveNode, resolveService } from './resolve.ts';
 
-/** The copies on the node that a reference names. It can be a node that was removed, or several of one name. */
+/**
+ * Returns the copies on the referenced node. The reference may match a removed node, or several nodes with the same
+ * name.
+ */
 export function copiesOnNode(copies: readonly Volume[], tx: ReadTx, ref: string): Volume[] {
   const named = copies.filter(({ nodeId, nodeName }) => nodeId === ref || nodeName === ref);
   const isKnown = tx.list('volume').some(({ nodeId, nodeName }) => nodeId === ref || nodeName === ref);

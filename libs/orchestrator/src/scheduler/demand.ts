@@ -15,25 +15,25 @@ import { hostAddressesOf, hostModePorts } from '../allocator/ports.ts';
 import { compileConstraint } from '../node-fitness.ts';
 import { hostPortText } from './host-ports.ts';
 
-/** What a task asks of a node. Tasks of one service and spec ask the same, so they are placed together. */
+/** A task's scheduling requirements. Tasks with the same service and spec share them, so they are placed as a group. */
 export interface Demand {
   readonly serviceId: string;
   readonly nanoCpus: number;
   readonly memoryBytes: number;
   readonly generic: readonly GenericResource[];
   readonly constraints: readonly ((subject: ConstraintSubject) => boolean)[];
-  /** As written, for messages. */
+  /** The constraints as written, for messages. */
   readonly constraintTexts: readonly string[];
   readonly platforms: readonly Platform[];
   /** See `hostPortText`. */
   readonly hostPorts: readonly string[];
-  /** Addresses that the node must have to open ports on them; those that every host has are left out. */
+  /** Host IPs that the node needs for published ports, excluding wildcard and loopback addresses. */
   readonly hostAddresses: readonly string[];
-  /** For each of them that is known to be a node's, the nodes that have it; see `withAddressHolders`. */
+  /** For each host IP that is a known node address, the IDs of the nodes that have it. See `withAddressHolders`. */
   readonly addressHolders?: readonly ReadonlySet<string>[];
-  /** What the node's agent must understand to run the task as it is meant. */
+  /** The minimum session level of the node's agent. */
   readonly sessionLevel: number;
-  /** 0: no limit. */
+  /** 0 means unlimited. */
   readonly maxReplicasPerNode: number;
   readonly volumeDrivers: readonly string[];
   readonly logDriver: string | undefined;
@@ -45,7 +45,7 @@ export interface Demand {
   readonly spread: readonly string[];
 }
 
-/** What a task takes from its node. */
+/** The resources that a task reserves on its node. */
 export interface Usage {
   readonly nanoCpus: number;
   readonly memoryBytes: number;
@@ -54,7 +54,7 @@ export interface Usage {
 
 const NO_PORTS: readonly string[] = [];
 
-/** Host ports with a number; the node itself chooses the others. */
+/** Returns the static host ports. The node allocates the others. */
 function fixedHostPorts(ports: readonly PortConfig[]): readonly string[] {
   if (ports.length === 0) {
     return NO_PORTS;
@@ -77,7 +77,7 @@ export function usageOf(task: Task): Usage {
 
 const NO_TASK_PORTS: NonNullable<Task['endpointPorts']> = [];
 
-/** Placement rules are the service's of now; what the container needs is the task's own. */
+/** Combines the service's current placement rules with the task's own resource requirements. */
 export function demandOf(service: Service, task: Pick<Task, 'spec'>): Demand {
   const placement = service.spec.task.placement ?? {};
   const { nanoCpus = 0, memoryBytes = 0, generic = [] } = task.spec.resources?.reservations ?? {};

@@ -4,11 +4,11 @@ import type { Demand } from './demand.ts';
 import { FILTERS, type Filter } from './filters.ts';
 import type { NodeInfo } from './node-info.ts';
 
-/** Why a task has no node. */
+/** Why a task is unschedulable. */
 export interface Explanation {
-  /** Swarm's sentence: `no suitable node (insufficient resources on 2 nodes; ...)`. */
+  /** Swarm's message: `no suitable node (insufficient resources on 2 nodes; ...)`. */
   readonly text: string;
-  /** What the nodes lack, without their number: `insufficient resources`. */
+  /** The causes without node counts, such as `insufficient resources`. */
   readonly causes?: readonly string[];
   readonly reason: TaskReason;
   /** Number of nodes that failed each filter. */
@@ -16,8 +16,8 @@ export interface Explanation {
 }
 
 /**
- * Sums up which filters nodes failed, most first. The reason code is that of the filter that stands in the way of most
- * nodes among those that are available at all, because that is what a user can do something about.
+ * Summarizes the failed filters, most frequent first. The reason code comes from the filter that rejected the most
+ * available nodes, because the user can act on that one.
  */
 export function explainRejections(
   demand: Demand,

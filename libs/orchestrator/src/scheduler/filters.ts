@@ -6,8 +6,8 @@ import type { Demand } from './demand.ts';
 import type { NodeInfo } from './node-info.ts';
 
 /**
- * A condition that a node must meet. `explain` says in Swarm's words how many nodes do not, `reason` gives the code and
- * parameters by which the console words it.
+ * A predicate that a node must satisfy, as in swarmkit. `explain` returns Swarm's message, and `reason` returns the
+ * code and parameters that clients localize.
  */
 export interface Filter {
   readonly name:
@@ -21,11 +21,11 @@ export interface Filter {
     | 'host-port'
     | 'disk'
     | 'max-replicas';
-  /** Whether a placement on the node can change the answer. */
+  /** Whether placing a task on the node can change the result. */
   readonly isDynamic: boolean;
   readonly appliesTo: (demand: Demand) => boolean;
   readonly fits: (demand: Demand, info: NodeInfo) => boolean;
-  /** Returns the cause for a number of nodes; without the number, for one node that the reader knows. */
+  /** Returns the message for `nodeCount` nodes, or the bare cause if it is omitted. */
   readonly explain: (nodeCount?: number) => string;
   readonly reason: (demand: Demand, rejected: readonly NodeInfo[], nodeCount: number) => TaskReason;
 }
@@ -56,7 +56,7 @@ const resources: Filter = {
   reason: resourceReason,
 };
 
-/** Names the scarce resource, and the node that comes nearest. */
+/** Reports the scarce resource and the node that has the most of it. */
 function resourceReason(demand: Demand, rejected: readonly NodeInfo[]): TaskReason {
   const scarce = (free: (info: NodeInfo) => number, need: number): boolean =>
     need > 0 && rejected.every((info) => free(info) < need);
@@ -97,7 +97,7 @@ function resourceReason(demand: Demand, rejected: readonly NodeInfo[]): TaskReas
   return answer('CPU', byCpu, cpus, demand.nanoCpus);
 }
 
-/** Drivers that every node has by itself. */
+/** Log drivers that every node has. */
 const BUILT_IN_LOG_DRIVERS: ReadonlySet<string> = new Set(['json-file', 'local', 'none', 'default', '']);
 
 interface NeededPlugin {
@@ -105,7 +105,7 @@ interface NeededPlugin {
   readonly name: string;
 }
 
-/** Drivers that a task needs and that a node may lack. */
+/** Returns the plugins that a task needs. */
 function pluginsOf({ volumeDrivers, logDriver }: Demand): NeededPlugin[] {
   return [
     ...volumeDrivers
@@ -139,7 +139,7 @@ const plugin: Filter = {
   },
 };
 
-/** While a cluster is upgraded, some agents would not understand a task. */
+/** During an upgrade, some agents may not support a task's spec. */
 const version: Filter = {
   name: 'version',
   isDynamic: false,
@@ -167,7 +167,7 @@ const constraint: Filter = {
   },
 };
 
-/** Names of one architecture in images and in the kernel. */
+/** Maps kernel architecture names to OCI names. */
 const ARCHITECTURES: Readonly<Record<string, string>> = { x86_64: 'amd64', aarch64: 'arm64' };
 
 function isSamePlatform(wanted: Platform, found: Platform | undefined): boolean {
@@ -250,7 +250,7 @@ const disk: Filter = {
   }),
 };
 
-/** All filters in the order in which they are asked. */
+/** All filters, in evaluation order. */
 export const FILTERS: readonly Filter[] = [
   ready,
   resources,

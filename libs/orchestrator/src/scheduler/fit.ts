@@ -9,7 +9,7 @@ import { demandOf } from './demand.ts';
 import { FILTERS } from './filters.ts';
 import { NodeSet } from './node-set.ts';
 
-/** What one node lacks for a task; nothing: it fits. */
+/** How one node fits a task. It fits if `lacks` is empty. */
 export interface NodeFit {
   readonly nodeId: string;
   readonly lacks: readonly TaskReason[];
@@ -20,8 +20,8 @@ export interface NodeFit {
 type FitTask = SlotSpec & Pick<Task, 'nodeId'>;
 
 /**
- * Asks every node about a task, and each node about everything: the scheduler itself stops at the first thing that a
- * node lacks. Reads all tasks, so it is for people who ask, not for loops.
+ * Evaluates every filter on every node, whereas the scheduler stops at a node's first failed filter. Reads all tasks,
+ * so use it for diagnostics, not in control loops.
  */
 export function fitsOf(tx: ReadTx, service: Service, task: FitTask): NodeFit[] {
   const nodes = NodeSet.fromStore(tx);
@@ -78,7 +78,7 @@ export function hasLocalData(tx: ReadTx, service: Service, task: FitTask): boole
   return locationsOf(tx, service, task).some(({ local, wait }) => local.length > 0 || wait !== undefined);
 }
 
-/** Filters know a service that stands in the way by its id. */
+/** Replaces the ID of a conflicting service in a filter's reason with its name. */
 export function withServiceName(tx: ReadTx, reason: TaskReason): TaskReason {
   const serviceId = reason.params?.['service'];
   const name = serviceId === undefined ? undefined : tx.get('service', serviceId)?.spec.name;

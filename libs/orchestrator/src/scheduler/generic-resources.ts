@@ -1,6 +1,6 @@
 import type { GenericResource } from '@skep/model';
 
-/** Generic resources of a node that are not given to tasks: counts, and names of single pieces. */
+/** A node's free generic resources, both discrete (a count) and named. */
 export class GenericPool {
   readonly #counts = new Map<string, number>();
   readonly #names = new Map<string, Set<string>>();
@@ -9,7 +9,7 @@ export class GenericPool {
     resources?.forEach((resource) => this.release([resource]));
   }
 
-  /** How many pieces of a kind are free. */
+  /** Returns the number of free units of a kind. */
   free(kind: string): number {
     return (this.#counts.get(kind) ?? 0) + (this.#names.get(kind)?.size ?? 0);
   }
@@ -18,7 +18,7 @@ export class GenericPool {
     return (wanted ?? []).every(({ kind, value }) => typeof value !== 'number' || this.free(kind) >= value);
   }
 
-  /** Takes what is wanted: named pieces by name, in order of name, else a count. */
+  /** Claims the requested resources: named units in name order if there are enough, or else a count. */
   take(wanted: readonly GenericResource[] | undefined): GenericResource[] {
     const taken: GenericResource[] = [];
     for (const { kind, value } of wanted ?? []) {
@@ -36,7 +36,7 @@ export class GenericPool {
     return taken;
   }
 
-  /** Counts resources as given. */
+  /** Marks resources as in use. */
   hold(given: readonly GenericResource[] | undefined): void {
     for (const { kind, value } of given ?? []) {
       if (typeof value === 'number') {
@@ -59,7 +59,7 @@ export class GenericPool {
   }
 }
 
-/** Nearly all ask for one piece, and that needs no sorting. */
+/** Returns the first `count` names in order. Avoids sorting in the common case of one. */
 function firstNames(names: ReadonlySet<string> | undefined, count: number): string[] {
   if (names === undefined || count > 1) {
     return [...(names ?? [])].sort().slice(0, count);

@@ -7,7 +7,10 @@ import { demandOf } from './demand.ts';
 import { NodeSet } from './node-set.ts';
 import { scheduleGroup } from './schedule.ts';
 
-/** Nodes h1, h2 and so on that the cluster knows by 10.0.0.1, 10.0.0.2; an old agent tells of no session level. */
+/**
+ * Builds nodes h1, h2, ... at 10.0.0.1, 10.0.0.2, ... with the given session levels. Level 0 omits the label, as old
+ * agents do.
+ */
 function world(...levels: number[]): NodeSet {
   const store = new TestStore();
   levels.forEach((level, index) => {
@@ -24,7 +27,9 @@ function world(...levels: number[]): NodeSet {
   return NodeSet.fromStore(store.view);
 }
 
-/** Where `count` tasks go that open port 80 on these addresses, and what is said of those left over. */
+/**
+ * Schedules `count` tasks that publish port 80 on `addresses`. Returns their nodes and the explanation for the rest.
+ */
 function place(nodes: NodeSet, id: string, addresses: readonly (string | undefined)[], count = 1) {
   const ports = addresses.map((hostIp): PortConfig => {
     const port = { protocol: 'tcp', targetPort: 80, publishedPort: 80, publishMode: 'host' } as const;

@@ -1,6 +1,6 @@
 import { addressesMeet, oneAddress, type PortConfig } from '@skep/model';
 
-/** A port of a node as text: `tcp/8080`, or `tcp/8080/127.0.0.1` where it is open on one address only. */
+/** Formats a host port as `tcp/8080`, or `tcp/8080/127.0.0.1` if it is bound to one address. */
 export function hostPortText({ protocol, publishedPort, hostIp }: PortConfig): string {
   const address = oneAddress(hostIp);
   const port = `${protocol}/${String(publishedPort)}`;
@@ -12,12 +12,12 @@ interface User {
   readonly serviceId: string;
 }
 
-/** Which services have which ports of one node. */
+/** Tracks which services use which host ports on one node. */
 export class HostPortBook {
-  /** By `tcp/8080`. */
+  /** Keyed by protocol and port, such as `tcp/8080`. */
   readonly #users = new Map<string, readonly User[]>();
 
-  /** The service that stands in the way of a port; undefined when it is free. */
+  /** Returns the ID of the service that conflicts with a port, or undefined if the port is free. */
   userOf(text: string): string | undefined {
     const { port, address } = parsed(text);
     return this.#users.get(port)?.find((user) => addressesMeet(user.address, address))?.serviceId;

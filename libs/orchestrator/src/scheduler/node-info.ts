@@ -5,11 +5,11 @@ import type { Usage } from './demand.ts';
 import { GenericPool } from './generic-resources.ts';
 import { HostPortBook } from './host-ports.ts';
 
-/** Failures older than this are forgotten, and this many within it make a node a last choice (Swarm's values). */
+/** A node is ranked last for a service after `FAILURES_MAX` failures within this window. These are Swarm's values. */
 export const FAILURE_WINDOW_MS = 5 * 60_000;
 export const FAILURES_MAX = 5;
 
-/** What the scheduler knows of a node: its facts, what is free on it, and what runs there. */
+/** The scheduler's view of a node: its attributes, free resources and task counts. */
 export class NodeInfo {
   readonly id: string;
   node: Node;
@@ -17,7 +17,7 @@ export class NodeInfo {
   freeNanoCpus = 0;
   freeMemoryBytes = 0;
   generic: GenericPool;
-  /** Tasks wanted on the node. */
+  /** The number of active tasks on the node. */
   taskCount = 0;
   readonly #countByService = new Map<string, number>();
   readonly #hostPorts = new HostPortBook();
@@ -32,7 +32,7 @@ export class NodeInfo {
     this.freeMemoryBytes = node.description?.resources.memoryBytes ?? 0;
   }
 
-  /** Whether the cluster knows the node by this address; it may have others. */
+  /** Whether this is the node's advertised or data path address. The node may have others. */
   isKnownBy(address: string): boolean {
     return [hostOf(this.node.status.addr), this.node.dataPathAddr].includes(address);
   }
@@ -41,7 +41,7 @@ export class NodeInfo {
     return this.node.status.state === 'ready' && this.node.spec.availability === 'active';
   }
 
-  /** Takes new facts about the node; what tasks hold stays held. */
+  /** Applies an update of the node and keeps the reservations of its tasks. */
   update(node: Node): void {
     const [before, after] = [this.node.description?.resources, node.description?.resources];
     this.freeNanoCpus += (after?.nanoCpus ?? 0) - (before?.nanoCpus ?? 0);
@@ -56,12 +56,12 @@ export class NodeInfo {
     return this.#countByService.get(serviceId) ?? 0;
   }
 
-  /** Service that binds a host port here, so that it cannot be bound again; undefined when it is free. */
+  /** Returns the ID of the service that uses a host port, or undefined if the port is free. */
   hostPortUser(port: string): string | undefined {
     return this.#hostPorts.userOf(port);
   }
 
-  /** Counts a task as wanted here (+1), or no longer (-1). */
+  /** Adjusts the count of active tasks. */
   count(serviceId: string, step: 1 | -1): void {
     this.taskCount += step;
     const count = this.countOf(serviceId) + step;
@@ -95,7 +95,7 @@ export class NodeInfo {
     this.#failures.set(serviceId, [...recent, atMs].slice(-FAILURES_MAX));
   }
 
-  /** Whether tasks of the service failed here so often of late that other nodes are better. */
+  /** Whether the service has reached {@link FAILURES_MAX} recent failures on this node. */
   hasFailedOften(serviceId: string, nowMs: number): boolean {
     const times = this.#failures.get(serviceId);
     return (

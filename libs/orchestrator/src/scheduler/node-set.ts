@@ -5,7 +5,7 @@ import { isActive } from '../slot.ts';
 import { usageOf, type Demand, type Usage } from './demand.ts';
 import { NodeInfo } from './node-info.ts';
 
-/** How a task counts on its node at the moment. */
+/** The resources that a task holds on its node. */
 interface Booking {
   readonly nodeId: string;
   readonly serviceId: string;
@@ -17,13 +17,13 @@ interface Booking {
 const NO_GENERIC: readonly GenericResource[] = [];
 
 /**
- * All nodes with what is free on them: a summary of the store, kept up change by change so that a decision does not
- * read all tasks. It can be made anew from the store at any time, and holds nothing of its own but recent failures.
+ * The scheduler's cache of all nodes and their free resources. It is updated incrementally, so that a decision need not
+ * read all tasks. Everything except recent failures can be rebuilt from the store.
  */
 export class NodeSet {
   readonly #nodes = new Map<string, NodeInfo>();
   readonly #bookings = new Map<string, Booking>();
-  /** Bookings by service. */
+  /** The number of reservations per service. */
   readonly #countByService = new Map<string, number>();
 
   static fromStore(tx: ReadTx): NodeSet {
@@ -50,7 +50,7 @@ export class NodeSet {
     return this.#countByService.has(serviceId);
   }
 
-  /** Takes a node as it is now; undefined: it is gone. */
+  /** Adds or updates a node, or removes it if `node` is undefined. */
   syncNode(id: string, node: Node | undefined): void {
     const info = this.#nodes.get(id);
     if (node === undefined) {
@@ -71,7 +71,7 @@ export class NodeSet {
     }
   }
 
-  /** Takes a task as it is now; undefined: it is gone. Answers whether room was freed on a node. */
+  /** Adds or updates a task, or removes it if `task` is undefined. Returns whether resources were freed. */
   syncTask(id: string, task: Task | undefined): boolean {
     const before = this.#bookings.get(id);
     const after = bookingOf(task, before);
@@ -87,8 +87,8 @@ export class NodeSet {
   }
 
   /**
-   * The demand with what is known of the addresses that its ports are opened on. One that the cluster knows a node by is
-   * on no other; one that it does not know may be on any.
+   * Adds the nodes that own each of the demand's host IPs. A known node address restricts placement to that node; an
+   * unknown address may be on any node.
    */
   withAddressHolders(demand: Demand): Demand {
     const holders = demand.hostAddresses.map(
@@ -98,7 +98,7 @@ export class NodeSet {
     return addressHolders.length === 0 ? demand : { ...demand, addressHolders };
   }
 
-  /** Books a placement that is decided but not yet committed. Answers the generic resources it gets. */
+  /** Reserves resources for a placement that is not committed yet. Returns the generic resources that it gets. */
   place(taskId: string, info: NodeInfo, demand: Demand): readonly GenericResource[] {
     const generic = demand.generic.length === 0 ? NO_GENERIC : info.generic.take(demand.generic);
     if (generic.length > 0) {
@@ -115,7 +115,7 @@ export class NodeSet {
     return generic;
   }
 
-  /** Takes back a placement that was not committed. */
+  /** Releases the reservation of an uncommitted placement. */
   unplace(taskId: string): void {
     this.#set(taskId, this.#bookings.get(taskId), undefined);
   }
@@ -143,7 +143,7 @@ export class NodeSet {
   }
 }
 
-/** A task holds its node's resources from its assignment until it has ended, and counts there while it is wanted. */
+/** A task reserves resources from its assignment until it terminates. It counts for spreading while it is active. */
 function bookingOf(task: Task | undefined, before: Booking | undefined): Booking | undefined {
   if (
     task?.nodeId === undefined ||

@@ -3,7 +3,7 @@ import { explainRejections, type Explanation } from './explain.ts';
 import { FILTERS, type Filter } from './filters.ts';
 import type { NodeInfo } from './node-info.ts';
 
-/** The filters that matter to one demand. Remembers which node failed which, for the explanation. */
+/** Runs the filters that apply to one demand, and records each rejection for the explanation. */
 export class Pipeline {
   readonly demand: Demand;
   readonly #filters: readonly Filter[];
@@ -17,13 +17,13 @@ export class Pipeline {
     this.#dynamic = this.#filters.filter((filter) => filter.isDynamic);
   }
 
-  /** Whether a node can take a task; the first filter it fails is noted. */
+  /** Whether a node passes all filters. Records the first one that it fails. */
   accept(info: NodeInfo): boolean {
     this.#nodeCount += 1;
     return this.#passes(this.#filters, info);
   }
 
-  /** Like {@link accept} for a node that was accepted before and has been given tasks since. */
+  /** Rechecks an accepted node after a placement on it, using only the dynamic filters. */
   stillAccepts(info: NodeInfo): boolean {
     return this.#passes(this.#dynamic, info);
   }

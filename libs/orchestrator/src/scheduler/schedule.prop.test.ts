@@ -82,7 +82,7 @@ function toDemand({ zone, count: _count, ...rest }: Generated<typeof DemandShape
 /** The same port, on the same address or on all of them. */
 const clashes = (a: string, b: string): boolean => a === b || a.startsWith(`${b}/`) || b.startsWith(`${a}/`);
 
-/** What runs on a node, kept beside the scheduler's own books. */
+/** Reference model of the placements on each node, independent of the scheduler's accounting. */
 class Ledger {
   readonly nodes: Map<string, Node>;
   readonly placed: { demand: Demand; nodeId: string }[] = [];

@@ -15,15 +15,15 @@ export interface Placed {
 
 export interface GroupResult {
   readonly placed: readonly Placed[];
-  /** Tasks for which there is no node, in the order given. */
+  /** IDs of the unschedulable tasks, in input order. */
   readonly unplaced: readonly string[];
-  /** Why; there when a task was left over. */
+  /** Set if any task is unschedulable. */
   readonly explanation?: Explanation;
 }
 
 /**
- * Finds nodes for tasks that all ask the same. Nodes are filtered once for the group; then each task goes to the best
- * one, which costs the logarithm of their number. Placements are booked in `nodes` at once.
+ * Places a group of tasks with the same demand. Filters the nodes once, then picks the best node for each task in O(log
+ * n). Reserves each placement in `nodes` immediately.
  */
 export function scheduleGroup(
   nodes: NodeSet,
@@ -61,7 +61,7 @@ export function scheduleGroup(
   return { placed, unplaced: [] };
 }
 
-/** Checks a task whose node is given (global services) against that node alone. */
+/** Validates and places a task whose node is predetermined, as in a global service. */
 export function schedulePreassigned(
   nodes: NodeSet,
   demand: Demand,

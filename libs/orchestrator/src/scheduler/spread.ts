@@ -3,9 +3,9 @@ import type { NodeInfo } from './node-info.ts';
 
 interface Candidate {
   readonly info: NodeInfo;
-  /** Failed often of late: only when there is nothing else. */
+  /** The service has failed here repeatedly, so the node is a last resort. */
   readonly isSuspect: boolean;
-  /** Tasks of the service on the node, kept up while this tree gives tasks to it. */
+  /** The service's tasks on the node, updated as the tree assigns more. */
   serviceCount: number;
 }
 
@@ -21,16 +21,16 @@ interface SpreadOptions {
   readonly serviceId: string;
   readonly spread: readonly string[];
   readonly nowMs: number;
-  /** How many tasks will be given at most. */
+  /** The maximum number of tasks to assign. */
   readonly taskCount: number;
   /** No node has a task of the service yet. */
   readonly isNew: boolean;
 }
 
 /**
- * Orders candidate nodes for one service: evenly over the values of the preferences (outermost first), then away from
- * nodes where it failed often, then to the node with the fewest tasks of the service, then with the fewest tasks at
- * all, then by id. Taking a node costs the logarithm of their number.
+ * The spread strategy for one service, like swarmkit's decision tree. Spreads evenly over the values of each
+ * preference, outermost first. Then prefers nodes without repeated failures, with the fewest tasks of the service, with
+ * the fewest tasks in total, and with the lowest ID. Taking a node is O(log n).
  */
 export class SpreadTree {
   readonly #serviceId: string;
@@ -48,8 +48,8 @@ export class SpreadTree {
   }
 
   /**
-   * Gives a task to the best node: `assign` is called with it, books the task there, and says whether the node can take
-   * another one. Answers the node; undefined when none is left.
+   * Calls `assign` with the best node. `assign` reserves the task and returns whether the node can take another.
+   * Returns the node, or undefined if none is left.
    */
   take(assign: (info: NodeInfo) => boolean): NodeInfo | undefined {
     const path = this.#bestPath();
@@ -96,7 +96,7 @@ export class SpreadTree {
     };
   }
 
-  /** From the root to the leaf to take from: at each level the branch with the fewest tasks that has a node left. */
+  /** Returns the path from the root to the best leaf: at each level, the non-empty branch with the fewest tasks. */
   #bestPath(): Branch[] | undefined {
     const path = [this.#root];
     let branch = this.#root;
@@ -116,7 +116,7 @@ export class SpreadTree {
     return path;
   }
 
-  /** The nodes of a leaf that can get a task: more than there are tasks need not be put in order. */
+  /** Builds a leaf's heap. Only the best `taskCount` nodes can get a task, so the others are left out. */
   #heapify(infos: readonly NodeInfo[]): Candidate[] {
     const heap = infos.slice(0, this.#taskCount).map((info) => this.#candidate(info));
     if (infos.length > heap.length) {
@@ -134,13 +134,13 @@ export class SpreadTree {
     };
   }
 
-  /** Puts better ones of the other nodes in the place of the worst. */
+  /** Top-k selection: replaces the worst candidate whenever a remaining node is better. */
   #keepBest(heap: Candidate[], infos: readonly NodeInfo[]): void {
     heapify(heap, isWorse);
     for (let index = heap.length; index < infos.length; index += 1) {
       const info = infos[index];
       const worst = heap[0];
-      // Most are told by this alone, without looking at what they have of the service.
+      // Fast path: rules out most nodes without looking up their tasks of the service.
       const isHopeless =
         info === undefined ||
         worst === undefined ||
@@ -167,7 +167,7 @@ export class SpreadTree {
 
 type Order = (a: Candidate, b: Candidate) => boolean;
 
-/** A total order: no two are equal. */
+/** A strict total order. */
 function isBetter(a: Candidate, b: Candidate): boolean {
   const order =
     Number(a.isSuspect) - Number(b.isSuspect) ||
@@ -209,7 +209,7 @@ function hasNode(branch: Branch): boolean {
   return branch.heap.length > 0 || branch.children.some(hasNode);
 }
 
-/** Reads `node.labels.x` or `engine.labels.x`; nodes without the label form a group of their own. */
+/** Returns a reader for `node.labels.x` or `engine.labels.x`. Nodes without the label form a separate group. */
 function attributeReader(preference: string): (info: NodeInfo) => string {
   const lower = preference.toLowerCase();
   for (const [prefix, field] of LABEL_PREFIXES) {

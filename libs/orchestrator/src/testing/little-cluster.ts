@@ -17,9 +17,9 @@ const ROUND_MS = 10_000;
 
 const isPending = ({ status }: Task): boolean => status.state === 'pending';
 
-/** A store whose loops turn, on nodes that do at once what they are told: for services without networks. */
+/** A store with the control loops and fake agents that reach the desired state instantly. Does not support networks. */
 export class LittleCluster extends TestStore {
-  /** Lets everything come to rest. */
+  /** Runs the loops and agents until the cluster has converged. */
   settle(): void {
     for (let round = 0; round < ROUNDS; round += 1) {
       this.nowMs += ROUND_MS;
@@ -32,13 +32,13 @@ export class LittleCluster extends TestStore {
     }
   }
 
-  /** Tasks of a service by their place: the one that runs, or else the one that waits for a node. */
+  /** Returns a service's tasks by slot: the running one, or else the pending one. */
   places(service: string): Map<string, Task> {
     const tasks = this.#wanted(service).sort((a, b) => Number(isPending(b)) - Number(isPending(a)));
     return new Map(tasks.map((task) => [task.slot === 0 ? (task.nodeId ?? '') : String(task.slot), task]));
   }
 
-  /** How many tasks of a service wait for a node. */
+  /** Returns the number of pending tasks of a service. */
   waiting(service: string): number {
     return this.#wanted(service).filter(isPending).length;
   }

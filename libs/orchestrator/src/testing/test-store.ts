@@ -5,7 +5,7 @@ import { Store, encodeEntry, toEntry, type ReadTx, type WriteTx } from '@skep/st
 import { createCluster } from '../control/cluster.ts';
 import type { ControlEnv } from '../control/env.ts';
 
-/** One store with a cluster object, changed as Raft would, and ids that count up. */
+/** A store with a cluster object and sequential IDs. Applies changes as encoded entries, as Raft would. */
 export class TestStore implements ControlEnv {
   readonly store = new Store();
   nowMs = 1000;
@@ -35,7 +35,7 @@ export class TestStore implements ControlEnv {
     return this.store.view();
   }
 
-  /** Plans and applies a change in one entry; throws the refusal. */
+  /** Plans and applies a change as one entry. Throws if it is rejected. */
   run<T>(fn: (tx: WriteTx) => T): T {
     this.nowMs += 1;
     const planned = this.store.plan(fn, { nowMs: this.nowMs });
@@ -47,7 +47,7 @@ export class TestStore implements ControlEnv {
     return planned.value;
   }
 
-  /** What a change that is refused says: its code and message. */
+  /** Runs a change and returns its error as `code: message`. */
   refusal(fn: (tx: WriteTx) => unknown): string {
     try {
       this.run(fn);

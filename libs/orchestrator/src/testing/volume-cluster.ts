@@ -32,7 +32,7 @@ export function withMounts(
   });
 }
 
-/** A cluster of the nodes `a`, `b` and `c`, whose agents know volumes. */
+/** A cluster of the nodes `a`, `b` and `c`, whose agents support volume records. */
 export class VolumeCluster extends LittleCluster {
   constructor({ isUpgraded = false }: { readonly isUpgraded?: boolean } = {}) {
     super();
@@ -48,7 +48,7 @@ export class VolumeCluster extends LittleCluster {
     return this.run((tx) => tx.patch('node', id, { description: description && { ...description, engine } }));
   }
 
-  /** Makes a change and lets everything come to rest. */
+  /** Applies a change and waits for convergence. */
   change<T>(fn: (tx: WriteTx) => T): T {
     const value = this.run(fn);
     this.settle();
@@ -68,7 +68,7 @@ export class VolumeCluster extends LittleCluster {
     );
   }
 
-  /** A node reports these volumes. By default each is local, has data, and is a copy of its own. */
+  /** Simulates a node's inventory report. By default each volume is local, has data and has a unique copy ID. */
   report(nodeId: string, byName: Readonly<Record<string, Partial<ObservedVolume>>>): void {
     const volumes = Object.entries(byName).map(([name, observed]) => ({
       ...({ name, storage: 'local', copyId: `${nodeId}-${name}`, hasData: true } as const),

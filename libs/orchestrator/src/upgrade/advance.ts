@@ -7,39 +7,39 @@ import {
   type UpgradeReport,
 } from '@skep/model';
 
-/** Nodes that fetch their package from the leader at one time. */
+/** Maximum number of nodes that download their package from the leader concurrently. */
 const FETCHES_AT_ONCE = 4;
 
-/** What the leader sees of a node that is upgraded. */
+/** The leader's observation of a node during an upgrade. */
 export interface SeenNode {
   readonly name: string;
   readonly isReady: boolean;
-  /** As the node shows it: with the manager's where that is another. */
+  /** The version that the node reports, including the manager's if it differs. */
   readonly version: string;
-  /** Whether its agent tells of installations; one that went back to an earlier version may not. */
+  /** Whether the agent reports installations. A downgraded agent may not. */
   readonly canTell: boolean;
   /** Undefined on workers. */
   readonly manager: { readonly isLeader: boolean; readonly isWell: boolean } | undefined;
-  /** Tasks that have run there for a while. */
+  /** The tasks that have been running stably on the node. */
   readonly taskIds: readonly string[];
-  /** What it said last, and when; undefined while this leader has heard nothing. */
+  /** The node's latest report. Undefined until this leader receives one. */
   readonly report: (UpgradeReport & { readonly atMs: number }) | undefined;
 }
 
 export interface SeenCluster {
-  /** Undefined when the node was removed. */
+  /** Returns undefined if the node was removed. */
   node(nodeId: string): SeenNode | undefined;
-  /** Names of managers that do not answer, or are behind with the log. */
+  /** Names of the managers that are unreachable or lag behind the log. */
   readonly managersAway: readonly string[];
-  /** Whether this manager can hand out a package. */
+  /** Whether this manager can serve a package. */
   holds(digest: string): boolean;
-  /** How a task failed; undefined while it runs, and when it was ended on purpose. */
+  /** Describes a task's failure. Returns undefined if it is running or was shut down. */
   failureOf(taskId: string): string | undefined;
 }
 
 /**
- * The upgrade as it is after a look at the cluster; the same object when nothing has moved. All that is known is in the
- * upgrade and in what is seen, so that any manager can go on with it.
+ * Runs one reconcile pass and returns the upgrade's next state, or the same object if nothing changed. The result
+ * depends only on the arguments, so any leader can continue the upgrade.
  */
 export function advance(upgrade: Upgrade, cluster: SeenCluster, nowMs: number): Upgrade {
   if (upgrade.state === 'done' || upgrade.state === 'cancelled') {
@@ -62,7 +62,7 @@ export function advance(upgrade: Upgrade, cluster: SeenCluster, nowMs: number): 
   return isSame ? upgrade : { ...upgrade, state, nodes: [...nodes] };
 }
 
-/** What a node is to do for the upgrade. */
+/** Returns a node's current instruction. */
 export function orderFor(upgrade: Upgrade | undefined, nodeId: string): UpgradeOrder {
   const node = upgrade?.nodes.find((each) => each.nodeId === nodeId);
   if (upgrade === undefined || node === undefined || node.step === 'done') {
@@ -90,7 +90,7 @@ const hasFailure = (nodes: readonly UpgradeNode[]): boolean =>
 const isAtWork = ({ step, failure }: UpgradeNode): boolean =>
   failure === undefined && (step === 'installing' || step === 'watching');
 
-/** One look at the cluster. */
+/** One reconcile pass over an upgrade. */
 class Turn {
   readonly #upgrade: Upgrade;
   readonly #cluster: SeenCluster;
@@ -102,7 +102,7 @@ class Turn {
     this.#nowMs = nowMs;
   }
 
-  /** A node that was told to do something: has it done so, or failed? */
+  /** Checks whether a node has completed or failed its current step. */
   follow(node: UpgradeNode): UpgradeNode {
     const seen = this.#cluster.node(node.nodeId);
     if (seen === undefined) {
@@ -120,7 +120,7 @@ class Turn {
     }
   }
 
-  /** Lets the next nodes begin, if it is time for some. */
+  /** Starts the next downloads or installations that are due. */
   begin(nodes: readonly UpgradeNode[]): readonly UpgradeNode[] {
     const isPreparing = nodes.some(({ step }) => step === 'waiting' || step === 'fetching');
     const next = new Set(isPreparing ? this.#nextFetches(nodes) : this.#nextInstallations(nodes));
@@ -141,7 +141,7 @@ class Turn {
     return nodes.filter(({ step }) => step === 'waiting').slice(0, Math.max(0, free));
   }
 
-  /** One who has just been elected may have to get the packages from the others first. */
+  /** A new leader may first have to copy the packages from other managers. */
   #beginFetch(node: UpgradeNode): UpgradeNode {
     if (this.#cluster.holds(node.package)) {
       return this.#to(node, 'fetching');
@@ -154,7 +154,7 @@ class Turn {
         };
   }
 
-  /** Workers first, then one manager after the other, and the leader when it is the last. */
+  /** Workers go first, then the followers one at a time, then the leader. */
   #nextInstallations(nodes: readonly UpgradeNode[]): readonly UpgradeNode[] {
     const managerOf = ({ nodeId }: UpgradeNode): SeenNode['manager'] => this.#cluster.node(nodeId)?.manager;
     const ready = nodes.filter(({ step }) => step === 'ready');
@@ -174,7 +174,7 @@ class Turn {
     const { managersAway } = this.#cluster;
     const others = managersAway.filter((name) => name !== seen.name);
     if (seen.manager !== undefined && others.length > 0) {
-      // A manager that was just restarted, or has just been elected, is not in touch with all others at once.
+      // After a restart or an election, managers need a moment to reconnect.
       return this.#isMoving()
         ? node
         : { ...node, failure: `waiting for manager ${others.join(', ')}, which is unreachable` };
@@ -222,7 +222,7 @@ class Turn {
     return last?.run === this.#upgrade.run && last.attempt === node.attempt ? last : undefined;
   }
 
-  /** What keeps a node from being healthy with its new version. */
+  /** Returns why a node is not healthy on its new version, if it is not. */
   #missing(node: UpgradeNode, seen: SeenNode, isInstalled = true): string | undefined {
     const wanted = packageOf(this.#upgrade, node)?.version ?? '';
     if (!seen.isReady) {
@@ -254,7 +254,7 @@ class Turn {
     return this.#to(rest, 'done');
   }
 
-  /** Whether any node has taken a step not too long ago. */
+  /** Whether any node has changed step within the timeout. */
   #isMoving(): boolean {
     return this.#upgrade.nodes.some((node) => this.#isInTime(node));
   }

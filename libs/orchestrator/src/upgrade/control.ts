@@ -8,18 +8,18 @@ import { nameOfNode, nodesOf, planUpgrade, versionOfNode, type UpgradePlan } fro
 
 export interface UpgradeInput extends Pick<Upgrade, 'parallel' | 'monitorMs' | 'timeoutMs'> {
   readonly packages: readonly UpgradePackage[];
-  /** Leave out what cannot be upgraded, instead of refusing. */
+  /** Skips the nodes that cannot be upgraded, instead of failing. */
   readonly skipMissing: boolean;
 }
 
-/** The last upgrade, whatever became of it; undefined when there was none. */
+/** Returns the latest upgrade in any state, or undefined if there was none. */
 export function theUpgrade(tx: ReadTx): Upgrade | undefined {
   return tx
     .list('upgrade')
     .toSorted((a, b) => b.decisions - a.decisions || b.version - a.version || (a.id < b.id ? 1 : -1))[0];
 }
 
-/** Whether a node was told to install another version: its agent and its manager are away for a moment then. */
+/** Whether a node is installing another version, during which its agent and manager restart. */
 export function isInstalling(tx: ReadTx, nodeId: string): boolean {
   const upgrade = theUpgrade(tx);
   return (
@@ -28,7 +28,7 @@ export function isInstalling(tx: ReadTx, nodeId: string): boolean {
   );
 }
 
-/** Whether an upgrade is under way and the leader knows nothing of it. Managers of version 0.1.0 tell no level. */
+/** Whether an upgrade is running under a leader that is too old to know of it. Managers of 0.1.0 report no level. */
 export function isUnknownToLeader(tx: ReadTx, leaderId: string): boolean {
   const leader = tx.get('node', leaderId);
   return theUpgrade(tx)?.state === 'running' && leader !== undefined && leader.manager?.level === undefined;
@@ -41,8 +41,8 @@ export function planOf(tx: ReadTx, packages: readonly UpgradePackage[]): Upgrade
 }
 
 /**
- * Begins an upgrade. One that has stopped is given up for it: that is the way back to the version before.
- * @throws SwarmError `failed_precondition` that names what stands in the way.
+ * Starts an upgrade. It replaces a paused one, which is how a failed upgrade is rolled back.
+ * @throws SwarmError `failed_precondition` that names the blocker.
  */
 export function beginUpgrade(tx: WriteTx, input: UpgradeInput, env: ControlEnv): Upgrade {
   const former = theUpgrade(tx);
@@ -85,7 +85,7 @@ export function beginUpgrade(tx: WriteTx, input: UpgradeInput, env: ControlEnv):
   );
 }
 
-/** Goes on where an upgrade has stopped: what failed is tried again. @throws SwarmError `failed_precondition`. */
+/** Resumes a paused upgrade and retries the failed nodes. @throws SwarmError `failed_precondition`. */
 export function resumeUpgrade(tx: WriteTx, env: ControlEnv): Upgrade {
   const upgrade = theUpgrade(tx);
   if (upgrade?.state !== 'paused') {
@@ -96,7 +96,7 @@ export function resumeUpgrade(tx: WriteTx, env: ControlEnv): Upgrade {
   return replaceUpgrade(tx, { ...upgrade, state: 'running', nodes, decisions }, env);
 }
 
-/** Nodes that have the new version keep it, the others what they had. @throws SwarmError `failed_precondition`. */
+/** Cancels an upgrade. Every node keeps the version that it has. @throws SwarmError `failed_precondition`. */
 export function cancelUpgrade(tx: WriteTx, env: ControlEnv): Upgrade {
   const upgrade = theUpgrade(tx);
   if (upgrade === undefined || upgrade.state === 'done' || upgrade.state === 'cancelled') {
@@ -106,7 +106,7 @@ export function cancelUpgrade(tx: WriteTx, env: ControlEnv): Upgrade {
   return replaceUpgrade(tx, { ...upgrade, state: 'cancelled', decisions }, env);
 }
 
-/** Made anew each time: earlier managers pass over upgrades, so no entry may depend on one. */
+/** Always recreates the object, because older managers skip upgrades and so no entry may depend on one. */
 export function replaceUpgrade(
   tx: WriteTx,
   upgrade: Omit<Upgrade, 'id' | 'version' | 'createdAtMs' | 'updatedAtMs'>,
@@ -126,11 +126,11 @@ function again(tx: WriteTx, upgrade: Upgrade, { failure: _tried, ...node }: Upgr
   if (node.step === 'waiting' || node.step === 'fetching') {
     return { ...rest, step: 'waiting', sinceMs: tx.nowMs };
   }
-  // Somebody may have mended it by hand.
+  // An operator may have fixed the node manually.
   return { ...rest, step: isThere ? 'watching' : 'ready', sinceMs: tx.nowMs };
 }
 
-/** `worker-2`, as messages call it. */
+/** Returns a node's display name, such as `worker-2`, or its ID if the node was removed. */
 export function nodeTitle(tx: ReadTx, nodeId: string): string {
   const node = tx.get('node', nodeId);
   return node === undefined ? nodeId : nameOfNode(node);

@@ -10,23 +10,23 @@ import {
 export interface PlannedNode {
   readonly nodeId: string;
   readonly name: string;
-  /** What it runs now. */
+  /** The node's current version. */
   readonly version: string;
-  /** Absent where the node has that version already. */
+  /** Undefined if the node already has the target version. */
   readonly package: UpgradePackage | undefined;
 }
 
-/** What an upgrade would do, before anything is begun. */
+/** The dry run of an upgrade. */
 export interface UpgradePlan {
-  /** In the order in which they are upgraded. */
+  /** In upgrade order. */
   readonly nodes: readonly PlannedNode[];
-  /** Nodes that the upgrade cannot reach, and why. */
+  /** The nodes that cannot be upgraded, and why. */
   readonly missing: readonly { readonly nodeId: string; readonly name: string; readonly reason: string }[];
-  /** Why it cannot be begun at all; empty when it can. */
+  /** Why the upgrade cannot start. Empty if it can. */
   readonly refusals: readonly string[];
 }
 
-/** The uname of each processor that there are packages for. */
+/** Maps `uname -m` to the package architecture. */
 const ARCHITECTURES: Readonly<Record<string, UpgradePackage['architecture']>> = {
   x86_64: 'amd64',
   aarch64: 'arm64',
@@ -40,7 +40,7 @@ export function meansOfNode(node: Node): UpgradeMeans | undefined {
   return UpgradeMeans.safeParse(node.description?.engine.labels?.[UPGRADE_LABEL]).data;
 }
 
-/** Which package goes to which node, and in which order: workers, managers, the leader. */
+/** Assigns a package to each node, and orders the nodes: workers, followers, then the leader. */
 export function planUpgrade(
   nodes: readonly Node[],
   packages: readonly UpgradePackage[],
@@ -65,7 +65,7 @@ export function planUpgrade(
   return { nodes: planned, missing, refusals: refusalsOf(ordered, planned, isLocked) };
 }
 
-/** The package for a node, or why there is none. */
+/** Returns the package for a node, or a message that explains why there is none. */
 function packageFor(node: Node, packages: readonly UpgradePackage[]): UpgradePackage | string {
   if (node.status.state !== 'ready') {
     return 'the node is down';
@@ -107,7 +107,7 @@ function refusalsOf(
   ];
 }
 
-/** Nodes of an upgrade that is begun by this plan. */
+/** Returns the initial per-node state of an upgrade. */
 export function nodesOf({ nodes }: UpgradePlan, nowMs: number): Upgrade['nodes'] {
   return nodes.flatMap((node) =>
     node.package === undefined

@@ -4,11 +4,11 @@ import type { ReadTx } from '@skep/store';
 import type { SeenCluster, SeenNode } from './advance.ts';
 import { meansOfNode, nameOfNode, versionOfNode } from './plan.ts';
 
-/** A task that began just now may still fail for reasons of its own. */
+/** Tasks younger than this are not monitored, because they may fail for unrelated reasons. */
 const SETTLED_MS = 30_000;
 const FAILED: ReadonlySet<string> = new Set(['failed', 'rejected', 'orphaned']);
 
-/** What the leader knows beyond the store. */
+/** The leader's in-memory state, which is not in the store. */
 export interface LeaderKnowledge {
   readonly nowMs: number;
   readonly reportOf: (nodeId: string) => (UpgradeReport & { readonly atMs: number }) | undefined;
@@ -17,6 +17,7 @@ export interface LeaderKnowledge {
   readonly isBehind: (nodeId: string) => boolean;
 }
 
+/** Builds the input of a reconcile pass from the store and the leader's state. */
 export function seeCluster(tx: ReadTx, knowledge: LeaderKnowledge): SeenCluster {
   const { reportOf, holds, isBehind, nowMs } = knowledge;
   const isWell = ({ id, manager }: Node): boolean => manager?.reachability === 'reachable' && !isBehind(id);

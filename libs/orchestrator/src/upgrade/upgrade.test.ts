@@ -38,13 +38,13 @@ const INPUT: UpgradeInput = {
   skipMissing: false,
 };
 
-/** A cluster whose hosts do what they are told, but for what a test breaks. */
+/** A cluster of fake hosts that follow their instructions, with fault injection. */
 class Hosts extends TestStore {
   readonly reports = new Map<string, UpgradeReport & { readonly atMs: number }>();
   readonly behind = new Set<string>();
-  /** What goes wrong on a host, by its id. */
+  /** Injected faults by node ID. */
   readonly faults = new Map<string, 'fetch' | 'silent' | 'install' | 'old' | 'hangs'>();
-  /** Ids in the order in which installations began. */
+  /** Installations in start order, as `id#attempt`. */
   readonly installed: string[] = [];
   packagesAt = '';
 
@@ -74,7 +74,7 @@ class Hosts extends TestStore {
     this.run((tx) => tx.patch('node', id, { status: { addr: '', state: isDown ? 'down' : 'ready' } }));
   }
 
-  /** Another manager leads: it has heard nothing yet, and was given no packages. */
+  /** Simulates a failover. The new leader has no reports and no packages. */
   elect(id: string): void {
     for (const { id: each, manager } of this.view.list('node')) {
       if (manager !== undefined) {
@@ -96,7 +96,7 @@ class Hosts extends TestStore {
     return this.run((tx) => beginUpgrade(tx, { ...INPUT, ...changes }, this));
   }
 
-  /** One look of the leader, and what the hosts make of their orders within a second. */
+  /** Runs one reconcile pass, lets the hosts act on their instructions, and advances the clock by a second. */
   tick(): Upgrade {
     const before = this.upgrade;
     const seen = seeCluster(this.view, {
@@ -143,7 +143,7 @@ class Hosts extends TestStore {
     }
   }
 
-  /** Ticks until the upgrade is over or has stopped. */
+  /** Ticks until the upgrade is no longer running. */
   finish(): Upgrade {
     for (let index = 0; index < 500 && this.upgrade.state === 'running'; index += 1) {
       this.tick();

@@ -10,8 +10,8 @@ const isAssigned = (task: Task): boolean =>
   isActive(task) && isAlive(task) && compareTaskStates(task.status.state, 'assigned') >= 0;
 
 /**
- * Binds every slot to the node on which its task runs. This covers tasks that a leader of an earlier version placed. With
- * `withEnded`, a slot whose volumes have no record is bound to the node on which it ran last.
+ * Binds every slot to the node where its task runs. This covers tasks that a leader of an older version placed. With
+ * `withEnded`, a slot whose volumes have no record is bound to the node where it last ran.
  */
 export function adoptTasks(tx: WriteTx, { withEnded = false }: { readonly withEnded?: boolean } = {}): void {
   const index = new VolumeIndex(tx);

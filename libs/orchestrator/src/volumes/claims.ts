@@ -12,7 +12,7 @@ import {
 /** The part of a task that determines its volumes. */
 export type SlotSpec = Pick<Task, 'spec' | 'slot'>;
 
-/** What the templates in a volume name can know of a node. */
+/** The node fields that templates in a volume name can use. */
 export interface NodeIdentity {
   readonly id: string;
   readonly hostname: string;
@@ -25,7 +25,7 @@ export const identityOf = (node: Node): NodeIdentity => ({
 
 export const isGlobal = ({ spec }: Service): boolean => spec.mode.type.startsWith('global');
 
-/** The volumes of one task. The mounts are the task's own; the labels are those the service has now. */
+/** Returns a task's volume claims, from the task's mounts and the service's current labels. */
 export function claimsOf(service: Service, task: SlotSpec, node?: NodeIdentity): readonly VolumeClaim[] {
   return volumeClaimsOf({
     serviceId: service.id,

@@ -32,7 +32,7 @@ export function volumesInUse(tx: ReadTx, task: Task, service = tx.get('service',
     : claimsOf(service, task, node && identityOf(node)).map(({ name }) => name);
 }
 
-/** The tasks on a node that use one of the volumes and have not ended. */
+/** Returns the live tasks on a node that use one of the volumes. */
 export function liveTasksOn(tx: ReadTx, nodeId: string, names: readonly string[]): Task[] {
   return tx
     .tasksByNode(nodeId)

@@ -8,10 +8,10 @@ import { liveTasksOn } from './holds.ts';
 import { VolumeIndex } from './volume-index.ts';
 import { isCopyLost } from './wait-reasons.ts';
 
-/** How long a binding outlives its task when the node has never reported the volume: the report may be on its way. */
+/** How long a binding outlives its task if the node has never reported the volume. The report may be in flight. */
 export const RESERVATION_MS = 5_000;
 
-/** What one node has reported in its current session. */
+/** The volumes that one node has reported in its current session. */
 export interface Inventory {
   readonly nodeId: string;
   readonly volumes: readonly (ObservedVolume & { readonly name: string })[];
@@ -19,7 +19,10 @@ export interface Inventory {
   readonly isComplete: boolean;
 }
 
-/** Makes the volume records of some nodes match what they report. Returns the nodes that may yet report a volume. */
+/**
+ * Reconciles the volume records of some nodes with their reports. Returns the nodes that may still report a missing
+ * volume.
+ */
 export function applyInventories(tx: WriteTx, inventories: readonly Inventory[]): string[] {
   const index = new VolumeIndex(tx);
   const byNode = Map.groupBy(tx.list('volume'), ({ nodeId }) => nodeId);
@@ -58,7 +61,7 @@ function observe(
       ...(isNodeLocal(observed) ? {} : { users: undefined }),
     });
   }
-  // A host that has joined again has a new node id, but the same files.
+  // A host that has rejoined has a new node ID but the same files.
   const former = index
     .copies(name)
     .find(
@@ -109,7 +112,7 @@ export function unsearchedDirectories(tx: ReadTx): string[] {
   return [...new Set(paths)].sort();
 }
 
-/** Records which nodes have a data directory. With no node, a record without a node says that the search is done. */
+/** Records which nodes have a data directory. If none does, a record without a node marks the search as done. */
 export function recordDirectory(tx: WriteTx, name: string, found: ReadonlyMap<string, ObservedVolume>): void {
   if (found.size === 0 && tx.get('volume', volumeIdOf('', name)) === undefined) {
     tx.create('volume', { id: volumeIdOf('', name), name, nodeId: '', nodeName: '' });
@@ -150,7 +153,7 @@ export function isRecovered(tx: ReadTx, connectedNodeIds: ReadonlySet<string>): 
     .every((copy) => connectedNodeIds.has(copy.nodeId) || index.boundServices(copy).every(isGlobal));
 }
 
-/** Writes every record again without changing it, for a manager that lacks some. */
+/** Rewrites every record unchanged, for a manager that is missing some. */
 export function rewriteVolumeRecords(tx: WriteTx): void {
   tx.list('volume').forEach((copy) => tx.update('volume', copy));
   tx.list('volumeTransfer').forEach((transfer) => tx.update('volumeTransfer', transfer));

@@ -17,13 +17,13 @@ import { heldNodeOf, isStoppingTasks } from './holds.ts';
 import { hasUser, isFailoverEnabled, type VolumeIndex } from './volume-index.ts';
 import { WAIT } from './wait-reasons.ts';
 
-/** What one volume means for the placement of a task. With no field set, every node will do. */
+/** The placement restrictions that one volume imposes on a task. If no field is set, any node is allowed. */
 export interface Location {
-  /** No node will do at the moment. */
+  /** No node is allowed yet. */
   readonly wait?: Explanation;
   /** The task must run on the node of one of these copies. */
   readonly required?: readonly Volume[];
-  /** These nodes come first. */
+  /** The nodes of these copies are tried first. */
   readonly preferred?: readonly Volume[];
   /** The task must not run on the node of any of these copies. */
   readonly excluded?: readonly Volume[];
@@ -122,7 +122,7 @@ function choose(index: VolumeIndex, claimed: Claimed, current: readonly Volume[]
   return chooseAmongBound(index, claimed, local) ?? chooseAmongUnbound(index, claimed, local);
 }
 
-/** For a slot without a binding, when other slots or services have one. */
+/** Chooses for a slot without a binding, when other slots or services have one. */
 function chooseAmongBound(
   index: VolumeIndex,
   { service, claim }: Claimed,
@@ -146,12 +146,12 @@ function chooseAmongBound(
   if (index.servicesOf(claim.name).some(isPeer)) {
     return { required: ours };
   }
-  // A further replica gets a separate copy.
+  // An additional replica gets a separate copy.
   const preferred = copies.filter((copy) => !ours.includes(copy));
   return claim.isExternal ? { required: copies, preferred } : { preferred };
 }
 
-/** For the first slot that uses a volume which exists already. */
+/** Chooses for the first slot that uses an existing volume. */
 function chooseAmongUnbound(
   index: VolumeIndex,
   { service, claim }: Claimed,

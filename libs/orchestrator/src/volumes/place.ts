@@ -56,7 +56,7 @@ export function bindTask(
   for (const claim of claimsOf(service, task, node && identityOf(node))) {
     const copy = index.copies(claim.name).find((each) => each.nodeId === nodeId);
     if (isBinding(claim, copy) && copy?.stale === undefined) {
-      // Only a name with a node template can leave a binding under another name behind.
+      // Only a name with a node template can leave a stale binding under another name.
       const former = claim.isPerNode && slot > 0 ? index.copiesFor(service, task, claim) : [];
       former
         .filter((each) => each.nodeId !== nodeId)
@@ -110,7 +110,7 @@ function placeFree(context: PlaceContext, task: PlacedTask, located: Located): V
     : unplaced(task, WAIT.nodeUnfit(candidate, explanation));
 }
 
-/** Two volumes that no node has together. */
+/** Explains a placement that fails because no node has all required volumes. */
 function splitOf(required: readonly (readonly Volume[])[]): Explanation {
   const copies = required.flat();
   for (const one of copies) {
@@ -158,7 +158,7 @@ function placeAmong(
     : result;
 }
 
-/** Sets of nodes to try before all others, the best first. */
+/** Returns predicates for the nodes to try first, best first. */
 function preferences(
   index: VolumeIndex,
   service: Service,
@@ -186,7 +186,7 @@ function sharingGroup(
     all.filter(isNodeLocal).map(({ name }) => name);
   const names = new Set(sharedNames(claims));
   const peers = new Set<Service>();
-  // A set also iterates over what is added meanwhile.
+  // Set iteration also visits the elements that are added during it.
   for (const name of names) {
     for (const other of index.servicesOf(name)) {
       if (other.id !== service.id && !isGlobal(other) && !peers.has(other)) {

@@ -29,7 +29,7 @@ export const canTransfer = (node: Node | undefined): boolean => supports(node, '
 /** A copy, and the copies on its node that must stay with it because a task uses both. */
 export function companions(index: VolumeIndex, first: Volume): Volume[] {
   const copies = new Map([[first.name, first]]);
-  // A map also iterates over what is added meanwhile.
+  // Map iteration also visits the entries that are added during it.
   for (const copy of copies.values()) {
     for (const { service, slot } of boundSlots(index, [copy])) {
       const claims = claimsOf(
@@ -94,7 +94,10 @@ export function obstacleOf(index: VolumeIndex, copy: Volume): string | undefined
     : `volume ${name} belongs to the global service ${global.spec.name}, which keeps one copy on each node`;
 }
 
-/** The spec with constraints that name the node of `from` changed to name `to`; the same object if there are none. */
+/**
+ * Rewrites the constraints that pin a spec to the node of `from` so that they name `to`. Returns the same object if
+ * there are none.
+ */
 export function repinned(
   spec: ServiceSpec,
   from: Pick<Volume, 'nodeId' | 'nodeName'>,
@@ -119,7 +122,7 @@ export function repinned(
 
 export interface TargetRequest {
   readonly index: VolumeIndex;
-  /** Receives the reservations, so that several transfers of one request do not count on the same resources. */
+  /** Receives the reservations, so that the transfers of one request do not overcommit a node. */
   readonly nodes: NodeSet;
   readonly names: readonly string[];
   /** The copies whose services follow. */
@@ -178,7 +181,7 @@ function reserve(
     const spec = repinned(bound.service.spec, from, node);
     const demand = demandOf({ ...bound.service, spec }, { spec: spec.task });
     const among = (nodeId: string): boolean => nodeId === node.id;
-    // A slot without a task needs no resources, but the node must suit it.
+    // A slot without a task needs no resources, but the node must still pass the filters.
     const { explanation } = scheduleGroup(nodes, { ...demand, among }, [reservationId(bound)], 0);
     if (!index.isSlotLive(bound.service, bound.slot)) {
       nodes.unplace(reservationId(bound));
@@ -192,7 +195,7 @@ function reserve(
 }
 
 /**
- * Checks the requested node, or chooses the first suitable one of `favorites`, then the least busy.
+ * Validates the requested node. Without one, chooses the first suitable node of `preferred`, then the least loaded.
  * @throws SwarmError `failed_precondition`, `already_exists`.
  */
 export function chooseTarget(
@@ -286,7 +289,7 @@ export function lostCopies(index: VolumeIndex): Volume[] {
     .sort((a, b) => (a.id < b.id ? -1 : 1));
 }
 
-/** The name of a node, also of one that was removed. */
+/** Returns a node's name, even if the node was removed. */
 export function lastNodeName(tx: ReadTx, nodeId: string): string {
   return tx.get('node', nodeId) !== undefined
     ? nodeTitle(tx, nodeId)

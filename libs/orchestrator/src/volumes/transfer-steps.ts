@@ -14,7 +14,7 @@ import { heldNodeOf, liveTasksOn } from './holds.ts';
 import { lastNodeName, overlappingTransfer, repinned } from './transfer-plan.ts';
 import { VolumeIndex, isSameUser } from './volume-index.ts';
 
-/** How long a transfer stays in the store after it has ended. */
+/** How long a finished transfer stays in the store. */
 const HISTORY_MS = 86_400_000;
 
 /** What the controller does next for one transfer. */
@@ -34,8 +34,8 @@ const nodesOf = ({ backup, fromNodeId = '', toNodeId }: VolumeTransfer): string[
   backup === undefined ? [fromNodeId, toNodeId] : [toNodeId];
 
 /**
- * Decides the next step of an active transfer from the store alone, so that a new leader continues where the last one
- * stopped. Services never stay stopped for a node that is away: the transfer returns to `copying`.
+ * Decides the next step of an active transfer from the store alone, so that a new leader can resume it. Services never
+ * stay stopped while a node is down: the transfer returns to `copying`.
  */
 export function nextTransferStep(tx: ReadTx, transfer: VolumeTransfer): TransferStep {
   const { phase } = transfer;
@@ -58,7 +58,7 @@ export function nextTransferStep(tx: ReadTx, transfer: VolumeTransfer): Transfer
       : { kind: 'enter', phase: 'copying', error: waiting };
   }
   if (phase === 'copying') {
-    // One transfer at a time on each node keeps its disk usable, and the downtime of each short.
+    // One transfer per node at a time limits the disk load and keeps each downtime short.
     const isQueued = earlier.some(
       (other) => other.error === undefined && nodesOf(other).some((id) => nodesOf(transfer).includes(id)),
     );
@@ -74,10 +74,10 @@ export function nextTransferStep(tx: ReadTx, transfer: VolumeTransfer): Transfer
     : { kind: phase === 'syncing' ? 'sync' : 'commit' };
 }
 
-/** Attempts in a row without progress: while services run, and while they are stopped. */
+/** Maximum consecutive attempts without progress: while services run, and while they are stopped. */
 const COPY_ATTEMPTS_MAX = 8;
 const STOPPED_ATTEMPTS_MAX = 10;
-/** How often the services may be stopped in vain. */
+/** Maximum number of returns to `copying` after the services were stopped. */
 const FALLBACKS_MAX = 3;
 
 export interface WorkFailure {
@@ -87,7 +87,7 @@ export interface WorkFailure {
   readonly fallbacks: number;
 }
 
-/** Decides what follows a failed step: another attempt, a return to `copying` so that services run, or the end. */
+/** Decides what follows a failed step: a retry, a return to `copying` so that services run, or failure. */
 export function stepAfterFailure({
   kind,
   isTransient,
@@ -140,7 +140,7 @@ function failureOf(
   return undefined;
 }
 
-/** Moves a transfer to another phase, with everything that belongs to that phase. */
+/** Moves a transfer to another phase and applies that phase's side effects. */
 export function enterPhase(
   tx: WriteTx,
   transfer: VolumeTransfer,
@@ -157,7 +157,7 @@ export function enterPhase(
     ...(hasEnded ? { endedAtMs: tx.nowMs, backup: backup && { name: backup.name, node: backup.node } } : {}),
   });
   if (phase === 'switching' && backup === undefined) {
-    // Should the move stop here, the copy that appears on the target must not look like a current one.
+    // If the move stops here, the copy on the target must not appear current.
     for (const { name } of transfer.volumes) {
       const target = copyOn(tx, transfer.toNodeId, name);
       tx.patch('volume', target.id, { stale: target.stale ?? { reason: 'incomplete', sinceMs: tx.nowMs } });
@@ -172,13 +172,13 @@ export function enterPhase(
   }
 }
 
-/** The record of a copy, created if there is none. */
+/** Returns the record of a copy, creating it if needed. */
 export function copyOn(tx: WriteTx, nodeId: string, name: string): Volume {
   const id = volumeIdOf(nodeId, name);
   return tx.get('volume', id) ?? tx.create('volume', { id, name, nodeId, nodeName: nodeTitle(tx, nodeId) });
 }
 
-/** Gives the bindings of the source to the target. The source keeps its files. */
+/** Moves the bindings from the source to the target. The source keeps its files. */
 function takeOver(tx: WriteTx, transfer: VolumeTransfer, name: string): void {
   const target = copyOn(tx, transfer.toNodeId, name);
   const source = tx.get('volume', volumeIdOf(transfer.fromNodeId ?? '', name));

@@ -43,18 +43,18 @@ export class VolumeIndex {
     this.tx = tx;
   }
 
-  /** The copies of a volume, in the order of node ids. */
+  /** Returns the copies of a volume, sorted by node ID. */
   copies(name: string): Volume[] {
     const copies = [...(this.#table().get(name)?.values() ?? [])];
     return copies.filter(({ nodeId }) => nodeId !== '').sort((a, b) => (a.nodeId < b.nodeId ? -1 : 1));
   }
 
-  /** Whether there is any record of a name, even one that says that no node has it. */
+  /** Whether a name has any record, including the marker that no node has it. */
   isKnown(name: string): boolean {
     return this.#table().has(name);
   }
 
-  /** The copies that a claim can mean. A name with a node template means another volume on each node. */
+  /** Returns the copies that a claim can refer to. A name with a node template expands differently on each node. */
   copiesFor(service: Service, task: SlotSpec, claim: VolumeClaim): Volume[] {
     if (!claim.isPerNode) {
       return this.copies(claim.name);
@@ -121,7 +121,7 @@ export class VolumeIndex {
     this.#boundSlots.add(`${service.id}/${String(slot)}`);
     const target = this.#table().get(name)?.get(nodeId) ?? this.#newCopy(name, nodeId);
     if (!hasUser(target, user)) {
-      // A slot takes the place of one that no longer exists; otherwise scaling up would put both on this copy.
+      // The slot replaces one that no longer exists. Otherwise a scale-up would bind both to this copy.
       const users = target.users ?? [];
       const vacated = users.find(
         (each) => each.service === user.service && !this.isSlotLive(service, each.slot),

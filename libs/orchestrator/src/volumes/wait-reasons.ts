@@ -38,7 +38,7 @@ const UNAVAILABLE = {
   removed: ['volumeNodeRemoved', 'was removed'],
 } as const;
 
-/** The reasons for which a task waits for a volume. Each names the volume and, where there is one, the node. */
+/** Builders for the reasons why a task waits for a volume. Each names the volume and, if applicable, the node. */
 export const WAIT = {
   nodeUnavailable({ name, nodeName }: Volume, state: keyof typeof UNAVAILABLE): Explanation {
     const [code, text] = UNAVAILABLE[state];

@@ -3,7 +3,7 @@ import type { Mount, Service, Volume, VolumeClaim } from '@skep/model';
 import { claimsOf, concurrentTasks, isGlobal, type SlotSpec } from './claims.ts';
 import type { VolumeIndex } from './volume-index.ts';
 
-/** A risk to data that a change of a service brings, with its remedy. */
+/** A risk of data loss from a service change, with its remedy. */
 export interface VolumeWarning {
   readonly code: string;
   readonly message: string;
@@ -14,7 +14,7 @@ export interface VolumeWarning {
 }
 
 export interface WarningContext {
-  /** Over the state that includes the change. */
+  /** An index of the state after the change. */
   readonly index: VolumeIndex;
   /** The `VOLUME` paths of an image; undefined when they are not known. */
   readonly imageVolumes: (image: string) => readonly string[] | undefined;
@@ -49,7 +49,7 @@ export function usedVolumes(index: VolumeIndex, service: Service, mounts = mount
   return [...used.values()];
 }
 
-/** The name that users know: a node template is not expanded before a task has a node. */
+/** Returns the name to show. A node template stays unexpanded, because the task has no node yet. */
 export const displayName = ({ name, isPerNode, mount }: VolumeClaim): string =>
   isPerNode ? (mount.source ?? name) : name;
 

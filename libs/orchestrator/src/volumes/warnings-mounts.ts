@@ -84,7 +84,7 @@ export function leftVolumeWarnings(index: VolumeIndex, service: Service): Volume
   });
 }
 
-/** A node never changes the driver options of an existing volume, and rejects a task that asks for other ones. */
+/** A node never changes the driver options of an existing volume, and rejects a task that requests different ones. */
 export function optionWarnings(
   index: VolumeIndex,
   before: Service | undefined,
@@ -136,7 +136,7 @@ function anonymousVolumes(service: Service, { imageVolumes }: WarningContext): M
   ]);
 }
 
-/** What a change does to tasks that exist, if it ends any of them. */
+/** Describes how a change terminates existing tasks, if it does. */
 function taskLoss(index: VolumeIndex, before: Service, after: Service | undefined): string | undefined {
   if (!index.tx.tasksByService(before.id).some((task) => isActive(task) && isAlive(task))) {
     return undefined;

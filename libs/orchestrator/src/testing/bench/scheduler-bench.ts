@@ -7,8 +7,8 @@ import { scheduleGroup } from '../../scheduler/schedule.ts';
 import { aSpec } from '../test-store.ts';
 
 /**
- * Placements per second of processor time on many nodes. First services of equal tasks with reservations, a constraint and
- * a preference; then, with a fifth of the tasks each, services that ask for more, and small ones.
+ * Measures placements per second of CPU time on many nodes. The baseline has services with reservations, a constraint
+ * and a preference. The other rows, each with a fifth of the tasks, have more demanding or smaller services.
  */
 const flags = benchOptions() as {
   readonly json: boolean;
@@ -58,7 +58,7 @@ const USUAL: Asked = {
 interface Row {
   readonly services: string;
   readonly groupSize: number;
-  /** What the service with this number asks for. */
+  /** Returns the requirements of the service with this index. */
   readonly asked: (index: number) => Asked;
 }
 
@@ -117,7 +117,7 @@ const ROWS: readonly Row[] = [
   { services: 'many small ones', groupSize: Math.max(1, GROUP / 10), asked: () => USUAL },
 ];
 
-/** Places so many tasks on empty nodes. */
+/** Places `tasks` tasks on empty nodes. */
 function measure(tasks: number, { groupSize, asked }: Omit<Row, 'services'>) {
   const nodes = new NodeSet();
   for (let index = 0; index < NODES; index += 1) {
