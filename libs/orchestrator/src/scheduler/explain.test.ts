@@ -72,13 +72,13 @@ test.each<[string, Partial<Demand>, string, object]>([
     'no suitable node (missing plugin on 2 nodes; 1 node not available for new tasks)',
     { code: 'sched.plugin', params: { plugin: 'nfs' } },
   ],
-])('%s', (_name, changes, text, reason) => {
+])('explains a rejection by %s', (_name, changes, text, reason) => {
   const { explanation } = scheduleGroup(world(), demand(changes), ['t'], 0);
   expect(explanation?.text).toBe(text);
   expect(explanation?.reason).toMatchObject(reason);
 });
 
-test('limits that the placements themselves reach', () => {
+test("explains limits that the group's own placements reach", () => {
   const full = scheduleGroup(world(), demand({ maxReplicasPerNode: 1 }), ['a', 'b', 'c'], 0);
   expect(full.unplaced).toEqual(['c']);
   expect(full.explanation?.text).toBe(
@@ -91,12 +91,12 @@ test('limits that the placements themselves reach', () => {
   });
 });
 
-test('amd64 in an image is x86_64 on a node', () => {
+test('matches the image architecture amd64 with the node architecture x86_64', () => {
   const platforms = [{ os: 'linux', architecture: 'amd64' }];
   expect(scheduleGroup(world(), demand({ platforms }), ['t'], 0).placed).toHaveLength(1);
 });
 
-test('a node on which the service failed often is the last choice', () => {
+test('ranks a node last while the service has recently failed on it', () => {
   const store = new TestStore();
   store.addNode('n1');
   store.addNode('n2');
@@ -110,6 +110,6 @@ test('a node on which the service failed often is the last choice', () => {
   expect(place('c', 2000 + 5 * 60_000)).toBe('n1');
 });
 
-test('no node at all', () => {
+test('reports no suitable node for an empty cluster', () => {
   expect(scheduleGroup(new NodeSet(), demand({}), ['t'], 0).explanation?.text).toBe('no suitable node');
 });

@@ -38,7 +38,7 @@ function afterNodeLoss(options: { failover: boolean; isPinned: boolean; type?: '
 test.each([
   { failover: false, isPinned: false },
   { failover: true, isPinned: true },
-])('the volume explains the wait, and no other node fits: %j', (options) => {
+])('reports the volume as the reason, and no other node fits: %j', (options) => {
   const { cluster, service, task } = afterNodeLoss(options);
   expect(task.status.reason).toEqual({
     code: 'sched.volumeNodeDown',
@@ -51,7 +51,7 @@ test.each([
   });
 });
 
-test('a task without data keeps the reason of the scheduler', () => {
+test("reports the scheduler's reason for a task without local data", () => {
   const { cluster, service, task } = afterNodeLoss({ failover: true, isPinned: true, type: 'bind' });
   expect(task.status.reason?.code).toBe('sched.constraint');
   expect(hasLocalData(cluster.view, service, task)).toBe(false);

@@ -42,7 +42,7 @@ function place(nodes: NodeSet, id: string, addresses: readonly (string | undefin
   return { on: placed.map(({ nodeId }) => nodeId).sort(), because: explanation?.text };
 }
 
-test('a port on the loopback is open once on each node', () => {
+test('places one task per node for a port on a loopback address', () => {
   const nodes = world(5, 5);
   expect(place(nodes, 'db', ['127.0.0.1'], 3)).toEqual({
     on: ['h1', 'h2'],
@@ -52,7 +52,7 @@ test('a port on the loopback is open once on each node', () => {
   expect(place(nodes, 'all', [undefined]).on).toEqual([]);
 });
 
-test('a port on the address of a node leads its task there', () => {
+test("places a task on the node that has the port's host IP", () => {
   expect(place(world(5, 5, 5), 'web', ['10.0.0.2'], 2)).toEqual({
     on: ['h2'],
     because:
@@ -60,11 +60,11 @@ test('a port on the address of a node leads its task there', () => {
   });
 });
 
-test('an address that no node is known by may be on any', () => {
+test('allows any node for an unknown host IP', () => {
   expect(place(world(5, 5), 'web', ['192.0.2.7'], 2).on).toEqual(['h1', 'h2']);
 });
 
-test('an agent that would not understand the address gets no such task', () => {
+test('skips agents that do not support host IPs', () => {
   expect(place(world(4, 5, 0), 'db', ['127.0.0.1'], 2)).toEqual({
     on: ['h2'],
     because:
@@ -72,7 +72,7 @@ test('an agent that would not understand the address gets no such task', () => {
   });
 });
 
-test('an agent that would reject tmpfs options gets no such task', () => {
+test('skips agents that do not support tmpfs options', () => {
   const mounts = [{ type: 'tmpfs' as const, target: '/a', tmpfs: { options: ['exec'] } }];
   const spec = { ...aSpec('web'), task: { container: { image: 'web', mounts } } };
   const demand = demandOf({ id: 'web', spec } as Service, { spec: spec.task });
@@ -84,7 +84,7 @@ test.each([
   { hostAccess: { appArmorProfile: 'web' } },
   { hostAccess: { systemPaths: 'unconfined' as const } },
   { imageMounts: [{ image: 'a', target: '/a' }] },
-])('an agent that would reject %j gets no such task', (settings) => {
+])('skips agents that do not support %j', (settings) => {
   const spec: Service['spec'] = { ...aSpec('web'), task: { container: { image: 'web', ...settings } } };
   const demand = demandOf({ id: 'web', spec } as Service, { spec: spec.task });
   const { placed } = scheduleGroup(world(8, 9), demand, ['web.1', 'web.2'], 0);

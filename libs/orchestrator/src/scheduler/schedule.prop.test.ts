@@ -134,7 +134,7 @@ class Ledger {
 
 const World = fc.tuple(fc.array(NodeShape, { maxLength: 12 }), fc.array(DemandShape, { maxLength: 8 }));
 
-test('a placement breaks no rule, and a task is left over only when every node would break one', () => {
+test('never violates a filter, and leaves a task unplaced only if every node would', () => {
   fc.assert(
     fc.property(World, ([shapes, demands]) => {
       const nodes = shapes.map(toNode);
@@ -165,7 +165,7 @@ test('a placement breaks no rule, and a task is left over only when every node w
   );
 });
 
-test('without rules tasks are spread so that nodes differ by one at most, whatever the order of the nodes', () => {
+test('spreads unconstrained tasks evenly, regardless of node order', () => {
   fc.assert(
     fc.property(
       fc.integer({ min: 1, max: 20 }),
@@ -201,7 +201,7 @@ test('without rules tasks are spread so that nodes differ by one at most, whatev
   );
 });
 
-test('a preference spreads over its values first, even when they have unequal numbers of nodes', () => {
+test("spreads over a preference's values first, even if their node counts differ", () => {
   const shape = { cpus: 4, gib: 4, isReady: true, isActive: true, gpus: 0 };
   const zones = ['a', 'a', 'a', 'a', 'b', 'c'] as const;
   const set = new NodeSet();

@@ -173,7 +173,7 @@ beforeEach(() => {
 const order = (): string[] => hosts.installed.map((key) => key.replace(/#1$/, ''));
 
 describe('an upgrade', () => {
-  test('goes through workers and managers one by one, and takes the leader last', () => {
+  test('upgrades workers, then followers, then the leader, one at a time', () => {
     hosts.begin();
     let atWork = 0;
     while (hosts.upgrade.state === 'running') {
@@ -188,7 +188,7 @@ describe('an upgrade', () => {
     expect(atWork).toBe(1);
   });
 
-  test('changes nothing before every node has its package', () => {
+  test('installs nothing until every node has its package', () => {
     hosts.faults.set('m3', 'fetch');
     hosts.begin();
     expect(hosts.finish().state).toBe('paused');
@@ -198,7 +198,7 @@ describe('an upgrade', () => {
     expect(hosts.finish().state).toBe('done');
   });
 
-  test('takes several workers at one time when asked, never a manager beside another node', () => {
+  test('upgrades workers in parallel on request, but managers always alone', () => {
     hosts.add('w3');
     hosts.begin({ parallel: 2 });
     const together = new Set<string>();
@@ -210,7 +210,7 @@ describe('an upgrade', () => {
     expect([...together].filter((ids) => ids.includes(',') && ids.includes('m'))).toEqual([]);
   });
 
-  test('goes on under every manager that leads meanwhile, and restarts no node twice', () => {
+  test('survives failovers and installs on each node once', () => {
     hosts.begin();
     while (hosts.installed.length < 3) {
       hosts.tick();
@@ -230,7 +230,7 @@ describe('an upgrade', () => {
     expect(hosts.finish().state).toBe('done');
   });
 
-  test('stops when nobody has the packages any more', () => {
+  test('pauses if the new leader never gets the packages', () => {
     hosts.begin();
     hosts.elect('m2');
     expect(hosts.finish().state).toBe('paused');
@@ -241,14 +241,14 @@ describe('an upgrade', () => {
     expect(hosts.finish().state).toBe('done');
   });
 
-  test('works on the only manager there is', () => {
+  test('completes with a single manager', () => {
     hosts = new Hosts();
     hosts.add('m1', 'leader');
     hosts.begin();
     expect(hosts.finish().state).toBe('done');
   });
 
-  test('goes back to a version whose agents tell nothing', () => {
+  test('downgrades to a version whose agents do not report installations', () => {
     hosts.begin();
     hosts.faults.set('w1', 'old');
     while (hosts.installed.length === 0) {
@@ -261,12 +261,12 @@ describe('an upgrade', () => {
   });
 });
 
-describe('an upgrade stops at a node', () => {
+describe('an upgrade pauses at a node', () => {
   test.each([
     ['install', 'w1: the installer exited with code 100: dpkg: no'],
     ['old', 'w1: the node runs 0.1.0 instead of 0.2.0~rc.1; installer output: dpkg: no'],
     ['hangs', 'w1: the installation timed out; installer output: dpkg: no'],
-  ] as const)('whose installation fails (%s), and leaves the others alone', (fault, said) => {
+  ] as const)('whose installation fails (%s), and does not touch the others', (fault, said) => {
     hosts.faults.set('w1', fault);
     hosts.begin();
     expect(hosts.finish().state).toBe('paused');
@@ -277,7 +277,7 @@ describe('an upgrade stops at a node', () => {
     expect(hosts.installed).toContain('w1#2');
   });
 
-  test('that was mended by hand, without installing there again', () => {
+  test('and resumes without reinstalling after a manual fix', () => {
     hosts.faults.set('w1', 'install');
     hosts.begin();
     hosts.finish();
@@ -287,14 +287,14 @@ describe('an upgrade stops at a node', () => {
     expect(hosts.installed).not.toContain('w1#2');
   });
 
-  test('of which nothing is heard', () => {
+  test('that stops reporting', () => {
     hosts.faults.set('w2', 'silent');
     hosts.begin();
     expect(hosts.finish().state).toBe('paused');
     expect(hosts.failure).toMatch(/^w2: the node stopped reporting/);
   });
 
-  test('that does not come back', () => {
+  test('that stays down after the installation', () => {
     hosts.begin();
     while (hosts.installed.length === 0) {
       hosts.tick();
@@ -304,7 +304,7 @@ describe('an upgrade stops at a node', () => {
     expect(hosts.failure).toBe('w1: the node has been down since the installation');
   });
 
-  test('whose turn comes while it is down', () => {
+  test('that is down when its installation is due', () => {
     hosts.begin();
     while (hosts.installed.length === 0) {
       hosts.tick();
@@ -324,7 +324,7 @@ describe('an upgrade stops at a node', () => {
     expect(hosts.failure).toBe('m2: the manager on this node is unreachable');
   });
 
-  test('that has to wait for another manager for too long', () => {
+  test('that times out waiting for another manager', () => {
     hosts.begin();
     hosts.behind.add('m3');
     expect(hosts.finish().state).toBe('paused');
@@ -332,7 +332,7 @@ describe('an upgrade stops at a node', () => {
     expect(order()).toEqual(['w1', 'w2']);
   });
 
-  test('that loses a task which ran before; one that was scaled away is no loss', () => {
+  test('whose running task fails, but not one that is shut down', () => {
     const task = (id: string, slot: number): Task =>
       hosts.run((tx) =>
         tx.create('task', {
@@ -368,11 +368,11 @@ describe('an upgrade stops at a node', () => {
   });
 });
 
-describe('before an upgrade', () => {
+describe('upgrade preconditions', () => {
   const refused = (changes: Partial<UpgradeInput> = {}): string =>
     hosts.refusal((tx) => beginUpgrade(tx, { ...INPUT, ...changes }, hosts));
 
-  test('nodes that cannot take part are named, and left out only when asked', () => {
+  test('lists the nodes that cannot be upgraded, and skips them only on request', () => {
     hosts.down('w2');
     hosts.add('w3');
     hosts.version('w3', OLD, {});
@@ -390,12 +390,12 @@ describe('before an upgrade', () => {
     expect(order()).toEqual(['w1', 'm2', 'm3', 'm1']);
   });
 
-  test('a host with a way of its own takes either kind', () => {
+  test('accepts any package kind for a host with a custom install command', () => {
     hosts.version('w1', OLD, { [UPGRADE_LABEL]: 'command' });
     expect(planOf(hosts.view, [DEB]).missing).toEqual([]);
   });
 
-  test('it is refused while a manager is away, whoever is left out, and where all have the version', () => {
+  test('rejects an upgrade while a manager is unreachable, even a skipped one, or if no version would change', () => {
     const { manager } = hosts.view.get('node', 'm2')!;
     hosts.run((tx) => tx.patch('node', 'm2', { manager: { ...manager!, reachability: 'unreachable' } }));
     hosts.down('m2');
@@ -405,7 +405,7 @@ describe('before an upgrade', () => {
     );
   });
 
-  test('one at a time; a cancelled one leaves the rest as it is, and the way back is another upgrade', () => {
+  test('allows one upgrade at a time, stops on cancel, and rolls back with a new upgrade', () => {
     hosts.begin();
     while (hosts.installed.length < 2) {
       hosts.tick();

@@ -80,7 +80,7 @@ describe('a slot returns to its volume', () => {
     });
   });
 
-  test('when its host joins again under a new node id', () => {
+  test('when its host rejoins under a new node ID', () => {
     const cluster = new VolumeCluster();
     cluster.report('a', { data: { copyId: 'disk' } });
     cluster.deploy(db());
@@ -108,7 +108,7 @@ describe('a slot returns to its volume', () => {
 });
 
 describe('a volume that exists before its service', () => {
-  test('attracts the first task', () => {
+  test('determines the node of the first task', () => {
     const cluster = new VolumeCluster();
     cluster.report('a', { data: { hasData: false } });
     cluster.report('c', { data: {} });
@@ -156,7 +156,7 @@ describe('a volume that exists before its service', () => {
 });
 
 describe('services that share a volume', () => {
-  test('run on one node that suits all of them, also through other volumes', () => {
+  test('run on one node that satisfies all of them, including transitively', () => {
     const cluster = new VolumeCluster();
     cluster.deploy(
       withMounts('web', [mount('media')], replicas(3)),
@@ -233,7 +233,7 @@ describe('an upgraded cluster', () => {
   });
 });
 
-test('a binding ends when the node reports no volume and no task needs it', () => {
+test('removes a binding when the node reports no volume and no task needs it', () => {
   const cluster = new VolumeCluster();
   cluster.deploy(db());
   const [home] = cluster.nodesOf('db');

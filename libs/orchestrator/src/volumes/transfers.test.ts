@@ -40,7 +40,7 @@ const move = (cluster: VolumeCluster, to = 'b', replace = false) =>
   cluster.run((tx) => moveVolume(tx, { volume: 'data', to, replace }, cluster));
 
 describe('a move', () => {
-  test('takes the other volumes and services along, and leaves a stale source', () => {
+  test('includes colocated volumes and services, and marks the source as stale', () => {
     const cluster = withDatabase();
     const transfer = move(cluster);
     expect(transfer.volumes.map(({ name }) => name)).toEqual(['data', 'wal']);
@@ -137,7 +137,7 @@ describe('a restore', () => {
     expect(cluster.view.get('volume', 'a/data')?.stale?.reason).toBe('replaced');
   });
 
-  test('reports what no backup has', () => {
+  test('skips volumes that are in no backup', () => {
     const cluster = withDatabase();
     cluster.setNode('a', 'down');
     const { skipped } = cluster.run((tx) => recoverVolumes(tx, { copies: [] }, cluster));
@@ -147,7 +147,7 @@ describe('a restore', () => {
     ]);
   });
 
-  test('overwrites data only on request, and another name affects no service', () => {
+  test('overwrites data only with replace, and affects no service under another name', () => {
     const cluster = withDatabase();
     expect(cluster.refusal((tx) => restoreVolume(tx, { volume: 'data', copies }, cluster))).toContain(
       '--replace',
@@ -167,7 +167,7 @@ describe('a restore', () => {
     expect(cluster.nodesOf('db')).toEqual(['a']);
   });
 
-  test('does not guess between the volumes of several nodes', () => {
+  test('rejects an ambiguous or unknown volume', () => {
     const cluster = withDatabase();
     cluster.setNode('a', 'down');
     const both = [...copies, ...inBackup('3', 'host-b', 'data')];
@@ -180,7 +180,7 @@ describe('a restore', () => {
   });
 });
 
-test('a failed step is retried, but services are not kept stopped for long', () => {
+test('retries a failed step, and limits how long services stay stopped', () => {
   const failure = { kind: 'sync', isTransient: true, attempts: 1, fallbacks: 0 } as const;
   expect(stepAfterFailure(failure).kind).toBe('retry');
   expect(stepAfterFailure({ ...failure, attempts: 10 })).toEqual({ kind: 'enter', phase: 'copying' });

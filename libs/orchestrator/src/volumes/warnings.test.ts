@@ -106,7 +106,7 @@ test('an empty volume can be unmounted without a warning', () => {
   expect(codes(db([]))).toEqual([]);
 });
 
-test('the last service that is removed leaves the volume', () => {
+test('removing the last service of a volume warns that the volume remains', () => {
   apply(db([DATA]));
   apply(db([DATA], { name: 'dump' }));
   addCopy('b');
@@ -114,7 +114,7 @@ test('the last service that is removed leaves the volume', () => {
   expect(remove('db')).toEqual(['db: volume data stays on host-b; to delete it, run "swarm volume rm data"']);
 });
 
-test('anonymous volumes warn when they are added and when their tasks end', () => {
+test('warns about anonymous volumes when they are added and when their tasks are replaced or removed', () => {
   const mounts: Mount[] = [{ type: 'volume', target: '/cache' }];
   expect(codes(db(mounts))).toEqual(['anonymous']);
   expect(codes(db(mounts, replicas(3)))).toEqual([]);
@@ -136,7 +136,7 @@ test('a service with several tasks gets one warning with the number of copies', 
   expect(codes(db([{ ...withOptions(NFS), source: 'nfs' }], { name: 'web', ...replicas(2) }))).toEqual([]);
 });
 
-test('services that share a volume run on one node, or cannot', () => {
+test('warns that services with a shared volume run on one node, or have conflicting constraints', () => {
   apply(db([DATA], { on: 'a' }));
   expect(text(db([DATA], { name: 'dump' }))).toContain('db, dump share volume data, so they run on one node');
   expect(codes(db([DATA], { name: 'dump', on: 'b' }))).toEqual(['constraints']);
