@@ -5,7 +5,7 @@ import { START_AFTER_LABEL, type ServiceSpec } from '@skep/model';
 import { createService, updateService } from './control/service.ts';
 import { forecastTasks } from './forecast.ts';
 import { NodeSet } from './scheduler/node-set.ts';
-import { LittleCluster } from './testing/little-cluster.ts';
+import { FakeCluster } from './testing/little-cluster.ts';
 
 type Change = Partial<Omit<ServiceSpec, 'task'>> & { readonly task?: Partial<ServiceSpec['task']> };
 
@@ -82,7 +82,7 @@ const CASES: readonly (readonly [string, Change | undefined, Change])[] = [
 ];
 
 test.each(CASES)('%s', (_name, before, after) => {
-  const cluster = new LittleCluster();
+  const cluster = new FakeCluster();
   ['n1', 'n2', 'n3'].forEach((id) => cluster.addNode(id));
   if (before !== undefined) {
     cluster.run((tx) => createService(tx, { ...toSpec({}), name: 'db' }, cluster));

@@ -140,21 +140,21 @@ export { scheduleGroup, type GroupResult } from './scheduler/schedule.ts';
 export { isAlive, isActive } from './slot.ts';
 export type { PendingScaleUp, ReconcileInput, TaskPlan } from './task-plan.ts';
 export { ORPHAN_AFTER_MS } from './plan-reap.ts';
-export { advance, orderFor, packageOf } from './upgrade/advance.ts';
+export { advanceUpgrade, orderFor, packageOf } from './upgrade/advance.ts';
 export {
   beginUpgrade,
   cancelUpgrade,
   isInstalling,
   isUnknownToLeader,
   nodeTitle,
-  planOf,
+  planClusterUpgrade,
   replaceUpgrade,
   resumeUpgrade,
-  theUpgrade,
+  latestUpgrade,
   type UpgradeInput,
 } from './upgrade/control.ts';
 export type { UpgradePlan } from './upgrade/plan.ts';
-export { seeCluster, type LeaderKnowledge } from './upgrade/see-cluster.ts';
+export { observeCluster, type UpgradeLeaderState } from './upgrade/see-cluster.ts';
 export { beginRecovery, copiesOnNode, endRecovery, forgetVolume, useVolume } from './control/volume.ts';
 export {
   cancelTransfer,

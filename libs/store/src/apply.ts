@@ -53,7 +53,7 @@ export function applyEntry(state: StoreState, entry: Entry, logIndex: number): A
   const duplicate = state.recent.get(entry.id);
   if (duplicate !== undefined) {
     state.logIndex = logIndex;
-    return duplicate.isOk ? { ...header, events: [], history: [] } : refused(header, alreadyRefused());
+    return duplicate.isOk ? { ...header, events: [], history: [] } : rejected(header, alreadyRejected());
   }
   const overlay = new Overlay(state, entry.atMs);
   try {
@@ -65,7 +65,7 @@ export function applyEntry(state: StoreState, entry: Entry, logIndex: number): A
     }
     state.logIndex = logIndex;
     state.remember({ id: entry.id, logIndex, isOk: false });
-    return refused(header, error);
+    return rejected(header, error);
   }
   const events = commit(state, overlay, logIndex);
   const history = (entry.history ?? []).map((record, seq) =>
@@ -85,11 +85,11 @@ function historyId(logIndex: number, seq: number): string {
   return `${String(logIndex).padStart(16, '0')}.${String(seq).padStart(4, '0')}`;
 }
 
-function alreadyRefused(): SwarmError {
+function alreadyRejected(): SwarmError {
   return new SwarmError('version_conflict', 'the same change was already proposed and rejected');
 }
 
-function refused(header: Pick<AppliedEntry, 'logIndex' | 'entryId'>, error: SwarmError): AppliedEntry {
+function rejected(header: Pick<AppliedEntry, 'logIndex' | 'entryId'>, error: SwarmError): AppliedEntry {
   return { ...header, error, events: [], history: [] };
 }
 

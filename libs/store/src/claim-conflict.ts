@@ -6,15 +6,15 @@ import type { AnyObject } from './state.ts';
 /** Builds the error for an object whose claim `holder` already owns. Uses Swarm's message where there is one. */
 export function claimConflict(
   claim: string,
-  wanting: { readonly kind: Kind; readonly object: AnyObject },
+  claimant: { readonly kind: Kind; readonly object: AnyObject },
   holder: AnyObject | undefined,
 ): SwarmError {
   const [type, , detail = ''] = claim.split('/');
-  const title = titleOf(wanting.kind, wanting.object);
+  const title = titleOf(claimant.kind, claimant.object);
   const holderName = holder === undefined ? '' : titleOf('service', holder as never);
   switch (type) {
     case 'name':
-      return nameConflict(wanting.kind, title);
+      return nameConflict(claimant.kind, title);
     case 'port':
       return new SwarmError(
         'invalid_argument',
@@ -28,7 +28,7 @@ export function claimConflict(
     default:
       return new SwarmError(
         'version_conflict',
-        `${KIND_TITLES[wanting.kind]} ${title} requires ${claim}, which is in use by ${holder?.id ?? 'another object'}`,
+        `${KIND_TITLES[claimant.kind]} ${title} requires ${claim}, which is in use by ${holder?.id ?? 'another object'}`,
       );
   }
 }

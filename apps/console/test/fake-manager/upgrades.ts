@@ -1,7 +1,7 @@
 import { PackageStore } from '@skep/controlplane/upgrades';
 import { every } from '@skep/kernel';
 import type { UpgradeOrder, UpgradeReport } from '@skep/model';
-import { advance, orderFor, replaceUpgrade, seeCluster, theUpgrade } from '@skep/orchestrator';
+import { advanceUpgrade, orderFor, replaceUpgrade, observeCluster, latestUpgrade } from '@skep/orchestrator';
 
 import { newId, type World } from './world.ts';
 
@@ -27,20 +27,20 @@ export class Upgrades {
 
   #look(): void {
     const { nowMs, cluster } = this.#world;
-    const upgrade = theUpgrade(this.#world.view);
+    const upgrade = latestUpgrade(this.#world.view);
     if (upgrade?.state !== 'running') {
       return;
     }
     for (const { nodeId } of upgrade.nodes) {
       this.#obey(nodeId, orderFor(upgrade, nodeId));
     }
-    const seen = seeCluster(this.#world.view, {
+    const seen = observeCluster(this.#world.view, {
       nowMs,
       reportOf: (nodeId) => this.#reports.get(nodeId),
       holds: (digest) => this.#packages.find(digest) !== undefined,
       isBehind: () => false,
     });
-    const next = advance(upgrade, seen, nowMs);
+    const next = advanceUpgrade(upgrade, seen, nowMs);
     if (next !== upgrade) {
       cluster.commit((tx) => replaceUpgrade(tx, next, { newId }));
     }

@@ -1,6 +1,6 @@
 import { SwarmError, errorMessage, fromErrorRecord, type ErrorRecord } from '@skep/kernel';
 import type { Upgrade, UpgradePackage } from '@skep/model';
-import { theUpgrade } from '@skep/orchestrator';
+import { latestUpgrade } from '@skep/orchestrator';
 import { UpgradeAnswer, decodeFrame, encodeFrame, type ManagerAddress } from '@skep/wire';
 import type { Logger } from 'pino';
 
@@ -48,7 +48,7 @@ export class PackageCopier {
 
   /** Once every node has its package nobody asks for them any more. */
   #missing(): readonly UpgradePackage[] {
-    const upgrade = this.#ports.view(theUpgrade);
+    const upgrade = this.#ports.view(latestUpgrade);
     return upgrade === undefined || !isHandingOut(upgrade)
       ? []
       : upgrade.packages.filter(({ digest }) => this.#ports.shelf.find(digest) === undefined);

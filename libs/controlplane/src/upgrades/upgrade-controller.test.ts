@@ -1,6 +1,6 @@
 import { ManualClock } from '@skep/kernel';
 import { UPGRADE_LABEL, type UpgradePackage } from '@skep/model';
-import { beginUpgrade, theUpgrade } from '@skep/orchestrator';
+import { beginUpgrade, latestUpgrade } from '@skep/orchestrator';
 import { Store, encodeEntry, toEntry, type WriteTx } from '@skep/store';
 import { pino } from 'pino';
 import { beforeEach, expect, test } from 'vitest';
@@ -110,7 +110,7 @@ test('a node is called, fetches, installs, and is told of as upgraded; another l
 
   version('n1', '0.2.0');
   const next = aKeeper();
-  const { run: id } = theUpgrade(store.view())!;
+  const { run: id } = latestUpgrade(store.view())!;
   await next.answer('n1', report({ installation: { run: id, attempt: 1, exitCode: 0, words: '' } }));
   for (let index = 0; index < 3; index += 1) {
     await next.look();
@@ -174,7 +174,7 @@ test('packages go on every manager when the upgrade is over', () => {
   keeper.onApplied({ events: change } as never);
   expect(isShelfFull).toBe(true);
   run((tx) => {
-    const { id, ...upgrade } = theUpgrade(tx)!;
+    const { id, ...upgrade } = latestUpgrade(tx)!;
     tx.remove('upgrade', id);
     tx.create('upgrade', { ...upgrade, id: 'over', state: 'cancelled' });
   });

@@ -1,14 +1,14 @@
 import { SwarmError, errorMessage, every, type Clock, type Timers } from '@skep/kernel';
 import type { Upgrade, UpgradeReport } from '@skep/model';
 import {
-  advance,
+  advanceUpgrade,
   nodeTitle,
   orderFor,
   packageOf,
   replaceUpgrade,
-  seeCluster,
-  theUpgrade,
-  type LeaderKnowledge,
+  observeCluster,
+  latestUpgrade,
+  type UpgradeLeaderState,
 } from '@skep/orchestrator';
 import type { AppliedEntry, ReadTx } from '@skep/store';
 import {
@@ -91,7 +91,7 @@ export class UpgradeController implements LeaderDuty {
   /** Every manager has the packages as long as the upgrade goes on: any of them may have to lead it. */
   onApplied({ events }: AppliedEntry): void {
     if (events.some(({ kind }) => kind === 'upgrade')) {
-      const upgrade = this.#ports.view(theUpgrade);
+      const upgrade = this.#ports.view(latestUpgrade);
       if (upgrade !== undefined && !isOpen(upgrade)) {
         this.#ports.shelf.clear();
       } else {
@@ -108,7 +108,7 @@ export class UpgradeController implements LeaderDuty {
 
   /** Takes one more step, if it is time for one. */
   async look(): Promise<void> {
-    const upgrade = this.#ports.view(theUpgrade);
+    const upgrade = this.#ports.view(latestUpgrade);
     if (this.#isBusy || !isOpen(upgrade)) {
       return;
     }
@@ -154,7 +154,7 @@ export class UpgradeController implements LeaderDuty {
     if (!this.#ports.isLeader()) {
       throw notLeader(this.#ports.leaderAddr());
     }
-    const order = orderFor(this.#ports.view(theUpgrade), nodeId);
+    const order = orderFor(this.#ports.view(latestUpgrade), nodeId);
     if (question.t === 'report') {
       if (order.do !== 'end') {
         this.#reports.set(nodeId, { ...question.report, atMs: this.#ports.clock.nowMs() });
@@ -170,7 +170,7 @@ export class UpgradeController implements LeaderDuty {
   /** Managers may have any package of the upgrade, and from any manager. */
   #mayCopy(nodeId: string, digest: string): boolean {
     return this.#ports.view((tx) => {
-      const upgrade = theUpgrade(tx);
+      const upgrade = latestUpgrade(tx);
       const isPart = isOpen(upgrade) && upgrade.packages.some((each) => each.digest === digest);
       return isPart && tx.get('node', nodeId)?.spec.role === 'manager';
     });
@@ -210,13 +210,13 @@ export class UpgradeController implements LeaderDuty {
 
   #next(tx: ReadTx, upgrade: Upgrade): Upgrade {
     const nowMs = this.#ports.clock.nowMs();
-    const knowledge: LeaderKnowledge = {
+    const knowledge: UpgradeLeaderState = {
       nowMs,
       reportOf: (nodeId) => this.#reports.get(nodeId),
       holds: (digest) => this.#ports.shelf.find(digest) !== undefined,
       isBehind: (nodeId) => this.#ports.isBehind(nodeId),
     };
-    return advance(upgrade, seeCluster(tx, knowledge), nowMs);
+    return advanceUpgrade(upgrade, observeCluster(tx, knowledge), nowMs);
   }
 
   async #advance(): Promise<void> {
@@ -228,7 +228,7 @@ export class UpgradeController implements LeaderDuty {
         events: (events) => events,
       },
       (tx) => {
-        const upgrade = theUpgrade(tx);
+        const upgrade = latestUpgrade(tx);
         const next = upgrade === undefined ? undefined : this.#next(tx, upgrade);
         if (upgrade === undefined || next === undefined || next === upgrade) {
           return [];

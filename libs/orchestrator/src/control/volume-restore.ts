@@ -9,7 +9,7 @@ import {
 import type { ReadTx, WriteTx } from '@skep/store';
 
 import { NodeSet } from '../scheduler/node-set.ts';
-import { chooseTarget, companions, lostCopies, precondition } from '../volumes/transfer-plan.ts';
+import { chooseTarget, colocatedCopies, lostCopies, precondition } from '../volumes/transfer-plan.ts';
 import { VolumeIndex } from '../volumes/volume-index.ts';
 import { isCopyLost } from '../volumes/wait-reasons.ts';
 import type { ControlEnv } from './env.ts';
@@ -54,26 +54,26 @@ const isFrom = ({ node }: Pick<BackedUpVolume, 'node'>, { nodeId, nodeName }: Vo
  * @throws SwarmError `not_found`, or `invalid_argument` if volumes of several nodes match.
  */
 function findCopy(index: VolumeIndex, { copies, volume, node, backup }: RestoreVolumeInput): BackedUpVolume {
-  const fitting = copies
+  const matching = copies
     .filter(
       (copy) =>
         copy.name === volume && (node ?? copy.node) === copy.node && (backup ?? copy.backup) === copy.backup,
     )
     .sort(newestFirst);
-  const [newest] = fitting;
+  const [newest] = matching;
   if (newest === undefined) {
-    const whose = node === undefined ? '' : ` on ${node}`;
+    const onNode = node === undefined ? '' : ` on ${node}`;
     throw new SwarmError(
       'not_found',
-      `volume ${volume}${whose} not found in ${backup === undefined ? 'any backup' : `backup ${backup}`}`,
+      `volume ${volume}${onNode} not found in ${backup === undefined ? 'any backup' : `backup ${backup}`}`,
     );
   }
   // The newest backup lacks the volume of a lost node, which is usually the one that the user means.
   const lost = index.copies(volume).filter((copy) => copy.stale === undefined && isCopyLost(index.tx, copy));
-  const rivals = fitting.filter(
+  const candidates = matching.filter(
     (copy) => copy.backup === newest.backup || lost.some((each) => isFrom(copy, each)),
   );
-  const nodes = [...new Set(rivals.map((copy) => copy.node))];
+  const nodes = [...new Set(candidates.map((copy) => copy.node))];
   if (nodes.length > 1) {
     const choice = nodes.map((each) => `${each}/${volume}`).join(', ');
     throw new SwarmError(
@@ -113,10 +113,12 @@ function startRestore(
 ): VolumeTransfer {
   const { copy, origin, toVolume: name = copy.name, replace = false, passphrase } = restore;
   const index = new VolumeIndex(tx);
-  const wanted = resolveTarget(tx, restore.toNode);
+  const requested = resolveTarget(tx, restore.toNode);
   const active = index
     .activeTransfers()
-    .filter(({ backup, toNodeId }) => backup?.name === copy.backup && (wanted?.id ?? toNodeId) === toNodeId)
+    .filter(
+      ({ backup, toNodeId }) => backup?.name === copy.backup && (requested?.id ?? toNodeId) === toNodeId,
+    )
     .find(
       ({ backup, volumes }) =>
         backup?.node === copy.node &&
@@ -134,7 +136,7 @@ function startRestore(
     lost === undefined
       ? [{ name, sourceName: copy.name }]
       : sources.map((each) => ({ name: each.name, sourceName: each.name }));
-  const home = homeOf(tx, origin, copy.node);
+  const defaultTarget = defaultTargetOf(tx, origin, copy.node);
   const request = {
     index,
     nodes: env.nodes,
@@ -143,7 +145,11 @@ function startRestore(
     isMove: false,
     replace,
   };
-  const target = chooseTarget(request, wanted ?? (lost === undefined ? home : undefined), home && [home]);
+  const target = chooseTarget(
+    request,
+    requested ?? (lost === undefined ? defaultTarget : undefined),
+    defaultTarget && [defaultTarget],
+  );
   return createTransfer(tx, {
     id: env.newId(),
     volumes,
@@ -167,14 +173,16 @@ function originOf(index: VolumeIndex, copy: BackedUpVolume): Volume | undefined 
 }
 
 /** Returns the default target of a restore: the volume's node, or a ready node with the same name. */
-function homeOf(tx: ReadTx, origin: Volume | undefined, backupNode: string): Node | undefined {
-  const own = tx.get('node', origin?.nodeId ?? backupNode);
-  return own?.status.state === 'ready' ? own : readyNodesNamed(tx, origin?.nodeName ?? backupNode)[0];
+function defaultTargetOf(tx: ReadTx, origin: Volume | undefined, backupNode: string): Node | undefined {
+  const originNode = tx.get('node', origin?.nodeId ?? backupNode);
+  return originNode?.status.state === 'ready'
+    ? originNode
+    : readyNodesNamed(tx, origin?.nodeName ?? backupNode)[0];
 }
 
 /** The lost volumes to restore together. Those that the backup lacks stay lost, and their tasks keep waiting. */
 function lostGroup(index: VolumeIndex, lost: Volume, { copy, copies }: Restore): Volume[] {
-  return companions(index, lost).filter(({ name }) =>
+  return colocatedCopies(index, lost).filter(({ name }) =>
     copies.some((each) => each.backup === copy.backup && each.node === copy.node && each.name === name),
   );
 }
@@ -218,11 +226,11 @@ function newestBackupOf(index: VolumeIndex, lost: Volume, copies: readonly Backe
   const isOnlyOne = !all.some(
     (other) => other !== lost && other.stale === undefined && (other.users ?? []).length > 0,
   );
-  const fitting = copies.filter((copy) => copy.name === name).sort(newestFirst);
-  const formerly = fitting.filter(
+  const matching = copies.filter((copy) => copy.name === name).sort(newestFirst);
+  const beforeMove = matching.filter(
     (copy) => !all.some((other) => other.stale?.reason !== 'moved' && isFrom(copy, other)),
   );
-  const copy = fitting.find((each) => isFrom(each, lost)) ?? (isOnlyOne ? formerly[0] : undefined);
+  const copy = matching.find((each) => isFrom(each, lost)) ?? (isOnlyOne ? beforeMove[0] : undefined);
   if (copy === undefined) {
     const remedy = `bring ${nodeName} back online, or choose another copy or an empty one with "swarm volume use ${name}"`;
     throw new SwarmError('not_found', `volume ${name} on ${nodeName} not found in any backup; ${remedy}`);

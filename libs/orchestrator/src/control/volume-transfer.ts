@@ -8,8 +8,8 @@ import { isGlobal } from '../volumes/claims.ts';
 import {
   canTransfer,
   chooseTarget,
-  companions,
-  obstacleOf,
+  colocatedCopies,
+  transferBlockerOf,
   overlappingTransfer,
   precondition,
 } from '../volumes/transfer-plan.ts';
@@ -83,25 +83,28 @@ type MoveOptions = ControlEnv &
 function startMove(tx: WriteTx, source: Volume, options: MoveOptions): VolumeTransfer {
   assertManagersSupport(tx, 'volumeRecords', 'volume moves');
   const index = new VolumeIndex(tx);
-  const wanted = resolveTarget(tx, options.to);
-  const sources = companions(index, source);
+  const requested = resolveTarget(tx, options.to);
+  const sources = colocatedCopies(index, source);
   const volumes = sources.map(({ name }) => ({ name, sourceName: name }));
   const active = overlappingTransfer(index.activeTransfers(), { volumes, fromNodeId: source.nodeId });
   if (active !== undefined) {
-    const isSame = active.backup === undefined && (wanted?.id ?? active.toNodeId) === active.toNodeId;
+    const isSame = active.backup === undefined && (requested?.id ?? active.toNodeId) === active.toNodeId;
     if (!isSame) {
-      throw busy(tx, active);
+      throw transferInProgressError(tx, active);
     }
     return options.drain === true ? tx.patch('volumeTransfer', active.id, { drainSource: true }) : active;
   }
-  const obstacle = sources.map((copy) => obstacleOf(index, copy)).find((text) => text !== undefined);
-  if (obstacle !== undefined) {
-    throw precondition(obstacle);
+  const blocker = sources.map((copy) => transferBlockerOf(index, copy)).find((text) => text !== undefined);
+  if (blocker !== undefined) {
+    throw precondition(blocker);
   }
-  assertCanSend(tx, source, wanted);
+  assertCanSend(tx, source, requested);
   const replace = options.replace === true;
   const names = sources.map(({ name }) => name);
-  const target = chooseTarget({ index, nodes: options.nodes, names, sources, isMove: true, replace }, wanted);
+  const target = chooseTarget(
+    { index, nodes: options.nodes, names, sources, isMove: true, replace },
+    requested,
+  );
   return createTransfer(tx, {
     id: options.newId(),
     volumes,
@@ -112,9 +115,9 @@ function startMove(tx: WriteTx, source: Volume, options: MoveOptions): VolumeTra
   });
 }
 
-function assertCanSend(tx: ReadTx, source: Volume, wanted: Node | undefined): void {
+function assertCanSend(tx: ReadTx, source: Volume, requested: Node | undefined): void {
   const { name, nodeId, nodeName } = source;
-  if (wanted?.id === nodeId) {
+  if (requested?.id === nodeId) {
     throw precondition(`volume ${name} is already on ${nodeName}`);
   }
   if (isCopyLost(tx, source)) {
@@ -127,7 +130,7 @@ function assertCanSend(tx: ReadTx, source: Volume, wanted: Node | undefined): vo
   }
 }
 
-function busy(tx: ReadTx, { volumes, toNodeId, backup }: VolumeTransfer): SwarmError {
+function transferInProgressError(tx: ReadTx, { volumes, toNodeId, backup }: VolumeTransfer): SwarmError {
   const names = volumes.map(({ name }) => name).join(', ');
   const verb = backup === undefined ? 'moved' : 'restored';
   return precondition(
@@ -141,7 +144,7 @@ export function createTransfer(
 ): VolumeTransfer {
   const active = overlappingTransfer(new VolumeIndex(tx).activeTransfers(), transfer);
   if (active !== undefined) {
-    throw busy(tx, active);
+    throw transferInProgressError(tx, active);
   }
   return tx.create('volumeTransfer', { ...transfer, phase: 'copying' });
 }

@@ -6,7 +6,7 @@ import { nodeTitle } from '../upgrade/control.ts';
 import { concurrentTasks, isGlobal } from '../volumes/claims.ts';
 import { liveTasksOn } from '../volumes/holds.ts';
 import { assertNotInTransfer, precondition } from '../volumes/transfer-plan.ts';
-import { copyOn, repinServices } from '../volumes/transfer-steps.ts';
+import { ensureCopy, repinServices } from '../volumes/transfer-steps.ts';
 import { VolumeIndex } from '../volumes/volume-index.ts';
 import { isCopyLost, nodeNames } from '../volumes/wait-reasons.ts';
 import { requireCluster } from './cluster.ts';
@@ -60,21 +60,21 @@ export function useVolume(tx: WriteTx, input: UseVolumeInput): Volume {
   const isRebound = (user: VolumeUser): boolean =>
     users.some(({ service, slot }) => service === user.service && slot === user.slot);
   for (const copy of copies.filter((each) => each !== chosen && each.stale === undefined)) {
-    const left = (copy.users ?? []).filter((user) => !isRebound(user));
-    const hasLostUsers = left.length < (copy.users ?? []).length;
-    const isAbandoned = index.boundServices({ ...copy, users: left }).length === 0;
+    const remaining = (copy.users ?? []).filter((user) => !isRebound(user));
+    const hasLostUsers = remaining.length < (copy.users ?? []).length;
+    const isAbandoned = index.boundServices({ ...copy, users: remaining }).length === 0;
     if (hasLostUsers) {
       repinServices(tx, { ...copy, users: (copy.users ?? []).filter(isRebound) }, node);
     }
     if (isAbandoned && (hasLostUsers || input.service === undefined)) {
       tx.patch('volume', copy.id, { users: undefined, stale: { reason: 'replaced', sinceMs: tx.nowMs } });
     } else if (hasLostUsers) {
-      tx.patch('volume', copy.id, { users: left });
+      tx.patch('volume', copy.id, { users: remaining });
     }
   }
-  const target = copyOn(tx, node.id, name);
-  const kept = (target.users ?? []).filter((user) => !isRebound(user));
-  return tx.patch('volume', target.id, { stale: undefined, users: [...kept, ...users] });
+  const target = ensureCopy(tx, node.id, name);
+  const existingUsers = (target.users ?? []).filter((user) => !isRebound(user));
+  return tx.patch('volume', target.id, { stale: undefined, users: [...existingUsers, ...users] });
 }
 
 function servicesToBind(index: VolumeIndex, { volume, service }: UseVolumeInput): Service[] {

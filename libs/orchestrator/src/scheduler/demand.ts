@@ -55,7 +55,7 @@ export interface Usage {
 const NO_PORTS: readonly string[] = [];
 
 /** Returns the static host ports. The node allocates the others. */
-function fixedHostPorts(ports: readonly PortConfig[]): readonly string[] {
+function staticHostPorts(ports: readonly PortConfig[]): readonly string[] {
   if (ports.length === 0) {
     return NO_PORTS;
   }
@@ -69,7 +69,7 @@ export function usageOf(task: Task): Usage {
   return {
     nanoCpus: reservations?.nanoCpus ?? 0,
     memoryBytes: reservations?.memoryBytes ?? 0,
-    hostPorts: fixedHostPorts(
+    hostPorts: staticHostPorts(
       (task.endpointPorts ?? NO_TASK_PORTS).filter((port) => port.publishMode === 'host'),
     ),
   };
@@ -90,7 +90,7 @@ export function demandOf(service: Service, task: Pick<Task, 'spec'>): Demand {
     constraints: constraintsOf(placement).map(compileConstraint),
     constraintTexts: placement.constraints ?? [],
     platforms: placement.platforms ?? [],
-    hostPorts: fixedHostPorts(ports),
+    hostPorts: staticHostPorts(ports),
     hostAddresses: hostAddressesOf(service.spec),
     sessionLevel: sessionLevelFor(
       task,

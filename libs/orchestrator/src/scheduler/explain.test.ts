@@ -14,7 +14,7 @@ function demand(changes: Partial<Demand>): Demand {
   return { ...demandOf(service, task), ...changes };
 }
 
-function world(): NodeSet {
+function threeNodes(): NodeSet {
   const store = new TestStore();
   store.addNode('n1', { labels: { disk: 'ssd' } }, { memoryBytes: 2 ** 30, nanoCpus: 1e9 });
   store.addNode('n2', {}, { memoryBytes: 2 ** 29, nanoCpus: 2e9 });
@@ -73,18 +73,18 @@ test.each<[string, Partial<Demand>, string, object]>([
     { code: 'sched.plugin', params: { plugin: 'nfs' } },
   ],
 ])('explains a rejection by %s', (_name, changes, text, reason) => {
-  const { explanation } = scheduleGroup(world(), demand(changes), ['t'], 0);
+  const { explanation } = scheduleGroup(threeNodes(), demand(changes), ['t'], 0);
   expect(explanation?.text).toBe(text);
   expect(explanation?.reason).toMatchObject(reason);
 });
 
 test("explains limits that the group's own placements reach", () => {
-  const full = scheduleGroup(world(), demand({ maxReplicasPerNode: 1 }), ['a', 'b', 'c'], 0);
+  const full = scheduleGroup(threeNodes(), demand({ maxReplicasPerNode: 1 }), ['a', 'b', 'c'], 0);
   expect(full.unplaced).toEqual(['c']);
   expect(full.explanation?.text).toBe(
     'no suitable node (max replicas per node limit exceed; 1 node not available for new tasks)',
   );
-  const ports = scheduleGroup(world(), demand({ hostPorts: ['tcp/80'] }), ['a', 'b', 'c'], 0);
+  const ports = scheduleGroup(threeNodes(), demand({ hostPorts: ['tcp/80'] }), ['a', 'b', 'c'], 0);
   expect(ports.explanation).toMatchObject({
     text: 'no suitable node (host-mode port already in use on 2 nodes; 1 node not available for new tasks)',
     reason: { code: 'sched.port', params: { port: '80', service: 's1' } },
@@ -93,7 +93,7 @@ test("explains limits that the group's own placements reach", () => {
 
 test('matches the image architecture amd64 with the node architecture x86_64', () => {
   const platforms = [{ os: 'linux', architecture: 'amd64' }];
-  expect(scheduleGroup(world(), demand({ platforms }), ['t'], 0).placed).toHaveLength(1);
+  expect(scheduleGroup(threeNodes(), demand({ platforms }), ['t'], 0).placed).toHaveLength(1);
 });
 
 test('ranks a node last while the service has recently failed on it', () => {

@@ -65,7 +65,7 @@ function resourceReason(demand: Demand, rejected: readonly NodeInfo[]): TaskReas
       (best, info) => (best === undefined || free(info) > free(best) ? info : best),
       undefined,
     );
-  const answer = (
+  const toReason = (
     res: string,
     free: (info: NodeInfo) => number,
     format: (value: number) => string,
@@ -89,12 +89,12 @@ function resourceReason(demand: Demand, rejected: readonly NodeInfo[]): TaskReas
     ({ kind, value }) => typeof value === 'number' && scarce((info) => info.generic.free(kind), value),
   );
   if (generic !== undefined && typeof generic.value === 'number') {
-    return answer(generic.kind, (info) => info.generic.free(generic.kind), String, generic.value);
+    return toReason(generic.kind, (info) => info.generic.free(generic.kind), String, generic.value);
   }
   if (demand.memoryBytes > 0 && (scarce(byMemory, demand.memoryBytes) || !scarce(byCpu, demand.nanoCpus))) {
-    return answer('memory', byMemory, formatBytes, demand.memoryBytes);
+    return toReason('memory', byMemory, formatBytes, demand.memoryBytes);
   }
-  return answer('CPU', byCpu, cpus, demand.nanoCpus);
+  return toReason('CPU', byCpu, cpus, demand.nanoCpus);
 }
 
 /** Log drivers that every node has. */
@@ -130,11 +130,11 @@ const plugin: Filter = {
   fits: (demand, info) => pluginsOf(demand).every((needed) => hasPlugin(info, needed)),
   explain: onNodes('missing plugin'),
   reason: (demand, rejected) => {
-    const wanted = pluginsOf(demand);
-    const missing = wanted.filter((name) => rejected.every((info) => !hasPlugin(info, name)));
+    const required = pluginsOf(demand);
+    const missing = required.filter((name) => rejected.every((info) => !hasPlugin(info, name)));
     return {
       code: 'sched.plugin',
-      params: { plugin: (missing.length > 0 ? missing : wanted).map(({ name }) => name).join(', ') },
+      params: { plugin: (missing.length > 0 ? missing : required).map(({ name }) => name).join(', ') },
     };
   },
 };
@@ -170,11 +170,11 @@ const constraint: Filter = {
 /** Maps kernel architecture names to OCI names. */
 const ARCHITECTURES: Readonly<Record<string, string>> = { x86_64: 'amd64', aarch64: 'arm64' };
 
-function isSamePlatform(wanted: Platform, found: Platform | undefined): boolean {
-  const normal = (name = ''): string => ARCHITECTURES[name.toLowerCase()] ?? name.toLowerCase();
+function isSamePlatform(required: Platform, actual: Platform | undefined): boolean {
+  const normalize = (name = ''): string => ARCHITECTURES[name.toLowerCase()] ?? name.toLowerCase();
   const isSame = (a: string | undefined, b: string | undefined): boolean =>
-    a === undefined || a === '' || normal(a) === normal(b);
-  return isSame(wanted.os, found?.os) && isSame(wanted.architecture, found?.architecture);
+    a === undefined || a === '' || normalize(a) === normalize(b);
+  return isSame(required.os, actual?.os) && isSame(required.architecture, actual?.architecture);
 }
 
 const platform: Filter = {
@@ -182,7 +182,7 @@ const platform: Filter = {
   isDynamic: false,
   appliesTo: (demand) => demand.platforms.length > 0,
   fits: (demand, info) =>
-    demand.platforms.some((wanted) => isSamePlatform(wanted, info.node.description?.platform)),
+    demand.platforms.some((required) => isSamePlatform(required, info.node.description?.platform)),
   explain: onNodes('unsupported platform'),
   reason: (_demand, rejected, nodeCount) => {
     const first = rejected[0]?.node.description?.platform;

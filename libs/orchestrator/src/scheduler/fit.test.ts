@@ -3,11 +3,11 @@ import { expect, test } from 'vitest';
 import type { Service, Task } from '@skep/model';
 
 import { createService } from '../control/service.ts';
-import { LittleCluster } from '../testing/little-cluster.ts';
+import { FakeCluster } from '../testing/little-cluster.ts';
 import { fitsOf, hasLocalData } from './fit.ts';
 
 interface Waiting {
-  readonly cluster: LittleCluster;
+  readonly cluster: FakeCluster;
   readonly service: Service;
   readonly task: Task;
 }
@@ -15,7 +15,7 @@ interface Waiting {
 /** A service that ran on n1 until that node went down. */
 function afterNodeLoss(options: { failover: boolean; isPinned: boolean; type?: 'volume' | 'bind' }): Waiting {
   const { failover, isPinned, type = 'volume' } = options;
-  const cluster = new LittleCluster();
+  const cluster = new FakeCluster();
   cluster.run((tx) => tx.patch('cluster', 'cluster', { volumeFailover: failover }));
   cluster.addNode('n1');
   const mounts = [{ type, source: type === 'volume' ? 'data' : '/etc/ssl', target: '/data' }];

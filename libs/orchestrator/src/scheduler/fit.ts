@@ -34,7 +34,7 @@ export function fitsOf(tx: ReadTx, service: Service, task: FitTask): NodeFit[] {
       ...filters
         .filter((filter) => !filter.fits(demand, info))
         .map((filter) => withServiceName(tx, filter.reason(demand, [info], nodes.size))),
-      ...locations.flatMap((location) => volumeLack(location, info.id) ?? []),
+      ...locations.flatMap((location) => volumeRejection(location, info.id) ?? []),
     ],
     freeNanoCpus: info.freeNanoCpus,
     freeMemoryBytes: info.freeMemoryBytes,
@@ -56,7 +56,7 @@ function locationsOf(tx: ReadTx, service: Service, task: FitTask): ClaimLocation
 }
 
 /** Why one volume rules out a node. Volume failover is ignored: a node without the data is never recommended. */
-function volumeLack(
+function volumeRejection(
   { wait, required = [], excluded = [] }: Location,
   nodeId: string,
 ): TaskReason | undefined {

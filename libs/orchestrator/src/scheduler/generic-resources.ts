@@ -14,14 +14,16 @@ export class GenericPool {
     return (this.#counts.get(kind) ?? 0) + (this.#names.get(kind)?.size ?? 0);
   }
 
-  canServe(wanted: readonly GenericResource[] | undefined): boolean {
-    return (wanted ?? []).every(({ kind, value }) => typeof value !== 'number' || this.free(kind) >= value);
+  canServe(requested: readonly GenericResource[] | undefined): boolean {
+    return (requested ?? []).every(
+      ({ kind, value }) => typeof value !== 'number' || this.free(kind) >= value,
+    );
   }
 
   /** Claims the requested resources: named units in name order if there are enough, or else a count. */
-  take(wanted: readonly GenericResource[] | undefined): GenericResource[] {
+  take(requested: readonly GenericResource[] | undefined): GenericResource[] {
     const taken: GenericResource[] = [];
-    for (const { kind, value } of wanted ?? []) {
+    for (const { kind, value } of requested ?? []) {
       if (typeof value !== 'number' || value === 0) {
         continue;
       }
@@ -37,8 +39,8 @@ export class GenericPool {
   }
 
   /** Marks resources as in use. */
-  hold(given: readonly GenericResource[] | undefined): void {
-    for (const { kind, value } of given ?? []) {
+  hold(resources: readonly GenericResource[] | undefined): void {
+    for (const { kind, value } of resources ?? []) {
       if (typeof value === 'number') {
         this.#counts.set(kind, (this.#counts.get(kind) ?? 0) - value);
       } else {
@@ -47,8 +49,8 @@ export class GenericPool {
     }
   }
 
-  release(given: readonly GenericResource[] | undefined): void {
-    for (const { kind, value } of given ?? []) {
+  release(resources: readonly GenericResource[] | undefined): void {
+    for (const { kind, value } of resources ?? []) {
       if (typeof value === 'number') {
         this.#counts.set(kind, (this.#counts.get(kind) ?? 0) + value);
       } else {

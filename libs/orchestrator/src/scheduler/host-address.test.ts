@@ -11,7 +11,7 @@ import { scheduleGroup } from './schedule.ts';
  * Builds nodes h1, h2, ... at 10.0.0.1, 10.0.0.2, ... with the given session levels. Level 0 omits the label, as old
  * agents do.
  */
-function world(...levels: number[]): NodeSet {
+function nodesWithLevels(...levels: number[]): NodeSet {
   const store = new TestStore();
   levels.forEach((level, index) => {
     const number = String(index + 1);
@@ -43,7 +43,7 @@ function place(nodes: NodeSet, id: string, addresses: readonly (string | undefin
 }
 
 test('places one task per node for a port on a loopback address', () => {
-  const nodes = world(5, 5);
+  const nodes = nodesWithLevels(5, 5);
   expect(place(nodes, 'db', ['127.0.0.1'], 3)).toEqual({
     on: ['h1', 'h2'],
     because: 'no suitable node (host-mode port already in use on 2 nodes)',
@@ -53,7 +53,7 @@ test('places one task per node for a port on a loopback address', () => {
 });
 
 test("places a task on the node that has the port's host IP", () => {
-  expect(place(world(5, 5, 5), 'web', ['10.0.0.2'], 2)).toEqual({
+  expect(place(nodesWithLevels(5, 5, 5), 'web', ['10.0.0.2'], 2)).toEqual({
     on: ['h2'],
     because:
       'no suitable node (host IP of a published port not available on 2 nodes; host-mode port already in use on 1 node)',
@@ -61,11 +61,11 @@ test("places a task on the node that has the port's host IP", () => {
 });
 
 test('allows any node for an unknown host IP', () => {
-  expect(place(world(5, 5), 'web', ['192.0.2.7'], 2).on).toEqual(['h1', 'h2']);
+  expect(place(nodesWithLevels(5, 5), 'web', ['192.0.2.7'], 2).on).toEqual(['h1', 'h2']);
 });
 
 test('skips agents that do not support host IPs', () => {
-  expect(place(world(4, 5, 0), 'db', ['127.0.0.1'], 2)).toEqual({
+  expect(place(nodesWithLevels(4, 5, 0), 'db', ['127.0.0.1'], 2)).toEqual({
     on: ['h2'],
     because:
       'no suitable node (newer Skep version required on 2 nodes; host-mode port already in use on 1 node)',
@@ -76,7 +76,7 @@ test('skips agents that do not support tmpfs options', () => {
   const mounts = [{ type: 'tmpfs' as const, target: '/a', tmpfs: { options: ['exec'] } }];
   const spec = { ...aSpec('web'), task: { container: { image: 'web', mounts } } };
   const demand = demandOf({ id: 'web', spec } as Service, { spec: spec.task });
-  const { placed } = scheduleGroup(world(8, 9), demand, ['web.1', 'web.2'], 0);
+  const { placed } = scheduleGroup(nodesWithLevels(8, 9), demand, ['web.1', 'web.2'], 0);
   expect(placed.map(({ nodeId }) => nodeId)).toEqual(['h2', 'h2']);
 });
 
@@ -87,6 +87,6 @@ test.each([
 ])('skips agents that do not support %j', (settings) => {
   const spec: Service['spec'] = { ...aSpec('web'), task: { container: { image: 'web', ...settings } } };
   const demand = demandOf({ id: 'web', spec } as Service, { spec: spec.task });
-  const { placed } = scheduleGroup(world(8, 9), demand, ['web.1', 'web.2'], 0);
+  const { placed } = scheduleGroup(nodesWithLevels(8, 9), demand, ['web.1', 'web.2'], 0);
   expect(placed.map(({ nodeId }) => nodeId)).toEqual(['h2', 'h2']);
 });

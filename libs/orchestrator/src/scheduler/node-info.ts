@@ -3,7 +3,7 @@ import { constraintSubject, type ConstraintSubject, type GenericResource, type N
 
 import type { Usage } from './demand.ts';
 import { GenericPool } from './generic-resources.ts';
-import { HostPortBook } from './host-ports.ts';
+import { HostPortTable } from './host-ports.ts';
 
 /** A node is ranked last for a service after `FAILURES_MAX` failures within this window. These are Swarm's values. */
 export const FAILURE_WINDOW_MS = 5 * 60_000;
@@ -20,7 +20,7 @@ export class NodeInfo {
   /** The number of active tasks on the node. */
   taskCount = 0;
   readonly #countByService = new Map<string, number>();
-  readonly #hostPorts = new HostPortBook();
+  readonly #hostPorts = new HostPortTable();
   readonly #failures = new Map<string, number[]>();
 
   constructor(node: Node) {

@@ -6,7 +6,7 @@ import { usageOf, type Demand, type Usage } from './demand.ts';
 import { NodeInfo } from './node-info.ts';
 
 /** The resources that a task holds on its node. */
-interface Booking {
+interface Reservation {
   readonly nodeId: string;
   readonly serviceId: string;
   readonly usage: Usage;
@@ -22,7 +22,7 @@ const NO_GENERIC: readonly GenericResource[] = [];
  */
 export class NodeSet {
   readonly #nodes = new Map<string, NodeInfo>();
-  readonly #bookings = new Map<string, Booking>();
+  readonly #reservations = new Map<string, Reservation>();
   /** The number of reservations per service. */
   readonly #countByService = new Map<string, number>();
 
@@ -64,26 +64,26 @@ export class NodeSet {
 
   #addNode(info: NodeInfo): void {
     this.#nodes.set(info.id, info);
-    for (const booking of this.#bookings.values()) {
-      if (booking.nodeId === info.id) {
-        book(info, booking, 1);
+    for (const reservation of this.#reservations.values()) {
+      if (reservation.nodeId === info.id) {
+        applyReservation(info, reservation, 1);
       }
     }
   }
 
   /** Adds or updates a task, or removes it if `task` is undefined. Returns whether resources were freed. */
   syncTask(id: string, task: Task | undefined): boolean {
-    const before = this.#bookings.get(id);
-    const after = bookingOf(task, before);
+    const before = this.#reservations.get(id);
+    const after = reservationOf(task, before);
     if (before === after) {
       return false;
     }
     this.#set(id, before, after);
-    const isOver = before !== undefined && after === undefined;
-    if (isOver && (task?.status.state === 'failed' || task?.status.state === 'rejected')) {
+    const isReleased = before !== undefined && after === undefined;
+    if (isReleased && (task?.status.state === 'failed' || task?.status.state === 'rejected')) {
       this.#nodes.get(before.nodeId)?.noteFailure(before.serviceId, task.endedAtMs ?? task.status.atMs);
     }
-    return isOver;
+    return isReleased;
   }
 
   /**
@@ -105,7 +105,7 @@ export class NodeSet {
       info.generic.release(generic);
     }
     const { serviceId, nanoCpus, memoryBytes, hostPorts } = demand;
-    this.#set(taskId, this.#bookings.get(taskId), {
+    this.#set(taskId, this.#reservations.get(taskId), {
       nodeId: info.id,
       serviceId,
       usage: { nanoCpus, memoryBytes, hostPorts },
@@ -117,18 +117,18 @@ export class NodeSet {
 
   /** Releases the reservation of an uncommitted placement. */
   unplace(taskId: string): void {
-    this.#set(taskId, this.#bookings.get(taskId), undefined);
+    this.#set(taskId, this.#reservations.get(taskId), undefined);
   }
 
-  #set(id: string, before: Booking | undefined, after: Booking | undefined): void {
+  #set(id: string, before: Reservation | undefined, after: Reservation | undefined): void {
     if (before !== undefined) {
-      book(this.#nodes.get(before.nodeId), before, -1);
-      this.#bookings.delete(id);
+      applyReservation(this.#nodes.get(before.nodeId), before, -1);
+      this.#reservations.delete(id);
       this.#countService(before.serviceId, -1);
     }
     if (after !== undefined) {
-      book(this.#nodes.get(after.nodeId), after, 1);
-      this.#bookings.set(id, after);
+      applyReservation(this.#nodes.get(after.nodeId), after, 1);
+      this.#reservations.set(id, after);
       this.#countService(after.serviceId, 1);
     }
   }
@@ -144,7 +144,7 @@ export class NodeSet {
 }
 
 /** A task reserves resources from its assignment until it terminates. It counts for spreading while it is active. */
-function bookingOf(task: Task | undefined, before: Booking | undefined): Booking | undefined {
+function reservationOf(task: Task | undefined, before: Reservation | undefined): Reservation | undefined {
   if (
     task?.nodeId === undefined ||
     isTerminalState(task.status.state) ||
@@ -165,16 +165,16 @@ function bookingOf(task: Task | undefined, before: Booking | undefined): Booking
   };
 }
 
-function book(info: NodeInfo | undefined, booking: Booking, step: 1 | -1): void {
+function applyReservation(info: NodeInfo | undefined, reservation: Reservation, step: 1 | -1): void {
   if (info === undefined) {
     return;
   }
   if (step === 1) {
-    info.hold(booking.serviceId, booking.usage, booking.generic);
+    info.hold(reservation.serviceId, reservation.usage, reservation.generic);
   } else {
-    info.release(booking.serviceId, booking.usage, booking.generic);
+    info.release(reservation.serviceId, reservation.usage, reservation.generic);
   }
-  if (booking.isCounted) {
-    info.count(booking.serviceId, step);
+  if (reservation.isCounted) {
+    info.count(reservation.serviceId, step);
   }
 }

@@ -80,7 +80,8 @@ function toDemand({ zone, count: _count, ...rest }: Generated<typeof DemandShape
 }
 
 /** The same port, on the same address or on all of them. */
-const clashes = (a: string, b: string): boolean => a === b || a.startsWith(`${b}/`) || b.startsWith(`${a}/`);
+const conflicts = (a: string, b: string): boolean =>
+  a === b || a.startsWith(`${b}/`) || b.startsWith(`${a}/`);
 
 /** Reference model of the placements on each node, independent of the scheduler's accounting. */
 class Ledger {
@@ -120,7 +121,7 @@ class Ledger {
       [
         'port',
         demand.hostPorts.length === 0 ||
-          ports.every((port, index) => ports.every((other, at) => at === index || !clashes(port, other))),
+          ports.every((port, index) => ports.every((other, at) => at === index || !conflicts(port, other))),
       ],
       [
         'max',
@@ -132,11 +133,11 @@ class Ledger {
   }
 }
 
-const World = fc.tuple(fc.array(NodeShape, { maxLength: 12 }), fc.array(DemandShape, { maxLength: 8 }));
+const Scenario = fc.tuple(fc.array(NodeShape, { maxLength: 12 }), fc.array(DemandShape, { maxLength: 8 }));
 
 test('never violates a filter, and leaves a task unplaced only if every node would', () => {
   fc.assert(
-    fc.property(World, ([shapes, demands]) => {
+    fc.property(Scenario, ([shapes, demands]) => {
       const nodes = shapes.map(toNode);
       const set = new NodeSet();
       nodes.forEach((node) => set.syncNode(node.id, node));

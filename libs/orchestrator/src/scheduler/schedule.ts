@@ -7,14 +7,14 @@ import type { NodeSet } from './node-set.ts';
 import { Pipeline } from './pipeline.ts';
 import { SpreadTree } from './spread.ts';
 
-export interface Placed {
+export interface Placement {
   readonly taskId: string;
   readonly nodeId: string;
   readonly generic: readonly GenericResource[];
 }
 
 export interface GroupResult {
-  readonly placed: readonly Placed[];
+  readonly placed: readonly Placement[];
   /** IDs of the unschedulable tasks, in input order. */
   readonly unplaced: readonly string[];
   /** Set if any task is unschedulable. */
@@ -46,7 +46,7 @@ export function scheduleGroup(
     taskCount: taskIds.length,
     isNew: !nodes.hasTasksOf(serviceId),
   });
-  const placed: Placed[] = [];
+  const placed: Placement[] = [];
   for (const taskId of taskIds) {
     let generic: readonly GenericResource[] = [];
     const info = tree.take((best) => {

@@ -44,7 +44,7 @@ export class SpreadTree {
     this.#nowMs = options.nowMs;
     this.#taskCount = options.taskCount;
     this.#isNew = options.isNew;
-    this.#root = this.#grow(candidates, options.spread);
+    this.#root = this.#build(candidates, options.spread);
   }
 
   /**
@@ -58,9 +58,9 @@ export class SpreadTree {
     if (path === undefined || leaf === undefined || best === undefined) {
       return undefined;
     }
-    const hasRoom = assign(best.info);
+    const hasCapacity = assign(best.info);
     best.serviceCount = best.info.countOf(this.#serviceId);
-    if (hasRoom) {
+    if (hasCapacity) {
       siftDown(leaf.heap, 0, isBetter);
     } else {
       this.#dropFirst(leaf.heap);
@@ -71,7 +71,7 @@ export class SpreadTree {
     return best.info;
   }
 
-  #grow(infos: readonly NodeInfo[], spread: readonly string[]): Branch {
+  #build(infos: readonly NodeInfo[], spread: readonly string[]): Branch {
     const taskCount = this.#isNew ? 0 : infos.reduce((sum, info) => sum + info.countOf(this.#serviceId), 0);
     const [preference, ...rest] = spread;
     if (preference === undefined) {
@@ -91,7 +91,7 @@ export class SpreadTree {
     const values = [...groups.keys()].sort();
     return {
       taskCount,
-      children: values.map((value) => this.#grow(groups.get(value) ?? [], rest)),
+      children: values.map((value) => this.#build(groups.get(value) ?? [], rest)),
       heap: [],
     };
   }
@@ -141,11 +141,11 @@ export class SpreadTree {
       const info = infos[index];
       const worst = heap[0];
       // Fast path: rules out most nodes without looking up their tasks of the service.
-      const isHopeless =
+      const cannotBeBetter =
         info === undefined ||
         worst === undefined ||
         (!worst.isSuspect && worst.serviceCount === 0 && info.taskCount > worst.info.taskCount);
-      if (isHopeless) {
+      if (cannotBeBetter) {
         continue;
       }
       const candidate = this.#candidate(info);
@@ -186,9 +186,9 @@ function heapify(heap: Candidate[], isFirst: Order): void {
 
 function siftDown(heap: Candidate[], start: number, isFirst: Order): void {
   const moving = heap[start];
-  let place = start;
+  let position = start;
   while (moving !== undefined) {
-    const [left, right] = [heap[2 * place + 1], heap[2 * place + 2]];
+    const [left, right] = [heap[2 * position + 1], heap[2 * position + 2]];
     if (left === undefined) {
       break;
     }
@@ -197,11 +197,11 @@ function siftDown(heap: Candidate[], start: number, isFirst: Order): void {
     if (!isFirst(next, moving)) {
       break;
     }
-    heap[place] = next;
-    place = 2 * place + (isRight ? 2 : 1);
+    heap[position] = next;
+    position = 2 * position + (isRight ? 2 : 1);
   }
   if (moving !== undefined) {
-    heap[place] = moving;
+    heap[position] = moving;
   }
 }
 

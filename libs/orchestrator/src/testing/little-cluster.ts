@@ -18,37 +18,37 @@ const ROUND_MS = 10_000;
 const isPending = ({ status }: Task): boolean => status.state === 'pending';
 
 /** A store with the control loops and fake agents that reach the desired state instantly. Does not support networks. */
-export class LittleCluster extends TestStore {
+export class FakeCluster extends TestStore {
   /** Runs the loops and agents until the cluster has converged. */
   settle(): void {
     for (let round = 0; round < ROUNDS; round += 1) {
       this.nowMs += ROUND_MS;
       this.run((tx) => {
-        this.#decide(tx);
+        this.#runLoops(tx);
       });
       this.run((tx) => {
-        this.#obey(tx);
+        this.#runAgents(tx);
       });
     }
   }
 
   /** Returns a service's tasks by slot: the running one, or else the pending one. */
   places(service: string): Map<string, Task> {
-    const tasks = this.#wanted(service).sort((a, b) => Number(isPending(b)) - Number(isPending(a)));
+    const tasks = this.#activeTasks(service).sort((a, b) => Number(isPending(b)) - Number(isPending(a)));
     return new Map(tasks.map((task) => [task.slot === 0 ? (task.nodeId ?? '') : String(task.slot), task]));
   }
 
   /** Returns the number of pending tasks of a service. */
   waiting(service: string): number {
-    return this.#wanted(service).filter(isPending).length;
+    return this.#activeTasks(service).filter(isPending).length;
   }
 
-  #wanted(service: string): Task[] {
+  #activeTasks(service: string): Task[] {
     const id = this.view.byName('service', service)?.id ?? '';
     return this.view.tasksByService(id).filter((task) => isActive(task) && isAlive(task));
   }
 
-  #decide(tx: WriteTx): void {
+  #runLoops(tx: WriteTx): void {
     for (const service of tx.list('service')) {
       const tasks = tx.tasksByService(service.id);
       const plan = reconcileService({
@@ -73,7 +73,7 @@ export class LittleCluster extends TestStore {
     }
   }
 
-  #obey(tx: WriteTx): void {
+  #runAgents(tx: WriteTx): void {
     for (const task of tx.list('task')) {
       const state = this.#nextState(tx, task);
       if (state !== undefined && state !== task.status.state) {

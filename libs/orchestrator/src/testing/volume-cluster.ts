@@ -10,7 +10,7 @@ import type { WriteTx } from '@skep/store';
 
 import { createService } from '../control/service.ts';
 import { applyInventories } from '../volumes/inventory.ts';
-import { LittleCluster } from './little-cluster.ts';
+import { FakeCluster } from './little-cluster.ts';
 import { aSpec } from './test-store.ts';
 
 export const mount = (source: string, changes: Partial<Mount> = {}): Mount => ({
@@ -33,7 +33,7 @@ export function withMounts(
 }
 
 /** A cluster of the nodes `a`, `b` and `c`, whose agents support volume records. */
-export class VolumeCluster extends LittleCluster {
+export class VolumeCluster extends FakeCluster {
   constructor({ isUpgraded = false }: { readonly isUpgraded?: boolean } = {}) {
     super();
     ['a', 'b', 'c'].forEach((id) => this.addNode(id));

@@ -8,10 +8,10 @@ import {
 } from '@skep/model';
 
 /** Maximum number of nodes that download their package from the leader concurrently. */
-const FETCHES_AT_ONCE = 4;
+const CONCURRENT_FETCHES_MAX = 4;
 
 /** The leader's observation of a node during an upgrade. */
-export interface SeenNode {
+export interface ObservedNode {
   readonly name: string;
   readonly isReady: boolean;
   /** The version that the node reports, including the manager's if it differs. */
@@ -26,9 +26,9 @@ export interface SeenNode {
   readonly report: (UpgradeReport & { readonly atMs: number }) | undefined;
 }
 
-export interface SeenCluster {
+export interface ObservedCluster {
   /** Returns undefined if the node was removed. */
-  node(nodeId: string): SeenNode | undefined;
+  node(nodeId: string): ObservedNode | undefined;
   /** Names of the managers that are unreachable or lag behind the log. */
   readonly managersAway: readonly string[];
   /** Whether this manager can serve a package. */
@@ -41,15 +41,15 @@ export interface SeenCluster {
  * Runs one reconcile pass and returns the upgrade's next state, or the same object if nothing changed. The result
  * depends only on the arguments, so any leader can continue the upgrade.
  */
-export function advance(upgrade: Upgrade, cluster: SeenCluster, nowMs: number): Upgrade {
+export function advanceUpgrade(upgrade: Upgrade, cluster: ObservedCluster, nowMs: number): Upgrade {
   if (upgrade.state === 'done' || upgrade.state === 'cancelled') {
     return upgrade;
   }
-  const turn = new Turn(upgrade, cluster, nowMs);
-  const there = upgrade.nodes.filter(({ nodeId }) => cluster.node(nodeId) !== undefined);
-  const followed = there.map((node) => (node.failure === undefined ? turn.follow(node) : node));
-  const isStopped = upgrade.state === 'paused' || hasFailure(followed);
-  const nodes = isStopped ? followed : turn.begin(followed);
+  const pass = new UpgradePass(upgrade, cluster, nowMs);
+  const existing = upgrade.nodes.filter(({ nodeId }) => cluster.node(nodeId) !== undefined);
+  const checked = existing.map((node) => (node.failure === undefined ? pass.follow(node) : node));
+  const isStopped = upgrade.state === 'paused' || hasFailure(checked);
+  const nodes = isStopped ? checked : pass.begin(checked);
   const state = nodes.every(({ step }) => step === 'done')
     ? 'done'
     : isStopped || hasFailure(nodes)
@@ -68,15 +68,15 @@ export function orderFor(upgrade: Upgrade | undefined, nodeId: string): UpgradeO
   if (upgrade === undefined || node === undefined || node.step === 'done') {
     return { do: 'end' };
   }
-  const wanted = packageOf(upgrade, node);
-  if (upgrade.state === 'done' || upgrade.state === 'cancelled' || wanted === undefined) {
+  const target = packageOf(upgrade, node);
+  if (upgrade.state === 'done' || upgrade.state === 'cancelled' || target === undefined) {
     return { do: 'end' };
   }
   if (node.failure === undefined && node.step === 'fetching') {
-    return { do: 'fetch', package: wanted };
+    return { do: 'fetch', package: target };
   }
   if (node.failure === undefined && node.step === 'installing') {
-    return { do: 'install', package: wanted, run: upgrade.run, attempt: node.attempt };
+    return { do: 'install', package: target, run: upgrade.run, attempt: node.attempt };
   }
   return { do: 'wait' };
 }
@@ -87,16 +87,16 @@ export function packageOf(upgrade: Upgrade, node: UpgradeNode): UpgradePackage |
 
 const hasFailure = (nodes: readonly UpgradeNode[]): boolean =>
   nodes.some(({ failure }) => failure !== undefined);
-const isAtWork = ({ step, failure }: UpgradeNode): boolean =>
+const isInProgress = ({ step, failure }: UpgradeNode): boolean =>
   failure === undefined && (step === 'installing' || step === 'watching');
 
 /** One reconcile pass over an upgrade. */
-class Turn {
+class UpgradePass {
   readonly #upgrade: Upgrade;
-  readonly #cluster: SeenCluster;
+  readonly #cluster: ObservedCluster;
   readonly #nowMs: number;
 
-  constructor(upgrade: Upgrade, cluster: SeenCluster, nowMs: number) {
+  constructor(upgrade: Upgrade, cluster: ObservedCluster, nowMs: number) {
     this.#upgrade = upgrade;
     this.#cluster = cluster;
     this.#nowMs = nowMs;
@@ -104,17 +104,17 @@ class Turn {
 
   /** Checks whether a node has completed or failed its current step. */
   follow(node: UpgradeNode): UpgradeNode {
-    const seen = this.#cluster.node(node.nodeId);
-    if (seen === undefined) {
+    const observed = this.#cluster.node(node.nodeId);
+    if (observed === undefined) {
       return node;
     }
     switch (node.step) {
       case 'fetching':
-        return this.#followFetch(node, seen);
+        return this.#checkFetch(node, observed);
       case 'installing':
-        return this.#followInstallation(node, seen);
+        return this.#checkInstallation(node, observed);
       case 'watching':
-        return this.#watch(node, seen);
+        return this.#watch(node, observed);
       default:
         return node;
     }
@@ -125,28 +125,28 @@ class Turn {
     const isPreparing = nodes.some(({ step }) => step === 'waiting' || step === 'fetching');
     const next = new Set(isPreparing ? this.#nextFetches(nodes) : this.#nextInstallations(nodes));
     return nodes.map((node) => {
-      const seen = next.has(node) ? this.#cluster.node(node.nodeId) : undefined;
-      if (seen === undefined) {
+      const observed = next.has(node) ? this.#cluster.node(node.nodeId) : undefined;
+      if (observed === undefined) {
         return node;
       }
-      if (!seen.isReady) {
+      if (!observed.isReady) {
         return { ...node, failure: 'the node is down' };
       }
-      return isPreparing ? this.#beginFetch(node) : this.#beginInstallation(node, seen);
+      return isPreparing ? this.#beginFetch(node) : this.#beginInstallation(node, observed);
     });
   }
 
   #nextFetches(nodes: readonly UpgradeNode[]): readonly UpgradeNode[] {
-    const free = FETCHES_AT_ONCE - nodes.filter(({ step }) => step === 'fetching').length;
+    const free = CONCURRENT_FETCHES_MAX - nodes.filter(({ step }) => step === 'fetching').length;
     return nodes.filter(({ step }) => step === 'waiting').slice(0, Math.max(0, free));
   }
 
   /** A new leader may first have to copy the packages from other managers. */
   #beginFetch(node: UpgradeNode): UpgradeNode {
     if (this.#cluster.holds(node.package)) {
-      return this.#to(node, 'fetching');
+      return this.#enter(node, 'fetching');
     }
-    return this.#isMoving()
+    return this.#isProgressing()
       ? node
       : {
           ...node,
@@ -156,35 +156,36 @@ class Turn {
 
   /** Workers go first, then the followers one at a time, then the leader. */
   #nextInstallations(nodes: readonly UpgradeNode[]): readonly UpgradeNode[] {
-    const managerOf = ({ nodeId }: UpgradeNode): SeenNode['manager'] => this.#cluster.node(nodeId)?.manager;
+    const managerOf = ({ nodeId }: UpgradeNode): ObservedNode['manager'] =>
+      this.#cluster.node(nodeId)?.manager;
     const ready = nodes.filter(({ step }) => step === 'ready');
-    const atWork = nodes.filter(isAtWork);
+    const inProgress = nodes.filter(isInProgress);
     const workers = ready.filter((node) => managerOf(node) === undefined);
-    if (atWork.some((node) => managerOf(node) !== undefined)) {
+    if (inProgress.some((node) => managerOf(node) !== undefined)) {
       return [];
     }
     if (workers.length > 0) {
-      return workers.slice(0, Math.max(0, this.#upgrade.parallel - atWork.length));
+      return workers.slice(0, Math.max(0, this.#upgrade.parallel - inProgress.length));
     }
     const manager = ready.find((node) => managerOf(node)?.isLeader === false) ?? ready[0];
-    return atWork.length > 0 || manager === undefined ? [] : [manager];
+    return inProgress.length > 0 || manager === undefined ? [] : [manager];
   }
 
-  #beginInstallation(node: UpgradeNode, seen: SeenNode): UpgradeNode {
+  #beginInstallation(node: UpgradeNode, observed: ObservedNode): UpgradeNode {
     const { managersAway } = this.#cluster;
-    const others = managersAway.filter((name) => name !== seen.name);
-    if (seen.manager !== undefined && others.length > 0) {
+    const others = managersAway.filter((name) => name !== observed.name);
+    if (observed.manager !== undefined && others.length > 0) {
       // After a restart or an election, managers need a moment to reconnect.
-      return this.#isMoving()
+      return this.#isProgressing()
         ? node
         : { ...node, failure: `waiting for manager ${others.join(', ')}, which is unreachable` };
     }
-    return { ...this.#to(node, 'installing'), attempt: node.attempt + 1, taskIds: [...seen.taskIds] };
+    return { ...this.#enter(node, 'installing'), attempt: node.attempt + 1, taskIds: [...observed.taskIds] };
   }
 
-  #followFetch(node: UpgradeNode, { isReady, report }: SeenNode): UpgradeNode {
+  #checkFetch(node: UpgradeNode, { isReady, report }: ObservedNode): UpgradeNode {
     if (report?.holds.includes(node.package) === true) {
-      return this.#to(node, 'ready');
+      return this.#enter(node, 'ready');
     }
     if (report?.problem?.digest === node.package && report.atMs >= node.sinceMs) {
       return { ...node, failure: report.problem.message };
@@ -192,14 +193,14 @@ class Turn {
     if (!isReady) {
       return { ...node, failure: 'the node went down before it downloaded the package' };
     }
-    const heardMs = Math.max(node.sinceMs, report?.atMs ?? 0);
-    return this.#nowMs - heardMs < this.#upgrade.timeoutMs
+    const lastReportMs = Math.max(node.sinceMs, report?.atMs ?? 0);
+    return this.#nowMs - lastReportMs < this.#upgrade.timeoutMs
       ? node
       : { ...node, failure: 'the node stopped reporting during the package download' };
   }
 
-  #followInstallation(node: UpgradeNode, seen: SeenNode): UpgradeNode {
-    const installation = this.#installationOf(node, seen);
+  #checkInstallation(node: UpgradeNode, observed: ObservedNode): UpgradeNode {
+    const installation = this.#installationOf(node, observed);
     const exitCode = installation?.exitCode;
     if (installation !== undefined && exitCode !== undefined && exitCode !== 0) {
       return {
@@ -207,63 +208,63 @@ class Turn {
         failure: `the installer exited with code ${String(exitCode)}: ${installation.words}`.trimEnd(),
       };
     }
-    const missing = this.#missing(node, seen, exitCode === 0 || !seen.canTell);
-    if (missing === undefined) {
-      return this.#to(node, 'watching');
+    const problem = this.#healthProblem(node, observed, exitCode === 0 || !observed.canTell);
+    if (problem === undefined) {
+      return this.#enter(node, 'watching');
     }
-    const words = installation?.words ?? '';
-    return this.#isInTime(node)
+    const output = installation?.words ?? '';
+    return this.#isWithinTimeout(node)
       ? node
-      : { ...node, failure: words === '' ? missing : `${missing}; installer output: ${words}` };
+      : { ...node, failure: output === '' ? problem : `${problem}; installer output: ${output}` };
   }
 
-  #installationOf(node: UpgradeNode, { report }: SeenNode): UpgradeReport['installation'] {
+  #installationOf(node: UpgradeNode, { report }: ObservedNode): UpgradeReport['installation'] {
     const last = report?.installation;
     return last?.run === this.#upgrade.run && last.attempt === node.attempt ? last : undefined;
   }
 
   /** Returns why a node is not healthy on its new version, if it is not. */
-  #missing(node: UpgradeNode, seen: SeenNode, isInstalled = true): string | undefined {
-    const wanted = packageOf(this.#upgrade, node)?.version ?? '';
-    if (!seen.isReady) {
+  #healthProblem(node: UpgradeNode, observed: ObservedNode, isInstalled = true): string | undefined {
+    const target = packageOf(this.#upgrade, node)?.version ?? '';
+    if (!observed.isReady) {
       return 'the node has been down since the installation';
     }
     if (!isInstalled) {
       return 'the installation timed out';
     }
-    if (!isSameVersion(seen.version, wanted)) {
-      return `the node runs ${seen.version} instead of ${wanted}`;
+    if (!isSameVersion(observed.version, target)) {
+      return `the node runs ${observed.version} instead of ${target}`;
     }
-    return seen.manager?.isWell === false ? 'the manager on this node is unreachable' : undefined;
+    return observed.manager?.isWell === false ? 'the manager on this node is unreachable' : undefined;
   }
 
-  #watch(node: UpgradeNode, seen: SeenNode): UpgradeNode {
+  #watch(node: UpgradeNode, observed: ObservedNode): UpgradeNode {
     const lost = (node.taskIds ?? []).flatMap((taskId) => this.#cluster.failureOf(taskId) ?? []);
     if (lost[0] !== undefined) {
       const more = lost.length === 1 ? '' : ` (and ${String(lost.length - 1)} more)`;
       return { ...node, failure: `a previously running task has stopped: ${lost[0]}${more}` };
     }
-    const missing = this.#missing(node, seen);
-    if (missing !== undefined) {
-      return this.#isInTime(node) ? node : { ...node, failure: missing };
+    const problem = this.#healthProblem(node, observed);
+    if (problem !== undefined) {
+      return this.#isWithinTimeout(node) ? node : { ...node, failure: problem };
     }
     if (this.#nowMs - node.sinceMs < this.#upgrade.monitorMs) {
       return node;
     }
     const { taskIds: _done, ...rest } = node;
-    return this.#to(rest, 'done');
+    return this.#enter(rest, 'done');
   }
 
   /** Whether any node has changed step within the timeout. */
-  #isMoving(): boolean {
-    return this.#upgrade.nodes.some((node) => this.#isInTime(node));
+  #isProgressing(): boolean {
+    return this.#upgrade.nodes.some((node) => this.#isWithinTimeout(node));
   }
 
-  #isInTime({ sinceMs }: UpgradeNode): boolean {
+  #isWithinTimeout({ sinceMs }: UpgradeNode): boolean {
     return this.#nowMs - sinceMs < this.#upgrade.timeoutMs;
   }
 
-  #to(node: UpgradeNode, step: UpgradeNode['step']): UpgradeNode {
+  #enter(node: UpgradeNode, step: UpgradeNode['step']): UpgradeNode {
     return { ...node, step, sinceMs: this.#nowMs };
   }
 }

@@ -4,7 +4,7 @@ import type { ReadTx, WriteTx } from '@skep/store';
 
 import type { ControlEnv } from '../control/env.ts';
 import { packageOf } from './advance.ts';
-import { nameOfNode, nodesOf, planUpgrade, versionOfNode, type UpgradePlan } from './plan.ts';
+import { nameOfNode, initialNodes, planUpgrade, versionOfNode, type UpgradePlan } from './plan.ts';
 
 export interface UpgradeInput extends Pick<Upgrade, 'parallel' | 'monitorMs' | 'timeoutMs'> {
   readonly packages: readonly UpgradePackage[];
@@ -13,7 +13,7 @@ export interface UpgradeInput extends Pick<Upgrade, 'parallel' | 'monitorMs' | '
 }
 
 /** Returns the latest upgrade in any state, or undefined if there was none. */
-export function theUpgrade(tx: ReadTx): Upgrade | undefined {
+export function latestUpgrade(tx: ReadTx): Upgrade | undefined {
   return tx
     .list('upgrade')
     .toSorted((a, b) => b.decisions - a.decisions || b.version - a.version || (a.id < b.id ? 1 : -1))[0];
@@ -21,7 +21,7 @@ export function theUpgrade(tx: ReadTx): Upgrade | undefined {
 
 /** Whether a node is installing another version, during which its agent and manager restart. */
 export function isInstalling(tx: ReadTx, nodeId: string): boolean {
-  const upgrade = theUpgrade(tx);
+  const upgrade = latestUpgrade(tx);
   return (
     upgrade?.state === 'running' &&
     upgrade.nodes.some((node) => node.nodeId === nodeId && node.step === 'installing')
@@ -31,10 +31,12 @@ export function isInstalling(tx: ReadTx, nodeId: string): boolean {
 /** Whether an upgrade is running under a leader that is too old to know of it. Managers of 0.1.0 report no level. */
 export function isUnknownToLeader(tx: ReadTx, leaderId: string): boolean {
   const leader = tx.get('node', leaderId);
-  return theUpgrade(tx)?.state === 'running' && leader !== undefined && leader.manager?.level === undefined;
+  return (
+    latestUpgrade(tx)?.state === 'running' && leader !== undefined && leader.manager?.level === undefined
+  );
 }
 
-export function planOf(tx: ReadTx, packages: readonly UpgradePackage[]): UpgradePlan {
+export function planClusterUpgrade(tx: ReadTx, packages: readonly UpgradePackage[]): UpgradePlan {
   return planUpgrade(tx.list('node'), packages, {
     isLocked: tx.cluster()?.spec.autoLockManagers ?? false,
   });
@@ -45,15 +47,15 @@ export function planOf(tx: ReadTx, packages: readonly UpgradePackage[]): Upgrade
  * @throws SwarmError `failed_precondition` that names the blocker.
  */
 export function beginUpgrade(tx: WriteTx, input: UpgradeInput, env: ControlEnv): Upgrade {
-  const former = theUpgrade(tx);
-  if (former?.state === 'running') {
+  const previous = latestUpgrade(tx);
+  if (previous?.state === 'running') {
     throw new SwarmError(
       'failed_precondition',
       'an upgrade is already in progress; check it with "swarm upgrade status", or cancel it with "swarm upgrade cancel"',
     );
   }
-  const plan = planOf(tx, input.packages);
-  const [refusal] = plan.refusals;
+  const plan = planClusterUpgrade(tx, input.packages);
+  const [blocker] = plan.refusals;
   if (plan.missing.length > 0 && !input.skipMissing) {
     const nodes = plan.missing.map(({ name, reason }) => `${name}: ${reason}`).join('\n');
     throw new SwarmError(
@@ -61,17 +63,17 @@ export function beginUpgrade(tx: WriteTx, input: UpgradeInput, env: ControlEnv):
       `these nodes cannot be upgraded; use --skip-missing to skip them:\n${nodes}`,
     );
   }
-  if (refusal !== undefined) {
-    throw new SwarmError('failed_precondition', refusal);
+  if (blocker !== undefined) {
+    throw new SwarmError('failed_precondition', blocker);
   }
   const { packages, parallel, monitorMs, timeoutMs } = input;
-  const nodes = nodesOf(plan, tx.nowMs);
+  const nodes = initialNodes(plan, tx.nowMs);
   const run = env.newId();
   return replaceUpgrade(
     tx,
     {
       run,
-      decisions: (former?.decisions ?? 0) + 1,
+      decisions: (previous?.decisions ?? 0) + 1,
       state: 'running',
       startedAtMs: tx.nowMs,
       packages: packages.filter(({ digest }) => nodes.some((node) => node.package === digest)),
@@ -87,18 +89,20 @@ export function beginUpgrade(tx: WriteTx, input: UpgradeInput, env: ControlEnv):
 
 /** Resumes a paused upgrade and retries the failed nodes. @throws SwarmError `failed_precondition`. */
 export function resumeUpgrade(tx: WriteTx, env: ControlEnv): Upgrade {
-  const upgrade = theUpgrade(tx);
+  const upgrade = latestUpgrade(tx);
   if (upgrade?.state !== 'paused') {
     throw new SwarmError('failed_precondition', 'there is no stopped upgrade to resume');
   }
-  const nodes = upgrade.nodes.map((node) => (node.failure === undefined ? node : again(tx, upgrade, node)));
+  const nodes = upgrade.nodes.map((node) =>
+    node.failure === undefined ? node : resetForRetry(tx, upgrade, node),
+  );
   const decisions = upgrade.decisions + 1;
   return replaceUpgrade(tx, { ...upgrade, state: 'running', nodes, decisions }, env);
 }
 
 /** Cancels an upgrade. Every node keeps the version that it has. @throws SwarmError `failed_precondition`. */
 export function cancelUpgrade(tx: WriteTx, env: ControlEnv): Upgrade {
-  const upgrade = theUpgrade(tx);
+  const upgrade = latestUpgrade(tx);
   if (upgrade === undefined || upgrade.state === 'done' || upgrade.state === 'cancelled') {
     throw new SwarmError('failed_precondition', 'there is no upgrade in progress to cancel');
   }
@@ -118,16 +122,20 @@ export function replaceUpgrade(
   return tx.create('upgrade', { ...upgrade, id: env.newId() });
 }
 
-function again(tx: WriteTx, upgrade: Upgrade, { failure: _tried, ...node }: UpgradeNode): UpgradeNode {
-  const at = tx.get('node', node.nodeId);
-  const wanted = packageOf(upgrade, node)?.version ?? '';
-  const isThere = at !== undefined && isSameVersion(versionOfNode(at), wanted);
-  const { taskIds: _former, ...rest } = node;
+function resetForRetry(
+  tx: WriteTx,
+  upgrade: Upgrade,
+  { failure: _failure, ...node }: UpgradeNode,
+): UpgradeNode {
+  const stored = tx.get('node', node.nodeId);
+  const targetVersion = packageOf(upgrade, node)?.version ?? '';
+  const isUpgraded = stored !== undefined && isSameVersion(versionOfNode(stored), targetVersion);
+  const { taskIds: _taskIds, ...rest } = node;
   if (node.step === 'waiting' || node.step === 'fetching') {
     return { ...rest, step: 'waiting', sinceMs: tx.nowMs };
   }
   // An operator may have fixed the node manually.
-  return { ...rest, step: isThere ? 'watching' : 'ready', sinceMs: tx.nowMs };
+  return { ...rest, step: isUpgraded ? 'watching' : 'ready', sinceMs: tx.nowMs };
 }
 
 /** Returns a node's display name, such as `worker-2`, or its ID if the node was removed. */

@@ -36,7 +36,7 @@ export const nameOfNode = (node: Node): string => node.spec.name ?? node.descrip
 
 export const versionOfNode = (node: Node): string => node.description?.engine.version ?? '';
 
-export function meansOfNode(node: Node): UpgradeMeans | undefined {
+export function upgradeMethodOf(node: Node): UpgradeMeans | undefined {
   return UpgradeMeans.safeParse(node.description?.engine.labels?.[UPGRADE_LABEL]).data;
 }
 
@@ -58,11 +58,11 @@ export function planUpgrade(
     if (typeof found === 'string') {
       missing.push({ nodeId, name, reason: found });
     } else {
-      const isThere = isSameVersion(found.version, version);
-      planned.push({ nodeId, name, version, package: isThere ? undefined : found });
+      const isUpToDate = isSameVersion(found.version, version);
+      planned.push({ nodeId, name, version, package: isUpToDate ? undefined : found });
     }
   }
-  return { nodes: planned, missing, refusals: refusalsOf(ordered, planned, isLocked) };
+  return { nodes: planned, missing, refusals: blockersOf(ordered, planned, isLocked) };
 }
 
 /** Returns the package for a node, or a message that explains why there is none. */
@@ -70,36 +70,36 @@ function packageFor(node: Node, packages: readonly UpgradePackage[]): UpgradePac
   if (node.status.state !== 'ready') {
     return 'the node is down';
   }
-  const means = meansOfNode(node);
-  if (means === undefined) {
+  const method = upgradeMethodOf(node);
+  if (method === undefined) {
     return 'cannot be upgraded remotely: Skep is too old, or was not installed from a .deb or tarball; install the package on the host';
   }
   const machine = node.description?.platform.architecture ?? '';
   const architecture = ARCHITECTURES[machine] ?? machine;
   const found = packages.find(
-    (each) => each.architecture === architecture && (means === 'command' || each.kind === means),
+    (each) => each.architecture === architecture && (method === 'command' || each.kind === method),
   );
-  const wanted = { deb: 'a .deb', tar: 'a tarball', command: 'a package' }[means];
-  return found ?? `requires ${wanted} for ${architecture}`;
+  const required = { deb: 'a .deb', tar: 'a tarball', command: 'a package' }[method];
+  return found ?? `requires ${required} for ${architecture}`;
 }
 
-function refusalsOf(
+function blockersOf(
   nodes: readonly Node[],
   planned: readonly PlannedNode[],
   isLocked: boolean,
 ): readonly string[] {
   const ids = new Set(planned.flatMap((each) => (each.package === undefined ? [] : each.nodeId)));
   const managers = nodes.filter(({ manager }) => manager !== undefined);
-  const touched = managers.filter(({ id }) => ids.has(id));
-  const away = managers.filter(({ manager }) => manager?.reachability !== 'reachable').map(nameOfNode);
+  const affected = managers.filter(({ id }) => ids.has(id));
+  const unreachable = managers.filter(({ manager }) => manager?.reachability !== 'reachable').map(nameOfNode);
   return [
     ...(ids.size === 0 ? ['no node would change its version'] : []),
-    ...(touched.length > 0 && away.length > 0
+    ...(affected.length > 0 && unreachable.length > 0
       ? [
-          `manager ${away.join(', ')} is unreachable; bring it back online or demote it before upgrading managers`,
+          `manager ${unreachable.join(', ')} is unreachable; bring it back online or demote it before upgrading managers`,
         ]
       : []),
-    ...(touched.length > 0 && isLocked
+    ...(affected.length > 0 && isLocked
       ? [
           'autolock is enabled, so each restarted manager would wait for the unlock key; disable it during the upgrade with "swarm update --autolock=false"',
         ]
@@ -108,7 +108,7 @@ function refusalsOf(
 }
 
 /** Returns the initial per-node state of an upgrade. */
-export function nodesOf({ nodes }: UpgradePlan, nowMs: number): Upgrade['nodes'] {
+export function initialNodes({ nodes }: UpgradePlan, nowMs: number): Upgrade['nodes'] {
   return nodes.flatMap((node) =>
     node.package === undefined
       ? []

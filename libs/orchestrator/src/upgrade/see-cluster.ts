@@ -1,15 +1,15 @@
 import { taskNameOf, type Node, type Task, type UpgradeReport } from '@skep/model';
 import type { ReadTx } from '@skep/store';
 
-import type { SeenCluster, SeenNode } from './advance.ts';
-import { meansOfNode, nameOfNode, versionOfNode } from './plan.ts';
+import type { ObservedCluster, ObservedNode } from './advance.ts';
+import { upgradeMethodOf, nameOfNode, versionOfNode } from './plan.ts';
 
 /** Tasks younger than this are not monitored, because they may fail for unrelated reasons. */
 const SETTLED_MS = 30_000;
 const FAILED: ReadonlySet<string> = new Set(['failed', 'rejected', 'orphaned']);
 
 /** The leader's in-memory state, which is not in the store. */
-export interface LeaderKnowledge {
+export interface UpgradeLeaderState {
   readonly nowMs: number;
   readonly reportOf: (nodeId: string) => (UpgradeReport & { readonly atMs: number }) | undefined;
   readonly holds: (digest: string) => boolean;
@@ -18,11 +18,11 @@ export interface LeaderKnowledge {
 }
 
 /** Builds the input of a reconcile pass from the store and the leader's state. */
-export function seeCluster(tx: ReadTx, knowledge: LeaderKnowledge): SeenCluster {
-  const { reportOf, holds, isBehind, nowMs } = knowledge;
+export function observeCluster(tx: ReadTx, leader: UpgradeLeaderState): ObservedCluster {
+  const { reportOf, holds, isBehind, nowMs } = leader;
   const isWell = ({ id, manager }: Node): boolean => manager?.reachability === 'reachable' && !isBehind(id);
   return {
-    node: (nodeId): SeenNode | undefined => {
+    node: (nodeId): ObservedNode | undefined => {
       const node = tx.get('node', nodeId);
       return node === undefined
         ? undefined
@@ -30,7 +30,7 @@ export function seeCluster(tx: ReadTx, knowledge: LeaderKnowledge): SeenCluster 
             name: nameOfNode(node),
             isReady: node.status.state === 'ready',
             version: versionOfNode(node),
-            canTell: meansOfNode(node) !== undefined,
+            canTell: upgradeMethodOf(node) !== undefined,
             manager:
               node.manager === undefined
                 ? undefined

@@ -9,17 +9,17 @@ import {
 import { beforeEach, describe, expect, test } from 'vitest';
 
 import { TestStore } from '../testing/test-store.ts';
-import { advance, orderFor } from './advance.ts';
+import { advanceUpgrade, orderFor } from './advance.ts';
 import {
   beginUpgrade,
   cancelUpgrade,
-  planOf,
+  planClusterUpgrade,
   replaceUpgrade,
   resumeUpgrade,
-  theUpgrade,
+  latestUpgrade,
   type UpgradeInput,
 } from './control.ts';
-import { seeCluster } from './see-cluster.ts';
+import { observeCluster } from './see-cluster.ts';
 
 const OLD = '0.1.0';
 const NEW = '0.2.0-rc.1';
@@ -39,7 +39,7 @@ const INPUT: UpgradeInput = {
 };
 
 /** A cluster of fake hosts that follow their instructions, with fault injection. */
-class Hosts extends TestStore {
+class FakeHosts extends TestStore {
   readonly reports = new Map<string, UpgradeReport & { readonly atMs: number }>();
   readonly behind = new Set<string>();
   /** Injected faults by node ID. */
@@ -89,7 +89,7 @@ class Hosts extends TestStore {
   }
 
   get upgrade(): Upgrade {
-    return theUpgrade(this.view)!;
+    return latestUpgrade(this.view)!;
   }
 
   begin(changes: Partial<UpgradeInput> = {}): Upgrade {
@@ -99,31 +99,31 @@ class Hosts extends TestStore {
   /** Runs one reconcile pass, lets the hosts act on their instructions, and advances the clock by a second. */
   tick(): Upgrade {
     const before = this.upgrade;
-    const seen = seeCluster(this.view, {
+    const observed = observeCluster(this.view, {
       nowMs: this.nowMs,
       reportOf: (id) => this.reports.get(id),
       holds: () => this.packagesAt === this.leader,
       isBehind: (id) => this.behind.has(id),
     });
-    const next = advance(before, seen, this.nowMs);
+    const next = advanceUpgrade(before, observed, this.nowMs);
     if (next !== before) {
       this.run((tx) => replaceUpgrade(tx, next, this));
     }
     for (const { id } of this.view.list('node')) {
-      this.#obey(id);
+      this.#runAgent(id);
     }
     this.nowMs += 1_000;
     return this.upgrade;
   }
 
-  #obey(id: string): void {
+  #runAgent(id: string): void {
     const order = orderFor(this.upgrade, id);
     const fault = this.faults.get(id);
-    const say = (report: Partial<UpgradeReport>): void => {
+    const sendReport = (report: Partial<UpgradeReport>): void => {
       this.reports.set(id, { holds: [DEB.digest], ...report, atMs: this.nowMs });
     };
     if (order.do === 'fetch' && fault !== 'silent') {
-      say(fault === 'fetch' ? { holds: [], problem: { digest: DEB.digest, message: 'no room' } } : {});
+      sendReport(fault === 'fetch' ? { holds: [], problem: { digest: DEB.digest, message: 'no room' } } : {});
     }
     if (order.do === 'install') {
       const { run, attempt } = order;
@@ -139,7 +139,7 @@ class Hosts extends TestStore {
         }
       }
       const exitCode = fault === 'install' ? 100 : fault === 'hangs' ? undefined : 0;
-      say({ installation: { run, attempt, exitCode, words: fault === undefined ? '' : 'dpkg: no' } });
+      sendReport({ installation: { run, attempt, exitCode, words: fault === undefined ? '' : 'dpkg: no' } });
     }
   }
 
@@ -159,10 +159,10 @@ class Hosts extends TestStore {
   }
 }
 
-let hosts: Hosts;
+let hosts: FakeHosts;
 
 beforeEach(() => {
-  hosts = new Hosts();
+  hosts = new FakeHosts();
   hosts.add('m1', 'leader');
   hosts.add('m2', 'follower');
   hosts.add('m3', 'follower');
@@ -175,17 +175,17 @@ const order = (): string[] => hosts.installed.map((key) => key.replace(/#1$/, ''
 describe('an upgrade', () => {
   test('upgrades workers, then followers, then the leader, one at a time', () => {
     hosts.begin();
-    let atWork = 0;
+    let concurrentMax = 0;
     while (hosts.upgrade.state === 'running') {
       const { nodes } = hosts.tick();
-      atWork = Math.max(
-        atWork,
+      concurrentMax = Math.max(
+        concurrentMax,
         nodes.filter(({ step }) => step === 'installing' || step === 'watching').length,
       );
     }
     expect(hosts.upgrade).toMatchObject({ state: 'done' });
     expect(order()).toEqual(['w1', 'w2', 'm2', 'm3', 'm1']);
-    expect(atWork).toBe(1);
+    expect(concurrentMax).toBe(1);
   });
 
   test('installs nothing until every node has its package', () => {
@@ -242,7 +242,7 @@ describe('an upgrade', () => {
   });
 
   test('completes with a single manager', () => {
-    hosts = new Hosts();
+    hosts = new FakeHosts();
     hosts.add('m1', 'leader');
     hosts.begin();
     expect(hosts.finish().state).toBe('done');
@@ -266,11 +266,11 @@ describe('an upgrade pauses at a node', () => {
     ['install', 'w1: the installer exited with code 100: dpkg: no'],
     ['old', 'w1: the node runs 0.1.0 instead of 0.2.0~rc.1; installer output: dpkg: no'],
     ['hangs', 'w1: the installation timed out; installer output: dpkg: no'],
-  ] as const)('whose installation fails (%s), and does not touch the others', (fault, said) => {
+  ] as const)('whose installation fails (%s), and does not touch the others', (fault, failure) => {
     hosts.faults.set('w1', fault);
     hosts.begin();
     expect(hosts.finish().state).toBe('paused');
-    expect([hosts.failure, hosts.installed]).toEqual([said, ['w1#1']]);
+    expect([hosts.failure, hosts.installed]).toEqual([failure, ['w1#1']]);
     hosts.faults.clear();
     hosts.run((tx) => resumeUpgrade(tx, hosts));
     expect(hosts.finish().state).toBe('done');
@@ -369,7 +369,7 @@ describe('an upgrade pauses at a node', () => {
 });
 
 describe('upgrade preconditions', () => {
-  const refused = (changes: Partial<UpgradeInput> = {}): string =>
+  const beginError = (changes: Partial<UpgradeInput> = {}): string =>
     hosts.refusal((tx) => beginUpgrade(tx, { ...INPUT, ...changes }, hosts));
 
   test('lists the nodes that cannot be upgraded, and skips them only on request', () => {
@@ -378,7 +378,7 @@ describe('upgrade preconditions', () => {
     hosts.version('w3', OLD, {});
     hosts.add('w4');
     hosts.version('w4', OLD, { [UPGRADE_LABEL]: 'tar' });
-    expect(refused()).toMatch(
+    expect(beginError()).toMatch(
       /host-w2: the node is down\nhost-w3: .*too old.*\nhost-w4: requires a tarball for amd64$/s,
     );
     expect(hosts.begin({ skipMissing: true }).leftOut.map(({ nodeId }) => nodeId)).toEqual([
@@ -392,15 +392,15 @@ describe('upgrade preconditions', () => {
 
   test('accepts any package kind for a host with a custom install command', () => {
     hosts.version('w1', OLD, { [UPGRADE_LABEL]: 'command' });
-    expect(planOf(hosts.view, [DEB]).missing).toEqual([]);
+    expect(planClusterUpgrade(hosts.view, [DEB]).missing).toEqual([]);
   });
 
   test('rejects an upgrade while a manager is unreachable, even a skipped one, or if no version would change', () => {
     const { manager } = hosts.view.get('node', 'm2')!;
     hosts.run((tx) => tx.patch('node', 'm2', { manager: { ...manager!, reachability: 'unreachable' } }));
     hosts.down('m2');
-    expect(refused({ skipMissing: true })).toMatch('manager host-m2 is unreachable');
-    expect(refused({ packages: [{ ...DEB, version: OLD }], skipMissing: true })).toMatch(
+    expect(beginError({ skipMissing: true })).toMatch('manager host-m2 is unreachable');
+    expect(beginError({ packages: [{ ...DEB, version: OLD }], skipMissing: true })).toMatch(
       'no node would change',
     );
   });
@@ -410,7 +410,7 @@ describe('upgrade preconditions', () => {
     while (hosts.installed.length < 2) {
       hosts.tick();
     }
-    expect(refused()).toMatch('an upgrade is already in progress');
+    expect(beginError()).toMatch('an upgrade is already in progress');
     expect(hosts.run((tx) => cancelUpgrade(tx, hosts)).state).toBe('cancelled');
     expect(orderFor(hosts.upgrade, 'm1')).toEqual({ do: 'end' });
     hosts.tick();

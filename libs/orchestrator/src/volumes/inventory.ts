@@ -51,9 +51,9 @@ function observe(
 ): void {
   const id = volumeIdOf(nodeId, name);
   const nodeName = nodeTitle(tx, nodeId);
-  const known = tx.get('volume', id) ?? tx.create('volume', { id, name, nodeId, nodeName });
-  if (known.nodeName !== nodeName || !isDeepEqual(known.observed, observed)) {
-    const isRecreated = known.observed !== undefined && known.observed.copyId !== observed.copyId;
+  const existing = tx.get('volume', id) ?? tx.create('volume', { id, name, nodeId, nodeName });
+  if (existing.nodeName !== nodeName || !isDeepEqual(existing.observed, observed)) {
+    const isRecreated = existing.observed !== undefined && existing.observed.copyId !== observed.copyId;
     tx.patch('volume', id, {
       nodeName,
       observed,
@@ -62,13 +62,13 @@ function observe(
     });
   }
   // A host that has rejoined has a new node ID but the same files.
-  const former = index
+  const previous = index
     .copies(name)
     .find(
       (copy) => copy.nodeId !== nodeId && copy.observed?.copyId === observed.copyId && isCopyLost(tx, copy),
     );
-  if (former !== undefined && tx.remove('volume', former.id)) {
-    tx.patch('volume', id, { users: former.users ?? known.users, stale: former.stale });
+  if (previous !== undefined && tx.remove('volume', previous.id)) {
+    tx.patch('volume', id, { users: previous.users ?? existing.users, stale: previous.stale });
   }
 }
 

@@ -30,7 +30,7 @@ export interface Location {
 }
 
 /** A slot of a service, and one of its volumes. */
-export interface Claimed {
+export interface SlotClaim {
   readonly service: Service;
   readonly task: SlotSpec & { readonly nodeId?: string | undefined };
   readonly claim: VolumeClaim;
@@ -54,22 +54,22 @@ export function meetsConstraints(tx: ReadTx, service: Service, nodeId: string): 
 }
 
 /** Decides where a task can find one of its volumes. docs/storage.md lists the rules. */
-export function locate(index: VolumeIndex, claimed: Claimed): Location {
-  const { service, task, claim } = claimed;
+export function locate(index: VolumeIndex, slotClaim: SlotClaim): Location {
+  const { service, task, claim } = slotClaim;
   const all = index.copiesFor(service, task, claim);
   const copies = isGlobal(service) ? all.filter(({ nodeId }) => nodeId === task.nodeId) : all;
   const current = copies.filter(({ stale }) => stale === undefined);
   const excluded = copies.filter(({ stale }) => stale !== undefined);
   const location =
-    current.length === 0 ? locateAbsent(index, claimed, excluded) : choose(index, claimed, current);
-  const wait = transferWait(index, claimed, location) ?? location.wait;
+    current.length === 0 ? locateAbsent(index, slotClaim, excluded) : choose(index, slotClaim, current);
+  const wait = transferWait(index, slotClaim, location) ?? location.wait;
   return wait === undefined ? { ...location, excluded } : { wait };
 }
 
 /** A task waits for a transfer unless it must use a copy that the transfer does not touch. */
 function transferWait(
   index: VolumeIndex,
-  { claim, task }: Claimed,
+  { claim, task }: SlotClaim,
   location: Location,
 ): Explanation | undefined {
   const nodeIds = task.nodeId === undefined ? location.required?.map(({ nodeId }) => nodeId) : [task.nodeId];
@@ -86,7 +86,7 @@ function transferWait(
   return undefined;
 }
 
-function locateAbsent(index: VolumeIndex, { service, claim }: Claimed, stale: readonly Volume[]): Location {
+function locateAbsent(index: VolumeIndex, { service, claim }: SlotClaim, stale: readonly Volume[]): Location {
   if (stale.length > 0 && isNodeLocal(claim)) {
     return { wait: WAIT.stale(claim.name, stale) };
   }
@@ -98,8 +98,8 @@ function locateAbsent(index: VolumeIndex, { service, claim }: Claimed, stale: re
   return isUnsearched ? { wait: WAIT.searching(claim.name) } : {};
 }
 
-function choose(index: VolumeIndex, claimed: Claimed, current: readonly Volume[]): Location {
-  const { service, task, claim } = claimed;
+function choose(index: VolumeIndex, slotClaim: SlotClaim, current: readonly Volume[]): Location {
+  const { service, task, claim } = slotClaim;
   if (isGlobal(service)) {
     return {};
   }
@@ -107,9 +107,11 @@ function choose(index: VolumeIndex, claimed: Claimed, current: readonly Volume[]
     return claim.isExternal ? { required: current } : {};
   }
   const local = current.filter((copy) => isBinding(claim, copy));
-  const own = local.filter((copy) => hasUser(copy, { service: service.spec.name, slot: task.slot }));
-  if (own.length > 0) {
-    return own.length === 1 ? { required: own } : { wait: WAIT.ambiguous(claim.name, own) };
+  const boundToSlot = local.filter((copy) => hasUser(copy, { service: service.spec.name, slot: task.slot }));
+  if (boundToSlot.length > 0) {
+    return boundToSlot.length === 1
+      ? { required: boundToSlot }
+      : { wait: WAIT.ambiguous(claim.name, boundToSlot) };
   }
   // The mount does not have the options of these volumes, so any other node would create a plain directory.
   const network = current.filter(({ observed }) => observed?.storage === 'network');
@@ -119,13 +121,13 @@ function choose(index: VolumeIndex, claimed: Claimed, current: readonly Volume[]
   if (local.length === 0) {
     return claim.isExternal ? { required: current } : {};
   }
-  return chooseAmongBound(index, claimed, local) ?? chooseAmongUnbound(index, claimed, local);
+  return chooseAmongBound(index, slotClaim, local) ?? chooseAmongUnbound(index, slotClaim, local);
 }
 
 /** Chooses for a slot without a binding, when other slots or services have one. */
 function chooseAmongBound(
   index: VolumeIndex,
-  { service, claim }: Claimed,
+  { service, claim }: SlotClaim,
   copies: readonly Volume[],
 ): Location | undefined {
   const isPeer = (other: Service): boolean => other.id !== service.id && !isGlobal(other);
@@ -135,26 +137,28 @@ function chooseAmongBound(
   if (shared.length > 0) {
     return { required: shared };
   }
-  const ours = copies.filter((copy) => slotsOn(copy).length > 0);
-  const vacated = ours.filter((copy) => !slotsOn(copy).some((slot) => index.isSlotLive(service, slot)));
+  const boundToService = copies.filter((copy) => slotsOn(copy).length > 0);
+  const vacated = boundToService.filter(
+    (copy) => !slotsOn(copy).some((slot) => index.isSlotLive(service, slot)),
+  );
   if (vacated.length > 0) {
     return { required: vacated };
   }
-  if (ours.length === 0) {
+  if (boundToService.length === 0) {
     return undefined;
   }
   if (index.servicesOf(claim.name).some(isPeer)) {
-    return { required: ours };
+    return { required: boundToService };
   }
   // An additional replica gets a separate copy.
-  const preferred = copies.filter((copy) => !ours.includes(copy));
+  const preferred = copies.filter((copy) => !boundToService.includes(copy));
   return claim.isExternal ? { required: copies, preferred } : { preferred };
 }
 
 /** Chooses for the first slot that uses an existing volume. */
 function chooseAmongUnbound(
   index: VolumeIndex,
-  { service, claim }: Claimed,
+  { service, claim }: SlotClaim,
   copies: readonly Volume[],
 ): Location {
   const withData = copies.filter(mayHaveData);

@@ -24,7 +24,7 @@ export interface VolumeResult extends GroupResult {
   readonly abandoned?: readonly Volume[];
 }
 
-const has = (copies: readonly Volume[] | undefined, nodeId: string): boolean =>
+const hasCopyOn = (copies: readonly Volume[] | undefined, nodeId: string): boolean =>
   copies?.some((copy) => copy.nodeId === nodeId) === true;
 
 /** Finds a node for one task that has volumes, and binds its slot to the copies on that node. */
@@ -39,7 +39,7 @@ export function placeWithVolumes(context: PlaceContext, task: PlacedTask): Volum
   }
   const result =
     task.nodeId === undefined
-      ? placeFree(context, task, { claims, locations })
+      ? placeUnassigned(context, task, { claims, locations })
       : schedulePreassigned(nodes, { ...demand, maxReplicasPerNode: 0 }, { ...task, nodeId: task.nodeId });
   result.placed.forEach(({ nodeId }) => bindTask(index, service, { ...task, nodeId }));
   return result;
@@ -57,8 +57,8 @@ export function bindTask(
     const copy = index.copies(claim.name).find((each) => each.nodeId === nodeId);
     if (isBinding(claim, copy) && copy?.stale === undefined) {
       // Only a name with a node template can leave a stale binding under another name.
-      const former = claim.isPerNode && slot > 0 ? index.copiesFor(service, task, claim) : [];
-      former
+      const previous = claim.isPerNode && slot > 0 ? index.copiesFor(service, task, claim) : [];
+      previous
         .filter((each) => each.nodeId !== nodeId)
         .forEach((each) => index.unbind(each, { service: service.spec.name, slot }));
       index.bind(service, slot, { name: claim.name, nodeId });
@@ -75,7 +75,7 @@ interface Located {
   readonly locations: readonly Location[];
 }
 
-function placeFree(context: PlaceContext, task: PlacedTask, located: Located): VolumeResult {
+function placeUnassigned(context: PlaceContext, task: PlacedTask, located: Located): VolumeResult {
   const { index, service } = context;
   const { tx } = index;
   const required = located.locations.flatMap(({ required: copies }) =>
@@ -85,10 +85,10 @@ function placeFree(context: PlaceContext, task: PlacedTask, located: Located): V
   if (first === undefined) {
     return placeAmong(context, task, located, () => true);
   }
-  const common = first.filter(({ nodeId }) => others.every((copies) => has(copies, nodeId)));
+  const common = first.filter(({ nodeId }) => others.every((copies) => hasCopyOn(copies, nodeId)));
   const [copy] = common;
   if (copy === undefined) {
-    return unplaced(task, splitOf(required));
+    return unplaced(task, explainSplit(required));
   }
   const usable = common.filter((each) => copyNodeState(tx, each) === 'ready');
   if (isFailoverEnabled(tx) && !usable.some(({ nodeId }) => meetsConstraints(tx, service, nodeId))) {
@@ -103,7 +103,7 @@ function placeFree(context: PlaceContext, task: PlacedTask, located: Located): V
   if (state !== 'ready') {
     return unplaced(task, WAIT.nodeUnavailable(candidate, state));
   }
-  const result = placeAmong(context, task, located, (nodeId) => has(usable, nodeId));
+  const result = placeAmong(context, task, located, (nodeId) => hasCopyOn(usable, nodeId));
   const { explanation } = result;
   return explanation === undefined || explanation.reason.code === 'sched.volumeStale'
     ? result
@@ -111,10 +111,10 @@ function placeFree(context: PlaceContext, task: PlacedTask, located: Located): V
 }
 
 /** Explains a placement that fails because no node has all required volumes. */
-function splitOf(required: readonly (readonly Volume[])[]): Explanation {
+function explainSplit(required: readonly (readonly Volume[])[]): Explanation {
   const copies = required.flat();
   for (const one of copies) {
-    const other = required.find((each) => !has(each, one.nodeId))?.[0];
+    const other = required.find((each) => !hasCopyOn(each, one.nodeId))?.[0];
     if (other !== undefined) {
       return WAIT.split(one, other);
     }
@@ -137,9 +137,9 @@ function placeAmong(
     .filter(({ volumes }) => volumes.some(({ name }) => claims.some((claim) => claim.name === name)))
     .filter(({ backup }) => backup === undefined)
     .map(({ toNodeId }) => toNodeId);
-  const attempt = (isWanted: (nodeId: string) => boolean): GroupResult => {
+  const attempt = (isPreferred: (nodeId: string) => boolean): GroupResult => {
     const among = (nodeId: string): boolean =>
-      isAllowed(nodeId) && isWanted(nodeId) && !has(excluded, nodeId) && !targets.includes(nodeId);
+      isAllowed(nodeId) && isPreferred(nodeId) && !hasCopyOn(excluded, nodeId) && !targets.includes(nodeId);
     return scheduleGroup(nodes, { ...demand, among }, [task.id], nowMs);
   };
   for (const isPreferred of preferences(index, service, { claims, locations })) {
@@ -166,14 +166,14 @@ function preferences(
 ): ((nodeId: string) => boolean)[] {
   const preferred = locations.flatMap((location) => location.preferred ?? []);
   const { peers, names } = sharingGroup(index, service, claims);
-  const withCopy = preferred.length === 0 ? [] : [(nodeId: string) => has(preferred, nodeId)];
+  const withCopy = preferred.length === 0 ? [] : [(nodeId: string) => hasCopyOn(preferred, nodeId)];
   if (peers.length === 0) {
     return withCopy;
   }
   const anchors = [...names].flatMap((name) => index.copies(name)).filter(({ stale }) => stale === undefined);
   const suitsPeers = (nodeId: string): boolean =>
     peers.every((peer) => meetsConstraints(index.tx, peer, nodeId));
-  return [(nodeId) => has(anchors, nodeId) && suitsPeers(nodeId), suitsPeers, ...withCopy];
+  return [(nodeId) => hasCopyOn(anchors, nodeId) && suitsPeers(nodeId), suitsPeers, ...withCopy];
 }
 
 /** The other services that must run on the same node, directly or through further volumes, and all their volumes. */

@@ -27,7 +27,7 @@ export const precondition = (message: string): SwarmError => new SwarmError('fai
 export const canTransfer = (node: Node | undefined): boolean => supports(node, 'volumeTransfers');
 
 /** A copy, and the copies on its node that must stay with it because a task uses both. */
-export function companions(index: VolumeIndex, first: Volume): Volume[] {
+export function colocatedCopies(index: VolumeIndex, first: Volume): Volume[] {
   const copies = new Map([[first.name, first]]);
   // Map iteration also visits the entries that are added during it.
   for (const copy of copies.values()) {
@@ -72,7 +72,7 @@ function boundSlots(index: VolumeIndex, copies: readonly Volume[]): BoundSlot[] 
 }
 
 /** Why a copy cannot be transferred to another node; undefined when it can. */
-export function obstacleOf(index: VolumeIndex, copy: Volume): string | undefined {
+export function transferBlockerOf(index: VolumeIndex, copy: Volume): string | undefined {
   const { name, nodeName, observed } = copy;
   if (isDataDirectory(name)) {
     return `${name} is a host directory on ${nodeName}; stop its services, copy it to the other node, then run "swarm volume use ${name} --node NODE"`;
@@ -151,18 +151,18 @@ function targetProblem(request: TargetRequest, node: Node, isRequested: boolean)
     // A current copy is only overwritten on a node that the user has named.
     const mayReplace = replace && (isRequested || copy.stale !== undefined);
     if (copy.observed !== undefined && mayHaveData(copy) && !mayReplace) {
-      const what =
+      const conflict =
         copy.stale === undefined
           ? `volume ${copy.name} is not empty`
           : `there is a stale copy of volume ${copy.name}`;
       return new SwarmError(
         'already_exists',
-        `${what} on ${title}; remove it first, or overwrite it with --replace`,
+        `${conflict} on ${title}; remove it first, or overwrite it with --replace`,
       );
     }
   }
-  const misfit = reserve(request, node);
-  return misfit && precondition(`${misfit.name} cannot run on ${title}: ${misfit.why}`);
+  const rejection = reserve(request, node);
+  return rejection && precondition(`${rejection.name} cannot run on ${title}: ${rejection.why}`);
 }
 
 const reservationId = ({ service, slot }: BoundSlot): string => `transfer/${service.id}/${String(slot)}`;
@@ -200,8 +200,8 @@ function reserve(
  */
 export function chooseTarget(
   request: TargetRequest,
-  wanted: Node | undefined,
-  favorites: readonly Node[] = [],
+  requested: Node | undefined,
+  preferred: readonly Node[] = [],
 ): Node {
   const [source] = request.sources;
   const others = [...request.nodes.all()]
@@ -209,12 +209,12 @@ export function chooseTarget(
     .sort((a, b) => a.taskCount - b.taskCount || (a.id < b.id ? -1 : 1))
     .map(({ node }) => node);
   const problems = new Set<string>();
-  for (const node of wanted === undefined ? [...favorites, ...others] : [wanted]) {
-    const problem = targetProblem(request, node, wanted !== undefined);
+  for (const node of requested === undefined ? [...preferred, ...others] : [requested]) {
+    const problem = targetProblem(request, node, requested !== undefined);
     if (problem === undefined) {
       return node;
     }
-    if (wanted !== undefined) {
+    if (requested !== undefined) {
       throw problem;
     }
     problems.add(problem.message);

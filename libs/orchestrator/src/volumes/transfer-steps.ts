@@ -50,9 +50,9 @@ export function nextTransferStep(tx: ReadTx, transfer: VolumeTransfer): Transfer
   if (error !== undefined) {
     return { kind: 'enter', phase: 'failed', error };
   }
-  const away = nodesOf(transfer).find((nodeId) => tx.get('node', nodeId)?.status.state === 'down');
-  if (away !== undefined) {
-    const waiting = `waiting for ${nodeTitle(tx, away)}, which is down`;
+  const downNodeId = nodesOf(transfer).find((nodeId) => tx.get('node', nodeId)?.status.state === 'down');
+  if (downNodeId !== undefined) {
+    const waiting = `waiting for ${nodeTitle(tx, downNodeId)}, which is down`;
     return transfer.error === waiting && phase === 'copying'
       ? WAIT
       : { kind: 'enter', phase: 'copying', error: waiting };
@@ -117,9 +117,9 @@ function failureOf(
   transfer: VolumeTransfer,
   earlier: readonly VolumeTransfer[],
 ): string | undefined {
-  const gone = nodesOf(transfer).find((nodeId) => tx.get('node', nodeId) === undefined);
-  if (gone !== undefined) {
-    return `node ${lastNodeName(tx, gone)} was removed`;
+  const removedNodeId = nodesOf(transfer).find((nodeId) => tx.get('node', nodeId) === undefined);
+  if (removedNodeId !== undefined) {
+    return `node ${lastNodeName(tx, removedNodeId)} was removed`;
   }
   if (overlappingTransfer(earlier, transfer) !== undefined) {
     return 'another transfer of the same volume started first';
@@ -159,12 +159,12 @@ export function enterPhase(
   if (phase === 'switching' && backup === undefined) {
     // If the move stops here, the copy on the target must not appear current.
     for (const { name } of transfer.volumes) {
-      const target = copyOn(tx, transfer.toNodeId, name);
+      const target = ensureCopy(tx, transfer.toNodeId, name);
       tx.patch('volume', target.id, { stale: target.stale ?? { reason: 'incomplete', sinceMs: tx.nowMs } });
     }
   }
   if (phase === 'completed') {
-    transfer.volumes.forEach(({ name }) => takeOver(tx, transfer, name));
+    transfer.volumes.forEach(({ name }) => moveBindings(tx, transfer, name));
     drainIfDone(tx, transfer);
   }
   if (hasEnded) {
@@ -173,14 +173,14 @@ export function enterPhase(
 }
 
 /** Returns the record of a copy, creating it if needed. */
-export function copyOn(tx: WriteTx, nodeId: string, name: string): Volume {
+export function ensureCopy(tx: WriteTx, nodeId: string, name: string): Volume {
   const id = volumeIdOf(nodeId, name);
   return tx.get('volume', id) ?? tx.create('volume', { id, name, nodeId, nodeName: nodeTitle(tx, nodeId) });
 }
 
 /** Moves the bindings from the source to the target. The source keeps its files. */
-function takeOver(tx: WriteTx, transfer: VolumeTransfer, name: string): void {
-  const target = copyOn(tx, transfer.toNodeId, name);
+function moveBindings(tx: WriteTx, transfer: VolumeTransfer, name: string): void {
+  const target = ensureCopy(tx, transfer.toNodeId, name);
   const source = tx.get('volume', volumeIdOf(transfer.fromNodeId ?? '', name));
   const to = tx.get('node', transfer.toNodeId);
   if (source === undefined || to === undefined) {
@@ -189,8 +189,8 @@ function takeOver(tx: WriteTx, transfer: VolumeTransfer, name: string): void {
   }
   repinServices(tx, source, to);
   const moved = (source.users ?? []).filter(({ slot }) => slot > 0);
-  const kept = (target.users ?? []).filter((user) => !moved.some((each) => isSameUser(each, user)));
-  tx.patch('volume', target.id, { stale: undefined, users: [...kept, ...moved] });
+  const existingUsers = (target.users ?? []).filter((user) => !moved.some((each) => isSameUser(each, user)));
+  tx.patch('volume', target.id, { stale: undefined, users: [...existingUsers, ...moved] });
   const reason = transfer.backup === undefined ? 'moved' : 'replaced';
   tx.patch('volume', source.id, { users: undefined, stale: { reason, sinceMs: tx.nowMs } });
 }
@@ -223,14 +223,14 @@ function endEvent(tx: WriteTx, transfer: VolumeTransfer, phase: TransferPhase, e
   const name = transfer.volumes.map((volume) => volume.name).join(', ');
   const node = lastNodeName(tx, transfer.toNodeId);
   const [noun, done] = transfer.backup === undefined ? ['move', 'moved'] : ['restore', 'restored'];
-  const about = { type: 'event', atMs: tx.nowMs, target: { kind: 'volume', name } } as const;
+  const base = { type: 'event', atMs: tx.nowMs, target: { kind: 'volume', name } } as const;
   if (phase === 'completed') {
     const message = `Volume ${name} was ${done} to ${node}`;
-    return { ...about, action: `volume.${done}`, severity: 'info', message, attributes: { node } };
+    return { ...base, action: `volume.${done}`, severity: 'info', message, attributes: { node } };
   }
   const why = error ?? 'cancelled by a user';
   return {
-    ...about,
+    ...base,
     action: `volume.${noun}-failed`,
     severity: phase === 'failed' ? 'error' : 'info',
     message: `The ${noun} of volume ${name} to ${node} did not complete: ${why}`,

@@ -75,9 +75,9 @@ export class VolumeIndex {
       this.#services = new Map();
       for (const service of this.tx.list('service').filter(({ pendingDelete }) => pendingDelete !== true)) {
         for (const claim of serviceClaims(service)) {
-          const known = this.#services.get(claim.name) ?? [];
-          known.push(service);
-          this.#services.set(claim.name, known);
+          const services = this.#services.get(claim.name) ?? [];
+          services.push(service);
+          this.#services.set(claim.name, services);
         }
       }
     }

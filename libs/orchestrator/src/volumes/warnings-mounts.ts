@@ -26,10 +26,10 @@ import {
   type WarningContext,
 } from './warnings-context.ts';
 
-const trimmed = (path: string): string => `/${path.split('/').filter(Boolean).join('/')}`;
+const normalizePath = (path: string): string => `/${path.split('/').filter(Boolean).join('/')}`;
 const isSameSource = (a: Mount, b: Mount): boolean => a.type === b.type && a.source === b.source;
-const isSameTarget = (a: Mount, b: Mount): boolean => trimmed(a.target) === trimmed(b.target);
-const subpathOf = ({ volume }: Mount): string => trimmed(volume?.subpath ?? '');
+const isSameTarget = (a: Mount, b: Mount): boolean => normalizePath(a.target) === normalizePath(b.target);
+const subpathOf = ({ volume }: Mount): string => normalizePath(volume?.subpath ?? '');
 
 /** The copies that hold the data of a service: those it is bound to, or else all. */
 function copiesWithData(service: Service, { claim, copies }: UsedVolume): readonly Volume[] {
@@ -69,7 +69,7 @@ function describeChange(mount: Mount, mounts: readonly Mount[]): string | undefi
 }
 
 /** The data that a removed service leaves behind, unless another service uses it. */
-export function leftVolumeWarnings(index: VolumeIndex, service: Service): VolumeWarning[] {
+export function retainedVolumeWarnings(index: VolumeIndex, service: Service): VolumeWarning[] {
   return usedVolumes(index, service).flatMap((used) => {
     const { claim } = used;
     const copies = copiesWithData(service, used);
@@ -92,19 +92,19 @@ export function optionWarnings(
 ): VolumeWarning[] {
   const digestOf = ({ volume }: Mount): string | undefined => volumeOptionsDigest(volume?.driver?.options);
   return usedVolumes(index, after).flatMap(({ claim, copies }) => {
-    const wanted = digestOf(claim.mount);
-    const former = before && mountsOf(before).find((mount) => isSameSource(mount, claim.mount));
-    const isChanged = former !== undefined && digestOf(former) !== wanted;
+    const requested = digestOf(claim.mount);
+    const previous = before && mountsOf(before).find((mount) => isSameSource(mount, claim.mount));
+    const isChanged = previous !== undefined && digestOf(previous) !== requested;
     const differing = copies.filter(({ observed }) =>
-      observed === undefined ? isChanged : observed.optionsDigest !== wanted,
+      observed === undefined ? isChanged : observed.optionsDigest !== requested,
     );
     const isAffected = copies.length === 0 ? isChanged : differing.length > 0;
-    if (!isAffected || (wanted === undefined && !isChanged)) {
+    if (!isAffected || (requested === undefined && !isChanged)) {
       return [];
     }
     const where = differing.length === 0 ? 'nodes that already have it' : nodeNames(differing);
     const effect =
-      wanted === undefined
+      requested === undefined
         ? `keeps its previous driver options on ${where}`
         : `has different driver options on ${where}, so tasks are rejected there`;
     const text = `${volumeTitle(claim)} ${effect}; keep the previous options, or use a new volume name`;
@@ -126,12 +126,12 @@ function anonymousVolumes(service: Service, { imageVolumes }: WarningContext): M
       isNodeLocal({ storage: volumeStorageOf(volume?.driver?.options, volume?.labels) }),
   );
   // A mount of a parent directory does not help: the engine mounts the anonymous volume over it.
-  const targets = new Set(mounts.map(({ target }) => trimmed(target)));
+  const targets = new Set(mounts.map(({ target }) => normalizePath(target)));
   const uncovered = (imageVolumes(service.spec.task.container.image) ?? [])
-    .map(trimmed)
+    .map(normalizePath)
     .filter((path) => !targets.has(path));
   return new Map([
-    ...anonymous.map(({ target }) => [trimmed(target), `the anonymous volume at ${target}`] as const),
+    ...anonymous.map(({ target }) => [normalizePath(target), `the anonymous volume at ${target}`] as const),
     ...uncovered.map((path) => [path, `the anonymous volume for the image's VOLUME ${path}`] as const),
   ]);
 }
@@ -161,16 +161,17 @@ export function anonymousWarnings(
     return [];
   }
   const none = new Map<string, string>();
-  const had = before === undefined ? none : anonymousVolumes(before, context);
-  const has = after === undefined ? none : anonymousVolumes(after, context);
-  const loss = before === undefined || had.size === 0 ? undefined : taskLoss(context.index, before, after);
+  const volumesBefore = before === undefined ? none : anonymousVolumes(before, context);
+  const volumesAfter = after === undefined ? none : anonymousVolumes(after, context);
+  const loss =
+    before === undefined || volumesBefore.size === 0 ? undefined : taskLoss(context.index, before, after);
   const remedy = `mount a named volume there, or label the service ${DISPOSABLE_LABEL}`;
-  const deleted = (loss === undefined ? [] : [...had]).map(([path, title]) => {
+  const deleted = (loss === undefined ? [] : [...volumesBefore]).map(([path, title]) => {
     const text = `${loss ?? ''} deletes the data in ${title}. To keep data, copy it out first`;
-    return warning('data_deleted', service, has.has(path) ? `${text}; then ${remedy}` : text);
+    return warning('data_deleted', service, volumesAfter.has(path) ? `${text}; then ${remedy}` : text);
   });
-  const added = [...has]
-    .filter(([path]) => !had.has(path))
+  const added = [...volumesAfter]
+    .filter(([path]) => !volumesBefore.has(path))
     .map(([, title]) => warning('anonymous', service, `${title} is deleted with each task; ${remedy}`));
   return [...deleted, ...added];
 }

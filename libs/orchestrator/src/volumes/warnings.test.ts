@@ -2,17 +2,17 @@ import { volumeIdOf, volumeOptionsDigest, type Mount, type ServiceSpec, type Vol
 import { beforeEach, expect, test } from 'vitest';
 
 import { createService, removeService, updateService } from '../control/service.ts';
-import { LittleCluster } from '../testing/little-cluster.ts';
+import { FakeCluster } from '../testing/little-cluster.ts';
 import { aSpec } from '../testing/test-store.ts';
 import { volumeWarnings } from './warnings.ts';
 
-let cluster: LittleCluster;
+let cluster: FakeCluster;
 
 const setFailover = (volumeFailover: boolean): void =>
   void cluster.run((tx) => tx.patch('cluster', 'cluster', { volumeFailover }));
 
 beforeEach(() => {
-  cluster = new LittleCluster();
+  cluster = new FakeCluster();
   setFailover(false);
   ['a', 'b'].forEach((id) => cluster.addNode(id));
 });

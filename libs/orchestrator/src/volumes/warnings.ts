@@ -26,7 +26,7 @@ import {
 import {
   anonymousWarnings,
   changedMountWarnings,
-  leftVolumeWarnings,
+  retainedVolumeWarnings,
   optionWarnings,
 } from './warnings-mounts.ts';
 
@@ -42,15 +42,15 @@ export function volumeWarnings(
 ): VolumeWarning[] {
   const anonymous = anonymousWarnings({ index, imageVolumes }, before, after);
   if (after === undefined) {
-    return before === undefined ? [] : [...anonymous, ...leftVolumeWarnings(index, before)];
+    return before === undefined ? [] : [...anonymous, ...retainedVolumeWarnings(index, before)];
   }
   const change = before === undefined ? 'replace' : specChange(before.spec, after.spec);
   if (change === 'none') {
     return [];
   }
   const introduced = (check: Check): VolumeWarning[] => {
-    const known = new Set(before && check(index, before).map(({ message }) => message));
-    return check(index, after).filter(({ message }) => !known.has(message));
+    const existing = new Set(before && check(index, before).map(({ message }) => message));
+    return check(index, after).filter(({ message }) => !existing.has(message));
   };
   const onRollout = (check: Check): VolumeWarning[] =>
     change === 'replace' ? check(index, after) : introduced(check);
@@ -71,7 +71,7 @@ const isSingle = (service: Service): boolean => !isGlobal(service) && concurrent
 
 /** Only a change that adds the mount is rejected, so that a service whose volume is gone can still be changed. */
 function missingWarnings(index: VolumeIndex, before: Service | undefined, after: Service): VolumeWarning[] {
-  const isKnown = ({ mount }: VolumeClaim): boolean =>
+  const wasMounted = ({ mount }: VolumeClaim): boolean =>
     before !== undefined && mountsOf(before).some(({ source }) => source === mount.source);
   return usedVolumes(index, after)
     .map(({ claim }) => claim)
@@ -83,7 +83,7 @@ function missingWarnings(index: VolumeIndex, before: Service | undefined, after:
       if (isFailoverEnabled(index.tx)) {
         return warning('missing', after, `${missing}, so tasks start with an empty one; ${remedy}`);
       }
-      const flag = isKnown(claim) ? { isWaiting: true } : { isBlocker: true };
+      const flag = wasMounted(claim) ? { isWaiting: true } : { isBlocker: true };
       return { ...warning('missing', after, `${missing}; ${remedy}`), ...flag };
     });
 }
@@ -121,9 +121,9 @@ function failoverWarnings(index: VolumeIndex, service: Service): VolumeWarning[]
     if (!isWritableLocal(claim) || copies.some((copy) => !isBinding(claim, copy))) {
       return [];
     }
-    const own = copies.filter((copy) => isBoundTo(copy, service) && mayHaveData(copy));
-    if (own.length > 0 && eligible.length > 0 && !own.some(({ nodeId }) => eligible.includes(nodeId))) {
-      const text = `the constraints exclude ${nodeNames(own)}, so the task starts without the data in ${volumeTitle(claim)}; run "swarm volume move ${displayName(claim)}" first`;
+    const bound = copies.filter((copy) => isBoundTo(copy, service) && mayHaveData(copy));
+    if (bound.length > 0 && eligible.length > 0 && !bound.some(({ nodeId }) => eligible.includes(nodeId))) {
+      const text = `the constraints exclude ${nodeNames(bound)}, so the task starts without the data in ${volumeTitle(claim)}; run "swarm volume move ${displayName(claim)}" first`;
       return [warning('left_behind', service, text)];
     }
     const text = `if its node is down or drained, the task starts elsewhere without the data in ${volumeTitle(claim)}; to make it wait, run "swarm update --volume-failover=false"`;

@@ -8,9 +8,9 @@ import {
   beginUpgrade,
   cancelUpgrade,
   nodeTitle,
-  planOf,
+  planClusterUpgrade,
   resumeUpgrade,
-  theUpgrade,
+  latestUpgrade,
 } from '@skep/orchestrator';
 import type { ReadTx, WriteTx } from '@skep/store';
 
@@ -32,7 +32,7 @@ export class UpgradeController {
   @Handles('getUpgrade')
   get(): ResponseOf<'getUpgrade'> {
     return this.controlPlane.view((tx) => {
-      const upgrade = theUpgrade(tx);
+      const upgrade = latestUpgrade(tx);
       return { rev: tx.logIndex, ...(upgrade === undefined ? {} : { item: toView(tx, upgrade) }) };
     });
   }
@@ -54,7 +54,7 @@ export class UpgradeController {
   plan(@Input() { body }: RequestOf<'planUpgrade'>): ResponseOf<'planUpgrade'> {
     const packages = this.#packages(body.packages);
     return this.controlPlane.view((tx) => {
-      const { nodes, missing, refusals } = planOf(tx, packages);
+      const { nodes, missing, refusals } = planClusterUpgrade(tx, packages);
       return {
         nodes: nodes.map((node) => defined({ ...node })),
         missing: [...missing],

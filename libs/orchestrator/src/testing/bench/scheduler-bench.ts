@@ -45,10 +45,10 @@ function nodeOf(index: number): Node {
   };
 }
 
-type Asked = Partial<Pick<ServiceSpec, 'endpoint'>> & { readonly task?: Partial<ServiceSpec['task']> };
+type Requirements = Partial<Pick<ServiceSpec, 'endpoint'>> & { readonly task?: Partial<ServiceSpec['task']> };
 
 const RESERVED = { nanoCpus: 1e7, memoryBytes: 2 ** 20 };
-const USUAL: Asked = {
+const BASELINE: Requirements = {
   task: {
     resources: { reservations: RESERVED },
     placement: { constraints: ['node.labels.disk==ssd'], preferences: [{ spread: 'node.labels.zone' }] },
@@ -59,7 +59,7 @@ interface Row {
   readonly services: string;
   readonly groupSize: number;
   /** Returns the requirements of the service with this index. */
-  readonly asked: (index: number) => Asked;
+  readonly asked: (index: number) => Requirements;
 }
 
 const ROWS: readonly Row[] = [
@@ -114,11 +114,11 @@ const ROWS: readonly Row[] = [
       },
     }),
   },
-  { services: 'many small ones', groupSize: Math.max(1, GROUP / 10), asked: () => USUAL },
+  { services: 'many small ones', groupSize: Math.max(1, GROUP / 10), asked: () => BASELINE },
 ];
 
 /** Places `tasks` tasks on empty nodes. */
-function measure(tasks: number, { groupSize, asked }: Omit<Row, 'services'>) {
+function measure(tasks: number, { groupSize, asked: requirements }: Omit<Row, 'services'>) {
   const nodes = new NodeSet();
   for (let index = 0; index < NODES; index += 1) {
     const node = nodeOf(index);
@@ -127,7 +127,7 @@ function measure(tasks: number, { groupSize, asked }: Omit<Row, 'services'>) {
   const start = process.cpuUsage();
   let placed = 0;
   for (let group = 0; group * groupSize < tasks; group += 1) {
-    const { task, ...rest } = asked(group);
+    const { task, ...rest } = requirements(group);
     const spec = aSpec(`s${String(group)}`, { ...rest, task: { container: { image: 'sample' }, ...task } });
     const service = { id: spec.name, spec } as Service;
     const demand = demandOf(service, { spec: spec.task });
@@ -143,7 +143,7 @@ function measure(tasks: number, { groupSize, asked }: Omit<Row, 'services'>) {
   };
 }
 
-const usual = measure(TASKS, { groupSize: GROUP, asked: () => USUAL });
+const usual = measure(TASKS, { groupSize: GROUP, asked: () => BASELINE });
 const rows = ROWS.map(({ services, ...row }) => {
   const { placed, placementsPerSecond } = measure(TASKS / 5, row);
   return { services, placed, groupSize: row.groupSize, placementsPerSecond };
