@@ -5,7 +5,7 @@ import { START_AFTER_LABEL, type ServiceSpec } from '@skep/model';
 import { createService, updateService } from './control/service.ts';
 import { forecastTasks } from './forecast.ts';
 import { NodeSet } from './scheduler/node-set.ts';
-import { FakeCluster } from './testing/little-cluster.ts';
+import { FakeCluster } from './testing/fake-cluster.ts';
 
 type Change = Partial<Omit<ServiceSpec, 'task'>> & { readonly task?: Partial<ServiceSpec['task']> };
 

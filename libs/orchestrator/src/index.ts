@@ -154,7 +154,7 @@ export {
   type UpgradeInput,
 } from './upgrade/control.ts';
 export type { UpgradePlan } from './upgrade/plan.ts';
-export { observeCluster, type UpgradeLeaderState } from './upgrade/see-cluster.ts';
+export { observeCluster, type UpgradeLeaderState } from './upgrade/observe-cluster.ts';
 export { beginRecovery, copiesOnNode, endRecovery, forgetVolume, useVolume } from './control/volume.ts';
 export {
   cancelTransfer,

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import type { Service, Task } from '@skep/model';
 
 import { createService } from '../control/service.ts';
-import { FakeCluster } from '../testing/little-cluster.ts';
+import { FakeCluster } from '../testing/fake-cluster.ts';
 import { fitsOf, hasLocalData } from './fit.ts';
 
 interface Waiting {

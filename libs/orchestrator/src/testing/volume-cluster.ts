@@ -10,7 +10,7 @@ import type { WriteTx } from '@skep/store';
 
 import { createService } from '../control/service.ts';
 import { applyInventories } from '../volumes/inventory.ts';
-import { FakeCluster } from './little-cluster.ts';
+import { FakeCluster } from './fake-cluster.ts';
 import { aSpec } from './test-store.ts';
 
 export const mount = (source: string, changes: Partial<Mount> = {}): Mount => ({

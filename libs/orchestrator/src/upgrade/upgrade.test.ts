@@ -19,7 +19,7 @@ import {
   latestUpgrade,
   type UpgradeInput,
 } from './control.ts';
-import { observeCluster } from './see-cluster.ts';
+import { observeCluster } from './observe-cluster.ts';
 
 const OLD = '0.1.0';
 const NEW = '0.2.0-rc.1';

@@ -2,7 +2,7 @@ import { volumeIdOf, volumeOptionsDigest, type Mount, type ServiceSpec, type Vol
 import { beforeEach, expect, test } from 'vitest';
 
 import { createService, removeService, updateService } from '../control/service.ts';
-import { FakeCluster } from '../testing/little-cluster.ts';
+import { FakeCluster } from '../testing/fake-cluster.ts';
 import { aSpec } from '../testing/test-store.ts';
 import { volumeWarnings } from './warnings.ts';
 
