@@ -18,12 +18,12 @@ import { writeAll, writeJsonLine } from '../streams.ts';
 
 export const MULTIPLEXED_STREAM = 'application/vnd.docker.multiplexed-stream';
 
-/** Content type of a stream; the second one exists since API 1.42. */
+/** Returns the content type of a stream. The multiplexed type exists since API 1.42. */
 export function streamType(version: ApiVersion, hasTerminal: boolean): string {
   return !hasTerminal && isAtLeast(version, 42) ? MULTIPLEXED_STREAM : RAW_STREAM;
 }
 
-/** What flows in and out of containers: logs, attach, stats, archives. */
+/** Streaming routes of containers: logs, attach, stats and archives. */
 export function containerStreamRoutes(context: DockerApiContext): Route[] {
   return [
     { method: 'GET', path: '/containers/{name}/logs', handle: (exchange) => logs(context, exchange) },
@@ -65,7 +65,7 @@ function timeParameter(exchange: Exchange, name: string): number | undefined {
   return parsed.value;
 }
 
-/** Anything that is no number means all lines, as in Docker. */
+/** As in Docker, a value that is not a number selects all lines. */
 export function tailParameter(exchange: Exchange): number | undefined {
   const text = exchange.text('tail');
   return text !== undefined && /^\d{1,9}$/.test(text) ? Number(text) : undefined;
@@ -119,7 +119,7 @@ interface LogFormat {
 
 type LogRecords = ReturnType<DockerApiContext['engine']['containers']['logs']>;
 
-/** Writes log records; an error that comes on the way is told inside the stream, as Docker does. */
+/** Writes log records. As in Docker, a read error is reported in the stream. */
 async function copyLogs(output: () => Writable, records: LogRecords, format: LogFormat): Promise<void> {
   try {
     for await (const record of records) {
@@ -142,10 +142,12 @@ async function copyLogs(output: () => Writable, records: LogRecords, format: Log
   }
 }
 
-/** How long a stream whose output is complete stays open for the end of its container. */
+/** How long a stream stays open after its output ends, waiting for the container to exit. */
 const END_MS_MAX = 1000;
 
-/** Settles when a container has ended, so that a client whose stream ends finds its exit code, or soon after. */
+/**
+ * Returns a function that briefly waits for the container to exit, so that the exit code is set when the stream ends.
+ */
 function untilEnded({ engine }: DockerApiContext, id: string, signal: AbortSignal): () => Promise<unknown> {
   return () =>
     engine.containers
@@ -191,7 +193,7 @@ async function attach(context: DockerApiContext, exchange: Exchange): Promise<vo
   }
 }
 
-/** Docker takes a sample each second. */
+/** Docker's sampling interval. */
 const STATS_INTERVAL_MS = 1000;
 
 async function stats(context: DockerApiContext, exchange: Exchange): Promise<void> {
@@ -200,7 +202,7 @@ async function stats(context: DockerApiContext, exchange: Exchange): Promise<voi
   try {
     container = await context.engine.containers.inspect(ref);
   } catch (error: unknown) {
-    // A task that runs on another host is no container of this one.
+    // The reference may name a task on another node.
     const remote = isSwarmError(error, 'not_found') ? await findRemoteStats(context, ref) : undefined;
     if (remote === undefined) {
       throw error;
@@ -242,7 +244,7 @@ async function localStats(
   });
 }
 
-/** One answer, or one each second until the client goes. What is not known yet is not sent. */
+/** Sends one sample, or one per second until the client disconnects. Missing samples are skipped. */
 async function sendStats(
   exchange: Exchange,
   read: () => Promise<DockerStats | undefined>,
@@ -266,7 +268,7 @@ async function sendStats(
   } while (!exchange.signal.aborted);
 }
 
-/** Waits; the end of the request cuts it short. */
+/** Resolves early when `signal` aborts. */
 function sleep(durationMs: number, signal: AbortSignal): Promise<void> {
   return new Promise((resolve) => {
     const done = (): void => {

@@ -25,7 +25,7 @@ import { checkEndpoints } from './network-membership.ts';
 import { pruneCutoff } from './prune.ts';
 import { addVolumesFrom } from './volumes-from.ts';
 
-/** Life of containers: everything but their streams. */
+/** Lifecycle routes of containers. Streaming routes are in container-streams.ts. */
 export function containerRoutes(context: DockerApiContext): Route[] {
   return [
     ...stateRoutes(context),
@@ -42,7 +42,7 @@ export function containerRoutes(context: DockerApiContext): Route[] {
   ];
 }
 
-/** Requests that move a container from one state to another, and the one that tells its state. */
+/** Routes that inspect or change the state of a container. */
 function stateRoutes({ engine: { containers } }: DockerApiContext): Route[] {
   return [
     {
@@ -152,7 +152,7 @@ async function descendantImages(
   return ids;
 }
 
-/** How long what was made for a start waits for it, while the client that is to ask for it stays connected. */
+/** How long a prepared start is kept, as long as the client stays connected. */
 const READY_MS = 1_000;
 const LASTING_NETWORKS: ReadonlySet<string> = new Set(['bridge', 'default', 'none']);
 
@@ -175,14 +175,14 @@ async function create(context: DockerApiContext, exchange: Exchange): Promise<vo
     Warnings: [...created.warnings, ...portWarnings(body), ...discardWarnings(body.HostConfig)],
   });
   if (isStartedNext(config)) {
-    // A fault is told at the start, which comes upon it once more.
+    // The start request runs into the same error and reports it.
     containers.makeReady(created.id, exchange.connectionEnds(READY_MS)).catch(() => undefined);
   }
 }
 
 /**
- * Whether a container is most likely that of a `docker run --rm`, whose start follows within milliseconds, and needs nothing
- * that could be refused to others if it does not: a port, or a network that they want to remove.
+ * Returns whether to prepare the start in advance. That requires a likely `docker run --rm`, whose start follows within
+ * milliseconds. It must not hold anything that blocks others if no start follows: a port or a removable network.
  */
 function isStartedNext({ autoRemove, network = {} }: ContainerConfig): boolean {
   const { mode = 'bridge', attachments = [], publications = [], publishAllPorts } = network;
@@ -195,7 +195,7 @@ function isStartedNext({ autoRemove, network = {} }: ContainerConfig): boolean {
   );
 }
 
-/** Ports of a container that has the host's network are there anyway. */
+/** Publishing ports has no effect in host network mode. */
 function portWarnings({ HostConfig: host = {} }: DockerContainerCreate): string[] {
   const isUseless = host.NetworkMode === 'host' && Object.keys(host.PortBindings ?? {}).length > 0;
   return isUseless ? ['Published ports are discarded when using host network mode'] : [];
@@ -220,11 +220,11 @@ async function wait({ engine }: DockerApiContext, exchange: Exchange): Promise<v
     exchange.sendJson(200, { StatusCode: status.exitCode });
     return;
   }
-  // Clients start the container only once they know that the wait has begun: the headers go out now.
+  // Send the headers now: clients start the container only after the wait has begun.
   const stream = exchange.startStream('application/json');
   try {
     const status = await pending;
-    // A container that could not start tells so at its start; that it is gone is what was waited for here.
+    // The start request reports a start failure. A wait for removal still succeeds.
     const hasFailed = status.error !== '' && condition !== 'removed';
     const failure = hasFailed ? { Error: { Message: status.error } } : {};
     stream.end(`${JSON.stringify({ StatusCode: status.exitCode, ...failure })}\n`);
@@ -251,7 +251,7 @@ async function update({ engine }: DockerApiContext, exchange: Exchange): Promise
   exchange.sendJson(200, { Warnings: answer.warnings.length === 0 ? null : answer.warnings });
 }
 
-/** Rows and columns of a terminal. @throws SwarmError `invalid_argument`. */
+/** Parses the terminal size. @throws SwarmError `invalid_argument`. */
 export function sizeParameters(exchange: Exchange): { readonly rows: number; readonly columns: number } {
   const rows = exchange.integer('h') ?? 0;
   const columns = exchange.integer('w') ?? 0;

@@ -9,7 +9,7 @@ import type { Exchange } from '../exchange.ts';
 
 const TYPES = ['container', 'image', 'volume', 'build-cache'];
 
-/** What the answer is to hold. @throws SwarmError `invalid_argument` for a part that does not exist */
+/** Returns the requested object types. @throws SwarmError `invalid_argument` for an unknown type. */
 function typesOf(exchange: Exchange): readonly string[] {
   const types = isAtLeast(exchange.version, 42) ? exchange.query.getAll('type') : [];
   const unknown = types.find((type) => !TYPES.includes(type));
@@ -22,7 +22,7 @@ function typesOf(exchange: Exchange): readonly string[] {
   return types.length === 0 ? TYPES : types;
 }
 
-/** `GET /system/df`; `type` (since API 1.42) asks for parts of it, and the others are null. */
+/** Builds the response of `GET /system/df`. Since API 1.42, `type` selects object types, and the others are null. */
 export async function diskUsage(
   { engine }: DockerApiContext,
   exchange: Exchange,

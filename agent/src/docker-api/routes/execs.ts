@@ -20,7 +20,6 @@ import { writeAll } from '../streams.ts';
 import { streamType } from './container-streams.ts';
 import { sizeParameters } from './containers.ts';
 
-/** Commands in running containers. */
 export function execRoutes(context: DockerApiContext): Route[] {
   const { execs } = context.engine;
   return [
@@ -50,7 +49,7 @@ export function execRoutes(context: DockerApiContext): Route[] {
   ];
 }
 
-/** Engines before API 1.48 said 126 of every program that could not be run, also of one that is not there. */
+/** Before API 1.48, Docker reported 126 for every start failure, including a missing executable. */
 function exitCodeOf(exec: ExecDetails, version: ApiVersion): number | null {
   return exec.hasFailedToStart === true && !isAtLeast(version, 48) ? 126 : (exec.exitCode ?? null);
 }
@@ -135,9 +134,9 @@ async function start({ engine }: DockerApiContext, exchange: Exchange): Promise<
   }
   const hasTerminal = config.tty === true;
   const size = hasTerminal && isAtLeast(exchange.version, 42) ? body.ConsoleSize : undefined;
-  // Clients read the stream as they asked for it here, whatever the exec itself has been made with.
+  // Clients parse the stream according to `Tty` in this request, regardless of how the exec was created.
   const isFramed = body.Tty !== true;
-  // Clients drop the body of an error here, so it is told inside the stream, as Docker does.
+  // Clients drop the body of an error response here, so errors are reported in the stream, as in Docker.
   const socket = exchange.hijack(streamType(exchange.version, !isFramed));
   let started;
   try {

@@ -21,8 +21,8 @@ const platformSchema = z.object({
 });
 
 /**
- * The `platform` of a request since version 1.`minor`, before which it is not looked at: an object of the OCI in JSON. What
- * people write, `linux/arm64`, is taken too.
+ * Parses the `platform` parameter, which is ignored before API 1.`minor`. It is an OCI platform in JSON, or the short
+ * form `linux/arm64`.
  */
 export function platformParameter(
   exchange: Exchange,
@@ -38,7 +38,7 @@ export function platformParameter(
   return given[0] === undefined ? undefined : readPlatform(given[0]);
 }
 
-/** @throws SwarmError `invalid_argument` for what names no platform. */
+/** @throws SwarmError `invalid_argument` if `text` is not a platform. */
 export function readPlatform(text: string): Platform {
   const parsed = parsePlatform(text.trimStart().startsWith('{') ? fromJson(text) : text);
   if (!parsed.ok) {
@@ -65,8 +65,8 @@ function fromJson(text: string): string {
 }
 
 /**
- * A name stands for one image, of one platform: what is asked of another platform is not there, and to be pulled.
- * @throws SwarmError `not_found` when the image is of another platform than the one wanted
+ * Checks the platform of a local image. A reference has one image for one platform, so another platform must be pulled.
+ * @throws SwarmError `not_found` if the platform does not match.
  */
 export async function requirePlatform(
   { engine }: DockerApiContext,

@@ -8,7 +8,7 @@ import type { Route } from '../router.ts';
 const LIMIT_DEFAULT = 25;
 const LIMIT_MAX = 100;
 
-/** `docker search`, among the images of this host: registries have no search of their own that all of them share. */
+/** `docker search` searches the local images, because registries have no standard search API. */
 export function imageSearchRoutes(context: DockerApiContext): Route[] {
   return [{ method: 'GET', path: '/images/search', handle: (exchange) => search(context, exchange) }];
 }
@@ -27,7 +27,7 @@ async function search({ engine }: DockerApiContext, exchange: Exchange): Promise
   }
   const filters = parseFilters(exchange.text('filters'));
   checkFilters(filters, ['is-automated', 'is-official', 'stars']);
-  // Nothing on a host is official or has stars.
+  // Local images are never official, automated or starred.
   const wantsFame =
     booleanFilter(filters, 'is-official') === true ||
     booleanFilter(filters, 'is-automated') === true ||

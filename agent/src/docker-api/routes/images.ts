@@ -30,7 +30,7 @@ import { checkPlatform, platformParameter, requirePlatform } from './image-platf
 import { pruneCutoff } from './prune.ts';
 import { credentialsOf } from './registry-credentials.ts';
 
-/** Images in the local store; moving them is in image-transfer.ts. */
+/** Routes of the local image store. Transfers are in image-transfer.ts. */
 export function imageRoutes(context: DockerApiContext): Route[] {
   const { images } = context.engine;
   return [
@@ -146,7 +146,7 @@ async function selectImages(
     .toSorted((a, b) => b.createdAtMs - a.createdAtMs || (a.id < b.id ? -1 : 1));
 }
 
-/** With a `reference` filter an image shows only the names that match; none: it is left out. */
+/** Applies a `reference` filter: keeps only the matching names, and drops an image that has none. */
 function withReferences(image: ImageSummary, references: readonly string[]): ImageSummary[] {
   if (references.length === 0) {
     return [image];

@@ -5,7 +5,7 @@ import type { NetworkDetails } from '../../network/network-api.ts';
 import type { DockerApiContext } from '../context.ts';
 
 /**
- * Refuses to connect or disconnect what shares its network with somebody, or has none, in Docker's words.
+ * Rejects a connect or disconnect that involves the host, none or container network mode, with Docker's messages.
  * @throws SwarmError `permission_denied` or `invalid_argument`.
  */
 export async function checkMembership(

@@ -29,11 +29,11 @@ import { checkEndpoints, checkMembership } from './network-membership.ts';
 import { pruneCutoff } from './prune.ts';
 import { onManager } from './swarm-access.ts';
 
-/** Networks of this host and of the swarm in one list. */
+/** Routes of local and cluster networks. */
 export function networkRoutes(context: DockerApiContext): Route[] {
   return [
     { method: 'GET', path: '/networks', handle: (exchange) => list(context, exchange) },
-    // docker-py and others ask so.
+    // docker-py and other clients add the trailing slash.
     { method: 'GET', path: '/networks/', handle: (exchange) => list(context, exchange) },
     { method: 'POST', path: '/networks/create', handle: (exchange) => create(context, exchange) },
     { method: 'POST', path: '/networks/prune', handle: (exchange) => prune(context, exchange) },
@@ -66,7 +66,7 @@ export function networkRoutes(context: DockerApiContext): Route[] {
   ];
 }
 
-/** The swarm's networks when this node can ask for them; nothing otherwise: the local ones are still worth showing. */
+/** Returns the cluster networks, or none if they cannot be listed, so that local networks are still shown. */
 async function swarmNetworks({ node, swarm }: DockerApiContext): Promise<readonly DockerNetwork[]> {
   const { state, isManager } = await node.info();
   if (state !== 'active' || !isManager) {
@@ -82,7 +82,7 @@ async function swarmNetworks({ node, swarm }: DockerApiContext): Promise<readonl
   }
 }
 
-/** Both worlds by id: a manager knows a network of the swarm better, this host knows who of its own is on it. */
+/** Merges local and cluster networks by ID. The manager's record wins, except for the local containers and peers. */
 async function allNetworks(context: DockerApiContext, withContainers: boolean): Promise<DockerNetwork[]> {
   const byId = new Map<string, DockerNetwork>();
   for (const network of context.networks.listNetworks()) {
@@ -137,7 +137,7 @@ function isListed(network: DockerNetwork, filters: Filters, isDangling: boolean 
   );
 }
 
-/** By full id, then by name, then by a beginning of the id. */
+/** Finds a network by full ID, then by name, then by ID prefix. */
 function findNetwork(networks: readonly DockerNetwork[], ref: string): DockerNetwork {
   const stages: readonly [how: string, matches: (network: DockerNetwork) => boolean][] = [
     ['ID', (network) => network.Id === ref],
@@ -178,7 +178,7 @@ async function inspect(context: DockerApiContext, exchange: Exchange): Promise<v
       services.length === 0 ? network : { ...network, Services: servicesToDocker(services) },
     );
   } catch (error) {
-    // Compose looks for an external network before it makes a container there.
+    // Compose looks up an external network before it creates a container on it.
     const network =
       isSwarmError(error, 'not_found') && scope !== 'local'
         ? await context.findClusterNetwork?.(reference)
@@ -229,7 +229,7 @@ async function remove(context: DockerApiContext, exchange: Exchange): Promise<vo
   try {
     await context.networks.removeLocalNetwork(network.Id);
   } catch (error) {
-    // Docker forbids it where we say that it is not possible in this state.
+    // Docker responds with 403 where the engine reports a failed precondition.
     throw isSwarmError(error, 'failed_precondition')
       ? new SwarmError('permission_denied', inUseText(error.message), { cause: error })
       : error;
@@ -238,13 +238,12 @@ async function remove(context: DockerApiContext, exchange: Exchange): Promise<vo
   exchange.sendEmpty(204);
 }
 
-/** Docker's beginning of the sentence, once. */
+/** Adds Docker's message prefix unless it is already there. */
 function inUseText(message: string): string {
   const prefix = 'error while removing network: ';
   return message.startsWith(prefix) ? message : prefix + message;
 }
 
-/** Tells of a network that came or went. */
 function tell(
   { engine }: DockerApiContext,
   action: 'create' | 'destroy',

@@ -23,7 +23,7 @@ import type { SwarmApi } from '../swarm-api.ts';
 import { onManager } from './swarm-access.ts';
 import { versionParameter } from './version-parameter.ts';
 
-/** What secrets and configs have in common: the same routes over different calls. */
+/** The manager calls for secrets or configs, which share their route handlers. */
 interface PayloadCalls {
   readonly kind: 'secret' | 'config';
   readonly list: (swarm: SwarmApi) => Promise<readonly PayloadObject[]>;
@@ -60,7 +60,7 @@ const CONFIGS: PayloadCalls = {
   remove: (swarm, config) => swarm.call('removeConfig', { params: { config } }),
 };
 
-/** Secrets and configs. */
+/** Routes of secrets and configs. */
 export function payloadRoutes(context: DockerApiContext): Route[] {
   return [SECRETS, CONFIGS].flatMap((calls) => routesOf(context, calls));
 }
@@ -124,7 +124,7 @@ async function update(context: DockerApiContext, calls: PayloadCalls, exchange: 
   const body = parseBody(DockerPayloadSpec, await exchange.requiredJson());
   const version = versionParameter(exchange, kind);
   const ref = exchange.param('id');
-  // Clients send back what they read, and secrets are read without their data: none counts as the same.
+  // Clients send back what they read, and a secret is read without its data. Missing data therefore means unchanged.
   const data = body.Data === undefined ? undefined : encodeBase64(decodeBase64(body.Data, 'Data'));
   await onManager(context, { kind, ref }, async (swarm) => {
     if (body.Name !== undefined && body.Name !== (await calls.get(swarm, ref)).spec.name) {

@@ -2,9 +2,9 @@ import { checkFilters, parseRequestTimeMs, type Filters } from '@skep/docker-api
 import { SwarmError, parseDurationMs } from '@skep/kernel';
 
 /**
- * Time before which an object must have been made to be pruned: `until` is a duration back from now (`24h`) or a
- * time. Without it everything may go.
- * @throws SwarmError `invalid_argument` for unknown filters and bad times.
+ * Returns the time before which an object must have been created to be pruned. `until` is a timestamp or an age such as
+ * `24h`. Without it there is no limit.
+ * @throws SwarmError `invalid_argument` for an unknown filter or an invalid time.
  */
 export function pruneCutoff(filters: Filters, accepted: readonly string[], nowMs: number): number {
   checkFilters(filters, accepted);

@@ -3,13 +3,13 @@ import { decodeBase64, parseRegistryAuth, type DockerAuthConfig } from '@skep/do
 import type { RegistryCredentials } from '../../engine/api/image-api.ts';
 import type { Exchange } from '../exchange.ts';
 
-/** What the client says of itself to the registry, in the header `X-Registry-Auth`. Never logged. */
+/** Returns the registry credentials in the `X-Registry-Auth` header. They must never be logged. */
 export function credentialsOf(exchange: Exchange): { readonly credentials?: RegistryCredentials } {
   const auth = parseRegistryAuth(exchange.header('x-registry-auth'));
   return auth === undefined ? {} : { credentials: toCredentials(auth) };
 }
 
-/** Credentials as the engine takes them. */
+/** Converts Docker's `AuthConfig` to the engine's credentials. */
 export function toCredentials(auth: DockerAuthConfig): RegistryCredentials {
   const [user, ...rest] = auth.auth
     ? new TextDecoder().decode(decodeBase64(auth.auth, 'auth')).split(':')

@@ -74,10 +74,10 @@ export function serviceRoutes(context: DockerApiContext): Route[] {
   ];
 }
 
-/** Longer filters stay here: they would not fit into the address of a request. */
+/** Longer filters would not fit in the request URL, so they are only applied locally. */
 const ASKED_LENGTH_MAX = 500;
 
-/** What the managers can look for themselves: a stack has four services, where the cluster has thousands. */
+/** Returns the filters to push down to the managers. A stack has a few services, while a cluster can have thousands. */
 function selectionOf(filters: Filters): QueryOf<'listServices'> {
   const asked = (['id', 'name', 'label'] as const).flatMap((key) => {
     const values = filters.get(key) ?? [];
@@ -113,12 +113,12 @@ async function list(context: DockerApiContext, exchange: Exchange): Promise<void
   );
 }
 
-/** Networks that Docker has on every host: services name them by the id of the local one. */
+/** Docker's predefined networks. Clients refer to them by the ID of the local network. */
 const PREDEFINED = ['bridge', 'host', 'none'];
 
 /**
- * Puts the swarm's ids in place of what the client wrote.
- * @throws SwarmError `not_found`, or `permission_denied` for a network of this host only.
+ * Resolves the network references of a spec to cluster network IDs.
+ * @throws SwarmError `not_found`, or `permission_denied` for a local network.
  */
 async function withNetworkIds(
   { networks }: DockerApiContext,
@@ -135,7 +135,7 @@ async function withNetworkIds(
   return { ...spec, task: { ...spec.task, networks: resolved } };
 
   async function networkId(target: string): Promise<string> {
-    // Earlier versions let a cluster network take such a name.
+    // Earlier versions allowed a cluster network with such a name.
     if (PREDEFINED.includes(target)) {
       return target;
     }
@@ -161,18 +161,21 @@ async function withNetworkIds(
   }
 }
 
-/** The login that came with the request (`--with-registry-auth`), for the nodes that will run the service. */
+/** Returns the credentials from `--with-registry-auth`, for the nodes that will run the service. */
 function registryLoginOf(exchange: Exchange): { readonly registryLogin?: RegistryCredentials } {
   const { credentials } = credentialsOf(exchange);
   return credentials === undefined ? {} : { registryLogin: credentials };
 }
 
-/** Said while the cluster is upgraded: before, logins were passed on nowhere, and such commands went through. */
+/** Version 0.1.0 accepted such requests and ignored the credentials, so they must also succeed during an upgrade. */
 const LOGIN_WARNING =
   'The registry credentials were not sent to the nodes, because some managers run an older version of Skep. ' +
   'Until all managers are upgraded, pull private images on each node first.';
 
-/** Managers of version 0.1.0 know no logins: one that leads calls the field unknown, a newer one names the others. */
+/**
+ * 0.1.0 managers do not support credentials. Such a leader rejects the unknown field, and a newer one names the old
+ * managers.
+ */
 function wantsNewerManagers(error: unknown): boolean {
   return (
     isSwarmError(error) &&
@@ -181,7 +184,10 @@ function wantsNewerManagers(error: unknown): boolean {
   );
 }
 
-/** Makes a change with a login, or without it and with a warning while the managers cannot keep one. */
+/**
+ * Applies a change with the request's credentials. If the managers cannot store them, retries without them and adds a
+ * warning.
+ */
 async function withLogin<T extends { readonly warnings?: string[] | undefined }>(
   exchange: Exchange,
   change: (login: { readonly registryLogin?: RegistryCredentials }) => Promise<T>,
@@ -215,7 +221,7 @@ async function create(context: DockerApiContext, exchange: Exchange): Promise<vo
 async function update(context: DockerApiContext, exchange: Exchange): Promise<void> {
   const body = parseBody(DockerServiceSpec, await exchange.requiredJson());
   const version = versionParameter(exchange, 'service');
-  // Without credentials a service keeps those of both its versions, so the choice changes nothing.
+  // An update without credentials keeps those of both specs, so this parameter has no effect.
   const authFrom = exchange.text('registryAuthFrom');
   if (authFrom !== undefined && authFrom !== 'spec' && authFrom !== 'previous-spec') {
     throw new SwarmError('invalid_argument', `invalid registryAuthFrom '${authFrom}'`);

@@ -8,12 +8,12 @@ const NO_LEADER =
   "The swarm does not have a leader. It's possible that too few managers are online. " +
   'Make sure more than half of the managers are online.';
 
-/** Kinds of swarm objects, as Docker's sentences name them. */
+/** Kinds of swarm objects, as named in Docker's error messages. */
 export type SwarmKind = 'service' | 'node' | 'task' | 'secret' | 'config' | 'network' | 'swarm';
 
 /**
- * Runs `action` on the managers when this node is one; errors come out in Docker's words.
- * @throws SwarmError with Docker's sentence and status.
+ * Runs `action` against the manager API. This node must be a manager.
+ * @throws SwarmError with Docker's message and status.
  */
 export async function onManager<T>(
   context: DockerApiContext,
@@ -28,7 +28,7 @@ export async function onManager<T>(
   }
 }
 
-/** @throws SwarmError `not_manager` with Docker's sentence when this node cannot speak for the swarm. */
+/** @throws SwarmError `not_manager` with Docker's message unless this node is a usable manager. */
 export async function checkManager({ node }: DockerApiContext): Promise<void> {
   const { state, isManager, error } = await node.info();
   const refuse = (sentence: string): SwarmError => new SwarmError('not_manager', sentence);
@@ -78,13 +78,13 @@ function inDockersWords(
   }
 }
 
-/** A refused reference inside a spec (a network, a secret) keeps its own sentence. */
+/** An error about an object that the spec refers to, such as a network or secret, keeps its message. */
 function notFoundText(error: SwarmError, kind: SwarmKind, ref: string): string {
   const isAboutOther = error.fields.length > 0 || !error.message.includes(ref);
   return isAboutOther && error.message !== '' ? error.message : `${kind} ${ref} not found`;
 }
 
-/** Docker's errors have no fields of their own: those that the message does not name are put into it. */
+/** Appends the field errors that the message lacks, because Docker's errors have only a message. */
 function withFields(error: SwarmError): SwarmError {
   const missing = error.fields.filter(({ message }) => !error.message.includes(message));
   if (missing.length === 0) {

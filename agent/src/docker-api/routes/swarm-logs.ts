@@ -41,7 +41,7 @@ function optionsOf(exchange: Exchange, selection: SwarmLogSelection): SwarmLogOp
   };
 }
 
-/** Names under which Docker's clients look for the origin of a line. */
+/** Formats the log details from which Docker clients read the origin of a line. */
 function detailsOf(line: LogLine, serviceId: string): string {
   const details = [
     ['com.docker.swarm.node.id', line.node],
@@ -53,7 +53,7 @@ function detailsOf(line: LogLine, serviceId: string): string {
     .join(',');
 }
 
-/** Answers a log request of a service or task in Docker's framing, from wherever the tasks run. */
+/** Streams the logs of a service or task from all nodes, in Docker's framing. */
 export async function streamSwarmLogs(
   { swarm }: DockerApiContext,
   exchange: Exchange,

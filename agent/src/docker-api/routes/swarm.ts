@@ -20,7 +20,7 @@ import { clusterFactsOf } from './cluster-facts.ts';
 import { onManager } from './swarm-access.ts';
 import { versionParameter } from './version-parameter.ts';
 
-/** Membership of this node, and the settings of the swarm. */
+/** Routes for this node's membership and the swarm's settings. */
 export function swarmRoutes(context: DockerApiContext): Route[] {
   return [
     { method: 'GET', path: '/swarm', handle: (exchange) => inspect(context, exchange) },
@@ -126,7 +126,7 @@ async function init(context: DockerApiContext, exchange: Exchange): Promise<void
   exchange.sendJson(200, nodeId);
 }
 
-/** Applies settings that came with init, when they change anything. */
+/** Applies the settings of an init request if they change anything. */
 async function applySpec(context: DockerApiContext, spec: DockerSwarmSpec): Promise<void> {
   if (Object.keys(spec).length === 0) {
     return;
@@ -175,7 +175,7 @@ async function update(context: DockerApiContext, exchange: Exchange): Promise<vo
       await swarm.call('rotateUnlockKey');
     }
     if (!isDeepEqual(wanted, cluster.spec)) {
-      // Rotating a token makes a new version of the cluster; the client's was checked above.
+      // A token rotation increments the cluster's version. The client's version was checked above.
       const { version: current } = await swarm.call('getCluster');
       await swarm.call('patchCluster', {
         query: { version: current },

@@ -49,7 +49,7 @@ export function systemRoutes(context: DockerApiContext): Route[] {
   ];
 }
 
-/** Addresses by which clients name Docker Hub. */
+/** Server addresses that mean Docker Hub. */
 const HUB_ADDRESSES = ['', 'index.docker.io', 'registry-1.docker.io', 'docker.io'];
 
 async function checkLogin({ engine }: DockerApiContext, exchange: Exchange): Promise<void> {
@@ -150,7 +150,7 @@ async function swarmInfo(
       Cluster: clusterToDocker(clusterFactsOf(cluster)),
     };
   } catch (error) {
-    // A manager without a quorum still answers what it knows of itself, as Docker does.
+    // As in Docker, a manager without a quorum still reports its local state.
     return { ...base, Error: isSwarmError(error) ? error.message : 'the manager is not responding' };
   }
 }
@@ -172,7 +172,7 @@ const EVENT_FILTERS = [
   'plugin',
 ];
 
-/** Events waiting for a slow client; one that reads slower than this is cut off. */
+/** A client is disconnected when this many events are waiting for it. */
 const EVENTS_PENDING_MAX = 10_000;
 
 function timeParameter(exchange: Exchange, name: string): number | undefined {

@@ -50,7 +50,7 @@ export function taskRoutes(context: DockerApiContext): Route[] {
   ];
 }
 
-/** The networks that tasks name; not asked for when there are none. */
+/** Returns a lookup of networks by ID. The request is skipped if no task has a network. */
 async function networkLookup(
   swarm: SwarmApi,
   tasks: readonly Task[],
@@ -90,7 +90,7 @@ function desiredStates(filters: Filters): Task['desiredState'][] {
     });
 }
 
-/** Services and nodes may be named; the manager filters by their ids. */
+/** Resolves service and node names in the filters, because the manager filters by ID. */
 async function selectionOf(
   swarm: SwarmApi,
   filters: Filters,

@@ -2,7 +2,7 @@ import { SwarmError } from '@skep/kernel';
 
 import type { Exchange } from '../exchange.ts';
 
-/** The `version` of an update: the object's `Version.Index` that the client has seen. */
+/** Parses the `version` of an update: the `Version.Index` that the client last read. */
 export function versionParameter(exchange: Exchange, kind: string): number {
   const text = exchange.query.get('version') ?? '';
   if (!/^\d{1,15}$/.test(text)) {

@@ -22,7 +22,7 @@ export async function addVolumesFrom(
       throw new SwarmError('invalid_argument', `invalid mode: ${mode}`);
     }
     const source = await engine.containers.inspect(ref).catch((error: unknown) => {
-      // Clients take "not found" for a missing image, and pull it.
+      // Clients treat a 404 as a missing image and pull it.
       throw isSwarmError(error, 'not_found')
         ? new SwarmError('invalid_argument', error.message, { cause: error })
         : error;

@@ -74,7 +74,7 @@ async function create({ engine }: DockerApiContext, exchange: Exchange): Promise
 async function prune(context: DockerApiContext, exchange: Exchange): Promise<void> {
   const filters = parseFilters(exchange.text('filters'));
   checkFilters(filters, ['label', 'label!', 'all']);
-  // Since API 1.42 only anonymous volumes go, unless the client asks for all.
+  // Since API 1.42, only anonymous volumes are pruned unless `all` is set.
   const isAll = booleanFilter(filters, 'all') ?? !isAtLeast(exchange.version, 42);
   const isBound = isAll ? await boundVolumes(context) : undefined;
   const pruned = await context.engine.volumes.prune({

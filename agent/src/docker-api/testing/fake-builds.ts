@@ -25,12 +25,12 @@ const CACHE_RECORD: BuildCacheRecord = {
   usageCount: 3,
 };
 
-/** Builds that read their context and answer at once. The target `broken` fails half-way. */
+/** Fake builder that reads the context and returns immediately. The target `broken` fails midway. */
 export class FakeBuilds implements BuildApi {
   readonly requests: BuildRequest[] = [];
   prunes: CachePruneOptions[] = [];
   imageId = `sha256:${'ab'.repeat(32)}`;
-  /** What a build does beside. */
+  /** Hook that runs during each build. */
   onBuild: (request: BuildRequest) => Promise<void> = () => Promise.resolve();
 
   async build(request: BuildRequest): Promise<BuildResult> {

@@ -38,12 +38,12 @@ interface Entry {
 }
 
 /**
- * Containers in memory. Their "process" is a small script: `echo <words>` prints and exits 0, `cat` copies its input
- * until it ends, `fail` writes to stderr and exits 3, anything else runs until it is stopped.
+ * In-memory containers with scripted commands: `echo <words>` prints and exits 0, `cat` copies stdin until EOF, and
+ * `fail` writes to stderr and exits 3. Any other command runs until it is stopped.
  */
 export class FakeContainers implements ContainerApi {
   readonly entries = new Map<string, Entry>();
-  /** Ids of containers that clients have left. */
+  /** IDs of the containers that clients have detached from. */
   readonly detached: string[] = [];
   readonly archives: { readonly path: string; readonly bytes: Buffer }[] = [];
   readonly hasImage: (image: string) => boolean;
@@ -64,7 +64,7 @@ export class FakeContainers implements ContainerApi {
     return found;
   }
 
-  /** What was made ready, and until when. */
+  /** Records the calls that prepare a start. */
   readonly readied: { readonly ref: string; readonly until: AbortSignal | undefined }[] = [];
 
   async create(config: ContainerConfig): Promise<{ id: string; warnings: readonly string[] }> {

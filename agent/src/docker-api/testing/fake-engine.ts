@@ -24,7 +24,7 @@ function withTag(reference: string): string {
   return /:[^/]+$/.test(reference) ? reference : `${reference}:latest`;
 }
 
-/** Images by tag. Pulling `missing...` fails, `broken...` fails half-way. */
+/** In-memory images, by tag. Pulling `missing...` fails immediately, and `broken...` fails midway. */
 export class FakeImages implements ImageApi {
   readonly tags = new Set<string>(['busybox:latest']);
   lastPull: PullOptions | undefined;
@@ -58,7 +58,7 @@ export class FakeImages implements ImageApi {
     };
   }
 
-  /** Takes the password `right` only. */
+  /** Accepts only the password `right`. */
   async checkLogin(credentials: RegistryCredentials, domain = 'docker.io'): Promise<void> {
     if (credentials.password !== 'right') {
       throw new SwarmError(
@@ -204,9 +204,9 @@ export class FakeImages implements ImageApi {
   }
 }
 
-/** Execs run the same scripts as the fake's containers; `nope` cannot be started. */
+/** In-memory execs with the scripted commands of the fake containers. `nope` fails to start. */
 export class FakeExecs implements ExecApi {
-  /** Ids of execs that clients have left. */
+  /** IDs of the execs that clients have detached from. */
   readonly detached: string[] = [];
   readonly #containers: FakeContainers;
   readonly #execs = new Map<string, { details: ExecDetails }>();
@@ -398,7 +398,7 @@ export class FakeEvents implements EventApi {
   }
 }
 
-/** The engine of a host, in memory. */
+/** In-memory container engine. */
 export class FakeEngine implements EngineApi {
   readonly images = new FakeImages();
   readonly builds = new FakeBuilds();

@@ -27,7 +27,7 @@ function view(id: string, name: string, driver: NetworkDetails['driver']): Netwo
   };
 }
 
-/** The local networks of one host, in memory. */
+/** In-memory local networks. */
 export class FakeNetworks implements NetworkApi {
   readonly views = new Map<string, NetworkDetails>(
     [view('b1', 'bridge', 'bridge'), view('h1', 'host', 'host'), view('a1', 'none', 'null')].map((one) => [

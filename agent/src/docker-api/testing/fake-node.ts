@@ -16,7 +16,7 @@ const OUTSIDE: NodeControlInfo = {
   managers: [],
 };
 
-/** A node that does as it is told and remembers it. */
+/** Fake node that applies membership requests and records them. */
 export class FakeNode implements NodeControl {
   current: NodeControlInfo = OUTSIDE;
   lastInit: SwarmInitOptions | undefined;

@@ -1,6 +1,6 @@
 import { PassThrough } from 'node:stream';
 
-/** Standard input as a pipe of the kernel takes it: what was written is copied, and the writer may reuse its memory. */
+/** Returns a stdin that copies each chunk, as a kernel pipe does, so the writer may free or reuse its buffer. */
 export function fakeStdin(): PassThrough {
   return new PassThrough({
     transform(chunk: Buffer, _encoding, callback) {

@@ -23,7 +23,7 @@ import {
 
 import type { SwarmApi, SwarmLogOptions } from '../swarm-api.ts';
 
-/** What each operation that Docker's routes call does here. */
+/** Handlers of the manager operations that the Docker routes call. */
 type Operations = {
   readonly [O in Operation]?: (
     input: Omit<CallInput<O>, 'body'> & { readonly body: BodyOf<O> },
@@ -38,7 +38,10 @@ interface Stored {
   readonly spec: { readonly name?: string | undefined };
 }
 
-/** A cluster in memory with the managers' manners: versions, unique names, references by id, name or prefix. */
+/**
+ * In-memory cluster that behaves like the managers: object versions, unique names, and references by ID, name or
+ * prefix.
+ */
 export class FakeSwarm implements SwarmApi {
   readonly nodes = new Map<string, Node>();
   readonly services = new Map<string, ServiceView>();
@@ -46,11 +49,11 @@ export class FakeSwarm implements SwarmApi {
   readonly networks = new Map<string, Network>();
   readonly secrets = new Map<string, SecretView>();
   readonly configs = new Map<string, ResponseOf<'getConfig'>>();
-  /** Data of secrets, in base 64. */
+  /** Secret data in base64, by ID. */
   readonly payloads = new Map<string, string>();
-  /** What came with services for their registries, by service id. */
+  /** Registry credentials, by service ID. */
   readonly registryLogins = new Map<string, RegistryCredentials>();
-  /** Thrown for every change that brings a login. */
+  /** Thrown for every change that includes credentials. */
   loginRefusal: SwarmError | undefined;
   usage: TaskUsage[] = [];
   logLines: LogLine[] = [];
@@ -341,7 +344,7 @@ export class FakeSwarm implements SwarmApi {
     }
   }
 
-  /** Stores a service and makes its tasks anew. */
+  /** Stores a service and recreates its tasks. */
   #putService(service: ServiceView): ServiceView {
     const { id, spec } = service;
     const replicas = spec.mode.type === 'replicated' ? spec.mode.replicas : 1;

@@ -17,7 +17,7 @@ export interface Answer {
   readonly headers: IncomingHttpHeaders;
   readonly bytes: Buffer;
   readonly text: string;
-  /** The body as JSON; undefined when it is none. */
+  /** The parsed body, or undefined if it is not JSON. */
   // oxlint-disable-next-line typescript/no-explicit-any -- tests read whatever Docker's JSON holds
   readonly json: any;
 }
@@ -26,12 +26,12 @@ export interface CallOptions {
   readonly body?: unknown;
   /** The response may never end: return its status and headers without the body. */
   readonly isEndless?: boolean;
-  /** Sent as it is. */
+  /** Sent without JSON encoding. */
   readonly raw?: string | Buffer;
   readonly headers?: Readonly<Record<string, string>>;
 }
 
-/** A Docker API server over fakes, on a socket of its own in a temporary directory. */
+/** Runs a Docker API server on fakes, with its socket in a temporary directory. */
 export class Harness {
   readonly engine = new FakeEngine();
   readonly networks = new FakeNetworks();
