@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 
 import { checkPlatform, readPlatform } from './image-platform.ts';
 
-describe('the platform of a request', () => {
+describe('readPlatform', () => {
   test.each([
     ['{"os":"linux","architecture":"arm64"}', { os: 'linux', architecture: 'arm64', variant: 'v8' }],
     [
@@ -11,12 +11,12 @@ describe('the platform of a request', () => {
     ],
     ['{"os":"linux","architecture":"amd64","variant":""}', { os: 'linux', architecture: 'amd64' }],
     ['linux/amd64', { os: 'linux', architecture: 'amd64' }],
-  ])('%s', (text, platform) => {
+  ])('parses %s', (text, platform) => {
     expect(readPlatform(text)).toEqual(platform);
   });
 
   test.each(['{}', '{"os":"linux"}', '{"os":"","architecture":"arm64"}', '{"os"', 'a/b/c/d', '{"os":7}'])(
-    '%s is refused',
+    'rejects %s',
     (text) => {
       expect(() => readPlatform(text)).toThrow(
         expect.objectContaining({ code: 'invalid_argument' }) as Error,
@@ -32,7 +32,7 @@ test.each([
   ['arm', 'v7', 'linux/arm/v6', false],
   ['amd64', '', 'linux/arm64', false],
   ['amd64', '', 'windows/amd64', false],
-])('an image for %s%s serves %s: %s', (architecture, variant, wanted, serves) => {
+])('an image for %s%s is compatible with %s: %s', (architecture, variant, wanted, serves) => {
   const check = (): void =>
     checkPlatform({ os: 'linux', architecture, variant }, 'box', readPlatform(wanted));
   if (serves) {
