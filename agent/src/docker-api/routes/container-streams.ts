@@ -34,7 +34,11 @@ export function containerStreamRoutes(context: DockerApiContext): Route[] {
       handle: (exchange) => attach(context, exchange),
     },
     { method: 'GET', path: '/containers/{name}/stats', handle: (exchange) => stats(context, exchange) },
-    { method: 'GET', path: '/containers/{name}/export', handle: (exchange) => exportAll(context, exchange) },
+    {
+      method: 'GET',
+      path: '/containers/{name}/export',
+      handle: (exchange) => exportContainer(context, exchange),
+    },
     {
       method: 'HEAD',
       path: '/containers/{name}/archive',
@@ -143,37 +147,37 @@ async function copyLogs(output: () => Writable, records: LogRecords, format: Log
 }
 
 /** How long a stream stays open after its output ends, waiting for the container to exit. */
-const END_MS_MAX = 1000;
+const EXIT_WAIT_MS = 1000;
 
 /**
  * Returns a function that briefly waits for the container to exit, so that the exit code is set when the stream ends.
  */
-function untilEnded({ engine }: DockerApiContext, id: string, signal: AbortSignal): () => Promise<unknown> {
+function exitWaiter({ engine }: DockerApiContext, id: string, signal: AbortSignal): () => Promise<unknown> {
   return () =>
     engine.containers
-      .wait(id, 'not-running', AbortSignal.any([signal, AbortSignal.timeout(END_MS_MAX)]))
+      .wait(id, 'not-running', AbortSignal.any([signal, AbortSignal.timeout(EXIT_WAIT_MS)]))
       .catch(() => undefined);
 }
 
 async function attach(context: DockerApiContext, exchange: Exchange): Promise<void> {
   const { engine } = context;
   await exchange.skipBody();
-  const wants = (name: string): boolean => exchange.flag(name);
+  const flag = (name: string): boolean => exchange.flag(name);
   const detachKeys = parseDetachKeys(exchange.text('detachKeys'));
   const { id, config } = await engine.containers.inspect(exchange.param('name'));
   const hasTerminal = config.tty === true;
-  const streams: AttachedStreams | undefined = wants('stream')
+  const streams: AttachedStreams | undefined = flag('stream')
     ? await engine.containers.attach(id, {
-        stdin: wants('stdin'),
-        stdout: wants('stdout'),
-        stderr: wants('stderr'),
+        stdin: flag('stdin'),
+        stdout: flag('stdout'),
+        stderr: flag('stderr'),
       })
     : undefined;
   const socket = exchange.hijack(streamType(exchange.version, hasTerminal));
-  if (wants('logs')) {
+  if (flag('logs')) {
     const records = engine.containers.logs(id, {
-      stdout: wants('stdout'),
-      stderr: wants('stderr'),
+      stdout: flag('stdout'),
+      stderr: flag('stderr'),
       signal: exchange.signal,
     });
     await copyLogs(() => socket, records, { hasTerminal, timestamps: false, details: '' });
@@ -186,7 +190,7 @@ async function attach(context: DockerApiContext, exchange: Exchange): Promise<vo
     hasTerminal,
     isFramed: !hasTerminal,
     detachKeys: hasTerminal ? detachKeys : undefined,
-    beforeEnd: untilEnded(context, id, exchange.signal),
+    beforeEnd: exitWaiter(context, id, exchange.signal),
   });
   if (isDetached) {
     engine.containers.noteDetach(id);
@@ -198,7 +202,7 @@ const STATS_INTERVAL_MS = 1000;
 
 async function stats(context: DockerApiContext, exchange: Exchange): Promise<void> {
   const ref = exchange.param('name');
-  let container: Named;
+  let container: ContainerRef;
   try {
     container = await context.engine.containers.inspect(ref);
   } catch (error: unknown) {
@@ -213,7 +217,7 @@ async function stats(context: DockerApiContext, exchange: Exchange): Promise<voi
   await localStats(context, exchange, container);
 }
 
-interface Named {
+interface ContainerRef {
   readonly id: string;
   readonly name: string;
 }
@@ -221,7 +225,7 @@ interface Named {
 async function localStats(
   { engine }: DockerApiContext,
   exchange: Exchange,
-  { id, name }: Named,
+  { id, name }: ContainerRef,
 ): Promise<void> {
   const isStreaming = exchange.flag('stream', true);
   const isOneShot = !isStreaming && exchange.flag('one-shot') && isAtLeast(exchange.version, 41);
@@ -235,12 +239,12 @@ async function localStats(
   }
   await sendStats(exchange, async () => {
     const current = await sample();
-    const answer =
+    const result =
       current === undefined
         ? emptyStatsToDocker({ id, name })
         : statsToDocker({ id, name }, current, previous);
     previous = current;
-    return answer;
+    return result;
   });
 }
 
@@ -248,21 +252,21 @@ async function localStats(
 async function sendStats(
   exchange: Exchange,
   read: () => Promise<DockerStats | undefined>,
-  unknown?: SwarmError,
+  noDataError?: SwarmError,
 ): Promise<void> {
   if (!exchange.flag('stream', true)) {
-    const answer = await read();
-    if (answer === undefined) {
-      throw unknown ?? new SwarmError('unavailable', 'no stats are available yet');
+    const result = await read();
+    if (result === undefined) {
+      throw noDataError ?? new SwarmError('unavailable', 'no stats are available yet');
     }
-    exchange.sendJson(200, answer);
+    exchange.sendJson(200, result);
     return;
   }
   const stream = exchange.startStream('application/json');
   do {
-    const answer = await read();
-    if (answer !== undefined) {
-      await writeJsonLine(stream, answer);
+    const result = await read();
+    if (result !== undefined) {
+      await writeJsonLine(stream, result);
     }
     await sleep(STATS_INTERVAL_MS, exchange.signal);
   } while (!exchange.signal.aborted);
@@ -284,7 +288,7 @@ function sleep(durationMs: number, signal: AbortSignal): Promise<void> {
   });
 }
 
-async function exportAll({ engine }: DockerApiContext, exchange: Exchange): Promise<void> {
+async function exportContainer({ engine }: DockerApiContext, exchange: Exchange): Promise<void> {
   const tar = await engine.containers.exportArchive(exchange.param('name'));
   await pipeline(tar, exchange.startStream('application/octet-stream'));
 }

@@ -153,8 +153,8 @@ async function descendantImages(
 }
 
 /** How long a prepared start is kept, as long as the client stays connected. */
-const READY_MS = 1_000;
-const LASTING_NETWORKS: ReadonlySet<string> = new Set(['bridge', 'default', 'none']);
+const PREPARED_START_TTL_MS = 1_000;
+const PERMANENT_NETWORKS: ReadonlySet<string> = new Set(['bridge', 'default', 'none']);
 
 async function create(context: DockerApiContext, exchange: Exchange): Promise<void> {
   const json = await exchange.requiredJson();
@@ -174,9 +174,9 @@ async function create(context: DockerApiContext, exchange: Exchange): Promise<vo
     Id: created.id,
     Warnings: [...created.warnings, ...portWarnings(body), ...discardWarnings(body.HostConfig)],
   });
-  if (isStartedNext(config)) {
+  if (shouldPrepareStart(config)) {
     // The start request runs into the same error and reports it.
-    containers.makeReady(created.id, exchange.connectionEnds(READY_MS)).catch(() => undefined);
+    containers.makeReady(created.id, exchange.connectionEnds(PREPARED_START_TTL_MS)).catch(() => undefined);
   }
 }
 
@@ -184,21 +184,21 @@ async function create(context: DockerApiContext, exchange: Exchange): Promise<vo
  * Returns whether to prepare the start in advance. That requires a likely `docker run --rm`, whose start follows within
  * milliseconds. It must not hold anything that blocks others if no start follows: a port or a removable network.
  */
-function isStartedNext({ autoRemove, network = {} }: ContainerConfig): boolean {
+function shouldPrepareStart({ autoRemove, network = {} }: ContainerConfig): boolean {
   const { mode = 'bridge', attachments = [], publications = [], publishAllPorts } = network;
   const names = [mode, ...attachments.map((attachment) => attachment.network)];
   return (
     autoRemove === true &&
     publications.length === 0 &&
     publishAllPorts !== true &&
-    names.every((name) => LASTING_NETWORKS.has(name))
+    names.every((name) => PERMANENT_NETWORKS.has(name))
   );
 }
 
 /** Publishing ports has no effect in host network mode. */
 function portWarnings({ HostConfig: host = {} }: DockerContainerCreate): string[] {
-  const isUseless = host.NetworkMode === 'host' && Object.keys(host.PortBindings ?? {}).length > 0;
-  return isUseless ? ['Published ports are discarded when using host network mode'] : [];
+  const isDiscarded = host.NetworkMode === 'host' && Object.keys(host.PortBindings ?? {}).length > 0;
+  return isDiscarded ? ['Published ports are discarded when using host network mode'] : [];
 }
 
 const WAIT_CONDITIONS: readonly string[] = ['not-running', 'next-exit', 'removed'];
@@ -247,8 +247,8 @@ async function rename({ engine }: DockerApiContext, exchange: Exchange): Promise
 
 async function update({ engine }: DockerApiContext, exchange: Exchange): Promise<void> {
   const body = parseBody(DockerContainerUpdate, await exchange.requiredJson());
-  const answer = await engine.containers.update(exchange.param('name'), containerUpdateOf(body));
-  exchange.sendJson(200, { Warnings: answer.warnings.length === 0 ? null : answer.warnings });
+  const result = await engine.containers.update(exchange.param('name'), containerUpdateOf(body));
+  exchange.sendJson(200, { Warnings: result.warnings.length === 0 ? null : result.warnings });
 }
 
 /** Parses the terminal size. @throws SwarmError `invalid_argument`. */
@@ -280,10 +280,10 @@ async function top({ engine }: DockerApiContext, exchange: Exchange): Promise<vo
 const CHANGE_KINDS = { modified: 0, added: 1, deleted: 2 } as const;
 
 async function changes({ engine }: DockerApiContext, exchange: Exchange): Promise<void> {
-  const found = await engine.containers.diff(exchange.param('name'));
+  const diff = await engine.containers.diff(exchange.param('name'));
   exchange.sendJson(
     200,
-    found.map(({ path, kind }) => ({ Path: path, Kind: CHANGE_KINDS[kind] })),
+    diff.map(({ path, kind }) => ({ Path: path, Kind: CHANGE_KINDS[kind] })),
   );
 }
 

@@ -28,13 +28,13 @@ export async function diskUsage(
   exchange: Exchange,
 ): Promise<Readonly<Record<string, unknown>>> {
   const types = typesOf(exchange);
-  const wants = (type: string): boolean => types.includes(type);
+  const includes = (type: string): boolean => types.includes(type);
   const [usage, images, containers, volumes, cache] = await Promise.all([
     engine.diskUsage(),
-    wants('image') ? engine.images.list() : null,
-    wants('container') ? engine.containers.list({ all: true }) : null,
-    wants('volume') ? engine.volumes.list() : null,
-    wants('build-cache') ? engine.builds.cache() : null,
+    includes('image') ? engine.images.list() : null,
+    includes('container') ? engine.containers.list({ all: true }) : null,
+    includes('volume') ? engine.volumes.list() : null,
+    includes('build-cache') ? engine.builds.cache() : null,
   ]);
   const imageSizes = new Map(usage.images.map((image) => [image.id, image]));
   const writable = new Map(usage.containers.map(({ id, writableBytes }) => [id, writableBytes]));

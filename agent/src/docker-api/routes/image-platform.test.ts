@@ -32,10 +32,10 @@ test.each([
   ['arm', 'v7', 'linux/arm/v6', false],
   ['amd64', '', 'linux/arm64', false],
   ['amd64', '', 'windows/amd64', false],
-])('an image for %s%s is compatible with %s: %s', (architecture, variant, wanted, serves) => {
+])('an image for %s%s is compatible with %s: %s', (architecture, variant, requested, isCompatible) => {
   const check = (): void =>
-    checkPlatform({ os: 'linux', architecture, variant }, 'box', readPlatform(wanted));
-  if (serves) {
+    checkPlatform({ os: 'linux', architecture, variant }, 'box', readPlatform(requested));
+  if (isCompatible) {
     expect(check).not.toThrow();
   } else {
     expect(check).toThrow('image with reference box was found but does not provide the specified platform');

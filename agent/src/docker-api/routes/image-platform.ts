@@ -29,13 +29,13 @@ export function platformParameter(
   minor: number,
   parameter = 'platform',
 ): Platform | undefined {
-  const given = isAtLeast(exchange.version, minor)
+  const values = isAtLeast(exchange.version, minor)
     ? exchange.query.getAll(parameter).filter((text) => text !== '')
     : [];
-  if (given.length > 1) {
+  if (values.length > 1) {
     throw new SwarmError('invalid_argument', 'multiple platform parameters not supported: name one platform');
   }
-  return given[0] === undefined ? undefined : readPlatform(given[0]);
+  return values[0] === undefined ? undefined : readPlatform(values[0]);
 }
 
 /** @throws SwarmError `invalid_argument` if `text` is not a platform. */
@@ -71,10 +71,10 @@ function fromJson(text: string): string {
 export async function requirePlatform(
   { engine }: DockerApiContext,
   ref: string,
-  wanted: Platform | undefined,
+  requested: Platform | undefined,
 ): Promise<void> {
-  if (wanted !== undefined) {
-    checkPlatform(await engine.images.inspect(ref), ref, wanted);
+  if (requested !== undefined) {
+    checkPlatform(await engine.images.inspect(ref), ref, requested);
   }
 }
 
@@ -90,10 +90,10 @@ export async function checkPulledPlatform(
   if (options.platform === undefined) {
     return;
   }
-  const wanted = readPlatform(options.platform);
+  const requested = readPlatform(options.platform);
   const image = await images.inspect(ref);
   if (
-    platformDistance(wanted, image) === undefined &&
+    platformDistance(requested, image) === undefined &&
     !isIndexType((await images.resolveDigest(ref, options)).mediaType)
   ) {
     throw new SwarmError(
@@ -106,12 +106,12 @@ export async function checkPulledPlatform(
 export function checkPlatform(
   image: Pick<ImageDetails, 'os' | 'architecture' | 'variant'>,
   ref: string,
-  wanted: Platform,
+  requested: Platform,
 ): void {
-  if (platformDistance(wanted, image) === undefined) {
+  if (platformDistance(requested, image) === undefined) {
     throw new SwarmError(
       'not_found',
-      `image with reference ${ref} was found but does not provide the specified platform (${formatPlatform(wanted)})`,
+      `image with reference ${ref} was found but does not provide the specified platform (${formatPlatform(requested)})`,
     );
   }
 }

@@ -28,11 +28,11 @@ async function search({ engine }: DockerApiContext, exchange: Exchange): Promise
   const filters = parseFilters(exchange.text('filters'));
   checkFilters(filters, ['is-automated', 'is-official', 'stars']);
   // Local images are never official, automated or starred.
-  const wantsFame =
+  const needsHubMetadata =
     booleanFilter(filters, 'is-official') === true ||
     booleanFilter(filters, 'is-automated') === true ||
     (filters.get('stars') ?? []).some((stars) => Number(stars) > 0);
-  const images = wantsFame ? [] : await engine.images.list();
+  const images = needsHubMetadata ? [] : await engine.images.list();
   const found = [...tagsByRepository(images.flatMap(({ tags }) => tags))]
     .filter(([name]) => name.includes(term))
     .sort(([a], [b]) => (a < b ? -1 : 1))

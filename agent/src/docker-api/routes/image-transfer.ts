@@ -149,14 +149,14 @@ async function load({ engine }: DockerApiContext, exchange: Exchange): Promise<v
 async function save(context: DockerApiContext, exchange: Exchange): Promise<void> {
   const named = exchange.param('name');
   const names = named === '' ? exchange.query.getAll('names').flatMap((text) => text.split(',')) : [named];
-  const wanted = names.filter((name) => name !== '');
-  if (wanted.length === 0) {
+  const requested = names.filter((name) => name !== '');
+  if (requested.length === 0) {
     throw new SwarmError('invalid_argument', 'no image specified: names is required');
   }
   const platform = platformParameter(exchange, 48);
   const { images } = context.engine;
   const refs: string[] = [];
-  for (const name of wanted) {
+  for (const name of requested) {
     const parsed = parseReferenceParts(name);
     const tags = parsed.ok && isRepository(parsed.value) ? await localTags(images, parsed.value) : [];
     refs.push(...(tags.length === 0 ? [name] : tags.map(familiarReference)));

@@ -8,15 +8,15 @@ import type { DockerApiContext } from '../context.ts';
  * Rejects a connect or disconnect that involves the host, none or container network mode, with Docker's messages.
  * @throws SwarmError `permission_denied` or `invalid_argument`.
  */
-export async function checkMembership(
+export async function checkNetworkMode(
   { engine, networks }: DockerApiContext,
   change: { readonly network: string; readonly container: string },
 ): Promise<void> {
   const { mode = 'bridge' } = (await engine.containers.inspect(change.container)).config.network ?? {};
-  const driver = findView(networks, change.network)?.driver;
-  const refuse = (reason: string): SwarmError => new SwarmError('permission_denied', reason);
+  const driver = findNetwork(networks, change.network)?.driver;
+  const forbidden = (reason: string): SwarmError => new SwarmError('permission_denied', reason);
   if (driver === 'host') {
-    throw refuse('container cannot be disconnected from host network or connected to host network');
+    throw forbidden('container cannot be disconnected from host network or connected to host network');
   }
   if (driver === 'null' || mode === 'none') {
     throw new SwarmError(
@@ -25,7 +25,7 @@ export async function checkMembership(
     );
   }
   if (mode === 'host' || mode.startsWith('container:')) {
-    throw refuse(
+    throw forbidden(
       'container sharing network namespace with another container or host cannot be connected to any other network',
     );
   }
@@ -48,11 +48,11 @@ export function checkEndpoints(
     for (const family of [4, 6] as const) {
       const address = addresses[`IPv${family}Address`];
       if (address) {
-        checkAddress(address, family, findView(networks, reference));
+        checkAddress(address, family, findNetwork(networks, reference));
       }
     }
-    const named = id ? findView(networks, id) : undefined;
-    if (named !== undefined && named.id !== (findView(networks, reference) ?? named).id) {
+    const named = id ? findNetwork(networks, id) : undefined;
+    if (named !== undefined && named.id !== (findNetwork(networks, reference) ?? named).id) {
       throw new SwarmError(
         'invalid_argument',
         `NetworkID names network ${named.name}, not ${reference}; remove the field`,
@@ -76,7 +76,7 @@ function checkAddress(text: string, family: IpFamily, network: NetworkDetails | 
   }
 }
 
-function findView(networks: DockerApiContext['networks'], reference: string): NetworkDetails | undefined {
+function findNetwork(networks: DockerApiContext['networks'], reference: string): NetworkDetails | undefined {
   try {
     return networks.inspectNetwork(reference);
   } catch (error) {

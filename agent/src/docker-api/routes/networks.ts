@@ -25,7 +25,7 @@ import { isSwarmScoped, localNetworkSpecOf, unusedSubnetWarning } from '../conve
 import { localNetworkToDocker, servicesToDocker } from '../convert/network-json.ts';
 import type { Exchange } from '../exchange.ts';
 import type { Route } from '../router.ts';
-import { checkEndpoints, checkMembership } from './network-membership.ts';
+import { checkEndpoints, checkNetworkMode } from './network-membership.ts';
 import { pruneCutoff } from './prune.ts';
 import { onManager } from './swarm-access.ts';
 
@@ -45,7 +45,7 @@ export function networkRoutes(context: DockerApiContext): Route[] {
       handle: async (exchange) => {
         const body = parseBody(DockerNetworkConnect, await exchange.requiredJson());
         const [network, container] = [exchange.param('id'), body.Container ?? ''];
-        await checkMembership(context, { network, container });
+        await checkNetworkMode(context, { network, container });
         checkEndpoints(context, { [network]: body.EndpointConfig });
         const attachment = attachmentOf(network, body.EndpointConfig ?? {});
         await context.engine.containers.connectNetwork(container, attachment);
@@ -58,7 +58,7 @@ export function networkRoutes(context: DockerApiContext): Route[] {
       handle: async (exchange) => {
         const body = parseBody(DockerNetworkDisconnect, await exchange.requiredJson());
         const [network, container] = [exchange.param('id'), body.Container ?? ''];
-        await checkMembership(context, { network, container });
+        await checkNetworkMode(context, { network, container });
         await context.engine.containers.disconnectNetwork(container, network, { force: body.Force ?? false });
         exchange.sendEmpty(200);
       },
@@ -144,13 +144,13 @@ function findNetwork(networks: readonly DockerNetwork[], ref: string): DockerNet
     ['name', (network) => network.Name === ref],
     ['ID prefix', (network) => network.Id.startsWith(ref)],
   ];
-  for (const [how, matches] of stages) {
+  for (const [criterion, matches] of stages) {
     const found = networks.filter(matches);
     const [first] = found;
     if (found.length > 1) {
       throw new SwarmError(
         'invalid_argument',
-        `network ${ref} is ambiguous (${String(found.length)} matches found based on ${how})`,
+        `network ${ref} is ambiguous (${String(found.length)} matches found based on ${criterion})`,
       );
     }
     if (first !== undefined) {
@@ -199,12 +199,12 @@ async function create(context: DockerApiContext, exchange: Exchange): Promise<vo
   if ([...BUILT_IN, 'default'].includes(name)) {
     throw new SwarmError('permission_denied', `operation is not permitted on predefined ${name} network`);
   }
-  const isOfSwarm = isSwarmScoped(body);
-  const taken = context.networks.listNetworks().find((network) => network.name === name);
-  if (taken !== undefined) {
+  const isClusterNetwork = isSwarmScoped(body);
+  const existing = context.networks.listNetworks().find((network) => network.name === name);
+  if (existing !== undefined) {
     throw new SwarmError('name_conflict', `network with name ${name} already exists`);
   }
-  if (isOfSwarm) {
+  if (isClusterNetwork) {
     const spec = networkSpecFromDocker(body);
     const created = await onManager(context, { kind: 'network', ref: name }, (swarm) =>
       swarm.call('createNetwork', { body: spec }),
@@ -213,7 +213,7 @@ async function create(context: DockerApiContext, exchange: Exchange): Promise<vo
     return;
   }
   const network = await context.networks.createLocalNetwork(localNetworkSpecOf(body));
-  tell(context, 'create', { Id: network.id, Name: network.name, Driver: network.driver });
+  publishNetworkEvent(context, 'create', { Id: network.id, Name: network.name, Driver: network.driver });
   exchange.sendJson(201, { Id: network.id, Warning: unusedSubnetWarning(network) });
 }
 
@@ -231,20 +231,20 @@ async function remove(context: DockerApiContext, exchange: Exchange): Promise<vo
   } catch (error) {
     // Docker responds with 403 where the engine reports a failed precondition.
     throw isSwarmError(error, 'failed_precondition')
-      ? new SwarmError('permission_denied', inUseText(error.message), { cause: error })
+      ? new SwarmError('permission_denied', withRemovalPrefix(error.message), { cause: error })
       : error;
   }
-  tell(context, 'destroy', network);
+  publishNetworkEvent(context, 'destroy', network);
   exchange.sendEmpty(204);
 }
 
 /** Adds Docker's message prefix unless it is already there. */
-function inUseText(message: string): string {
+function withRemovalPrefix(message: string): string {
   const prefix = 'error while removing network: ';
   return message.startsWith(prefix) ? message : prefix + message;
 }
 
-function tell(
+function publishNetworkEvent(
   { engine }: DockerApiContext,
   action: 'create' | 'destroy',
   { Id, Name, Driver }: Pick<DockerNetwork, 'Id' | 'Name' | 'Driver'>,
@@ -266,7 +266,7 @@ async function prune(context: DockerApiContext, exchange: Exchange): Promise<voi
   const local = networks.listNetworks().filter(({ scope }) => scope === 'local');
   const names = await networks.pruneLocalNetworks((network) => matches(localNetworkToDocker(network, false)));
   for (const network of local.filter(({ name }) => names.includes(name))) {
-    tell(context, 'destroy', localNetworkToDocker(network, false));
+    publishNetworkEvent(context, 'destroy', localNetworkToDocker(network, false));
   }
   for (const network of await swarmNetworks(context)) {
     if (!network.Ingress && matches(network) && (await removeIfUnused(context, network.Id))) {

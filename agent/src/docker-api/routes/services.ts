@@ -75,15 +75,15 @@ export function serviceRoutes(context: DockerApiContext): Route[] {
 }
 
 /** Longer filters would not fit in the request URL, so they are only applied locally. */
-const ASKED_LENGTH_MAX = 500;
+const PUSHDOWN_LENGTH_MAX = 500;
 
 /** Returns the filters to push down to the managers. A stack has a few services, while a cluster can have thousands. */
 function selectionOf(filters: Filters): QueryOf<'listServices'> {
-  const asked = (['id', 'name', 'label'] as const).flatMap((key) => {
+  const entries = (['id', 'name', 'label'] as const).flatMap((key) => {
     const values = filters.get(key) ?? [];
-    return values.length === 0 || values.join().length > ASKED_LENGTH_MAX ? [] : [[key, values] as const];
+    return values.length === 0 || values.join().length > PUSHDOWN_LENGTH_MAX ? [] : [[key, values] as const];
   });
-  return Object.fromEntries(asked);
+  return Object.fromEntries(entries);
 }
 
 async function list(context: DockerApiContext, exchange: Exchange): Promise<void> {
@@ -168,7 +168,7 @@ function registryLoginOf(exchange: Exchange): { readonly registryLogin?: Registr
 }
 
 /** Version 0.1.0 accepted such requests and ignored the credentials, so they must also succeed during an upgrade. */
-const LOGIN_WARNING =
+const CREDENTIALS_WARNING =
   'The registry credentials were not sent to the nodes, because some managers run an older version of Skep. ' +
   'Until all managers are upgraded, pull private images on each node first.';
 
@@ -176,7 +176,7 @@ const LOGIN_WARNING =
  * 0.1.0 managers do not support credentials. Such a leader rejects the unknown field, and a newer one names the old
  * managers.
  */
-function wantsNewerManagers(error: unknown): boolean {
+function requiresNewerManagers(error: unknown): boolean {
   return (
     isSwarmError(error) &&
     (error.fields.some(({ path }) => path === 'registryLogin') ||
@@ -188,28 +188,30 @@ function wantsNewerManagers(error: unknown): boolean {
  * Applies a change with the request's credentials. If the managers cannot store them, retries without them and adds a
  * warning.
  */
-async function withLogin<T extends { readonly warnings?: string[] | undefined }>(
+async function withCredentials<T extends { readonly warnings?: string[] | undefined }>(
   exchange: Exchange,
-  change: (login: { readonly registryLogin?: RegistryCredentials }) => Promise<T>,
+  change: (auth: { readonly registryLogin?: RegistryCredentials }) => Promise<T>,
 ): Promise<T> {
-  const login = registryLoginOf(exchange);
+  const auth = registryLoginOf(exchange);
   try {
-    return await change(login);
+    return await change(auth);
   } catch (error) {
-    if (login.registryLogin === undefined || !wantsNewerManagers(error)) {
+    if (auth.registryLogin === undefined || !requiresNewerManagers(error)) {
       throw error;
     }
   }
   const changed = await change({});
-  return { ...changed, warnings: [LOGIN_WARNING, ...(changed.warnings ?? [])] };
+  return { ...changed, warnings: [CREDENTIALS_WARNING, ...(changed.warnings ?? [])] };
 }
 
 async function create(context: DockerApiContext, exchange: Exchange): Promise<void> {
   const body = parseBody(DockerServiceSpec, await exchange.requiredJson());
   const spec = serviceSpecFromDocker(body.Name ? body : { ...body, Name: randomName(Math.random) });
   const created = await onManager(context, { kind: 'service', ref: spec.name }, async (swarm) => {
-    const known = await withNetworkIds(context, swarm, spec);
-    return withLogin(exchange, (login) => swarm.call('createService', { body: { ...known, ...login } }));
+    const resolvedSpec = await withNetworkIds(context, swarm, spec);
+    return withCredentials(exchange, (auth) =>
+      swarm.call('createService', { body: { ...resolvedSpec, ...auth } }),
+    );
   });
   const { warnings = [] } = created;
   exchange.sendJson(201, {
@@ -231,7 +233,7 @@ async function update(context: DockerApiContext, exchange: Exchange): Promise<vo
     throw new SwarmError('invalid_argument', `unrecognized rollback option ${rollback}`);
   }
   const ref = exchange.param('id');
-  const answer = await onManager(context, { kind: 'service', ref }, async (swarm) => {
+  const response = await onManager(context, { kind: 'service', ref }, async (swarm) => {
     const service = { params: { service: ref }, query: { version } };
     if (rollback === 'previous') {
       return swarm.call('rollbackService', { ...service, body: {} });
@@ -239,10 +241,10 @@ async function update(context: DockerApiContext, exchange: Exchange): Promise<vo
     const stored = await swarm.call('getService', { params: { service: ref } });
     const sent = await withNetworkIds(context, swarm, serviceSpecFromDocker(body));
     const spec = withUnspoken(sent, stored.spec);
-    return withLogin(exchange, (login) =>
-      swarm.call('putService', { ...service, body: { ...spec, ...login } }),
+    return withCredentials(exchange, (auth) =>
+      swarm.call('putService', { ...service, body: { ...spec, ...auth } }),
     );
   });
-  const { warnings = [] } = answer;
+  const { warnings = [] } = response;
   exchange.sendJson(200, { Warnings: warnings.length === 0 ? null : warnings });
 }

@@ -24,29 +24,29 @@ export async function onManager<T>(
   try {
     return await action(context.swarm);
   } catch (error) {
-    throw inDockersWords(error, subject);
+    throw toDockerError(error, subject);
   }
 }
 
 /** @throws SwarmError `not_manager` with Docker's message unless this node is a usable manager. */
 export async function checkManager({ node }: DockerApiContext): Promise<void> {
   const { state, isManager, error } = await node.info();
-  const refuse = (sentence: string): SwarmError => new SwarmError('not_manager', sentence);
+  const notManager = (message: string): SwarmError => new SwarmError('not_manager', message);
   if (state === 'locked') {
-    throw refuse(SWARM_SENTENCES.locked);
+    throw notManager(SWARM_SENTENCES.locked);
   }
   if (state === 'inactive') {
-    throw refuse(SWARM_SENTENCES.noSwarmYet);
+    throw notManager(SWARM_SENTENCES.noSwarmYet);
   }
   if (state === 'error' && error !== '') {
-    throw refuse(error);
+    throw notManager(error);
   }
   if (!isManager) {
-    throw refuse(SWARM_SENTENCES.notManager);
+    throw notManager(SWARM_SENTENCES.notManager);
   }
 }
 
-function inDockersWords(
+function toDockerError(
   error: unknown,
   { kind, ref }: { readonly kind: SwarmKind; readonly ref?: string },
 ): unknown {

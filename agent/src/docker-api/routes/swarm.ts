@@ -77,11 +77,11 @@ async function inspect(context: DockerApiContext, exchange: Exchange): Promise<v
   });
 }
 
-type Address = Partial<
+type NodeOptions = Partial<
   Pick<SwarmInitOptions, 'listenAddr' | 'advertiseAddr' | 'dataPathAddr' | 'availability'>
 >;
 
-function addressesOf(body: DockerSwarmJoin): Address {
+function nodeOptionsOf(body: DockerSwarmJoin): NodeOptions {
   return {
     ...(body.ListenAddr ? { listenAddr: body.ListenAddr } : {}),
     ...(body.AdvertiseAddr ? { advertiseAddr: body.AdvertiseAddr } : {}),
@@ -90,7 +90,7 @@ function addressesOf(body: DockerSwarmJoin): Address {
   };
 }
 
-async function refuseMember({ node }: DockerApiContext): Promise<void> {
+async function assertNotInSwarm({ node }: DockerApiContext): Promise<void> {
   if ((await node.info()).state !== 'inactive') {
     throw new SwarmError('not_manager', SWARM_SENTENCES.alreadyInSwarm);
   }
@@ -102,14 +102,14 @@ async function init(context: DockerApiContext, exchange: Exchange): Promise<void
   if (isForced) {
     assertNoCaRotation(body.Spec ?? {});
   } else {
-    await refuseMember(context);
+    await assertNotInSwarm(context);
   }
   const spec: DockerSwarmSpec = {
     ...body.Spec,
     ...(body.AutoLockManagers === true ? { EncryptionConfig: { AutoLockManagers: true } } : {}),
   };
   const nodeId = await context.node.init({
-    ...addressesOf(body),
+    ...nodeOptionsOf(body),
     ...(body.DataPathPort ? { dataPathPort: body.DataPathPort } : {}),
     ...(isForced ? { forceNewCluster: true } : {}),
     ...(body.DefaultAddrPool === undefined ? {} : { addressPools: body.DefaultAddrPool }),
@@ -133,10 +133,10 @@ async function applySpec(context: DockerApiContext, spec: DockerSwarmSpec): Prom
   }
   await onManager(context, { kind: 'swarm' }, async (swarm) => {
     const cluster = await swarm.call('getCluster');
-    const wanted = mergeSwarmSpec(cluster.spec, spec);
+    const desired = mergeSwarmSpec(cluster.spec, spec);
     const caForceRotate = spec.CAConfig?.ForceRotate;
-    if (!isDeepEqual(wanted, cluster.spec) || caForceRotate !== undefined) {
-      const body = { ...replacingPatch(cluster.spec, wanted), ...defined({ caForceRotate }) };
+    if (!isDeepEqual(desired, cluster.spec) || caForceRotate !== undefined) {
+      const body = { ...replacingPatch(cluster.spec, desired), ...defined({ caForceRotate }) };
       await swarm.call('patchCluster', { query: { version: cluster.version }, body });
     }
   });
@@ -144,7 +144,7 @@ async function applySpec(context: DockerApiContext, spec: DockerSwarmSpec): Prom
 
 async function join(context: DockerApiContext, exchange: Exchange): Promise<void> {
   const body = parseBody(DockerSwarmJoin, await exchange.requiredJson());
-  await refuseMember(context);
+  await assertNotInSwarm(context);
   const remoteAddrs = (body.RemoteAddrs ?? []).filter((addr) => addr !== '');
   if (remoteAddrs.length === 0) {
     throw new SwarmError('invalid_argument', 'at least 1 RemoteAddr is required to join');
@@ -152,7 +152,7 @@ async function join(context: DockerApiContext, exchange: Exchange): Promise<void
   if (!body.JoinToken) {
     throw new SwarmError('invalid_argument', 'a join token is required: set JoinToken');
   }
-  const options: SwarmJoinOptions = { ...addressesOf(body), remoteAddrs, joinToken: body.JoinToken };
+  const options: SwarmJoinOptions = { ...nodeOptionsOf(body), remoteAddrs, joinToken: body.JoinToken };
   await context.node.join(options);
   exchange.sendEmpty(200);
 }
@@ -165,7 +165,7 @@ async function update(context: DockerApiContext, exchange: Exchange): Promise<vo
     if (cluster.version !== version) {
       throw new SwarmError('version_conflict', SWARM_SENTENCES.outOfSequence);
     }
-    const wanted = updateSwarmSpec(cluster.spec, body, cluster.caForceRotate);
+    const desired = updateSwarmSpec(cluster.spec, body, cluster.caForceRotate);
     for (const role of ['worker', 'manager'] as const) {
       if (exchange.flag(role === 'worker' ? 'rotateWorkerToken' : 'rotateManagerToken')) {
         await swarm.call('rotateJoinToken', { body: { role } });
@@ -174,12 +174,12 @@ async function update(context: DockerApiContext, exchange: Exchange): Promise<vo
     if (exchange.flag('rotateManagerUnlockKey')) {
       await swarm.call('rotateUnlockKey');
     }
-    if (!isDeepEqual(wanted, cluster.spec)) {
+    if (!isDeepEqual(desired, cluster.spec)) {
       // A token rotation increments the cluster's version. The client's version was checked above.
       const { version: current } = await swarm.call('getCluster');
       await swarm.call('patchCluster', {
         query: { version: current },
-        body: replacingPatch(cluster.spec, wanted),
+        body: replacingPatch(cluster.spec, desired),
       });
     }
   });

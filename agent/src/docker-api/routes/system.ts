@@ -146,7 +146,7 @@ async function swarmInfo(
     return {
       ...base,
       Nodes: nodes.length,
-      Managers: nodes.filter((one) => one.manager !== undefined).length,
+      Managers: nodes.filter((member) => member.manager !== undefined).length,
       Cluster: clusterToDocker(clusterFactsOf(cluster)),
     };
   } catch (error) {
@@ -192,7 +192,7 @@ async function events({ engine }: DockerApiContext, exchange: Exchange): Promise
   checkFilters(filters, EVENT_FILTERS);
   const sinceMs = timeParameter(exchange, 'since');
   const untilMs = timeParameter(exchange, 'until');
-  const isWanted = (event: EngineEvent): boolean =>
+  const isSelected = (event: EngineEvent): boolean =>
     matchesEvent(event, filters) &&
     (sinceMs === undefined || event.timeMs >= sinceMs) &&
     (untilMs === undefined || event.timeMs <= untilMs);
@@ -219,7 +219,7 @@ async function events({ engine }: DockerApiContext, exchange: Exchange): Promise
   try {
     while (!isEnded()) {
       for (const event of pending.splice(0)) {
-        if (isWanted(event) && !(await writeAll(stream, eventToJsonLine(event)))) {
+        if (isSelected(event) && !(await writeAll(stream, eventToJsonLine(event)))) {
           return;
         }
       }

@@ -25,11 +25,11 @@ export function taskRoutes(context: DockerApiContext): Route[] {
       path: '/tasks/{id}',
       handle: async (exchange) => {
         const ref = exchange.param('id');
-        const answer = await onManager(context, { kind: 'task', ref }, async (swarm) => {
+        const response = await onManager(context, { kind: 'task', ref }, async (swarm) => {
           const task = await swarm.call('getTask', { params: { task: ref } });
           return taskToDocker(task, await networkLookup(swarm, [task]));
         });
-        exchange.sendJson(200, answer);
+        exchange.sendJson(200, response);
       },
     },
     {
@@ -98,12 +98,13 @@ async function selectionOf(
 ): Promise<QueryOf<'listTasks'>> {
   const services = await Promise.all(
     (filters.get('service') ?? []).map(
-      async (ref) => (await found('service', ref, swarm.call('getService', { params: { service: ref } }))).id,
+      async (ref) =>
+        (await orNotFound('service', ref, swarm.call('getService', { params: { service: ref } }))).id,
     ),
   );
   const nodes = await Promise.all(
     (filters.get('node') ?? []).map(
-      async (ref) => (await found('node', ref, swarm.call('getNode', { params: { node: ref } }))).id,
+      async (ref) => (await orNotFound('node', ref, swarm.call('getNode', { params: { node: ref } }))).id,
     ),
   );
   const labels = filters.get('label') ?? [];
@@ -116,7 +117,7 @@ async function selectionOf(
   };
 }
 
-async function found<T>(kind: string, ref: string, pending: Promise<T>): Promise<T> {
+async function orNotFound<T>(kind: string, ref: string, pending: Promise<T>): Promise<T> {
   try {
     return await pending;
   } catch (error) {

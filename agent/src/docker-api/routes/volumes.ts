@@ -81,8 +81,8 @@ async function prune(context: DockerApiContext, exchange: Exchange): Promise<voi
     all: isAll,
     isPrunable: (volume) => {
       const labels = volumeLabels(volume);
-      const isKept = !volume.isAnonymous && isBound?.(volume.name) === true;
-      return !isKept && matchesLabels(filters, labels) && lacksLabels(filters, labels);
+      const isProtected = !volume.isAnonymous && isBound?.(volume.name) === true;
+      return !isProtected && matchesLabels(filters, labels) && lacksLabels(filters, labels);
     },
   });
   exchange.sendJson(200, {

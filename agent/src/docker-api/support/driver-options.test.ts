@@ -55,19 +55,19 @@ const PARSERS: Readonly<Record<Kind, Parser>> = {
     }
   },
   'Network endpoint': parseEndpointOptions,
-  'Local volume': (given) => {
-    const options = { type: 'tmpfs', device: 'tmpfs', ...given };
+  'Local volume': (overrides) => {
+    const options = { type: 'tmpfs', device: 'tmpfs', ...overrides };
     checkVolumeSpec('data', { options });
     return planMount(options);
   },
   'Log driver': (options) => unwrap(checkLogging({ driver: Object.keys(options).join() })),
-  'Log option': (given) => {
-    const logging = { options: { 'max-size': '1m', ...given } };
+  'Log option': (overrides) => {
+    const logging = { options: { 'max-size': '1m', ...overrides } };
     unwrap(checkLogging(logging));
     return [
       logLimits(logging),
       logDetails({ ...container, config: { ...container.config, logging } }),
-      discardWarnings({ LogConfig: { Config: given } }),
+      discardWarnings({ LogConfig: { Config: overrides } }),
     ];
   },
   'Security option': (options) =>

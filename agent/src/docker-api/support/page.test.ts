@@ -60,11 +60,11 @@ function linesOf({ endpoints, rows, rejection }: Entry): string[][] {
       ],
     ];
   }
-  const placeOf = ({ parent, location }: Row): string =>
+  const locationOf = ({ parent, location }: Row): string =>
     parent.length === 0 ? location : code([formatPath(parent)]);
-  return [...Map.groupBy(rows, placeOf).values()]
+  return [...Map.groupBy(rows, locationOf).values()]
     .flat()
-    .map((row, index) => [index === 0 ? code(endpoints) : '', placeOf(row), ...cellsOf(row)]);
+    .map((row, index) => [index === 0 ? code(endpoints) : '', locationOf(row), ...cellsOf(row)]);
 }
 
 function renderPage(): string {

@@ -72,15 +72,15 @@ describe('the table lists', () => {
   test.each(ENDPOINTS.filter((endpoint) => rowsOf(endpoint).length > 0))(
     'the query parameters that %s reads',
     async (endpoint) => {
-      const own = FIELDS.filter((field) => field.endpoint === endpoint);
+      const endpointFields = FIELDS.filter((field) => field.endpoint === endpoint);
       using get = vi.spyOn(URLSearchParams.prototype, 'get');
       using getAll = vi.spyOn(URLSearchParams.prototype, 'getAll');
-      await probe(endpoint, own[0]?.request(undefined) ?? {});
+      await probe(endpoint, endpointFields[0]?.request(undefined) ?? {});
       // `session` is not a part of the Engine API: `swarm build` uses it.
       const listed = [
         'filters',
         'session',
-        ...own.filter(({ location }) => location === 'query').map(({ path }) => path),
+        ...endpointFields.filter(({ location }) => location === 'query').map(({ path }) => path),
       ];
       expect(
         [...get.mock.calls, ...getAll.mock.calls].flat().filter((name) => !listed.includes(name)),
@@ -108,16 +108,16 @@ describe('the table lists', () => {
 
 test.each(casesOf('honoured'))('honours %s', async (title, { endpoint, request, value }) => {
   const without = await baseline(endpoint, request(undefined));
-  const given = await probe(endpoint, request(value));
+  const withField = await probe(endpoint, request(value));
   const error = MISMATCHES.find(([pattern]) => pattern.test(title))?.[1];
-  expect(given.status < 400 ? 'accepted' : given.text).toMatch(error ?? /^accepted$/);
+  expect(withField.status < 400 ? 'accepted' : withField.text).toMatch(error ?? /^accepted$/);
   // The manager stores whatever it gets, so a container setting must also reach the task's container.
   const isContainerSetting =
     /ContainerSpec\.(?!Secrets|Configs)|Limits|LogDriver|DriverOpts/.test(title) &&
     endpoint.includes('services');
   const effect = (outcome: Outcome): string =>
     JSON.stringify(isContainerSetting ? outcome.taskContainer() : outcome);
-  expect(effect(given)).not.toBe(effect(without));
+  expect(effect(withField)).not.toBe(effect(without));
 });
 
 test.each(casesOf('rejected', 'rejected-later'))(

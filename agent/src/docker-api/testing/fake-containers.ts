@@ -56,7 +56,7 @@ export class FakeContainers implements ContainerApi {
   #get(ref: string): Entry {
     const bare = ref.replace(/^\//, '');
     const found = [...this.entries.values()].find(
-      (one) => one.name === bare || (bare !== '' && one.id.startsWith(bare)),
+      (item) => item.name === bare || (bare !== '' && item.id.startsWith(bare)),
     );
     if (found === undefined) {
       throw new SwarmError('not_found', `No such container: ${ref}`);
@@ -74,7 +74,7 @@ export class FakeContainers implements ContainerApi {
     this.#count += 1;
     const id = this.#count.toString(16).padStart(2, '0').repeat(32);
     const name = config.name ?? `fake_${String(this.#count)}`;
-    if ([...this.entries.values()].some((one) => one.name === name)) {
+    if ([...this.entries.values()].some((item) => item.name === name)) {
       throw new SwarmError(
         'name_conflict',
         `Conflict. The container name "/${name}" is already in use by container "${id}". ` +
@@ -274,11 +274,11 @@ export class FakeContainers implements ContainerApi {
           : [],
       ports:
         entry.status === 'running'
-          ? (entry.config.network?.publications ?? []).map((one) => ({
-              containerPort: one.containerPort,
-              protocol: one.protocol,
-              hostAddress: one.hostAddress ?? '0.0.0.0',
-              hostPort: one.hostPort ?? 32_768,
+          ? (entry.config.network?.publications ?? []).map((item) => ({
+              containerPort: item.containerPort,
+              protocol: item.protocol,
+              hostAddress: item.hostAddress ?? '0.0.0.0',
+              hostPort: item.hostPort ?? 32_768,
             }))
           : [],
       exposedPorts: entry.config.exposedPorts ?? [],
@@ -321,8 +321,8 @@ export class FakeContainers implements ContainerApi {
 
   async *logs(ref: string, options: LogOptions = {}): AsyncGenerator<LogRecord> {
     const entry = this.#get(ref);
-    const wanted = entry.output.filter((record) => options[record.stream] === true);
-    yield* options.tail === undefined ? wanted : wanted.slice(wanted.length - options.tail);
+    const selected = entry.output.filter((record) => options[record.stream] === true);
+    yield* options.tail === undefined ? selected : selected.slice(selected.length - options.tail);
   }
 
   async attach(ref: string, options: AttachOptions = {}): Promise<AttachedStreams> {
@@ -435,12 +435,12 @@ export class FakeContainers implements ContainerApi {
   async prune(
     isPrunable: (summary: ContainerSummary) => boolean = () => true,
   ): Promise<{ ids: readonly string[]; reclaimedBytes: number }> {
-    const gone = [...this.entries.values()].filter(
+    const pruned = [...this.entries.values()].filter(
       (entry) => entry.status !== 'running' && isPrunable(this.#summary(entry)),
     );
-    for (const entry of gone) {
+    for (const entry of pruned) {
       this.entries.delete(entry.id);
     }
-    return { ids: gone.map(({ id }) => id), reclaimedBytes: 0 };
+    return { ids: pruned.map(({ id }) => id), reclaimedBytes: 0 };
   }
 }

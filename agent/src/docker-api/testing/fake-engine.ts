@@ -310,7 +310,7 @@ export class FakeVolumes implements VolumeApi {
 
   async create(spec: VolumeSpec): Promise<VolumeDetails> {
     const name = spec.name ?? 'a'.repeat(64);
-    const made: VolumeDetails = this.volumes.get(name) ?? {
+    const volume: VolumeDetails = this.volumes.get(name) ?? {
       name,
       driver: spec.driver ?? 'local',
       mountpoint: `/var/lib/skep/volumes/${name}`,
@@ -320,8 +320,8 @@ export class FakeVolumes implements VolumeApi {
       isAnonymous: spec.name === undefined,
       usedBy: [],
     };
-    this.volumes.set(name, made);
-    return made;
+    this.volumes.set(name, volume);
+    return volume;
   }
 
   async list(): Promise<readonly VolumeDetails[]> {
@@ -390,10 +390,10 @@ export class FakeEvents implements EventApi {
   }
 
   publish(event: Omit<EngineEvent, 'timeMs' | 'timeNano'>): void {
-    const whole = { ...event, timeMs: Date.now(), timeNano: BigInt(Date.now()) * 1_000_000n + 7n };
-    this.#recent.push(whole);
+    const timedEvent = { ...event, timeMs: Date.now(), timeNano: BigInt(Date.now()) * 1_000_000n + 7n };
+    this.#recent.push(timedEvent);
     for (const listener of this.#listeners) {
-      listener(whole);
+      listener(timedEvent);
     }
   }
 }

@@ -8,7 +8,7 @@ import type {
   NetworkDetails,
 } from '../../network/network-api.ts';
 
-function view(id: string, name: string, driver: NetworkDetails['driver']): NetworkDetails {
+function fakeNetwork(id: string, name: string, driver: NetworkDetails['driver']): NetworkDetails {
   return {
     id: id.padEnd(64, '0'),
     name,
@@ -30,10 +30,11 @@ function view(id: string, name: string, driver: NetworkDetails['driver']): Netwo
 /** In-memory local networks. */
 export class FakeNetworks implements NetworkApi {
   readonly views = new Map<string, NetworkDetails>(
-    [view('b1', 'bridge', 'bridge'), view('h1', 'host', 'host'), view('a1', 'none', 'null')].map((one) => [
-      one.name,
-      one,
-    ]),
+    [
+      fakeNetwork('b1', 'bridge', 'bridge'),
+      fakeNetwork('h1', 'host', 'host'),
+      fakeNetwork('a1', 'none', 'null'),
+    ].map((item) => [item.name, item]),
   );
 
   get provider(): NetworkProvider {
@@ -53,14 +54,14 @@ export class FakeNetworks implements NetworkApi {
   }
 
   async createLocalNetwork(spec: LocalNetworkSpec): Promise<NetworkDetails> {
-    const made: NetworkDetails = {
-      ...view(`l${String(this.views.size)}`, spec.name, 'bridge'),
+    const created: NetworkDetails = {
+      ...fakeNetwork(`l${String(this.views.size)}`, spec.name, 'bridge'),
       isInternal: spec.isInternal ?? false,
       labels: spec.labels ?? {},
       options: spec.options ?? {},
     };
-    this.views.set(spec.name, made);
-    return made;
+    this.views.set(spec.name, created);
+    return created;
   }
 
   async removeLocalNetwork(network: string): Promise<void> {
@@ -75,18 +76,18 @@ export class FakeNetworks implements NetworkApi {
   }
 
   async pruneLocalNetworks(filter: (network: NetworkDetails) => boolean = () => true): Promise<string[]> {
-    const gone = [...this.views.values()].filter(
-      (one) => !['bridge', 'host', 'none'].includes(one.name) && filter(one),
+    const pruned = [...this.views.values()].filter(
+      (item) => !['bridge', 'host', 'none'].includes(item.name) && filter(item),
     );
-    for (const one of gone) {
-      this.views.delete(one.name);
+    for (const item of pruned) {
+      this.views.delete(item.name);
     }
-    return gone.map(({ name }) => name);
+    return pruned.map(({ name }) => name);
   }
 
   inspectNetwork(network: string): NetworkDetails {
     const found = [...this.views.values()].find(
-      (one) => one.name === network || one.id === network || one.id.startsWith(network),
+      (item) => item.name === network || item.id === network || item.id.startsWith(network),
     );
     if (found === undefined) {
       throw new SwarmError('not_found', `network ${network} not found`);

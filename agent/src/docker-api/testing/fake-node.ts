@@ -7,7 +7,7 @@ import type {
   SwarmJoinOptions,
 } from '../../supervise/node-control.ts';
 
-const OUTSIDE: NodeControlInfo = {
+const INACTIVE: NodeControlInfo = {
   state: 'inactive',
   nodeId: '',
   nodeAddr: '',
@@ -18,7 +18,7 @@ const OUTSIDE: NodeControlInfo = {
 
 /** Fake node that applies membership requests and records them. */
 export class FakeNode implements NodeControl {
-  current: NodeControlInfo = OUTSIDE;
+  current: NodeControlInfo = INACTIVE;
   lastInit: SwarmInitOptions | undefined;
   lastJoin: SwarmJoinOptions | undefined;
   readonly #nodeId: string;
@@ -34,7 +34,7 @@ export class FakeNode implements NodeControl {
   async init(options: SwarmInitOptions): Promise<string> {
     this.lastInit = options;
     this.current = {
-      ...OUTSIDE,
+      ...INACTIVE,
       state: 'active',
       nodeId: this.#nodeId,
       nodeAddr: '10.0.0.1',
@@ -52,7 +52,7 @@ export class FakeNode implements NodeControl {
       throw new SwarmError('invalid_argument', 'invalid join token');
     }
     this.lastJoin = options;
-    this.current = { ...OUTSIDE, state: 'active', nodeId: this.#nodeId, nodeAddr: '10.0.0.2' };
+    this.current = { ...INACTIVE, state: 'active', nodeId: this.#nodeId, nodeAddr: '10.0.0.2' };
   }
 
   async leave({ force }: { readonly force: boolean }): Promise<void> {
@@ -63,7 +63,7 @@ export class FakeNode implements NodeControl {
           'Removing the last manager erases all current state of the swarm. Use `--force` to ignore this message.',
       );
     }
-    this.current = OUTSIDE;
+    this.current = INACTIVE;
   }
 
   async unlock(): Promise<void> {

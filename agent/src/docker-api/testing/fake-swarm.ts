@@ -107,8 +107,8 @@ export class FakeSwarm implements SwarmApi {
     const all = [...table.values()];
     const found =
       table.get(ref) ??
-      all.find((one) => one.spec.name === ref || this.#hostname(one) === ref) ??
-      all.find((one) => one.id.startsWith(ref));
+      all.find((item) => item.spec.name === ref || this.#hostname(item) === ref) ??
+      all.find((item) => item.id.startsWith(ref));
     if (found === undefined) {
       throw new SwarmError('not_found', `there is no object "${ref}"`);
     }
@@ -126,7 +126,7 @@ export class FakeSwarm implements SwarmApi {
         fields: [{ path: 'name', code: 'too_small', message: 'name must be provided' }],
       });
     }
-    if ([...table.values()].some((one) => one.spec.name === name)) {
+    if ([...table.values()].some((item) => item.spec.name === name)) {
       throw new SwarmError('name_conflict', `a ${kind} named ${name} exists`);
     }
   }
@@ -208,10 +208,10 @@ export class FakeSwarm implements SwarmApi {
     listServices: () => this.#page(this.services),
     getService: ({ params }) => this.#find(this.services, params.service),
     createService: ({ body: { registryLogin, ...spec } }) => {
-      this.#checkLogin(registryLogin);
+      this.#checkCredentials(registryLogin);
       this.#checkName(this.services, spec.name, 'service');
       const meta = this.#meta('svc');
-      this.#keepLogin(meta.id, registryLogin);
+      this.#storeCredentials(meta.id, registryLogin);
       return this.#changed(
         this.#putService({
           ...meta,
@@ -227,9 +227,9 @@ export class FakeSwarm implements SwarmApi {
       );
     },
     putService: ({ params, query, body: { registryLogin, ...spec } }) => {
-      this.#checkLogin(registryLogin);
+      this.#checkCredentials(registryLogin);
       const service = this.#updateService(params.service, spec, query?.version);
-      this.#keepLogin(service.id, registryLogin);
+      this.#storeCredentials(service.id, registryLogin);
       return this.#changed(service);
     },
     rollbackService: ({ params, query }) => {
@@ -249,17 +249,17 @@ export class FakeSwarm implements SwarmApi {
     },
 
     listTaskUsage: ({ query = {} }) => {
-      const wanted = [query.id ?? [], query.name ?? []].flat();
+      const requested = [query.id ?? [], query.name ?? []].flat();
       return {
-        items: this.usage.filter(({ id, name }) => wanted.includes(id) || wanted.includes(`=${name}`)),
+        items: this.usage.filter(({ id, name }) => requested.includes(id) || requested.includes(`=${name}`)),
         rev: this.#index,
       };
     },
 
     listTasks: ({ query = {} }) => {
       const { service, node, desiredState } = query;
-      const matches = (wanted: string | readonly string[] | undefined, value: string): boolean =>
-        wanted === undefined || [wanted].flat().includes(value);
+      const matches = (requested: string | readonly string[] | undefined, value: string): boolean =>
+        requested === undefined || [requested].flat().includes(value);
       const items = [...this.tasks.values()].filter(
         (task) =>
           matches(service, task.serviceId) &&
@@ -332,15 +332,15 @@ export class FakeSwarm implements SwarmApi {
     removeConfig: ({ params }) => this.#remove(this.configs, params.config),
   };
 
-  #checkLogin(login: RegistryCredentials | undefined): void {
-    if (login !== undefined && this.loginRefusal !== undefined) {
+  #checkCredentials(credentials: RegistryCredentials | undefined): void {
+    if (credentials !== undefined && this.loginRefusal !== undefined) {
       throw this.loginRefusal;
     }
   }
 
-  #keepLogin(serviceId: string, login: RegistryCredentials | undefined): void {
-    if (login !== undefined) {
-      this.registryLogins.set(serviceId, login);
+  #storeCredentials(serviceId: string, credentials: RegistryCredentials | undefined): void {
+    if (credentials !== undefined) {
+      this.registryLogins.set(serviceId, credentials);
     }
   }
 
@@ -380,7 +380,7 @@ export class FakeSwarm implements SwarmApi {
   }
 
   #removeTasks(serviceId: string): void {
-    for (const task of [...this.tasks.values()].filter((one) => one.serviceId === serviceId)) {
+    for (const task of [...this.tasks.values()].filter((item) => item.serviceId === serviceId)) {
       this.tasks.delete(task.id);
     }
   }
@@ -398,8 +398,8 @@ export class FakeSwarm implements SwarmApi {
   }
 }
 
-function checkSameData(stored: string | undefined, given: string | undefined): void {
-  if (given !== undefined && given !== stored) {
+function checkSameData(stored: string | undefined, requested: string | undefined): void {
+  if (requested !== undefined && requested !== stored) {
     throw new SwarmError('invalid_argument', 'only updates to Labels are allowed');
   }
 }

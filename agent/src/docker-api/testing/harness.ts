@@ -12,7 +12,7 @@ import { FakeNetworks } from './fake-networks.ts';
 import { FakeNode } from './fake-node.ts';
 import { FakeSwarm } from './fake-swarm.ts';
 
-export interface Answer {
+export interface ApiResponse {
   readonly status: number;
   readonly headers: IncomingHttpHeaders;
   readonly bytes: Buffer;
@@ -78,7 +78,7 @@ export class Harness {
     await this.node.init({});
   }
 
-  call(method: string, path: string, options: CallOptions = {}): Promise<Answer> {
+  call(method: string, path: string, options: CallOptions = {}): Promise<ApiResponse> {
     const body = options.raw ?? (options.body === undefined ? undefined : JSON.stringify(options.body));
     return new Promise((resolve, reject) => {
       const outgoing = request(
