@@ -21,7 +21,7 @@ import { containerUpdateOf } from '../convert/resource-config.ts';
 import type { Exchange } from '../exchange.ts';
 import type { Route } from '../router.ts';
 import { removalRoutes } from './container-removal.ts';
-import { checkEndpoints } from './network-membership.ts';
+import { checkEndpoints } from './endpoint-checks.ts';
 import { pruneCutoff } from './prune.ts';
 import { addVolumesFrom } from './volumes-from.ts';
 

@@ -25,7 +25,7 @@ import { isSwarmScoped, localNetworkSpecOf, unusedSubnetWarning } from '../conve
 import { localNetworkToDocker, servicesToDocker } from '../convert/network-json.ts';
 import type { Exchange } from '../exchange.ts';
 import type { Route } from '../router.ts';
-import { checkEndpoints, checkNetworkMode } from './network-membership.ts';
+import { checkEndpoints, checkNetworkMode } from './endpoint-checks.ts';
 import { pruneCutoff } from './prune.ts';
 import { onManager } from './swarm-access.ts';
 
