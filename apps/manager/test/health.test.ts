@@ -2,7 +2,7 @@ import { afterAll, beforeAll, beforeEach, expect, test, vi } from 'vitest';
 
 import type { ControlPlaneStatus } from '@skep/controlplane';
 
-import { HealthService } from '../src/http/system/health.service.ts';
+import { HealthService } from '../src/health/health.service.ts';
 import { FakeCluster } from './fake-cluster.ts';
 import { TestEdge, type Answer } from './test-edge.ts';
 

@@ -20,7 +20,7 @@ import { type Clock } from '@skep/kernel';
 
 import type { Principal } from '../access/principal.ts';
 import { deployerRightsIn } from '../access/standing.ts';
-import { HealthService } from '../http/system/health.service.ts';
+import { HealthService } from '../health/health.service.ts';
 import { isMaskedFor } from '../masking/mask.ts';
 import { CLOCK, CONSOLE_BUILD, CONTROL_PLANE } from '../core/tokens.ts';
 import { By, Frame, FrameFilter, type Connection, type SocketOptions } from './connection.ts';

@@ -16,7 +16,7 @@ import { validateValue } from '../../request/validate.ts';
 import { Writer, toUpdateContext } from '../../audit/writer.ts';
 import { CONTROL_PLANE, RANDOM_BYTES } from '../../core/tokens.ts';
 import { toClusterView } from '../../views/views.ts';
-import { RaftReporter } from './raft-reporter.ts';
+import { RaftReporter } from '../../health/raft-reporter.ts';
 
 /** The settings that are not part of the spec. */
 const ExtraSettings = Cluster.pick({

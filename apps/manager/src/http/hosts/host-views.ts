@@ -6,7 +6,7 @@ import type { HostContainer, HostImage, HostUser, HostVolume } from '@skep/wire'
 
 import { askedNames, namesOf } from './image-names.ts';
 import { ambiguousTags } from './known-images.ts';
-import type { NodePlace } from './hosts.service.ts';
+import type { NodePlace } from '../../nodes/hosts.service.ts';
 
 export function toContainerView(at: NodePlace, container: HostContainer): ContainerView {
   const { taskId, error, startedAtMs, finishedAtMs, health, labels, ...rest } = container;

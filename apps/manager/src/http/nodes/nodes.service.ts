@@ -19,7 +19,7 @@ import { Writer, toUpdateContext } from '../../audit/writer.ts';
 import { CONTROL_PLANE } from '../../core/tokens.ts';
 import { withWhy } from '../../views/why.ts';
 import { availabilityEvents } from './availability-event.ts';
-import { asKnownNow, type Knowledge } from './node-knowledge.ts';
+import { asKnownNow, type Knowledge } from '../../views/node-knowledge.ts';
 
 interface SpecChange {
   readonly ref: string;

@@ -14,7 +14,7 @@ import {
 } from '../../access/loopback.ts';
 import type { Caller } from '../../request/request-context.ts';
 import { CLOCK, CONTROL_PLANE } from '../../core/tokens.ts';
-import { HostsService } from '../hosts/hosts.service.ts';
+import { HostsService } from '../../nodes/hosts.service.ts';
 import { VolumeChecks } from './volume-checks.ts';
 
 const imageOf = (spec: ServiceSpec): string => spec.task.container.image;

@@ -8,7 +8,7 @@ import type { ReadTx } from '@skep/store';
 
 import { coded } from '../../audit/audit-detail.ts';
 import type { Caller } from '../../request/request-context.ts';
-import { HostsService, reasonNotToAsk } from '../hosts/hosts.service.ts';
+import { HostsService, reasonNotToAsk } from '../../nodes/hosts.service.ts';
 import { ImagePins } from './image-pins.ts';
 import { isRunByAll, tagOf } from './image-tag.ts';
 import { ServicesService } from './services.service.ts';

@@ -5,7 +5,7 @@ import { VolumeIndex, canTransfer, isFailoverEnabled } from '@skep/orchestrator'
 import type { ReadTx } from '@skep/store';
 
 import { volumeProblems, type ServiceUpdate, type VolumeProblems } from '../../stacks/volume-problems.ts';
-import type { HostsService } from '../hosts/hosts.service.ts';
+import type { HostsService } from '../../nodes/hosts.service.ts';
 
 /** How long a request waits for the config of an image. The lookup goes on, so a later request finds the result. */
 const WAIT_MS = { plan: 1_500, write: 500 } as const;

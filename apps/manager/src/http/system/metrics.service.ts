@@ -12,7 +12,7 @@ import { SocketAdapter } from '../../ws/socket-adapter.ts';
 import { UsageService } from '../usage/usage.service.ts';
 import { clusterSamples } from './cluster-samples.ts';
 import { GaugeSet, type Sample } from './gauges.ts';
-import { HealthService } from './health.service.ts';
+import { HealthService } from '../../health/health.service.ts';
 import { FAILURE_REASONS, FailureWatch } from './task-failures.ts';
 
 const DISK_STATES = ['ok', 'slow', 'full'] as const satisfies readonly ControlPlaneStatus['disk'][];

@@ -13,7 +13,7 @@ import { unknownRoute } from '../../request/unknown-route.ts';
 import { EXEC_AUDIT_PATH, ExecAuditor } from '../../ws/exec-auditor.ts';
 import type { UsageMetrics } from '../usage/usage-metrics.ts';
 import { USAGE_METRICS_PATH, UsageService } from '../usage/usage.service.ts';
-import { HealthService } from './health.service.ts';
+import { HealthService } from '../../health/health.service.ts';
 import { MetricsService } from './metrics.service.ts';
 
 @Controller()

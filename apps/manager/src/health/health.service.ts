@@ -5,13 +5,13 @@ import type { ControlPlane, ControlPlaneStatus } from '@skep/controlplane';
 import { defined } from '@skep/kernel';
 import type { Clock } from '@skep/kernel';
 
-import { LeaderDoor } from '../../core/leader-gate.ts';
-import { nodeName } from '../../core/lookup.ts';
-import { BUILD, type ManagerConfig } from '../../core/config.ts';
-import type { Database } from '../../history/database.ts';
-import type { Projector } from '../../history/projector.ts';
-import { CLOCK, CONFIG, CONTROL_PLANE, DATABASE, PROJECTOR } from '../../core/tokens.ts';
-import { RaftReporter } from '../cluster/raft-reporter.ts';
+import { LeaderDoor } from '../core/leader-gate.ts';
+import { nodeName } from '../core/lookup.ts';
+import { BUILD, type ManagerConfig } from '../core/config.ts';
+import type { Database } from '../history/database.ts';
+import type { Projector } from '../history/projector.ts';
+import { CLOCK, CONFIG, CONTROL_PLANE, DATABASE, PROJECTOR } from '../core/tokens.ts';
+import { RaftReporter } from './raft-reporter.ts';
 
 /** Behind the leader by more than this, a manager is not ready to be asked. */
 const READY_LAG_MS = 10_000;

@@ -8,11 +8,11 @@ import { credentialsFor } from '@skep/orchestrator';
 import type { ReadTx } from '@skep/store';
 import type { HostAnswer, HostQuestion } from '@skep/wire';
 
-import { coded, detailFields, partsOf, type AuditDetail } from '../../audit/audit-detail.ts';
-import { AuditNotes, type AuditNote } from '../../audit/audit-notes.ts';
-import { findNode, nodeName } from '../../core/lookup.ts';
-import type { Caller } from '../../request/request-context.ts';
-import { CONTROL_PLANE } from '../../core/tokens.ts';
+import { coded, detailFields, partsOf, type AuditDetail } from '../audit/audit-detail.ts';
+import { AuditNotes, type AuditNote } from '../audit/audit-notes.ts';
+import { findNode, nodeName } from '../core/lookup.ts';
+import type { Caller } from '../request/request-context.ts';
+import { CONTROL_PLANE } from '../core/tokens.ts';
 
 /** A host that has more to do than to answer holds a list up no longer than this. */
 const LIST_MS = 5_000;

@@ -10,10 +10,10 @@ import {
 import { defined } from '@skep/kernel';
 import type { ReadTx } from '@skep/store';
 
-import { LeaderDoor } from '../../core/leader-gate.ts';
-import { nodeName } from '../../core/lookup.ts';
-import { CONTROL_PLANE } from '../../core/tokens.ts';
-import { asKnownNow, type Knowledge } from '../nodes/node-knowledge.ts';
+import { LeaderDoor } from '../core/leader-gate.ts';
+import { nodeName } from '../core/lookup.ts';
+import { CONTROL_PLANE } from '../core/tokens.ts';
+import { asKnownNow, type Knowledge } from '../views/node-knowledge.ts';
 
 /** Tells of the managers and their Raft group as this manager sees them. */
 @Injectable()
