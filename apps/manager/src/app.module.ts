@@ -84,7 +84,7 @@ import { UsageController } from './http/usage/usage.controller.ts';
 import { UsageHistoryService } from './http/usage/usage-history.service.ts';
 import { UsageKeeper } from './http/usage/usage-keeper.ts';
 import { UsageMarks } from './http/usage/usage-marks.ts';
-import { UsageService } from './http/usage/usage.service.ts';
+import { UsageMetricsService } from './http/system/usage-metrics.service.ts';
 import { UsersController } from './http/users/users.controller.ts';
 import { UsersService } from './http/users/users.service.ts';
 import { MaskingInterceptor } from './masking/masking.interceptor.ts';
@@ -220,7 +220,7 @@ const SERVICES: Provider[] = [
   UsageHours,
   UsageKeeper,
   UsageMarks,
-  UsageService,
+  UsageMetricsService,
   UsersService,
   WantedStacks,
   Writer,

@@ -1,6 +1,6 @@
 import { Counter, Gauge, type Registry } from 'prom-client';
 
-import type { UsageMetrics } from '../usage/usage-metrics.ts';
+import type { UsageMetrics } from './usage-metrics.ts';
 
 const NODE = ['node', 'node_id'] as const;
 const TASK = ['service', 'task', 'task_id', 'node'] as const;

@@ -9,7 +9,7 @@ import { Counter, Histogram, Registry, collectDefaultMetrics } from 'prom-client
 import type { ManagerConfig } from '../../core/config.ts';
 import { CLOCK, CONFIG, CONTROL_PLANE } from '../../core/tokens.ts';
 import { SocketAdapter } from '../../ws/socket-adapter.ts';
-import { UsageService } from '../usage/usage.service.ts';
+import { UsageMetricsService } from './usage-metrics.service.ts';
 import { clusterSamples } from './cluster-samples.ts';
 import { GaugeSet, type Sample } from './gauges.ts';
 import { HealthService } from '../../health/health.service.ts';
@@ -35,7 +35,7 @@ export class MetricsService implements OnApplicationShutdown {
     @Inject(CONFIG) private readonly config: ManagerConfig,
     @Inject(HealthService) private readonly health: HealthService,
     @Inject(SocketAdapter) private readonly sockets: SocketAdapter,
-    @Inject(UsageService) private readonly usage: UsageService,
+    @Inject(UsageMetricsService) private readonly usage: UsageMetricsService,
     @Inject(CLOCK) clock: Clock,
   ) {
     const registers = [this.#registry];

@@ -11,8 +11,8 @@ import { Handles } from '../../request/endpoint.decorator.ts';
 import { contextOf } from '../../request/request-context.ts';
 import { unknownRoute } from '../../request/unknown-route.ts';
 import { EXEC_AUDIT_PATH, ExecAuditor } from '../../ws/exec-auditor.ts';
-import type { UsageMetrics } from '../usage/usage-metrics.ts';
-import { USAGE_METRICS_PATH, UsageService } from '../usage/usage.service.ts';
+import type { UsageMetrics } from './usage-metrics.ts';
+import { USAGE_METRICS_PATH, UsageMetricsService } from './usage-metrics.service.ts';
 import { HealthService } from '../../health/health.service.ts';
 import { MetricsService } from './metrics.service.ts';
 
@@ -23,7 +23,7 @@ export class SystemController {
   constructor(
     @Inject(HealthService) private readonly health: HealthService,
     @Inject(MetricsService) private readonly metrics: MetricsService,
-    @Inject(UsageService) private readonly usage: UsageService,
+    @Inject(UsageMetricsService) private readonly usage: UsageMetricsService,
     @Inject(Authenticator) private readonly authenticator: Authenticator,
     @Inject(AuditNotes) private readonly notes: AuditNotes,
     @Inject(ExecAuditor) private readonly auditor: ExecAuditor,

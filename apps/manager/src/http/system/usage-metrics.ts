@@ -3,8 +3,8 @@ import { defined } from '@skep/kernel';
 import type { ReadTx } from '@skep/store';
 
 import { nodeName, taskName } from '../../core/lookup.ts';
-import { firstByName } from '../system/cluster-samples.ts';
-import { isRunning } from './current-use.ts';
+import { firstByName } from './cluster-samples.ts';
+import { isRunning } from '../usage/current-use.ts';
 
 /** Names of metrics by what they tell; docs/operations/monitoring.md explains each to its readers. */
 const NODE_METRICS = {

@@ -14,7 +14,7 @@ const ANSWER_MS = 3_000;
 
 /** What nodes and tasks use, as metrics, on any manager. */
 @Injectable()
-export class UsageService {
+export class UsageMetricsService {
   constructor(
     @Inject(CONTROL_PLANE) private readonly controlPlane: ControlPlane,
     @Inject(LOGGER) private readonly logger: Logger,
