@@ -2,13 +2,13 @@ import type { Question, Template } from './template.ts';
 
 type Values = Readonly<Record<string, string>>;
 
-/** Letters and digits that no program has trouble with. */
+/** Unambiguous letters and digits, which need no escaping. */
 const SIGNS = 'ABCDEFGHJKLMNPQRSTUVWXYZabcdefghijkmnopqrstuvwxyz23456789';
-/** Bytes from here on would favour the first signs. */
+/** Bytes from this value on are rejected to avoid modulo bias. */
 const BYTE_END = 256 - (256 % SIGNS.length);
 export const SECRET_LENGTH = 32;
 
-/** Makes a secret of random bytes, asked for until there are enough. */
+/** Generates a random secret by rejection sampling. */
 export function makeSecret(randomBytes: (count: number) => Uint8Array): string {
   let made = '';
   while (made.length < SECRET_LENGTH) {
@@ -20,7 +20,7 @@ export function makeSecret(randomBytes: (count: number) => Uint8Array): string {
 
 export const isMade = ({ kind }: Question): boolean => kind === 'secret' || kind === 'password';
 
-/** Values for all questions that have one without being asked. `node`: the one that keeps the data. */
+/** Returns the default and generated values of a template's parameters. `node` is the node that stores the data. */
 export function firstAnswers(
   { questions }: Template,
   {
@@ -39,7 +39,7 @@ export function firstAnswers(
   return Object.fromEntries(answers);
 }
 
-/** Stands for a secret that the cluster has, in the variables of a stack. */
+/** Value of a stack variable that keeps the existing secret. */
 export const KEPT = '<unchanged>';
 
 interface Home {
@@ -48,13 +48,13 @@ interface Home {
   readonly description?: { readonly hostname: string } | undefined;
 }
 
-/** The node that data is put on where nobody chose one: a worker that takes tasks, or else a manager. */
+/** Returns the hostname of the default node for data: a ready and active worker, or else such a manager. */
 export function homeOf(nodes: readonly Home[]): string | undefined {
   const able = nodes.filter(({ spec, status }) => status.state === 'ready' && spec.availability === 'active');
   return (able.find(({ spec }) => spec.role === 'worker') ?? able[0])?.description?.hostname;
 }
 
-/** Questions without an answer. */
+/** Returns the parameters that have no value. */
 export function openQuestions({ questions }: Template, answers: Values): readonly Question[] {
   return questions.filter(({ name }) => (answers[name] ?? '').trim() === '');
 }

@@ -7,7 +7,7 @@ import type { Template } from './template.ts';
 export { KEPT, firstAnswers, homeOf, isMade, openQuestions } from './answers.ts';
 export type { Question, Template, Words } from './template.ts';
 
-/** By name. */
+/** Sorted by name. */
 export const TEMPLATES: readonly Template[] = [
   ...[caddy, gitea, grafana, matomo, n8n, nextcloud],
   ...[postgres, redis, rustfs, uptimeKuma, vaultwarden, website, wordpress],

@@ -3,13 +3,13 @@ export interface Words {
   readonly fr: string;
 }
 
-/** A value that a template needs. */
+/** A parameter of a template. */
 export interface Question {
-  /** The variable of the text. */
+  /** The variable name in the Compose file. */
   readonly name: string;
   /**
-   * `port`: one on the nodes. `node`: the host name of the node that keeps the data. `secret`: made anew, nobody has to
-   * know it. `password`: made anew, and shown to whoever deploys.
+   * `port` is a published port, and `node` the hostname of the node that stores the data. `secret` and `password` are
+   * generated, and only a password is shown to the user.
    */
   readonly kind: 'text' | 'port' | 'node' | 'secret' | 'password';
   readonly ask: Words;
@@ -18,7 +18,7 @@ export interface Question {
 }
 
 export interface Template {
-  /** As the command line takes it, and as the stack is called where nothing else is said. */
+  /** The value for `--template`, and the default stack name. */
   readonly name: string;
   readonly title: string;
   readonly about: Words;

@@ -5,7 +5,7 @@ import { UNCHANGED, parseStack, type StackSpecs } from '@skep/compose';
 import { SECRET_LENGTH, makeSecret } from './answers.ts';
 import { KEPT, TEMPLATES, firstAnswers, homeOf, isMade, openQuestions } from './index.ts';
 
-/** Other bytes each time, as random ones are. */
+/** Returns a deterministic replacement for `randomBytes` that yields different bytes on each call. */
 function bytes(): (count: number) => Uint8Array {
   let next = 0;
   return (count) => Uint8Array.from({ length: count }, () => (next += 37) % 256);
@@ -92,7 +92,7 @@ test('a secret that stays is named as stacks name it', () => {
   expect(KEPT).toBe(UNCHANGED);
 });
 
-/** Those of a template as they are deployed with what it proposes. */
+/** Returns the specs of a template deployed with its default values. */
 function specsOf(name: string): StackSpecs | undefined {
   const template = TEMPLATES.find((one) => one.name === name);
   const variables = template === undefined ? {} : firstAnswers(template, { node: 'a', randomBytes: bytes() });

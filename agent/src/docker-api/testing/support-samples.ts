@@ -37,7 +37,7 @@ const BODIES: Rules<readonly [z.ZodType, object]> = [
   [/(secrets|configs).*update/, [api.DockerPayloadSpec, {}]],
 ];
 
-/** What else a request needs before a field can take effect. Patterns match `METHOD /path location:field`. */
+/** Other request fields that a field needs to take effect. Patterns match `METHOD /path location:field`. */
 const CONTEXTS: Rules<ProbeRequest> = [
   [/logs query:stdout/, { query: { stderr: '1' } }],
   [/logs /, { query: { stdout: '1' } }],
@@ -199,7 +199,7 @@ function nest(path: readonly string[], value: unknown): unknown {
   }, value);
 }
 
-/** One field of one endpoint, and the means to send it. */
+/** A sample value for one field of one endpoint, with a request builder. */
 export interface FieldSample {
   /** `METHOD /path location:field`. */
   readonly title: string;

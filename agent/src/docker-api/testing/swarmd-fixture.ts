@@ -13,13 +13,13 @@ import { buildArchive, buildBusyboxImage } from '@skep/oci/testing';
 
 import { findDocker } from '@skep/lab/clients';
 
-/** The built program (`npm run build`). It starts in less than half the time of the sources. */
+/** The bundle from `npm run build`. It starts more than twice as fast as the sources. */
 const MAIN = fileURLToPath(new URL('../../../dist/swarmd.mjs', import.meta.url));
 const START_DEADLINE_MS = 60_000;
 
-/** Lines of a shell that make a host of a fresh network namespace: loopback, one uplink, a default route. */
+/** Shell commands that set up a new network namespace like a host: loopback, one uplink and a default route. */
 const NETWORK = [
-  // Names of network namespaces are files. Tests that run in parallel must not share them.
+  // Named network namespaces are files, which parallel tests must not share.
   'mkdir -p /run/netns',
   'mount -t tmpfs tmpfs /run/netns',
   'ip link set lo up',
@@ -31,7 +31,7 @@ const NETWORK = [
 ].join('; ');
 
 export interface SwarmdFixtureOptions {
-  /** Accounts that are made are made in a copy of /etc that only this swarmd sees. */
+  /** Mounts a private overlay on /etc, so that accounts created by swarmd do not affect the real host. */
   readonly hasOwnEtc?: boolean;
 }
 
@@ -46,14 +46,14 @@ export interface CliOptions {
   readonly timeoutMs?: number;
   readonly directory?: string;
   readonly env?: NodeJS.ProcessEnv;
-  /** Whether the client runs on the host of swarmd, which alone reaches the ports of its containers. */
+  /** Runs the client in swarmd's namespaces. Published ports are only reachable from there. */
   readonly isOnHost?: boolean;
 }
 
-/** Looked for once: it may have to be fetched. */
+/** Cached, because the lookup may download the CLI. */
 let dockerCli: { readonly program: string | undefined } | undefined;
 
-/** PATH with the docker CLI of today in front, or undefined where there is none. */
+/** Returns PATH with the current docker CLI first, or undefined if there is none. */
 function findClientPath(): string | undefined {
   dockerCli ??= { program: findDocker() };
   const { program } = dockerCli;
@@ -64,14 +64,14 @@ function findClientPath(): string | undefined {
   return program === 'docker' ? path : `${dirname(program)}:${path}`;
 }
 
-/** Whether there is a docker CLI of today; its tests are skipped where there is none. */
+/** Returns whether a current docker CLI is available. Its tests are skipped otherwise. */
 export function hasDockerCli(): boolean {
   return findClientPath() !== undefined;
 }
 
 /**
- * The real swarmd in namespaces of its own, without a manager, and the docker CLI that speaks to it. The namespaces are
- * held by a process of the fixture, so that swarmd can be killed and started again on the same host.
+ * Runs the real swarmd without a manager in private mount and network namespaces, and runs Docker clients against it. A
+ * separate process holds the namespaces, so swarmd can be killed and restarted in them.
  */
 export class SwarmdFixture {
   readonly root: string;
@@ -92,13 +92,13 @@ export class SwarmdFixture {
     });
   }
 
-  /** `flags` are further arguments of swarmd, made from the folder of the fixture. */
+  /** `flags` returns additional swarmd arguments, given the fixture's directory. */
   static async start(
     flags: (root: string) => readonly string[] = () => [],
     options: SwarmdFixtureOptions = {},
   ): Promise<SwarmdFixture> {
     const root = await mkdtemp('/tmp/skep-dockerd-');
-    // A remapped root must be able to pass.
+    // The remapped root user must be able to traverse the directory.
     await chmod(root, 0o711);
     const fixture = new SwarmdFixture(root, flags(root), options);
     await new Promise((resolve, reject) => {
@@ -117,7 +117,7 @@ export class SwarmdFixture {
     return fixture;
   }
 
-  /** What a swarmd says that ends at once because of its flags. */
+  /** Returns the stderr of a swarmd that exits immediately because of its flags. */
   static async failure(flags: readonly string[]): Promise<string> {
     const root = await mkdtemp('/tmp/skep-dockerd-');
     const roots = ['--config=/dev/null', `--data-root=${root}/data`, `--run-root=${root}/run`];
@@ -130,7 +130,7 @@ export class SwarmdFixture {
     return stderr;
   }
 
-  /** Starts swarmd on the state it left, and waits until it answers. */
+  /** Starts swarmd on its existing state, and waits until the API responds. */
   async startDaemon(): Promise<void> {
     this.#child = spawn(
       'nsenter',
@@ -138,7 +138,7 @@ export class SwarmdFixture {
         ...this.#namespaces(),
         process.execPath,
         MAIN,
-        // Not the settings of a Skep that is installed here.
+        // Ignore the configuration of any Skep installed on this machine.
         '--config=/dev/null',
         `--data-root=${join(this.root, 'data')}`,
         `--run-root=${join(this.root, 'run')}`,
@@ -152,7 +152,7 @@ export class SwarmdFixture {
     await this.#untilReady();
   }
 
-  /** Kills swarmd as a crash would: nothing of it is told. */
+  /** Simulates a crash of swarmd with SIGKILL. */
   async killDaemon(): Promise<void> {
     await this.#end('SIGKILL');
   }
@@ -203,7 +203,7 @@ export class SwarmdFixture {
     return this.client('docker', args, options);
   }
 
-  /** Where clients find the daemon and their configuration. */
+  /** The environment that points clients to the daemon and to their configuration. */
   get environment(): NodeJS.ProcessEnv {
     return {
       ...process.env,
@@ -213,19 +213,19 @@ export class SwarmdFixture {
     };
   }
 
-  /** Gives the docker CLI one more plugin, such as `docker compose`. */
+  /** Installs a docker CLI plugin, such as `docker compose`. */
   async addPlugin(program: string): Promise<void> {
     const plugins = join(this.root, 'cli', 'cli-plugins');
     await mkdir(plugins, { recursive: true });
     await symlink(program, join(plugins, basename(program)));
   }
 
-  /** The process of swarmd itself. */
+  /** The PID of swarmd. */
   get pid(): number {
     return Number.parseInt(readFileSync(join(this.root, 'run', 'swarmd.pid'), 'utf8'), 10);
   }
 
-  /** Runs any client of the Docker API, which finds the socket in DOCKER_HOST. */
+  /** Runs a Docker API client, with the socket in DOCKER_HOST. */
   client(program: string, args: readonly string[], options: CliOptions = {}): Promise<CliResult> {
     const [file, ...rest] =
       options.isOnHost === true ? ['nsenter', ...this.#namespaces(), program, ...args] : [program, ...args];
@@ -256,7 +256,7 @@ export class SwarmdFixture {
     });
   }
 
-  /** Starts a program on the host of swarmd. */
+  /** Starts a program in swarmd's namespaces. */
   inNamespaces(
     program: string,
     args: readonly string[],
@@ -278,7 +278,7 @@ export class SwarmdFixture {
     };
   }
 
-  /** Runs a script of the shell on the host of swarmd and answers what it printed; its exit code does not matter. */
+  /** Runs a shell script in swarmd's namespaces and returns its output. The exit code is ignored. */
   onHost(script: string): string {
     const made = spawnSync('nsenter', [...this.#namespaces(), 'sh', '-c', script], {
       encoding: 'utf8',
@@ -287,12 +287,12 @@ export class SwarmdFixture {
     return `${made.stdout}${made.stderr}`.trim();
   }
 
-  /** Answers the text of a GET. */
+  /** Sends a GET request and returns the response body. */
   get(path: string): Promise<string> {
     return this.#ask('GET', path);
   }
 
-  /** Answers the text of a POST without a body. */
+  /** Sends an empty POST request and returns the response body. */
   post(path: string): Promise<string> {
     return this.#ask('POST', path);
   }
@@ -307,7 +307,7 @@ export class SwarmdFixture {
     });
   }
 
-  /** What a command that must fail says, without the newline at its end. */
+  /** Runs a docker command that must fail, and returns its stderr without the final newline. */
   async refused(...args: string[]): Promise<string> {
     const result = await this.docker(commandWords(args));
     if (result.code === 0) {
@@ -316,7 +316,7 @@ export class SwarmdFixture {
     return result.stderr.replace(/\n$/, '');
   }
 
-  /** The standard output of a command that must succeed, without the newline at its end. */
+  /** Runs a docker command that must succeed, and returns its stdout without the final newline. */
   async ok(...args: string[]): Promise<string> {
     const result = await this.docker(commandWords(args));
     if (result.code !== 0) {
@@ -325,7 +325,7 @@ export class SwarmdFixture {
     return result.stdout.replace(/\n$/, '');
   }
 
-  /** Removes every container, ends swarmd and takes its files and cgroups away. */
+  /** Removes all containers, stops swarmd, and deletes its files and cgroups. */
   async stop(): Promise<void> {
     const ids = (await this.ok('ps', '-aq')).split('\n').filter((id) => id !== '');
     if (ids.length > 0) {
@@ -345,7 +345,7 @@ export class SwarmdFixture {
   }
 }
 
-/** Runs a docker command on a terminal of its own (util-linux `script`), as a person would who types `input`. */
+/** Runs a docker command on a pseudo-terminal (util-linux `script`) and types `input`. */
 export function onTerminal(fixture: SwarmdFixture, command: string, input = ''): string {
   return execFileSync('script', ['-qec', command, '/dev/null'], {
     encoding: 'utf8',

@@ -10,7 +10,7 @@ const ptsname = libc.func('const char *ptsname(int fd)');
 const ioctl = libc.func('int ioctl(int fd, unsigned long request, const void *argument)');
 
 const TIOCSWINSZ = 0x5414;
-/** Enough to look back on, whatever a program prints. */
+/** Size of the scrollback buffer. */
 const TEXT_MAX = 1_000_000;
 
 export interface TerminalSize {
@@ -18,7 +18,7 @@ export interface TerminalSize {
   readonly columns: number;
 }
 
-/** A terminal of our own with one program on it: what a person sees, types and does to its window. */
+/** Runs a program on a pseudo-terminal, so that a test can read its screen, type and resize the window. */
 export class Terminal {
   readonly #master: number;
   readonly #reader: ReadStream;
@@ -41,16 +41,15 @@ export class Terminal {
     this.#reader.setEncoding('utf8').on('data', (text: string) => {
       this.#text = (this.#text + text).slice(-TEXT_MAX);
     });
-    // The kernel's word for a terminal that nobody has open any more.
+    // Reading fails with EIO once the slave side is closed.
     this.#reader.on('error', () => undefined);
   }
 
-  /** All that was shown so far. */
+  /** The output since the start or the last `clear`. */
   get text(): string {
     return this.#text;
   }
 
-  /** Forgets what was shown so far. */
   clear(): void {
     this.#text = '';
   }
@@ -59,7 +58,7 @@ export class Terminal {
     writeSync(this.#master, text);
   }
 
-  /** Changes the window; the programs on it are told by SIGWINCH. */
+  /** Sets the window size. The kernel sends SIGWINCH to the foreground process group. */
   resize({ rows, columns }: TerminalSize): void {
     const size = new Uint16Array([rows, columns, 0, 0]);
     if ((ioctl(this.#master, TIOCSWINSZ, size) as number) !== 0) {
@@ -67,12 +66,12 @@ export class Terminal {
     }
   }
 
-  /** Waits for the end of the program; its exit code. */
+  /** Resolves to the program's exit code. */
   exit(): Promise<number | null> {
     return this.#exit;
   }
 
-  /** Closes the window: what is still on it gets SIGHUP, and SIGKILL if it stays. */
+  /** Closes the terminal, which sends SIGHUP, and kills the program if it is still running. */
   async close(): Promise<void> {
     this.#reader.destroy();
     if (this.#child.exitCode === null && this.#child.signalCode === null) {

@@ -1,5 +1,5 @@
-// What a test suite does with Testcontainers, on the host of swarmd: its ports are reached there only. The last line that
-// it prints is what it found, as JSON.
+// A typical Testcontainers session. It runs in swarmd's namespaces, where the published ports are reachable, and prints
+// its results as JSON on the last line.
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
@@ -12,7 +12,7 @@ async function read(url: string): Promise<string> {
   return (await (await fetch(url)).text()).trim();
 }
 
-/** One container for each way to wait for it; answers what the page says. */
+/** Starts a web server with each wait strategy, and returns the pages that they serve. */
 async function waitInAllWays(): Promise<Readonly<Record<string, string>>> {
   const ways = {
     ports: Wait.forListeningPorts(),
@@ -37,7 +37,7 @@ async function waitInAllWays(): Promise<Readonly<Record<string, string>>> {
   return pages;
 }
 
-/** Two containers on a network of their own, with files, execs and a restart. */
+/** Runs two containers on a user-defined network, with copied files, execs and a restart. */
 async function useContainers(): Promise<Readonly<Record<string, unknown>>> {
   const network = await new Network().start();
   const db = await new GenericContainer('busybox')
@@ -90,7 +90,7 @@ async function useCompose(): Promise<string> {
   return page;
 }
 
-// Testcontainers' streams of logs do not keep a process alive, as a test runner does.
+// Keep the process alive as a test runner would. Testcontainers' log streams do not.
 const running = setInterval(() => undefined, 1000);
 const found = {
   pages: await waitInAllWays(),

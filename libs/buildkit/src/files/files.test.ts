@@ -17,7 +17,7 @@ beforeAll(async () => {
 });
 afterAll(() => rm(root, { recursive: true, force: true }));
 
-/** Sends a directory to a receiver over a real connection; answers what arrives there. */
+/** Transfers a directory over a gRPC connection and returns the received entries. */
 async function sent(directory: string): Promise<Map<string, string>> {
   const [ours, theirs] = duplexPair();
   const serving = serveGrpc(

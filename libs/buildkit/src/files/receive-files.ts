@@ -4,13 +4,13 @@ import type { MessageStream } from '../grpc/message-stream.ts';
 import { FILE_MODE, PACKET, SESSION, hasMode, type FileStat, type Packet } from '../messages/session.ts';
 
 const ENTRIES_MAX = 5_000_000;
-/** Content that is asked for ahead: small files would otherwise each cost a round trip. */
+/** Prefetch window. Without it, each small file would cost a round trip. */
 const AHEAD_BYTES = 4 * 1024 * 1024;
 const AHEAD_FILES = 1024;
 /** Limits the memory for files that were listed as small and have grown since. */
 const BUFFERED_BYTES_MAX = 256 * 1024 * 1024;
 
-/** A file, directory or link as it comes. The content must be read before the next one is asked for. */
+/** A received file, directory or link. Its content must be read before the next entry is requested. */
 export interface ReceivedFile {
   readonly stat: FileStat;
   /** Set for regular files other than hard links. Its length differs from `stat.size` if the file has changed. */
@@ -28,9 +28,9 @@ export function isRegularFile({ mode }: FileStat): boolean {
 }
 
 /**
- * Receives a tree of files as BuildKit's clients send one: first what there is, then the content that is asked for.
- * `select` limits the result to some paths.
- * @throws SwarmError what the sender says went wrong, and `invalid_argument` for a tree that is too large.
+ * Receives a file tree with BuildKit's DiffCopy protocol: the sender lists all entries, then sends the requested
+ * contents. `select` limits the result to some paths.
+ * @throws SwarmError with the sender's error, or `invalid_argument` for too many entries.
  */
 export async function* receiveFiles(
   call: MessageStream & { readonly end: () => void },
@@ -47,7 +47,7 @@ export async function* receiveFiles(
   let asked = 0;
   let aheadBytes = 0;
   let bufferedBytes = 0;
-  /** Asks for what comes next, as long as it is small; for the head in any case. */
+  /** Requests the file `head`, and the following files that fit in the prefetch window. */
   const askAhead = async (head: number): Promise<void> => {
     // Refilling only a half-empty window sends the requests in batches.
     if (arriving.size > AHEAD_FILES / 2) {
@@ -64,7 +64,7 @@ export async function* receiveFiles(
       await send({ type: PACKET.request, id });
     }
   };
-  /** Called only when the head has nothing left: the sender never gets further ahead than it was asked to. */
+  /** Reads one packet. It is called only when the current file has no buffered data, which bounds the buffering. */
   const take = async (): Promise<void> => {
     const { type, id, data } = await next();
     const file = arriving.get(id);
@@ -111,7 +111,7 @@ export async function* receiveFiles(
   }
   await send({ type: PACKET.end });
   while ((await next()).type !== PACKET.end) {
-    // What was on its way is of no use any more.
+    // Discard the packets that were still in flight.
   }
   call.end();
 }

@@ -10,7 +10,7 @@ import { isRegularFile } from './receive-files.ts';
 
 const CHUNK_BYTES = 64 * 1024;
 
-/** Bits of `st_mode`. */
+/** The file type bits of `st_mode` (S_IFMT). */
 const KIND_MASK = 0o170000;
 const KIND_BITS: Readonly<Record<number, number>> = {
   0o040000: FILE_MODE.directory,
@@ -21,7 +21,7 @@ const KIND_BITS: Readonly<Record<number, number>> = {
   0o140000: FILE_MODE.socket,
 };
 
-/** `st_mode` as Go has it. */
+/** Converts `st_mode` to Go's `os.FileMode`. */
 export function toGoMode(mode: number): number {
   const special =
     ((mode & 0o4000) === 0 ? 0 : FILE_MODE.setuid) +
@@ -31,8 +31,9 @@ export function toGoMode(mode: number): number {
 }
 
 /**
- * Sends all that is in a directory, as BuildKit's clients receive it: first what there is, then the content that they ask
- * for. Ends when the receiver has everything. @throws SwarmError what the receiver says went wrong.
+ * Sends a directory tree with BuildKit's DiffCopy protocol: lists all entries, then sends the requested contents.
+ * Resolves when the receiver is done.
+ * @throws SwarmError with the receiver's error.
  */
 export async function sendFiles(
   call: MessageStream & { readonly end: () => void },
@@ -42,7 +43,7 @@ export async function sendFiles(
   const send = (packet: Partial<Packet>): Promise<void> => call.send(SESSION.packet.encode(packet));
   const paths: string[] = [];
   const incoming = answerRequests();
-  // It is told below, unless reading the files fails first.
+  // Avoids an unhandled rejection. The promise is awaited below, unless the walk fails first.
   incoming.catch(() => undefined);
   try {
     for await (const stat of walk(directory, '')) {
@@ -82,7 +83,7 @@ export async function sendFiles(
   }
 }
 
-/** Parents first, each folder by name: receivers rely on the order. */
+/** Yields parents first and sorts each directory by name. Receivers rely on this order. */
 async function* walk(root: string, folder: string): AsyncGenerator<FileStat, void, undefined> {
   const names = (await readdir(join(root, folder))).sort((a, b) =>
     Buffer.compare(Buffer.from(a), Buffer.from(b)),
@@ -108,7 +109,7 @@ async function* walk(root: string, folder: string): AsyncGenerator<FileStat, voi
   }
 }
 
-/** As the kernel packs both numbers into one. */
+/** Splits a Linux `dev_t` into its major and minor numbers. */
 function deviceOf(rdev: bigint): Pick<FileStat, 'devmajor' | 'devminor'> {
   return {
     devmajor: String(((rdev >> 8n) & 0xfffn) | ((rdev >> 32n) & ~0xfffn)),

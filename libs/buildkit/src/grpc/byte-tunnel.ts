@@ -3,15 +3,15 @@ import { Duplex } from 'node:stream';
 import { CONTROL } from '../messages/control.ts';
 import type { MessageStream } from './message-stream.ts';
 
-/** A call whose messages carry nothing but bytes. */
+/** A call whose messages contain only bytes. */
 export interface ByteCarrier extends MessageStream {
-  /** We have said all. */
+  /** Closes the sending side. */
   readonly end?: () => void;
-  /** Nobody listens any more. */
+  /** Cancels the call. */
   readonly cancel?: () => void;
 }
 
-/** A connection inside a call: another protocol, or a file, both of which want plain bytes. */
+/** Wraps a call as a byte stream, to tunnel another protocol or a file through it. */
 export function openTunnel({ messages, send, end, cancel }: ByteCarrier): Duplex {
   const incoming = messages[Symbol.asyncIterator]();
   let isReading = false;

@@ -6,27 +6,26 @@ import { readMessages, sendMessage, type MessageStream } from './message-stream.
 import { writeMetadata, type GrpcMetadata } from './metadata.ts';
 import { GRPC, GrpcError, decodeStatusMessage } from './status.ts';
 
-/** With less, large transfers wait for each other's round trips. */
+/** HTTP/2 flow control window. With a smaller one, large transfers stall on round trips. */
 const WINDOW_BYTES = 8 * 1024 * 1024;
 
 export interface CallOptions {
   readonly metadata?: GrpcMetadata;
-  /** Gives the call up. */
+  /** Cancels the call. */
   readonly signal?: AbortSignal | undefined;
 }
 
-/** A call that we make. Its messages end in an error when its status is one. */
+/** The client side of a call. Iterating `messages` throws if the call ends with an error status. */
 export interface GrpcRequest extends MessageStream {
-  /** Says that no more messages come from us. */
+  /** Closes the sending side. */
   readonly end: () => void;
-  /** Gives the call up. */
   readonly cancel: () => void;
 }
 
-/** Makes calls on a connection whose other end serves gRPC. */
+/** gRPC client on an existing connection. */
 export class GrpcClient {
   readonly #session: ClientHttp2Session;
-  /** Fires when the connection has ended. */
+  /** Aborts when the connection closes. */
   readonly signal: AbortSignal;
 
   constructor(connection: Duplex) {
@@ -50,7 +49,7 @@ export class GrpcClient {
     });
   }
 
-  /** Begins a call with messages both ways. */
+  /** Starts a bidirectional streaming call. */
   open(path: string, { metadata = {}, signal }: CallOptions = {}): GrpcRequest {
     signal?.throwIfAborted();
     if (this.#session.closed || this.#session.destroyed) {
@@ -77,7 +76,7 @@ export class GrpcClient {
     };
   }
 
-  /** A call with one message each way. @throws GrpcError its status. */
+  /** Makes a unary call. @throws GrpcError with the status of the call. */
   async ask(path: string, message: Uint8Array, options: CallOptions = {}): Promise<Buffer> {
     const call = this.open(path, options);
     await call.send(message);
@@ -97,7 +96,7 @@ export class GrpcClient {
   }
 }
 
-/** Settles with the call's status, undefined when all is well. Never rejects. */
+/** Resolves to the error status of the call, or to undefined on success. Never rejects. */
 function statusOf(stream: ClientHttp2Stream): Promise<GrpcError | undefined> {
   return new Promise((resolve) => {
     const settle = (headers: Readonly<Record<string, unknown>>): void => {
@@ -108,7 +107,7 @@ function statusOf(stream: ClientHttp2Stream): Promise<GrpcError | undefined> {
         resolve(Number(code) === GRPC.ok ? undefined : new GrpcError(Number(code), text));
       }
     };
-    // A call that fails at once has its status among the headers.
+    // A call that fails immediately has its status in the headers (Trailers-Only).
     stream.once('response', settle);
     stream.once('trailers', settle);
     stream.on('error', () => undefined);

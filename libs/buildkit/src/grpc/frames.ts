@@ -2,10 +2,10 @@ import { GRPC, GrpcError } from './status.ts';
 
 const HEADER_BYTES = 5;
 
-/** Larger messages are refused: no message of these protocols comes near. */
+/** Message size limit, far above anything that BuildKit's protocols send. */
 export const MESSAGE_BYTES_MAX = 32 * 1024 * 1024;
 
-/** A message as gRPC sends it: not compressed, its length in front. */
+/** Encodes an uncompressed, length-prefixed gRPC message. */
 export function frameMessage(message: Uint8Array): Buffer {
   const frame = Buffer.allocUnsafe(HEADER_BYTES + message.length);
   frame[0] = 0;
@@ -14,12 +14,12 @@ export function frameMessage(message: Uint8Array): Buffer {
   return frame;
 }
 
-/** Cuts a stream of bytes into messages. */
+/** Splits a byte stream into gRPC messages. */
 export class FrameReader {
   #chunks: Buffer[] = [];
   #size = 0;
 
-  /** The messages that are whole with this chunk. @throws GrpcError for what is compressed or too large. */
+  /** Returns the messages that `chunk` completes. @throws GrpcError for a compressed or oversized message. */
   push(chunk: Buffer): Buffer[] {
     this.#chunks.push(chunk);
     this.#size += chunk.length;
@@ -37,7 +37,7 @@ export class FrameReader {
     }
   }
 
-  /** Whether the stream may end here. */
+  /** Whether no partial message is buffered. */
   get isBetweenMessages(): boolean {
     return this.#size === 0;
   }

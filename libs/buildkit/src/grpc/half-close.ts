@@ -13,7 +13,7 @@ export function destroyOnHalfClose(session: Http2Session, connection: Duplex): v
   if (connection.readableEnded) {
     setImmediate(destroy);
   } else {
-    // Calls first get to read the frames that arrived just before the end.
+    // Deferred, so that calls can read the frames that arrived just before the EOF.
     connection.once('end', () => setImmediate(destroy));
   }
 }

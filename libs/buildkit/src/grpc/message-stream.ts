@@ -7,11 +7,11 @@ import { GRPC, GrpcError } from './status.ts';
 /** Backpressure starts here. A chunk is at most one HTTP/2 frame of 16 KiB. */
 const QUEUED_CHUNKS_MAX = 256;
 
-/** Messages both ways, as one call has them. */
+/** The messages of a call, in both directions. */
 export interface MessageStream {
-  /** Ends when the other side has said all. */
+  /** Ends when the peer closes its sending side. */
   readonly messages: AsyncIterable<Buffer>;
-  /** Settles when there is room for more. @throws GrpcError when the call is over. */
+  /** Resolves when the stream can accept more data. @throws GrpcError if the call has ended. */
   readonly send: (message: Uint8Array) => Promise<void>;
 }
 

@@ -1,10 +1,10 @@
-/** What a call says of itself beside its messages; a key may have several values. */
+/** The metadata of a call. A key can have several values. */
 export type GrpcMetadata = Readonly<Record<string, readonly string[]>>;
 
-/** HTTP/2's own, and what gRPC puts there. */
+/** Headers of the transport, which are not metadata. */
 const OWN: ReadonlySet<string> = new Set(['content-type', 'te', 'user-agent', 'grpc-accept-encoding']);
 
-/** Out of the names and values as they came: a list with commas would lose where one value ends. */
+/** Reads the raw headers, because Node's comma-joined form loses the boundaries between values. */
 export function readMetadata(rawHeaders: readonly string[]): GrpcMetadata {
   const found = new Map<string, string[]>();
   for (let index = 0; index + 1 < rawHeaders.length; index += 2) {
@@ -16,7 +16,7 @@ export function readMetadata(rawHeaders: readonly string[]): GrpcMetadata {
   return Object.fromEntries(found);
 }
 
-/** The transfer of files marks values that had to be encoded, all of a key together. */
+/** BuildKit's file sync sets `<key>-encoded` if the values of a key are escaped. */
 const ENCODED = '-encoded';
 
 /** Converts to headers. All values of a key are query-escaped if one is not ASCII or has a space at either end. */

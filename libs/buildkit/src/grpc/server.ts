@@ -8,27 +8,30 @@ import { readMessages, sendMessage, type MessageStream } from './message-stream.
 import { readMetadata, type GrpcMetadata } from './metadata.ts';
 import { GRPC, GrpcError, encodeStatusMessage, isGrpcError } from './status.ts';
 
-/** Calls of one connection at the same time. */
+/** Concurrent calls per connection. */
 const CALLS_MAX = 1000;
 
-/** A call that a client makes of us. */
+/** The server side of a call. */
 export interface GrpcCall extends MessageStream {
   readonly metadata: GrpcMetadata;
-  /** Fires when the client gives the call up, or has gone. */
+  /** Aborts when the client cancels the call or disconnects. */
   readonly signal: AbortSignal;
 }
 
-/** Serves a call to its end. What it throws is the call's status; a fault that is no {@link GrpcError} has none but its text. */
+/**
+ * Handles a call. A thrown {@link GrpcError} becomes its status. Any other error becomes `unknown` with the error's
+ * message.
+ */
 export type GrpcMethod = (call: GrpcCall) => Promise<void>;
 
 export interface GrpcServing {
-  /** Ends the connection. */
+  /** Closes the connection. */
   close(): void;
 }
 
 /**
- * Serves gRPC on a connection that has become HTTP/2, by path: `/moby.buildkit.v1.Control/Solve`. A path that is not
- * there is refused as gRPC has it: clients then do without.
+ * Serves gRPC on an upgraded connection. Methods are keyed by path, such as `/moby.buildkit.v1.Control/Solve`. An
+ * unknown method returns `unimplemented`, which lets clients fall back.
  */
 export function serveGrpc(
   connection: Duplex,
@@ -37,7 +40,7 @@ export function serveGrpc(
   responseHeaders: () => Readonly<Record<string, string>> = () => ({}),
 ): GrpcServing {
   const session = performServerHandshake(connection, { settings: { maxConcurrentStreams: CALLS_MAX } });
-  // Clients say good-bye in a way that Node takes for an error, and then end the connection.
+  // Node reports the way that clients shut down the session as an error.
   session.on('error', () => session.destroy());
   destroyOnHalfClose(session, connection);
   session.once('close', () => {
@@ -90,7 +93,7 @@ async function serveCall(
     failure = isGrpcError(error) ? error : new GrpcError(GRPC.unknown, errorMessage(error));
   }
   stream.end();
-  // What the client still sends is not wanted, but it must not wait for us to take it.
+  // Discard further input, so that flow control does not block the client.
   stream.resume();
 }
 

@@ -1,4 +1,4 @@
-/** The codes of gRPC that builders and their clients use. */
+/** The gRPC status codes that BuildKit and its clients use. */
 export const GRPC = {
   ok: 0,
   cancelled: 1,
@@ -11,11 +11,11 @@ export const GRPC = {
   unavailable: 14,
 } as const;
 
-/** How a call ended, when not well. */
+/** The error status of a call. */
 export class GrpcError extends Error {
   override readonly name = 'GrpcError';
   readonly code: number;
-  /** A `google.rpc.Status`, encoded: more than fits into a sentence. */
+  /** An encoded `google.rpc.Status` with structured details. */
   readonly details: Uint8Array | undefined;
 
   constructor(code: number, message: string, details?: Uint8Array) {
@@ -29,10 +29,10 @@ export function isGrpcError(error: unknown, code?: number): error is GrpcError {
   return error instanceof GrpcError && (code === undefined || error.code === code);
 }
 
-/** Trailers hold ASCII only, and a client cuts off what is longer than it likes. */
+/** Clients limit the size of trailers. */
 const MESSAGE_LENGTH_MAX = 8 * 1024;
 
-/** Percent-encodes what may not stand in a trailer (gRPC over HTTP/2, Status-Message). */
+/** Percent-encodes a message for a trailer, which must be ASCII (gRPC over HTTP/2, Status-Message). */
 export function encodeStatusMessage(text: string): string {
   let encoded = '';
   for (const byte of Buffer.from(text.slice(0, MESSAGE_LENGTH_MAX))) {
@@ -42,7 +42,7 @@ export function encodeStatusMessage(text: string): string {
   return encoded;
 }
 
-/** The reverse of {@link encodeStatusMessage}; what is not well encoded stays as it is. */
+/** Reverses {@link encodeStatusMessage}. Invalid escapes are left unchanged. */
 export function decodeStatusMessage(text: string): string {
   const bytes = Buffer.from(text, 'latin1');
   const decoded: number[] = [];

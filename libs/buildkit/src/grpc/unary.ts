@@ -2,7 +2,7 @@ import type { Codec } from '../messages/codec.ts';
 import type { GrpcCall, GrpcMethod } from './server.ts';
 import { GRPC, GrpcError } from './status.ts';
 
-/** A method with one request. */
+/** Creates a method that receives one request and can stream responses. */
 export function onRequest<Q>(
   question: Codec<Q>,
   serve: (request: Q, call: GrpcCall) => Promise<void>,
@@ -16,7 +16,7 @@ export function onRequest<Q>(
   };
 }
 
-/** A method with one request and one answer. */
+/** Creates a method with one request and one response. */
 export function answering<Q, A>(
   question: Codec<Q>,
   answer: Codec<A>,

@@ -1,12 +1,12 @@
 import protobuf from 'protobufjs';
 
-/** Encodes and decodes one kind of message. Fields that are absent have their zero value; 64-bit numbers are texts. */
+/** Encodes and decodes one message type. Absent fields decode to their zero value, and 64-bit integers to strings. */
 export interface Codec<T> {
   encode(message: Partial<T>): Uint8Array;
   decode(bytes: Uint8Array): T;
 }
 
-/** The messages of a schema in the language of protocol buffers, by name. */
+/** Parses a protobuf schema and returns a function that looks up codecs by message name. */
 export function codecsOf(schema: string): <T>(name: string) => Codec<T> {
   const { root } = protobuf.parse(schema, { keepCase: true });
   return <T>(name: string): Codec<T> => {

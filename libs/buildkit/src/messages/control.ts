@@ -1,6 +1,6 @@
 import { codecsOf } from './codec.ts';
 
-/** What of `moby.buildkit.v1` clients of an engine use. Numbers are the protocol's, names are ours. */
+/** The subset of `moby.buildkit.v1` that Docker clients use. Field numbers match BuildKit's, but names can differ. */
 const SCHEMA = `
 syntax = "proto3";
 
@@ -130,7 +130,7 @@ export interface Workers {
 export interface Info {
   readonly buildkit: { readonly package: string; readonly version: string; readonly revision: string };
 }
-/** Steps in BuildKit's own language. Empty when there are none. */
+/** An LLB definition. It can be empty. */
 export interface Definition {
   readonly def: readonly Uint8Array[];
   readonly metadata: Readonly<Record<string, Empty>>;
@@ -142,7 +142,7 @@ export interface Exporter {
 export interface SolveRequest {
   readonly ref: string;
   readonly definition: Definition | null;
-  /** With the next: before buildx 0.13, in place of `exporters`. */
+  /** Before buildx 0.13, clients send this field and the next instead of `exporters`. */
   readonly exporterDeprecated: string;
   readonly exporterAttrsDeprecated: Readonly<Record<string, string>>;
   readonly session: string;
@@ -171,7 +171,7 @@ export interface SolveResponse {
 export interface StatusRequest {
   readonly ref: string;
 }
-/** One step. A later message about it takes the place of the earlier one, whole. */
+/** A build step. Each message replaces the previous one with the same digest. */
 export interface Vertex {
   readonly digest: string;
   readonly name: string;
@@ -181,7 +181,7 @@ export interface Vertex {
   readonly completed?: Time;
   readonly error?: string;
 }
-/** How far a transfer within a step is. */
+/** The progress of a transfer within a step. */
 export interface VertexStatus {
   readonly id: string;
   readonly vertex: string;
@@ -195,7 +195,7 @@ export interface VertexStatus {
 export interface VertexLog {
   readonly vertex: string;
   readonly timestamp: Time;
-  /** 1: standard output, 2: errors. */
+  /** 1 for stdout, 2 for stderr. */
   readonly stream: string | number;
   readonly msg: Uint8Array;
 }
@@ -248,7 +248,7 @@ export interface Usage {
 
 const codec = codecsOf(SCHEMA);
 
-/** Codecs of what clients ask of an engine. */
+/** Codecs of the Control service. */
 export const CONTROL = {
   empty: codec<Empty>('Empty'),
   bytes: codec<Bytes>('Bytes'),

@@ -1,7 +1,7 @@
 import { codecsOf } from './codec.ts';
 import type { Definition, SourcePolicy } from './control.ts';
 
-/** What of `moby.buildkit.v1.frontend`, and of the steps that its results are told as, is needed. */
+/** The required subset of the gateway API (`moby.buildkit.v1.frontend`) and of the LLB operations in its results. */
 const SCHEMA = `
 syntax = "proto3";
 
@@ -49,7 +49,7 @@ export interface FrontendSolve {
   readonly inputs: Readonly<Record<string, Definition>>;
   readonly sourcePolicies?: readonly SourcePolicy[];
 }
-/** What a build has made. Without `ref` nothing. */
+/** The result of a build. `ref` is null if it produced no image. */
 export interface BuildResultRef {
   readonly ref: { readonly id: string; readonly def: Definition | null } | null;
   readonly metadata: Readonly<Record<string, Uint8Array>>;
@@ -67,7 +67,7 @@ export interface Return {
   readonly result: BuildResultRef | null;
   readonly error: RpcStatus | null;
 }
-/** One step in BuildKit's language, as far as it is a source. */
+/** An LLB operation (`pb.Op`). Only source operations are decoded. */
 export interface Step {
   readonly inputs: readonly { readonly digest: string; readonly index: string | number }[];
   readonly source: { readonly identifier: string } | null;
@@ -76,7 +76,7 @@ export interface Step {
 
 const codec = codecsOf(SCHEMA);
 
-/** Codecs of what a client asks while it drives a build. */
+/** Codecs of the gateway API. */
 export const FRONTEND = {
   pong: codec<Pong>('Pong'),
   solve: codec<FrontendSolve>('FrontendSolve'),

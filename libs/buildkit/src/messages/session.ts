@@ -2,7 +2,7 @@ import { decodeFileName, encodeFileName } from '@skep/kernel';
 
 import { codecsOf, type Codec } from './codec.ts';
 
-/** What an engine asks of its client over the session: files, secrets, logins, keys. */
+/** Messages of the session services that the daemon calls on its client: files, secrets, credentials and SSH agents. */
 const SCHEMA = `
 syntax = "proto3";
 
@@ -26,13 +26,13 @@ message IdRequest { string id = 1; }
 message Secret { bytes data = 1; }
 `;
 
-/** Header by which a client says which session a connection is. */
+/** Header with the ID of the session that a connection belongs to. */
 export const SESSION_ID_HEADER = 'x-docker-expose-session-uuid';
 
-/** Kinds of {@link Packet}. */
+/** Values of `type` in a {@link Packet}. */
 export const PACKET = { stat: 0, request: 1, data: 2, end: 3, error: 4 } as const;
 
-/** A file's facts. `mode` is Go's: see {@link FILE_MODE}. */
+/** File metadata. `mode` is a Go `os.FileMode`: see {@link FILE_MODE}. */
 export interface FileStat {
   readonly path: string;
   readonly mode: number;
@@ -53,7 +53,7 @@ export interface Packet {
   readonly data: Uint8Array;
 }
 
-/** Bits of Go's file modes above the nine of permissions. */
+/** The type and special bits of Go's `os.FileMode`. */
 export const FILE_MODE = {
   directory: 2 ** 31,
   symlink: 2 ** 27,
@@ -66,7 +66,9 @@ export const FILE_MODE = {
   sticky: 2 ** 20,
 } as const;
 
-/** Whether a mode has a bit of {@link FILE_MODE}; beyond 31 bits JavaScript's operators see a sign. */
+/**
+ * Tests a bit of {@link FILE_MODE}. It uses arithmetic, because JavaScript's bitwise operators treat bit 31 as a sign.
+ */
 export function hasMode(mode: number, bit: number): boolean {
   return Math.floor(mode / bit) % 2 === 1;
 }

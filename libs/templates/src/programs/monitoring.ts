@@ -32,9 +32,9 @@ volumes:
 
 interface Chart {
   readonly title: string;
-  /** As Grafana calls it. */
+  /** A Grafana unit ID. */
   readonly unit: string;
-  /** One value for each exporter. */
+  /** PromQL that returns one series per exporter. */
   readonly query: string;
 }
 
@@ -58,7 +58,7 @@ const CHARTS: readonly Chart[] = [
   },
 ];
 
-/** A line for each node, called by its host name: exporters are known by addresses, which change. */
+/** Returns a panel with one series per node. Series are labelled by hostname, because exporter addresses change. */
 function panelOf({ title, unit, query }: Chart, index: number): string {
   return JSON.stringify({
     id: index + 1,
@@ -77,7 +77,7 @@ function panelOf({ title, unit, query }: Chart, index: number): string {
   });
 }
 
-/** As deep as the text of a config. */
+/** Indented for the `content` block of its config. */
 const DASHBOARD = [
   '{ "uid": "nodes", "title": "Nodes", "schemaVersion": 39, "refresh": "30s",',
   '  "time": { "from": "now-6h", "to": "now" },',

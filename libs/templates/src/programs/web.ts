@@ -93,7 +93,10 @@ volumes:
 `,
 };
 
-/** The service `db` of a program that wants MySQL. Its root comes in from inside the container alone. */
+/**
+ * Returns the `db` service for an application that needs MySQL. The root user can only connect from inside the
+ * container.
+ */
 const mariadb = (name: string): string => `  db:
     image: mariadb:11.4
     environment:

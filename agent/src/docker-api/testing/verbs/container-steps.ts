@@ -35,7 +35,7 @@ export async function start(session: VerbSession, name: string, body?: CreateBod
   await session.must(`POST /containers/${name}/start`);
 }
 
-/** Runs a container to its end and returns its output. */
+/** Runs a container until it exits, and returns its output. */
 export async function run(session: VerbSession, name: string, body: CreateBody): Promise<string> {
   await start(session, name, body);
   await session.must(`POST /containers/${name}/wait`);
