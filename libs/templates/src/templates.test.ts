@@ -11,7 +11,7 @@ function bytes(): (count: number) => Uint8Array {
   return (count) => Uint8Array.from({ length: count }, () => (next += 37) % 256);
 }
 
-test('there are a dozen, in the order of their names', () => {
+test('there are at least 12 templates, sorted by name', () => {
   const names = TEMPLATES.map(({ name }) => name);
   expect(names.length).toBeGreaterThanOrEqual(12);
   expect(names).toEqual([...new Set(names)].toSorted());
@@ -23,7 +23,7 @@ test.each([
   ['matomo', 'MATOMO_DATABASE_PASSWORD_FILE:'],
   ['gitea', 'GITEA__service__DISABLE_REGISTRATION: "false"'],
   ['gitea', 'ALLOWED_HOST_LIST: external,private'],
-])('%s has the setting that its upstream documentation asks for: %s', (name, setting) => {
+])('%s has the setting that its upstream documentation requires: %s', (name, setting) => {
   expect(TEMPLATES.find((template) => template.name === name)?.source).toContain(setting);
 });
 
@@ -33,17 +33,17 @@ describe.each(TEMPLATES)('$name', (template) => {
   const variables: Record<string, string> = { ...given, ...Object.fromEntries(examples) };
   const result = parseStack({ name: template.name, text: template.source, variables });
 
-  test('is read without a remark', () => {
+  test('parses without diagnostics', () => {
     expect(result.diagnostics).toEqual([]);
     expect(result.ok).toBe(true);
   });
 
-  test('asks for what it uses, and for nothing else', () => {
+  test('declares exactly the variables that it uses', () => {
     const used = result.ok ? result.stack.variables : [];
     expect(template.questions.map(({ name }) => name).toSorted()).toEqual([...used]);
   });
 
-  test('pins its images, and can tell whether they are well', () => {
+  test('pins its images and defines health checks', () => {
     for (const { task } of result.ok ? result.stack.services : []) {
       expect(task.container.image).toMatch(/:v?\d+\.\d+/);
       expect(task.container.healthcheck).toBeDefined();
@@ -61,7 +61,7 @@ describe.each(TEMPLATES)('$name', (template) => {
     }
   });
 
-  test('keeps the text of its secrets nowhere', () => {
+  test('does not store the values of its secrets', () => {
     const stored = JSON.stringify(result.ok ? [result.stack.stored, result.stack.services] : []);
     for (const { name } of template.questions.filter(isMade)) {
       expect(variables[name]).toHaveLength(SECRET_LENGTH);
@@ -70,13 +70,13 @@ describe.each(TEMPLATES)('$name', (template) => {
   });
 });
 
-test('a secret takes only as many random bytes as it can use evenly', () => {
+test('generateSecret rejects bytes that would cause modulo bias', () => {
   let turn = 0;
   const made = makeSecret((count) => new Uint8Array(count).fill((turn += 1) === 1 ? 255 : 0));
   expect(made).toBe('A'.repeat(SECRET_LENGTH));
 });
 
-test('data goes to a worker that takes tasks', () => {
+test('the default data node is a schedulable worker, or else a manager', () => {
   const node = (hostname: string, role: string, availability: string, state = 'ready') => ({
     spec: { role, availability },
     status: { state },
@@ -88,7 +88,7 @@ test('data goes to a worker that takes tasks', () => {
   expect(homeOf([])).toBeUndefined();
 });
 
-test('a secret that stays is named as stacks name it', () => {
+test('the marker of an unchanged secret equals that of the Compose parser', () => {
   expect(KEPT).toBe(UNCHANGED);
 });
 
@@ -100,13 +100,13 @@ function specsOf(name: string): StackSpecs | undefined {
   return result.ok ? result.stack : undefined;
 }
 
-test('all of them can run side by side', () => {
+test('the default ports of all templates are distinct', () => {
   const ports = TEMPLATES.flatMap(({ questions }) => questions.filter(({ kind }) => kind === 'port'));
   const numbers = ports.map(({ fallback }) => fallback);
   expect(numbers).toEqual([...new Set(numbers)]);
 });
 
-test('Grafana has a chart for each measure, with the names of the nodes', () => {
+test('Grafana has a panel for each metric, labelled by node name', () => {
   const stack = specsOf('grafana');
   const text = new TextDecoder().decode(stack?.configs.find(({ name }) => name === 'grafana_nodes')?.data);
   const panel = { type: 'timeseries', targets: [{ legendFormat: '{{nodename}}' }] };

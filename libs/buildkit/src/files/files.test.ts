@@ -42,7 +42,7 @@ async function sent(directory: string): Promise<Map<string, string>> {
   return found;
 }
 
-test('a tree arrives whole and in order: many small files, large ones, empty ones, links', async () => {
+test('transfers small, large and empty files and symlinks intact', async () => {
   const directory = join(root, 'tree');
   await mkdir(join(directory, 'many'), { recursive: true });
   const wanted = new Map([['many', 'directory']]);
@@ -67,11 +67,11 @@ test('a tree arrives whole and in order: many small files, large ones, empty one
   expect([...found].filter(([path, text]) => wanted.get(path) !== text)).toEqual([]);
 });
 
-test('what the sender cannot read is told to the receiver', async () => {
+test('reports a read error of the sender to the receiver', async () => {
   await expect(sent(join(root, 'missing'))).rejects.toThrow(/client could not send its files: ENOENT/);
 });
 
-test('modes are told as Go has them', () => {
+test('converts st_mode to Go’s FileMode', () => {
   expect(toGoMode(0o100644)).toBe(0o644);
   expect(toGoMode(0o104755)).toBe(0o755 + FILE_MODE.setuid);
   expect(toGoMode(0o041777)).toBe(0o777 + FILE_MODE.sticky + FILE_MODE.directory);

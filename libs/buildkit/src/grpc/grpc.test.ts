@@ -30,8 +30,8 @@ const echo: GrpcMethod = async ({ messages, send }) => {
   }
 };
 
-describe('calls over any connection', () => {
-  test('one message each way, of any size', async () => {
+describe('gRPC over a duplex stream', () => {
+  test('carries unary messages of any size', async () => {
     const client = connected({ '/echo': echo });
     for (const size of [0, 1, 100_000, 5_000_000]) {
       const message = Buffer.alloc(size, size % 251);
@@ -39,14 +39,14 @@ describe('calls over any connection', () => {
     }
   });
 
-  test('several calls at once, each with its own messages', async () => {
+  test('keeps the messages of concurrent calls apart', async () => {
     const client = connected({ '/echo': echo });
     const texts = Array.from({ length: 50 }, (_, index) => `call ${String(index)}`);
     const answers = await Promise.all(texts.map((text) => client.ask('/echo', Buffer.from(text))));
     expect(answers.map(String)).toEqual(texts);
   });
 
-  test('repeated values of a key stay apart, and what is not ASCII arrives', async () => {
+  test('keeps repeated metadata values separate, and escapes non-ASCII values', async () => {
     let seen: unknown;
     const client = connected({
       '/look': async ({ metadata, send }) => {
@@ -63,7 +63,7 @@ describe('calls over any connection', () => {
     });
   });
 
-  test('what is not there is refused as unimplemented, a fault with its code and all of its text', async () => {
+  test('returns unimplemented for an unknown method, and preserves the code and message of an error', async () => {
     const client = connected({
       '/refuse': () => Promise.reject(new GrpcError(GRPC.notFound, '100 % weg\nüberall')),
       '/break': () => Promise.reject(new Error('broken')),
@@ -75,7 +75,7 @@ describe('calls over any connection', () => {
     expect(await failureOf('/break')).toMatchObject({ code: GRPC.unknown, message: 'broken' });
   });
 
-  test('a call that is given up fires its signal on the other side, and harms no other', async () => {
+  test('cancelling a call aborts its server-side signal and affects no other call', async () => {
     let noticed: () => void = () => undefined;
     const isNoticed = new Promise<void>((resolve) => (noticed = resolve));
     const client = connected({
@@ -97,7 +97,7 @@ describe('calls over any connection', () => {
     expect(String(await client.ask('/echo', Buffer.from('still here')))).toBe('still here');
   });
 
-  test('calls fail when the connection ends', async () => {
+  test('fails calls when the connection closes', async () => {
     const client = connected({ '/wait': () => new Promise(() => undefined) });
     const asked = client.ask('/wait', Buffer.alloc(0));
     setImmediate(() => client.close());
@@ -105,7 +105,7 @@ describe('calls over any connection', () => {
     await expect(client.ask('/wait', Buffer.alloc(0))).rejects.toMatchObject({ code: GRPC.unavailable });
   });
 
-  test('a connection inside a call can carry calls the other way', async () => {
+  test('tunnels a reverse connection through a call', async () => {
     let answer: string | undefined;
     const client = connected({
       '/reverse': async (stream) => {
