@@ -3,9 +3,9 @@ export { GrpcClient, type CallOptions, type GrpcRequest } from './grpc/client.ts
 export { FrameReader, frameMessage } from './grpc/frames.ts';
 export type { MessageStream } from './grpc/message-stream.ts';
 export type { GrpcMetadata } from './grpc/metadata.ts';
-export { serveGrpc, type GrpcCall, type GrpcMethod, type GrpcServing } from './grpc/server.ts';
+export { serveGrpc, type GrpcCall, type GrpcMethod, type GrpcServer } from './grpc/server.ts';
 export { GRPC, GrpcError, isGrpcError } from './grpc/status.ts';
-export { answering, onRequest } from './grpc/unary.ts';
+export { unaryMethod, serverStreamingMethod } from './grpc/unary.ts';
 export type { Codec } from './messages/codec.ts';
 export {
   CONTROL,

@@ -4,8 +4,14 @@ import { gitea, n8n, nextcloud, vaultwarden } from './programs/teams.ts';
 import { caddy, matomo, website, wordpress } from './programs/web.ts';
 import type { Template } from './template.ts';
 
-export { KEPT, firstAnswers, homeOf, isMade, openQuestions } from './answers.ts';
-export type { Question, Template, Words } from './template.ts';
+export {
+  UNCHANGED_SECRET,
+  defaultValues,
+  defaultDataNode,
+  isGenerated,
+  missingParameters,
+} from './answers.ts';
+export type { TemplateParameter, Template, LocalizedText } from './template.ts';
 
 /** Sorted by name. */
 export const TEMPLATES: readonly Template[] = [

@@ -1,10 +1,10 @@
-export interface Words {
+export interface LocalizedText {
   readonly en: string;
   readonly fr: string;
 }
 
 /** A parameter of a template. */
-export interface Question {
+export interface TemplateParameter {
   /** The variable name in the Compose file. */
   readonly name: string;
   /**
@@ -12,7 +12,7 @@ export interface Question {
    * generated, and only a password is shown to the user.
    */
   readonly kind: 'text' | 'port' | 'node' | 'secret' | 'password';
-  readonly ask: Words;
+  readonly ask: LocalizedText;
   readonly fallback?: string;
   readonly example?: string;
 }
@@ -21,40 +21,40 @@ export interface Template {
   /** The value for `--template`, and the default stack name. */
   readonly name: string;
   readonly title: string;
-  readonly about: Words;
-  readonly questions: readonly Question[];
+  readonly about: LocalizedText;
+  readonly questions: readonly TemplateParameter[];
   readonly source: string;
 }
 
-export const port = (fallback: number, name = 'PORT', ask = PORT): Question => ({
+export const port = (fallback: number, name = 'PORT', ask = PORT): TemplateParameter => ({
   ...{ name, ask, kind: 'port' },
   fallback: String(fallback),
 });
 
-const PORT: Words = { en: 'Published port', fr: 'Port publié' };
+const PORT: LocalizedText = { en: 'Published port', fr: 'Port publié' };
 
-export const NODE: Question = {
+export const NODE: TemplateParameter = {
   name: 'NODE',
   kind: 'node',
   ask: { en: 'Node that stores the data', fr: 'Nœud qui stocke les données' },
 };
 
-export const secret = (name: string): Question => ({
+export const secret = (name: string): TemplateParameter => ({
   ...{ name, kind: 'secret' },
   ask: { en: 'Generated for this stack', fr: 'Généré pour cette stack' },
 });
 
-export const password = (en: string, fr: string): Question => ({
+export const password = (en: string, fr: string): TemplateParameter => ({
   ...{ name: 'PASSWORD', kind: 'password' },
   ask: { en, fr },
 });
 
-const ADDRESS: Words = {
+const ADDRESS: LocalizedText = {
   en: 'Public hostname or IP address, without http://',
   fr: 'Nom d’hôte ou adresse IP d’accès, sans http://',
 };
 
-export const domain = (example: string, ask = ADDRESS): Question => ({
+export const domain = (example: string, ask = ADDRESS): TemplateParameter => ({
   ...{ name: 'DOMAIN', kind: 'text', example },
   ask,
 });

@@ -2,11 +2,18 @@ import { describe, expect, test } from 'vitest';
 
 import { UNCHANGED, parseStack, type StackSpecs } from '@skep/compose';
 
-import { SECRET_LENGTH, makeSecret } from './answers.ts';
-import { KEPT, TEMPLATES, firstAnswers, homeOf, isMade, openQuestions } from './index.ts';
+import { SECRET_LENGTH, generateSecret } from './answers.ts';
+import {
+  UNCHANGED_SECRET,
+  TEMPLATES,
+  defaultValues,
+  defaultDataNode,
+  isGenerated,
+  missingParameters,
+} from './index.ts';
 
 /** Returns a deterministic replacement for `randomBytes` that yields different bytes on each call. */
-function bytes(): (count: number) => Uint8Array {
+function fakeRandomBytes(): (count: number) => Uint8Array {
   let next = 0;
   return (count) => Uint8Array.from({ length: count }, () => (next += 37) % 256);
 }
@@ -28,9 +35,11 @@ test.each([
 });
 
 describe.each(TEMPLATES)('$name', (template) => {
-  const given = firstAnswers(template, { node: 'worker-1', randomBytes: bytes() });
-  const examples = openQuestions(template, given).map(({ name, example }) => [name, example ?? ''] as const);
-  const variables: Record<string, string> = { ...given, ...Object.fromEntries(examples) };
+  const defaults = defaultValues(template, { node: 'worker-1', randomBytes: fakeRandomBytes() });
+  const examples = missingParameters(template, defaults).map(
+    ({ name, example }) => [name, example ?? ''] as const,
+  );
+  const variables: Record<string, string> = { ...defaults, ...Object.fromEntries(examples) };
   const result = parseStack({ name: template.name, text: template.source, variables });
 
   test('parses without diagnostics', () => {
@@ -63,7 +72,7 @@ describe.each(TEMPLATES)('$name', (template) => {
 
   test('does not store the values of its secrets', () => {
     const stored = JSON.stringify(result.ok ? [result.stack.stored, result.stack.services] : []);
-    for (const { name } of template.questions.filter(isMade)) {
+    for (const { name } of template.questions.filter(isGenerated)) {
       expect(variables[name]).toHaveLength(SECRET_LENGTH);
       expect(stored).not.toContain(variables[name]);
     }
@@ -71,9 +80,9 @@ describe.each(TEMPLATES)('$name', (template) => {
 });
 
 test('generateSecret rejects bytes that would cause modulo bias', () => {
-  let turn = 0;
-  const made = makeSecret((count) => new Uint8Array(count).fill((turn += 1) === 1 ? 255 : 0));
-  expect(made).toBe('A'.repeat(SECRET_LENGTH));
+  let calls = 0;
+  const secret = generateSecret((count) => new Uint8Array(count).fill((calls += 1) === 1 ? 255 : 0));
+  expect(secret).toBe('A'.repeat(SECRET_LENGTH));
 });
 
 test('the default data node is a schedulable worker, or else a manager', () => {
@@ -83,19 +92,22 @@ test('the default data node is a schedulable worker, or else a manager', () => {
     description: { hostname },
   });
   const manager = node('m', 'manager', 'active');
-  expect(homeOf([manager, node('a', 'worker', 'drain'), node('b', 'worker', 'active', 'down')])).toBe('m');
-  expect(homeOf([manager, node('c', 'worker', 'active')])).toBe('c');
-  expect(homeOf([])).toBeUndefined();
+  expect(
+    defaultDataNode([manager, node('a', 'worker', 'drain'), node('b', 'worker', 'active', 'down')]),
+  ).toBe('m');
+  expect(defaultDataNode([manager, node('c', 'worker', 'active')])).toBe('c');
+  expect(defaultDataNode([])).toBeUndefined();
 });
 
 test('the marker of an unchanged secret equals that of the Compose parser', () => {
-  expect(KEPT).toBe(UNCHANGED);
+  expect(UNCHANGED_SECRET).toBe(UNCHANGED);
 });
 
 /** Returns the specs of a template deployed with its default values. */
 function specsOf(name: string): StackSpecs | undefined {
-  const template = TEMPLATES.find((one) => one.name === name);
-  const variables = template === undefined ? {} : firstAnswers(template, { node: 'a', randomBytes: bytes() });
+  const template = TEMPLATES.find((candidate) => candidate.name === name);
+  const variables =
+    template === undefined ? {} : defaultValues(template, { node: 'a', randomBytes: fakeRandomBytes() });
   const result = parseStack({ name, text: template?.source ?? '', variables });
   return result.ok ? result.stack : undefined;
 }

@@ -5,8 +5,8 @@ import {
   GRPC,
   GrpcError,
   SESSION_ID_HEADER,
-  answering,
-  onRequest,
+  unaryMethod,
+  serverStreamingMethod,
   openTunnel,
   type GrpcCall,
   type GrpcMethod,
@@ -39,7 +39,7 @@ export function controlMethods(
 ): readonly (readonly [string, GrpcMethod])[] {
   const { engine, versions } = context;
   const methods: Readonly<Record<string, GrpcMethod>> = {
-    ListWorkers: answering(CONTROL.empty, CONTROL.workers, async () => {
+    ListWorkers: unaryMethod(CONTROL.empty, CONTROL.workers, async () => {
       const { engineId, architecture } = await engine.info();
       return {
         workers: [
@@ -51,20 +51,20 @@ export function controlMethods(
         ],
       };
     }),
-    Info: answering(CONTROL.empty, CONTROL.info, () => ({
+    Info: unaryMethod(CONTROL.empty, CONTROL.info, () => ({
       buildkit: { package: 'skep', version: `v${versions.product}`, revision: versions.gitCommit ?? '' },
     })),
-    Solve: answering(CONTROL.solveRequest, CONTROL.solveResponse, async (request, call) => ({
+    Solve: unaryMethod(CONTROL.solveRequest, CONTROL.solveResponse, async (request, call) => ({
       exporterResponse: await solve(context, builds, { request, call, scraps: temporaryImages }),
     })),
-    Status: onRequest(CONTROL.statusRequest, ({ ref }, call) => sendProgress(builds, ref, call)),
+    Status: serverStreamingMethod(CONTROL.statusRequest, ({ ref }, call) => sendProgress(builds, ref, call)),
     ...historyMethods(builds.history),
     Session: (call) => tunnelSession(builds, call),
-    DiskUsage: answering(CONTROL.usageFilter, CONTROL.usage, async ({ filter, ageLimit }) => {
+    DiskUsage: unaryMethod(CONTROL.usageFilter, CONTROL.usage, async ({ filter, ageLimit }) => {
       const matches = cacheFilter(filter, ageLimit, Date.now());
       return { records: (await engine.builds.cache()).filter(matches).map(toUsageRecord) };
     }),
-    Prune: onRequest(CONTROL.pruneRequest, async (request, { send }) => {
+    Prune: serverStreamingMethod(CONTROL.pruneRequest, async (request, { send }) => {
       const before = new Map((await engine.builds.cache()).map((record) => [record.id, record]));
       const { bavail, bsize } = await statfs((await engine.info()).dataRoot);
       const cacheBytes = [...before.values()].reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);

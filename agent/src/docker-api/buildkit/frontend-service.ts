@@ -3,7 +3,7 @@ import {
   FRONTEND,
   GRPC,
   GrpcError,
-  answering,
+  unaryMethod,
   type Definition,
   type FrontendSolve,
   type GrpcCall,
@@ -52,11 +52,11 @@ export function frontendMethods(
   const toCapabilities = (ids: readonly string[]): { readonly id: string; readonly enabled: boolean }[] =>
     ids.map((id) => ({ id, enabled: true }));
   const methods: Readonly<Record<string, GrpcMethod>> = {
-    Ping: answering(FRONTEND.solve, FRONTEND.pong, () => ({
+    Ping: unaryMethod(FRONTEND.solve, FRONTEND.pong, () => ({
       frontend: toCapabilities(FRONTEND_CAPABILITIES),
       steps: toCapabilities(LLB_CAPABILITIES),
     })),
-    Solve: answering(FRONTEND.solve, FRONTEND.answer, async (request, call) => {
+    Solve: unaryMethod(FRONTEND.solve, FRONTEND.answer, async (request, call) => {
       const run = await runOf(call);
       if (isRemoteSource(request)) {
         return { result: { ref: { id: 'remote-source', def: request.definition } } };
@@ -68,7 +68,7 @@ export function frontendMethods(
           typeof solved === 'string' ? await resultOf(context, run, solved) : { metadata: solved ?? {} },
       };
     }),
-    Return: answering(FRONTEND.return, FRONTEND.answer, async ({ result, error }, call) => {
+    Return: unaryMethod(FRONTEND.return, FRONTEND.answer, async ({ result, error }, call) => {
       const run = await runOf(call);
       if (error === null) {
         const imageId = result?.ref?.id ?? '';
@@ -78,7 +78,7 @@ export function frontendMethods(
       }
       return {};
     }),
-    StatFile: answering(FRONTEND.statFile, CONTROL.empty, async ({ path }, call) => {
+    StatFile: unaryMethod(FRONTEND.statFile, CONTROL.empty, async ({ path }, call) => {
       const error = remoteFileError(path);
       if (error.code !== GRPC.notFound) {
         // bake ignores this response and would only report a missing definition.
@@ -86,7 +86,7 @@ export function frontendMethods(
       }
       throw error;
     }),
-    Evaluate: answering(CONTROL.empty, FRONTEND.answer, () => ({})),
+    Evaluate: unaryMethod(CONTROL.empty, FRONTEND.answer, () => ({})),
   };
   return Object.entries(methods).map(([name, method]) => [
     `/moby.buildkit.v1.frontend.LLBBridge/${name}`,

@@ -15,7 +15,7 @@ import {
   HISTORY,
   HISTORY_EVENT,
   SESSION,
-  answering,
+  unaryMethod,
   sendFiles,
   serveGrpc,
   type Exporter,
@@ -162,7 +162,7 @@ describe('BuildKit API', () => {
   test('fetches secrets and credentials from the client, and returns undefined for missing ones', async () => {
     const client = new GrpcClient(await upgraded('/grpc'));
     const session = await openSession({
-      '/moby.buildkit.secrets.v1.Secrets/GetSecret': answering(
+      '/moby.buildkit.secrets.v1.Secrets/GetSecret': unaryMethod(
         SESSION.idRequest,
         SESSION.secret,
         ({ id }) => {
@@ -172,7 +172,7 @@ describe('BuildKit API', () => {
           return { data: Buffer.from('hush') };
         },
       ),
-      '/moby.filesync.v1.Auth/Credentials': answering(
+      '/moby.filesync.v1.Auth/Credentials': unaryMethod(
         SESSION.hostRequest,
         SESSION.credentials,
         ({ host }) => ({

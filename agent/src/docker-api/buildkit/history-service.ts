@@ -3,8 +3,8 @@ import {
   GRPC,
   HISTORY,
   HISTORY_EVENT,
-  answering,
-  onRequest,
+  unaryMethod,
+  serverStreamingMethod,
   type GrpcMethod,
   type HistoryEvent,
   type HistoryRecord,
@@ -20,7 +20,7 @@ const ERROR_LENGTH_MAX = 8192;
 /** The methods of `moby.buildkit.v1.Control` behind `docker buildx history`. */
 export function historyMethods(history: BuildHistory): Record<string, GrpcMethod> {
   return {
-    ListenBuildHistory: onRequest(HISTORY.request, async (request, { send, signal }) => {
+    ListenBuildHistory: serverStreamingMethod(HISTORY.request, async (request, { send, signal }) => {
       const hasRef = ({ ref }: HistoryRecord): boolean => request.ref === '' || request.ref === ref;
       // buildx applies its filters itself, so it needs every record when it has one.
       const limit = request.limit > 0 && request.filter.length === 0 ? request.limit : undefined;
@@ -51,7 +51,7 @@ export function historyMethods(history: BuildHistory): Record<string, GrpcMethod
           : send(HISTORY.event.encode(event)));
       }
     }),
-    UpdateBuildHistory: answering(HISTORY.update, CONTROL.empty, async (update) => {
+    UpdateBuildHistory: unaryMethod(HISTORY.update, CONTROL.empty, async (update) => {
       if (update.delete) {
         await history.remove(update.ref);
       } else if (update.pinned) {

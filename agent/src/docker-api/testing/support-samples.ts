@@ -180,12 +180,12 @@ export function schemaFields(endpoint: string): ReadonlyMap<string, JsonSchema> 
   return lookUp(SCHEMA_FIELDS, endpoint) ?? new Map();
 }
 
-function sampleOf(schema: JsonSchema | undefined, given: unknown): unknown {
-  if (schema?.type === 'array' && !Array.isArray(given)) {
-    return [given ?? 'sample'];
+function sampleOf(schema: JsonSchema | undefined, preset: unknown): unknown {
+  if (schema?.type === 'array' && !Array.isArray(preset)) {
+    return [preset ?? 'sample'];
   }
   const byType: Record<string, unknown> = { number: 20, integer: 20, boolean: true, object: { a: 'b' } };
-  return given ?? schema?.enum?.at(-1) ?? byType[schema?.type ?? ''] ?? 'sample';
+  return preset ?? schema?.enum?.at(-1) ?? byType[schema?.type ?? ''] ?? 'sample';
 }
 
 function nest(path: readonly string[], value: unknown): unknown {

@@ -18,7 +18,7 @@ const MAIN = fileURLToPath(new URL('../../../dist/swarmd.mjs', import.meta.url))
 const START_DEADLINE_MS = 60_000;
 
 /** Shell commands that set up a new network namespace like a host: loopback, one uplink and a default route. */
-const NETWORK = [
+const NETWORK_SETUP = [
   // Named network namespaces are files, which parallel tests must not share.
   'mkdir -p /run/netns',
   'mount -t tmpfs tmpfs /run/netns',
@@ -86,7 +86,7 @@ export class SwarmdFixture {
     this.#flags = flags;
     const layers = `lowerdir=/etc,upperdir=${root}/etc/upper,workdir=${root}/etc/work`;
     const ownEtc = `mkdir -p ${root}/etc/upper ${root}/etc/work; mount -t overlay overlay -o ${layers} /etc; `;
-    const script = `${options.hasOwnEtc === true ? ownEtc : ''}${NETWORK}; echo ready; exec cat`;
+    const script = `${options.hasOwnEtc === true ? ownEtc : ''}${NETWORK_SETUP}; echo ready; exec cat`;
     this.#holder = spawn('unshare', ['--mount', '--net', '--', 'sh', '-c', script], {
       stdio: ['pipe', 'pipe', 'inherit'],
     });
@@ -154,20 +154,20 @@ export class SwarmdFixture {
 
   /** Simulates a crash of swarmd with SIGKILL. */
   async killDaemon(): Promise<void> {
-    await this.#end('SIGKILL');
+    await this.#stopDaemon('SIGKILL');
   }
 
   #namespaces(): string[] {
     return [`--target=${String(this.#holder.pid)}`, '--mount', '--net', '--'];
   }
 
-  async #end(signal: NodeJS.Signals): Promise<void> {
+  async #stopDaemon(signal: NodeJS.Signals): Promise<void> {
     const child = this.#child;
     this.#child = undefined;
     if (child !== undefined && child.exitCode === null && child.signalCode === null) {
-      const ended = new Promise((resolve) => child.once('close', resolve));
+      const closed = new Promise((resolve) => child.once('close', resolve));
       child.kill(signal);
-      await ended;
+      await closed;
     }
   }
 
@@ -177,7 +177,7 @@ export class SwarmdFixture {
 
   async #untilReady(): Promise<void> {
     const deadline = Date.now() + START_DEADLINE_MS;
-    while (!(await this.#answers())) {
+    while (!(await this.#ping())) {
       if (Date.now() > deadline || this.#child?.exitCode !== null) {
         throw new Error('swarmd did not come up; run with SKEP_TEST_LOG=1 to see why');
       }
@@ -185,11 +185,11 @@ export class SwarmdFixture {
     }
   }
 
-  #answers(): Promise<boolean> {
+  #ping(): Promise<boolean> {
     return new Promise((resolve) => {
-      const ping = request({ socketPath: this.socketPath, path: '/_ping', agent: false }, (answer) => {
-        answer.resume();
-        resolve(answer.statusCode === 200);
+      const ping = request({ socketPath: this.socketPath, path: '/_ping', agent: false }, (response) => {
+        response.resume();
+        resolve(response.statusCode === 200);
       });
       ping.on('error', () => {
         resolve(false);
@@ -262,45 +262,45 @@ export class SwarmdFixture {
     args: readonly string[],
   ): { readonly output: () => string; readonly stop: () => Promise<void> } {
     const child = spawn('nsenter', [...this.#namespaces(), program, ...args]);
-    let said = '';
+    let output = '';
     for (const stream of [child.stdout, child.stderr]) {
       stream.setEncoding('utf8').on('data', (text: string) => {
-        said += text;
+        output += text;
       });
     }
-    const ended = new Promise<void>((resolve) => child.once('close', () => resolve()));
+    const closed = new Promise<void>((resolve) => child.once('close', () => resolve()));
     return {
-      output: () => said,
+      output: () => output,
       stop: async () => {
         child.kill('SIGTERM');
-        await ended;
+        await closed;
       },
     };
   }
 
   /** Runs a shell script in swarmd's namespaces and returns its output. The exit code is ignored. */
   onHost(script: string): string {
-    const made = spawnSync('nsenter', [...this.#namespaces(), 'sh', '-c', script], {
+    const result = spawnSync('nsenter', [...this.#namespaces(), 'sh', '-c', script], {
       encoding: 'utf8',
       timeout: 30_000,
     });
-    return `${made.stdout}${made.stderr}`.trim();
+    return `${result.stdout}${result.stderr}`.trim();
   }
 
   /** Sends a GET request and returns the response body. */
   get(path: string): Promise<string> {
-    return this.#ask('GET', path);
+    return this.#request('GET', path);
   }
 
   /** Sends an empty POST request and returns the response body. */
   post(path: string): Promise<string> {
-    return this.#ask('POST', path);
+    return this.#request('POST', path);
   }
 
-  #ask(method: string, path: string): Promise<string> {
+  #request(method: string, path: string): Promise<string> {
     return new Promise((resolve, reject) => {
-      const outgoing = request({ socketPath: this.socketPath, method, path, agent: false }, (answer) => {
-        text(answer).then(resolve, reject);
+      const outgoing = request({ socketPath: this.socketPath, method, path, agent: false }, (response) => {
+        text(response).then(resolve, reject);
       });
       outgoing.on('error', reject);
       outgoing.end();
@@ -331,7 +331,7 @@ export class SwarmdFixture {
     if (ids.length > 0) {
       await this.docker(['rm', '-f', '-v', ...ids]);
     }
-    await this.#end('SIGTERM');
+    await this.#stopDaemon('SIGTERM');
     const released = new Promise((resolve) => this.#holder.once('close', resolve));
     this.#holder.stdin?.end();
     await released;

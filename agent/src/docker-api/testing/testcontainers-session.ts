@@ -13,8 +13,8 @@ async function read(url: string): Promise<string> {
 }
 
 /** Starts a web server with each wait strategy, and returns the pages that they serve. */
-async function waitInAllWays(): Promise<Readonly<Record<string, string>>> {
-  const ways = {
+async function useWaitStrategies(): Promise<Readonly<Record<string, string>>> {
+  const strategies = {
     ports: Wait.forListeningPorts(),
     log: Wait.forLogMessage('serving'),
     http: Wait.forHttp('/index.html', 80),
@@ -22,12 +22,12 @@ async function waitInAllWays(): Promise<Readonly<Record<string, string>>> {
     health: Wait.forHealthCheck(),
   };
   const pages: Record<string, string> = {};
-  for (const [name, way] of Object.entries(ways)) {
+  for (const [name, strategy] of Object.entries(strategies)) {
     const container = await new GenericContainer('busybox')
       .withCommand(['sh', '-c', WEB])
       .withExposedPorts(80)
       .withHealthCheck({ test: ['CMD-SHELL', 'wget -qO- http://127.0.0.1'], interval: 200, retries: 50 })
-      .withWaitStrategy(way)
+      .withWaitStrategy(strategy)
       .withStartupTimeout(20_000)
       .start();
     const url = `http://${container.getHost()}:${String(container.getMappedPort(80))}`;
@@ -69,12 +69,12 @@ async function buildImage(): Promise<string> {
   );
   const image = await GenericContainer.fromDockerfile(folder).withBuildArgs({ WORD: 'built' }).build();
   const container = await image.withWaitStrategy(Wait.forOneShotStartup()).start();
-  let said = '';
+  let output = '';
   for await (const line of await container.logs()) {
-    said += String(line);
+    output += String(line);
   }
   await container.stop();
-  return said.trim();
+  return output.trim();
 }
 
 async function useCompose(): Promise<string> {
@@ -91,12 +91,12 @@ async function useCompose(): Promise<string> {
 }
 
 // Keep the process alive as a test runner would. Testcontainers' log streams do not.
-const running = setInterval(() => undefined, 1000);
-const found = {
-  pages: await waitInAllWays(),
+const keepAlive = setInterval(() => undefined, 1000);
+const results = {
+  pages: await useWaitStrategies(),
   containers: await useContainers(),
   built: await buildImage(),
   compose: await useCompose(),
 };
-clearInterval(running);
-process.stdout.write(`\n${JSON.stringify(found)}\n`);
+clearInterval(keepAlive);
+process.stdout.write(`\n${JSON.stringify(results)}\n`);

@@ -11,11 +11,11 @@ import {
   GrpcError,
   SESSION,
   SESSION_ID_HEADER,
-  answering,
+  unaryMethod,
   openTunnel,
   serveGrpc,
   type GrpcMethod,
-  type GrpcServing,
+  type GrpcServer,
 } from '@skep/buildkit';
 import { SwarmError } from '@skep/kernel';
 
@@ -33,7 +33,7 @@ export interface BuildOffers {
   readonly output: BuildOutput | undefined;
 }
 
-export interface BuildSession extends GrpcServing {
+export interface BuildSession extends GrpcServer {
   readonly id: string;
 }
 
@@ -66,7 +66,7 @@ export function answersTo(offers: BuildOffers): ReadonlyMap<string, GrpcMethod> 
   return new Map<string, GrpcMethod>([
     [
       '/moby.buildkit.secrets.v1.Secrets/GetSecret',
-      answering(SESSION.idRequest, SESSION.secret, ({ id }) => {
+      unaryMethod(SESSION.idRequest, SESSION.secret, ({ id }) => {
         const source = offers.secrets.get(id);
         if (source === undefined) {
           throw new GrpcError(GRPC.notFound, `secret ${id} was not provided; use --secret`);
@@ -76,7 +76,7 @@ export function answersTo(offers: BuildOffers): ReadonlyMap<string, GrpcMethod> 
     ],
     [
       '/moby.sshforward.v1.SSH/CheckAgent',
-      answering(SESSION.idRequest, CONTROL.empty, ({ id }) => {
+      unaryMethod(SESSION.idRequest, CONTROL.empty, ({ id }) => {
         agentOf(id);
         return {};
       }),

@@ -6,10 +6,10 @@ import type { Command } from 'commander';
 import { SwarmError, closest } from '@skep/kernel';
 import {
   TEMPLATES,
-  firstAnswers,
-  homeOf,
-  openQuestions,
-  type Question,
+  defaultValues,
+  defaultDataNode,
+  missingParameters,
+  type TemplateParameter,
   type Template,
 } from '@skep/templates';
 
@@ -101,9 +101,9 @@ export async function readTemplate(
   const former = isThere
     ? ((await client.call('getStackSource', { params: { stack } })).variables ?? {})
     : {};
-  const made = firstAnswers(template, { node: homeOf(nodes.items), randomBytes });
+  const made = defaultValues(template, { node: defaultDataNode(nodes.items), randomBytes });
   const known = answersOf(template, { made, former, given: flaggedVariables(options) });
-  const variables = { ...known, ...(await askFor(openQuestions(template, known))) };
+  const variables = { ...known, ...(await askFor(missingParameters(template, known))) };
   const told = template.questions
     .filter(({ name, kind }) => kind === 'password' && variables[name] === made[name])
     .map(({ name, ask }) => `${ask.en}: ${variables[name] ?? ''}`);
@@ -120,7 +120,7 @@ export function answersOf(
   return { ...made, ...Object.fromEntries(kept), ...given };
 }
 
-async function askFor(questions: readonly Question[]): Promise<Values> {
+async function askFor(questions: readonly TemplateParameter[]): Promise<Values> {
   if (questions.length > 0 && !process.stdin.isTTY) {
     const lines = questions.map(({ name, ask, example }) => `-e ${name}=${example ?? '...'}: ${ask.en}`);
     throw new SwarmError(

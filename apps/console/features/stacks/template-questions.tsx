@@ -3,8 +3,8 @@
 import { useEffect, useRef } from 'react';
 import { useLocale, useTranslations } from 'use-intl';
 
-import { isMade } from '@skep/templates';
-import type { Question } from '@skep/templates';
+import { isGenerated } from '@skep/templates';
+import type { TemplateParameter } from '@skep/templates';
 
 import { useRows } from '../../live/live.tsx';
 import { CopyButton } from '../../ui/controls/copy.tsx';
@@ -12,7 +12,7 @@ import { Field, Select, TextInput } from '../../ui/controls/field.tsx';
 import { Panel } from '../../ui/layout/screens.tsx';
 
 interface TemplateQuestionsProps {
-  readonly questions: readonly Question[];
+  readonly questions: readonly TemplateParameter[];
   readonly values: Readonly<Record<string, string>>;
   /** The stack runs already, and keeps its secrets. */
   readonly isThere: boolean;
@@ -26,7 +26,9 @@ export function TemplateQuestions(props: TemplateQuestionsProps) {
   const { questions, values, isThere, tries, onAnswer } = props;
   const t = useTranslations('templates');
   const locale = useLocale();
-  const asked = questions.filter((question) => question.kind !== 'secret' && !(isThere && isMade(question)));
+  const asked = questions.filter(
+    (question) => question.kind !== 'secret' && !(isThere && isGenerated(question)),
+  );
   const hosts = useRows('nodes').flatMap(({ description }) => description?.hostname ?? []);
   const list = useRef<HTMLDivElement>(null);
   useEffect(() => {

@@ -3,7 +3,13 @@
 import { useState } from 'react';
 import { useLocale, useTranslations } from 'use-intl';
 
-import { KEPT, firstAnswers, homeOf, isMade, openQuestions } from '@skep/templates';
+import {
+  UNCHANGED_SECRET,
+  defaultValues,
+  defaultDataNode,
+  isGenerated,
+  missingParameters,
+} from '@skep/templates';
 import type { Template } from '@skep/templates';
 
 import { useRows } from '../../live/live.tsx';
@@ -23,21 +29,21 @@ export function TemplateStack({ template }: { readonly template: Template }) {
   const t = useTranslations('templates');
   const locale = useLocale();
   const stacks = useRows('stacks');
-  const home = homeOf(useRows('nodes'));
+  const home = defaultDataNode(useRows('nodes'));
   const [text, setText] = useState({ name: template.name, source: template.source });
   const [answers, setAnswers] = useState<Values>(() =>
-    firstAnswers(template, { node: undefined, randomBytes }),
+    defaultValues(template, { node: undefined, randomBytes }),
   );
   /** How often somebody wanted to deploy without an answer to every question. */
   const [tries, setTries] = useState(0);
   // Another password would lock the stack out of its own data.
   const isThere = stacks.some(({ name }) => name === text.name.trim());
   const hasNode = template.questions.some(({ kind }) => kind === 'node');
-  const made = template.questions.filter(isMade).map(({ name }) => name);
+  const made = template.questions.filter(isGenerated).map(({ name }) => name);
   const variables: Values = {
     ...(hasNode && home !== undefined ? { NODE: home } : {}),
     ...answers,
-    ...(isThere ? Object.fromEntries(made.map((name) => [name, KEPT])) : {}),
+    ...(isThere ? Object.fromEntries(made.map((name) => [name, UNCHANGED_SECRET])) : {}),
   };
   return (
     <>
@@ -52,7 +58,7 @@ export function TemplateStack({ template }: { readonly template: Template }) {
         value={{ ...text, variables }}
         isNameFixed={false}
         waitsFor={
-          openQuestions(template, variables).length === 0
+          missingParameters(template, variables).length === 0
             ? undefined
             : {
                 text: t('answerFirst'),

@@ -18,14 +18,14 @@ beforeAll(async () => {
 afterAll(() => rm(root, { recursive: true, force: true }));
 
 /** Transfers a directory over a gRPC connection and returns the received entries. */
-async function sent(directory: string): Promise<Map<string, string>> {
-  const [ours, theirs] = duplexPair();
-  const serving = serveGrpc(
-    theirs,
+async function transfer(directory: string): Promise<Map<string, string>> {
+  const [clientSide, serverSide] = duplexPair();
+  const server = serveGrpc(
+    serverSide,
     new Map([['/files', (call) => sendFiles({ ...call, end: () => undefined }, directory)]]),
   );
-  const client = new GrpcClient(ours);
-  const found = new Map<string, string>();
+  const client = new GrpcClient(clientSide);
+  const received = new Map<string, string>();
   try {
     for await (const { stat, content } of receiveFiles(client.open('/files'))) {
       const chunks: Uint8Array[] = [];
@@ -33,22 +33,22 @@ async function sent(directory: string): Promise<Map<string, string>> {
         chunks.push(chunk);
       }
       const kind = hasMode(stat.mode, FILE_MODE.directory) ? 'directory' : stat.linkname;
-      found.set(stat.path, content === undefined ? kind : Buffer.concat(chunks).toString('latin1'));
+      received.set(stat.path, content === undefined ? kind : Buffer.concat(chunks).toString('latin1'));
     }
   } finally {
     client.close();
-    serving.close();
+    server.close();
   }
-  return found;
+  return received;
 }
 
 test('transfers small, large and empty files and symlinks intact', async () => {
   const directory = join(root, 'tree');
   await mkdir(join(directory, 'many'), { recursive: true });
-  const wanted = new Map([['many', 'directory']]);
+  const expected = new Map([['many', 'directory']]);
   for (let index = 0; index < 600; index += 1) {
     const name = `many/${String(index).padStart(3, '0')}`;
-    wanted.set(name, `file ${String(index)}`);
+    expected.set(name, `file ${String(index)}`);
     await writeFile(join(directory, name), `file ${String(index)}`);
   }
   const large = 'x'.repeat(9_000_000);
@@ -57,18 +57,18 @@ test('transfers small, large and empty files and symlinks intact', async () => {
     ['ready', large],
     ['übrig', large.slice(1)],
   ] as const) {
-    wanted.set(name, text);
+    expected.set(name, text);
     await writeFile(join(directory, name), text);
   }
   await symlink('many/001', join(directory, 'zlink'));
-  wanted.set('zlink', 'many/001');
-  const found = await sent(directory);
-  expect([...found.keys()].sort()).toEqual([...wanted.keys()].sort());
-  expect([...found].filter(([path, text]) => wanted.get(path) !== text)).toEqual([]);
+  expected.set('zlink', 'many/001');
+  const received = await transfer(directory);
+  expect([...received.keys()].sort()).toEqual([...expected.keys()].sort());
+  expect([...received].filter(([path, text]) => expected.get(path) !== text)).toEqual([]);
 });
 
 test('reports a read error of the sender to the receiver', async () => {
-  await expect(sent(join(root, 'missing'))).rejects.toThrow(/client could not send its files: ENOENT/);
+  await expect(transfer(join(root, 'missing'))).rejects.toThrow(/client could not send its files: ENOENT/);
 });
 
 test('converts st_mode to Go’s FileMode', () => {

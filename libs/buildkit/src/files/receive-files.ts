@@ -5,8 +5,8 @@ import { FILE_MODE, PACKET, SESSION, hasMode, type FileStat, type Packet } from 
 
 const ENTRIES_MAX = 5_000_000;
 /** Prefetch window. Without it, each small file would cost a round trip. */
-const AHEAD_BYTES = 4 * 1024 * 1024;
-const AHEAD_FILES = 1024;
+const PREFETCH_BYTES = 4 * 1024 * 1024;
+const PREFETCH_FILES = 1024;
 /** Limits the memory for files that were listed as small and have grown since. */
 const BUFFERED_BYTES_MAX = 256 * 1024 * 1024;
 
@@ -17,7 +17,7 @@ export interface ReceivedFile {
   readonly content?: AsyncIterable<Uint8Array>;
 }
 
-interface Arriving {
+interface PendingFile {
   readonly chunks: Uint8Array[];
   isWhole: boolean;
 }
@@ -40,34 +40,36 @@ export async function* receiveFiles(
   const send = (packet: Partial<Packet>): Promise<void> => call.send(SESSION.packet.encode(packet));
   const next = (): Promise<Packet> => readPacket(incoming);
   const stats = await readListing(next);
-  const arriving = new Map<number, Arriving>();
+  const pending = new Map<number, PendingFile>();
   const paths = select?.(stats);
   const selected = [...stats.entries()].filter(([, { path }]) => paths?.has(path) ?? true);
-  const wanted = selected.flatMap(([id, stat]) => (isRegularFile(stat) && stat.linkname === '' ? [id] : []));
-  let asked = 0;
-  let aheadBytes = 0;
+  const contentIds = selected.flatMap(([id, stat]) =>
+    isRegularFile(stat) && stat.linkname === '' ? [id] : [],
+  );
+  let requestedCount = 0;
+  let prefetchedBytes = 0;
   let bufferedBytes = 0;
   /** Requests the file `head`, and the following files that fit in the prefetch window. */
-  const askAhead = async (head: number): Promise<void> => {
+  const prefetch = async (head: number): Promise<void> => {
     // Refilling only a half-empty window sends the requests in batches.
-    if (arriving.size > AHEAD_FILES / 2) {
+    if (pending.size > PREFETCH_FILES / 2) {
       return;
     }
-    for (let id = wanted[asked]; id !== undefined; id = wanted[asked]) {
+    for (let id = contentIds[requestedCount]; id !== undefined; id = contentIds[requestedCount]) {
       const size = Number(stats[id]?.size ?? 0);
-      if (id > head && (aheadBytes + size > AHEAD_BYTES || arriving.size >= AHEAD_FILES)) {
+      if (id > head && (prefetchedBytes + size > PREFETCH_BYTES || pending.size >= PREFETCH_FILES)) {
         return;
       }
-      asked += 1;
-      aheadBytes += size;
-      arriving.set(id, { chunks: [], isWhole: false });
+      requestedCount += 1;
+      prefetchedBytes += size;
+      pending.set(id, { chunks: [], isWhole: false });
       await send({ type: PACKET.request, id });
     }
   };
   /** Reads one packet. It is called only when the current file has no buffered data, which bounds the buffering. */
-  const take = async (): Promise<void> => {
+  const receivePacket = async (): Promise<void> => {
     const { type, id, data } = await next();
-    const file = arriving.get(id);
+    const file = pending.get(id);
     if (type !== PACKET.data || file === undefined) {
       return;
     }
@@ -84,18 +86,18 @@ export async function* receiveFiles(
       );
     }
   };
-  async function* contentOf(id: number, file: Arriving): AsyncGenerator<Uint8Array, void, undefined> {
+  async function* contentOf(id: number, file: PendingFile): AsyncGenerator<Uint8Array, void, undefined> {
     while (!file.isWhole || file.chunks.length > 0) {
       const chunk = file.chunks.shift();
       if (chunk === undefined) {
-        await take();
+        await receivePacket();
       } else {
         bufferedBytes -= chunk.length;
         yield chunk;
       }
     }
-    arriving.delete(id);
-    aheadBytes -= Number(stats[id]?.size ?? 0);
+    pending.delete(id);
+    prefetchedBytes -= Number(stats[id]?.size ?? 0);
   }
 
   for (const [id, stat] of selected) {
@@ -103,8 +105,8 @@ export async function* receiveFiles(
       yield { stat };
       continue;
     }
-    await askAhead(id);
-    const file = arriving.get(id);
+    await prefetch(id);
+    const file = pending.get(id);
     if (file !== undefined) {
       yield { stat, content: contentOf(id, file) };
     }

@@ -11,8 +11,8 @@ import { isRegularFile } from './receive-files.ts';
 const CHUNK_BYTES = 64 * 1024;
 
 /** The file type bits of `st_mode` (S_IFMT). */
-const KIND_MASK = 0o170000;
-const KIND_BITS: Readonly<Record<number, number>> = {
+const TYPE_MASK = 0o170000;
+const GO_TYPE_BITS: Readonly<Record<number, number>> = {
   0o040000: FILE_MODE.directory,
   0o120000: FILE_MODE.symlink,
   0o060000: FILE_MODE.device,
@@ -27,7 +27,7 @@ export function toGoMode(mode: number): number {
     ((mode & 0o4000) === 0 ? 0 : FILE_MODE.setuid) +
     ((mode & 0o2000) === 0 ? 0 : FILE_MODE.setgid) +
     ((mode & 0o1000) === 0 ? 0 : FILE_MODE.sticky);
-  return (mode & 0o777) + special + (KIND_BITS[mode & KIND_MASK] ?? 0);
+  return (mode & 0o777) + special + (GO_TYPE_BITS[mode & TYPE_MASK] ?? 0);
 }
 
 /**
@@ -42,7 +42,7 @@ export async function sendFiles(
 ): Promise<void> {
   const send = (packet: Partial<Packet>): Promise<void> => call.send(SESSION.packet.encode(packet));
   const paths: string[] = [];
-  const incoming = answerRequests();
+  const incoming = serveRequests();
   // Avoids an unhandled rejection. The promise is awaited below, unless the walk fails first.
   incoming.catch(() => undefined);
   try {
@@ -60,7 +60,7 @@ export async function sendFiles(
   await send({ type: PACKET.end });
   call.end();
 
-  async function answerRequests(): Promise<void> {
+  async function serveRequests(): Promise<void> {
     for await (const message of call.messages) {
       const { type, id, data } = SESSION.packet.decode(message);
       if (type === PACKET.end) {
@@ -90,20 +90,20 @@ async function* walk(root: string, folder: string): AsyncGenerator<FileStat, voi
   );
   for (const name of names) {
     const path = folder === '' ? name : `${folder}/${name}`;
-    const found = await lstat(join(root, path), { bigint: true });
-    const mode = toGoMode(Number(found.mode));
+    const stats = await lstat(join(root, path), { bigint: true });
+    const mode = toGoMode(Number(stats.mode));
     yield {
       path,
       mode,
-      uid: Number(found.uid),
-      gid: Number(found.gid),
-      size: found.isFile() ? String(found.size) : 0,
-      modTime: String(found.mtimeNs),
-      linkname: found.isSymbolicLink() ? await readlink(join(root, path)) : '',
-      ...(found.isCharacterDevice() || found.isBlockDevice() ? deviceOf(found.rdev) : {}),
+      uid: Number(stats.uid),
+      gid: Number(stats.gid),
+      size: stats.isFile() ? String(stats.size) : 0,
+      modTime: String(stats.mtimeNs),
+      linkname: stats.isSymbolicLink() ? await readlink(join(root, path)) : '',
+      ...(stats.isCharacterDevice() || stats.isBlockDevice() ? deviceOf(stats.rdev) : {}),
       xattrs: {},
     };
-    if (found.isDirectory()) {
+    if (stats.isDirectory()) {
       yield* walk(root, path);
     }
   }

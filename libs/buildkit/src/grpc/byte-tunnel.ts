@@ -4,7 +4,7 @@ import { CONTROL } from '../messages/control.ts';
 import type { MessageStream } from './message-stream.ts';
 
 /** A call whose messages contain only bytes. */
-export interface ByteCarrier extends MessageStream {
+export interface TunnelCall extends MessageStream {
   /** Closes the sending side. */
   readonly end?: () => void;
   /** Cancels the call. */
@@ -12,7 +12,7 @@ export interface ByteCarrier extends MessageStream {
 }
 
 /** Wraps a call as a byte stream, to tunnel another protocol or a file through it. */
-export function openTunnel({ messages, send, end, cancel }: ByteCarrier): Duplex {
+export function openTunnel({ messages, send, end, cancel }: TunnelCall): Duplex {
   const incoming = messages[Symbol.asyncIterator]();
   let isReading = false;
   const tunnel = new Duplex({

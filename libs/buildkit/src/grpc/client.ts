@@ -29,8 +29,8 @@ export class GrpcClient {
   readonly signal: AbortSignal;
 
   constructor(connection: Duplex) {
-    const gone = new AbortController();
-    this.signal = gone.signal;
+    const closed = new AbortController();
+    this.signal = closed.signal;
     this.#session = connect('http://localhost', {
       createConnection: () => connection,
       settings: { initialWindowSize: WINDOW_BYTES, enablePush: false },
@@ -38,14 +38,14 @@ export class GrpcClient {
     this.#session.once('connect', () => this.#session.setLocalWindowSize(WINDOW_BYTES));
     this.#session.on('error', () => this.#session.destroy());
     destroyOnHalfClose(this.#session, connection);
-    const ended = (): void => {
+    const onClose = (): void => {
       connection.destroy();
-      gone.abort(new GrpcError(GRPC.unavailable, 'the connection is closed'));
+      closed.abort(new GrpcError(GRPC.unavailable, 'the connection is closed'));
     };
-    this.#session.once('close', ended);
+    this.#session.once('close', onClose);
     connection.once('close', () => {
       this.#session.destroy();
-      ended();
+      onClose();
     });
   }
 
@@ -81,14 +81,14 @@ export class GrpcClient {
     const call = this.open(path, options);
     await call.send(message);
     call.end();
-    let answer: Buffer | undefined;
+    let response: Buffer | undefined;
     for await (const each of call.messages) {
-      answer ??= each;
+      response ??= each;
     }
-    if (answer === undefined) {
+    if (response === undefined) {
       throw new GrpcError(GRPC.internal, 'the call ended without a response');
     }
-    return answer;
+    return response;
   }
 
   close(): void {
@@ -112,9 +112,9 @@ function statusOf(stream: ClientHttp2Stream): Promise<GrpcError | undefined> {
     stream.once('trailers', settle);
     stream.on('error', () => undefined);
     stream.once('close', () => {
-      const isGivenUp = stream.rstCode === constants.NGHTTP2_CANCEL;
+      const isCancelled = stream.rstCode === constants.NGHTTP2_CANCEL;
       resolve(
-        isGivenUp
+        isCancelled
           ? new GrpcError(GRPC.cancelled, 'the call was cancelled')
           : new GrpcError(GRPC.unavailable, 'the call ended without a status'),
       );

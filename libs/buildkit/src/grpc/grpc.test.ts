@@ -7,21 +7,21 @@ import { GrpcClient } from './client.ts';
 import { serveGrpc, type GrpcMethod } from './server.ts';
 import { GRPC, GrpcError } from './status.ts';
 
-const ended: (() => void)[] = [];
+const cleanups: (() => void)[] = [];
 
-function connected(methods: Readonly<Record<string, GrpcMethod>>): GrpcClient {
-  const [ours, theirs] = duplexPair();
-  const serving = serveGrpc(theirs, new Map(Object.entries(methods)));
-  const client = new GrpcClient(ours);
-  ended.push(() => {
+function connectTo(methods: Readonly<Record<string, GrpcMethod>>): GrpcClient {
+  const [clientSide, serverSide] = duplexPair();
+  const server = serveGrpc(serverSide, new Map(Object.entries(methods)));
+  const client = new GrpcClient(clientSide);
+  cleanups.push(() => {
     client.close();
-    serving.close();
+    server.close();
   });
   return client;
 }
 
 afterEach(() => {
-  ended.splice(0).forEach((end) => end());
+  cleanups.splice(0).forEach((end) => end());
 });
 
 const echo: GrpcMethod = async ({ messages, send }) => {
@@ -32,7 +32,7 @@ const echo: GrpcMethod = async ({ messages, send }) => {
 
 describe('gRPC over a duplex stream', () => {
   test('carries unary messages of any size', async () => {
-    const client = connected({ '/echo': echo });
+    const client = connectTo({ '/echo': echo });
     for (const size of [0, 1, 100_000, 5_000_000]) {
       const message = Buffer.alloc(size, size % 251);
       expect((await client.ask('/echo', message)).equals(message)).toBe(true);
@@ -40,15 +40,15 @@ describe('gRPC over a duplex stream', () => {
   });
 
   test('keeps the messages of concurrent calls apart', async () => {
-    const client = connected({ '/echo': echo });
+    const client = connectTo({ '/echo': echo });
     const texts = Array.from({ length: 50 }, (_, index) => `call ${String(index)}`);
-    const answers = await Promise.all(texts.map((text) => client.ask('/echo', Buffer.from(text))));
-    expect(answers.map(String)).toEqual(texts);
+    const responses = await Promise.all(texts.map((text) => client.ask('/echo', Buffer.from(text))));
+    expect(responses.map(String)).toEqual(texts);
   });
 
   test('keeps repeated metadata values separate, and escapes non-ASCII values', async () => {
     let seen: unknown;
-    const client = connected({
+    const client = connectTo({
       '/look': async ({ metadata, send }) => {
         seen = metadata;
         await send(Buffer.alloc(0));
@@ -64,7 +64,7 @@ describe('gRPC over a duplex stream', () => {
   });
 
   test('returns unimplemented for an unknown method, and preserves the code and message of an error', async () => {
-    const client = connected({
+    const client = connectTo({
       '/refuse': () => Promise.reject(new GrpcError(GRPC.notFound, '100 % weg\nüberall')),
       '/break': () => Promise.reject(new Error('broken')),
     });
@@ -76,46 +76,46 @@ describe('gRPC over a duplex stream', () => {
   });
 
   test('cancelling a call aborts its server-side signal and affects no other call', async () => {
-    let noticed: () => void = () => undefined;
-    const isNoticed = new Promise<void>((resolve) => (noticed = resolve));
-    const client = connected({
+    let onAborted: () => void = () => undefined;
+    const aborted = new Promise<void>((resolve) => (onAborted = resolve));
+    const client = connectTo({
       '/echo': echo,
       '/wait': ({ signal }) =>
         new Promise((_resolve, reject) => {
           signal.addEventListener('abort', () => {
-            noticed();
+            onAborted();
             reject(signal.reason as Error);
           });
         }),
     });
-    const giveUp = new AbortController();
-    const asked = client.ask('/wait', Buffer.alloc(0), { signal: giveUp.signal });
+    const controller = new AbortController();
+    const pending = client.ask('/wait', Buffer.alloc(0), { signal: controller.signal });
     await client.ask('/echo', Buffer.alloc(0));
-    giveUp.abort();
-    await expect(asked).rejects.toMatchObject({ code: GRPC.cancelled });
-    await isNoticed;
+    controller.abort();
+    await expect(pending).rejects.toMatchObject({ code: GRPC.cancelled });
+    await aborted;
     expect(String(await client.ask('/echo', Buffer.from('still here')))).toBe('still here');
   });
 
   test('fails calls when the connection closes', async () => {
-    const client = connected({ '/wait': () => new Promise(() => undefined) });
-    const asked = client.ask('/wait', Buffer.alloc(0));
+    const client = connectTo({ '/wait': () => new Promise(() => undefined) });
+    const pending = client.ask('/wait', Buffer.alloc(0));
     setImmediate(() => client.close());
-    await expect(asked).rejects.toMatchObject({ name: 'GrpcError' });
+    await expect(pending).rejects.toMatchObject({ name: 'GrpcError' });
     await expect(client.ask('/wait', Buffer.alloc(0))).rejects.toMatchObject({ code: GRPC.unavailable });
   });
 
   test('tunnels a reverse connection through a call', async () => {
-    let answer: string | undefined;
-    const client = connected({
+    let response: string | undefined;
+    const client = connectTo({
       '/reverse': async (stream) => {
-        const back = new GrpcClient(openTunnel(stream));
-        answer = String(await back.ask('/echo', Buffer.from('hello')));
-        back.close();
+        const reverseClient = new GrpcClient(openTunnel(stream));
+        response = String(await reverseClient.ask('/echo', Buffer.from('hello')));
+        reverseClient.close();
       },
     });
     const call = client.open('/reverse');
     serveGrpc(openTunnel(call), new Map([['/echo', echo]]));
-    await expect.poll(() => answer).toBe('hello');
+    await expect.poll(() => response).toBe('hello');
   });
 });

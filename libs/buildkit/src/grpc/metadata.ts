@@ -2,22 +2,27 @@
 export type GrpcMetadata = Readonly<Record<string, readonly string[]>>;
 
 /** Headers of the transport, which are not metadata. */
-const OWN: ReadonlySet<string> = new Set(['content-type', 'te', 'user-agent', 'grpc-accept-encoding']);
+const RESERVED_HEADERS: ReadonlySet<string> = new Set([
+  'content-type',
+  'te',
+  'user-agent',
+  'grpc-accept-encoding',
+]);
 
 /** Reads the raw headers, because Node's comma-joined form loses the boundaries between values. */
 export function readMetadata(rawHeaders: readonly string[]): GrpcMetadata {
-  const found = new Map<string, string[]>();
+  const metadata = new Map<string, string[]>();
   for (let index = 0; index + 1 < rawHeaders.length; index += 2) {
     const name = (rawHeaders[index] ?? '').toLowerCase();
-    if (!name.startsWith(':') && !OWN.has(name)) {
-      found.set(name, [...(found.get(name) ?? []), rawHeaders[index + 1] ?? '']);
+    if (!name.startsWith(':') && !RESERVED_HEADERS.has(name)) {
+      metadata.set(name, [...(metadata.get(name) ?? []), rawHeaders[index + 1] ?? '']);
     }
   }
-  return Object.fromEntries(found);
+  return Object.fromEntries(metadata);
 }
 
 /** BuildKit's file sync sets `<key>-encoded` if the values of a key are escaped. */
-const ENCODED = '-encoded';
+const ENCODED_SUFFIX = '-encoded';
 
 /** Converts to headers. All values of a key are query-escaped if one is not ASCII or has a space at either end. */
 export function writeMetadata(metadata: GrpcMetadata): Record<string, string[]> {
@@ -31,7 +36,7 @@ export function writeMetadata(metadata: GrpcMetadata): Record<string, string[]> 
       }
       return [
         [key, values.map((value) => encodeURIComponent(value))],
-        [`${key}${ENCODED}`, ['1']],
+        [`${key}${ENCODED_SUFFIX}`, ['1']],
       ];
     }),
   );

@@ -9,7 +9,7 @@ import { readMetadata, type GrpcMetadata } from './metadata.ts';
 import { GRPC, GrpcError, encodeStatusMessage, isGrpcError } from './status.ts';
 
 /** Concurrent calls per connection. */
-const CALLS_MAX = 1000;
+const CONCURRENT_CALLS_MAX = 1000;
 
 /** The server side of a call. */
 export interface GrpcCall extends MessageStream {
@@ -24,7 +24,7 @@ export interface GrpcCall extends MessageStream {
  */
 export type GrpcMethod = (call: GrpcCall) => Promise<void>;
 
-export interface GrpcServing {
+export interface GrpcServer {
   /** Closes the connection. */
   close(): void;
 }
@@ -38,8 +38,10 @@ export function serveGrpc(
   methods: ReadonlyMap<string, GrpcMethod>,
   onEnd: () => void = () => undefined,
   responseHeaders: () => Readonly<Record<string, string>> = () => ({}),
-): GrpcServing {
-  const session = performServerHandshake(connection, { settings: { maxConcurrentStreams: CALLS_MAX } });
+): GrpcServer {
+  const session = performServerHandshake(connection, {
+    settings: { maxConcurrentStreams: CONCURRENT_CALLS_MAX },
+  });
   // Node reports the way that clients shut down the session as an error.
   session.on('error', () => session.destroy());
   destroyOnHalfClose(session, connection);
@@ -64,10 +66,10 @@ async function serveCall(
   metadata: GrpcMetadata,
   headers: Readonly<Record<string, string>>,
 ): Promise<void> {
-  const gone = new AbortController();
+  const cancelled = new AbortController();
   stream.on('error', () => undefined);
   stream.once('close', () => {
-    gone.abort(new GrpcError(GRPC.cancelled, 'the client cancelled the call'));
+    cancelled.abort(new GrpcError(GRPC.cancelled, 'the client cancelled the call'));
   });
   stream.respond(
     { ...headers, ':status': 200, 'content-type': 'application/grpc' },
@@ -85,7 +87,7 @@ async function serveCall(
     }
     await method({
       metadata,
-      signal: gone.signal,
+      signal: cancelled.signal,
       messages: readMessages(stream),
       send: (message) => sendMessage(stream, message),
     });

@@ -3,13 +3,13 @@ import type { GrpcCall, GrpcMethod } from './server.ts';
 import { GRPC, GrpcError } from './status.ts';
 
 /** Creates a method that receives one request and can stream responses. */
-export function onRequest<Q>(
-  question: Codec<Q>,
-  serve: (request: Q, call: GrpcCall) => Promise<void>,
+export function serverStreamingMethod<Req>(
+  requestCodec: Codec<Req>,
+  handle: (request: Req, call: GrpcCall) => Promise<void>,
 ): GrpcMethod {
   return async (call) => {
     for await (const message of call.messages) {
-      await serve(question.decode(message), call);
+      await handle(requestCodec.decode(message), call);
       return;
     }
     throw new GrpcError(GRPC.internal, 'the call has no request');
@@ -17,12 +17,12 @@ export function onRequest<Q>(
 }
 
 /** Creates a method with one request and one response. */
-export function answering<Q, A>(
-  question: Codec<Q>,
-  answer: Codec<A>,
-  serve: (request: Q, call: GrpcCall) => Promise<Partial<A>> | Partial<A>,
+export function unaryMethod<Req, Res>(
+  requestCodec: Codec<Req>,
+  responseCodec: Codec<Res>,
+  handle: (request: Req, call: GrpcCall) => Promise<Partial<Res>> | Partial<Res>,
 ): GrpcMethod {
-  return onRequest(question, async (request, call) => {
-    await call.send(answer.encode(await serve(request, call)));
+  return serverStreamingMethod(requestCodec, async (request, call) => {
+    await call.send(responseCodec.encode(await handle(request, call)));
   });
 }

@@ -14,8 +14,8 @@ if (socketPath === undefined || scenarios === undefined) {
 const previous = only === undefined ? {} : readRecord(area).scenarios;
 const sections: string[] = [];
 for (const scenario of scenarios) {
-  const kept = scenario.name === only ? undefined : previous[scenario.name];
-  const lines = Object.entries(kept ?? (await runScenario(socketPath, scenario))).map(
+  const recorded = scenario.name === only ? undefined : previous[scenario.name];
+  const lines = Object.entries(recorded ?? (await runScenario(socketPath, scenario))).map(
     ([label, value]) => ` ${JSON.stringify(label)}:${JSON.stringify(value)}`,
   );
   sections.push(`${JSON.stringify(scenario.name)}:{\n${lines.join(',\n')}\n}`);
