@@ -5,7 +5,7 @@ export type { MessageStream } from './grpc/message-stream.ts';
 export type { GrpcMetadata } from './grpc/metadata.ts';
 export { serveGrpc, type GrpcCall, type GrpcMethod, type GrpcServer } from './grpc/server.ts';
 export { GRPC, GrpcError, isGrpcError } from './grpc/status.ts';
-export { unaryMethod, serverStreamingMethod } from './grpc/unary.ts';
+export { unaryMethod, serverStreamingMethod } from './grpc/methods.ts';
 export type { Codec } from './messages/codec.ts';
 export {
   CONTROL,

@@ -10,7 +10,7 @@ export {
   defaultDataNode,
   isGenerated,
   missingParameters,
-} from './answers.ts';
+} from './parameters.ts';
 export type { TemplateParameter, Template, LocalizedText } from './template.ts';
 
 /** Sorted by name. */

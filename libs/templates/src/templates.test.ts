@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 
 import { UNCHANGED, parseStack, type StackSpecs } from '@skep/compose';
 
-import { SECRET_LENGTH, generateSecret } from './answers.ts';
+import { SECRET_LENGTH, generateSecret } from './parameters.ts';
 import {
   UNCHANGED_SECRET,
   TEMPLATES,
