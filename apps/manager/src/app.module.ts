@@ -78,7 +78,7 @@ import { SystemController } from './http/system/system.controller.ts';
 import { TasksController } from './http/tasks/tasks.controller.ts';
 import { TokensController } from './http/tokens/tokens.controller.ts';
 import { TokensService } from './http/tokens/tokens.service.ts';
-import { UpgradeLeadership } from './http/upgrade/upgrade-takeover.ts';
+import { UPGRADE_TAKEOVER } from './http/upgrade/upgrade-takeover.ts';
 import { UpgradeController } from './http/upgrade/upgrade.controller.ts';
 import { UsageController } from './http/usage/usage.controller.ts';
 import { UsageHistoryService } from './http/usage/usage-history.service.ts';
@@ -215,7 +215,7 @@ const SERVICES: Provider[] = [
   StateFeed,
   StreamGateway,
   TokensService,
-  UpgradeLeadership,
+  UPGRADE_TAKEOVER,
   UsageHistoryService,
   UsageHours,
   UsageKeeper,

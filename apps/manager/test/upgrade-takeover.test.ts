@@ -1,14 +1,18 @@
+import type { LeaderDuty } from '@skep/controlplane';
+import { UpgradeTakeover } from '@skep/controlplane/upgrades';
 import type { Upgrade } from '@skep/model';
 import { pino } from 'pino';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 
-import { UpgradeLeadership } from '../src/http/upgrade/upgrade-takeover.ts';
+import { takeoverPorts } from '../src/http/upgrade/upgrade-takeover.ts';
 import { FakeCluster, type FakeManager } from './fake-cluster.ts';
 import { TestEdge } from './test-edge.ts';
 
 let cluster: FakeCluster;
 let edges: TestEdge[];
 let ids = 0;
+/** The follower duties that each application has registered. They run only if a test starts them. */
+const followerDuties = new Map<FakeManager, LeaderDuty[]>();
 
 const newId = (): string => `upgrade-test-${String((ids += 1))}`;
 
@@ -42,26 +46,35 @@ function upgradeIs(state: Upgrade['state']): void {
 async function leaderAfter(looks: number): Promise<FakeManager | undefined> {
   const watches = followers().map(
     (manager) =>
-      new UpgradeLeadership(manager, { hostname: manager.name }, { newId }, pino({ level: 'silent' })),
+      new UpgradeTakeover(
+        takeoverPorts(manager, { hostname: manager.name, newId, log: pino({ level: 'silent' }) }),
+      ),
   );
   for (let look = 0; look < looks; look += 1) {
     for (const watch of watches) {
-      await watch.look();
+      await watch.reconcile();
     }
   }
   return cluster.leader;
 }
 
 beforeAll(async () => {
-  // The managers look by themselves every few seconds: here only the test does.
-  vi.useFakeTimers({ toFake: ['setInterval'] });
   cluster = new FakeCluster(3);
+  for (const manager of cluster.managers) {
+    const addDuty = manager.addDuty.bind(manager);
+    vi.spyOn(manager, 'addDuty').mockImplementation((duty, role) => {
+      if (role !== 'follower') {
+        return addDuty(duty, role);
+      }
+      followerDuties.set(manager, [...(followerDuties.get(manager) ?? []), duty]);
+      return () => duty.stop();
+    });
+  }
   edges = await Promise.all(cluster.managers.map((manager) => TestEdge.start(manager)));
 });
 
 afterAll(async () => {
   await Promise.all(edges.map((edge) => edge.stop()));
-  vi.useRealTimers();
 });
 
 test('the leadership is taken from a manager that would let an upgrade stand still, and from no other', async () => {
@@ -91,3 +104,12 @@ test('a manager that has just been elected has time to say what it knows, whoeve
     expect(await leaderAfter(2)).toBe(next);
   }
 });
+
+test('the application runs the takeover as a follower duty', async () => {
+  upgradeIs('running');
+  levelOfLeader(undefined);
+  const next = followers()[0]!;
+  followerDuties.get(next)?.forEach((duty) => duty.start());
+  await vi.waitUntil(() => cluster.leader === next, { timeout: 20_000 });
+  expect(cluster.leader).toBe(next);
+}, 30_000);

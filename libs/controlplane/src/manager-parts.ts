@@ -53,7 +53,7 @@ import type { Channel } from './transport/channel.ts';
 import { dialChannel, type DialOptions } from './transport/dial-channel.ts';
 import { PackageCopier } from './upgrades/package-copier.ts';
 import { PackageStore } from './upgrades/package-store.ts';
-import { UpgradeController } from './upgrades/upgrade-controller.ts';
+import { UpgradeService } from './upgrades/upgrade-service.ts';
 import type { TransferController } from './volumes/transfer-controller.ts';
 import { volumeDuties } from './volumes/volume-duties.ts';
 
@@ -77,7 +77,7 @@ export class ManagerParts {
   readonly images: ImageService;
   readonly imageNames: ImageNames;
   readonly packages: PackageStore;
-  readonly upgrades: UpgradeController;
+  readonly upgrades: UpgradeService;
   readonly streams: LeaderStreams;
   readonly leaderLink: LeaderLink;
   readonly followers: FollowerServer;
@@ -127,22 +127,23 @@ export class ManagerParts {
     });
     this.imageNames = new ImageNames({ ...ports, book: this.dispatcher.images });
     this.packages = new PackageStore(join(options.raftDir, 'packages'));
-    const upgradePorts = { ...ports, log: log.child({ component: 'upgrade' }), shelf: this.packages };
+    const upgradePorts = { ...ports, log: log.child({ component: 'upgrade' }), packages: this.packages };
     const copier = new PackageCopier({
       ...upgradePorts,
       nodeId: this.nodeId,
       dial: (manager) => this.#dial(manager, { path: '/upgrade' }),
     });
-    this.upgrades = new UpgradeController({
+    this.upgrades = new UpgradeService({
       ...upgradePorts,
+      timers: processTimers,
       copyPackages: () => copier.look(),
       isBehind: (nodeId) => isBehind(this.raft.status(), nodeId),
-      call: (nodeId) => {
+      notify: (nodeId) => {
         this.dispatcher.callToUpgrade(nodeId);
       },
     });
     this.dispatcher.onSession((nodeId) => {
-      this.upgrades.returned(nodeId);
+      this.upgrades.loop.current?.onSession(nodeId);
     });
     this.streams = new LeaderStreams({
       view: (fn) => this.view(fn),
@@ -307,7 +308,7 @@ export class ManagerParts {
         },
       },
       loops,
-      this.upgrades,
+      this.upgrades.loop,
       this.backups,
       {
         start: () => {

@@ -8,7 +8,7 @@ import type { RaftHandle } from './driver/raft-handle.ts';
 import type { ImageService } from './images/image-service.ts';
 import type { LoginService } from './logins/login-service.ts';
 import { CLOSE_POLICY } from './transport/channel.ts';
-import type { UpgradeController } from './upgrades/upgrade-controller.ts';
+import type { UpgradeService } from './upgrades/upgrade-service.ts';
 
 /** Leads each channel that is opened on the manager port to the part that serves it. */
 export function serveChannels(
@@ -20,7 +20,7 @@ export function serveChannels(
     readonly logins: LoginService;
     readonly attachments: AttachmentService;
     readonly images: ImageService;
-    readonly upgrades: UpgradeController;
+    readonly upgrades: UpgradeService;
   },
 ): void {
   channels.on('/session', (channel) => {
@@ -46,7 +46,7 @@ export function serveChannels(
     parts.images.accept(channel);
   });
   onOriginal('/upgrade', (channel) => {
-    parts.upgrades.accept(channel);
+    parts.upgrades.server.accept(channel);
   });
   onOriginal('/channel', (channel) => {
     parts.followers.accept(channel);

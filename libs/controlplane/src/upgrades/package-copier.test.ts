@@ -19,7 +19,7 @@ const PART_BYTES = 100;
 
 let wanted: UpgradePackage;
 let data: Uint8Array<ArrayBuffer>;
-let shelf: PackageStore;
+let packages: PackageStore;
 let step: 'fetching' | 'ready';
 /** What each manager does when it is asked. */
 let managers: Record<string, (offset: number) => UpgradeAnswer | 'gone'>;
@@ -60,7 +60,7 @@ const copier = (): PackageCopier =>
   new PackageCopier({
     log: pino({ level: 'silent' }),
     nodeId: 'self',
-    shelf,
+    packages,
     managers: () => ['self', ...Object.keys(managers)].map((nodeId) => ({ nodeId, addr: nodeId })),
     dial: ({ nodeId }) =>
       nodeId === 'off'
@@ -89,7 +89,7 @@ beforeAll(async () => {
 });
 
 beforeEach(() => {
-  shelf = new PackageStore(mkdtempSync(join(folder, 'shelf-')));
+  packages = new PackageStore(mkdtempSync(join(folder, 'packages-')));
   step = 'fetching';
   asked = [];
 });
@@ -102,7 +102,7 @@ test('a package comes from the first manager that has it, and once', async () =>
   const error = { code: 'unavailable', message: 'not here' } as const;
   managers = { off: part, empty: () => ({ t: 'refused', error }) as UpgradeAnswer, full: part, other: part };
   await copier().look();
-  expect(shelf.find(wanted.digest)).toEqual(wanted);
+  expect(packages.find(wanted.digest)).toEqual(wanted);
   expect(asked.slice(0, 2)).toEqual(['empty 0', 'full 0']);
   asked = [];
   await copier().look();
@@ -112,11 +112,11 @@ test('a package comes from the first manager that has it, and once', async () =>
 test('where a connection was lost it goes on, with another manager as well', async () => {
   managers = { breaks: (offset) => (offset < PART_BYTES ? part(offset) : 'gone') };
   await copier().look();
-  expect(shelf.find(wanted.digest)).toBeUndefined();
+  expect(packages.find(wanted.digest)).toBeUndefined();
   managers = { full: part };
   asked = [];
   await copier().look();
-  expect(shelf.find(wanted.digest)).toEqual(wanted);
+  expect(packages.find(wanted.digest)).toEqual(wanted);
   expect(asked.slice(0, 2)).toEqual(['full 0', `full ${String(PART_BYTES)}`]);
 });
 

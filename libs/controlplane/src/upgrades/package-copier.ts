@@ -13,7 +13,7 @@ const ANSWER_TIMEOUT_MS = 20_000;
 export interface PackageCopierPorts extends ReadsState {
   readonly log: Logger;
   readonly nodeId: string;
-  readonly shelf: Pick<PackageStore, 'find' | 'write'>;
+  readonly packages: Pick<PackageStore, 'find' | 'write'>;
   managers(): readonly ManagerAddress[];
   /** Opens `/upgrade` of another manager. */
   dial(manager: ManagerAddress): Promise<Channel>;
@@ -51,7 +51,7 @@ export class PackageCopier {
     const upgrade = this.#ports.view(latestUpgrade);
     return upgrade === undefined || !isHandingOut(upgrade)
       ? []
-      : upgrade.packages.filter(({ digest }) => this.#ports.shelf.find(digest) === undefined);
+      : upgrade.packages.filter(({ digest }) => this.#ports.packages.find(digest) === undefined);
   }
 
   async #copyFromAny(wanted: UpgradePackage): Promise<void> {
@@ -75,10 +75,10 @@ export class PackageCopier {
     try {
       const ask = asker(channel);
       let offset = 0;
-      // The shelf says where it goes on, and takes nothing from the wrong place.
+      // The packages says where it goes on, and takes nothing from the wrong place.
       for (let isWhole = false; !isWhole;) {
         const data = await ask(digest, offset);
-        const state = await this.#ports.shelf.write({ digest, sizeBytes, offset, data });
+        const state = await this.#ports.packages.write({ digest, sizeBytes, offset, data });
         isWhole = state.package !== undefined;
         offset = state.heldBytes;
       }

@@ -6,8 +6,7 @@ import { pino } from 'pino';
 import { beforeEach, expect, test } from 'vitest';
 
 import type { EventDraft } from '../control-plane-api.ts';
-import type { PackageStore } from './package-store.ts';
-import { UpgradeController } from './upgrade-controller.ts';
+import { UpgradeService } from './upgrade-service.ts';
 
 const DEB: UpgradePackage = {
   digest: 'a'.repeat(64),
@@ -21,7 +20,7 @@ let store: Store;
 let clock: ManualClock;
 let called: string[];
 let events: string[];
-let isShelfFull: boolean;
+let hasPackage: boolean;
 let ids = 0;
 
 const run = <T>(fn: (tx: WriteTx) => T): T => {
@@ -32,19 +31,21 @@ const run = <T>(fn: (tx: WriteTx) => T): T => {
 };
 const newId = (): string => `id${String((ids += 1))}`;
 
-function aKeeper({ isLeader = true } = {}): UpgradeController {
-  const shelf = {
-    find: () => (isShelfFull ? DEB : undefined),
+/** The timers never fire: each test runs the passes itself. */
+function newService(): UpgradeService {
+  const packages = {
+    find: () => (hasPackage ? DEB : undefined),
     read: (_digest: string, offset: number) => Promise.resolve(Buffer.from('file').subarray(offset)),
     clear: () => {
-      isShelfFull = false;
+      hasPackage = false;
     },
-  } as unknown as PackageStore;
-  return new UpgradeController({
+  };
+  return new UpgradeService({
     clock,
     log: pino({ level: 'silent' }),
     newId,
-    shelf,
+    packages,
+    timers: { after: () => () => undefined },
     view: (fn) => fn(store.view()),
     update: (context, fn) => {
       const value = run(fn);
@@ -52,12 +53,21 @@ function aKeeper({ isLeader = true } = {}): UpgradeController {
       events.push(...told.map(({ message }: EventDraft) => message));
       return Promise.resolve({ value, rev: store.logIndex });
     },
-    isLeader: () => isLeader,
     leaderAddr: () => '10.0.0.1:2377',
     isBehind: () => false,
-    call: (nodeId) => called.push(nodeId),
+    notify: (nodeId) => called.push(nodeId),
     copyPackages: () => Promise.resolve(),
   });
+}
+
+const reconcile = async ({ loop }: UpgradeService): Promise<unknown> => loop.current?.reconcile();
+
+/** Returns a leader that is past its idle first pass. */
+function newLeader(): UpgradeService {
+  const service = newService();
+  service.loop.start();
+  void reconcile(service);
+  return service;
 }
 
 function version(nodeId: string, shown: string): void {
@@ -78,7 +88,7 @@ beforeEach(() => {
   clock = new ManualClock(1_000_000);
   called = [];
   events = [];
-  isShelfFull = true;
+  hasPackage = true;
   run((tx) =>
     tx.create('node', {
       id: 'n1',
@@ -94,35 +104,45 @@ beforeEach(() => {
 const report = (more: object = {}) => ({ t: 'report' as const, report: { holds: [], ...more } });
 
 test('a node is called, fetches, installs, and is told of as upgraded; another leader goes on', async () => {
-  const keeper = aKeeper();
-  await keeper.look();
+  const service = newLeader();
+  await reconcile(service);
   expect(called).toEqual(['n1']);
-  expect(await keeper.answer('n1', report())).toMatchObject({ order: { do: 'fetch', package: DEB } });
-  expect(await keeper.answer('n1', { t: 'read', digest: DEB.digest, offset: 2 })).toEqual({
+  expect(await service.server.handle('n1', report())).toMatchObject({ order: { do: 'fetch', package: DEB } });
+  expect(await service.server.handle('n1', { t: 'read', digest: DEB.digest, offset: 2 })).toEqual({
     t: 'part',
     data: Buffer.from('le'),
   });
-  await keeper.answer('n1', report({ holds: [DEB.digest] }));
-  await keeper.look();
-  await keeper.look();
-  const { order } = (await keeper.answer('n1', report({ holds: [DEB.digest] }))) as { order: object };
+  await service.server.handle('n1', report({ holds: [DEB.digest] }));
+  await reconcile(service);
+  await reconcile(service);
+  const { order } = (await service.server.handle('n1', report({ holds: [DEB.digest] }))) as { order: object };
   expect(order).toMatchObject({ do: 'install', attempt: 1 });
 
   version('n1', '0.2.0');
-  const next = aKeeper();
+  const next = newLeader();
   const { run: id } = latestUpgrade(store.view())!;
-  await next.answer('n1', report({ installation: { run: id, attempt: 1, exitCode: 0, words: '' } }));
+  await next.server.handle('n1', report({ installation: { run: id, attempt: 1, exitCode: 0, words: '' } }));
   for (let index = 0; index < 3; index += 1) {
-    await next.look();
+    await reconcile(next);
   }
   expect(events).toEqual(['Node host-n1 upgraded to 0.2.0', 'Upgrade completed']);
-  expect(await next.answer('n1', report())).toEqual({ t: 'order', order: { do: 'end' } });
+  expect(await next.server.handle('n1', report())).toEqual({ t: 'order', order: { do: 'end' } });
+});
+
+test('a new leader waits one interval before it acts', async () => {
+  const service = newService();
+  service.loop.start();
+  const { logIndex } = store;
+  expect(await reconcile(service)).toBe(1_000);
+  expect([called, store.logIndex]).toEqual([[], logIndex]);
+  await reconcile(service);
+  expect([called, store.logIndex]).toEqual([['n1'], logIndex + 1]);
 });
 
 test('a node reads only what it was told to fetch, and a follower names the leader', async () => {
   const read = { t: 'read' as const, digest: DEB.digest, offset: 0 };
-  await expect(aKeeper().answer('n1', read)).rejects.toThrow('no pending upgrade');
-  await expect(aKeeper({ isLeader: false }).answer('n1', report())).rejects.toMatchObject({
+  await expect(newLeader().server.handle('n1', read)).rejects.toThrow('no pending upgrade');
+  await expect(newService().server.handle('n1', report())).rejects.toMatchObject({
     code: 'not_leader',
     details: { leaderAddr: '10.0.0.1:2377' },
   });
@@ -137,19 +157,19 @@ test('managers read any package of the upgrade, from any manager that has it', a
       status: { state: 'ready', addr: '' },
     }),
   );
-  for (const isLeader of [true, false]) {
-    expect(await aKeeper({ isLeader }).answer('m2', read)).toEqual({ t: 'part', data: Buffer.from('file') });
+  for (const service of [newLeader(), newService()]) {
+    expect(await service.server.handle('m2', read)).toEqual({ t: 'part', data: Buffer.from('file') });
   }
   const other = { ...read, digest: 'b'.repeat(64) };
-  await expect(aKeeper().answer('m2', other)).rejects.toThrow('no pending upgrade');
-  isShelfFull = false;
-  await expect(aKeeper().answer('m2', read)).rejects.toMatchObject({ code: 'unavailable' });
+  await expect(newLeader().server.handle('m2', other)).rejects.toThrow('no pending upgrade');
+  hasPackage = false;
+  await expect(newLeader().server.handle('m2', read)).rejects.toMatchObject({ code: 'unavailable' });
 });
 
 test('a node that says nothing is called again and again, and told of when the time is over', async () => {
-  const keeper = aKeeper();
+  const service = newLeader();
   for (let index = 0; index < 70; index += 1) {
-    await keeper.look();
+    await reconcile(service);
     clock.advance(1_000);
   }
   expect(called.length).toBeGreaterThan(5);
@@ -157,27 +177,27 @@ test('a node that says nothing is called again and again, and told of when the t
 });
 
 test('a node whose agent was restarted is called at once', async () => {
-  const keeper = aKeeper();
-  await keeper.look();
-  await keeper.answer('n1', report());
-  await keeper.look();
+  const service = newLeader();
+  await reconcile(service);
+  await service.server.handle('n1', report());
+  await reconcile(service);
   expect(called).toEqual(['n1']);
-  keeper.returned('n1');
-  await keeper.look();
-  await keeper.look();
+  service.loop.current?.onSession('n1');
+  await reconcile(service);
+  await reconcile(service);
   expect(called).toEqual(['n1', 'n1']);
 });
 
 test('packages go on every manager when the upgrade is over', () => {
-  const keeper = aKeeper({ isLeader: false });
+  const service = newService();
   const change = [{ kind: 'upgrade' }] as never;
-  keeper.onApplied({ events: change } as never);
-  expect(isShelfFull).toBe(true);
+  service.onApplied({ events: change } as never);
+  expect(hasPackage).toBe(true);
   run((tx) => {
     const { id, ...upgrade } = latestUpgrade(tx)!;
     tx.remove('upgrade', id);
     tx.create('upgrade', { ...upgrade, id: 'over', state: 'cancelled' });
   });
-  keeper.onApplied({ events: change } as never);
-  expect(isShelfFull).toBe(false);
+  service.onApplied({ events: change } as never);
+  expect(hasPackage).toBe(false);
 });

@@ -1,4 +1,4 @@
-import { SwarmError, errorMessage, every, type Clock, type Timers } from '@skep/kernel';
+import { errorMessage, type Clock } from '@skep/kernel';
 import type { Upgrade, UpgradeReport } from '@skep/model';
 import {
   advanceUpgrade,
@@ -10,200 +10,91 @@ import {
   latestUpgrade,
   type UpgradeLeaderState,
 } from '@skep/orchestrator';
-import type { AppliedEntry, ReadTx } from '@skep/store';
-import {
-  PACKAGE_PART_BYTES,
-  UpgradeQuestion,
-  decodeFrame,
-  encodeFrame,
-  toWireError,
-  type UpgradeAnswer,
-} from '@skep/wire';
-import type { Logger } from 'pino';
+import type { ReadTx } from '@skep/store';
 
 import type { EventDraft } from '../control-plane-api.ts';
-import type { LeaderDuty } from '../leadership.ts';
-import { notLeader } from '../not-leader.ts';
-import { processTimers } from '../process-timers.ts';
+import type { Controller } from '../controller.ts';
+import type { LoopLog } from '../loops/control-loops.ts';
 import type { ChangesState } from '../state-access.ts';
-import type { Channel } from '../transport/channel.ts';
 import type { PackageStore } from './package-store.ts';
 
-const LOOK_MS = 1_000;
-/** A node that has said nothing for so long is called again: its agent may have been restarted. */
-const CALL_AGAIN_MS = 5_000;
+const INTERVAL_MS = 1_000;
+/** A node that has not reported for this long is notified again, because its agent may have restarted. */
+const RENOTIFY_MS = 5_000;
 
-export interface UpgradePorts extends ChangesState {
+export interface UpgradeControllerPorts extends ChangesState {
   readonly clock: Clock;
-  readonly log: Logger;
+  readonly log: LoopLog;
   readonly newId: () => string;
-  readonly shelf: PackageStore;
-  /** Gets what other managers have of the packages and this one has not. */
-  copyPackages(): Promise<void>;
-  isLeader(): boolean;
-  leaderAddr(): string | undefined;
+  readonly packages: Pick<PackageStore, 'find'>;
   /** Whether a manager has yet to catch up with the log. */
   isBehind(nodeId: string): boolean;
-  /** Has a node ask what it is to do. */
-  call(nodeId: string): void;
+  /** Tells an agent to request its order. */
+  notify(nodeId: string): void;
 }
 
-type PackageRead = Extract<UpgradeQuestion, { t: 'read' }>;
-type Heard = UpgradeReport & { readonly atMs: number };
-
-const isOpen = (upgrade: Upgrade | undefined): upgrade is Upgrade =>
+export const isActive = (upgrade: Upgrade | undefined): upgrade is Upgrade =>
   upgrade?.state === 'running' || upgrade?.state === 'paused';
 
-/** The leader's part in an upgrade of the cluster: hears the nodes, decides by the store, and tells each what to do. */
-export class UpgradeController implements LeaderDuty {
-  readonly #ports: UpgradePorts;
-  readonly #timers: Timers;
-  readonly #reports = new Map<string, Heard>();
-  readonly #calledMs = new Map<string, number>();
-  readonly #returned = new Set<string>();
-  #stopTimer: (() => void) | undefined;
-  #isBusy = false;
+/** Leader controller that runs a cluster upgrade. `advanceUpgrade` decides each step from the store and the nodes' reports. */
+export class UpgradeController implements Controller {
+  readonly #ports: UpgradeControllerPorts;
+  readonly #copyPackages: () => void;
+  readonly #reports = new Map<string, UpgradeReport & { readonly atMs: number }>();
+  readonly #notifiedAtMs = new Map<string, number>();
+  readonly #reconnected = new Set<string>();
+  #isFirstPass = true;
 
-  constructor(ports: UpgradePorts, timers: Timers = processTimers) {
+  constructor(ports: UpgradeControllerPorts, copyPackages: () => void) {
     this.#ports = ports;
-    this.#timers = timers;
+    this.#copyPackages = copyPackages;
   }
 
-  start(): void {
-    this.#stopTimer ??= every(this.#timers, LOOK_MS, () => {
-      void this.look();
-    });
-  }
-
-  stop(): void {
-    this.#stopTimer?.();
-    this.#stopTimer = undefined;
-    this.#reports.clear();
-    this.#calledMs.clear();
-    this.#returned.clear();
-  }
-
-  /** A node has opened a session: its agent was restarted, and knows of no upgrade until it is called. */
-  returned(nodeId: string): void {
-    this.#returned.add(nodeId);
-  }
-
-  /** Every manager has the packages as long as the upgrade goes on: any of them may have to lead it. */
-  onApplied({ events }: AppliedEntry): void {
-    if (events.some(({ kind }) => kind === 'upgrade')) {
-      const upgrade = this.#ports.view(latestUpgrade);
-      if (upgrade !== undefined && !isOpen(upgrade)) {
-        this.#ports.shelf.clear();
-      } else {
-        this.#copyPackages();
-      }
-    }
-  }
-
-  #copyPackages(): void {
-    this.#ports.copyPackages().catch((error: unknown) => {
-      this.#ports.log.warn({ err: errorMessage(error) }, 'failed to copy the upgrade packages');
-    });
-  }
-
-  /** Takes one more step, if it is time for one. */
-  async look(): Promise<void> {
+  async reconcile(): Promise<number> {
     const upgrade = this.#ports.view(latestUpgrade);
-    if (this.#isBusy || !isOpen(upgrade)) {
-      return;
+    // Right after an election, the node objects still show the former leader as reachable. Restarting a manager on that
+    // evidence could cost the quorum.
+    if (this.#isFirstPass || !isActive(upgrade)) {
+      this.#isFirstPass = false;
+      return INTERVAL_MS;
     }
-    this.#isBusy = true;
     this.#copyPackages();
     try {
-      this.#callNodes(upgrade);
+      this.#notifyNodes(upgrade);
       if (this.#ports.view((tx) => this.#next(tx, upgrade)) !== upgrade) {
         await this.#advance();
       }
     } catch (error) {
       this.#ports.log.warn({ err: errorMessage(error) }, 'failed to advance the upgrade');
-    } finally {
-      this.#isBusy = false;
+    }
+    return INTERVAL_MS;
+  }
+
+  /** A node has opened a session. A restarted agent knows of no upgrade until it is notified. */
+  onSession(nodeId: string): void {
+    this.#reconnected.add(nodeId);
+  }
+
+  onReport(nodeId: string, report: UpgradeReport): void {
+    this.#reports.set(nodeId, { ...report, atMs: this.#ports.clock.nowMs() });
+  }
+
+  /** A node sends no reports during a download, so each read renews its last one. */
+  onDownload(nodeId: string): void {
+    const report = this.#reports.get(nodeId);
+    if (report !== undefined) {
+      this.onReport(nodeId, report);
     }
   }
 
-  /** Takes a connection to `/upgrade`: one answer to each question. */
-  accept(channel: Channel): void {
-    const nodeId = channel.peer?.nodeId ?? '';
-    let isAnswering = false;
-    channel.onFrame((frame) => {
-      if (isAnswering) {
-        channel.close(1008, 'only one request at a time is allowed');
-        return;
-      }
-      isAnswering = true;
-      void this.#answerOrRefuse(nodeId, frame).then((answer) => {
-        isAnswering = false;
-        channel.send(encodeFrame(answer));
-      });
-    });
-  }
-
-  /**
-   * Hears a report, or reads from a package that the node was told to fetch.
-   * @throws SwarmError `not_leader`, `permission_denied`.
-   */
-  async answer(nodeId: string, question: UpgradeQuestion): Promise<UpgradeAnswer> {
-    if (question.t === 'read' && this.#mayCopy(nodeId, question.digest)) {
-      return this.#read(nodeId, question);
-    }
-    if (!this.#ports.isLeader()) {
-      throw notLeader(this.#ports.leaderAddr());
-    }
-    const order = orderFor(this.#ports.view(latestUpgrade), nodeId);
-    if (question.t === 'report') {
-      if (order.do !== 'end') {
-        this.#reports.set(nodeId, { ...question.report, atMs: this.#ports.clock.nowMs() });
-      }
-      return { t: 'order', order };
-    }
-    if (order.do !== 'fetch' || order.package.digest !== question.digest) {
-      throw new SwarmError('permission_denied', 'this node has no pending upgrade to that package');
-    }
-    return this.#read(nodeId, question);
-  }
-
-  /** Managers may have any package of the upgrade, and from any manager. */
-  #mayCopy(nodeId: string, digest: string): boolean {
-    return this.#ports.view((tx) => {
-      const upgrade = latestUpgrade(tx);
-      const isPart = isOpen(upgrade) && upgrade.packages.some((each) => each.digest === digest);
-      return isPart && tx.get('node', nodeId)?.spec.role === 'manager';
-    });
-  }
-
-  async #read(nodeId: string, { digest, offset }: PackageRead): Promise<UpgradeAnswer> {
-    const { clock, shelf } = this.#ports;
-    if (shelf.find(digest) === undefined) {
-      throw new SwarmError('unavailable', 'this manager does not have the package yet');
-    }
-    const heard = this.#reports.get(nodeId);
-    if (heard !== undefined) {
-      this.#reports.set(nodeId, { ...heard, atMs: clock.nowMs() });
-    }
-    return { t: 'part', data: await shelf.read(digest, offset, PACKAGE_PART_BYTES) };
-  }
-
-  async #answerOrRefuse(nodeId: string, frame: Uint8Array): Promise<UpgradeAnswer> {
-    try {
-      return await this.answer(nodeId, decodeFrame(UpgradeQuestion, frame));
-    } catch (error) {
-      return { t: 'refused', error: toWireError(error) };
-    }
-  }
-
-  #callNodes(upgrade: Upgrade): void {
+  #notifyNodes(upgrade: Upgrade): void {
     const nowMs = this.#ports.clock.nowMs();
     for (const { nodeId } of upgrade.nodes) {
-      const heardMs = Math.max(this.#reports.get(nodeId)?.atMs ?? 0, this.#calledMs.get(nodeId) ?? 0);
-      const isDue = this.#returned.delete(nodeId) || nowMs - heardMs >= CALL_AGAIN_MS;
+      const contactMs = Math.max(this.#reports.get(nodeId)?.atMs ?? 0, this.#notifiedAtMs.get(nodeId) ?? 0);
+      const isDue = this.#reconnected.delete(nodeId) || nowMs - contactMs >= RENOTIFY_MS;
       if (orderFor(upgrade, nodeId).do !== 'end' && isDue) {
-        this.#calledMs.set(nodeId, nowMs);
-        this.#ports.call(nodeId);
+        this.#notifiedAtMs.set(nodeId, nowMs);
+        this.#ports.notify(nodeId);
       }
     }
   }
@@ -213,7 +104,7 @@ export class UpgradeController implements LeaderDuty {
     const knowledge: UpgradeLeaderState = {
       nowMs,
       reportOf: (nodeId) => this.#reports.get(nodeId),
-      holds: (digest) => this.#ports.shelf.find(digest) !== undefined,
+      holds: (digest) => this.#ports.packages.find(digest) !== undefined,
       isBehind: (nodeId) => this.#ports.isBehind(nodeId),
     };
     return advanceUpgrade(upgrade, observeCluster(tx, knowledge), nowMs);
@@ -240,7 +131,7 @@ export class UpgradeController implements LeaderDuty {
   }
 }
 
-/** What people hear of a step. */
+/** Returns the events that describe a step. */
 function eventsOf(tx: ReadTx, before: Upgrade, after: Upgrade): EventDraft[] {
   const former = new Map(before.nodes.map((node) => [node.nodeId, node]));
   const events = after.nodes.flatMap((node): EventDraft[] => {

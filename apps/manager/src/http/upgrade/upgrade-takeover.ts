@@ -1,77 +1,56 @@
-import { Inject, Injectable, type OnApplicationBootstrap, type OnApplicationShutdown } from '@nestjs/common';
-import type { ControlPlane } from '@skep/controlplane';
-import { errorMessage } from '@skep/kernel';
-import { isUnknownToLeader } from '@skep/orchestrator';
+import type { FactoryProvider } from '@nestjs/common';
+import { ControllerLoop, processTimers, type ControlPlane } from '@skep/controlplane';
+import { UpgradeTakeover, type TakeoverPorts } from '@skep/controlplane/upgrades';
+import type { Clock } from '@skep/kernel';
 import type { Logger } from 'pino';
 
 import { localPrincipal } from '../../access/principal.ts';
-import { Ids } from '../../core/ids.ts';
-import { FROM_HEADER } from '../../request/request-context.ts';
 import type { ManagerConfig } from '../../core/config.ts';
-import { CONFIG, CONTROL_PLANE, LOGGER } from '../../core/tokens.ts';
+import { Duties } from '../../core/duties.ts';
+import { Ids } from '../../core/ids.ts';
+import { CLOCK, CONFIG, CONTROL_PLANE, LOGGER } from '../../core/tokens.ts';
+import { FROM_HEADER } from '../../request/request-context.ts';
 
-const LOOK_MS = 3_000;
+export const UPGRADE_TAKEOVER: FactoryProvider = {
+  provide: Symbol('UPGRADE_TAKEOVER'),
+  inject: [Duties, CONTROL_PLANE, CONFIG, Ids, CLOCK, LOGGER],
+  useFactory: (
+    ...[duties, controlPlane, { hostname }, ids, clock, log]: [
+      Duties,
+      ControlPlane,
+      ManagerConfig,
+      Ids,
+      Clock,
+      Logger,
+    ]
+  ) => {
+    const ports = takeoverPorts(controlPlane, { hostname, newId: () => ids.newId(), log });
+    const loop = new ControllerLoop({ clock, timers: processTimers, log }, () => new UpgradeTakeover(ports));
+    return duties.add(loop, 'follower');
+  },
+};
 
-/**
- * Takes over the leadership while a manager leads that knows nothing of the upgrade under way: those of version 0.1.0
- * would let it stand still. The managers that know of it ask one after the other.
- */
-@Injectable()
-export class UpgradeLeadership implements OnApplicationBootstrap, OnApplicationShutdown {
-  #timer: NodeJS.Timeout | undefined;
-  /** How often in a row the upgrade was seen standing still, and below whom. */
-  #looks = 0;
-  #below: string | undefined;
-
-  constructor(
-    @Inject(CONTROL_PLANE) private readonly controlPlane: ControlPlane,
-    @Inject(CONFIG) private readonly config: Pick<ManagerConfig, 'hostname'>,
-    @Inject(Ids) private readonly ids: Pick<Ids, 'newId'>,
-    @Inject(LOGGER) private readonly logger: Logger,
-  ) {}
-
-  onApplicationBootstrap(): void {
-    this.#timer = setInterval(() => void this.look(), LOOK_MS).unref();
-  }
-
-  onApplicationShutdown(): void {
-    clearInterval(this.#timer);
-  }
-
-  async look(): Promise<void> {
-    const { isLeader, leader, managers } = this.controlPlane.status();
-    const isStill =
-      !isLeader &&
-      leader !== undefined &&
-      this.controlPlane.view((tx) => isUnknownToLeader(tx, leader.nodeId));
-    // One that has just been elected says only then what it knows: the count begins again with each.
-    this.#looks = isStill ? (leader.nodeId === this.#below ? this.#looks : 0) + 1 : 0;
-    this.#below = leader?.nodeId;
-    const others = managers.map(({ nodeId }) => nodeId).filter((nodeId) => nodeId !== leader?.nodeId);
-    if (this.#looks > 1 + others.sort().indexOf(this.controlPlane.nodeId)) {
-      this.#looks = 0;
-      await this.#takeOver();
-    }
-  }
-
-  async #takeOver(): Promise<void> {
-    const { hostname } = this.config;
-    this.logger.info('the leader is too old to continue the upgrade; requesting leadership');
-    try {
-      await this.controlPlane.forward({
+/** Connects the takeover controller to a manager. It uses the REST API, where a 0.1.0 leader accepts a transfer request. */
+export function takeoverPorts(
+  controlPlane: ControlPlane,
+  { hostname, newId, log }: { readonly hostname: string; readonly newId: () => string; readonly log: Logger },
+): TakeoverPorts {
+  const { nodeId } = controlPlane;
+  return {
+    nodeId,
+    log,
+    view: (fn) => controlPlane.view(fn),
+    members: () => {
+      const { leader, managers } = controlPlane.status();
+      return { leaderId: leader?.nodeId, managerIds: managers.map((manager) => manager.nodeId) };
+    },
+    requestLeadership: () =>
+      controlPlane.forward({
         method: 'POST',
         path: '/api/v1/cluster/raft/transfer',
-        headers: {
-          'content-type': 'application/json',
-          'x-request-id': this.ids.newId(),
-          [FROM_HEADER]: hostname,
-        },
-        body: Buffer.from(JSON.stringify({ node: this.controlPlane.nodeId })),
+        headers: { 'content-type': 'application/json', 'x-request-id': newId(), [FROM_HEADER]: hostname },
+        body: Buffer.from(JSON.stringify({ node: nodeId })),
         principal: localPrincipal(hostname, 'api'),
-      });
-    } catch (error) {
-      // The connection to the former leader may end before its answer is here.
-      this.logger.debug({ err: errorMessage(error) }, 'the previous leader did not respond');
-    }
-  }
+      }),
+  };
 }

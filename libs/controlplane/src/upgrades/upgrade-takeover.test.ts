@@ -1,0 +1,23 @@
+import { expect, test } from 'vitest';
+
+import { decideTakeover } from './upgrade-takeover.ts';
+
+/** Returns the passes, counted from 1, in which a manager requests the leadership. */
+function duePasses(nodeId: string, outdatedLeaders: readonly (string | undefined)[]): number[] {
+  let stall: Parameters<typeof decideTakeover>[0];
+  return outdatedLeaders.flatMap((outdatedLeaderId, index) => {
+    const decision = decideTakeover(stall, { nodeId, managerIds: ['c', 'a', 'b'], outdatedLeaderId });
+    ({ stall } = decision);
+    return decision.isDue ? [index + 1] : [];
+  });
+}
+
+test('followers request the leadership in the order of their IDs, and retry', () => {
+  const leaders = Array.from({ length: 6 }, () => 'a');
+  expect(duePasses('b', leaders)).toEqual([2, 4, 6]);
+  expect(duePasses('c', leaders)).toEqual([3, 6]);
+});
+
+test('the count restarts under another leader, and after a pass without a stall', () => {
+  expect(duePasses('a', ['b', 'c', 'b', undefined, 'b', 'b'])).toEqual([6]);
+});
