@@ -282,7 +282,7 @@ class Manager implements ControlPlane {
   }
 
   transferProgress(transferId: string): ReturnType<ControlPlane['transferProgress']> {
-    return this.#parts.transfers.progressOf(transferId);
+    return this.#parts.transfers.current?.progressOf(transferId);
   }
 
   serverCertificate(): ServerCertificate {

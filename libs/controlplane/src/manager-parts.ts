@@ -23,6 +23,7 @@ import type {
   UpdateContext,
 } from './control-plane-api.ts';
 import type { ControlPlaneOptions, PartPorts } from './control-plane-options.ts';
+import type { ControllerLoop } from './controller.ts';
 import { StateGuard } from './divergence/state-guard.ts';
 import { Dispatcher } from './dispatcher/dispatcher.ts';
 import { createRaftHandle } from './driver/raft-client.ts';
@@ -84,7 +85,7 @@ export class ManagerParts {
   readonly forwarder: Forwarder;
   readonly leadership: Leadership;
   readonly backups: ClusterBackups;
-  readonly transfers: TransferController;
+  readonly transfers: ControllerLoop<TransferController>;
   readonly onStatus = new Listeners<ControlPlaneStatus>();
   readonly #options: ManagerSetting['options'];
   #apiUrl: string | undefined;

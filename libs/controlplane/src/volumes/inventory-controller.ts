@@ -16,8 +16,8 @@ import {
 import type { StoreEvent, WriteTx } from '@skep/store';
 import { VOLUME_REPORT_MAX } from '@skep/wire';
 
+import type { Controller, Term } from '../controller.ts';
 import { leaderContext } from '../leader-context.ts';
-import type { LeaderDuty } from '../leadership.ts';
 import type { VolumePorts } from './volume-ports.ts';
 
 const RETRY_MS = 1_000;
@@ -39,47 +39,54 @@ const noWork = (): Work => ({ nodeIds: new Set(), isRewriteDue: false, isAdoptio
 
 /**
  * Keeps the volume records equal to what the nodes report, searches the nodes for data directories, and ends the recovery
- * of a restored cluster. One pass runs at a time.
+ * of a restored cluster.
  */
-export class InventoryController implements LeaderDuty {
+export class InventoryController implements Controller {
   readonly #ports: InventoryPorts;
+  readonly #term: Term;
   readonly #searching = new Set<string>();
-  #work = noWork();
-  #subscriptions: (() => void)[] = [];
-  #timer: { readonly atMs: number; readonly cancel: () => void } | undefined;
-  /** Identifies one period of leadership; undefined between them. */
-  #term: object | undefined;
-  #isPassRunning = false;
-  #isPassDue = false;
+  readonly #subscriptions: readonly (() => void)[];
+  #work: Work;
 
-  constructor(ports: InventoryPorts) {
+  constructor(ports: InventoryPorts, term: Term) {
     this.#ports = ports;
-  }
-
-  start(): void {
-    const ports = this.#ports;
-    this.#term = {};
-    this.#isPassRunning = false;
+    this.#term = term;
     this.#work = { ...noWork(), nodeIds: new Set(ports.reports.nodeIds()) };
     this.#subscriptions = [
       ports.reports.onReport((nodeId) => {
         this.#work.nodeIds.add(nodeId);
-        this.#wake();
+        term.wake();
       }),
       ports.onApplied(({ events }) => {
         if (events.filter((event) => this.#note(event)).length > 0) {
-          this.#wake();
+          term.wake();
         }
       }),
     ];
-    this.#wake();
+  }
+
+  async reconcile(): Promise<number | undefined> {
+    const ports = this.#ports;
+    const work = this.#work;
+    this.#work = noWork();
+    ports.view(unsearchedDirectories).forEach((path) => void this.#search(path));
+    try {
+      const { value: waiting } = await ports.updateInBatches(leaderContext<readonly string[]>(ports), (tx) =>
+        this.#decide(tx, work),
+      );
+      waiting.forEach((nodeId) => this.#work.nodeIds.add(nodeId));
+      return waiting.length > 0 ? RESERVATION_MS : undefined;
+    } catch (error) {
+      ports.log.debug({ err: errorMessage(error) }, 'failed to write volume records');
+      work.nodeIds.forEach((nodeId) => this.#work.nodeIds.add(nodeId));
+      this.#work.isRewriteDue ||= work.isRewriteDue;
+      this.#work.isAdoptionDue ||= work.isAdoptionDue;
+      return RETRY_MS;
+    }
   }
 
   stop(): void {
-    this.#term = undefined;
-    this.#subscriptions.splice(0).forEach((unsubscribe) => unsubscribe());
-    this.#timer?.cancel();
-    this.#timer = undefined;
+    this.#subscriptions.forEach((unsubscribe) => unsubscribe());
   }
 
   /** Returns whether the change calls for a pass. */
@@ -110,57 +117,6 @@ export class InventoryController implements LeaderDuty {
       return true;
     }
     return this.#work.isRewriteDue || after.sessionEpoch !== before?.sessionEpoch;
-  }
-
-  #wake(delayMs = 0): void {
-    const atMs = this.#ports.clock.monotonicMs() + delayMs;
-    if (this.#term === undefined || (this.#timer !== undefined && this.#timer.atMs <= atMs)) {
-      return;
-    }
-    this.#timer?.cancel();
-    const cancel = this.#ports.timers.after(delayMs, () => {
-      this.#timer = undefined;
-      this.#isPassDue = true;
-      void this.#run();
-    });
-    this.#timer = { atMs, cancel };
-  }
-
-  async #run(): Promise<void> {
-    if (this.#isPassRunning) {
-      return;
-    }
-    const term = this.#term;
-    this.#isPassRunning = true;
-    while (this.#isPassDue && term === this.#term) {
-      this.#isPassDue = false;
-      await this.#pass();
-    }
-    if (term === this.#term) {
-      this.#isPassRunning = false;
-    }
-  }
-
-  async #pass(): Promise<void> {
-    const ports = this.#ports;
-    const work = this.#work;
-    this.#work = noWork();
-    ports.view(unsearchedDirectories).forEach((path) => void this.#search(path));
-    try {
-      const { value: waiting } = await ports.updateInBatches(leaderContext<readonly string[]>(ports), (tx) =>
-        this.#decide(tx, work),
-      );
-      waiting.forEach((nodeId) => this.#work.nodeIds.add(nodeId));
-      if (waiting.length > 0) {
-        this.#wake(RESERVATION_MS);
-      }
-    } catch (error) {
-      ports.log.debug({ err: errorMessage(error) }, 'failed to write volume records');
-      work.nodeIds.forEach((nodeId) => this.#work.nodeIds.add(nodeId));
-      this.#work.isRewriteDue ||= work.isRewriteDue;
-      this.#work.isAdoptionDue ||= work.isAdoptionDue;
-      this.#wake(RETRY_MS);
-    }
   }
 
   /** Returns the nodes to look at again later. */
@@ -210,7 +166,7 @@ export class InventoryController implements LeaderDuty {
       });
     } catch (error) {
       ports.log.debug({ path, err: errorMessage(error) }, 'failed to search the nodes for a data directory');
-      this.#wake(RETRY_MS);
+      this.#term.wake(RETRY_MS);
     } finally {
       this.#searching.delete(path);
     }

@@ -1,4 +1,4 @@
-import { errorMessage, every, toErrorRecord } from '@skep/kernel';
+import { errorMessage, toErrorRecord } from '@skep/kernel';
 import { isTransferActive, type TransferPhase, type VolumeTransfer } from '@skep/model';
 import {
   enterPhase,
@@ -8,8 +8,8 @@ import {
   type TransferStep,
 } from '@skep/orchestrator';
 
+import type { Controller, Term } from '../controller.ts';
 import { leaderContext } from '../leader-context.ts';
-import type { LeaderDuty } from '../leadership.ts';
 import { TransferWork, type TransferPorts } from './transfer-work.ts';
 
 const SWEEP_MS = 10_000;
@@ -32,65 +32,55 @@ interface Tracked {
 }
 
 /** Drives moves and restores of volumes through their phases. `nextTransferStep` and `stepAfterFailure` decide. */
-export class TransferController implements LeaderDuty {
+export class TransferController implements Controller {
   readonly #ports: TransferPorts;
+  readonly #term: Term;
   readonly #tracked = new Map<string, Tracked>();
   /** The final progress of transfers that ended under this leader. */
   readonly #ended = new Map<string, TransferWork['progress']>();
   readonly #discarding = new Set<string>();
-  #subscriptions: (() => void)[] = [];
+  readonly #subscriptions: readonly (() => void)[];
+  #sweepAtMs: number;
 
-  constructor(ports: TransferPorts) {
+  constructor(ports: TransferPorts, term: Term) {
     this.#ports = ports;
-  }
-
-  start(): void {
-    const ports = this.#ports;
+    this.#term = term;
+    this.#sweepAtMs = ports.clock.monotonicMs() + SWEEP_MS;
     this.#subscriptions = [
       ports.onApplied(({ events }) => {
         if (this.#tracked.size > 0 || events.some(({ kind }) => kind === 'volumeTransfer')) {
-          this.#checkSoon();
+          term.wake();
         }
       }),
       ports.reports.onReport((nodeId) => {
         this.#discardLeftovers(nodeId);
       }),
-      every(ports.timers, SWEEP_MS, () => {
-        this.#sweep();
-      }),
     ];
-    this.#check();
   }
 
-  stop(): void {
-    this.#subscriptions.splice(0).forEach((unsubscribe) => unsubscribe());
-    this.#tracked.forEach(({ running }) => running?.abort.abort());
-    this.#tracked.clear();
-    this.#ended.clear();
-  }
-
-  progressOf(transferId: string): TransferWork['progress'] | undefined {
-    return this.#tracked.get(transferId)?.work.progress ?? this.#ended.get(transferId);
-  }
-
-  #checkSoon(delayMs = 0): void {
-    this.#ports.timers.after(delayMs, () => {
-      this.#check();
-    });
-  }
-
-  #check(): void {
-    if (this.#subscriptions.length === 0) {
-      return;
-    }
-    const transfers = this.#ports.view((tx) => tx.list('volumeTransfer'));
-    for (const transfer of transfers) {
+  reconcile(): number {
+    for (const transfer of this.#ports.view((tx) => tx.list('volumeTransfer'))) {
       if (isTransferActive(transfer)) {
         this.#advance(transfer);
       } else if (this.#tracked.has(transfer.id)) {
         this.#finish(transfer);
       }
     }
+    const nowMs = this.#ports.clock.monotonicMs();
+    if (nowMs >= this.#sweepAtMs) {
+      this.#sweepAtMs = nowMs + SWEEP_MS;
+      this.#sweep();
+    }
+    return this.#sweepAtMs - nowMs;
+  }
+
+  stop(): void {
+    this.#subscriptions.forEach((unsubscribe) => unsubscribe());
+    this.#tracked.forEach(({ running }) => running?.abort.abort());
+  }
+
+  progressOf(transferId: string): TransferWork['progress'] | undefined {
+    return this.#tracked.get(transferId)?.work.progress ?? this.#ended.get(transferId);
   }
 
   #advance(transfer: VolumeTransfer): void {
@@ -193,7 +183,7 @@ export class TransferController implements LeaderDuty {
       delayMs = WRITE_RETRY_MS;
     }
     tracked.isWriting = false;
-    this.#checkSoon(delayMs);
+    this.#term.wake(delayMs);
   }
 
   #finish({ id, backup, fromNodeId = '', toNodeId }: VolumeTransfer): void {

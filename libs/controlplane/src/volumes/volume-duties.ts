@@ -5,13 +5,13 @@ import { HostClient } from '../broker/host-client.ts';
 import type { LeaderStreams } from '../broker/leader-streams.ts';
 import type { ControlPlane } from '../control-plane-api.ts';
 import type { PartPorts } from '../control-plane-options.ts';
+import { ControllerLoop } from '../controller.ts';
 import type { Dispatcher } from '../dispatcher/dispatcher.ts';
 import { processTimers } from '../process-timers.ts';
 import type { Replica } from '../replica.ts';
-import { InventoryController } from './inventory-controller.ts';
+import { InventoryController, type InventoryPorts } from './inventory-controller.ts';
 import { TransferController } from './transfer-controller.ts';
-import type { StageRequest, StagedVolume } from './transfer-work.ts';
-import type { VolumePorts } from './volume-ports.ts';
+import type { StageRequest, StagedVolume, TransferPorts } from './transfer-work.ts';
 
 const REQUEST_TIMEOUT_MS = 30_000;
 
@@ -26,20 +26,25 @@ interface Parts {
 export function volumeDuties(
   base: PartPorts & { readonly log: Logger },
   parts: Parts,
-): { readonly inventory: InventoryController; readonly transfers: TransferController } {
+): {
+  readonly inventory: ControllerLoop<InventoryController>;
+  readonly transfers: ControllerLoop<TransferController>;
+} {
   const { replica, dispatcher } = parts;
   const client = new HostClient({ openStream: (request) => Promise.resolve(parts.streams.open(request)) });
-  const ports: VolumePorts = {
+  const ports: InventoryPorts & TransferPorts = {
     ...base,
     timers: processTimers,
     reports: dispatcher.volumes,
     onApplied: (callback) => replica.store.onApplied(callback),
     onRestored: (callback) => replica.store.onRestored(callback),
     ask: (nodeId, request) => client.ask(nodeId, request, REQUEST_TIMEOUT_MS),
+    connectedNodeIds: () => dispatcher.connectedNodeIds(),
+    stage: (request) => stage(parts.backups, request),
   };
   return {
-    inventory: new InventoryController({ ...ports, connectedNodeIds: () => dispatcher.connectedNodeIds() }),
-    transfers: new TransferController({ ...ports, stage: (request) => stage(parts.backups, request) }),
+    inventory: new ControllerLoop(ports, (term) => new InventoryController(ports, term)),
+    transfers: new ControllerLoop(ports, (term) => new TransferController(ports, term)),
   };
 }
 

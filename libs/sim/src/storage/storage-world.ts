@@ -1,4 +1,5 @@
 import type { ManagerSocket } from '@skep/agent/worker';
+import { ControllerLoop } from '@skep/controlplane';
 import { InventoryController, TransferController, type TransferPorts } from '@skep/controlplane/parts';
 import { Prng } from '@skep/kernel';
 import {
@@ -145,9 +146,10 @@ export class StorageWorld implements WorldExtension {
       ask: (nodeId, request) => this.#ask(manager, nodeId, request),
       stage: (request) => this.#backups.stage(manager, request),
     };
+    const inventoryPorts = { ...volumePorts, connectedNodeIds: () => dispatcher.connectedNodeIds() };
     const leader = [
-      new InventoryController({ ...volumePorts, connectedNodeIds: () => dispatcher.connectedNodeIds() }),
-      new TransferController(volumePorts),
+      new ControllerLoop(ports, (term) => new InventoryController(inventoryPorts, term)),
+      new ControllerLoop(ports, (term) => new TransferController(volumePorts, term)),
       this.#backups.newLoop(manager),
     ];
     return { leader };
