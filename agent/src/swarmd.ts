@@ -9,9 +9,9 @@ import { defined, errorMessage } from '@skep/kernel';
 
 import { PRODUCT_VERSION, agentPaths, type AgentConfig } from './config.ts';
 import { hasDocker } from './config/installed.ts';
-import { connectSwarm } from './docker-api/swarm-api.ts';
+import { connectSwarm } from './docker-api/swarm/swarm-api.ts';
 import { DockerApiServer } from './docker-api/server.ts';
-import { followSwarmEvents } from './docker-api/swarm-events.ts';
+import { followSwarmEvents } from './docker-api/swarm/swarm-events.ts';
 import { Engine } from './engine/engine.ts';
 import { EnginePaths } from './engine/state/engine-paths.ts';
 import { LocalApiServer, type RunningManager } from './local-api/server.ts';

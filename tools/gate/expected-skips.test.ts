@@ -6,7 +6,7 @@ import { formatCounts } from './summary.ts';
 
 const machine: Machine = { isRoot: true, hasAppArmor: false, hasCgroupV1: true, hasProgram: () => true };
 const apparmor = { file: 'agent/src/engine/apparmor.itest.ts', name: 'with AppArmor > denies' };
-const client = { file: 'agent/src/docker-api/docker-py.itest.ts', name: 'docker-py > runs' };
+const client = { file: 'agent/src/docker-api/integration/docker-py.itest.ts', name: 'docker-py > runs' };
 const isExpected = (skipped: SkippedTest) => skipReason(skipped, machine) !== undefined;
 
 test('an expected skip is counted and explained, and any other skip is a failure', () => {

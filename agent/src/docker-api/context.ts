@@ -4,7 +4,7 @@ import type { Logger } from 'pino';
 import type { EngineApi } from '../engine/api/engine-api.ts';
 import type { NetworkApi, NetworkDetails } from '../network/network-api.ts';
 import type { NodeControl } from '../supervise/node-control.ts';
-import type { SwarmApi } from './swarm-api.ts';
+import type { SwarmApi } from './swarm/swarm-api.ts';
 
 /** Version information reported by `/version` and `/info`. */
 export interface ProductVersions {

@@ -8,8 +8,8 @@ import { SwarmError, defined, errorMessage } from '@skep/kernel';
 
 import { ActiveBuilds, buildkitRoutes } from './buildkit/gateway.ts';
 import type { DockerApiContext } from './context.ts';
-import { Exchange } from './exchange.ts';
-import { Router, type Route } from './router.ts';
+import { Exchange } from './http/exchange.ts';
+import { Router, type Route } from './http/router.ts';
 import { buildRoutes } from './routes/builds.ts';
 import { containerStreamRoutes } from './routes/container-streams.ts';
 import { containerRoutes } from './routes/containers.ts';
@@ -26,7 +26,7 @@ import { systemRoutes } from './routes/system.ts';
 import { taskRoutes } from './routes/tasks.ts';
 import { volumeRoutes } from './routes/volumes.ts';
 import { unservedRoutes, withRejections } from './support/enforce.ts';
-import { hijackableRequestClass } from './takeover-request.ts';
+import { hijackableRequestClass } from './http/hijackable-request.ts';
 
 /** Group, mode and origin of the listening socket. */
 export interface SocketOptions {

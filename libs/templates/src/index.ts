@@ -1,7 +1,7 @@
-import { grafana, uptimeKuma } from './programs/monitoring.ts';
-import { postgres, redis, rustfs } from './programs/storage.ts';
-import { gitea, n8n, nextcloud, vaultwarden } from './programs/teams.ts';
-import { caddy, matomo, website, wordpress } from './programs/web.ts';
+import { grafana, uptimeKuma } from './applications/monitoring.ts';
+import { postgres, redis, rustfs } from './applications/storage.ts';
+import { gitea, n8n, nextcloud, vaultwarden } from './applications/teams.ts';
+import { caddy, matomo, website, wordpress } from './applications/web.ts';
 import type { Template } from './template.ts';
 
 export {

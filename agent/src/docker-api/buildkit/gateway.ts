@@ -4,8 +4,8 @@ import { SESSION_ID_HEADER, serveGrpc } from '@skep/buildkit';
 import { SwarmError } from '@skep/kernel';
 
 import type { DockerApiContext } from '../context.ts';
-import type { Exchange } from '../exchange.ts';
-import type { Route } from '../router.ts';
+import type { Exchange } from '../http/exchange.ts';
+import type { Route } from '../http/router.ts';
 import { BuildHistory } from './build-history.ts';
 import type { BuildRun } from './build-run.ts';
 import { ClientSession, SHARED_KEY_HEADER } from './client-session.ts';

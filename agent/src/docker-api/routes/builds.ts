@@ -15,9 +15,9 @@ import { parseContextLocation, type ContextLocation } from '../buildkit/frontend
 import type { ActiveBuilds } from '../buildkit/gateway.ts';
 import { saveFiles } from '../buildkit/image-exports.ts';
 import type { DockerApiContext } from '../context.ts';
-import type { Exchange } from '../exchange.ts';
-import { ProgressStream } from '../progress-stream.ts';
-import type { Route } from '../router.ts';
+import type { Exchange } from '../http/exchange.ts';
+import { ProgressStream } from '../http/progress-stream.ts';
+import type { Route } from '../http/router.ts';
 import { pruneCutoff } from './prune.ts';
 import { toCredentials } from './registry-credentials.ts';
 

@@ -2,8 +2,8 @@ import { isAtLeast } from '@skep/docker-api';
 import { SwarmError, isSwarmError } from '@skep/kernel';
 
 import type { DockerApiContext } from '../context.ts';
-import type { Exchange } from '../exchange.ts';
-import type { Route } from '../router.ts';
+import type { Exchange } from '../http/exchange.ts';
+import type { Route } from '../http/router.ts';
 
 /** Routes of `docker rm`, and of `docker rm --link` for legacy links. */
 export function removalRoutes({ engine: { containers } }: DockerApiContext): Route[] {

@@ -9,12 +9,12 @@ import type { AttachedStreams } from '../../engine/api/engine-api.ts';
 import type { DockerApiContext } from '../context.ts';
 import { logDetails } from '../convert/log-details.ts';
 import { emptyStatsToDocker, statsToDocker, type DockerStats } from '../convert/stats-json.ts';
-import { parseDetachKeys } from '../detach-keys.ts';
-import { RAW_STREAM, type Exchange } from '../exchange.ts';
-import { pipeStreams } from '../hijack.ts';
-import { findRemoteStats, noUsageDataError } from '../remote-stats.ts';
-import type { Route } from '../router.ts';
-import { writeAll, writeJsonLine } from '../streams.ts';
+import { parseDetachKeys } from '../http/detach-keys.ts';
+import { RAW_STREAM, type Exchange } from '../http/exchange.ts';
+import { pipeStreams } from '../http/hijack.ts';
+import { findRemoteStats, noUsageDataError } from './remote-stats.ts';
+import type { Route } from '../http/router.ts';
+import { writeAll, writeJsonLine } from '../http/streams.ts';
 
 export const MULTIPLEXED_STREAM = 'application/vnd.docker.multiplexed-stream';
 

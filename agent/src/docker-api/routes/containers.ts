@@ -18,8 +18,8 @@ import { checkContainerFilters, selectContainers } from '../convert/container-fi
 import { containerSummaryToDocker, containerToDocker } from '../convert/container-json.ts';
 import { discardWarnings } from '../convert/create-checks.ts';
 import { containerUpdateOf } from '../convert/resource-config.ts';
-import type { Exchange } from '../exchange.ts';
-import type { Route } from '../router.ts';
+import type { Exchange } from '../http/exchange.ts';
+import type { Route } from '../http/router.ts';
 import { removalRoutes } from './container-removal.ts';
 import { checkEndpoints } from './endpoint-checks.ts';
 import { pruneCutoff } from './prune.ts';

@@ -5,7 +5,7 @@ import type { DockerApiContext } from '../context.ts';
 import { containerSummaryToDocker } from '../convert/container-json.ts';
 import { imageSummaryToDocker } from '../convert/image-json.ts';
 import { volumeToDocker } from '../convert/volume-json.ts';
-import type { Exchange } from '../exchange.ts';
+import type { Exchange } from '../http/exchange.ts';
 
 const TYPES = ['container', 'image', 'volume', 'build-cache'];
 

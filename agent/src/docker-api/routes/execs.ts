@@ -12,11 +12,11 @@ import { SwarmError, defined, errorMessage } from '@skep/kernel';
 
 import type { ExecConfig, ExecDetails, StartedExec } from '../../engine/api/exec-api.ts';
 import type { DockerApiContext } from '../context.ts';
-import { parseDetachKeys } from '../detach-keys.ts';
-import type { Exchange } from '../exchange.ts';
-import { pipeStreams } from '../hijack.ts';
-import type { Route } from '../router.ts';
-import { writeAll } from '../streams.ts';
+import { parseDetachKeys } from '../http/detach-keys.ts';
+import type { Exchange } from '../http/exchange.ts';
+import { pipeStreams } from '../http/hijack.ts';
+import type { Route } from '../http/router.ts';
+import { writeAll } from '../http/streams.ts';
 import { streamType } from './container-streams.ts';
 import { sizeParameters } from './containers.ts';
 

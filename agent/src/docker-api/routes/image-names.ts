@@ -9,7 +9,7 @@ import {
 } from '@skep/oci';
 
 import type { ImageApi } from '../../engine/api/image-api.ts';
-import type { Exchange } from '../exchange.ts';
+import type { Exchange } from '../http/exchange.ts';
 
 /** The reference or image id in the path. @throws SwarmError `invalid_argument` if it is neither. */
 export function imageInPath(exchange: Exchange): string {

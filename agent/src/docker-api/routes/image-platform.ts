@@ -12,7 +12,7 @@ import { z } from 'zod';
 
 import type { ImageApi, ImageDetails, PullOptions } from '../../engine/api/image-api.ts';
 import type { DockerApiContext } from '../context.ts';
-import type { Exchange } from '../exchange.ts';
+import type { Exchange } from '../http/exchange.ts';
 
 const platformSchema = z.object({
   os: z.string().min(1),

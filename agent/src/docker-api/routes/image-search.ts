@@ -2,8 +2,8 @@ import { booleanFilter, checkFilters, parseFilters } from '@skep/docker-api';
 import { SwarmError } from '@skep/kernel';
 
 import type { DockerApiContext } from '../context.ts';
-import type { Exchange } from '../exchange.ts';
-import type { Route } from '../router.ts';
+import type { Exchange } from '../http/exchange.ts';
+import type { Route } from '../http/router.ts';
 
 const LIMIT_DEFAULT = 25;
 const LIMIT_MAX = 100;

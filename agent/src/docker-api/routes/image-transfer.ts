@@ -12,9 +12,9 @@ import {
 
 import type { ImageApi } from '../../engine/api/image-api.ts';
 import type { DockerApiContext } from '../context.ts';
-import type { Exchange } from '../exchange.ts';
-import { ProgressStream } from '../progress-stream.ts';
-import type { Route } from '../router.ts';
+import type { Exchange } from '../http/exchange.ts';
+import { ProgressStream } from '../http/progress-stream.ts';
+import type { Route } from '../http/router.ts';
 import { isRepository, localTags, targetName, withTagParameter } from './image-names.ts';
 import { checkPulledPlatform, platformParameter, requirePlatform } from './image-platform.ts';
 import { credentialsOf } from './registry-credentials.ts';

@@ -22,8 +22,8 @@ import {
   imageToDocker,
 } from '../convert/image-json.ts';
 import { matchesReference } from '../convert/reference-pattern.ts';
-import type { Exchange } from '../exchange.ts';
-import type { Route } from '../router.ts';
+import type { Exchange } from '../http/exchange.ts';
+import type { Route } from '../http/router.ts';
 import { neededImages } from './prune-protection.ts';
 import { imageInPath, targetName } from './image-names.ts';
 import { checkPlatform, platformParameter, requirePlatform } from './image-platform.ts';

@@ -17,9 +17,9 @@ import {
 import { SwarmError, defined } from '@skep/kernel';
 
 import type { DockerApiContext } from '../context.ts';
-import type { Exchange } from '../exchange.ts';
-import type { Route } from '../router.ts';
-import type { SwarmApi } from '../swarm-api.ts';
+import type { Exchange } from '../http/exchange.ts';
+import type { Route } from '../http/router.ts';
+import type { SwarmApi } from '../swarm/swarm-api.ts';
 import { onManager } from './swarm-access.ts';
 import { versionParameter } from './version-parameter.ts';
 

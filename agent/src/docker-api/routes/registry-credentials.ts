@@ -1,7 +1,7 @@
 import { decodeBase64, parseRegistryAuth, type DockerAuthConfig } from '@skep/docker-api';
 
 import type { RegistryCredentials } from '../../engine/api/image-api.ts';
-import type { Exchange } from '../exchange.ts';
+import type { Exchange } from '../http/exchange.ts';
 
 /** Returns the registry credentials in the `X-Registry-Auth` header. They must never be logged. */
 export function credentialsOf(exchange: Exchange): { readonly credentials?: RegistryCredentials } {

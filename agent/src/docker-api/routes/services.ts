@@ -18,10 +18,10 @@ import type { ServiceSpec } from '@skep/model';
 
 import type { RegistryCredentials } from '../../engine/api/image-api.ts';
 import type { DockerApiContext } from '../context.ts';
-import type { Exchange } from '../exchange.ts';
-import { randomName } from '../random-name.ts';
-import type { Route } from '../router.ts';
-import type { SwarmApi } from '../swarm-api.ts';
+import type { Exchange } from '../http/exchange.ts';
+import { randomName } from './random-name.ts';
+import type { Route } from '../http/router.ts';
+import type { SwarmApi } from '../swarm/swarm-api.ts';
 import { credentialsOf } from './registry-credentials.ts';
 import { onManager } from './swarm-access.ts';
 import { streamSwarmLogs } from './swarm-logs.ts';

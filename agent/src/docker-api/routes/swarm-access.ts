@@ -2,7 +2,7 @@ import { SWARM_SENTENCES } from '@skep/docker-api';
 import { SwarmError, isSwarmError } from '@skep/kernel';
 
 import type { DockerApiContext } from '../context.ts';
-import type { SwarmApi } from '../swarm-api.ts';
+import type { SwarmApi } from '../swarm/swarm-api.ts';
 
 const NO_LEADER =
   "The swarm does not have a leader. It's possible that too few managers are online. " +

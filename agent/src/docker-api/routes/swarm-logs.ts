@@ -3,9 +3,9 @@ import { encodeFrame, formatTimeNs, parseRequestTimeMs } from '@skep/docker-api'
 import { SwarmError, errorMessage, isSwarmError } from '@skep/kernel';
 
 import type { DockerApiContext } from '../context.ts';
-import type { Exchange } from '../exchange.ts';
-import { writeAll } from '../streams.ts';
-import type { SwarmLogOptions } from '../swarm-api.ts';
+import type { Exchange } from '../http/exchange.ts';
+import { writeAll } from '../http/streams.ts';
+import type { SwarmLogOptions } from '../swarm/swarm-api.ts';
 import { streamType } from './container-streams.ts';
 
 export interface SwarmLogSelection {

@@ -14,8 +14,8 @@ import { SwarmError, defined, isDeepEqual, replacingPatch } from '@skep/kernel';
 
 import type { SwarmInitOptions, SwarmJoinOptions } from '../../supervise/node-control.ts';
 import type { DockerApiContext } from '../context.ts';
-import type { Exchange } from '../exchange.ts';
-import type { Route } from '../router.ts';
+import type { Exchange } from '../http/exchange.ts';
+import type { Route } from '../http/router.ts';
 import { clusterFactsOf } from './cluster-facts.ts';
 import { onManager } from './swarm-access.ts';
 import { versionParameter } from './version-parameter.ts';

@@ -11,9 +11,9 @@ import { SwarmError } from '@skep/kernel';
 import { TaskState, taskNameOf, type Network, type Task } from '@skep/model';
 
 import type { DockerApiContext } from '../context.ts';
-import type { Exchange } from '../exchange.ts';
-import type { Route } from '../router.ts';
-import type { SwarmApi } from '../swarm-api.ts';
+import type { Exchange } from '../http/exchange.ts';
+import type { Route } from '../http/router.ts';
+import type { SwarmApi } from '../swarm/swarm-api.ts';
 import { onManager } from './swarm-access.ts';
 import { streamSwarmLogs } from './swarm-logs.ts';
 

@@ -1,6 +1,6 @@
 import { SwarmError } from '@skep/kernel';
 
-import type { Exchange } from '../exchange.ts';
+import type { Exchange } from '../http/exchange.ts';
 
 /** Parses the `version` of an update: the `Version.Index` that the client last read. */
 export function versionParameter(exchange: Exchange, kind: string): number {

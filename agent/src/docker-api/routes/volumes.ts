@@ -13,8 +13,8 @@ import {
 
 import type { DockerApiContext } from '../context.ts';
 import { volumeLabels, volumeToDocker } from '../convert/volume-json.ts';
-import type { Exchange } from '../exchange.ts';
-import type { Route } from '../router.ts';
+import type { Exchange } from '../http/exchange.ts';
+import type { Route } from '../http/router.ts';
 import { boundVolumes } from './prune-protection.ts';
 
 export function volumeRoutes(context: DockerApiContext): Route[] {

@@ -1,6 +1,6 @@
 import { SwarmError } from '@skep/kernel';
 
-import type { Method, Route } from '../router.ts';
+import type { Method, Route } from '../http/router.ts';
 import { formatPath, type Row } from './rows.ts';
 import { ENTRIES, rowsOf } from './table.ts';
 

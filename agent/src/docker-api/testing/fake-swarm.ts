@@ -21,7 +21,7 @@ import {
   type Task,
 } from '@skep/model';
 
-import type { SwarmApi, SwarmLogOptions } from '../swarm-api.ts';
+import type { SwarmApi, SwarmLogOptions } from '../swarm/swarm-api.ts';
 
 /** Handlers of the manager operations that the Docker routes call. */
 type Operations = {

@@ -1,0 +1,79 @@
+import { existsSync } from 'node:fs';
+import { setTimeout as delay } from 'node:timers/promises';
+
+import { API_PREFIX, STREAM_PATH, type StreamClientFrame, type StreamServerFrame } from '@skep/contract';
+import { errorMessage } from '@skep/kernel';
+import type { Logger } from 'pino';
+import { WebSocket } from 'ws';
+
+import type { EventApi } from '../../engine/api/engine-api.ts';
+import { EVENT_TOPICS } from '../convert/swarm-event.ts';
+import { SwarmEventTracker } from './event-tracker.ts';
+
+/** Bounds the delay until a started or restarted manager is detected. */
+const RETRY_MS = 200;
+
+export interface SwarmEventsOptions {
+  readonly managerSocket: string;
+  readonly events: Pick<EventApi, 'publish'>;
+  readonly log: Logger;
+}
+
+/**
+ * Publishes changes of services, nodes, secrets, configs and networks as engine events while this host runs a manager.
+ * Returns a function that stops watching.
+ */
+export function followSwarmEvents(options: SwarmEventsOptions): () => void {
+  const controller = new AbortController();
+  void followWithRetry(options, controller.signal);
+  return () => {
+    controller.abort();
+  };
+}
+
+async function followWithRetry(options: SwarmEventsOptions, signal: AbortSignal): Promise<void> {
+  const tracker = new SwarmEventTracker();
+  while (!signal.aborted) {
+    if (existsSync(options.managerSocket)) {
+      await followOnce(options, tracker, signal);
+    }
+    await delay(RETRY_MS, undefined, { signal, ref: false }).catch(() => undefined);
+  }
+}
+
+/** Resolves when the connection closes for any reason. */
+function followOnce(
+  { managerSocket, events, log }: SwarmEventsOptions,
+  tracker: SwarmEventTracker,
+  signal: AbortSignal,
+): Promise<void> {
+  return new Promise((resolve) => {
+    const socket = new WebSocket(`ws+unix://${managerSocket}:${API_PREFIX}${STREAM_PATH}`);
+    const end = (): void => {
+      socket.terminate();
+    };
+    signal.addEventListener('abort', end, { once: true });
+    socket.on('open', () => {
+      socket.send(
+        JSON.stringify({ t: 'hello', v: 1, topics: [...EVENT_TOPICS] } satisfies StreamClientFrame),
+      );
+    });
+    socket.on('message', (data: Buffer) => {
+      try {
+        tracker.receive(JSON.parse(data.toString('utf8')) as StreamServerFrame).forEach((event) => {
+          events.publish(event);
+        });
+      } catch (error) {
+        log.warn({ err: errorMessage(error) }, 'failed to parse a frame from the manager');
+        end();
+      }
+    });
+    socket.on('error', (error) => {
+      log.debug({ err: errorMessage(error) }, 'cluster event stream failed');
+    });
+    socket.on('close', () => {
+      signal.removeEventListener('abort', end);
+      resolve();
+    });
+  });
+}
