@@ -4,9 +4,8 @@ import type { Member } from './membership.ts';
 import type { StoredState } from './raft-node.ts';
 
 /**
- * What the first members of a new group find on their disks: one committed entry that makes them voters. It is an
- * entry like any other, so that a member that joins later learns of it from the log. All first members must start
- * from the same list.
+ * Returns the initial stored state of a new cluster: one committed entry that adds the members as voters. It is a
+ * normal membership entry, so later members learn it from the log. All initial members must use the same list.
  */
 export function bootstrapState(members: readonly Member[]): StoredState {
   const changes = [...members]

@@ -2,12 +2,12 @@ import { InvariantError, SwarmError, assert } from '@skep/kernel';
 
 const TEXT_ENCODER = new TextEncoder();
 const TEXT_DECODER = new TextDecoder('utf-8', { fatal: true });
-/** Most that a writer which is used again keeps for later. */
+/** Maximum buffer capacity that a writer retains across {@link ByteWriter.clear}. */
 const KEPT_BYTES_MAX = 2 * 1024 * 1024;
-/** Room for a length that is not known yet. */
+/** Bytes reserved for the length prefix of a nested record. */
 const NESTED_HEAD_BYTES = 4;
 
-/** Writes numbers, bytes and text one after the other into a buffer that grows. */
+/** Appends numbers, bytes and strings to a growing buffer. */
 export class ByteWriter {
   #buffer: Uint8Array;
   #length = 0;
@@ -16,7 +16,7 @@ export class ByteWriter {
     this.#buffer = new Uint8Array(capacityBytes);
   }
 
-  /** Begins anew, with room for `sizeBytes`; what {@link written} gave before is lost. */
+  /** Resets the writer with a capacity of at least `sizeBytes`. Invalidates earlier results of {@link written}. */
   clear(sizeBytes = 0): void {
     this.#length = 0;
     if (sizeBytes > this.#buffer.length || this.#buffer.length > Math.max(sizeBytes, KEPT_BYTES_MAX)) {
@@ -24,7 +24,7 @@ export class ByteWriter {
     }
   }
 
-  /** What was written so far, as a view that the next write may leave behind. */
+  /** A view of the bytes written so far. The next write may invalidate it. */
   get written(): Uint8Array {
     return this.#buffer.subarray(0, this.#length);
   }
@@ -47,7 +47,7 @@ export class ByteWriter {
   /** A non-negative safe integer, in 1 to 8 bytes of 7 bits each, least significant first (LEB128). */
   uint(value: number): void {
     if (!Number.isSafeInteger(value) || value < 0) {
-      // No `assert`: its message would be made for each number that is written.
+      // Avoid `assert`, which would build the message on every call.
       throw new InvariantError(`${String(value)} is not an unsigned integer`);
     }
     this.#reserve(8);
@@ -65,7 +65,7 @@ export class ByteWriter {
     this.byte(value ? 1 : 0);
   }
 
-  /** Bytes led by their length. */
+  /** Writes length-prefixed bytes. */
   bytes(value: Uint8Array): void {
     this.uint(value.length);
     this.#reserve(value.length);
@@ -73,7 +73,7 @@ export class ByteWriter {
     this.#length += value.length;
   }
 
-  /** Bytes led by their length, which `write` makes here and now: the same as {@link bytes}, without a copy. */
+  /** Like {@link bytes} without the copy: `write` produces the content in place. */
   nested(write: () => void): void {
     const start = this.#length + NESTED_HEAD_BYTES;
     this.#reserve(NESTED_HEAD_BYTES);
@@ -82,7 +82,7 @@ export class ByteWriter {
     let rest = this.#length - start;
     assert(rest < 0x80 ** NESTED_HEAD_BYTES, 'a nested record must be smaller than 256 MiB');
     for (let at = start - NESTED_HEAD_BYTES; at < start; at += 1) {
-      // As `uint`, filled up to a fixed size; readers take both.
+      // LEB128 padded to a fixed width, which `uint` readers also accept.
       this.#buffer[at] = (rest & 0x7f) | (at + 1 < start ? 0x80 : 0);
       rest >>>= 7;
     }
@@ -100,7 +100,7 @@ export class ByteWriter {
   }
 }
 
-/** Reads what a {@link ByteWriter} wrote. Every method throws `data_loss` on bytes that it did not write. */
+/** Reads the output of a {@link ByteWriter}. Every method throws `data_loss` on malformed input. */
 export class ByteReader {
   readonly #buffer: Uint8Array;
   #position = 0;
@@ -168,7 +168,7 @@ export class ByteReader {
 
   list<T>(read: () => T): T[] {
     const count = this.uint();
-    // Each item takes at least one byte, so a hostile count cannot make this allocate more than came in.
+    // Each item takes at least one byte, so a malicious count cannot cause a large allocation.
     if (count > this.remainingBytes) {
       throw damaged('unexpected end of data');
     }

@@ -6,13 +6,13 @@ import type { Message } from './message.ts';
 import { voteResult, type VoteResult } from './quorum.ts';
 import type { RaftState } from './raft-state.ts';
 
-/** `transfer`: the leader asked for this campaign, so neither a pre-vote nor a lease holds it back. */
+/** `transfer`: the leader requested this campaign, so it skips the pre-vote and overrides leases. */
 export type CampaignKind = 'preVote' | 'vote' | 'transfer';
 
-/** Starts an election, or asks first whether one could be won. */
+/** Starts an election or a pre-vote. */
 export function campaign(state: RaftState, kind: CampaignKind): void {
   if (!state.canCampaign || state.log.hasUnappliedMembership) {
-    // A committed change that is not applied yet may have taken the right to lead away.
+    // A committed but unapplied membership change may have removed this node from the voters.
     return;
   }
   if (kind === 'preVote') {
@@ -30,7 +30,7 @@ export function campaign(state: RaftState, kind: CampaignKind): void {
     }
   }
   if (kind === 'preVote') {
-    // A pre-vote binds nobody. A real vote for oneself counts only once it is durable: see countOwnVote.
+    // A pre-vote is not binding, so it counts immediately. A real self-vote must be durable first: see countOwnVote.
     countVote(state, state.id, true);
   }
 }
@@ -49,7 +49,7 @@ function becomeCandidate(state: RaftState): void {
   state.vote = state.id;
 }
 
-/** Called when the hard state with `term` and the vote for oneself is durable. */
+/** Counts the self-vote once the hard state of `term` is durable. */
 export function countOwnVote(state: RaftState, term: number): void {
   if (state.role === 'candidate' && state.term === term && state.vote === state.id) {
     countVote(state, state.id, true);
@@ -80,7 +80,7 @@ function tally(state: RaftState): VoteResult {
   return voteResult(state.membership, state.votes);
 }
 
-/** One tick of an election that is not decided; starts a new one when it takes too long. */
+/** Advances the election timer, and requests a new campaign on timeout. */
 export function tickCandidate(state: RaftState): Wish {
   state.electionElapsed += 1;
   if (state.electionElapsed < state.electionTimeout) {
@@ -90,7 +90,7 @@ export function tickCandidate(state: RaftState): Wish {
   return 'campaign';
 }
 
-/** A message of the current term, to a candidate of either kind. */
+/** Handles a message of the current term as a candidate or pre-candidate. */
 export function stepCandidate(state: RaftState, message: Message): void {
   switch (message.type) {
     case 'append':
@@ -115,7 +115,7 @@ export function stepCandidate(state: RaftState, message: Message): void {
       state.readStates.push({ context: message.context, logIndex: message.logIndex });
       break;
     default:
-      // Requests need a leader; there is none.
+      // Drop requests that need a leader.
       break;
   }
 }

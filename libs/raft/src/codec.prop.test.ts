@@ -84,7 +84,7 @@ const message: fc.Arbitrary<Message> = fc
   .tuple(body, uint, uint, uint)
   .map(([content, from, to, term]) => ({ ...content, from, to, term }));
 
-/** Equality of values whatever prototype fast-check gave them. */
+/** Normalizes the prototypes that fast-check generates, for comparison. */
 function plain(value: unknown): unknown {
   return structuredClone(value);
 }

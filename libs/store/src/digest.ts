@@ -5,8 +5,8 @@ import { KINDS, isIgnorable, isMerged, type Kind } from './objects.ts';
 import type { AnyObject, StoreState } from './state.ts';
 
 /**
- * What is digested and how. A state that holds what earlier versions pass over has another number: then it is not compared
- * with theirs.
+ * Versions of the digest format. A state with kinds that older managers skip has another version, so that it is not
+ * compared with theirs.
  */
 const DIGEST_VERSION = 1;
 const DIGEST_VERSION_WITH_IGNORABLE = 2;
@@ -15,13 +15,13 @@ const IGNORABLE_KINDS = KINDS.filter((kind) => isIgnorable(kind) && !isMerged(ki
 const MODULUS = 2 ** 48;
 
 /**
- * A digest of the whole state, kept up by hashing only what changed: the sum of the hashes of all objects (a multiset
- * hash), so that neither order nor history matters. For telling managers apart by accident, not against an adversary.
+ * Incremental digest of the entire state. It is the sum of the hashes of all objects (a multiset hash), so the order of
+ * changes does not matter. It detects accidental divergence between managers and is not cryptographically secure.
  */
 export class StateDigest {
   #low = 0;
   #high = 0;
-  /** Objects changed since the last digest, as they were in it (undefined: not there). */
+  /** Objects changed since the last digest, with their value at that time, or undefined if they did not exist. */
   #dirty = new Map<
     string,
     { readonly kind: Kind; readonly id: string; readonly was: AnyObject | undefined }
@@ -37,7 +37,7 @@ export class StateDigest {
     }
   }
 
-  /** Forgets everything and takes the state as it is. */
+  /** Discards the digest and marks every object as dirty. */
   reset(state: StoreState): void {
     this.#low = 0;
     this.#high = 0;
@@ -80,7 +80,7 @@ export class StateDigest {
     this.#high = (this.#high + sign * Number.parseInt(hash.slice(12, 24), 16) + MODULUS) % MODULUS;
   }
 
-  /** Tasks share their spec: its hash is made once. */
+  /** Replaces the spec with its hash, which is cached because tasks share their spec. */
   #withSpecHash(object: AnyObject): unknown {
     if (!('spec' in object)) {
       return object;
@@ -94,7 +94,7 @@ export class StateDigest {
   }
 }
 
-/** Number of objects and digest of their content, by table. */
+/** Returns the object count and content digest of each table. */
 export function digestTables(state: StoreState): Readonly<Record<string, string>> {
   return Object.fromEntries(
     KINDS.map((kind) => {

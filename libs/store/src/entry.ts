@@ -6,10 +6,10 @@ import { isIgnorable, isKind, type Kind } from './objects.ts';
 import type { AnyObject } from './state.ts';
 import type { Scalar } from './tx.ts';
 
-/** Most changes in one entry, as in Swarm; a larger plan is split. */
+/** Maximum number of changes in one entry, as in Swarm. A larger plan is split. */
 export const ENTRY_CHANGES_MAX = 200;
 
-/** Largest encoded entry. */
+/** Maximum size of an encoded entry. */
 export const ENTRY_BYTES_MAX = 1.5 * 1024 * 1024;
 
 /** Version of the entry format. */
@@ -22,7 +22,7 @@ export interface PutAction {
   readonly o: AnyObject;
 }
 
-/** Sets fields of an object: all of `f`, without those named in `u`, if `ver` and `when` hold. */
+/** Sets the fields in `f` and unsets those in `u`, if the version `ver` and the conditions `when` match. */
 export interface SetAction {
   readonly op: 'set';
   readonly k: Kind;
@@ -33,7 +33,7 @@ export interface SetAction {
   readonly when?: Readonly<Record<string, Scalar>>;
 }
 
-/** Adds an object, or copies the fields named in `f` to the one that exists. It has no conditions. */
+/** Unconditional upsert: adds the object, or copies the fields named in `f` to the existing one. */
 export interface MergeAction {
   readonly op: 'merge';
   readonly k: Kind;
@@ -41,7 +41,7 @@ export interface MergeAction {
   readonly f: readonly string[];
 }
 
-/** Moves a task's status forward; does nothing when the task is gone or further already. */
+/** Advances a task's status. No-op if the task does not exist or is already in a later state. */
 export interface StatusAction {
   readonly op: 'status';
   readonly k: 'task';
@@ -49,7 +49,7 @@ export interface StatusAction {
   readonly s: TaskStatus;
 }
 
-/** Removes an object; does nothing when it is gone and no `ver` was asked for. */
+/** Removes an object. No-op if it does not exist and `ver` is absent. */
 export interface DeleteAction {
   readonly op: 'del';
   readonly k: Kind;
@@ -65,8 +65,8 @@ export interface TrimAction {
 }
 
 /**
- * An action that this version does not know. A newer manager marks with `ign` what older ones may pass over; anything
- * else stops them, because they would differ from then on.
+ * An action that this version does not know. A newer manager sets `ign` on actions that older ones may skip. Any other
+ * unknown action stops the manager, because its state would diverge.
  */
 export interface UnknownAction {
   readonly op: 'unknown';
@@ -77,13 +77,13 @@ export interface UnknownAction {
 
 export type StoreAction = PutAction | SetAction | MergeAction | StatusAction | DeleteAction | TrimAction;
 
-/** One proposal to Raft: applied wholly or not at all. */
+/** One Raft proposal, applied atomically. */
 export interface Entry {
   readonly v: 1;
-  /** Id of the proposal; an entry with the id of an applied one does nothing. */
+  /** The proposal ID. An entry whose ID was already applied is a no-op. */
   readonly id: string;
   readonly requestId?: string;
-  /** Proposer's time: creation and update time of what the entry touches. */
+  /** The proposer's time, used as the creation and update time of the changed objects. */
   readonly atMs: number;
   readonly actions: readonly (StoreAction | UnknownAction)[];
   readonly history?: readonly HistoryRecord[];
@@ -173,9 +173,9 @@ function isShareable(value: unknown): value is object {
 }
 
 /**
- * Decodes an entry. Objects inside are trusted to fit the model: only managers write entries, and they validate what
- * comes from outside. The form of the entry itself is checked.
- * @throws SwarmError `data_loss` when it is not an entry, `unimplemented` when its format is newer.
+ * Decodes an entry and checks its structure. The objects inside are not validated: only managers write entries, and
+ * they validate external input.
+ * @throws SwarmError `data_loss` if it is corrupt, `unimplemented` if its format is newer.
  */
 export function decodeEntry(bytes: Uint8Array): Entry {
   const wire = asRecord(decodeCbor(bytes), 'entry');

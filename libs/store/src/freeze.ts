@@ -1,6 +1,6 @@
 /**
- * Freezes a JSON-like value all the way down, so that a mistaken write to stored data throws at once instead of making
- * managers differ. Stops at what is frozen already; bytes cannot be frozen and are left.
+ * Recursively freezes a JSON-like value, so that an accidental write to stored data throws instead of making managers
+ * diverge. Skips frozen values, and byte arrays, which cannot be frozen.
  */
 export function deepFreeze<T>(value: T): T {
   if (typeof value !== 'object' || value === null || value instanceof Uint8Array || Object.isFrozen(value)) {

@@ -3,10 +3,10 @@ import type { HistoryEntry } from '@skep/model';
 
 import { deepFreeze } from './freeze.ts';
 
-/** History records kept for projection; the oldest are dropped first. */
+/** Maximum number of history records retained for projection. The oldest are dropped first. */
 export const HISTORY_MAX = 20_000;
 
-/** Records that are packed together. */
+/** The number of records per pack. */
 const PACK_MAX = 256;
 
 interface Pack {
@@ -16,12 +16,12 @@ interface Pack {
 }
 
 /**
- * The history records of a state, oldest first. Nearly all of them were read long ago and stay for a database that is away: they
- * are kept as bytes, a third of the size.
+ * The state's history records, oldest first. Most were projected long ago and are retained only for a database that is
+ * unavailable, so they are packed as CBOR, which takes a third of the memory.
  */
 export class HistoryLog {
   #packs: Pack[] = [];
-  /** Records at the beginning of the first pack that are gone. */
+  /** The number of dropped records at the start of the first pack. */
   #skipped = 0;
   #latest: HistoryEntry[] = [];
   #length = 0;
@@ -31,14 +31,14 @@ export class HistoryLog {
     return this.#length;
   }
 
-  /** '' when there is none. */
+  /** Empty if there are no records. */
   get firstId(): string {
     const [first] = this.#firstId === undefined ? this.after(-1, 1) : [];
     this.#firstId ??= first?.id ?? '';
     return this.#firstId;
   }
 
-  /** '' when there is none. */
+  /** Empty if there are no records. */
   get lastId(): string {
     return this.#latest.at(-1)?.id ?? '';
   }
@@ -48,7 +48,7 @@ export class HistoryLog {
       return;
     }
     for (const entry of entries) {
-      // One is always left, so that the last is at hand.
+      // Pack before pushing, so that the last record is always unpacked.
       if (this.#latest.length === PACK_MAX) {
         this.#pack();
       }
@@ -67,7 +67,7 @@ export class HistoryLog {
     this.#drop(this.#length - kept);
   }
 
-  /** The first records whose log index is greater than `logIndex`, at most `limit`. */
+  /** Returns up to `limit` records whose log index is greater than `logIndex`. */
   after(logIndex: number, limit: number): HistoryEntry[] {
     const found: HistoryEntry[] = [];
     for (const part of this.#parts(logIndex)) {
@@ -83,7 +83,7 @@ export class HistoryLog {
     return found;
   }
 
-  /** As it is now, whatever is appended later. */
+  /** Returns a copy that later changes do not affect. */
   copy(): HistoryLog {
     const copy = new HistoryLog();
     copy.#packs = [...this.#packs];
@@ -106,7 +106,7 @@ export class HistoryLog {
   #pack(): void {
     const entries = this.#latest;
     const lastLogIndex = entries.at(-1)?.logIndex ?? 0;
-    // A copy of its own: the encoder's buffer may be larger.
+    // Copy the bytes, because the encoder's buffer may be larger.
     this.#packs.push({ bytes: encodeCbor(entries).slice(), count: entries.length, lastLogIndex });
     this.#latest = [];
   }

@@ -21,7 +21,7 @@ export interface BucketKey {
 
 export const slotKey = (serviceId: string, slot: number): string => `${serviceId}/${String(slot)}`;
 
-/** Under which keys a task is listed. Objects of other kinds are few and listed whole. */
+/** Returns an object's secondary index keys. Only tasks are indexed; other kinds are few enough to scan. */
 export function bucketKeysOf(kind: Kind, object: ObjectOf[Kind]): readonly BucketKey[] {
   if (kind !== 'task') {
     return [];
@@ -34,7 +34,7 @@ export function bucketKeysOf(kind: Kind, object: ObjectOf[Kind]): readonly Bucke
   ];
 }
 
-/** Whether two versions of an object are listed under the same keys; cheap, so that most changes stop here. */
+/** Whether two versions of an object have the same index keys. This is the fast path for most updates. */
 export function hasSameBuckets(kind: Kind, a: ObjectOf[Kind], b: ObjectOf[Kind]): boolean {
   if (kind !== 'task') {
     return true;
@@ -43,7 +43,7 @@ export function hasSameBuckets(kind: Kind, a: ObjectOf[Kind], b: ObjectOf[Kind])
   return taskA.nodeId === taskB.nodeId && taskA.serviceId === taskB.serviceId && taskA.slot === taskB.slot;
 }
 
-// Claims: things that only one object of the cluster may hold. A claim is a text `<type>/<...>`.
+// A claim is a unique index key of the form `<type>/<...>`. Only one object in the cluster may hold it.
 
 export const nameClaim = (kind: Kind, name: string): string => `name/${kind}/${name.toLowerCase()}`;
 export const sha256Claim = (kind: Kind, sha256: string): string => `sha/${kind}/${sha256}`;
@@ -51,20 +51,19 @@ export const portClaim = (protocol: string, port: number): string => `port/${pro
 export const vniClaim = (vni: number): string => `vni/${String(vni)}`;
 export const addressClaim = (networkId: string, address: string): string => `ip/${networkId}/${address}`;
 
-/** The address of a CIDR text: `10.0.1.2/24` gives `10.0.1.2`. */
+/** Strips the prefix length: `10.0.1.2/24` becomes `10.0.1.2`. */
 export function addressOf(cidr: string): string {
   const slash = cidr.indexOf('/');
   return slash === -1 ? cidr : cidr.slice(0, slash);
 }
 
-/** Network of an address claim; undefined for other claims. */
+/** Returns the network ID of an address claim, or undefined for other claims. */
 export function networkOfClaim(claim: string): string | undefined {
   return claim.startsWith('ip/') ? claim.slice(3, claim.indexOf('/', 3)) : undefined;
 }
 
 const NO_CLAIMS: readonly string[] = [];
 
-/** All claims of an object. */
 export function claimsOf(kind: Kind, object: ObjectOf[Kind]): readonly string[] {
   switch (kind) {
     case 'task':
@@ -97,8 +96,8 @@ export function claimsOf(kind: Kind, object: ObjectOf[Kind]): readonly string[] 
 const isWanted = (task: Task): boolean => compareTaskStates(task.desiredState, 'running') <= 0;
 
 /**
- * Of each version and generation, one task at most is wanted in one place, whoever made it: two leaders that overlap
- * cannot fill a slot twice. Addresses are held until the task has ended.
+ * A slot has at most one active task per spec version and generation, so two overlapping leaders cannot fill it twice.
+ * A task holds its addresses until it terminates.
  */
 function taskClaims(task: Task): readonly string[] {
   const claims: string[] = [];
@@ -119,14 +118,14 @@ function addressClaims(networks: readonly NetworkAttachment[]): string[] {
   );
 }
 
-/** A node has one object for each of its containers, however often it tells of it. */
+/** The container claim ensures one attachment per container, even if its node reports it repeatedly. */
 function attachmentClaims({ nodeId, containerId, networks }: Attachment): readonly string[] {
   return [`container/${nodeId}/${containerId}`, ...addressClaims(networks)];
 }
 
 /**
- * A service that is being removed keeps its addresses (its tasks may still answer) but frees its name and ports. An address
- * that it asks for is its own at once, so that nobody is given it before the allocator comes.
+ * A service that is pending deletion releases its name and ports, but keeps its VIPs because its tasks may still serve.
+ * A static VIP is claimed from the spec, so that it cannot be taken before the allocator runs.
  */
 function serviceClaims(service: Service): readonly string[] {
   const claims = new Set<string>();
@@ -161,7 +160,7 @@ function networkClaims(network: Network): readonly string[] {
   return claims;
 }
 
-/** Whether two versions of an object surely hold the same claims; false when it has to be worked out. */
+/** Whether two versions of an object are known to hold the same claims. If false, the claims must be compared. */
 export function hasSameClaims(kind: Kind, a: ObjectOf[Kind], b: ObjectOf[Kind]): boolean {
   switch (kind) {
     case 'task': {

@@ -8,7 +8,7 @@ import { Store } from './store.ts';
 import { StoreDriver } from './testing/driver.ts';
 import { aService } from './testing/objects.ts';
 
-/** What a manager of a later version might write: a kind and an operation that this one has never heard of. */
+/** Builds an entry from a newer manager, with an unknown kind and an unknown operation. */
 function newerEntry(id: string, isIgnorable: boolean): Uint8Array {
   const mark = isIgnorable ? { ign: true } : {};
   return encodeCbor({
@@ -43,7 +43,7 @@ describe('old managers beside newer ones', () => {
         logIndex: index + 1,
       });
     }
-    // The same proposal twice is still one.
+    // A duplicate proposal is applied once.
     for (const store of stores) {
       expect(store.apply(newerEntry('newer', true), index + 2).error).toBeUndefined();
     }

@@ -19,7 +19,7 @@ import type {
   VolumeTransfer,
 } from '@skep/model';
 
-/** Every kind of stored object and its type. Append only: the names travel in log entries and snapshots. */
+/** Maps each kind of stored object to its type. Append only: the names are stored in log entries and snapshots. */
 export interface ObjectOf {
   cluster: Cluster;
   node: Node;
@@ -43,7 +43,7 @@ export interface ObjectOf {
 
 export type Kind = keyof ObjectOf;
 
-/** All kinds in the order in which snapshots hold them. */
+/** All kinds, in snapshot order. */
 export const KINDS = [
   'cluster',
   'node',
@@ -66,8 +66,8 @@ export const KINDS = [
 ] as const satisfies readonly Kind[];
 
 /**
- * Kinds that a manager of an earlier version may do without: it passes over them, and the cluster can go back to that
- * version. Their objects are only made and removed, without conditions, so that no entry is refused where they are missing.
+ * Kinds that an older manager may skip, which keeps a downgrade possible. Their objects are only created and removed,
+ * unconditionally, so that a manager that lacks them rejects no entry.
  */
 const IGNORABLE: ReadonlySet<string> = new Set<Kind>(['login', 'backupPlan', 'backup', 'upgrade']);
 
@@ -92,10 +92,10 @@ export function isKind(text: string): text is Kind {
   return KNOWN.has(text);
 }
 
-/** Kinds whose objects are found by a name that is unique in the cluster (without case, as in Swarm). */
+/** Kinds whose names are unique in the cluster. Names are case-insensitive, as in Swarm. */
 export type NamedKind = 'service' | 'network' | 'secret' | 'config' | 'stack' | 'user';
 
-/** What people call a kind in messages. */
+/** The display name of each kind, for messages. */
 export const KIND_TITLES: Readonly<Record<Kind, string>> = {
   cluster: 'cluster',
   node: 'node',
@@ -117,7 +117,7 @@ export const KIND_TITLES: Readonly<Record<Kind, string>> = {
   volumeTransfer: 'volume transfer',
 };
 
-/** Name of an object in messages; its id when it has none. */
+/** Returns an object's name for messages, or its ID if it has none. */
 export function titleOf<K extends Kind>(kind: K, object: ObjectOf[K]): string {
   const holder = object as { readonly name?: string; readonly spec?: { readonly name?: string } };
   const name = kind === 'task' ? undefined : (holder.spec?.name ?? holder.name);

@@ -15,26 +15,26 @@ import { ReadQueries } from './read-view.ts';
 import { newBucketTable, type AnyObject, type StoreState } from './state.ts';
 import type { NewObject, Owner, PatchFields, PatchOptions, Scalar, WriteTx } from './tx.ts';
 
-/** What an overlay did to one object. */
+/** An overlay's pending change to one object. */
 export interface Touch {
   readonly kind: Kind;
   readonly id: string;
-  /** The stored object; undefined when the overlay made it. */
+  /** The stored object. Undefined if the overlay created it. */
   readonly base: AnyObject | undefined;
-  /** The object as it is in the overlay; undefined when removed. */
+  /** The object in the overlay. Undefined if the overlay removed it. */
   next: AnyObject | undefined;
-  /** Set when the change depends on the whole object being as it was. */
+  /** Set if the change requires the object to still have this version. */
   version?: number;
   when?: Record<string, Scalar>;
-  /** The status was moved by its own rule and not as a field. */
+  /** The status was changed with `setTaskStatus`, not patched as a field. */
   isStatusMoved?: boolean;
 }
 
 const touchKey = (kind: Kind, id: string): string => `${kind}/${id}`;
 
 /**
- * Copy-on-write changes over the stored state: reads see them, the state does not. Planning and applying both work on
- * one, so that an entry is applied wholly or not at all.
+ * Copy-on-write transaction over the stored state. Reads see its changes, and the state is not modified. Both planning
+ * and applying use one, which makes an entry atomic.
  */
 export class Overlay extends ReadQueries implements WriteTx {
   readonly nowMs: number;
@@ -57,7 +57,7 @@ export class Overlay extends ReadQueries implements WriteTx {
     return this.#state.logIndex;
   }
 
-  /** What was changed, in the order of the first touch. */
+  /** Returns the pending changes, in the order in which the objects were first changed. */
   touches(): Iterable<Touch> {
     return this.#touches.values();
   }
@@ -185,7 +185,7 @@ export class Overlay extends ReadQueries implements WriteTx {
     this.trimUpTo = Math.max(this.trimUpTo ?? 0, upToLogIndex);
   }
 
-  /** Sets an object as it is, frozen already. */
+  /** Stores an object as is. It must already be frozen. */
   put(kind: Kind, next: AnyObject): Touch {
     const current: AnyObject | undefined = this.get(kind, next.id);
     this.#assertClaims(kind, current, next);
@@ -280,7 +280,7 @@ export class Overlay extends ReadQueries implements WriteTx {
   }
 }
 
-/** Swarm's refusal of a change that was made from an older state. */
+/** Builds Swarm's error for an update that is based on a stale version. */
 export function outOfSequence(kind: Kind, id: string, expected: number, found: number): SwarmError {
   return new SwarmError('version_conflict', 'update out of sequence', {
     details: { kind, id, expectedVersion: expected, currentVersion: found },
@@ -303,7 +303,7 @@ export function assertWhen(
   }
 }
 
-/** `object` with some fields set; the very same object when nothing differs in content. */
+/** Returns `object` with `fields` set, or the same object if nothing changes. */
 export function withFields<T extends AnyObject>(object: T, fields: Readonly<Record<string, unknown>>): T {
   let next: Record<string, unknown> | undefined;
   const source = object as unknown as Readonly<Record<string, unknown>>;

@@ -13,23 +13,24 @@ import type { Overlay, Touch } from './overlay.ts';
 import type { AnyObject } from './state.ts';
 import type { Scalar } from './tx.ts';
 
-/** What a planned change came to. Nothing is changed until its entry is committed and applied. */
+/** The result of planning a change. The state does not change until its entry is committed and applied. */
 export interface Planned<T> {
   readonly value: T;
   readonly actions: readonly StoreAction[];
   readonly history: readonly HistoryRecord[];
-  /** Proposer's time of the plan. */
+  /** The proposer's time. */
   readonly nowMs: number;
 }
 
-/** Fields that the store sets by itself. */
+/** Fields that the store sets. */
 const META_FIELDS: ReadonlySet<string> = new Set(['id', 'version', 'createdAtMs', 'updatedAtMs']);
-/** Task fields that follow from its status. */
+/** Task fields that are derived from the status. */
 const STATUS_FIELDS: ReadonlySet<string> = new Set(['status', 'startedAtMs', 'endedAtMs']);
 
 /**
- * Order of actions in an entry: what gives up names and addresses comes before what takes them. A volume binding comes
- * first, so that it is in the log before the task that depends on it, even when a plan takes several entries.
+ * The order of actions in an entry. Actions that release names and addresses precede those that claim them. A volume
+ * binding comes first, so that it is in the log before the task that depends on it, even if a plan spans several
+ * entries.
  */
 const OP_ORDER: Readonly<Record<StoreAction['op'], number>> = {
   merge: 0,
@@ -40,7 +41,7 @@ const OP_ORDER: Readonly<Record<StoreAction['op'], number>> = {
   trim: 5,
 };
 
-/** The actions that make an overlay's changes. */
+/** Compiles an overlay's changes to actions. */
 export function compileActions(overlay: Overlay): StoreAction[] {
   const actions: StoreAction[] = [];
   for (const touch of overlay.touches()) {
@@ -128,7 +129,7 @@ function compileSet(touch: Touch, base: AnyObject, next: AnyObject): SetAction |
   };
 }
 
-/** Whether a field holds a structure: those have one writer each and are not compared. */
+/** Structured fields have a single writer each, so they get no compare-and-set condition. */
 function isBulky(value: unknown): boolean {
   return typeof value === 'object' && value !== null;
 }
@@ -139,8 +140,8 @@ export interface EntryIdentity {
 }
 
 /**
- * The entries that carry a plan: at most {@link ENTRY_CHANGES_MAX} changes each. Only for plans whose parts make sense
- * alone, as those of the control loops do. History records travel in the first entry.
+ * Splits a plan into entries of at most {@link ENTRY_CHANGES_MAX} changes. Only for plans whose parts are valid
+ * independently, such as those of the control loops. History records go into the first entry.
  */
 export function toEntries(planned: Planned<unknown>, identity: EntryIdentity): Entry[] {
   const entries: Entry[] = [];
@@ -156,8 +157,8 @@ export function toEntries(planned: Planned<unknown>, identity: EntryIdentity): E
 }
 
 /**
- * The one entry that carries a plan.
- * @throws SwarmError `too_large` over {@link ENTRY_CHANGES_MAX} changes.
+ * Converts a plan to a single entry.
+ * @throws SwarmError `too_large` for more than {@link ENTRY_CHANGES_MAX} changes.
  */
 export function toEntry(planned: Planned<unknown>, identity: EntryIdentity): Entry {
   if (planned.actions.length > ENTRY_CHANGES_MAX) {

@@ -13,7 +13,7 @@ import type { Kind, NamedKind, ObjectOf } from './objects.ts';
 import type { StoreState } from './state.ts';
 import type { Owner, ReadTx } from './tx.ts';
 
-/** The queries of {@link ReadTx}, made of the few look-ups that a plain view and an overlay do differently. */
+/** Implements the queries of {@link ReadTx} on the few lookups in which a view and an overlay differ. */
 export abstract class ReadQueries implements ReadTx {
   abstract readonly logIndex: number;
   abstract get<K extends Kind>(kind: K, id: string): ObjectOf[K] | undefined;
@@ -85,7 +85,7 @@ export abstract class ReadQueries implements ReadTx {
   }
 }
 
-/** The applied state, read directly. Good until the next entry is applied. */
+/** A read-only view of the applied state. Valid until the next entry is applied. */
 export class StateView extends ReadQueries {
   readonly #state: StoreState;
 

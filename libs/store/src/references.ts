@@ -7,7 +7,7 @@ import type { ReadTx } from './tx.ts';
 
 type ReferredKind = 'network' | 'secret' | 'config';
 
-/** Ids of what a service needs of each kind; none when it is being removed. */
+/** Returns the IDs of the objects of a kind that a service references. A service that is pending deletion has none. */
 function referencesOf(service: Service, kind: ReferredKind): readonly string[] {
   return service.pendingDelete === true ? [] : referencesOfSpec(service.spec, kind);
 }
@@ -24,12 +24,12 @@ function referencesOfSpec(spec: ServiceSpec, kind: ReferredKind): readonly strin
   }
 }
 
-/** The services that need an object of a kind. */
+/** Returns the services that reference an object. */
 export function servicesThatNeed(tx: ReadTx, kind: ReferredKind, id: string): Service[] {
   return tx.list('service').filter((service) => referencesOf(service, kind).includes(id));
 }
 
-/** The containers on a network that are no tasks. */
+/** Returns the standalone containers on a network. */
 export function attachmentsOn(tx: ReadTx, networkId: string): Attachment[] {
   return tx
     .list('attachment')
@@ -39,10 +39,10 @@ export function attachmentsOn(tx: ReadTx, networkId: string): Attachment[] {
 const REFERRED_KINDS: readonly ReferredKind[] = ['network', 'secret', 'config'];
 
 /**
- * Checks, once all of an entry is in the overlay, that no service came to need what is gone, and that nothing went that a
- * service needs; likewise for containers on networks, and their nodes. Both were true when they were planned; a service that is made and a network that is removed at the same
- * time touch different objects, so that no version tells.
- * @throws SwarmError `version_conflict`: planned anew, the change is refused with the proper reason.
+ * Checks referential integrity once an entire entry is in the overlay: no service or attachment may reference a removed
+ * object. Version checks cannot catch this race, because creating a service and removing its network change different
+ * objects.
+ * @throws SwarmError `version_conflict`. When the change is replanned, it fails with a specific error.
  */
 export function assertReferences(tx: ReadTx, touches: Iterable<Touch>): void {
   for (const { kind, id, base, next } of touches) {
@@ -89,7 +89,7 @@ function assertReferredAreThere(tx: ReadTx, base: Service | undefined, next: Ser
     return;
   }
   for (const kind of REFERRED_KINDS) {
-    // A rollback takes what the former version needed, be it there or not: it must never be refused.
+    // A rollback must never be rejected, so references that either earlier spec had are not checked.
     const former = [base?.spec, base?.previousSpec].flatMap((spec) =>
       spec === undefined ? [] : referencesOfSpec(spec, kind),
     );

@@ -8,17 +8,17 @@ import { StoreState, type AnyObject, type RecentEntry } from './state.ts';
 /** Version of the snapshot format. */
 const SNAPSHOT_VERSION = 1;
 
-/** Objects in one part, so that a long snapshot can be written piece by piece. */
+/** Maximum number of objects per part, so that a large snapshot can be written incrementally. */
 const PART_OBJECTS_MAX = 2000;
 
-/** A state caught at one log index. Objects are immutable, so the store can go on while this is encoded. */
+/** The state at one log index. Objects are immutable, so the store can apply entries while this is encoded. */
 export interface StateImage {
   readonly logIndex: number;
-  /** Encodes part by part; the same state always gives the same bytes. */
+  /** Encodes the state lazily, part by part. The encoding is deterministic. */
   parts(): Iterable<Uint8Array>;
 }
 
-/** Catches the state; costs one list per table, the encoding comes later. */
+/** Captures the state with one shallow copy per table. Encoding is deferred. */
 export function captureState(state: StoreState): StateImage {
   const tables = KINDS.map((kind) => ({ kind, objects: [...state.tables[kind].values()] as AnyObject[] }));
   const history = state.history.copy();
@@ -43,7 +43,7 @@ export function captureState(state: StoreState): StateImage {
   };
 }
 
-/** Task specs by content, each written once. */
+/** Deduplicates task specs by content. */
 class SpecTable {
   readonly encoded: Uint8Array[] = [];
   readonly #byIdentity = new WeakMap<object, number>();
@@ -77,7 +77,7 @@ function frame(bytes: Uint8Array): Uint8Array {
   return framed;
 }
 
-/** The parts of a snapshot in one piece. */
+/** Concatenates the parts of a snapshot. */
 export function joinParts(parts: Iterable<Uint8Array>): Uint8Array {
   const list = [...parts];
   const joined = new Uint8Array(list.reduce((size, part) => size + part.byteLength, 0));
@@ -91,7 +91,7 @@ export function joinParts(parts: Iterable<Uint8Array>): Uint8Array {
 
 /**
  * Builds a state from a snapshot.
- * @throws SwarmError `data_loss` when it is damaged, `unimplemented` when its format is newer.
+ * @throws SwarmError `data_loss` if it is corrupt, `unimplemented` if its format is newer.
  */
 export function restoreState(bytes: Uint8Array): StoreState {
   const state = new StoreState();
@@ -113,7 +113,7 @@ export function restoreState(bytes: Uint8Array): StoreState {
   const specs = decodeSpecs(parts.find((part) => part['t'] === 'specs'));
   state.logIndex = head['logIndex'];
   for (const part of parts) {
-    // A newer manager marks tables that older ones may do without, as it marks actions.
+    // A newer manager marks the tables that older ones may skip, as it does with actions.
     const isPassedOver = part['ign'] === true && !(typeof part['k'] === 'string' && isKind(part['k']));
     if (part['t'] === 'table' && Array.isArray(part['o']) && !isPassedOver) {
       restoreTable(state, part['k'], part['o'], specs);
@@ -142,7 +142,7 @@ function restoreTable(state: StoreState, kind: unknown, objects: unknown[], spec
       }
       task.spec = spec as Task['spec'];
       state.shareParts(task);
-      // The next tasks with this spec get the service's own at once.
+      // Later tasks with this spec then share the service's object without a deep comparison.
       specs[index] = task.spec;
     }
     deepFreeze(object);

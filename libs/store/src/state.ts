@@ -15,10 +15,10 @@ import type { Owner } from './tx.ts';
 
 export type AnyObject = ObjectOf[Kind];
 
-/** One member is kept as bare text: most slots hold one or two tasks, and a Set costs 200 bytes. */
+/** A single member is stored as a plain string, because most slots have one or two tasks and a Set costs 200 bytes. */
 type Members = string | Set<string>;
 
-/** A non-unique index: ids by key. */
+/** A non-unique index from key to object IDs. */
 export class Buckets {
   readonly #members = new Map<string, Members>();
 
@@ -45,7 +45,6 @@ export class Buckets {
     }
   }
 
-  /** Ids under a key. */
   get(key: string): Iterable<string> {
     const members = this.#members.get(key);
     if (members === undefined) {
@@ -67,19 +66,19 @@ function newObjectTables(): ObjectTables {
   return Object.fromEntries(KINDS.map((kind) => [kind, new Map()])) as unknown as ObjectTables;
 }
 
-/** An entry's fate, kept for a while so that a proposal that is sent twice is applied once. */
+/** The outcome of a recent entry, retained to deduplicate proposals. */
 export interface RecentEntry {
   readonly id: string;
   readonly logIndex: number;
   readonly isOk: boolean;
 }
 
-/** How many applied entry ids are remembered. */
+/** The size of the deduplication window. */
 export const RECENT_ENTRIES_MAX = 4096;
 
 /**
- * The replicated state with its indexes. Objects are immutable; the tables are changed only by applying entries, and
- * in a way that depends on nothing but the entries.
+ * The replicated state and its indexes. Objects are immutable. The tables change only by applying entries,
+ * deterministically.
  */
 export class StoreState {
   logIndex = 0;
@@ -94,7 +93,7 @@ export class StoreState {
     return this.tables[kind].get(id);
   }
 
-  /** Replaces one object by another version of it; undefined stands for "not there". */
+  /** Inserts or replaces an object, or deletes it if `next` is undefined. */
   replace(kind: Kind, id: string, next: AnyObject | undefined): void {
     const table = this.tables[kind] as Map<string, AnyObject>;
     const former = table.get(id);
@@ -113,7 +112,9 @@ export class StoreState {
     table.set(id, next);
   }
 
-  /** Gives up the claims that a change makes void. Call for all objects of an entry before {@link acquireClaims}. */
+  /**
+   * Releases the claims of an object's old version. Call it for all objects of an entry before {@link acquireClaims}.
+   */
   releaseClaims(kind: Kind, former: AnyObject | undefined, next: AnyObject | undefined): void {
     if (former === undefined || (next !== undefined && hasSameClaims(kind, former, next))) {
       return;
@@ -146,8 +147,8 @@ export class StoreState {
   }
 
   /**
-   * Puts what a new task has in common with its service and its node in the place of copies, so that 100,000 tasks of one
-   * service share one spec and its names in memory. Has no effect on content.
+   * Interns the values that a task has in common with its service and node, so that 100,000 tasks of one service share
+   * one spec in memory. The content does not change.
    */
   shareParts(task: Task): void {
     const service = this.tables.service.get(task.serviceId);

@@ -9,7 +9,7 @@ import { Store } from './store.ts';
 import { aService, aTask } from './testing/objects.ts';
 import type { WriteTx } from './tx.ts';
 
-/** A random change; `pick` chooses among few ids so that conflicts are common. */
+/** A random change. It draws from few IDs, so that conflicts are common. */
 const Step = fc.record({
   what: fc.constantFrom('service', 'task', 'status', 'assign', 'network', 'remove', 'label'),
   a: fc.integer({ min: 0, max: 5 }),
@@ -78,7 +78,7 @@ function run(steps: readonly Step[], stores: readonly Store[], hook: (index: num
   flush();
 }
 
-/** Indexes and claims, worked out anew from the objects. */
+/** Recomputes the indexes and claims from the objects and compares them. */
 function assertIndexesMatch(store: Store): void {
   const view = store.view();
   const tasks = view.list('task');

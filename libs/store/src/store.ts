@@ -13,8 +13,8 @@ import type { ReadTx, WriteTx } from './tx.ts';
 import { WatchRing, type Subscription, type WatchOptions } from './watch.ts';
 
 /**
- * The replicated state machine of one manager. Synchronous and deterministic: two stores that applied the same entries
- * at the same indexes have the same {@link digest}, whatever happened in between (snapshots included).
+ * The replicated state machine of one manager. It is synchronous and deterministic: stores that applied the same
+ * entries at the same indexes have the same {@link digest}, even across snapshots.
  */
 export class Store {
   #state = new StoreState();
@@ -29,7 +29,7 @@ export class Store {
     return this.#state.logIndex;
   }
 
-  /** The applied state. Good until the next entry is applied: use it within one synchronous call. */
+  /** Returns a view of the applied state. It is valid until the next entry is applied, so use it synchronously. */
   view(): ReadTx {
     return this.#view;
   }
@@ -40,8 +40,8 @@ export class Store {
   }
 
   /**
-   * Runs `fn` on a copy-on-write view and answers the actions that would make its changes. Nothing is changed.
-   * What `fn` throws is thrown.
+   * Runs `fn` in a copy-on-write transaction and returns the resulting actions, without changing the state. Errors from
+   * `fn` propagate.
    */
   plan<T>(fn: (tx: WriteTx) => T, options: { readonly nowMs: number }): Planned<T> {
     const overlay = new Overlay(this.#state, options.nowMs);
@@ -50,9 +50,9 @@ export class Store {
   }
 
   /**
-   * Applies a committed log entry. A refusal (a condition that no longer holds) is part of the answer and the same on
-   * every manager; an exception means that this manager cannot go on.
-   * @throws SwarmError `data_loss` when the bytes are no entry, `unimplemented` when they need a newer manager.
+   * Applies a committed log entry. A failed precondition is returned in the result and is the same on every manager. An
+   * exception is fatal for this manager.
+   * @throws SwarmError `data_loss` if the entry is corrupt, `unimplemented` if it needs a newer manager.
    */
   apply(entry: Uint8Array | Entry, logIndex: number): AppliedEntry {
     assert(logIndex > this.#state.logIndex, `log index ${String(logIndex)} is applied already`);
@@ -60,48 +60,50 @@ export class Store {
     return this.#applied(applyEntry(this.#state, decoded, logIndex));
   }
 
-  /** Notes a log entry that carries nothing for the store (a new leader's first, a membership change). */
+  /** Advances past a log entry without a store payload: a new leader's no-op, or a membership change. */
   skip(logIndex: number): AppliedEntry {
     assert(logIndex > this.#state.logIndex, `log index ${String(logIndex)} is applied already`);
     this.#state.logIndex = logIndex;
     return this.#applied({ logIndex, entryId: '', events: [], history: [] });
   }
 
-  /** Calls `listener` after each applied log entry, refused and empty ones too. Returns the function that ends it. */
+  /**
+   * Calls `listener` after each applied log entry, including rejected and empty ones. Returns an unsubscribe function.
+   */
   onApplied(listener: (applied: AppliedEntry) => void): () => void {
     this.#listeners.add(listener);
     return () => this.#listeners.delete(listener);
   }
 
-  /** Calls `listener` after a snapshot replaced the state. Returns the function that ends it. */
+  /** Calls `listener` after a snapshot has replaced the state. Returns an unsubscribe function. */
   onRestored(listener: () => void): () => void {
     this.#restoreListeners.add(listener);
     return () => this.#restoreListeners.delete(listener);
   }
 
-  /** Reads applied entries from a place in the recent past on, without a buffer of its own. */
+  /** Subscribes to the entries that are applied from now on. All watchers share one bounded buffer. */
   watch(options: WatchOptions = {}): Subscription {
     return this.#ring.subscribe(options);
   }
 
-  /** Entries that are kept because a watcher has not read them yet. */
+  /** The number of entries buffered for watchers. */
   get waitingEntries(): number {
     return this.#ring.size;
   }
 
-  /** Catches the state now, to be encoded piece by piece later. */
+  /** Captures the state for incremental encoding. */
   capture(): StateImage {
     return captureState(this.#state);
   }
 
-  /** The whole state in bytes; equal states give equal bytes. */
+  /** Encodes the entire state. Equal states give equal bytes. */
   snapshot(): Uint8Array {
     return joinParts(this.capture().parts());
   }
 
   /**
-   * Replaces the state by a snapshot's. All watchers are told to resync.
-   * @throws SwarmError `data_loss` when it is damaged; the state stays as it was.
+   * Replaces the state with a snapshot. All watchers must then resync.
+   * @throws SwarmError `data_loss` if it is corrupt; the state is then unchanged.
    */
   restore(bytes: Uint8Array): void {
     this.#state = restoreState(bytes);
@@ -111,12 +113,15 @@ export class Store {
     this.#restoreListeners.forEach((listener) => listener());
   }
 
-  /** Digest of the state at its log index, for comparison between managers. Costs what changed since the last call. */
+  /**
+   * Returns the state's digest, for comparison between managers. The cost is proportional to the changes since the last
+   * call.
+   */
   digest(): string {
     return this.#digest.value(this.#state);
   }
 
-  /** A digest of each table by itself, made anew: tells which one differs when {@link digest} does. */
+  /** Computes a full digest of each table, to find which one differs when {@link digest} does. */
   tableDigests(): Readonly<Record<string, string>> {
     return digestTables(this.#state);
   }

@@ -2,35 +2,35 @@ import type { Cluster, HistoryRecord, Task, TaskStatus } from '@skep/model';
 
 import type { Kind, NamedKind, ObjectOf } from './objects.ts';
 
-/** The holder of something that only one object may have. */
+/** The object that holds a unique claim. */
 export interface Owner {
   readonly kind: Kind;
   readonly id: string;
 }
 
 /**
- * A consistent view of the replicated state. Objects are immutable and may be kept; the view itself is only good for
- * the duration of the synchronous call it was given to. Lists come in no particular order: sort where order matters.
+ * A consistent view of the replicated state. Objects are immutable and may be retained. The view is valid only during
+ * the synchronous call that received it. Lists are unordered.
  */
 export interface ReadTx {
-  /** Raft log index this view shows. */
+  /** The Raft log index of this view. */
   readonly logIndex: number;
   get<K extends Kind>(kind: K, id: string): ObjectOf[K] | undefined;
   list<K extends Kind>(kind: K): ObjectOf[K][];
   count(kind: Kind): number;
-  /** By unique name, without regard to case. A service that is being removed has no name any more. */
+  /** Case-insensitive lookup by name. An object that is pending deletion has released its name. */
   byName<K extends NamedKind>(kind: K, name: string): ObjectOf[K] | undefined;
-  /** Objects whose id begins with `prefix`, at most `limit` of them; for Docker's short ids. */
+  /** Returns up to `limit` objects whose ID starts with `prefix`, for Docker's short IDs. */
   byIdPrefix<K extends Kind>(kind: K, prefix: string, limit?: number): ObjectOf[K][];
-  /** The one cluster object; undefined before `init`. */
+  /** Returns the cluster object, or undefined before `init`. */
   cluster(): Cluster | undefined;
   tasksByService(serviceId: string): Task[];
-  /** Tasks assigned to a node; '' gives those that have no node yet (dead ones included). */
+  /** Returns the tasks assigned to a node. An empty ID returns the unassigned tasks, including terminated ones. */
   tasksByNode(nodeId: string): Task[];
   tasksBySlot(serviceId: string, slot: number): Task[];
   apiTokenBySha256(sha256: string): ObjectOf['apiToken'] | undefined;
   sessionBySha256(sha256: string): ObjectOf['session'] | undefined;
-  /** Who holds an address (no prefix length) on a network: a task that has not ended, or a service (its VIP). */
+  /** Returns the live task, service or attachment that holds an address, given without prefix length. */
   ownerOfAddress(networkId: string, address: string): Owner | undefined;
   /** Number of addresses in use on a network, VIPs included. */
   countAddresses(networkId: string): number;
@@ -39,7 +39,7 @@ export interface ReadTx {
   ownerOfVni(vni: number): Owner | undefined;
 }
 
-/** Values that a patch can be made to depend on. */
+/** A value that a patch condition can compare. */
 export type Scalar = string | number | boolean | null;
 
 export interface PatchOptions {
@@ -48,23 +48,23 @@ export interface PatchOptions {
 }
 
 export interface WriteTx extends ReadTx {
-  /** The proposer's time, which goes into the entry: the only time a change may use. */
+  /** The proposer's time, which is stored in the entry. A change must use no other clock. */
   readonly nowMs: number;
   /**
    * Adds an object. `version`, `createdAtMs` and `updatedAtMs` are set when it is applied.
-   * @throws SwarmError `already_exists` for a known id, `name_conflict` for a name in use, `already_exists` for a port,
-   *   VNI or address in use.
+   * @throws SwarmError `already_exists` for an existing ID, `name_conflict` for a name in use, `invalid_argument` for a
+   * port in use, `version_conflict` for a VNI or address in use.
    */
   create<K extends Kind>(kind: K, object: NewObject<ObjectOf[K]>): ObjectOf[K];
   /**
-   * Replaces an object under optimistic locking: `object.version` must be the version it still has.
+   * Replaces an object with optimistic locking: `object.version` must equal the stored version.
    * @throws SwarmError `version_conflict` "update out of sequence", `not_found`, `name_conflict`.
    */
   update<K extends Kind>(kind: K, object: ObjectOf[K]): ObjectOf[K];
   /**
-   * Sets some top-level fields (undefined removes one) and leaves the others to whoever else writes them. Changed
-   * fields that hold text, numbers or booleans are compared and set; `when` adds further conditions.
-   * @throws SwarmError `not_found`, `version_conflict` when a condition of `when` does not hold now.
+   * Sets or, with undefined, removes top-level fields, without conflicting with writers of other fields. Scalar fields
+   * use compare-and-set, and `when` adds more conditions.
+   * @throws SwarmError `not_found`, or `version_conflict` if a condition of `when` already fails.
    */
   patch<K extends Kind>(
     kind: K,
@@ -73,21 +73,21 @@ export interface WriteTx extends ReadTx {
     options?: PatchOptions,
   ): ObjectOf[K];
   /**
-   * Moves a task's status forward. A task that is gone, or a status that would go back, changes nothing: false.
-   * Notes `startedAtMs` and `endedAtMs`.
+   * Advances a task's status, and records `startedAtMs` and `endedAtMs`. Returns false if the task does not exist, or
+   * the status is unchanged or would regress.
    */
   setTaskStatus(taskId: string, status: TaskStatus): boolean;
-  /** Removes an object; false when it is not there. With `version`, only if it still has that version. */
+  /** Removes an object, only at `version` if that is given. Returns false if it does not exist. */
   remove(kind: Kind, id: string, options?: { readonly version?: number }): boolean;
   /** Adds an audit or event record to the entry. */
   record(record: HistoryRecord): void;
-  /** Forgets history records up to a log index, once they are projected everywhere. */
+  /** Drops history records up to a log index, once every manager has projected them. */
   trimHistory(upToLogIndex: number): void;
 }
 
 type MetaFields = 'version' | 'createdAtMs' | 'updatedAtMs';
 
-/** An object before it is stored: the fields that the store sets may be left out. */
+/** An object to create. The fields that the store sets are optional. */
 export type NewObject<T> = Omit<T, MetaFields> & Partial<Pick<T, MetaFields & keyof T>>;
 
 /** Fields to set; an explicit `undefined` removes an optional field. */

@@ -1,15 +1,15 @@
 import type { AppliedEntry } from './apply.ts';
 
-/** How many applied entries wait for the slowest watcher. */
+/** Maximum number of entries buffered for the slowest watcher. */
 export const WATCH_ENTRIES_MAX = 10_000;
 
-/** Changes kept in all, so that a burst of large entries does not hold old objects without limit. */
+/** Maximum number of buffered events, so that a burst of large entries cannot retain unbounded memory. */
 export const WATCH_EVENTS_MAX = 100_000;
 
 export type WatchResult =
-  /** Applied entries in order, none left out; empty when there is nothing new. */
+  /** Applied entries in order, without gaps. Empty if there are no new ones. */
   | { readonly type: 'entries'; readonly entries: readonly AppliedEntry[] }
-  /** The watcher is too far behind: read the state anew, and go on from `logIndex`. */
+  /** The watcher has fallen too far behind. It must reread the state and continue from `logIndex`. */
   | { readonly type: 'resync'; readonly logIndex: number };
 
 export interface WatchOptions {
@@ -17,9 +17,9 @@ export interface WatchOptions {
   readonly onReady?: () => void;
 }
 
-/** A reader's place in the ring of recent entries. It holds no buffer of its own, so it cannot grow. */
+/** A reader's position in the shared buffer of recent entries. A slow reader uses no additional memory. */
 export interface Subscription {
-  /** What came since the last call, at most `entriesMax` entries. */
+  /** Returns up to `entriesMax` entries that were applied since the last call. */
   poll(entriesMax?: number): WatchResult;
   close(): void;
 }
@@ -30,9 +30,9 @@ interface Reader {
   readonly onReady: (() => void) | undefined;
 }
 
-/** The applied entries that somebody still has to read, for they hold on to objects as they were. */
+/** Bounded buffer of unread entries. It releases entries early, because they retain old versions of objects. */
 export class WatchRing {
-  /** Entries with an effect; their log indexes rise but may have gaps. */
+  /** In ascending order of log index, possibly with gaps. */
   #entries: AppliedEntry[] = [];
   #eventCount = 0;
   /** Log index up to which entries were dropped from the ring. */
@@ -63,7 +63,7 @@ export class WatchRing {
     this.#wake();
   }
 
-  /** After a restored snapshot everybody has to read anew. */
+  /** Forces all readers to resync, after a snapshot restore. */
   reset(logIndex: number): void {
     this.#lastIndex = logIndex;
     this.#clear();
@@ -100,7 +100,7 @@ export class WatchRing {
     return { type: 'entries', entries };
   }
 
-  /** Readers that keep up are done at the same time again and again: then all of it can go at once. */
+  /** Clears the buffer once all readers have caught up, which is the common case. */
   #clearRead(): void {
     const last = this.#entries.at(-1)?.logIndex ?? 0;
     if (this.#entries.length > 0 && [...this.#readers].every(({ position }) => position >= last)) {

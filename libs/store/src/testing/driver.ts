@@ -28,7 +28,7 @@ export class StoreDriver {
     return applied!;
   }
 
-  /** Plans and applies; throws the refusal, if there is one. */
+  /** Plans and applies a change. Throws if it is rejected. */
   run(fn: (tx: WriteTx) => unknown): AppliedEntry {
     const applied = this.commit(this.plan(fn));
     if (applied.error !== undefined) {

@@ -6,8 +6,8 @@ import { Store } from '../../store.ts';
 import { aService, aTask } from '../objects.ts';
 
 /**
- * The store under 100,000 tasks of 1,000 services: apply, list by service, snapshot, restore, and the heap that a service and
- * a task take.
+ * Benchmarks the store with 100,000 tasks of 1,000 services: apply, list by service, snapshot, restore, and heap usage
+ * per service and task.
  */
 const flags = benchOptions() as {
   readonly json: boolean;
@@ -18,7 +18,7 @@ const TASKS = Math.round(flags.tasks * flags.scale);
 const TASKS_EACH = 100;
 const SERVICES = Math.max(1, Math.ceil(TASKS / TASKS_EACH));
 
-/** Processor time, so that other work on the machine does not show. */
+/** Measures CPU time, so that other load on the machine does not affect the result. */
 function timed<T>(fn: () => T): { readonly value: T; readonly ms: number } {
   const start = process.cpuUsage();
   const value = fn();
@@ -31,7 +31,7 @@ let ids = 0;
 let logIndex = 0;
 const newId = (): string => `e${String((ids += 1))}`;
 
-/** Bytes of heap after all that is not needed went; managers compare digests all the time. */
+/** Returns the heap usage after a GC. Computes the digest first, as managers do regularly. */
 function heap(): number {
   store.digest();
   globalThis.gc?.();
@@ -48,7 +48,7 @@ function applyAll(entries: readonly Uint8Array[]): number {
 
 const idOf = (index: number): string => `service${String(index).padStart(18, '0')}`;
 
-/** As people write them. */
+/** Returns a realistic service spec. */
 function specOf(index: number): Service['spec'] {
   const name = `app-${String(index)}`;
   return {
