@@ -89,7 +89,7 @@ function plain(value: unknown): unknown {
   return structuredClone(value);
 }
 
-describe('what was encoded comes back', () => {
+describe('encoding round trip', () => {
   test('messages', () => {
     fc.assert(
       fc.property(message, (value) => {
@@ -114,7 +114,7 @@ describe('what was encoded comes back', () => {
     );
   });
 
-  test('a nested record reads like bytes of the same length', () => {
+  test('a nested record decodes as length-prefixed bytes', () => {
     for (const length of [0, 1, 127, 128, 20_000]) {
       const writer = new ByteWriter(1);
       writer.nested(() => {
@@ -141,7 +141,7 @@ describe('what was encoded comes back', () => {
   });
 });
 
-test('damaged bytes are refused as data_loss, and never with another error', () => {
+test('corrupt input fails only with data_loss', () => {
   fc.assert(
     fc.property(message, fc.nat(), fc.integer({ min: 1, max: 255 }), (value, at, flip) => {
       const encoded = new Uint8Array(encodeMessage(value));

@@ -10,7 +10,7 @@ import { aService, aTask } from './testing/objects.ts';
 const identity = { newId: () => 'e' };
 
 describe('entries', () => {
-  test('a spec that many new tasks share is written and kept once', () => {
+  test('encodes and stores a spec once when many new tasks share it', () => {
     const store = new Store();
     const driver = new StoreDriver(store);
     const spec = { container: { image: 'x'.repeat(1000) } };
@@ -26,7 +26,7 @@ describe('entries', () => {
     expect(tasks[7]?.spec).toEqual(spec);
   });
 
-  test('a large plan is split, a user change is refused', () => {
+  test('toEntries splits a large plan, and toEntry rejects it', () => {
     const planned = new Store().plan(
       (tx) => {
         for (let i = 0; i < ENTRY_CHANGES_MAX * 2 + 1; i += 1) {
@@ -39,7 +39,7 @@ describe('entries', () => {
     expect(() => toEntry(planned, identity)).toThrow('the limit is 200');
   });
 
-  test('an entry over 1.5 MiB is refused before it is proposed', () => {
+  test('rejects an entry over 1.5 MiB before it is proposed', () => {
     const data = new Uint8Array(2 * 1024 * 1024);
     const planned = new Store().plan((tx) => tx.create('secret', { id: 'x', spec: { name: 'x' }, data }), {
       nowMs: 1,
@@ -47,7 +47,7 @@ describe('entries', () => {
     expect(() => encodeEntry(toEntry(planned, identity))).toThrow('bytes; the limit is');
   });
 
-  test('removals come before what takes their names', () => {
+  test('applies a removal before a create that reuses the name', () => {
     const store = new Store();
     const driver = new StoreDriver(store);
     driver.run((tx) => tx.create('service', aService('a')));
@@ -62,13 +62,13 @@ describe('entries', () => {
 describe('entries of other versions', () => {
   const wire = (action: object): Uint8Array => encodeCbor({ v: 1, id: 'e', atMs: 1, actions: [action] });
 
-  test('an unknown action that is marked may be passed over', () => {
+  test('skips an unknown action that is marked as ignorable', () => {
     const applied = new Store().apply(wire({ op: 'put', k: 'widget', o: { id: 'v' }, ign: true }), 1);
     expect(applied.error).toBeUndefined();
     expect(applied.events).toEqual([]);
   });
 
-  test('an unknown action without the mark stops the manager', () => {
+  test('an unknown action that is not ignorable stops the manager', () => {
     const store = new Store();
     expect(() => store.apply(wire({ op: 'put', k: 'widget', o: { id: 'v' } }), 1)).toThrow(
       'upgrade this manager',
@@ -88,7 +88,7 @@ describe('entries of other versions', () => {
     ['bad reference', wire({ op: 'put', k: 'task', o: { id: 't' }, r: { spec: 4 } })],
     ['set without object', wire({ op: 'set', k: 'task', f: {} })],
     ['rubbish', new Uint8Array([0xff, 0x00])],
-  ])('damaged: %s', (_name, bytes) => {
+  ])('rejects a corrupt entry: %s', (_name, bytes) => {
     expect(() => decodeEntry(bytes)).toThrow(expect.objectContaining({ code: 'data_loss' }));
   });
 });

@@ -16,7 +16,7 @@ function entry(logIndex: number, seq = 0): HistoryEntry {
   return { id: `${String(logIndex)}.${String(seq)}`, logIndex, seq, record };
 }
 
-test('answers like a plain list, whatever of it is packed', () => {
+test('behaves like a plain array across packing and trimming', () => {
   const log = new HistoryLog();
   let plain: HistoryEntry[] = [];
   const check = (): void => {
@@ -49,7 +49,7 @@ test('answers like a plain list, whatever of it is packed', () => {
   check();
 });
 
-test('drops the oldest beyond its size, and a copy stays as it was', () => {
+test('drops the oldest records beyond the limit without affecting a copy', () => {
   const log = new HistoryLog();
   for (let logIndex = 1; logIndex <= HISTORY_MAX * 1.1; logIndex += 1) {
     log.append([entry(logIndex)]);

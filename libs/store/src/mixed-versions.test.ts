@@ -31,8 +31,8 @@ function snapshotWith(store: Store, part: Record<string, unknown>): Uint8Array {
   return joinParts([...parts.slice(0, -1), framed, ...parts.slice(-1)]);
 }
 
-describe('old managers beside newer ones', () => {
-  test('pass over what is marked, go on, and agree with each other', () => {
+describe('older managers in a mixed cluster', () => {
+  test('skip ignorable actions and stay consistent with each other', () => {
     const stores = [new Store(), new Store()];
     const driver = new StoreDriver(...stores);
     driver.run((tx) => tx.create('service', aService('s1')));
@@ -54,7 +54,7 @@ describe('old managers beside newer ones', () => {
     expect(restored.digest()).toBe(stores[1]?.digest());
   });
 
-  test('stop at what is not marked, with their state as it was', () => {
+  test('stop at a non-ignorable action and leave their state unchanged', () => {
     const store = new Store();
     const driver = new StoreDriver(store);
     driver.run((tx) => tx.create('service', aService('s1')));
@@ -70,7 +70,7 @@ describe('old managers beside newer ones', () => {
     expect(store.digest()).toBe(before);
   });
 
-  test("take a newer manager's snapshot without the tables that are marked, and no other", () => {
+  test('skip ignorable tables in a newer snapshot, and reject other unknown tables', () => {
     const store = new Store();
     new StoreDriver(store).run((tx) => tx.create('service', aService('s1')));
     const table = { t: 'table', k: 'widget', o: [{ id: 'v1' }] };
@@ -86,7 +86,7 @@ describe('old managers beside newer ones', () => {
   });
 });
 
-test('kinds that managers before this one do not know are marked for them', () => {
+test('marks the kinds that older managers do not know as ignorable', () => {
   expect(KINDS.filter(isIgnorable)).toEqual([
     'login',
     'backupPlan',
@@ -97,7 +97,7 @@ test('kinds that managers before this one do not know are marked for them', () =
   ]);
 });
 
-test('what managers before this one do not know is marked for them, and their digest is not compared', () => {
+test('flags ignorable kinds in entries and snapshots, and changes the digest version while any exist', () => {
   const store = new Store();
   const driver = new StoreDriver(store);
   const before = store.digest();
@@ -123,7 +123,7 @@ describe('volume records', () => {
   const users = [{ service: 'db', slot: 1 }];
   const stale = { reason: 'moved', sinceMs: 1 } as const;
 
-  test('never cause an entry to be rejected, which an older manager would apply', () => {
+  test('never cause the rejection of an entry that an older manager would apply', () => {
     const store = new Store();
     const driver = new StoreDriver(store);
     const first = driver.plan((tx) => tx.create('volume', { ...volume, users }));
@@ -145,7 +145,7 @@ describe('volume records', () => {
     });
   });
 
-  test('do not make a manager that lacks them look diverged', () => {
+  test('are excluded from the digest', () => {
     const [complete, lacking] = [new Store(), new Store()];
     const entry = new StoreDriver(complete).plan((tx) => tx.create('volume', volume));
     complete.apply(encodeEntry(entry), 1);

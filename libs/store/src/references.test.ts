@@ -38,8 +38,8 @@ const removals: [string, (tx: WriteTx) => unknown, string][] = [
   ['config', (tx) => tx.remove('config', 'c1'), 'c1'],
 ];
 
-describe('changes that were planned beside each other', () => {
-  test.each(removals)('a service that needs a %s that goes is refused', (_name, remove, id) => {
+describe('concurrently planned changes', () => {
+  test.each(removals)('rejects a service whose %s was removed first', (_name, remove, id) => {
     const driver = setUp();
     const create = driver.plan((tx) => tx.create('service', aUser()));
     driver.run(remove);
@@ -49,7 +49,7 @@ describe('changes that were planned beside each other', () => {
     });
   });
 
-  test.each(removals)('the removal of a %s that a new service needs is refused', (_name, remove, id) => {
+  test.each(removals)('rejects the removal of a %s that a new service references', (_name, remove, id) => {
     const driver = setUp();
     const removal = driver.plan(remove);
     driver.run((tx) => tx.create('service', aUser()));
@@ -60,7 +60,7 @@ describe('changes that were planned beside each other', () => {
   });
 });
 
-test('a service goes together with what it needs', () => {
+test('allows removing a service and its network in one entry', () => {
   const driver = setUp();
   driver.run((tx) => tx.create('service', aUser()));
   const removal = driver.plan((tx) => {
@@ -70,7 +70,7 @@ test('a service goes together with what it needs', () => {
   expect(driver.commit(removal).error).toBeUndefined();
 });
 
-test('a rollback to what is gone is not refused: it would hold up everything else', () => {
+test('allows a rollback to a spec whose network was removed', () => {
   const driver = setUp();
   const { spec: plainSpec } = aService('s1');
   driver.run((tx) => tx.create('service', { ...aService('s1'), previousSpec: aUser().spec }));
@@ -81,7 +81,7 @@ test('a rollback to what is gone is not refused: it would hold up everything els
   expect(driver.commit(rollback).error).toBeUndefined();
 });
 
-describe('a container on a network, planned beside a removal', () => {
+describe('an attachment planned concurrently with a removal', () => {
   const attach = (tx: WriteTx): unknown => {
     const networks = [{ networkId: 'n1', addresses: ['10.0.1.5/24'] }];
     return tx.create('attachment', {
@@ -98,7 +98,7 @@ describe('a container on a network, planned beside a removal', () => {
     ['node h1', (tx) => tx.remove('node', 'h1')],
   ];
 
-  test.each(removed)('one of them is refused: %s', (title, remove) => {
+  test.each(removed)('rejects whichever commits second: %s', (title, remove) => {
     for (const isRemovalFirst of [true, false]) {
       const driver = setUp();
       driver.run((tx) => tx.create('node', aNode('h1')));

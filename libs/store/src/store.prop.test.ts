@@ -120,7 +120,7 @@ test('two stores that apply the same entries are equal, and indexes match the ob
   );
 });
 
-test('a store restored at any point goes on exactly like the one that never stopped', () => {
+test('a store restored at any point stays identical to one that was not', () => {
   fc.assert(
     fc.property(fc.array(Step, { maxLength: 60 }), fc.integer({ min: 1, max: 60 }), (steps, at) => {
       const [steady, restored] = [new Store(), new Store()];
@@ -141,7 +141,7 @@ test('a store restored at any point goes on exactly like the one that never stop
   );
 });
 
-test('the digest of a different state differs', () => {
+test('different states have different digests', () => {
   const [a, b] = [new Store(), new Store()];
   for (const [store, message] of [
     [a, 'x'],
@@ -154,7 +154,7 @@ test('the digest of a different state differs', () => {
   expect(a.digest()).not.toBe(b.digest());
 });
 
-test('a damaged snapshot is refused and the state stays', () => {
+test('rejects a truncated snapshot and keeps the state', () => {
   const store = new Store();
   const planned = store.plan((tx) => tx.create('service', aService('s')), { nowMs: 1 });
   store.apply(encodeEntry(toEntry(planned, { newId: () => 'e' })), 1);

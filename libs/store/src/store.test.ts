@@ -10,7 +10,7 @@ function setUp(): { store: Store; driver: StoreDriver } {
 }
 
 describe('objects', () => {
-  test('a new object carries the log index as version and the proposer time', () => {
+  test('sets the version from the log index and timestamps from the proposer', () => {
     const { store, driver } = setUp();
     driver.run((tx) => tx.create('service', aService('s1')));
     const service = store.view().get('service', 's1');
@@ -31,7 +31,7 @@ describe('objects', () => {
     expect(store.view().get('service', 's1')).not.toHaveProperty('jobIteration');
   });
 
-  test('stored data cannot be changed by mistake', () => {
+  test('stored objects are frozen', () => {
     const { store, driver } = setUp();
     driver.run((tx) => tx.create('service', aService('s1')));
     const service = store.view().get('service', 's1')!;
@@ -39,7 +39,7 @@ describe('objects', () => {
     expect(() => service.spec.task.container.image === '' || (service.specVersion = 9)).toThrow(TypeError);
   });
 
-  test('tasks share the spec of their service, also after a restore', () => {
+  test("tasks share their service's spec, including after a restore", () => {
     const { store, driver } = setUp();
     driver.run((tx) => tx.create('service', aService('s1')));
     driver.run((tx) => {
@@ -73,7 +73,7 @@ describe('objects', () => {
     expect(store.view().get('service', 's1')?.jobIteration).toBeUndefined();
   });
 
-  test('a write that changes nothing makes no action', () => {
+  test('a no-op write produces no action', () => {
     const { driver } = setUp();
     driver.run((tx) => tx.create('node', aNode('n1')));
     const entry = driver.plan((tx) => {
@@ -85,7 +85,7 @@ describe('objects', () => {
 });
 
 describe('optimistic locking', () => {
-  test('an update from an older state is out of sequence, at plan and at apply', () => {
+  test('rejects a stale update, both when planned and when applied', () => {
     const { store, driver } = setUp();
     driver.run((tx) => tx.create('service', aService('s1')));
     const old = store.view().get('service', 's1')!;
@@ -101,7 +101,7 @@ describe('optimistic locking', () => {
     expect(store.view().get('service', 's1')?.jobIteration).toBe(2);
   });
 
-  test('a patch of a scalar field is compared and set; one of other fields is not', () => {
+  test('a scalar patch is a compare-and-set that does not conflict with a status change', () => {
     const { store, driver } = setUp();
     driver.run((tx) => tx.create('task', aTask('t1', 's1')));
     const first = driver.plan((tx) => tx.patch('task', 't1', { desiredState: 'shutdown' }));
@@ -118,7 +118,7 @@ describe('optimistic locking', () => {
     });
   });
 
-  test('conditions of a patch hold when it is applied', () => {
+  test('checks the conditions of a patch when it is applied', () => {
     const { driver } = setUp();
     driver.run((tx) => tx.create('service', aService('s1')));
     const late = driver.plan((tx) =>
@@ -133,7 +133,7 @@ describe('optimistic locking', () => {
     expect(driver.commit(late).error).toMatchObject({ code: 'version_conflict' });
   });
 
-  test('a refused entry changes nothing but the log index, on every manager', () => {
+  test('a rejected entry changes only the log index, on every manager', () => {
     const { store, driver } = setUp();
     driver.run((tx) => tx.create('service', aService('s1')));
     const entry = driver.plan((tx) => {
@@ -160,7 +160,7 @@ describe('optimistic locking', () => {
 });
 
 describe('names and other claims', () => {
-  test('names are unique without case, and free again after removal', () => {
+  test('names are unique, case-insensitive, and released on removal', () => {
     const { store, driver } = setUp();
     driver.run((tx) => tx.create('service', aService('s1')));
     const twin = aService('s2', { spec: { ...aService('s1').spec, name: 'NAME-s1' } });
@@ -176,7 +176,7 @@ describe('names and other claims', () => {
     expect(store.view().byName('service', 'name-s1')?.id).toBe('s2');
   });
 
-  test('two concurrent creations of one name: the second is refused at apply', () => {
+  test('rejects the second of two concurrent creates with the same name', () => {
     const { driver } = setUp();
     const spec = aService('a').spec;
     const [a, b] = ['a', 'b'].map((id) => driver.plan((tx) => tx.create('service', aService(id, { spec }))));
@@ -201,7 +201,7 @@ describe('names and other claims', () => {
     driver.run((tx) => tx.create('service', withPort('s2')));
   });
 
-  test('an address is held until the task has ended', () => {
+  test('a task holds its address until it terminates', () => {
     const { store, driver } = setUp();
     const networks = [{ networkId: 'net', addresses: ['10.0.1.5/24'] }];
     driver.run((tx) => tx.create('task', aTask('t1', 's1', { networks })));
@@ -219,7 +219,7 @@ describe('names and other claims', () => {
     expect(store.view().get('task', 't1')).toMatchObject({ endedAtMs: 1003 });
   });
 
-  test('one task at most is wanted in a slot, of each version', () => {
+  test('a slot has at most one active task per spec version', () => {
     const { driver } = setUp();
     driver.run((tx) => tx.create('task', aTask('t1', 's1')));
     expect(() => driver.run((tx) => tx.create('task', aTask('t2', 's1')))).toThrow('in use by t1');
@@ -230,7 +230,7 @@ describe('names and other claims', () => {
     });
   });
 
-  test('there is one cluster object', () => {
+  test('allows only one cluster object', () => {
     const { store, driver } = setUp();
     expect(store.view().cluster()).toBeUndefined();
     driver.run((tx) => tx.create('cluster', aCluster()));
@@ -266,7 +266,7 @@ describe('task indexes', () => {
     expect(view.byIdPrefix('task', 't4')).toHaveLength(1);
   });
 
-  test('a status never goes back', () => {
+  test('task status is monotonic', () => {
     const { store, driver } = setUp();
     driver.run((tx) => tx.create('task', aTask('t1', 's1')));
     driver.run((tx) => tx.setTaskStatus('t1', { state: 'running', atMs: 9, message: 'started' }));
@@ -280,7 +280,7 @@ describe('task indexes', () => {
 });
 
 describe('history', () => {
-  test('records get the log index and their place, and can be trimmed', () => {
+  test('records get a log index and sequence number, and can be trimmed', () => {
     const { store, driver } = setUp();
     const event = {
       type: 'event',

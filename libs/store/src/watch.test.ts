@@ -9,7 +9,7 @@ function create(driver: StoreDriver, id: string): void {
   driver.run((tx) => tx.create('service', aService(id)));
 }
 
-test('a watcher sees every entry after its place, once', () => {
+test('a watcher receives each later entry exactly once', () => {
   const store = new Store();
   const driver = new StoreDriver(store);
   create(driver, 'a');
@@ -29,7 +29,7 @@ test('a watcher sees every entry after its place, once', () => {
   expect(readyCount).toBe(1);
 });
 
-test('what every watcher has read is let go', () => {
+test('releases entries once every watcher has read them', () => {
   const store = new Store();
   const driver = new StoreDriver(store);
   const [quick, slow] = [store.watch(), store.watch()];
@@ -48,7 +48,7 @@ test('what every watcher has read is let go', () => {
   expect(store.watch().poll()).toEqual({ type: 'entries', entries: [] });
 });
 
-test('a slow watcher is told to resync, and the ring keeps its size', () => {
+test('a slow watcher must resync, and the buffer stays bounded', () => {
   const store = new Store();
   const driver = new StoreDriver(store);
   create(driver, 'a');
