@@ -3,7 +3,7 @@ import { InvariantError, SwarmError, assert } from '@skep/kernel';
 const TEXT_ENCODER = new TextEncoder();
 const TEXT_DECODER = new TextDecoder('utf-8', { fatal: true });
 /** Maximum buffer capacity that a writer retains across {@link ByteWriter.clear}. */
-const KEPT_BYTES_MAX = 2 * 1024 * 1024;
+const RETAINED_BYTES_MAX = 2 * 1024 * 1024;
 /** Bytes reserved for the length prefix of a nested record. */
 const NESTED_HEAD_BYTES = 4;
 
@@ -19,7 +19,7 @@ export class ByteWriter {
   /** Resets the writer with a capacity of at least `sizeBytes`. Invalidates earlier results of {@link written}. */
   clear(sizeBytes = 0): void {
     this.#length = 0;
-    if (sizeBytes > this.#buffer.length || this.#buffer.length > Math.max(sizeBytes, KEPT_BYTES_MAX)) {
+    if (sizeBytes > this.#buffer.length || this.#buffer.length > Math.max(sizeBytes, RETAINED_BYTES_MAX)) {
       this.#buffer = new Uint8Array(sizeBytes);
     }
   }
@@ -116,7 +116,7 @@ export class ByteReader {
   byte(): number {
     const value = this.#buffer[this.#position];
     if (value === undefined) {
-      throw damaged('unexpected end of data');
+      throw corruptRecord('unexpected end of data');
     }
     this.#position += 1;
     return value;
@@ -136,13 +136,13 @@ export class ByteReader {
       }
       scale *= 0x80;
     }
-    throw damaged('a number is too large');
+    throw corruptRecord('a number is too large');
   }
 
   flag(): boolean {
     const value = this.byte();
     if (value > 1) {
-      throw damaged('a flag is neither 0 nor 1');
+      throw corruptRecord('a flag is neither 0 nor 1');
     }
     return value === 1;
   }
@@ -151,7 +151,7 @@ export class ByteReader {
   bytes(): Uint8Array {
     const length = this.uint();
     if (length > this.remainingBytes) {
-      throw damaged('unexpected end of data');
+      throw corruptRecord('unexpected end of data');
     }
     const value = this.#buffer.subarray(this.#position, this.#position + length);
     this.#position += length;
@@ -162,7 +162,7 @@ export class ByteReader {
     try {
       return TEXT_DECODER.decode(this.bytes());
     } catch (error) {
-      throw error instanceof SwarmError ? error : damaged('a string is not valid UTF-8');
+      throw error instanceof SwarmError ? error : corruptRecord('a string is not valid UTF-8');
     }
   }
 
@@ -170,7 +170,7 @@ export class ByteReader {
     const count = this.uint();
     // Each item takes at least one byte, so a malicious count cannot cause a large allocation.
     if (count > this.remainingBytes) {
-      throw damaged('unexpected end of data');
+      throw corruptRecord('unexpected end of data');
     }
     const items: T[] = [];
     for (let i = 0; i < count; i += 1) {
@@ -182,11 +182,11 @@ export class ByteReader {
   /** Throws unless everything was read. */
   end(): void {
     if (this.remainingBytes > 0) {
-      throw damaged('unexpected trailing bytes');
+      throw corruptRecord('unexpected trailing bytes');
     }
   }
 }
 
-function damaged(reason: string): SwarmError {
+function corruptRecord(reason: string): SwarmError {
   return new SwarmError('data_loss', `raft record cannot be decoded: ${reason}`);
 }

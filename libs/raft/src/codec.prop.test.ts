@@ -47,7 +47,7 @@ const change: fc.Arbitrary<MemberChange> = fc.oneof(
   fc.record({ kind: fc.constantFrom('addVoter', 'addLearner', 'update'), member: memberArb }),
   fc.record({ kind: fc.constant('remove' as const), raftId: uint }),
 );
-const news = { commit: uint, commitTerm: uint };
+const commitInfo = { commit: uint, commitTerm: uint };
 const body: fc.Arbitrary<MessageBody> = fc.oneof(
   fc.record({
     type: fc.constant('append' as const),
@@ -70,9 +70,9 @@ const body: fc.Arbitrary<MessageBody> = fc.oneof(
     lastLogIndex: uint,
     lastLogTerm: uint,
     isTransfer: fc.boolean(),
-    ...news,
+    ...commitInfo,
   }),
-  fc.record({ type: fc.constantFrom('voteReply', 'preVoteReply'), isRejected: fc.boolean(), ...news }),
+  fc.record({ type: fc.constantFrom('voteReply', 'preVoteReply'), isRejected: fc.boolean(), ...commitInfo }),
   fc.record({ type: fc.constant('snapshot' as const), snapshot: fc.record({ meta, data: bytes }) }),
   fc.record({ type: fc.constant('timeoutNow' as const) }),
   fc.record({ type: fc.constant('forward' as const), proposals: fc.array(bytes, { maxLength: 3 }) }),
@@ -146,9 +146,9 @@ test('corrupt input fails only with data_loss', () => {
     fc.property(message, fc.nat(), fc.integer({ min: 1, max: 255 }), (value, at, flip) => {
       const encoded = new Uint8Array(encodeMessage(value));
       encoded[at % encoded.length] = (encoded[at % encoded.length] ?? 0) ^ flip;
-      for (const damaged of [encoded, encoded.subarray(0, at % encoded.length)]) {
+      for (const corrupt of [encoded, encoded.subarray(0, at % encoded.length)]) {
         try {
-          decodeMessage(damaged);
+          decodeMessage(corrupt);
         } catch (error) {
           expect(isSwarmError(error, 'data_loss')).toBe(true);
         }

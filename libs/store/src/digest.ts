@@ -52,12 +52,12 @@ export class StateDigest {
   /** Hexadecimal digest of the state at its log index. */
   value(state: StoreState): string {
     for (const { kind, id, was } of this.#dirty.values()) {
-      const is = state.get(kind, id);
+      const current = state.get(kind, id);
       if (was !== undefined) {
         this.#add(kind, was, -1);
       }
-      if (is !== undefined) {
-        this.#add(kind, is, 1);
+      if (current !== undefined) {
+        this.#add(kind, current, 1);
       }
     }
     this.#dirty = new Map();

@@ -187,7 +187,7 @@ export function decodeEntry(bytes: Uint8Array): Entry {
   }
   const { id, atMs, actions, requestId, history } = wire;
   if (typeof id !== 'string' || typeof atMs !== 'number' || !Array.isArray(actions)) {
-    throw damaged('entry has no id, time or actions');
+    throw corruptEntry('entry has no id, time or actions');
   }
   const shared = deepFreeze(Array.isArray(wire['shared']) ? (wire['shared'] as unknown[]) : []);
   return {
@@ -203,7 +203,7 @@ export function decodeEntry(bytes: Uint8Array): Entry {
 function decodeAction(wire: Wire, shared: readonly unknown[]): StoreAction | UnknownAction {
   const { op, k } = wire;
   if (typeof op !== 'string' || typeof k !== 'string') {
-    throw damaged('action has no operation or kind');
+    throw corruptEntry('action has no operation or kind');
   }
   if (op === 'trim' && k === 'history' && typeof wire['upTo'] === 'number') {
     return { op, k, upTo: wire['upTo'] };
@@ -223,7 +223,7 @@ function decodeAction(wire: Wire, shared: readonly unknown[]): StoreAction | Unk
 function decodeChange(wire: Wire, op: string, k: Kind): StoreAction {
   const { id } = wire;
   if (typeof id !== 'string') {
-    throw damaged('action has no object ID');
+    throw corruptEntry('action has no object ID');
   }
   if (op === 'status') {
     return { op, k: 'task', id, s: deepFreeze(asRecord(wire['s'], 'status')) as unknown as TaskStatus };
@@ -249,23 +249,23 @@ function decodePut(wire: Wire, shared: readonly unknown[]): AnyObject {
   const object = asRecord(wire['o'], 'object');
   for (const [field, index] of Object.entries(asRecord(wire['r'] ?? {}, 'references'))) {
     if (typeof index !== 'number' || index >= shared.length) {
-      throw damaged(`object refers to missing shared value ${String(index)}`);
+      throw corruptEntry(`object refers to missing shared value ${String(index)}`);
     }
     object[field] = shared[index];
   }
   if (typeof object['id'] !== 'string') {
-    throw damaged('object has no id');
+    throw corruptEntry('object has no id');
   }
   return deepFreeze(object) as unknown as AnyObject;
 }
 
 function asRecord(value: unknown, what: string): Wire {
   if (typeof value !== 'object' || value === null || Array.isArray(value) || value instanceof Uint8Array) {
-    throw damaged(`${what} is not a map`);
+    throw corruptEntry(`${what} is not a map`);
   }
   return value as Wire;
 }
 
-function damaged(what: string): SwarmError {
+function corruptEntry(what: string): SwarmError {
   return new SwarmError('data_loss', `log entry is corrupt: ${what}`);
 }

@@ -63,8 +63,8 @@ export class HistoryLog {
 
   /** Drops the records up to a log index. */
   trim(upToLogIndex: number): void {
-    const kept = this.after(upToLogIndex, this.#length).length;
-    this.#drop(this.#length - kept);
+    const retainedCount = this.after(upToLogIndex, this.#length).length;
+    this.#drop(this.#length - retainedCount);
   }
 
   /** Returns up to `limit` records whose log index is greater than `logIndex`. */
@@ -94,10 +94,10 @@ export class HistoryLog {
   }
 
   *#parts(afterLogIndex: number): Iterable<readonly HistoryEntry[]> {
-    for (const [place, pack] of this.#packs.entries()) {
+    for (const [position, pack] of this.#packs.entries()) {
       if (pack.lastLogIndex > afterLogIndex) {
         const entries = unpack(pack);
-        yield place === 0 ? entries.slice(this.#skipped) : entries;
+        yield position === 0 ? entries.slice(this.#skipped) : entries;
       }
     }
     yield this.#latest;

@@ -93,7 +93,7 @@ export function claimsOf(kind: Kind, object: ObjectOf[Kind]): readonly string[] 
   }
 }
 
-const isWanted = (task: Task): boolean => compareTaskStates(task.desiredState, 'running') <= 0;
+const isActive = (task: Task): boolean => compareTaskStates(task.desiredState, 'running') <= 0;
 
 /**
  * A slot has at most one active task per spec version and generation, so two overlapping leaders cannot fill it twice.
@@ -101,10 +101,10 @@ const isWanted = (task: Task): boolean => compareTaskStates(task.desiredState, '
  */
 function taskClaims(task: Task): readonly string[] {
   const claims: string[] = [];
-  if (isWanted(task)) {
-    const place = placeOf(task);
+  if (isActive(task)) {
+    const slot = placeOf(task);
     const generation = task.generation === undefined ? '' : `/${String(task.generation)}`;
-    claims.push(`slot/${task.serviceId}/${place}/${String(task.specVersion)}${generation}`);
+    claims.push(`slot/${task.serviceId}/${slot}/${String(task.specVersion)}${generation}`);
   }
   if (!isTerminalState(task.status.state)) {
     claims.push(...addressClaims(task.networks));
@@ -168,7 +168,7 @@ export function hasSameClaims(kind: Kind, a: ObjectOf[Kind], b: ObjectOf[Kind]):
       return (
         taskA.networks === taskB.networks &&
         taskA.specVersion === taskB.specVersion &&
-        isWanted(taskA) === isWanted(taskB) &&
+        isActive(taskA) === isActive(taskB) &&
         (taskA.slot !== 0 || taskA.nodeId === taskB.nodeId) &&
         isTerminalState(taskA.status.state) === isTerminalState(taskB.status.state)
       );

@@ -11,7 +11,7 @@ export { addressOf } from './index-keys.ts';
 export { KINDS, KIND_TITLES, isKind, titleOf, type Kind, type NamedKind, type ObjectOf } from './objects.ts';
 export { toEntries, toEntry, type EntryIdentity, type Planned } from './plan.ts';
 export type { StateImage } from './snapshot.ts';
-export { attachmentsOn, servicesThatNeed } from './references.ts';
+export { attachmentsOn, servicesReferencing } from './references.ts';
 export { HISTORY_MAX } from './history-log.ts';
 export { Store } from './store.ts';
 export type { NewObject, Owner, PatchFields, PatchOptions, ReadTx, Scalar, WriteTx } from './tx.ts';

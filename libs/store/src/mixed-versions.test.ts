@@ -101,10 +101,10 @@ test('flags ignorable kinds in entries and snapshots, and changes the digest ver
   const store = new Store();
   const driver = new StoreDriver(store);
   const before = store.digest();
-  const made = driver.plan((tx) => tx.create('login', { id: 'l1', registry: 'registry.example.com' }));
-  driver.commit(made);
+  const created = driver.plan((tx) => tx.create('login', { id: 'l1', registry: 'registry.example.com' }));
+  driver.commit(created);
   const removed = driver.plan((tx) => tx.remove('login', 'l1'));
-  for (const entry of [made, removed]) {
+  for (const entry of [created, removed]) {
     expect(decodeCbor(encodeEntry(entry))).toMatchObject({ actions: [{ k: 'login', ign: true }] });
   }
   const tables = [...store.capture().parts()].map((part) => decodeCbor(part.subarray(4)));

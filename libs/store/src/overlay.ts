@@ -16,7 +16,7 @@ import { newBucketTable, type AnyObject, type StoreState } from './state.ts';
 import type { NewObject, Owner, PatchFields, PatchOptions, Scalar, WriteTx } from './tx.ts';
 
 /** An overlay's pending change to one object. */
-export interface Touch {
+export interface PendingChange {
   readonly kind: Kind;
   readonly id: string;
   /** The stored object. Undefined if the overlay created it. */
@@ -30,7 +30,7 @@ export interface Touch {
   isStatusMoved?: boolean;
 }
 
-const touchKey = (kind: Kind, id: string): string => `${kind}/${id}`;
+const changeKey = (kind: Kind, id: string): string => `${kind}/${id}`;
 
 /**
  * Copy-on-write transaction over the stored state. Reads see its changes, and the state is not modified. Both planning
@@ -41,8 +41,8 @@ export class Overlay extends ReadQueries implements WriteTx {
   readonly records: HistoryRecord[] = [];
   trimUpTo: number | undefined;
   readonly #state: StoreState;
-  readonly #touches = new Map<string, Touch>();
-  readonly #touchedIds = new Map<Kind, Map<string, Touch>>(KINDS.map((kind) => [kind, new Map()]));
+  readonly #changes = new Map<string, PendingChange>();
+  readonly #changesByKind = new Map<Kind, Map<string, PendingChange>>(KINDS.map((kind) => [kind, new Map()]));
   readonly #buckets = newBucketTable();
   readonly #claims = new Map<string, Owner | undefined>();
   readonly #addressCounts = new Map<string, number>();
@@ -58,24 +58,24 @@ export class Overlay extends ReadQueries implements WriteTx {
   }
 
   /** Returns the pending changes, in the order in which the objects were first changed. */
-  touches(): Iterable<Touch> {
-    return this.#touches.values();
+  touches(): Iterable<PendingChange> {
+    return this.#changes.values();
   }
 
   get<K extends Kind>(kind: K, id: string): ObjectOf[K] | undefined {
-    const touch = this.#touchedIds.get(kind)?.get(id);
-    return touch === undefined ? this.#state.tables[kind].get(id) : (touch.next as ObjectOf[K] | undefined);
+    const change = this.#changesByKind.get(kind)?.get(id);
+    return change === undefined ? this.#state.tables[kind].get(id) : (change.next as ObjectOf[K] | undefined);
   }
 
   list<K extends Kind>(kind: K): ObjectOf[K][] {
-    const touched = this.#touchedIds.get(kind);
+    const changed = this.#changesByKind.get(kind);
     const objects: ObjectOf[K][] = [];
     for (const object of this.#state.tables[kind].values()) {
-      if (touched?.has(object.id) !== true) {
+      if (changed?.has(object.id) !== true) {
         objects.push(object);
       }
     }
-    for (const { next } of touched?.values() ?? []) {
+    for (const { next } of changed?.values() ?? []) {
       if (next !== undefined) {
         objects.push(next as ObjectOf[K]);
       }
@@ -85,7 +85,7 @@ export class Overlay extends ReadQueries implements WriteTx {
 
   count(kind: Kind): number {
     let count = this.#state.tables[kind].size;
-    for (const { base, next } of this.#touchedIds.get(kind)?.values() ?? []) {
+    for (const { base, next } of this.#changesByKind.get(kind)?.values() ?? []) {
       count += (next === undefined ? 0 : 1) - (base === undefined ? 0 : 1);
     }
     return count;
@@ -115,9 +115,9 @@ export class Overlay extends ReadQueries implements WriteTx {
       throw outOfSequence(kind, object.id, object.version, current.version);
     }
     const next = deepFreeze({ ...object, createdAtMs: current.createdAtMs, updatedAtMs: this.nowMs });
-    const touch = this.put(kind, next);
-    if (touch.base !== undefined) {
-      touch.version = touch.base.version;
+    const change = this.put(kind, next);
+    if (change.base !== undefined) {
+      change.version = change.base.version;
     }
     return next;
   }
@@ -132,9 +132,9 @@ export class Overlay extends ReadQueries implements WriteTx {
     assertWhen(kind, current, options.when);
     const next = withFields(current, fields as Readonly<Record<string, unknown>>);
     if (next !== current) {
-      const touch = this.put(kind, deepFreeze({ ...next, updatedAtMs: this.nowMs }));
+      const change = this.put(kind, deepFreeze({ ...next, updatedAtMs: this.nowMs }));
       if (options.when !== undefined) {
-        touch.when = { ...touch.when, ...options.when };
+        change.when = { ...change.when, ...options.when };
       }
     }
     return this.get(kind, id) ?? current;
@@ -168,11 +168,11 @@ export class Overlay extends ReadQueries implements WriteTx {
     if (options.version !== undefined && options.version !== current.version) {
       throw outOfSequence(kind, id, options.version, current.version);
     }
-    const touch = this.#touch(kind, id);
+    const change = this.#changeOf(kind, id);
     this.#moveIndexes(kind, current, undefined);
-    touch.next = undefined;
+    change.next = undefined;
     if (options.version !== undefined) {
-      touch.version = options.version;
+      change.version = options.version;
     }
     return true;
   }
@@ -186,26 +186,26 @@ export class Overlay extends ReadQueries implements WriteTx {
   }
 
   /** Stores an object as is. It must already be frozen. */
-  put(kind: Kind, next: AnyObject): Touch {
+  put(kind: Kind, next: AnyObject): PendingChange {
     const current: AnyObject | undefined = this.get(kind, next.id);
     this.#assertClaims(kind, current, next);
-    const touch = this.#touch(kind, next.id);
+    const change = this.#changeOf(kind, next.id);
     this.#moveIndexes(kind, current, next);
-    touch.next = next;
-    return touch;
+    change.next = next;
+    return change;
   }
 
   protected tasksIn(bucket: BucketName, key: string): Task[] {
-    const touched = this.#touchedIds.get('task');
+    const changed = this.#changesByKind.get('task');
     const tasks: Task[] = [];
     for (const id of this.#state.buckets[bucket].get(key)) {
-      const task = touched?.has(id) === true ? undefined : this.#state.tables.task.get(id);
+      const task = changed?.has(id) === true ? undefined : this.#state.tables.task.get(id);
       if (task !== undefined) {
         tasks.push(task);
       }
     }
     for (const id of this.#buckets[bucket].get(key)) {
-      const task = touched?.get(id)?.next;
+      const task = changed?.get(id)?.next;
       if (task !== undefined) {
         tasks.push(task as Task);
       }
@@ -225,19 +225,19 @@ export class Overlay extends ReadQueries implements WriteTx {
     return object;
   }
 
-  #touch(kind: Kind, id: string): Touch {
-    const key = touchKey(kind, id);
-    let touch = this.#touches.get(key);
-    if (touch === undefined) {
+  #changeOf(kind: Kind, id: string): PendingChange {
+    const key = changeKey(kind, id);
+    let change = this.#changes.get(key);
+    if (change === undefined) {
       const base = this.#state.get(kind, id);
-      touch = { kind, id, base, next: base };
-      this.#touches.set(key, touch);
-      this.#touchedIds.get(kind)?.set(id, touch);
+      change = { kind, id, base, next: base };
+      this.#changes.set(key, change);
+      this.#changesByKind.get(kind)?.set(id, change);
       if (base !== undefined) {
         bucketKeysOf(kind, base).forEach((entry) => this.#buckets[entry.bucket].add(entry.key, id));
       }
     }
-    return touch;
+    return change;
   }
 
   #assertClaims(kind: Kind, current: AnyObject | undefined, next: AnyObject): void {

@@ -9,7 +9,7 @@ import {
   type StoreAction,
 } from './entry.ts';
 import { isMerged } from './objects.ts';
-import type { Overlay, Touch } from './overlay.ts';
+import type { Overlay, PendingChange } from './overlay.ts';
 import type { AnyObject } from './state.ts';
 import type { Scalar } from './tx.ts';
 
@@ -44,8 +44,8 @@ const OP_ORDER: Readonly<Record<StoreAction['op'], number>> = {
 /** Compiles an overlay's changes to actions. */
 export function compileActions(overlay: Overlay): StoreAction[] {
   const actions: StoreAction[] = [];
-  for (const touch of overlay.touches()) {
-    compileTouch(touch, actions);
+  for (const change of overlay.touches()) {
+    compileChange(change, actions);
   }
   if (overlay.trimUpTo !== undefined) {
     actions.push({ op: 'trim', k: 'history', upTo: overlay.trimUpTo });
@@ -56,11 +56,11 @@ export function compileActions(overlay: Overlay): StoreAction[] {
     .map(({ action }) => action);
 }
 
-function compileTouch(touch: Touch, actions: StoreAction[]): void {
-  const { kind, id, base, next, version } = touch;
+function compileChange(change: PendingChange, actions: StoreAction[]): void {
+  const { kind, id, base, next, version } = change;
   if (isMerged(kind)) {
     if (next !== base) {
-      actions.push(next === undefined ? { op: 'del', k: kind, id } : compileMerge(touch, next));
+      actions.push(next === undefined ? { op: 'del', k: kind, id } : compileMerge(change, next));
     }
     return;
   }
@@ -75,17 +75,17 @@ function compileTouch(touch: Touch, actions: StoreAction[]): void {
     actions.push({ op: 'del', k: kind, id, ...ver });
     return;
   }
-  if (touch.isStatusMoved === true && kind === 'task') {
+  if (change.isStatusMoved === true && kind === 'task') {
     actions.push({ op: 'status', k: 'task', id, s: (next as Task).status });
   }
-  const set = compileSet(touch, base, next);
+  const set = compileSet(change, base, next);
   if (set !== undefined) {
     actions.push({ ...set, ...ver });
   }
 }
 
 /** Names only the changed fields, so writers of different fields do not overwrite each other. */
-function compileMerge({ kind, base }: Touch, next: AnyObject): MergeAction {
+function compileMerge({ kind, base }: PendingChange, next: AnyObject): MergeAction {
   const before = (base ?? {}) as Readonly<Record<string, unknown>>;
   const after = next as unknown as Readonly<Record<string, unknown>>;
   const changed = [...new Set([...Object.keys(before), ...Object.keys(after)])].filter(
@@ -94,26 +94,30 @@ function compileMerge({ kind, base }: Touch, next: AnyObject): MergeAction {
   return { op: 'merge', k: kind, o: next, f: changed };
 }
 
-function compileSet(touch: Touch, base: AnyObject, next: AnyObject): SetAction | undefined {
+function compileSet(change: PendingChange, base: AnyObject, next: AnyObject): SetAction | undefined {
   const before = base as unknown as Readonly<Record<string, unknown>>;
   const after = next as unknown as Readonly<Record<string, unknown>>;
   const isOmitted = (field: string): boolean =>
-    META_FIELDS.has(field) || (touch.isStatusMoved === true && STATUS_FIELDS.has(field));
+    META_FIELDS.has(field) || (change.isStatusMoved === true && STATUS_FIELDS.has(field));
   const fields: Record<string, unknown> = {};
   const unset: string[] = [];
-  const when: Record<string, Scalar> = { ...touch.when };
+  const when: Record<string, Scalar> = { ...change.when };
   for (const field of new Set([...Object.keys(before), ...Object.keys(after)])) {
-    const [was, is] = [before[field], after[field]];
-    if (isOmitted(field) || isDeepEqual(was, is)) {
+    const [oldValue, newValue] = [before[field], after[field]];
+    if (isOmitted(field) || isDeepEqual(oldValue, newValue)) {
       continue;
     }
-    if (is === undefined) {
+    if (newValue === undefined) {
       unset.push(field);
     } else {
-      fields[field] = is;
+      fields[field] = newValue;
     }
-    if (touch.version === undefined && (was === undefined || typeof was !== 'object') && !isBulky(is)) {
-      when[field] = (was ?? null) as Scalar;
+    if (
+      change.version === undefined &&
+      (oldValue === undefined || typeof oldValue !== 'object') &&
+      !isStructured(newValue)
+    ) {
+      when[field] = (oldValue ?? null) as Scalar;
     }
   }
   if (Object.keys(fields).length === 0 && unset.length === 0) {
@@ -121,8 +125,8 @@ function compileSet(touch: Touch, base: AnyObject, next: AnyObject): SetAction |
   }
   return {
     op: 'set',
-    k: touch.kind,
-    id: touch.id,
+    k: change.kind,
+    id: change.id,
     f: fields,
     ...(unset.length > 0 ? { u: unset } : {}),
     ...(Object.keys(when).length > 0 ? { when } : {}),
@@ -130,7 +134,7 @@ function compileSet(touch: Touch, base: AnyObject, next: AnyObject): SetAction |
 }
 
 /** Structured fields have a single writer each, so they get no compare-and-set condition. */
-function isBulky(value: unknown): boolean {
+function isStructured(value: unknown): boolean {
   return typeof value === 'object' && value !== null;
 }
 

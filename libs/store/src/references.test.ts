@@ -8,7 +8,7 @@ import type { NewObject, WriteTx } from './tx.ts';
 
 const FILE = { name: 'f', uid: '0', gid: '0', mode: 0o444 };
 
-function aUser(changes: Partial<Service> = {}): NewObject<Service> {
+function aReferencingService(changes: Partial<Service> = {}): NewObject<Service> {
   const service = aService('s1', changes);
   const task = {
     networks: [{ target: 'n1' }, { target: 'host' }],
@@ -41,7 +41,7 @@ const removals: [string, (tx: WriteTx) => unknown, string][] = [
 describe('concurrently planned changes', () => {
   test.each(removals)('rejects a service whose %s was removed first', (_name, remove, id) => {
     const driver = setUp();
-    const create = driver.plan((tx) => tx.create('service', aUser()));
+    const create = driver.plan((tx) => tx.create('service', aReferencingService()));
     driver.run(remove);
     expect(driver.commit(create).error).toMatchObject({
       code: 'version_conflict',
@@ -52,7 +52,7 @@ describe('concurrently planned changes', () => {
   test.each(removals)('rejects the removal of a %s that a new service references', (_name, remove, id) => {
     const driver = setUp();
     const removal = driver.plan(remove);
-    driver.run((tx) => tx.create('service', aUser()));
+    driver.run((tx) => tx.create('service', aReferencingService()));
     expect(driver.commit(removal).error).toMatchObject({
       code: 'version_conflict',
       message: expect.stringContaining(`${id} is now in use by service name-s1`) as unknown,
@@ -62,7 +62,7 @@ describe('concurrently planned changes', () => {
 
 test('allows removing a service and its network in one entry', () => {
   const driver = setUp();
-  driver.run((tx) => tx.create('service', aUser()));
+  driver.run((tx) => tx.create('service', aReferencingService()));
   const removal = driver.plan((tx) => {
     tx.patch('service', 's1', { pendingDelete: true });
     tx.remove('network', 'n1');
@@ -73,10 +73,10 @@ test('allows removing a service and its network in one entry', () => {
 test('allows a rollback to a spec whose network was removed', () => {
   const driver = setUp();
   const { spec: plainSpec } = aService('s1');
-  driver.run((tx) => tx.create('service', { ...aService('s1'), previousSpec: aUser().spec }));
+  driver.run((tx) => tx.create('service', { ...aService('s1'), previousSpec: aReferencingService().spec }));
   driver.run((tx) => tx.remove('network', 'n1'));
   const rollback = driver.plan((tx) =>
-    tx.patch('service', 's1', { spec: aUser().spec, previousSpec: plainSpec }),
+    tx.patch('service', 's1', { spec: aReferencingService().spec, previousSpec: plainSpec }),
   );
   expect(driver.commit(rollback).error).toBeUndefined();
 });

@@ -2,17 +2,17 @@ import { SwarmError } from '@skep/kernel';
 import { isPredefinedNetwork, type Attachment, type Service, type ServiceSpec } from '@skep/model';
 
 import { KIND_TITLES, titleOf, type Kind } from './objects.ts';
-import type { Touch } from './overlay.ts';
+import type { PendingChange } from './overlay.ts';
 import type { ReadTx } from './tx.ts';
 
-type ReferredKind = 'network' | 'secret' | 'config';
+type ReferencedKind = 'network' | 'secret' | 'config';
 
 /** Returns the IDs of the objects of a kind that a service references. A service that is pending deletion has none. */
-function referencesOf(service: Service, kind: ReferredKind): readonly string[] {
+function referencesOf(service: Service, kind: ReferencedKind): readonly string[] {
   return service.pendingDelete === true ? [] : referencesOfSpec(service.spec, kind);
 }
 
-function referencesOfSpec(spec: ServiceSpec, kind: ReferredKind): readonly string[] {
+function referencesOfSpec(spec: ServiceSpec, kind: ReferencedKind): readonly string[] {
   const { networks, container } = spec.task;
   switch (kind) {
     case 'network':
@@ -25,7 +25,7 @@ function referencesOfSpec(spec: ServiceSpec, kind: ReferredKind): readonly strin
 }
 
 /** Returns the services that reference an object. */
-export function servicesThatNeed(tx: ReadTx, kind: ReferredKind, id: string): Service[] {
+export function servicesReferencing(tx: ReadTx, kind: ReferencedKind, id: string): Service[] {
   return tx.list('service').filter((service) => referencesOf(service, kind).includes(id));
 }
 
@@ -36,7 +36,7 @@ export function attachmentsOn(tx: ReadTx, networkId: string): Attachment[] {
     .filter(({ networks }) => networks.some((attached) => attached.networkId === networkId));
 }
 
-const REFERRED_KINDS: readonly ReferredKind[] = ['network', 'secret', 'config'];
+const REFERENCED_KINDS: readonly ReferencedKind[] = ['network', 'secret', 'config'];
 
 /**
  * Checks referential integrity once an entire entry is in the overlay: no service or attachment may reference a removed
@@ -44,20 +44,20 @@ const REFERRED_KINDS: readonly ReferredKind[] = ['network', 'secret', 'config'];
  * objects.
  * @throws SwarmError `version_conflict`. When the change is replanned, it fails with a specific error.
  */
-export function assertReferences(tx: ReadTx, touches: Iterable<Touch>): void {
-  for (const { kind, id, base, next } of touches) {
+export function assertReferences(tx: ReadTx, changes: Iterable<PendingChange>): void {
+  for (const { kind, id, base, next } of changes) {
     if (kind === 'service') {
-      assertReferredAreThere(tx, base as Service | undefined, next as Service | undefined);
+      assertServiceReferences(tx, base as Service | undefined, next as Service | undefined);
     } else if (kind === 'attachment') {
-      assertPlaceIsThere(tx, next as Attachment | undefined);
-    } else if (base !== undefined && isGone(next) && !isGone(base)) {
+      assertAttachmentReferences(tx, next as Attachment | undefined);
+    } else if (base !== undefined && isRemoved(next) && !isRemoved(base)) {
       assertUnused(tx, kind, id);
     }
   }
 }
 
 function assertUnused(tx: ReadTx, kind: Kind, id: string): void {
-  const [service] = isReferred(kind) ? servicesThatNeed(tx, kind, id) : [];
+  const [service] = isReferencedKind(kind) ? servicesReferencing(tx, kind, id) : [];
   if (service !== undefined) {
     throw conflict(`${KIND_TITLES[kind]} ${id} is now in use by service ${service.spec.name}`);
   }
@@ -71,40 +71,42 @@ function assertUnused(tx: ReadTx, kind: Kind, id: string): void {
   }
 }
 
-function assertPlaceIsThere(tx: ReadTx, attachment: Attachment | undefined): void {
+function assertAttachmentReferences(tx: ReadTx, attachment: Attachment | undefined): void {
   if (attachment === undefined) {
     return;
   }
-  const gone = [
+  const missing = [
     { kind: 'node', id: attachment.nodeId } as const,
     ...attachment.networks.map(({ networkId }) => ({ kind: 'network', id: networkId }) as const),
-  ].find(({ kind, id }) => isGone(tx.get(kind, id)));
-  if (gone !== undefined) {
-    throw conflict(`${KIND_TITLES[gone.kind]} ${gone.id} of container ${attachment.name} was removed`);
+  ].find(({ kind, id }) => isRemoved(tx.get(kind, id)));
+  if (missing !== undefined) {
+    throw conflict(`${KIND_TITLES[missing.kind]} ${missing.id} of container ${attachment.name} was removed`);
   }
 }
 
-function assertReferredAreThere(tx: ReadTx, base: Service | undefined, next: Service | undefined): void {
+function assertServiceReferences(tx: ReadTx, base: Service | undefined, next: Service | undefined): void {
   if (next === undefined || next.spec === base?.spec) {
     return;
   }
-  for (const kind of REFERRED_KINDS) {
+  for (const kind of REFERENCED_KINDS) {
     // A rollback must never be rejected, so references that either earlier spec had are not checked.
-    const former = [base?.spec, base?.previousSpec].flatMap((spec) =>
+    const previous = [base?.spec, base?.previousSpec].flatMap((spec) =>
       spec === undefined ? [] : referencesOfSpec(spec, kind),
     );
-    const gone = referencesOf(next, kind).find((id) => !former.includes(id) && isGone(tx.get(kind, id)));
-    if (gone !== undefined) {
-      throw conflict(`${KIND_TITLES[kind]} ${gone} of service ${titleOf('service', next)} was removed`);
+    const missing = referencesOf(next, kind).find(
+      (id) => !previous.includes(id) && isRemoved(tx.get(kind, id)),
+    );
+    if (missing !== undefined) {
+      throw conflict(`${KIND_TITLES[kind]} ${missing} of service ${titleOf('service', next)} was removed`);
     }
   }
 }
 
-function isReferred(kind: Kind): kind is ReferredKind {
-  return (REFERRED_KINDS as readonly Kind[]).includes(kind);
+function isReferencedKind(kind: Kind): kind is ReferencedKind {
+  return (REFERENCED_KINDS as readonly Kind[]).includes(kind);
 }
 
-function isGone(object: object | undefined): boolean {
+function isRemoved(object: object | undefined): boolean {
   return object === undefined || ('pendingDelete' in object && object.pendingDelete === true);
 }
 

@@ -98,7 +98,7 @@ export function restoreState(bytes: Uint8Array): StoreState {
   const parts = [...readParts(bytes)];
   const head = parts[0];
   if (head?.['t'] !== 'head' || typeof head['logIndex'] !== 'number') {
-    throw damaged('missing header');
+    throw corruptSnapshot('missing header');
   }
   if (head['v'] !== SNAPSHOT_VERSION) {
     throw new SwarmError(
@@ -108,14 +108,14 @@ export function restoreState(bytes: Uint8Array): StoreState {
   }
   const tail = parts.find((part) => part['t'] === 'tail');
   if (tail === undefined || !Array.isArray(tail['history']) || !Array.isArray(tail['recent'])) {
-    throw damaged('unexpected end of data');
+    throw corruptSnapshot('unexpected end of data');
   }
   const specs = decodeSpecs(parts.find((part) => part['t'] === 'specs'));
   state.logIndex = head['logIndex'];
   for (const part of parts) {
     // A newer manager marks the tables that older ones may skip, as it does with actions.
-    const isPassedOver = part['ign'] === true && !(typeof part['k'] === 'string' && isKind(part['k']));
-    if (part['t'] === 'table' && Array.isArray(part['o']) && !isPassedOver) {
+    const isSkipped = part['ign'] === true && !(typeof part['k'] === 'string' && isKind(part['k']));
+    if (part['t'] === 'table' && Array.isArray(part['o']) && !isSkipped) {
       restoreTable(state, part['k'], part['o'], specs);
     }
   }
@@ -138,7 +138,7 @@ function restoreTable(state: StoreState, kind: unknown, objects: unknown[], spec
       const index = (packed as { readonly spec: number }).spec;
       const spec = specs[index];
       if (spec === undefined) {
-        throw damaged(`task ${object.id} has no spec`);
+        throw corruptSnapshot(`task ${object.id} has no spec`);
       }
       task.spec = spec as Task['spec'];
       state.shareParts(task);
@@ -153,7 +153,7 @@ function restoreTable(state: StoreState, kind: unknown, objects: unknown[], spec
 
 function decodeSpecs(part: Readonly<Record<string, unknown>> | undefined): unknown[] {
   if (part === undefined || !Array.isArray(part['s'])) {
-    throw damaged('missing task specs');
+    throw corruptSnapshot('missing task specs');
   }
   return (part['s'] as Uint8Array[]).map((bytes) => deepFreeze(decodeCbor(bytes)));
 }
@@ -164,13 +164,13 @@ function* readParts(bytes: Uint8Array): Iterable<Readonly<Record<string, unknown
   while (offset < bytes.byteLength) {
     const size = offset + 4 <= bytes.byteLength ? view.getUint32(offset) : Number.POSITIVE_INFINITY;
     if (offset + 4 + size > bytes.byteLength) {
-      throw damaged('a section is truncated');
+      throw corruptSnapshot('a section is truncated');
     }
     yield decodeCbor(bytes.subarray(offset + 4, offset + 4 + size)) as Readonly<Record<string, unknown>>;
     offset += 4 + size;
   }
 }
 
-function damaged(what: string): SwarmError {
+function corruptSnapshot(what: string): SwarmError {
   return new SwarmError('data_loss', `snapshot is corrupt: ${what}`);
 }

@@ -96,13 +96,13 @@ export class StoreState {
   /** Inserts or replaces an object, or deletes it if `next` is undefined. */
   replace(kind: Kind, id: string, next: AnyObject | undefined): void {
     const table = this.tables[kind] as Map<string, AnyObject>;
-    const former = table.get(id);
-    if (former !== undefined && next !== undefined && hasSameBuckets(kind, former, next)) {
+    const previous = table.get(id);
+    if (previous !== undefined && next !== undefined && hasSameBuckets(kind, previous, next)) {
       table.set(id, next);
       return;
     }
-    if (former !== undefined) {
-      bucketKeysOf(kind, former).forEach(({ bucket, key }) => this.buckets[bucket].delete(key, id));
+    if (previous !== undefined) {
+      bucketKeysOf(kind, previous).forEach(({ bucket, key }) => this.buckets[bucket].delete(key, id));
     }
     if (next === undefined) {
       table.delete(id);
@@ -115,19 +115,19 @@ export class StoreState {
   /**
    * Releases the claims of an object's old version. Call it for all objects of an entry before {@link acquireClaims}.
    */
-  releaseClaims(kind: Kind, former: AnyObject | undefined, next: AnyObject | undefined): void {
-    if (former === undefined || (next !== undefined && hasSameClaims(kind, former, next))) {
+  releaseClaims(kind: Kind, previous: AnyObject | undefined, next: AnyObject | undefined): void {
+    if (previous === undefined || (next !== undefined && hasSameClaims(kind, previous, next))) {
       return;
     }
-    for (const claim of claimsOf(kind, former)) {
-      if (this.claims.get(claim)?.id === former.id && this.claims.delete(claim)) {
+    for (const claim of claimsOf(kind, previous)) {
+      if (this.claims.get(claim)?.id === previous.id && this.claims.delete(claim)) {
         this.#countAddress(claim, -1);
       }
     }
   }
 
-  acquireClaims(kind: Kind, former: AnyObject | undefined, next: AnyObject | undefined): void {
-    if (next === undefined || (former !== undefined && hasSameClaims(kind, former, next))) {
+  acquireClaims(kind: Kind, previous: AnyObject | undefined, next: AnyObject | undefined): void {
+    if (next === undefined || (previous !== undefined && hasSameClaims(kind, previous, next))) {
       return;
     }
     for (const claim of claimsOf(kind, next)) {

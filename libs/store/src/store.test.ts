@@ -163,14 +163,14 @@ describe('names and other claims', () => {
   test('names are unique, case-insensitive, and released on removal', () => {
     const { store, driver } = setUp();
     driver.run((tx) => tx.create('service', aService('s1')));
-    const twin = aService('s2', { spec: { ...aService('s1').spec, name: 'NAME-s1' } });
-    expect(() => driver.run((tx) => tx.create('service', twin))).toThrow(
+    const sameName = aService('s2', { spec: { ...aService('s1').spec, name: 'NAME-s1' } });
+    expect(() => driver.run((tx) => tx.create('service', sameName))).toThrow(
       'name conflicts with an existing object: service NAME-s1 already exists',
     );
     expect(store.view().byName('service', 'Name-S1')?.id).toBe('s1');
     driver.run((tx) => tx.patch('service', 's1', { pendingDelete: true }));
     expect(store.view().byName('service', 'name-s1')).toBeUndefined();
-    driver.run((tx) => tx.create('service', twin));
+    driver.run((tx) => tx.create('service', sameName));
     expect(store.view().byName('service', 'name-s1')?.id).toBe('s2');
     driver.run((tx) => tx.remove('service', 's1'));
     expect(store.view().byName('service', 'name-s1')?.id).toBe('s2');

@@ -57,14 +57,14 @@ export class Store {
   apply(entry: Uint8Array | Entry, logIndex: number): AppliedEntry {
     assert(logIndex > this.#state.logIndex, `log index ${String(logIndex)} is applied already`);
     const decoded = entry instanceof Uint8Array ? decodeEntry(entry) : entry;
-    return this.#applied(applyEntry(this.#state, decoded, logIndex));
+    return this.#publish(applyEntry(this.#state, decoded, logIndex));
   }
 
   /** Advances past a log entry without a store payload: a new leader's no-op, or a membership change. */
   skip(logIndex: number): AppliedEntry {
     assert(logIndex > this.#state.logIndex, `log index ${String(logIndex)} is applied already`);
     this.#state.logIndex = logIndex;
-    return this.#applied({ logIndex, entryId: '', events: [], history: [] });
+    return this.#publish({ logIndex, entryId: '', events: [], history: [] });
   }
 
   /**
@@ -126,7 +126,7 @@ export class Store {
     return digestTables(this.#state);
   }
 
-  #applied(applied: AppliedEntry): AppliedEntry {
+  #publish(applied: AppliedEntry): AppliedEntry {
     this.#digest.note(applied.events);
     this.#ring.append(applied);
     this.#listeners.forEach((listener) => listener(applied));

@@ -7,7 +7,7 @@ import {
   type NetworkSpec,
   type Service,
 } from '@skep/model';
-import { servicesThatNeed, type WriteTx } from '@skep/store';
+import { servicesReferencing, type WriteTx } from '@skep/store';
 
 import { assertValidIpam, chooseSubnets, isOverlay } from '../allocator/ipam.ts';
 import { needsIngress } from '../allocator/ports.ts';
@@ -78,7 +78,7 @@ export function removeNetwork(tx: WriteTx, ref: string): Network {
       );
     }
   }
-  const user = servicesThatNeed(tx, 'network', network.id)[0];
+  const user = servicesReferencing(tx, 'network', network.id)[0];
   if (user !== undefined) {
     throw new SwarmError('failed_precondition', `network ${network.id} is in use by service ${user.id}`, {
       details: { serviceId: user.id, serviceName: user.spec.name },

@@ -9,7 +9,7 @@ import {
   type SecretSpec,
   type Service,
 } from '@skep/model';
-import { servicesThatNeed, type WriteTx } from '@skep/store';
+import { servicesReferencing, type WriteTx } from '@skep/store';
 
 import { assertVersion, invalidField, type ControlEnv } from './env.ts';
 import { resolveConfig, resolveSecret } from './resolve.ts';
@@ -87,7 +87,7 @@ function assertLabelsOnly(stored: Secret | Config, input: UpdatePayloadInput): v
 /** @throws SwarmError `invalid_argument` "secret 'x' is in use by the following service: web". */
 export function removeSecret(tx: WriteTx, ref: string): Secret {
   const secret = resolveSecret(tx, ref);
-  assertUnused('secret', secret.spec.name, servicesThatNeed(tx, 'secret', secret.id));
+  assertUnused('secret', secret.spec.name, servicesReferencing(tx, 'secret', secret.id));
   tx.remove('secret', secret.id, { version: secret.version });
   return secret;
 }
@@ -95,7 +95,7 @@ export function removeSecret(tx: WriteTx, ref: string): Secret {
 /** @throws SwarmError `invalid_argument` "config 'x' is in use by the following service: web". */
 export function removeConfig(tx: WriteTx, ref: string): Config {
   const config = resolveConfig(tx, ref);
-  assertUnused('config', config.spec.name, servicesThatNeed(tx, 'config', config.id));
+  assertUnused('config', config.spec.name, servicesReferencing(tx, 'config', config.id));
   tx.remove('config', config.id, { version: config.version });
   return config;
 }

@@ -1,6 +1,6 @@
 import { SwarmError, isDeepEqual } from '@skep/kernel';
 import type { Config, Secret, Service, ServiceSpec } from '@skep/model';
-import { servicesThatNeed, type ReadTx, type WriteTx } from '@skep/store';
+import { servicesReferencing, type ReadTx, type WriteTx } from '@skep/store';
 
 import type { ControlEnv } from './env.ts';
 import { originalNameOf, retirePayload } from './payload-versions.ts';
@@ -70,7 +70,7 @@ export function servicesOnOldVersions(
   payload: Secret | Config,
 ): readonly Service[] {
   const previousIds = [...versionIds(tx, kind, payload)].filter((id) => id !== payload.id);
-  const users = previousIds.flatMap((id) => servicesThatNeed(tx, kind, id));
+  const users = previousIds.flatMap((id) => servicesReferencing(tx, kind, id));
   return [...new Map(users.map((service) => [service.id, service])).values()].sort((a, b) =>
     a.spec.name < b.spec.name ? -1 : 1,
   );

@@ -13,7 +13,7 @@ import {
   type StackCopy,
   type StackGit,
 } from '@skep/model';
-import { ENTRY_CHANGES_MAX, servicesThatNeed, type ReadTx, type WriteTx } from '@skep/store';
+import { ENTRY_CHANGES_MAX, servicesReferencing, type ReadTx, type WriteTx } from '@skep/store';
 
 import type { ControlEnv } from './env.ts';
 import { createNetwork, removeNetwork } from './network.ts';
@@ -299,7 +299,7 @@ function* prune(
       if (isRemoval || keptIds.has(payload.id)) {
         return true;
       }
-      const isInUse = servicesThatNeed(tx, kind, payload.id).length > 0;
+      const isInUse = servicesReferencing(tx, kind, payload.id).length > 0;
       // Removing a current version that is in use fails below, with an error that names the service.
       return isInUse ? originalNameOf(payload) === undefined : !isStillReferenced(tx, kind, payload.id);
     };
