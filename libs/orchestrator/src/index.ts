@@ -1,8 +1,8 @@
-export { allocateNetwork, allocateService, allocateTask } from './allocation.ts';
+export { allocateNetwork, allocateService, allocateTask } from './allocator/allocate.ts';
 export { unknownHostAddresses } from './allocator/host-ranges.ts';
 export { AddressAllocator } from './allocator/ipam.ts';
 export { ingressNetwork } from './allocator/vip.ts';
-export { applyTaskPlan } from './apply-task-plan.ts';
+export { applyTaskPlan } from './reconciler/apply-task-plan.ts';
 export {
   createApiToken,
   createSession,
@@ -121,25 +121,30 @@ export {
   type PutStackInput,
   type StackChange,
   type StackPayload,
-} from './control/stack.ts';
-export { changeStackGit, requireStackGit } from './control/stack-git.ts';
-export { forecastTasks } from './forecast.ts';
-export { isTaskCurrent, specChange, type SpecChange } from './spec-change.ts';
-export { reapService, reapTasks, removeServiceIfEmpty } from './reap-service.ts';
+} from './control/stacks/stack.ts';
+export { changeStackGit, requireStackGit } from './control/stacks/stack-git.ts';
+export { forecastTasks } from './forecast/forecast.ts';
+export { isTaskCurrent, specChange, type SpecChange } from './tasks/spec-change.ts';
+export { reapService, reapTasks, removeServiceIfEmpty } from './reaper/reap-service.ts';
 export { originalNameOf } from './control/payload-versions.ts';
-export { reconcileService } from './reconcile-service.ts';
-export { continueScaleUp, isSettled, reconcileSlots, type RolloutProgress } from './reconcile-places.ts';
-export { canStoreRolloutState } from './control/manager-level.ts';
-export { recordWait, blockingDependency } from './start-order.ts';
-export { groupTasks, scheduleTasks, type TaskGroup } from './schedule-tasks.ts';
+export { reconcileService } from './reconciler/reconcile-service.ts';
+export {
+  continueScaleUp,
+  isSettled,
+  reconcileSlots,
+  type RolloutProgress,
+} from './reconciler/reconcile-incremental.ts';
+export { canStoreRolloutState } from './nodes/manager-level.ts';
+export { recordWait, blockingDependency } from './reconciler/start-order.ts';
+export { groupTasks, scheduleTasks, type TaskGroup } from './placement/schedule-tasks.ts';
 export { demandOf, type Demand } from './scheduler/demand.ts';
 export type { Explanation } from './scheduler/explain.ts';
-export { fitsOf, hasLocalData, type NodeFit } from './scheduler/fit.ts';
+export { fitsOf, hasLocalData, type NodeFit } from './placement/fit.ts';
 export { NodeSet } from './scheduler/node-set.ts';
 export { scheduleGroup, type GroupResult } from './scheduler/schedule.ts';
-export { isAlive, isActive } from './slot.ts';
-export type { PendingScaleUp, ReconcileInput, TaskPlan } from './task-plan.ts';
-export { ORPHAN_AFTER_MS } from './plan-reap.ts';
+export { isAlive, isActive } from './tasks/slot.ts';
+export type { PendingScaleUp, ReconcileInput, TaskPlan } from './reconciler/task-plan.ts';
+export { ORPHAN_AFTER_MS } from './reaper/plan-reap.ts';
 export { advanceUpgrade, orderFor, packageOf } from './upgrade/advance.ts';
 export {
   beginUpgrade,
@@ -152,18 +157,24 @@ export {
   resumeUpgrade,
   latestUpgrade,
   type UpgradeInput,
-} from './upgrade/control.ts';
+} from './control/upgrade.ts';
 export type { UpgradePlan } from './upgrade/plan.ts';
 export { observeCluster, type UpgradeLeaderState } from './upgrade/observe-cluster.ts';
-export { beginRecovery, copiesOnNode, endRecovery, forgetVolume, useVolume } from './control/volume.ts';
+export {
+  beginRecovery,
+  copiesOnNode,
+  endRecovery,
+  forgetVolume,
+  useVolume,
+} from './control/volumes/volume.ts';
 export {
   cancelTransfer,
   moveNodeVolumes,
   moveVolume,
   resolveTransfer,
   type StartedTransfers,
-} from './control/volume-transfer.ts';
-export { recoverVolumes, restoreVolume } from './control/volume-restore.ts';
+} from './control/volumes/volume-transfer.ts';
+export { recoverVolumes, restoreVolume } from './control/volumes/volume-restore.ts';
 export { adoptTasks } from './volumes/adopt.ts';
 export { evictionOf, heldNodeOf } from './volumes/holds.ts';
 export {

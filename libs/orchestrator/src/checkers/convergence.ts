@@ -1,7 +1,7 @@
 import { TASK_STATE_ORDER, matchesConstraint, parseConstraints, type Node, type Service } from '@skep/model';
 import type { ReadTx } from '@skep/store';
 
-import { isTaskCurrent } from '../spec-change.ts';
+import { isTaskCurrent } from '../tasks/spec-change.ts';
 
 /** Liveness: once the faults stop, every service reaches its desired state. Describes the first violation, if any. */
 export function convergenceProblem(tx: ReadTx): string | undefined {

@@ -8,7 +8,7 @@ import {
 } from '@skep/model';
 import type { ReadTx, StoreEvent } from '@skep/store';
 
-import { hasExited } from '../slot.ts';
+import { hasExited } from '../tasks/slot.ts';
 import { Violation } from './violation.ts';
 
 /** A rollout of one version of a service's tasks. */

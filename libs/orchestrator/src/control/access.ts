@@ -3,7 +3,7 @@ import { isLoginToken, type ApiToken, type Session, type User, type UserRole } f
 import type { ReadTx, WriteTx } from '@skep/store';
 
 import { assertVersion, type ControlEnv } from './env.ts';
-import { assertManagersSupport } from './manager-level.ts';
+import { assertManagersSupport } from '../nodes/manager-level.ts';
 import { notFound, resolveUser } from './resolve.ts';
 
 export interface CreateUserInput {

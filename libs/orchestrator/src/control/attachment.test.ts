@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 
-import { allocateNetwork } from '../allocation.ts';
+import { allocateNetwork } from '../allocator/allocate.ts';
 import { AddressAllocator } from '../allocator/ipam.ts';
 import { checkUniqueAllocations, findAddressLeak } from '../checkers/index.ts';
 import { TestStore } from '../testing/test-store.ts';

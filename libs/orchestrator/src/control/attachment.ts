@@ -6,7 +6,7 @@ import type { AddressAllocator } from '../allocator/ipam.ts';
 import { nameOfNode } from '../upgrade/plan.ts';
 import type { ControlEnv } from './env.ts';
 import { describeOwner } from './static-addresses.ts';
-import { assertManagersSupport } from './manager-level.ts';
+import { assertManagersSupport } from '../nodes/manager-level.ts';
 import { resolveNetwork } from './resolve.ts';
 
 /** Maximum number of containers changed in one log entry. */

@@ -3,7 +3,7 @@ import type { BackupPlan, BackupRecord } from '@skep/model';
 import type { WriteTx } from '@skep/store';
 
 import { invalidField, type ControlEnv } from './env.ts';
-import { assertManagersSupport } from './manager-level.ts';
+import { assertManagersSupport } from '../nodes/manager-level.ts';
 
 /** Maximum number of records. The oldest are deleted first; their files remain. */
 export const BACKUP_RECORDS_MAX = 1000;

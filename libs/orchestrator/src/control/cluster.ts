@@ -6,7 +6,7 @@ import { rangesOf } from '../allocator/host-ranges.ts';
 import { chooseSubnets } from '../allocator/ipam.ts';
 import { chooseVni } from '../allocator/vni.ts';
 import { assertPrintableName, assertVersion, invalidField, type ControlEnv } from './env.ts';
-import { assertManagersSupport } from './manager-level.ts';
+import { assertManagersSupport } from '../nodes/manager-level.ts';
 
 /**
  * Creates the cluster object and the ingress network. The first node is not in the store yet, so `hostNetworks`

@@ -4,7 +4,7 @@ import { describe, expect, test } from 'vitest';
 import { HOST_NETWORKS_LABEL, defaultClusterSpec, type PortConfig, type ServiceSpec } from '@skep/model';
 import { Store } from '@skep/store';
 
-import { allocateNetwork } from '../allocation.ts';
+import { allocateNetwork } from '../allocator/allocate.ts';
 import { TestStore, aSpec } from '../testing/test-store.ts';
 import { createCluster } from './cluster.ts';
 import { createNetwork, removeNetwork } from './network.ts';

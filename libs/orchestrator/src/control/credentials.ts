@@ -11,7 +11,7 @@ import {
 import type { ReadTx, WriteTx } from '@skep/store';
 
 import { invalidField, type ControlEnv } from './env.ts';
-import { assertManagersSupport } from './manager-level.ts';
+import { assertManagersSupport } from '../nodes/manager-level.ts';
 
 export type CredentialsInput = Pick<Login, 'registry' | 'repositories' | 'credentials' | 'helper'>;
 

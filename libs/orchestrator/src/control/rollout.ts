@@ -2,8 +2,8 @@ import { SwarmError } from '@skep/kernel';
 import type { Service, UpdateState } from '@skep/model';
 import type { ReadTx, WriteTx } from '@skep/store';
 
-import { hasExited } from '../slot.ts';
-import { nextSpecVersion } from '../spec-version.ts';
+import { hasExited } from '../tasks/slot.ts';
+import { nextSpecVersion } from '../tasks/spec-version.ts';
 import { assertVersion, changedFromOf } from './env.ts';
 import { resolveService } from './resolve.ts';
 import type { ServiceTarget } from './service.ts';

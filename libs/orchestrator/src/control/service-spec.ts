@@ -19,7 +19,7 @@ import { needsIngress } from '../allocator/ports.ts';
 import { assertContainer } from './container-checks.ts';
 import { invalidField } from './env.ts';
 import { assertStaticAddresses } from './static-addresses.ts';
-import { assertManagersSupport } from './manager-level.ts';
+import { assertManagersSupport } from '../nodes/manager-level.ts';
 import { originalNameOf } from './payload-versions.ts';
 import { resolveNetwork } from './resolve.ts';
 

@@ -2,8 +2,8 @@ import { SwarmError } from '@skep/kernel';
 import { FILE_DIGEST_LABEL, nextCount, type Service, type ServiceSpec, type UpdateStatus } from '@skep/model';
 import type { WriteTx } from '@skep/store';
 
-import { specChange } from '../spec-change.ts';
-import { nextSpecVersion } from '../spec-version.ts';
+import { specChange } from '../tasks/spec-change.ts';
+import { nextSpecVersion } from '../tasks/spec-version.ts';
 import { assertVersion, type ControlEnv } from './env.ts';
 import { pruneServiceCredentials } from './credentials.ts';
 import { resolveService } from './resolve.ts';

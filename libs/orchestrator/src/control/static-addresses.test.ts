@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 
 import type { ServiceSpec } from '@skep/model';
 
-import { allocateNetwork, allocateService, allocateTask } from '../allocation.ts';
+import { allocateNetwork, allocateService, allocateTask } from '../allocator/allocate.ts';
 import { AddressAllocator } from '../allocator/ipam.ts';
 import { checkUniqueAllocations, findAddressLeak } from '../checkers/index.ts';
 import { TestStore, aSpec } from '../testing/test-store.ts';

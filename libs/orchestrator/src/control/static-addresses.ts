@@ -3,7 +3,7 @@ import { addressProblem, type Network, type ServiceSpec } from '@skep/model';
 import type { Owner, ReadTx } from '@skep/store';
 
 import { invalidField } from './env.ts';
-import { assertManagersSupport } from './manager-level.ts';
+import { assertManagersSupport } from '../nodes/manager-level.ts';
 
 /**
  * Validates a service's static VIPs. The spec must reference its networks by ID.

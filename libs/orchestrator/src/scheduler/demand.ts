@@ -12,7 +12,7 @@ import {
 } from '@skep/model';
 
 import { hostAddressesOf, hostModePorts } from '../allocator/ports.ts';
-import { compileConstraint } from '../node-fitness.ts';
+import { compileConstraint } from '../nodes/node-fitness.ts';
 import { hostPortText } from './host-ports.ts';
 
 /** A task's scheduling requirements. Tasks with the same service and spec share them, so they are placed as a group. */

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 
 import type { Service, Task } from '@skep/model';
 
-import { compileConstraint } from '../node-fitness.ts';
+import { compileConstraint } from '../nodes/node-fitness.ts';
 import { TestStore, aSpec } from '../testing/test-store.ts';
 import { demandOf, type Demand } from './demand.ts';
 import { NodeSet } from './node-set.ts';

@@ -1,7 +1,7 @@
 import { formatBytes } from '@skep/kernel';
 import { conditionOf, sessionLevelOf, type Platform, type TaskReason } from '@skep/model';
 
-import { hasDiskPressure } from '../disk-pressure.ts';
+import { hasDiskPressure } from '../nodes/disk-pressure.ts';
 import type { Demand } from './demand.ts';
 import type { NodeInfo } from './node-info.ts';
 

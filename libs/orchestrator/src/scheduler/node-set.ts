@@ -1,7 +1,7 @@
 import { compareTaskStates, isTerminalState, type GenericResource, type Node, type Task } from '@skep/model';
 import type { ReadTx } from '@skep/store';
 
-import { isActive } from '../slot.ts';
+import { isActive } from '../tasks/slot.ts';
 import { usageOf, type Demand, type Usage } from './demand.ts';
 import { NodeInfo } from './node-info.ts';
 

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 
 import type { Node } from '@skep/model';
 
-import { compileConstraint } from '../node-fitness.ts';
+import { compileConstraint } from '../nodes/node-fitness.ts';
 import type { Demand } from './demand.ts';
 import { NodeSet } from './node-set.ts';
 import { scheduleGroup } from './schedule.ts';

@@ -1,4 +1,4 @@
-import { LABEL_PREFIXES } from '../node-fitness.ts';
+import { LABEL_PREFIXES } from '../nodes/node-fitness.ts';
 import type { NodeInfo } from './node-info.ts';
 
 interface Candidate {

@@ -18,7 +18,7 @@ import {
   resumeUpgrade,
   latestUpgrade,
   type UpgradeInput,
-} from './control.ts';
+} from '../control/upgrade.ts';
 import { observeCluster } from './observe-cluster.ts';
 
 const OLD = '0.1.0';

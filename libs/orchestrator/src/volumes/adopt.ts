@@ -1,7 +1,7 @@
 import { compareTaskStates, type Task } from '@skep/model';
 import type { WriteTx } from '@skep/store';
 
-import { byNewest, isAlive, isActive } from '../slot.ts';
+import { byNewest, isAlive, isActive } from '../tasks/slot.ts';
 import { volumesInUse } from './holds.ts';
 import { bindTask } from './place.ts';
 import { VolumeIndex } from './volume-index.ts';

@@ -8,8 +8,8 @@ import {
 } from '@skep/model';
 import type { ReadTx } from '@skep/store';
 
-import { isAlive } from '../slot.ts';
-import { nodeTitle } from '../upgrade/control.ts';
+import { isAlive } from '../tasks/slot.ts';
+import { nodeTitle } from '../control/upgrade.ts';
 import { claimsOf, identityOf } from './claims.ts';
 import type { VolumeIndex } from './volume-index.ts';
 

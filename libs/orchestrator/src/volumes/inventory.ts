@@ -2,7 +2,7 @@ import { isDeepEqual } from '@skep/kernel';
 import { isDataDirectory, isNodeLocal, volumeIdOf, type ObservedVolume, type Volume } from '@skep/model';
 import type { ReadTx, WriteTx } from '@skep/store';
 
-import { nodeTitle } from '../upgrade/control.ts';
+import { nodeTitle } from '../control/upgrade.ts';
 import { isGlobal, serviceClaims } from './claims.ts';
 import { liveTasksOn } from './holds.ts';
 import { VolumeIndex } from './volume-index.ts';

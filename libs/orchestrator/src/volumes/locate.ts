@@ -11,7 +11,7 @@ import {
 import type { ReadTx } from '@skep/store';
 
 import type { Explanation } from '../scheduler/explain.ts';
-import { nodeTitle } from '../upgrade/control.ts';
+import { nodeTitle } from '../control/upgrade.ts';
 import { concurrentTasks, isGlobal, type SlotSpec } from './claims.ts';
 import { heldNodeOf, isStoppingTasks } from './holds.ts';
 import { hasUser, isFailoverEnabled, type VolumeIndex } from './volume-index.ts';

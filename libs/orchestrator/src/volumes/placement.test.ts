@@ -10,8 +10,8 @@ import {
   scaleService,
   updateService,
 } from '../control/service.ts';
-import { forgetVolume, useVolume } from '../control/volume.ts';
-import { rolloutPolicy } from '../rollout-policy.ts';
+import { forgetVolume, useVolume } from '../control/volumes/volume.ts';
+import { rolloutPolicy } from '../reconciler/rollout-policy.ts';
 import { VolumeCluster, mount, withMounts } from '../testing/volume-cluster.ts';
 import { adoptTasks } from './adopt.ts';
 import { RESERVATION_MS, recordDirectory, unsearchedDirectories } from './inventory.ts';

@@ -16,7 +16,7 @@ import type { ReadTx } from '@skep/store';
 import { demandOf } from '../scheduler/demand.ts';
 import type { NodeSet } from '../scheduler/node-set.ts';
 import { scheduleGroup } from '../scheduler/schedule.ts';
-import { nodeTitle } from '../upgrade/control.ts';
+import { nodeTitle } from '../control/upgrade.ts';
 import { claimsOf, isGlobal } from './claims.ts';
 import { mayHaveData } from './locate.ts';
 import type { VolumeIndex } from './volume-index.ts';

@@ -9,7 +9,7 @@ import {
 } from '@skep/model';
 import type { ReadTx, WriteTx } from '@skep/store';
 
-import { nodeTitle } from '../upgrade/control.ts';
+import { nodeTitle } from '../control/upgrade.ts';
 import { heldNodeOf, liveTasksOn } from './holds.ts';
 import { lastNodeName, overlappingTransfer, repinned } from './transfer-plan.ts';
 import { VolumeIndex, isSameUser } from './volume-index.ts';

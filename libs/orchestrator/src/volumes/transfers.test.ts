@@ -1,8 +1,8 @@
 import type { VolumeTransfer } from '@skep/model';
 import { describe, expect, test } from 'vitest';
 
-import { recoverVolumes, restoreVolume } from '../control/volume-restore.ts';
-import { cancelTransfer, moveNodeVolumes, moveVolume } from '../control/volume-transfer.ts';
+import { recoverVolumes, restoreVolume } from '../control/volumes/volume-restore.ts';
+import { cancelTransfer, moveNodeVolumes, moveVolume } from '../control/volumes/volume-transfer.ts';
 import { VolumeCluster, mount, withMounts } from '../testing/volume-cluster.ts';
 import { enterPhase, nextTransferStep, stepAfterFailure } from './transfer-steps.ts';
 

@@ -10,8 +10,8 @@ import {
 } from '@skep/model';
 import type { ReadTx, WriteTx } from '@skep/store';
 
-import { isActive } from '../slot.ts';
-import { nodeTitle } from '../upgrade/control.ts';
+import { isActive } from '../tasks/slot.ts';
+import { nodeTitle } from '../control/upgrade.ts';
 import { claimsOf, serviceClaims, type NodeIdentity, type SlotSpec } from './claims.ts';
 
 export const isSameUser = (a: VolumeUser, b: VolumeUser): boolean =>

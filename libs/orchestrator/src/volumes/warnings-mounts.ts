@@ -9,8 +9,8 @@ import {
   type Volume,
 } from '@skep/model';
 
-import { isAlive, isActive } from '../slot.ts';
-import { specChange } from '../spec-change.ts';
+import { isAlive, isActive } from '../tasks/slot.ts';
+import { specChange } from '../tasks/spec-change.ts';
 import { concurrentTasks } from './claims.ts';
 import { isBinding, mayHaveData } from './locate.ts';
 import type { VolumeIndex } from './volume-index.ts';

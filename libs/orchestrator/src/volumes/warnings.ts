@@ -7,7 +7,7 @@ import {
 } from '@skep/model';
 import type { ReadTx } from '@skep/store';
 
-import { specChange } from '../spec-change.ts';
+import { specChange } from '../tasks/spec-change.ts';
 import { claimsOf, concurrentTasks, exclusiveClaims, isGlobal, serviceClaims } from './claims.ts';
 import { isBinding, locate, mayHaveData, meetsConstraints } from './locate.ts';
 import { VolumeIndex, isFailoverEnabled } from './volume-index.ts';

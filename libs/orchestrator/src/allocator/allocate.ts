@@ -1,0 +1,88 @@
+import { isDeepEqual, type SwarmError } from '@skep/kernel';
+import type { Network, Service, Task } from '@skep/model';
+import type { WriteTx } from '@skep/store';
+
+import { chooseSubnets, isOverlay, type AddressAllocator } from './ipam.ts';
+import { chooseAttachments, chooseEndpoint, membershipsOf } from './vip.ts';
+import { chooseVni } from './vni.ts';
+
+/** Allocates a VNI and subnets for a network that has none. Returns the error if that fails. */
+export function allocateNetwork(tx: WriteTx, network: Network): SwarmError | undefined {
+  if (network.pendingDelete === true || network.ipam !== undefined || !isOverlay(network.spec)) {
+    return undefined;
+  }
+  const vni = chooseVni(tx, network.spec.driverOpts);
+  if (!vni.ok) {
+    return vni.error;
+  }
+  const ipam = chooseSubnets(tx, network);
+  if (!ipam.ok) {
+    return ipam.error;
+  }
+  tx.patch('network', network.id, { vni: vni.value, ipam: ipam.value });
+  return undefined;
+}
+
+/**
+ * Allocates a service's ports and VIPs, or updates them after a spec change. Returns the updated service. On failure,
+ * the service keeps its previous allocation.
+ */
+export function allocateService(
+  tx: WriteTx,
+  service: Service,
+  picker: AddressAllocator,
+): { readonly service: Service; readonly error?: SwarmError } {
+  if (service.pendingDelete === true) {
+    return { service };
+  }
+  const endpoint = chooseEndpoint(tx, service, picker);
+  if (!endpoint.ok) {
+    return { service, error: endpoint.error };
+  }
+  if (isDeepEqual(endpoint.value, service.endpoint)) {
+    return { service };
+  }
+  const when = { specVersion: service.specVersion };
+  return { service: tx.patch('service', service.id, { endpoint: endpoint.value }, { when }) };
+}
+
+/**
+ * Allocates a new task's addresses and moves it from NEW to PENDING. On failure, the task stays NEW and its status
+ * records the error. Returns whether the task can be scheduled.
+ */
+export function allocateTask(tx: WriteTx, service: Service, task: Task, picker: AddressAllocator): boolean {
+  const memberships = membershipsOf(tx, service.spec);
+  const attachments = memberships.ok ? chooseAttachments(tx, memberships.value, picker) : memberships;
+  if (!attachments.ok) {
+    recordAllocationError(tx, task, attachments.error);
+    return false;
+  }
+  if (attachments.value.length > 0) {
+    tx.patch('task', task.id, { networks: attachments.value });
+  }
+  const { reason } = task.status;
+  tx.setTaskStatus(task.id, {
+    state: 'pending',
+    atMs: tx.nowMs,
+    message: 'pending task scheduling',
+    ...(reason === undefined || reason.code === 'sched.network' ? {} : { reason }),
+  });
+  return true;
+}
+
+function recordAllocationError(tx: WriteTx, task: Task, error: SwarmError): void {
+  if (task.status.err === error.message) {
+    return;
+  }
+  const network = error.details['network'];
+  tx.setTaskStatus(task.id, {
+    state: 'new',
+    atMs: tx.nowMs,
+    message: 'waiting for IP address allocation',
+    err: error.message,
+    reason: {
+      code: 'sched.network',
+      params: { net: typeof network === 'string' ? network : '' },
+    },
+  });
+}

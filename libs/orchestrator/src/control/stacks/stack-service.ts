@@ -1,0 +1,181 @@
+import { SwarmError, encodeCbor, sha256Hex } from '@skep/kernel';
+import {
+  FILE_DIGEST_LABEL,
+  canonicalSpec,
+  effectiveRestartPolicy,
+  isSameSpec,
+  type Service,
+  type ServiceSpec,
+} from '@skep/model';
+import type { WriteTx } from '@skep/store';
+
+import type { ControlEnv } from '../env.ts';
+import { resolveServiceSpec } from '../service-spec.ts';
+import { createService, isRetryable, updateService } from '../service.ts';
+import type { StackChange } from './stack.ts';
+
+const DIGEST_LENGTH = 16;
+
+interface ServiceDeploy {
+  /** The file's image, pinned to a digest where needed. */
+  readonly image: string;
+  /** See DeployStackInput. */
+  readonly isReset: boolean;
+  /** The file sets no restart policy, and the service may be a one-shot. */
+  readonly mayRunOnce: boolean;
+  /** The secrets and configs whose data changed, as `config/name`. */
+  readonly replaced: ReadonlySet<string>;
+  readonly env: ControlEnv;
+}
+
+/**
+ * Creates or updates a service from its Compose definition. If the definition is unchanged since the last deploy, later
+ * manual changes (scale, restart, image) are preserved. New secret or config data and a new build of the image still
+ * apply, and a paused update restarts.
+ */
+export function deployService(
+  tx: WriteTx,
+  spec: ServiceSpec,
+  { image, isReset, mayRunOnce, replaced, env }: ServiceDeploy,
+): StackChange {
+  const existing = tx.byName('service', spec.name);
+  const stamped = withDigest(mayRunOnce ? withDefaultRestart(spec, existing) : spec, fileDigest(spec));
+  if (existing === undefined) {
+    return {
+      kind: 'service',
+      op: 'create',
+      id: createService(tx, withImage(stamped, image), env).id,
+      name: spec.name,
+    };
+  }
+  const fromFile = withForceUpdate(withImage(stamped, image), existing);
+  const isUnchanged = isFromFile(existing.spec, spec) && !isReset;
+  const target = isUnchanged ? withNewPayloads(withNewBuild(existing.spec, spec, image), replaced) : fromFile;
+  return {
+    kind: 'service',
+    op: changeService(tx, existing, target),
+    id: existing.id,
+    name: spec.name,
+    ...(isUnchanged ? { wanted: fromFile } : {}),
+  };
+}
+
+/** A new service is not restarted after exit code 0. One that is already restarted after any exit keeps that policy. */
+function withDefaultRestart(spec: ServiceSpec, existing: Service | undefined): ServiceSpec {
+  return existing !== undefined && effectiveRestartPolicy(existing.spec.task.restart).condition === 'any'
+    ? spec
+    : { ...spec, task: { ...spec.task, restart: { condition: 'on-failure' } } };
+}
+
+const imageOf = ({ task }: ServiceSpec): string => task.container.image;
+
+function withImage(spec: ServiceSpec, image: string): ServiceSpec {
+  const { task } = spec;
+  return image === imageOf(spec)
+    ? spec
+    : { ...spec, task: { ...task, container: { ...task.container, image } } };
+}
+
+/** Applies the new digest of the file's image, unless the service was manually switched to another image. */
+function withNewBuild(current: ServiceSpec, file: ServiceSpec, image: string): ServiceSpec {
+  const [name] = image.split('@');
+  const isOfFile = imageOf(current) === imageOf(file) || imageOf(current).startsWith(`${name ?? ''}@`);
+  return image !== imageOf(file) && isOfFile ? withImage(current, image) : current;
+}
+
+function changeService(tx: WriteTx, existing: Service, target: ServiceSpec): 'none' | 'update' {
+  const resolved = target === existing.spec ? target : resolveServiceSpec(tx, target, existing.id);
+  if (isRetryable(existing) || !isSameSpec(withoutDigest(resolved), withoutDigest(existing.spec))) {
+    updateService(tx, { service: existing.id, spec: target });
+    return 'update';
+  }
+  return 'none';
+}
+
+/**
+ * Stamps the file digest on up to `limit` services that match the file but were not deployed from it. The next deploy
+ * stamps the rest. This is not a user change, so it leaves `previousSpec` alone.
+ */
+export function stampFileDigests(tx: WriteTx, specs: readonly ServiceSpec[], limit: number): void {
+  let remaining = limit;
+  for (const spec of specs) {
+    const service = tx.byName('service', spec.name);
+    if (remaining > 0 && service !== undefined && !isFromFile(service.spec, spec)) {
+      tx.update('service', { ...service, spec: withDigest(service.spec, fileDigest(spec)) });
+      remaining -= 1;
+    }
+  }
+}
+
+const digestIn = ({ labels }: ServiceSpec): string | undefined => labels?.[FILE_DIGEST_LABEL];
+
+/** The spec still references secrets and configs by name, so new data does not change the digest. */
+const fileDigest = (spec: ServiceSpec): string => digestOf(canonicalSpec(spec));
+
+const digestOf = (spec: ServiceSpec): string =>
+  sha256Hex(encodeCbor(withoutDigest(spec))).slice(0, DIGEST_LENGTH);
+
+/** Whether a service was last deployed from this file. Versions up to 0.2.0 took the digest of the spec as written. */
+function isFromFile(current: ServiceSpec, file: ServiceSpec): boolean {
+  const digest = digestIn(current);
+  return digest === fileDigest(file) || digest === digestOf(file);
+}
+
+function withDigest(spec: ServiceSpec, digest: string): ServiceSpec {
+  return { ...spec, labels: { ...spec.labels, [FILE_DIGEST_LABEL]: digest } };
+}
+
+function withoutDigest(spec: ServiceSpec): ServiceSpec {
+  const { [FILE_DIGEST_LABEL]: _digest, ...labels } = spec.labels ?? {};
+  return { ...spec, labels };
+}
+
+/** Preserves the counter of `service update --force`, which is not part of the file. */
+function withForceUpdate(spec: ServiceSpec, { spec: current }: Service): ServiceSpec {
+  const { forceUpdate } = current.task;
+  return spec.task.forceUpdate === undefined && forceUpdate !== undefined
+    ? { ...spec, task: { ...spec.task, forceUpdate } }
+    : spec;
+}
+
+/** Clears the IDs of replaced secrets and configs, so that the references resolve to the new versions. */
+function withNewPayloads(spec: ServiceSpec, replaced: ReadonlySet<string>): ServiceSpec {
+  const { container } = spec.task;
+  const { secrets, configs } = container;
+  const isReplaced =
+    secrets?.some(({ secretName }) => replaced.has(`secret/${secretName}`)) === true ||
+    configs?.some(({ configName }) => replaced.has(`config/${configName}`)) === true;
+  if (!isReplaced) {
+    return spec;
+  }
+  const next = { ...container };
+  if (secrets !== undefined) {
+    next.secrets = secrets.map((one) =>
+      replaced.has(`secret/${one.secretName}`) ? { ...one, secretId: '' } : one,
+    );
+  }
+  if (configs !== undefined) {
+    next.configs = configs.map((one) =>
+      replaced.has(`config/${one.configName}`) ? { ...one, configId: '' } : one,
+    );
+  }
+  return { ...spec, task: { ...spec.task, container: next } };
+}
+
+/** Runs a step of a deploy, and adds the service to the details of its error as `stackService`. */
+export function withServiceContext<T>(name: string, step: () => T): T {
+  try {
+    return step();
+  } catch (error) {
+    if (!(error instanceof SwarmError)) {
+      throw error;
+    }
+    const { code, message, temporary, fields, details } = error;
+    throw new SwarmError(code, message, {
+      cause: error,
+      temporary,
+      fields,
+      details: { ...details, stackService: name },
+    });
+  }
+}

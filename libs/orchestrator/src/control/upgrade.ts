@@ -1,0 +1,145 @@
+import { SwarmError } from '@skep/kernel';
+import { isSameVersion, type Upgrade, type UpgradeNode, type UpgradePackage } from '@skep/model';
+import type { ReadTx, WriteTx } from '@skep/store';
+
+import type { ControlEnv } from './env.ts';
+import { packageOf } from '../upgrade/advance.ts';
+import { nameOfNode, initialNodes, planUpgrade, versionOfNode, type UpgradePlan } from '../upgrade/plan.ts';
+
+export interface UpgradeInput extends Pick<Upgrade, 'parallel' | 'monitorMs' | 'timeoutMs'> {
+  readonly packages: readonly UpgradePackage[];
+  /** Skips the nodes that cannot be upgraded, instead of failing. */
+  readonly skipMissing: boolean;
+}
+
+/** Returns the latest upgrade in any state, or undefined if there was none. */
+export function latestUpgrade(tx: ReadTx): Upgrade | undefined {
+  return tx
+    .list('upgrade')
+    .toSorted((a, b) => b.decisions - a.decisions || b.version - a.version || (a.id < b.id ? 1 : -1))[0];
+}
+
+/** Whether a node is installing another version, during which its agent and manager restart. */
+export function isInstalling(tx: ReadTx, nodeId: string): boolean {
+  const upgrade = latestUpgrade(tx);
+  return (
+    upgrade?.state === 'running' &&
+    upgrade.nodes.some((node) => node.nodeId === nodeId && node.step === 'installing')
+  );
+}
+
+/** Whether an upgrade is running under a leader that is too old to know of it. Managers of 0.1.0 report no level. */
+export function isUnknownToLeader(tx: ReadTx, leaderId: string): boolean {
+  const leader = tx.get('node', leaderId);
+  return (
+    latestUpgrade(tx)?.state === 'running' && leader !== undefined && leader.manager?.level === undefined
+  );
+}
+
+export function planClusterUpgrade(tx: ReadTx, packages: readonly UpgradePackage[]): UpgradePlan {
+  return planUpgrade(tx.list('node'), packages, {
+    isLocked: tx.cluster()?.spec.autoLockManagers ?? false,
+  });
+}
+
+/**
+ * Starts an upgrade. It replaces a paused one, which is how a failed upgrade is rolled back.
+ * @throws SwarmError `failed_precondition` that names the blocker.
+ */
+export function beginUpgrade(tx: WriteTx, input: UpgradeInput, env: ControlEnv): Upgrade {
+  const previous = latestUpgrade(tx);
+  if (previous?.state === 'running') {
+    throw new SwarmError(
+      'failed_precondition',
+      'an upgrade is already in progress; check it with "swarm upgrade status", or cancel it with "swarm upgrade cancel"',
+    );
+  }
+  const plan = planClusterUpgrade(tx, input.packages);
+  const [blocker] = plan.refusals;
+  if (plan.missing.length > 0 && !input.skipMissing) {
+    const nodes = plan.missing.map(({ name, reason }) => `${name}: ${reason}`).join('\n');
+    throw new SwarmError(
+      'failed_precondition',
+      `these nodes cannot be upgraded; use --skip-missing to skip them:\n${nodes}`,
+    );
+  }
+  if (blocker !== undefined) {
+    throw new SwarmError('failed_precondition', blocker);
+  }
+  const { packages, parallel, monitorMs, timeoutMs } = input;
+  const nodes = initialNodes(plan, tx.nowMs);
+  const run = env.newId();
+  return replaceUpgrade(
+    tx,
+    {
+      run,
+      decisions: (previous?.decisions ?? 0) + 1,
+      state: 'running',
+      startedAtMs: tx.nowMs,
+      packages: packages.filter(({ digest }) => nodes.some((node) => node.package === digest)),
+      parallel,
+      monitorMs,
+      timeoutMs,
+      nodes,
+      leftOut: plan.missing.map(({ nodeId, reason }) => ({ nodeId, reason })),
+    },
+    env,
+  );
+}
+
+/** Resumes a paused upgrade and retries the failed nodes. @throws SwarmError `failed_precondition`. */
+export function resumeUpgrade(tx: WriteTx, env: ControlEnv): Upgrade {
+  const upgrade = latestUpgrade(tx);
+  if (upgrade?.state !== 'paused') {
+    throw new SwarmError('failed_precondition', 'there is no stopped upgrade to resume');
+  }
+  const nodes = upgrade.nodes.map((node) =>
+    node.failure === undefined ? node : resetForRetry(tx, upgrade, node),
+  );
+  const decisions = upgrade.decisions + 1;
+  return replaceUpgrade(tx, { ...upgrade, state: 'running', nodes, decisions }, env);
+}
+
+/** Cancels an upgrade. Every node keeps the version that it has. @throws SwarmError `failed_precondition`. */
+export function cancelUpgrade(tx: WriteTx, env: ControlEnv): Upgrade {
+  const upgrade = latestUpgrade(tx);
+  if (upgrade === undefined || upgrade.state === 'done' || upgrade.state === 'cancelled') {
+    throw new SwarmError('failed_precondition', 'there is no upgrade in progress to cancel');
+  }
+  const decisions = upgrade.decisions + 1;
+  return replaceUpgrade(tx, { ...upgrade, state: 'cancelled', decisions }, env);
+}
+
+/** Always recreates the object, because older managers skip upgrades and so no entry may depend on one. */
+export function replaceUpgrade(
+  tx: WriteTx,
+  upgrade: Omit<Upgrade, 'id' | 'version' | 'createdAtMs' | 'updatedAtMs'>,
+  env: ControlEnv,
+): Upgrade {
+  for (const { id } of tx.list('upgrade')) {
+    tx.remove('upgrade', id);
+  }
+  return tx.create('upgrade', { ...upgrade, id: env.newId() });
+}
+
+function resetForRetry(
+  tx: WriteTx,
+  upgrade: Upgrade,
+  { failure: _failure, ...node }: UpgradeNode,
+): UpgradeNode {
+  const stored = tx.get('node', node.nodeId);
+  const targetVersion = packageOf(upgrade, node)?.version ?? '';
+  const isUpgraded = stored !== undefined && isSameVersion(versionOfNode(stored), targetVersion);
+  const { taskIds: _taskIds, ...rest } = node;
+  if (node.step === 'waiting' || node.step === 'fetching') {
+    return { ...rest, step: 'waiting', sinceMs: tx.nowMs };
+  }
+  // An operator may have fixed the node manually.
+  return { ...rest, step: isUpgraded ? 'watching' : 'ready', sinceMs: tx.nowMs };
+}
+
+/** Returns a node's display name, such as `worker-2`, or its ID if the node was removed. */
+export function nodeTitle(tx: ReadTx, nodeId: string): string {
+  const node = tx.get('node', nodeId);
+  return node === undefined ? nodeId : nameOfNode(node);
+}

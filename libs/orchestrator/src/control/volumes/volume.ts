@@ -1,0 +1,168 @@
+import { SwarmError } from '@skep/kernel';
+import { isDataDirectory, volumeIdOf, type Service, type Volume, type VolumeUser } from '@skep/model';
+import type { ReadTx, WriteTx } from '@skep/store';
+
+import { nodeTitle } from '../upgrade.ts';
+import { concurrentTasks, isGlobal } from '../../volumes/claims.ts';
+import { liveTasksOn } from '../../volumes/holds.ts';
+import { assertNotInTransfer, precondition } from '../../volumes/transfer-plan.ts';
+import { ensureCopy, repinServices } from '../../volumes/transfer-steps.ts';
+import { VolumeIndex } from '../../volumes/volume-index.ts';
+import { isCopyLost, nodeNames } from '../../volumes/wait-reasons.ts';
+import { requireCluster } from '../cluster.ts';
+import { assertManagersSupport } from '../../nodes/manager-level.ts';
+import { resolveNode, resolveService } from '../resolve.ts';
+
+/**
+ * Returns the copies on the referenced node. The reference may match a removed node, or several nodes with the same
+ * name.
+ */
+export function copiesOnNode(copies: readonly Volume[], tx: ReadTx, ref: string): Volume[] {
+  const named = copies.filter(({ nodeId, nodeName }) => nodeId === ref || nodeName === ref);
+  const isKnown = tx.list('volume').some(({ nodeId, nodeName }) => nodeId === ref || nodeName === ref);
+  if (isKnown) {
+    return named;
+  }
+  const { id } = resolveNode(tx, ref);
+  return copies.filter(({ nodeId }) => nodeId === id);
+}
+
+export interface UseVolumeInput {
+  readonly volume: string;
+  readonly node: string;
+  readonly service?: string | undefined;
+  readonly slot?: number | undefined;
+  readonly allowEmpty?: boolean | undefined;
+}
+
+/**
+ * Binds services to the copy on one node. A copy that loses its last user becomes stale, which restarts its tasks on the
+ * chosen copy. No files change.
+ * @throws SwarmError `not_found`, `failed_precondition`, `invalid_argument`.
+ */
+export function useVolume(tx: WriteTx, input: UseVolumeInput): Volume {
+  assertManagersSupport(tx, 'volumeRecords', 'volume bindings');
+  const { volume: name } = input;
+  const node = resolveNode(tx, input.node);
+  const title = nodeTitle(tx, node.id);
+  const index = new VolumeIndex(tx);
+  const copies = index.copies(name);
+  const services = servicesToBind(index, input);
+  const chosen = copies.find(({ nodeId }) => nodeId === node.id);
+  if (chosen === undefined && input.allowEmpty !== true && !isDataDirectory(name)) {
+    const where = copies.length === 0 ? '' : ` (it is on ${nodeNames(copies)})`;
+    throw precondition(
+      `${title} has no volume ${name}${where}; move it there with "swarm volume move", or pass --empty to start without its data`,
+    );
+  }
+  [...copies, { name, nodeId: node.id }].forEach((copy) => assertNotInTransfer(index, copy));
+  const users = services.flatMap((service) => slotsToBind(index, service, input));
+  const isRebound = (user: VolumeUser): boolean =>
+    users.some(({ service, slot }) => service === user.service && slot === user.slot);
+  for (const copy of copies.filter((each) => each !== chosen && each.stale === undefined)) {
+    const remaining = (copy.users ?? []).filter((user) => !isRebound(user));
+    const hasLostUsers = remaining.length < (copy.users ?? []).length;
+    const isAbandoned = index.boundServices({ ...copy, users: remaining }).length === 0;
+    if (hasLostUsers) {
+      repinServices(tx, { ...copy, users: (copy.users ?? []).filter(isRebound) }, node);
+    }
+    if (isAbandoned && (hasLostUsers || input.service === undefined)) {
+      tx.patch('volume', copy.id, { users: undefined, stale: { reason: 'replaced', sinceMs: tx.nowMs } });
+    } else if (hasLostUsers) {
+      tx.patch('volume', copy.id, { users: remaining });
+    }
+  }
+  const target = ensureCopy(tx, node.id, name);
+  const existingUsers = (target.users ?? []).filter((user) => !isRebound(user));
+  return tx.patch('volume', target.id, { stale: undefined, users: [...existingUsers, ...users] });
+}
+
+function servicesToBind(index: VolumeIndex, { volume, service }: UseVolumeInput): Service[] {
+  const bound = index.copies(volume).flatMap((copy) => index.boundServices(copy));
+  const all = [...new Set([...bound, ...index.servicesOf(volume)])].filter((each) => !isGlobal(each));
+  if (service === undefined) {
+    if (all.length === 0 && !index.isKnown(volume)) {
+      throw new SwarmError('not_found', `volume ${volume} not found`);
+    }
+    return all;
+  }
+  const found = resolveService(index.tx, service);
+  if (!all.some(({ id }) => id === found.id)) {
+    throw new SwarmError(
+      'invalid_argument',
+      `service ${found.spec.name} is global or does not mount ${volume}`,
+    );
+  }
+  return [found];
+}
+
+/** The slots that are bound to the volume already, or else those that wait for it. */
+function slotsToBind(index: VolumeIndex, service: Service, { volume, slot }: UseVolumeInput): VolumeUser[] {
+  const { name } = service.spec;
+  if (slot !== undefined) {
+    return [{ service: name, slot }];
+  }
+  const byCopy = index
+    .copies(volume)
+    .map(({ users = [] }) => users.filter((user) => user.service === name))
+    .filter((users) => users.length > 0);
+  if (byCopy.length > 1 && concurrentTasks(service) > 1) {
+    throw new SwarmError(
+      'invalid_argument',
+      `the replicas of ${name} use different copies of ${volume}; choose one with --service and --slot`,
+    );
+  }
+  const slots = index.tx.tasksByService(service.id).map((task) => task.slot);
+  const live = slots.filter((each) => index.isSlotLive(service, each));
+  const bound = byCopy.flat().filter((user) => byCopy.length === 1 || live.includes(user.slot));
+  return bound.length > 0 ? bound : [{ service: name, slot: live.length === 0 ? 1 : Math.min(...live) }];
+}
+
+/**
+ * Removes the record of a copy that no node can delete. Its services then start without its data.
+ * @throws SwarmError `not_found`, `failed_precondition`.
+ */
+export function forgetVolume(tx: WriteTx, input: { readonly volume: string; readonly node: string }): Volume {
+  const { volume: name } = input;
+  const index = new VolumeIndex(tx);
+  const copies = copiesOnNode(index.copies(name), tx, input.node);
+  const copy = copies.find((each) => isCopyLost(tx, each)) ?? copies[0];
+  if (copy === undefined) {
+    throw new SwarmError('not_found', `volume ${name} not found on ${input.node}`);
+  }
+  if (!isCopyLost(tx, copy) && !isDataDirectory(name)) {
+    throw precondition(`${copy.nodeName} is up and has volume ${name}; remove the volume instead`);
+  }
+  const [task] = isCopyLost(tx, copy) ? [] : liveTasksOn(tx, copy.nodeId, [name]);
+  if (task !== undefined) {
+    throw precondition(`${name} is in use by service ${task.serviceName}`);
+  }
+  assertNotInTransfer(index, copy);
+  tx.remove('volume', volumeIdOf(copy.nodeId, name));
+  return copy;
+}
+
+/** Starts the recovery of a cluster that was restored from a backup: its services wait for their data. */
+export function beginRecovery(tx: WriteTx): void {
+  tx.patch('cluster', requireCluster(tx).id, { recovery: { sinceMs: tx.nowMs } });
+  for (const { id } of new VolumeIndex(tx).activeTransfers()) {
+    tx.patch('volumeTransfer', id, { isCancelRequested: true });
+  }
+}
+
+/** Resumes scheduled backups. @throws SwarmError `failed_precondition` when no recovery is in progress. */
+export function endRecovery(tx: WriteTx): void {
+  const cluster = requireCluster(tx);
+  if (cluster.recovery === undefined) {
+    throw precondition('the cluster is not waiting for volumes');
+  }
+  tx.patch('cluster', cluster.id, { recovery: undefined });
+  tx.record({
+    type: 'event',
+    atMs: tx.nowMs,
+    action: 'cluster.recovered',
+    severity: 'info',
+    target: { kind: 'cluster', id: cluster.id, name: cluster.spec.name },
+    message: 'Recovery finished; scheduled backups resumed',
+  });
+}

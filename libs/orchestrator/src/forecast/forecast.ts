@@ -1,0 +1,207 @@
+import { constraintsOf, type Service, type Task } from '@skep/model';
+import type { ReadTx, WriteTx } from '@skep/store';
+
+import { tasksOverNodeLimit } from '../tasks/node-limit.ts';
+import { forecastGlobal, type Forecast } from './forecast-global.ts';
+import { unfitCauseOf } from '../nodes/node-fitness.ts';
+import { eligibleNodes } from '../reconciler/reconcile-global.ts';
+import { rolloutPolicy } from '../reconciler/rollout-policy.ts';
+import { demandOf } from '../scheduler/demand.ts';
+import type { NodeSet } from '../scheduler/node-set.ts';
+import { scheduleGroup, type GroupResult } from '../scheduler/schedule.ts';
+import { isAlive, isActive, slotsByNumber } from '../tasks/slot.ts';
+import { isTaskCurrent, specChange } from '../tasks/spec-change.ts';
+import { serviceClaims } from '../volumes/claims.ts';
+import { placeWithVolumes, type PlaceContext } from '../volumes/place.ts';
+import { VolumeIndex } from '../volumes/volume-index.ts';
+
+/** Whether the scheduler has tried and failed to place the task. */
+function isUnschedulable(task: Task): boolean {
+  return task.status.state === 'pending' && task.status.reason?.code.startsWith('sched.') === true;
+}
+
+/**
+ * Predicts which tasks a change starts, restarts and stops. Uses the same rules as the reconciler and the scheduler.
+ */
+export function forecastTasks(
+  tx: WriteTx,
+  before: Service | undefined,
+  after: Service | undefined,
+  { nodes, index = new VolumeIndex(tx) }: { readonly nodes: NodeSet; readonly index?: VolumeIndex },
+): Forecast {
+  if (after?.spec.mode.type.startsWith('global') === true) {
+    return forecastGlobal(tx, before, after, nodes);
+  }
+  const id = (after ?? before)?.id ?? '';
+  const tasks = tx.tasksByService(id).filter((task) => isActive(task) && isAlive(task));
+  const placed = tasks.filter((task) => !isUnschedulable(task)).sort((a, b) => a.slot - b.slot);
+  // A new run of a job does not count the finished tasks of the previous run.
+  const currentSlots =
+    after?.jobIteration === before?.jobIteration
+      ? Math.max(0, slotCountOf(tx, before) - (tasks.length - placed.length))
+      : placed.length;
+  const desiredSlots = slotCountOf(tx, after);
+  const stopped = Math.max(0, currentSlots - desiredSlots);
+  placed.slice(desiredSlots).forEach((task) => nodes.unplace(task.id));
+  if (after === undefined) {
+    return { started: 0, restarted: 0, stopped };
+  }
+  const addedSlots = Math.max(0, desiredSlots - currentSlots);
+  const misplaced = misplacedTasks(tx, after, placed.slice(0, desiredSlots));
+  const old = placed
+    .slice(0, desiredSlots)
+    .filter((task) => misplaced.has(task.id) || !isTaskCurrent(after, task));
+  // A service without tasks is about to get them, from either spec.
+  const isAllNew =
+    placed.length === 0 && before !== undefined && specChange(before.spec, after.spec) === 'replace';
+  const restartsMax = Math.min(currentSlots, desiredSlots, isAllNew ? Number.MAX_SAFE_INTEGER : old.length);
+  if (nodes.size === 0) {
+    return { started: addedSlots, restarted: restartsMax, stopped };
+  }
+  const { unplaced, because, untouched } = simulateUpdate({
+    nowMs: tx.nowMs,
+    nodes,
+    index,
+    service: after,
+    had: currentSlots,
+    wanted: addedSlots,
+    old,
+    misplaced,
+  });
+  return {
+    started: addedSlots - unplaced.filter((taskId) => taskId.startsWith(ADDED_PREFIX)).length,
+    restarted: restartsMax - untouched,
+    stopped,
+    ...(unplaced.length === 0 ? {} : { waiting: { tasks: unplaced.length, because } }),
+  };
+}
+
+/** Returns the IDs of the tasks that violate a placement constraint or the per-node limit. */
+function misplacedTasks(tx: ReadTx, after: Service, tasks: readonly Task[]): ReadonlySet<string> {
+  const constraints = constraintsOf(after.spec.task.placement);
+  const unfit = tasks.filter(
+    ({ nodeId }) => nodeId !== undefined && unfitCauseOf(tx.get('node', nodeId), constraints) !== undefined,
+  );
+  return new Set([...unfit.map(({ id }) => id), ...tasksOverNodeLimit(after, slotsByNumber(tasks))]);
+}
+
+/** ID prefixes of simulated tasks: those in added slots, and replacements. */
+const ADDED_PREFIX = 'new/';
+const REPLACEMENT_PREFIX = 'next/';
+
+/** Each batch scans all nodes, so a longer update is simulated in larger batches. */
+const BATCHES_MAX = 50;
+
+interface SimulatedUpdate {
+  readonly nowMs: number;
+  readonly nodes: NodeSet;
+  readonly index: VolumeIndex;
+  readonly service: Service;
+  /** The current number of slots. */
+  readonly had: number;
+  /** The number of slots that the change adds. */
+  readonly wanted: number;
+  /** Tasks that will be replaced. */
+  readonly old: readonly Task[];
+  /** IDs of the tasks that must leave their nodes. They stop at once, regardless of the update policy. */
+  readonly misplaced: ReadonlySet<string>;
+}
+
+/**
+ * Simulates the update batch by batch. With stop-first, an old task frees its resources before its replacement is
+ * placed. With start-first, it frees them afterwards. An unschedulable replacement blocks later batches; an
+ * unschedulable task in an added slot does not.
+ */
+function simulateUpdate({
+  nowMs,
+  nodes,
+  index,
+  service,
+  had: currentSlots,
+  wanted: addedSlots,
+  old,
+  misplaced,
+}: SimulatedUpdate): {
+  readonly unplaced: readonly string[];
+  readonly because: string;
+  /** Old tasks that keep running because the update is blocked. */
+  readonly untouched: number;
+} {
+  const demand = demandOf(service, { spec: service.spec.task });
+  const { parallelism, order } = rolloutPolicy(service);
+  const added = Array.from({ length: addedSlots }, (_, at) => `${ADDED_PREFIX}${service.id}/${String(at)}`);
+  const slots = new Map([
+    ...added.map((id, at) => [id, currentSlots + at + 1] as const),
+    ...old.map(({ id, slot }) => [`${REPLACEMENT_PREFIX}${id}`, slot] as const),
+  ]);
+  let because = '';
+  const place = (ids: readonly string[]): readonly string[] => {
+    const { unplaced, explanation } =
+      serviceClaims(service).length === 0
+        ? scheduleGroup(nodes, demand, ids, nowMs)
+        : placeSlots({ index, nodes, service, demand, nowMs }, ids, slots);
+    because = explanation?.text ?? because;
+    return unplaced;
+  };
+  const replace = (batch: readonly Task[], isStopFirst: boolean): void => {
+    if (isStopFirst) {
+      batch.forEach(({ id }) => nodes.unplace(id));
+    }
+    unplaced = place([...batch.map(({ id }) => `${REPLACEMENT_PREFIX}${id}`), ...unplaced]);
+    const waiting = new Set(unplaced);
+    batch
+      .filter(({ id }) => !waiting.has(`${REPLACEMENT_PREFIX}${id}`))
+      .forEach(({ id }) => nodes.unplace(id));
+  };
+  let unplaced = place(added);
+  const first = old.filter(({ id }) => misplaced.has(id));
+  if (first.length > 0) {
+    replace(first, true);
+  }
+  let remaining = old.filter(({ id }) => !misplaced.has(id));
+  let capacity = parallelism;
+  const batchSizeMin = Math.ceil(remaining.length / BATCHES_MAX);
+  while (remaining.length > 0 && (parallelism === 0 || capacity > 0)) {
+    const count = parallelism === 0 ? remaining.length : Math.max(capacity, batchSizeMin);
+    replace(remaining.slice(0, count), order === 'stop-first');
+    remaining = remaining.slice(count);
+    capacity = parallelism - unplaced.filter((id) => id.startsWith(REPLACEMENT_PREFIX)).length;
+  }
+  const isHeld = (id: string): boolean =>
+    order === 'start-first' &&
+    id.startsWith(REPLACEMENT_PREFIX) &&
+    !misplaced.has(id.slice(REPLACEMENT_PREFIX.length));
+  return { unplaced, because, untouched: remaining.length + unplaced.filter(isHeld).length };
+}
+
+/** Places tasks that use volumes. Ignores a pending search for a data directory, which is brief. */
+function placeSlots(
+  context: PlaceContext,
+  ids: readonly string[],
+  slots: ReadonlyMap<string, number>,
+): Omit<GroupResult, 'placed'> {
+  const { task: spec } = context.service.spec;
+  const failed = ids
+    .map((id) => placeWithVolumes(context, { id, spec, slot: slots.get(id) ?? 0 }))
+    .filter(
+      ({ explanation }) => explanation !== undefined && explanation.reason.code !== 'sched.volumeSearching',
+    );
+  return { ...failed.at(-1), unplaced: failed.flatMap(({ unplaced }) => unplaced) };
+}
+
+/** Returns the number of tasks that a service keeps running. */
+function slotCountOf(tx: ReadTx, service: Service | undefined): number {
+  if (service === undefined) {
+    return 0;
+  }
+  const { mode } = service.spec;
+  switch (mode.type) {
+    case 'replicated':
+      return mode.replicas;
+    case 'replicated-job':
+      return Math.min(mode.maxConcurrent, mode.totalCompletions);
+    case 'global':
+    case 'global-job':
+      return eligibleNodes(service, tx.list('node')).length;
+  }
+}

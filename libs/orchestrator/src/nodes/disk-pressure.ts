@@ -1,0 +1,47 @@
+import { compareTaskStates, conditionOf, type Node, type Task } from '@skep/model';
+import type { ReadTx } from '@skep/store';
+
+import { byNewest, isRunning, isActive } from '../tasks/slot.ts';
+
+export const hasDiskPressure = (node: Node | undefined): boolean =>
+  conditionOf(node, 'diskPressure') !== undefined;
+
+/** Whether a task runs on a node under disk pressure. A stop-first update keeps it until its replacement has a node. */
+export function isOnFullDisk(task: Task, node: (id: string) => Node | undefined): boolean {
+  return isRunning(task) && task.nodeId !== undefined && hasDiskPressure(node(task.nodeId));
+}
+
+/** Returns the old task that a stop-first update kept and can now stop. `active` holds the active tasks of one slot. */
+export function releasedTask(
+  active: readonly Task[],
+  slot: { readonly isCurrent: (task: Task) => boolean; readonly node: (id: string) => Node | undefined },
+): Task | undefined {
+  if (active.length < 2) {
+    return undefined;
+  }
+  const next = active.find((task) => slot.isCurrent(task) && task.desiredState === 'ready');
+  const old = active.find((task) => !slot.isCurrent(task));
+  if (next === undefined || old === undefined) {
+    return undefined;
+  }
+  return compareTaskStates(next.status.state, 'assigned') >= 0 || !isOnFullDisk(old, slot.node)
+    ? old
+    : undefined;
+}
+
+/**
+ * Returns the node under disk pressure that a task may use if no other node fits: the node where its slot last ran,
+ * provided nothing runs in the slot. Otherwise a crash or reboot would take down a service whose volume is there.
+ */
+export function restartNodeOf(tx: ReadTx, task: Task): string | undefined {
+  const others = tx
+    .tasksBySlot(task.serviceId, task.slot)
+    .filter((other) => other.id !== task.id && other.nodeId !== undefined && other.desiredState !== 'remove')
+    .filter((other) => other.jobIteration === task.jobIteration)
+    .filter((other) => task.nodeId === undefined || other.nodeId === task.nodeId);
+  const [last] = others.filter(({ startedAtMs }) => startedAtMs !== undefined).sort(byNewest);
+  const isServed = others.some((other) => isActive(other) && isRunning(other));
+  return last?.nodeId === undefined || isServed || !hasDiskPressure(tx.get('node', last.nodeId))
+    ? undefined
+    : last.nodeId;
+}

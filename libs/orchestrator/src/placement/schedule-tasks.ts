@@ -1,0 +1,234 @@
+import { isDeepEqual } from '@skep/kernel';
+import type { Service, Task, TaskReason, Volume } from '@skep/model';
+import type { ReadTx, WriteTx } from '@skep/store';
+
+import { restartNodeOf } from '../nodes/disk-pressure.ts';
+import { demandOf, type Demand } from '../scheduler/demand.ts';
+import type { Explanation } from '../scheduler/explain.ts';
+import { withServiceName } from './fit.ts';
+import type { NodeSet } from '../scheduler/node-set.ts';
+import { scheduleGroup, schedulePreassigned, type GroupResult } from '../scheduler/schedule.ts';
+import { isRunning, isActive } from '../tasks/slot.ts';
+import { nodeTitle } from '../control/upgrade.ts';
+import { claimsOf } from '../volumes/claims.ts';
+import { placeWithVolumes, type PlaceContext } from '../volumes/place.ts';
+import { VolumeIndex } from '../volumes/volume-index.ts';
+
+/** Tasks with the same service and spec version, and therefore the same scheduling requirements. */
+export interface TaskGroup {
+  readonly service: Service;
+  readonly tasks: readonly Task[];
+}
+
+/** Groups pending tasks, in order of first appearance. Skips tasks whose service does not exist. */
+export function groupTasks(tx: ReadTx, tasks: Iterable<Task>): TaskGroup[] {
+  const groups = new Map<string, { service: Service; tasks: Task[] }>();
+  for (const task of tasks) {
+    const key = `${task.serviceId}/${String(task.specVersion)}`;
+    const group = groups.get(key);
+    if (group !== undefined) {
+      group.tasks.push(task);
+      continue;
+    }
+    const service = tx.get('service', task.serviceId);
+    if (service !== undefined) {
+      groups.set(key, { service, tasks: [task] });
+    }
+  }
+  return [...groups.values()].map((group) => ({ ...group, tasks: replacementsFirst(tx, group.tasks) }));
+}
+
+/**
+ * Sorts replacements before tasks in new slots, so that a scale-up cannot cost a service a replica when capacity is
+ * short.
+ */
+function replacementsFirst(tx: ReadTx, tasks: readonly Task[]): readonly Task[] {
+  const [first] = tasks;
+  if (first === undefined || tasks.length === 1) {
+    return tasks;
+  }
+  const replacedSlots = new Set<number>();
+  for (const slot of new Set(tasks.map((task) => task.slot))) {
+    if (tx.tasksBySlot(first.serviceId, slot).length > 1) {
+      replacedSlots.add(slot);
+    }
+  }
+  return [...tasks].sort((a, b) => Number(replacedSlots.has(b.slot)) - Number(replacedSlots.has(a.slot)));
+}
+
+/**
+ * Assigns the tasks of a group to nodes, moving them from PENDING to ASSIGNED. An unschedulable task stays PENDING and
+ * its status records why. Returns the number of unschedulable tasks. The groups of one transaction can share `index`.
+ */
+export function scheduleTasks(
+  tx: WriteTx,
+  nodes: NodeSet,
+  group: TaskGroup,
+  index = new VolumeIndex(tx),
+): number {
+  const [first] = group.tasks;
+  if (first === undefined) {
+    return 0;
+  }
+  const demand = demandOf(group.service, first);
+  if (claimsOf(group.service, first).length > 0) {
+    const context = { index, nodes, service: group.service, demand, nowMs: tx.nowMs };
+    return group.tasks.filter((task) => !scheduleWithVolumes(tx, context, task)).length;
+  }
+  const unassigned = group.tasks.filter(({ nodeId }) => nodeId === undefined);
+  const results: GroupResult[] = [];
+  if (unassigned.length > 0) {
+    const ids = unassigned.map(({ id }) => id);
+    results.push(
+      ...colocateWithReplaced(tx, nodes, { demand, result: scheduleGroup(nodes, demand, ids, tx.nowMs) }),
+    );
+  }
+  for (const { id, nodeId } of group.tasks) {
+    if (nodeId !== undefined) {
+      // A global service has one task per node, so the per-node limit does not apply.
+      results.push(schedulePreassigned(nodes, { ...demand, maxReplicasPerNode: 0 }, { id, nodeId }));
+    }
+  }
+  let unplacedCount = 0;
+  for (const result of results.flatMap((each) => withRestarts(tx, nodes, { demand, result: each }))) {
+    writeResult(tx, result);
+    unplacedCount += result.unplaced.length;
+  }
+  return unplacedCount;
+}
+
+/** Each slot has its own bindings, so these tasks are placed one by one. Returns whether the task got a node. */
+function scheduleWithVolumes(tx: WriteTx, context: PlaceContext, task: Task): boolean {
+  const { index, demand } = context;
+  const isReplacement = demand.maxReplicasPerNode > 0 && predecessorOf(tx, task) !== undefined;
+  const effectiveDemand = isReplacement
+    ? { ...demand, maxReplicasPerNode: demand.maxReplicasPerNode + 1 }
+    : demand;
+  const first = placeWithVolumes({ ...context, demand: effectiveDemand }, task);
+  const restartsOn = first.explanation?.reason.code === 'sched.disk' ? restartNodeOf(tx, task) : undefined;
+  const { abandoned = [], ...result } =
+    restartsOn === undefined
+      ? first
+      : placeWithVolumes({ ...context, demand: { ...effectiveDemand, restartsOn } }, task);
+  index.write(tx);
+  writeResult(tx, result);
+  for (const { nodeId } of result.placed) {
+    abandoned.forEach((copy) => recordFailover(tx, task, { copy, nodeId }));
+  }
+  return result.placed.length > 0;
+}
+
+function recordFailover(
+  tx: WriteTx,
+  { serviceId, serviceName }: Task,
+  { copy, nodeId }: { readonly copy: Volume; readonly nodeId: string },
+): void {
+  const node = nodeTitle(tx, nodeId);
+  tx.record({
+    type: 'event',
+    atMs: tx.nowMs,
+    action: 'volume.failover',
+    severity: 'error',
+    target: { kind: 'service', id: serviceId, name: serviceName },
+    message: `${serviceName} starts on ${node} without the data of volume ${copy.name}, which is on ${copy.nodeName}`,
+    attributes: { volume: copy.name, from: copy.nodeName, node },
+  });
+}
+
+/**
+ * Places a start-first replacement on the node of the task that it replaces, ignoring the per-node limit. Otherwise the
+ * update could deadlock: the new task waits for capacity, and the old task waits for the new one.
+ */
+function colocateWithReplaced(
+  tx: WriteTx,
+  nodes: NodeSet,
+  { demand, result }: { readonly demand: Demand; readonly result: GroupResult },
+): readonly GroupResult[] {
+  if (demand.maxReplicasPerNode === 0 || result.unplaced.length === 0) {
+    return [result];
+  }
+  const colocated = result.unplaced.flatMap((id) => {
+    const nodeId = predecessorOf(tx, tx.get('task', id))?.nodeId;
+    const attempt =
+      nodeId === undefined
+        ? undefined
+        : schedulePreassigned(nodes, { ...demand, maxReplicasPerNode: 0 }, { id, nodeId });
+    return attempt === undefined || attempt.unplaced.length > 0 ? [] : [attempt];
+  });
+  const placed = new Set(colocated.flatMap((attempt) => attempt.placed.map(({ taskId }) => taskId)));
+  return [{ ...result, unplaced: result.unplaced.filter((id) => !placed.has(id)) }, ...colocated];
+}
+
+/** Places the tasks that only fit on the node under disk pressure where their slot ran before. */
+function withRestarts(
+  tx: WriteTx,
+  nodes: NodeSet,
+  { demand, result }: { readonly demand: Demand; readonly result: GroupResult },
+): readonly GroupResult[] {
+  if (result.explanation?.reason.code !== 'sched.disk') {
+    return [result];
+  }
+  const placed = result.unplaced.flatMap((id) => {
+    const task = tx.get('task', id);
+    const nodeId = task && restartNodeOf(tx, task);
+    const maxReplicasPerNode = task?.nodeId === undefined ? demand.maxReplicasPerNode : 0;
+    return nodeId === undefined
+      ? []
+      : schedulePreassigned(nodes, { ...demand, maxReplicasPerNode, restartsOn: nodeId }, { id, nodeId })
+          .placed;
+  });
+  const ids = new Set(placed.map(({ taskId }) => taskId));
+  return [
+    { ...result, unplaced: result.unplaced.filter((id) => !ids.has(id)) },
+    { placed, unplaced: [] },
+  ];
+}
+
+/** Returns the running task that `task` replaces in its slot. */
+function predecessorOf(tx: WriteTx, task: Task | undefined): Task | undefined {
+  return task === undefined
+    ? undefined
+    : tx
+        .tasksBySlot(task.serviceId, task.slot)
+        .find((other) => other.id !== task.id && isActive(other) && isRunning(other));
+}
+
+function writeResult(tx: WriteTx, result: GroupResult): void {
+  for (const { taskId, nodeId, generic } of result.placed) {
+    tx.patch('task', taskId, {
+      nodeId,
+      ...(generic.length > 0 ? { assignedGenericResources: [...generic] } : {}),
+    });
+    const reason = tx.get('task', taskId)?.status.reason;
+    tx.setTaskStatus(taskId, {
+      state: 'assigned',
+      atMs: tx.nowMs,
+      message: 'scheduler assigned task to node',
+      ...(reason?.code === 'run.crashloop' ? { reason } : {}),
+    });
+  }
+  const { explanation } = result;
+  if (explanation !== undefined) {
+    const reason = withServiceName(tx, explanation.reason);
+    result.unplaced.forEach((taskId) => recordUnschedulable(tx, taskId, { explanation, reason }));
+  }
+}
+
+/** Writes the explanation only if it changed, so that an unschedulable task causes no repeated writes. */
+function recordUnschedulable(
+  tx: WriteTx,
+  taskId: string,
+  { explanation, reason }: { readonly explanation: Explanation; readonly reason: TaskReason },
+): void {
+  const status = tx.get('task', taskId)?.status;
+  if (status?.err === explanation.text && isDeepEqual(status.reason, reason)) {
+    return;
+  }
+  tx.setTaskStatus(taskId, {
+    state: 'pending',
+    atMs: tx.nowMs,
+    message: 'pending task scheduling',
+    err: explanation.text,
+    reason,
+  });
+}

@@ -1,0 +1,127 @@
+import { TASK_STATE_ORDER, placeOf, type Node, type Task } from '@skep/model';
+
+import { byNewest, isAlive, isRetired } from '../tasks/slot.ts';
+
+/** Tasks are marked as orphaned after their node has been down this long, as in Swarm. */
+export const ORPHAN_AFTER_MS = 24 * 3600 * 1000;
+
+/**
+ * How long a terminated task stays visible after it is marked for removal. Clients that wait for a stack's removal
+ * count terminated tasks, and hang if a task is deleted before they have counted it.
+ */
+const REMOVAL_DELAY_MS = 1000;
+/** Deletion times are rounded up to this step, so that deletions are batched. */
+const REMOVAL_STEP_MS = 50;
+
+export interface ReapPlan {
+  /** IDs of the tasks to delete. */
+  readonly remove: string[];
+  /** When the next task is due for deletion. */
+  wakeAtMs?: number;
+  /** IDs of the tasks whose node was removed or has been down for {@link ORPHAN_AFTER_MS}. */
+  readonly orphan: string[];
+}
+
+export interface ReapInput {
+  /** Tasks of one service. */
+  readonly tasks: readonly Task[];
+  readonly node: (id: string) => Node | undefined;
+  /** Tasks kept per slot, including the running one: the cluster's `taskHistoryRetentionLimit`. */
+  readonly historyLimit: number;
+  readonly nowMs: number;
+  /** The current run of a job. Its completed tasks are never deleted. */
+  readonly jobIteration?: number;
+}
+
+/**
+ * The task reaper. Selects for deletion the tasks marked for removal that have terminated or were never assigned, and
+ * the oldest terminated tasks of each slot beyond the history limit.
+ */
+export function planReap(input: ReapInput): ReapPlan {
+  const plan: ReapPlan = { remove: [], orphan: [] };
+  // Collects only slots that have a retired task. Most slots of a large service have none.
+  const history = new Map<string, Task[]>();
+  for (const task of input.tasks) {
+    if (isOrphan(task, input)) {
+      plan.orphan.push(task.id);
+    }
+    if (isRemovable(task, input.node)) {
+      removeWhenDue(task, input.nowMs, plan);
+    } else if (isRetired(task) && isOfExpiredRun(task, input)) {
+      plan.remove.push(task.id);
+    } else if (isRetired(task)) {
+      history.set(placeOf(task), []);
+    }
+  }
+  if (history.size === 0) {
+    return plan;
+  }
+  for (const task of input.tasks) {
+    if (!(isRetired(task) && isOfExpiredRun(task, input)) && !isRemovable(task, input.node)) {
+      history.get(placeOf(task))?.push(task);
+    }
+  }
+  for (const tasks of history.values()) {
+    if (tasks.length > Math.max(1, input.historyLimit) || input.historyLimit === 0) {
+      reapSlot(tasks, input, plan);
+    }
+  }
+  return plan;
+}
+
+/** The completed tasks of a job's current run are its result. */
+const isResult = (task: Task, { jobIteration }: ReapInput): boolean =>
+  task.status.state === 'complete' && (task.jobIteration ?? 0) === jobIteration;
+
+/** A job keeps as many runs as the history limit allows, including the current one. */
+const isOfExpiredRun = (task: Task, { jobIteration, historyLimit }: ReapInput): boolean =>
+  jobIteration !== undefined && jobIteration - (task.jobIteration ?? 0) >= Math.max(1, historyLimit);
+
+/** Whether a task is marked for removal and can have no container. */
+function isRemovable(task: Task, node: ReapInput['node']): boolean {
+  if (task.desiredState !== 'remove') {
+    return false;
+  }
+  const hasReachedNode = TASK_STATE_ORDER[task.status.state] >= TASK_STATE_ORDER.assigned;
+  return !isAlive(task) || !hasReachedNode || (task.nodeId !== undefined && node(task.nodeId) === undefined);
+}
+
+/** `updatedAtMs` is when the task terminated or was marked for removal, whichever was later. */
+function removeWhenDue(task: Task, nowMs: number, plan: ReapPlan): void {
+  const earliestMs = task.updatedAtMs + REMOVAL_DELAY_MS;
+  const dueMs = isAlive(task) ? nowMs : Math.ceil(earliestMs / REMOVAL_STEP_MS) * REMOVAL_STEP_MS;
+  if (dueMs <= nowMs) {
+    plan.remove.push(task.id);
+  } else {
+    plan.wakeAtMs = Math.min(plan.wakeAtMs ?? dueMs, dueMs);
+  }
+}
+
+function isOrphan(task: Task, { node, nowMs }: ReapInput): boolean {
+  if (task.nodeId === undefined || !isAlive(task)) {
+    return false;
+  }
+  const host = node(task.nodeId);
+  if (host === undefined) {
+    return true;
+  }
+  const downSinceMs = host.status.state === 'down' ? host.status.sinceMs : undefined;
+  return downSinceMs !== undefined && nowMs - downSinceMs >= ORPHAN_AFTER_MS;
+}
+
+function reapSlot(tasks: readonly Task[], input: ReapInput, plan: ReapPlan): void {
+  const ordered = [...tasks].sort(byNewest);
+  const liveCount = ordered.filter((task) => !isRetired(task)).length;
+  // Keep at least one task: it decides whether the slot restarts. Without it, a finished task would rerun forever.
+  let historyLeft = Math.max(liveCount === 0 ? 1 : 0, input.historyLimit - liveCount);
+  for (const task of ordered) {
+    if (!isRetired(task)) {
+      continue;
+    }
+    if (historyLeft > 0) {
+      historyLeft -= 1;
+    } else if (!isResult(task, input)) {
+      plan.remove.push(task.id);
+    }
+  }
+}

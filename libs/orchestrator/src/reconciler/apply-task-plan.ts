@@ -1,0 +1,151 @@
+import { defined } from '@skep/kernel';
+import {
+  compareTaskStates,
+  type Actor,
+  type NetworkAttachmentConfig,
+  type Service,
+  type ServiceSpec,
+  type Task,
+} from '@skep/model';
+import type { NewObject, WriteTx } from '@skep/store';
+
+import { nextSpecVersion } from '../tasks/spec-version.ts';
+import type { NewTask, PlannedEvent, TaskPlan } from './task-plan.ts';
+
+/** Builds a task from the service's current spec. */
+export function newTask(
+  service: Service,
+  planned: NewTask,
+  context: { id: string; nowMs: number },
+): NewObject<Task> {
+  const ports = service.endpoint?.ports ?? service.spec.endpoint?.ports;
+  return {
+    id: context.id,
+    serviceId: service.id,
+    serviceName: service.spec.name,
+    slot: planned.slot,
+    spec: service.spec.task,
+    specVersion: service.specVersion,
+    status: defined({
+      state: 'new',
+      atMs: context.nowMs,
+      message: 'created',
+      reason: planned.reason,
+    }),
+    desiredState: planned.desiredState,
+    networks: [],
+    ...(planned.nodeId === undefined ? {} : { nodeId: planned.nodeId }),
+    ...(service.spec.labels === undefined ? {} : { labels: service.spec.labels }),
+    ...(ports === undefined || ports.length === 0 ? {} : { endpointPorts: ports }),
+    ...(service.jobIteration === undefined ? {} : { jobIteration: service.jobIteration }),
+    ...(planned.startAfterMs === undefined ? {} : { startAfterMs: planned.startAfterMs }),
+    ...(planned.restarts === undefined ? {} : { restarts: planned.restarts }),
+    ...(planned.generation === undefined ? {} : { generation: planned.generation }),
+    ...(planned.loop === undefined ? {} : { loop: planned.loop }),
+  };
+}
+
+/** Writes a plan to the transaction. Returns the new tasks, which still need addresses and a node. */
+export function applyTaskPlan(tx: WriteTx, service: Service, plan: TaskPlan, newId: () => string): Task[] {
+  for (const { taskId, desiredState, reason } of plan.stop) {
+    const task = tx.get('task', taskId);
+    if (task === undefined || compareTaskStates(desiredState, task.desiredState) <= 0) {
+      continue;
+    }
+    tx.patch('task', taskId, { desiredState });
+    if (compareTaskStates(task.status.state, 'assigned') < 0) {
+      // The task was never assigned, so no agent will report its shutdown.
+      tx.setTaskStatus(taskId, { ...task.status, state: 'shutdown', atMs: tx.nowMs, message: 'shutdown' });
+    } else if (reason !== undefined) {
+      tx.setTaskStatus(taskId, { ...task.status, reason });
+    }
+  }
+  for (const taskId of plan.start) {
+    if (tx.get('task', taskId)?.desiredState === 'ready') {
+      tx.patch('task', taskId, { desiredState: 'running' });
+    }
+  }
+  for (const { taskId, reason } of plan.explain) {
+    const status = tx.get('task', taskId)?.status;
+    if (status !== undefined) {
+      tx.setTaskStatus(taskId, { ...status, reason });
+    }
+  }
+  const current = applyUpdate(tx, service, plan);
+  plan.events.forEach((event) => recordEvent(tx, service, event));
+  return plan.create.map((planned) =>
+    tx.create('task', newTask(current, planned, { id: newId(), nowMs: tx.nowMs })),
+  );
+}
+
+/** The actor of an automatic rollback. */
+const SYSTEM_ACTOR: Actor = { name: 'system', from: 'leader', via: 'system' };
+
+/** Writes the update status. A rollback also restores the previous spec and records it as a new revision. */
+function applyUpdate(tx: WriteTx, service: Service, plan: TaskPlan): Service {
+  if (plan.updateStatus === undefined) {
+    return service;
+  }
+  const when = { specVersion: service.specVersion };
+  if (plan.isRollingBack !== true || service.previousSpec === undefined) {
+    return tx.patch('service', service.id, { updateStatus: plan.updateStatus }, { when });
+  }
+  const previousSpec = withFreeAddresses(tx, service.previousSpec, service.id);
+  const specVersion = nextSpecVersion(tx, service);
+  tx.record({
+    type: 'serviceRevision',
+    atMs: tx.nowMs,
+    actor: SYSTEM_ACTOR,
+    serviceId: service.id,
+    revision: specVersion,
+    spec: previousSpec,
+    message: plan.updateStatus.message,
+  });
+  return tx.patch(
+    'service',
+    service.id,
+    {
+      updateStatus: plan.updateStatus,
+      spec: previousSpec,
+      specVersion,
+      previousSpec: undefined,
+      // The failed spec is dropped, but its version still identifies its tasks.
+      previousSpecVersion: service.specVersion,
+    },
+    { when },
+  );
+}
+
+/** Drops static VIPs that another object has claimed since. A rollback cannot wait, so it uses dynamic ones instead. */
+function withFreeAddresses(tx: WriteTx, spec: ServiceSpec, serviceId: string): ServiceSpec {
+  const isTaken = ({ target, ipv4Address }: NetworkAttachmentConfig): boolean => {
+    const owner = ipv4Address === undefined ? undefined : tx.ownerOfAddress(target, ipv4Address);
+    return owner !== undefined && owner.id !== serviceId;
+  };
+  const { networks = [] } = spec.task;
+  if (!networks.some(isTaken)) {
+    return spec;
+  }
+  const free = networks.map((network) => {
+    const { ipv4Address: _taken, ...rest } = network;
+    return isTaken(network) ? rest : network;
+  });
+  return { ...spec, task: { ...spec.task, networks: free } };
+}
+
+function recordEvent(tx: WriteTx, service: Service, event: PlannedEvent): void {
+  tx.record(
+    defined({
+      type: 'event',
+      atMs: tx.nowMs,
+      action: event.action,
+      severity: event.severity,
+      target:
+        event.taskId === undefined
+          ? { kind: 'service', id: service.id, name: service.spec.name }
+          : { kind: 'task', id: event.taskId, name: service.spec.name },
+      message: event.message,
+      attributes: event.attributes === undefined ? undefined : { ...event.attributes },
+    }),
+  );
+}

@@ -1,0 +1,61 @@
+import { CRASH_LOOP_COUNT_MIN, type Task } from '@skep/model';
+
+import { isReplaceable } from '../tasks/restart-policy.ts';
+import { rolloutPolicy } from './rollout-policy.ts';
+import { hasExited, isRunning, isActive, type Slot } from '../tasks/slot.ts';
+import { isTaskCurrent } from '../tasks/spec-change.ts';
+import { wakeAt, type ReconcileInput, type TaskPlan } from './task-plan.ts';
+
+/** How long a drain waits for a replacement to run, in addition to the start period of its health check. */
+const HANDOVER_TIMEOUT_MS = 300_000;
+
+/** The scheduler's decision on a pending task does not trigger a reconcile pass, so it is polled. */
+const POLL_MS = 500;
+
+/**
+ * Returns the task that keeps serving on a drained node until its replacement runs (update order `start-first`). A
+ * drain must finish, so the task is stopped when the replacement is unschedulable, keeps failing or times out.
+ */
+export function handoverTask(slot: Slot, input: ReconcileInput, plan: TaskPlan): Task | undefined {
+  const { service } = input;
+  const active = slot.tasks.filter(isActive);
+  const serving = active.find((task) => isRunning(task) && isOnDrainedNode(task, input));
+  if (serving === undefined || !startsFirst(serving, input)) {
+    return undefined;
+  }
+  const [replacement, surplus] = active.filter((task) => task !== serving);
+  if (replacement === undefined) {
+    const [latest = serving] = slot.tasks;
+    return hasExited(latest) && isTaskCurrent(service, latest) ? undefined : serving;
+  }
+  const isAwaited = surplus === undefined && isTaskCurrent(service, replacement);
+  return isAwaited && isProgressing(replacement, input, plan) ? serving : undefined;
+}
+
+function isOnDrainedNode({ nodeId = '' }: Task, input: ReconcileInput): boolean {
+  const node = input.node(nodeId);
+  return node?.spec.availability === 'drain' && node.status.state !== 'down';
+}
+
+/** The rollout policy is `stop-first` for services that write to a volume. */
+function startsFirst(task: Task, { service, eviction, canOverlap }: ReconcileInput): boolean {
+  return (
+    service.spec.mode.type === 'replicated' &&
+    rolloutPolicy(service).order === 'start-first' &&
+    isReplaceable(service) &&
+    eviction?.(task) === undefined &&
+    canOverlap?.() === true
+  );
+}
+
+function isProgressing(task: Task, { nowMs }: ReconcileInput, plan: TaskPlan): boolean {
+  const { status, nodeId, loop, spec, createdAtMs } = task;
+  const hasNoNode = status.state === 'pending' && status.err !== undefined;
+  const deadlineMs =
+    createdAtMs + HANDOVER_TIMEOUT_MS + (spec.container.healthcheck?.startPeriodNs ?? 0) / 1e6;
+  if (isRunning(task) || hasNoNode || (loop?.count ?? 0) >= CRASH_LOOP_COUNT_MIN || nowMs >= deadlineMs) {
+    return false;
+  }
+  wakeAt(plan, nodeId === undefined ? nowMs + POLL_MS : deadlineMs);
+  return true;
+}

@@ -1,0 +1,63 @@
+import type { Service, Task, TaskState } from '@skep/model';
+import { describe, expect, test } from 'vitest';
+
+import { continueScaleUp, reconcileSlots } from './reconcile-incremental.ts';
+import { aSpec } from '../testing/test-store.ts';
+
+const SERVICE: Service = {
+  id: 'service',
+  version: 1,
+  createdAtMs: 0,
+  updatedAtMs: 0,
+  spec: aSpec('web', { mode: { type: 'replicated', replicas: 9 } }),
+  specVersion: 1,
+};
+
+const taskOf = (slot: number, state: TaskState, desiredState: Task['desiredState']): Task => ({
+  id: `t${String(slot)}`,
+  version: 1,
+  createdAtMs: 0,
+  updatedAtMs: 0,
+  serviceId: SERVICE.id,
+  serviceName: 'web',
+  slot,
+  nodeId: 'n1',
+  spec: SERVICE.spec.task,
+  specVersion: 1,
+  status: { state, atMs: 0, message: '' },
+  desiredState,
+  networks: [],
+});
+
+const input = {
+  service: SERVICE,
+  node: () => ({ id: 'n1', spec: { availability: 'active' }, status: { state: 'ready' } }) as never,
+  nowMs: 10_000,
+  createMax: 3,
+};
+
+describe('reconciling a single slot', () => {
+  test.each<[string, Task[], number | undefined]>([
+    ['that serves needs nothing', [taskOf(1, 'running', 'running')], 0],
+    ['whose task has ended gets another', [taskOf(1, 'failed', 'running')], 1],
+    ['that was taken away stays empty', [taskOf(1, 'running', 'remove')], 0],
+    ['that is gone stays so', [], 0],
+    // Whether to fill another slot instead depends on the replica count.
+    ['that nobody fills is a matter of the whole service', [taskOf(1, 'shutdown', 'shutdown')], undefined],
+  ])('%s', (_name, tasks, created) => {
+    const result = reconcileSlots({ ...input, tasksOf: () => tasks }, [1]);
+    expect(result?.plan.create.length).toBe(created);
+  });
+});
+
+test('scale-up skips occupied slots and waits for an old task that is still stopping', () => {
+  const existing = [taskOf(5, 'running', 'running'), taskOf(6, 'running', 'shutdown')];
+  const tasksOf = (slot: number): Task[] => existing.filter((task) => task.slot === slot);
+  const plan = continueScaleUp({ ...input, tasksOf }, { afterSlot: 3, count: 4 });
+  expect(plan.create.map(({ slot, desiredState }) => [slot, desiredState])).toEqual([
+    [4, 'running'],
+    [6, 'ready'],
+    [7, 'running'],
+  ]);
+  expect(plan.growth).toEqual({ afterSlot: 7, count: 1 });
+});

@@ -1,0 +1,124 @@
+import { isNodeLocal, type Service, type Task } from '@skep/model';
+
+import { tasksOverNodeLimit } from '../tasks/node-limit.ts';
+import { isRunning, slotsByNumber, stoppingTasks, type Slot } from '../tasks/slot.ts';
+import { reconcileSlot, type SlotResult } from './reconcile-slot.ts';
+import { startReadyTasks } from './start-ready.ts';
+import { STOP_MAX, emptyPlan, type ReconcileInput, type TaskPlan } from './task-plan.ts';
+import { planUpdate } from './update-plan.ts';
+import { serviceClaims } from '../volumes/claims.ts';
+
+/** Reconciles a replicated service: one slot per replica, each with one task of the current spec. */
+export function reconcileReplicated(base: ReconcileInput): TaskPlan {
+  const plan = emptyPlan();
+  const slots = slotsByNumber(base.tasks);
+  const input = { ...base, crowded: tasksOverNodeLimit(base.service, slots), judged: new Map() };
+  const occupied: SlotResult[] = [];
+  const vacant: Slot[] = [];
+  for (const slot of slots) {
+    const upkeep = reconcileSlot(slot, input, plan);
+    if (upkeep.isOccupied) {
+      occupied.push(upkeep);
+    } else {
+      vacant.push(slot);
+    }
+  }
+  const replicas = replicasOf(input.service);
+  const staying = occupied.length > replicas ? scaleDown(input.service, occupied, plan) : occupied;
+  if (staying.length < replicas) {
+    scaleUp({ input, plan, staying, vacant, count: replicas - staying.length });
+  }
+  const facts = staying.map((upkeep) => upkeep.facts);
+  for (const slot of facts) {
+    startReadyTasks(slot, { service: input.service, nowMs: input.nowMs, plan });
+  }
+  if (input.heldBy === undefined) {
+    planUpdate(input.service, facts, { nowMs: input.nowMs, plan, createMax: input.createMax });
+  }
+  return plan;
+}
+
+function replicasOf(service: Service): number {
+  return service.spec.mode.type === 'replicated' ? service.spec.mode.replicas : 0;
+}
+
+interface ScaleUp {
+  readonly input: ReconcileInput;
+  readonly plan: TaskPlan;
+  readonly staying: readonly SlotResult[];
+  readonly vacant: readonly Slot[];
+  readonly count: number;
+}
+
+/** Plans tasks in the lowest free slots. A new task waits if an old one is still stopping in its slot. */
+function scaleUp({ input, plan, staying, vacant, count }: ScaleUp): void {
+  const taken = new Set(staying.map(({ facts }) => facts.slot.slot));
+  const stopping = new Set(
+    vacant.filter((slot) => stoppingTasks(slot, input.node).some(isShutDown)).map(({ slot }) => slot),
+  );
+  const batchSize = Math.min(count, input.createMax);
+  let slot = 0;
+  for (let created = 0; created < batchSize; created += 1) {
+    do {
+      slot += 1;
+    } while (taken.has(slot));
+    taken.add(slot);
+    plan.create.push({ slot, desiredState: stopping.has(slot) ? 'ready' : 'running' });
+  }
+  if (batchSize < count) {
+    plan.hasMore = true;
+    plan.growth = { afterSlot: slot, count: count - batchSize };
+  }
+}
+
+/** Whether a task was shut down without its slot being removed. */
+const isShutDown = (task: Task): boolean => task.desiredState === 'shutdown';
+
+/**
+ * Removes slots without a running task first, then those on the nodes with the most replicas, then the highest numbers.
+ * A service with local volumes always loses its highest numbers, so that it uses the same volumes after it is removed
+ * and recreated.
+ */
+function scaleDown(service: Service, slots: readonly SlotResult[], plan: TaskPlan): SlotResult[] {
+  const replicas = replicasOf(service);
+  const hasData = serviceClaims(service).some(isNodeLocal);
+  const countByNode = new Map<string, number>();
+  const ranked = [...slots]
+    .sort((a, b) => a.facts.slot.slot - b.facts.slot.slot)
+    .map((upkeep) => {
+      const running = [...upkeep.facts.current, ...upkeep.facts.outdated].find(isRunning);
+      const nodeId = running?.nodeId ?? '';
+      const rankOnNode = (countByNode.get(nodeId) ?? 0) + 1;
+      countByNode.set(nodeId, rankOnNode);
+      return { upkeep, isRunning: running !== undefined, place: rankOnNode };
+    })
+    .sort(
+      (a, b) =>
+        (hasData ? 0 : Number(b.isRunning) - Number(a.isRunning) || a.place - b.place) ||
+        a.upkeep.facts.slot.slot - b.upkeep.facts.slot.slot,
+    );
+  const surplus = new Set(ranked.slice(replicas).map(({ upkeep }) => upkeep.facts.slot));
+  const created = new Set(slots.filter(({ facts }) => surplus.has(facts.slot)).map((upkeep) => upkeep.made));
+  plan.create.splice(0, plan.create.length, ...plan.create.filter((task) => !created.has(task)));
+  const leaving = [...surplus].slice(-STOP_MAX);
+  leaving.forEach((slot) => {
+    removeSlot(slot, plan);
+  });
+  if (leaving.length < surplus.size) {
+    plan.hasMore = true;
+  }
+  return ranked.slice(0, replicas).map(({ upkeep }) => upkeep);
+}
+
+/** Marks all tasks of a slot for removal, including its history. */
+export function removeSlot(slot: Slot, plan: TaskPlan): void {
+  for (const task of slot.tasks) {
+    const planned = plan.stop.findIndex(({ taskId }) => taskId === task.id);
+    if (planned !== -1) {
+      plan.stop.splice(planned, 1);
+    }
+    if (task.desiredState !== 'remove') {
+      plan.stop.push({ taskId: task.id, desiredState: 'remove' });
+    }
+  }
+}

@@ -1,0 +1,45 @@
+import { assertNever } from '@skep/kernel';
+import type { Node } from '@skep/model';
+
+import { reconcileGlobal } from './reconcile-global.ts';
+import { reconcileGlobalJob, reconcileReplicatedJob } from './reconcile-job.ts';
+import { reconcileReplicated } from './reconcile-replicated.ts';
+import { isGone } from '../tasks/slot.ts';
+import { holdBack } from './start-order.ts';
+import { STOP_MAX, emptyPlan, type ReconcileInput, type TaskPlan } from './task-plan.ts';
+
+/** Computes the plan for a service of any mode. For a service that is pending deletion, the plan removes all tasks. */
+export function reconcileService(base: ReconcileInput & { readonly nodes: () => readonly Node[] }): TaskPlan {
+  const input = { ...base, tasks: base.tasks.filter((task) => !isGone(task)) };
+  const { service } = input;
+  if (service.pendingDelete === true) {
+    const plan = emptyPlan();
+    const remaining = input.tasks.filter(({ desiredState }) => desiredState !== 'remove');
+    remaining.slice(0, STOP_MAX).forEach(({ id }) => plan.stop.push({ taskId: id, desiredState: 'remove' }));
+    if (remaining.length > STOP_MAX) {
+      plan.hasMore = true;
+    }
+    return plan;
+  }
+  const plan = reconcileMode(input);
+  if (input.heldBy !== undefined) {
+    holdBack(plan, input);
+  }
+  return plan;
+}
+
+function reconcileMode(input: ReconcileInput & { readonly nodes: () => readonly Node[] }): TaskPlan {
+  const { mode } = input.service.spec;
+  switch (mode.type) {
+    case 'replicated':
+      return reconcileReplicated(input);
+    case 'global':
+      return reconcileGlobal({ ...input, nodes: input.nodes() });
+    case 'replicated-job':
+      return reconcileReplicatedJob(input);
+    case 'global-job':
+      return reconcileGlobalJob({ ...input, nodes: input.nodes() });
+    default:
+      return assertNever(mode, 'service mode');
+  }
+}

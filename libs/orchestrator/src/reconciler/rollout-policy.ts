@@ -1,0 +1,21 @@
+import { effectiveUpdateConfig, type Service } from '@skep/model';
+
+import { exclusiveClaims } from '../volumes/claims.ts';
+
+export type RolloutPolicy = ReturnType<typeof effectiveUpdateConfig>;
+
+export function isRollback(service: Service): boolean {
+  const state = service.updateStatus?.state;
+  return state === 'rollback_started' || state === 'rollback_paused';
+}
+
+/**
+ * Returns the effective update config, or the rollback config during a rollback. Forces `stop-first` if the old and new
+ * task would write to the same volume.
+ */
+export function rolloutPolicy(service: Service): RolloutPolicy {
+  const policy = effectiveUpdateConfig(isRollback(service) ? service.spec.rollback : service.spec.update);
+  return policy.order === 'start-first' && exclusiveClaims(service).length > 0
+    ? { ...policy, order: 'stop-first' }
+    : policy;
+}

@@ -1,0 +1,149 @@
+import type { Service, Task } from '@skep/model';
+
+import { hasSucceeded } from '../tasks/restart-policy.ts';
+import type { RolloutPolicy } from './rollout-policy.ts';
+import { hasExited, isAlive, isRunning, isActive, type SlotFacts } from '../tasks/slot.ts';
+import { isTaskCurrent } from '../tasks/spec-change.ts';
+
+/** The inputs for evaluating a slot during a rollout. */
+export interface RolloutView {
+  readonly service: Service;
+  readonly policy: RolloutPolicy;
+  readonly nowMs: number;
+}
+
+/** The progress of a rollout in one slot. */
+export interface SlotProgress {
+  readonly facts: SlotFacts;
+  /**
+   * `dirty`: not yet replaced. `moving`: the new task is not running yet, or is still monitored next to the old one.
+   * `done`: the new task has succeeded or failed.
+   */
+  readonly phase: 'dirty' | 'moving' | 'done';
+  /** When the first new task started or terminated. */
+  readonly doneAtMs?: number;
+  readonly failedTask?: Task;
+  /** When the old task can stop. Absent if there is no old task, or no new task is running. */
+  readonly relievedAtMs?: number;
+}
+
+/** Derives a slot's rollout progress from its tasks. */
+export function progressOf(facts: SlotFacts, rollout: RolloutView): SlotProgress {
+  const newTasks = facts.slot.tasks.filter((task) => task.specVersion === rollout.service.specVersion);
+  const [only] = newTasks;
+  return only?.startedAtMs !== undefined && hasOnlyNewTask(facts, newTasks)
+    ? { facts, phase: 'done', doneAtMs: only.startedAtMs }
+    : computeProgress(facts, newTasks, rollout);
+}
+
+function computeProgress(facts: SlotFacts, newTasks: readonly Task[], rollout: RolloutView): SlotProgress {
+  const { service } = rollout;
+  const hasCurrent = facts.current.length > 0 || facts.hasSuccessor;
+  const needsReplacement = facts.outdated.length > 0 || isFinishedOutdated(facts, service);
+  // A new task that exited without a replacement has exhausted the restart policy. Another one would fail too.
+  if (!hasCurrent && needsReplacement && !newTasks.some(hasExited)) {
+    return { facts, phase: 'dirty' };
+  }
+  const doneTimes = newTasks
+    .map((task, index) => doneTime(task, hasCurrent, newTasks[index - 1]))
+    .filter((time) => time !== undefined);
+  const failedTask = newTasks.find((task) => isFailure(task, rollout));
+  const stopOldAtMs = releaseTime(facts, newTasks, rollout);
+  const hasOutcome =
+    doneTimes.length > 0 || facts.current.some(isRunning) || (newTasks.length === 0 && !facts.hasSuccessor);
+  const isDone =
+    failedTask !== undefined ||
+    isAddition(facts, service) ||
+    (hasOutcome && canStopOld(facts, stopOldAtMs, rollout.nowMs));
+  return {
+    facts,
+    phase: isDone ? 'done' : 'moving',
+    ...(doneTimes.length > 0 ? { doneAtMs: Math.min(...doneTimes) } : {}),
+    ...(failedTask === undefined ? {} : { failedTask }),
+    ...(stopOldAtMs === undefined ? {} : { relievedAtMs: stopOldAtMs }),
+  };
+}
+
+/** Fast path: the slot has exactly one new task, which is running. This holds for most slots of a large service. */
+function hasOnlyNewTask({ current, outdated }: SlotFacts, newTasks: readonly Task[]): boolean {
+  return (
+    newTasks.length === 1 &&
+    current.length === 1 &&
+    outdated.length === 0 &&
+    current.every((task) => task === newTasks[0] && isRunning(task))
+  );
+}
+
+function isFinishedOutdated(facts: SlotFacts, service: Service): boolean {
+  const [latest] = facts.slot.tasks;
+  if (!facts.isFinished || latest === undefined) {
+    return false;
+  }
+  // A resumed update reruns a failed one-shot task, even though the spec is unchanged.
+  const isRetried =
+    service.updateStatus?.state === 'updating' &&
+    latest.specVersion !== service.specVersion &&
+    !hasSucceeded(service, latest);
+  return isRetried || !isTaskCurrent(service, latest);
+}
+
+/** When the old task can stop. A one-shot task that has succeeded replaces it too. */
+function releaseTime(
+  facts: SlotFacts,
+  newTasks: readonly Task[],
+  { service, policy }: RolloutView,
+): number | undefined {
+  return facts.outdated.length === 0
+    ? undefined
+    : (takeoverTime(facts, policy) ?? newTasks.find((task) => hasSucceeded(service, task))?.endedAtMs);
+}
+
+/** Whether the same update added this slot. It replaces nothing, so other slots do not wait for it. */
+function isAddition({ slot }: SlotFacts, { spec, previousSpec, specVersion }: Service): boolean {
+  const hasGrown =
+    spec.mode.type === 'replicated' &&
+    previousSpec?.mode.type === 'replicated' &&
+    spec.mode.replicas > previousSpec.mode.replicas;
+  return hasGrown && slot.tasks.every((task) => task.specVersion === specVersion);
+}
+
+/** With start-first, the old task stays until the new one has run for the monitor period. */
+function takeoverTime({ current, outdated }: SlotFacts, policy: RolloutPolicy): number | undefined {
+  const started = current.filter(isRunning).map(({ startedAtMs }) => startedAtMs ?? 0);
+  if (outdated.length === 0 || started.length === 0) {
+    return undefined;
+  }
+  return Math.min(...started) + (policy.order === 'start-first' ? policy.monitorNs / 1e6 : 0);
+}
+
+function canStopOld({ outdated }: SlotFacts, stopOldAtMs: number | undefined, nowMs: number): boolean {
+  return outdated.length === 0 || (stopOldAtMs !== undefined && stopOldAtMs <= nowMs);
+}
+
+/** Whether a new task of the slot has run for the monitor period. */
+export function hasPassedMonitor({ current }: SlotFacts, { policy, nowMs }: RolloutView): boolean {
+  return current.some((task) => isRunning(task) && (task.startedAtMs ?? 0) + policy.monitorNs / 1e6 <= nowMs);
+}
+
+/**
+ * Returns when a task started, or terminated without starting. A task that was stopped before it ran, as in a drain,
+ * defers to its replacement. Otherwise the next batch would start while the slot is down. The same applies to a task
+ * that was stopped while starting, because it never receives traffic.
+ */
+function doneTime(task: Task, hasReplacement: boolean, next: Task | undefined): number | undefined {
+  const hasServed = isActive(task) || next === undefined || (task.startedAtMs ?? 0) < next.createdAtMs;
+  if (task.startedAtMs !== undefined && hasServed) {
+    return task.startedAtMs;
+  }
+  const defersToNext = hasReplacement && !hasExited(task);
+  return isAlive(task) || defersToNext ? undefined : task.endedAtMs;
+}
+
+/** A new task that exited within the monitor period, unless it is a one-shot that succeeded. */
+function isFailure(task: Task, { service, policy }: RolloutView): boolean {
+  if (!hasExited(task) || hasSucceeded(service, task)) {
+    return false;
+  }
+  const ranMs = task.startedAtMs === undefined ? 0 : (task.endedAtMs ?? 0) - task.startedAtMs;
+  return ranMs <= policy.monitorNs / 1e6;
+}

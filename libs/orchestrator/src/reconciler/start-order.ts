@@ -1,0 +1,211 @@
+import { isDeepEqual } from '@skep/kernel';
+import {
+  CRASH_LOOP_COUNT_FAILED,
+  crashLoopOf,
+  startAfterOf,
+  type DependencyWait,
+  type Service,
+  type StartAfter,
+  type Task,
+} from '@skep/model';
+import type { ReadTx, WriteTx } from '@skep/store';
+
+import { canStoreRolloutState } from '../nodes/manager-level.ts';
+import { isReplaceable } from '../tasks/restart-policy.ts';
+import { hasExited, isAlive, isRunning, isActive, slotsByNode, slotsByNumber } from '../tasks/slot.ts';
+import { isTaskCurrent } from '../tasks/spec-change.ts';
+import { wakeAt, type ReconcileInput, type TaskPlan } from './task-plan.ts';
+import { isGlobal } from '../volumes/claims.ts';
+
+/** How often a waiting service polls its dependencies. */
+const POLL_MS = 500;
+
+/** Limits the search for a failure in a chain. Services closer to the failure still find it. */
+const VISITED_MAX = 64;
+
+type Failure = NonNullable<DependencyWait['failure']>;
+
+interface Search {
+  readonly tx: ReadTx;
+  readonly nowMs: number;
+  readonly originId: string;
+  readonly visited: Set<string>;
+}
+
+/**
+ * Returns the dependency that blocks a service, preferring one that has failed. A service waits at its first start and
+ * at each change, but only until a task of the current version has started, so that replacements are never blocked. The
+ * result is derived from the store each time, so the service continues as soon as the dependency recovers.
+ */
+export function blockingDependency(tx: ReadTx, service: Service, nowMs: number): DependencyWait | undefined {
+  return service.pendingDelete === true || startAfterOf(service.spec.labels).length === 0
+    ? undefined
+    : findWait(service, { tx, nowMs, originId: service.id, visited: new Set() });
+}
+
+function findWait(service: Service, search: Search): DependencyWait | undefined {
+  const { tx } = search;
+  if (isScaledToZero(service) || service.updateStatus?.state.startsWith('rollback') === true) {
+    return undefined;
+  }
+  if (tx.tasksByService(service.id).some((task) => hasStarted(service, task))) {
+    return undefined;
+  }
+  let first: DependencyWait | undefined;
+  for (const { service: name, condition } of startAfterOf(service.spec.labels)) {
+    const dependency = tx.byName('service', name);
+    // A service that does not exist, or has no replicas, is not waited for.
+    if (dependency === undefined || isScaledToZero(dependency)) {
+      continue;
+    }
+    if (wasRolledBackSince(dependency, service)) {
+      return { service: name, failure: { service: name, cause: 'rolledBack' } };
+    }
+    const slots = currentSlots(tx, dependency);
+    if (isMet(dependency, condition, slots)) {
+      continue;
+    }
+    const failure = failureOf(dependency, { condition, slots }, search);
+    if (failure !== undefined) {
+      return { service: name, failure };
+    }
+    first ??= { service: name };
+  }
+  return first;
+}
+
+const isScaledToZero = ({ spec: { mode } }: Service): boolean =>
+  mode.type === 'replicated' && mode.replicas === 0;
+
+function hasStarted(service: Service, task: Task): boolean {
+  if (task.specVersion === service.specVersion) {
+    return task.startedAtMs !== undefined || task.status.state === 'complete';
+  }
+  // Reverting to the spec that is still running replaces nothing.
+  return (
+    service.jobIteration === undefined && isActive(task) && isRunning(task) && isTaskCurrent(service, task)
+  );
+}
+
+/** Only an automatic rollback drops the previous spec. Spec versions follow the log, so they order changes of different services. */
+function wasRolledBackSince(dependency: Service, dependent: Service): boolean {
+  return (
+    dependency.updateStatus?.state.startsWith('rollback') === true &&
+    dependency.previousSpec === undefined &&
+    dependency.specVersion > dependent.specVersion
+  );
+}
+
+/** The tasks of one slot that have the current spec, newest first. */
+type Attempts = readonly Task[];
+
+/** Older tasks with the same spec count only while they are wanted or the newest: a rollback runs a one-shot again. */
+function currentSlots(tx: ReadTx, service: Service): Attempts[] {
+  const tasks = tx
+    .tasksByService(service.id)
+    .filter(
+      (task) => task.desiredState !== 'remove' && (task.jobIteration ?? 0) === (service.jobIteration ?? 0),
+    );
+  const counts = (task: Task, index: number): boolean =>
+    task.specVersion === service.specVersion ||
+    ((index === 0 || isActive(task)) && isTaskCurrent(service, task));
+  return (isGlobal(service) ? slotsByNode(tasks) : slotsByNumber(tasks))
+    .map((slot) => slot.tasks.filter(counts))
+    .filter((attempts) => attempts.length > 0);
+}
+
+const isComplete = ({ status }: Task): boolean => status.state === 'complete';
+
+function isMet(service: Service, condition: StartAfter['condition'], slots: readonly Attempts[]): boolean {
+  const tasks = slots.flat();
+  if (condition !== 'completed') {
+    // A task with a health check runs once it is healthy.
+    return tasks.some((task) => isRunning(task) || isComplete(task));
+  }
+  const { mode } = service.spec;
+  const required = mode.type === 'replicated-job' ? mode.totalCompletions : 1;
+  const isUnfinished =
+    mode.type === 'global-job' && (tasks.some(isAlive) || slots.some((slot) => hasGivenUp(service, slot)));
+  return tasks.filter(isComplete).length >= required && !isUnfinished;
+}
+
+/** A replacement is created in the same transaction that retires a task, so a retired newest task is final. */
+function hasGivenUp(service: Service, attempts: Attempts): boolean {
+  const [latest] = attempts;
+  if (latest === undefined || attempts.some((task) => isActive(task) || isComplete(task))) {
+    return false;
+  }
+  return hasExited(latest) || (!isGlobal(service) && !isReplaceable(service));
+}
+
+function failureOf(
+  dependency: Service,
+  wait: { readonly condition: StartAfter['condition']; readonly slots: readonly Attempts[] },
+  search: Search,
+): Failure | undefined {
+  const { id, spec } = dependency;
+  const cause = id === search.originId ? 'cycle' : directFailure(dependency, wait, search.nowMs);
+  if (cause !== undefined) {
+    return { service: spec.name, cause };
+  }
+  if (search.visited.has(id) || search.visited.size >= VISITED_MAX) {
+    return undefined;
+  }
+  search.visited.add(id);
+  return findWait(dependency, search)?.failure;
+}
+
+function directFailure(
+  service: Service,
+  { condition, slots }: { readonly condition: StartAfter['condition']; readonly slots: readonly Attempts[] },
+  nowMs: number,
+): Failure['cause'] | undefined {
+  // One healthy task is enough, but a job needs all of its completions.
+  const needsAll = condition === 'completed' && service.jobIteration !== undefined;
+  const holds = (test: (attempts: Attempts) => boolean): boolean =>
+    needsAll ? slots.some(test) : slots.length > 0 && slots.every(test);
+  if (holds((attempts) => attempts.some(({ status }) => status.reason?.code === 'run.health'))) {
+    return 'unhealthy';
+  }
+  const isPaused = service.updateStatus?.state.endsWith('paused') === true;
+  if (holds((attempts) => hasGivenUp(service, attempts) || (isPaused && attempts.some(hasExited)))) {
+    return 'failed';
+  }
+  const isLooping = ([latest = {}]: readonly Pick<Task, 'loop'>[]): boolean =>
+    (crashLoopOf(latest, nowMs)?.count ?? 0) >= CRASH_LOOP_COUNT_FAILED;
+  return holds(isLooping) ? 'looping' : undefined;
+}
+
+/** Stores what a service waits for, so that clients and alerts can report it, and records an event for a new failure. */
+export function recordWait(tx: WriteTx, service: Service, wait: DependencyWait | undefined): void {
+  if (isDeepEqual(service.waitingFor, wait) || !canStoreRolloutState(tx)) {
+    return;
+  }
+  const { id, spec, specVersion } = service;
+  tx.patch('service', id, { waitingFor: wait }, { when: { specVersion } });
+  if (wait?.failure !== undefined && wait.failure.service !== service.waitingFor?.failure?.service) {
+    tx.record({
+      type: 'event',
+      atMs: tx.nowMs,
+      action: 'rollout.blocked',
+      severity: 'error',
+      target: { kind: 'service', id, name: spec.name },
+      message: `${spec.name} is blocked: its dependency ${wait.failure.service} failed`,
+      attributes: { dependency: wait.failure.service, cause: wait.failure.cause },
+    });
+  }
+}
+
+/** Changes a plan so that it creates and prepares tasks but starts none. */
+export function holdBack(plan: TaskPlan, { tasks, heldBy = '', nowMs }: ReconcileInput): void {
+  const reason = { code: 'sched.after', params: { service: heldBy } };
+  const held = plan.create.map((task) => ({ ...task, desiredState: 'ready' as const, reason }));
+  plan.create.splice(0, plan.create.length, ...held);
+  plan.start.splice(0);
+  for (const { id, desiredState, status } of tasks) {
+    if (desiredState === 'ready' && status.state === 'ready' && status.reason === undefined) {
+      plan.explain.push({ taskId: id, reason });
+    }
+  }
+  wakeAt(plan, nowMs + POLL_MS);
+}

@@ -1,0 +1,39 @@
+import { effectiveStopGraceNs, type Service, type Task } from '@skep/model';
+
+import { rolloutPolicy } from './rollout-policy.ts';
+import { isAlive, isActive, type SlotFacts } from '../tasks/slot.ts';
+import { STOP_WAIT_EXTRA_MS } from './reconcile-slot.ts';
+import { wakeAt, type TaskPlan } from './task-plan.ts';
+
+const isWaiting = (task: Task): boolean => task.desiredState === 'ready' && isAlive(task);
+
+/**
+ * Starts prepared tasks whose restart delay has elapsed and whose predecessor has stopped. The wait for the predecessor
+ * times out after its grace period plus {@link STOP_WAIT_EXTRA_MS}.
+ */
+export function startReadyTasks(
+  facts: SlotFacts,
+  context: { readonly service: Service; readonly nowMs: number; readonly plan: TaskPlan },
+): void {
+  const { service, nowMs, plan } = context;
+  if (!facts.current.some(isWaiting) && !facts.outdated.some(isWaiting)) {
+    return;
+  }
+  const isHeld = facts.isOnFullDisk === true && rolloutPolicy(service).order !== 'start-first';
+  for (const task of isHeld ? [] : [...facts.current, ...facts.outdated].filter(isWaiting)) {
+    const startAfterMs = task.startAfterMs ?? 0;
+    if (startAfterMs > nowMs) {
+      wakeAt(plan, startAfterMs);
+      continue;
+    }
+    const timeoutMs = effectiveStopGraceNs(service.spec.task.container) / 1e6 + STOP_WAIT_EXTRA_MS;
+    // A predecessor on a full disk is stopped long after its replacement was created.
+    const stopTimes = facts.stopping.map((old) => (isActive(old) ? nowMs : old.updatedAtMs));
+    const deadlineMs = Math.max(task.createdAtMs, startAfterMs, ...stopTimes) + timeoutMs;
+    if (facts.stopping.length > 0 && nowMs < deadlineMs) {
+      wakeAt(plan, deadlineMs);
+      continue;
+    }
+    plan.start.push(task.id);
+  }
+}

@@ -1,0 +1,110 @@
+import type { CrashLoop, Node, Service, Task, TaskReason, UpdateStatus } from '@skep/model';
+
+import type { UnfitCause } from '../nodes/node-fitness.ts';
+import type { SlotProgress } from './slot-progress.ts';
+
+/** A task to create. */
+export interface NewTask {
+  /** 1-based; 0 for global services. */
+  readonly slot: number;
+  /** Global services only. The scheduler validates this node and never chooses another. */
+  readonly nodeId?: string;
+  /** A `ready` task is prepared, and starts once {@link TaskPlan.start} lists it. */
+  readonly desiredState: 'running' | 'ready';
+  readonly startAfterMs?: number;
+  readonly restarts?: NonNullable<Task['restarts']>;
+  readonly loop?: CrashLoop;
+  readonly generation?: number;
+  /** Why the task does not start immediately. */
+  readonly reason?: TaskReason;
+}
+
+/** A task to stop. */
+export interface StopTask {
+  readonly taskId: string;
+  /** `shutdown` keeps the task as history; `remove` deletes it. */
+  readonly desiredState: 'shutdown' | 'remove';
+  /** Added to the status that the agent last reported. */
+  readonly reason?: TaskReason;
+}
+
+/** The remainder of a scale-up: `count` slots after `afterSlot`. */
+export interface PendingScaleUp {
+  readonly afterSlot: number;
+  readonly count: number;
+}
+
+export interface PlannedEvent {
+  readonly action: string;
+  readonly severity: 'info' | 'warning' | 'error';
+  readonly message: string;
+  readonly taskId?: string;
+  readonly attributes?: Readonly<Record<string, string>>;
+}
+
+/** The changes that bring a service's tasks to the desired state. {@link applyTaskPlan} writes them. */
+export interface TaskPlan {
+  readonly create: NewTask[];
+  readonly stop: StopTask[];
+  /** Tasks whose desired state changes from `ready` to `running`. */
+  readonly start: string[];
+  /** Why prepared tasks do not start. Added to the status that the agent last reported. */
+  readonly explain: { readonly taskId: string; readonly reason: TaskReason }[];
+  updateStatus?: UpdateStatus;
+  /** Restores the previous spec. */
+  isRollingBack?: boolean;
+  /** When the next pass is due, even if nothing changes. */
+  wakeAtMs?: number | undefined;
+  /** When the rollout's next step is due. That step needs only {@link progress}, not a full pass. */
+  rolloutWakeAtMs?: number | undefined;
+  /** The progress of each slot, while a rollout is in progress. */
+  progress?: readonly SlotProgress[];
+  /** A batch limit was reached, so another pass must follow immediately. */
+  hasMore?: boolean;
+  /** Set if the only remaining work is to add slots. */
+  growth?: PendingScaleUp;
+  readonly events: PlannedEvent[];
+}
+
+/** Maximum number of tasks stopped in one pass, so that removing a huge service does not starve others. */
+export const STOP_MAX = 1_000;
+
+export function emptyPlan(): TaskPlan {
+  return { create: [], stop: [], start: [], explain: [], events: [] };
+}
+
+/** Requests another pass no later than `atMs`. */
+export function wakeAt(plan: TaskPlan, atMs: number): void {
+  plan.wakeAtMs = Math.min(plan.wakeAtMs ?? Number.POSITIVE_INFINITY, atMs);
+}
+
+/** Requests the rollout's next step no later than `atMs`. */
+export function wakeRollout(plan: TaskPlan, atMs: number): void {
+  plan.rolloutWakeAtMs = Math.min(plan.rolloutWakeAtMs ?? Number.POSITIVE_INFINITY, atMs);
+}
+
+/** The input of a reconcile pass. */
+export interface ReconcileInput {
+  readonly service: Service;
+  /** All tasks of the service, in any order. */
+  readonly tasks: readonly Task[];
+  /** IDs of the tasks that exceed `maxReplicasPerNode`. */
+  readonly crowded?: ReadonlySet<string>;
+  readonly node: (id: string) => Node | undefined;
+  /** Why a task must stop because of one of its volumes; see `evictionOf`. */
+  readonly eviction?: (task: Task) => TaskReason | undefined;
+  /** Cache of each node's fitness, valid for one pass. */
+  readonly judged?: Map<string, UnfitCause | 'fit'>;
+  readonly nowMs: number;
+  /** The dependency that blocks the service. While it is set, no task is started or replaced. */
+  readonly heldBy?: string | undefined;
+  /** Whether a draining task may overlap with its replacement, which older managers cannot store. */
+  readonly canOverlap?: () => boolean;
+  /** Maximum number of tasks created in one pass. */
+  readonly createMax: number;
+}
+
+/** Like {@link ReconcileInput}, for a pass over selected slots. */
+export type IncrementalInput = Omit<ReconcileInput, 'tasks'> & {
+  readonly tasksOf: (slot: number) => readonly Task[];
+};
