@@ -1,8 +1,8 @@
 import { Module, type DynamicModule, type Provider } from '@nestjs/common';
 import { APP_FILTER, APP_GUARD, APP_INTERCEPTOR } from '@nestjs/core';
-import type { ControlPlane } from '@skep/controlplane';
+import { processTimers, type ControlPlane } from '@skep/controlplane';
 import { UsageHistory } from '@skep/controlplane/usage-history';
-import type { Clock, RandomBytes } from '@skep/kernel';
+import type { Clock, RandomBytes, Timers } from '@skep/kernel';
 import type { Logger } from 'pino';
 
 import { AuthGuard } from './auth/auth.guard.ts';
@@ -21,6 +21,8 @@ import { Duties } from './core/duties.ts';
 import { Ids } from './core/ids.ts';
 import { LeaderDoor } from './core/leader-gate.ts';
 import { LeaderInterceptor } from './forwarding/leader.interceptor.ts';
+import { notificationsProvider } from './http/notifications/notifications.provider.ts';
+import { usageProvider } from './http/usage/usage.provider.ts';
 import { LongListInterceptor } from './request/long-list.interceptor.ts';
 import { ProblemFilter } from './request/problem.filter.ts';
 import { Writer } from './audit/writer.ts';
@@ -82,13 +84,11 @@ import { UPGRADE_TAKEOVER } from './http/upgrade/upgrade-takeover.ts';
 import { UpgradeController } from './http/upgrade/upgrade.controller.ts';
 import { UsageController } from './http/usage/usage.controller.ts';
 import { UsageHistoryService } from './http/usage/usage-history.service.ts';
-import { UsageKeeper } from './http/usage/usage-keeper.ts';
 import { UsageMarks } from './http/usage/usage-marks.ts';
 import { UsageMetricsService } from './http/system/usage-metrics.service.ts';
 import { UsersController } from './http/users/users.controller.ts';
 import { UsersService } from './http/users/users.service.ts';
 import { MaskingInterceptor } from './masking/masking.interceptor.ts';
-import { NotificationDuty } from './notifications/notification-duty.ts';
 import { ComposeReader } from './stacks/compose-reader.ts';
 import { OldStacks } from './stacks/old-stacks.ts';
 import { Planner } from './stacks/planner.ts';
@@ -96,6 +96,7 @@ import {
   CLOCK,
   CONFIG,
   CONSOLE_BUILD,
+  CONTROLLER_PORTS,
   CONTROL_PLANE,
   DATABASE,
   LOGGER,
@@ -122,6 +123,8 @@ export interface AppParts {
   readonly database: Database;
   readonly projector: Projector;
   readonly clock: Clock;
+  /** Timers of the background controllers. Default: those of the process. */
+  readonly timers?: Timers | undefined;
   readonly logger: Logger;
   readonly randomBytes: RandomBytes;
   /** Build of the console that is served, or of the manager. */
@@ -188,7 +191,7 @@ const SERVICES: Provider[] = [
   LogsGateway,
   MetricsService,
   NodesService,
-  NotificationDuty,
+  notificationsProvider,
   OpenSockets,
   OldStacks,
   PasswordHasher,
@@ -218,7 +221,7 @@ const SERVICES: Provider[] = [
   UPGRADE_TAKEOVER,
   UsageHistoryService,
   UsageHours,
-  UsageKeeper,
+  usageProvider,
   UsageMarks,
   UsageMetricsService,
   UsersService,
@@ -238,6 +241,10 @@ export class AppModule {
         { provide: DATABASE, useValue: parts.database },
         { provide: PROJECTOR, useValue: parts.projector },
         { provide: CLOCK, useValue: parts.clock },
+        {
+          provide: CONTROLLER_PORTS,
+          useValue: { clock: parts.clock, timers: parts.timers ?? processTimers, log: parts.logger },
+        },
         { provide: LOGGER, useValue: parts.logger },
         { provide: RANDOM_BYTES, useValue: parts.randomBytes },
         { provide: USAGE_HISTORY, useValue: parts.usageHistory ?? new UsageHistory() },

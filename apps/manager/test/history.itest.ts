@@ -5,12 +5,12 @@ import { createServer, type AddressInfo } from 'node:net';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
-import { UsageHistory } from '@skep/controlplane/usage-history';
-import { defined } from '@skep/kernel';
+import { UsageArchiver, UsageHistory, UsageReplica } from '@skep/controlplane/usage-history';
+import { ManualClock, defined } from '@skep/kernel';
 import { until } from '@skep/kernel/testing';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 
-import type { ControlPlaneStatus } from '@skep/controlplane';
+import { processTimers, type ControlPlaneStatus } from '@skep/controlplane';
 import type { HistoryRecord } from '@skep/model';
 import { Store, encodeEntry } from '@skep/store';
 
@@ -427,6 +427,17 @@ function signal(pid: number, name: NodeJS.Signals): void {
 describe('hours of use', () => {
   const HOUR = 3_600_000;
 
+  function replicaOf(history: UsageHistory): UsageReplica {
+    const replica = new UsageReplica(history, processTimers);
+    replica.position = { untilMs: 1 };
+    return replica;
+  }
+
+  function write(archive: UsageHours, replica: UsageReplica, nowMs: number): Promise<number> {
+    const ports = { clock: new ManualClock(nowMs), timers: processTimers, archive };
+    return new UsageArchiver(ports, replica).reconcile();
+  }
+
   test('are written once, by however many managers, and go after 31 days', async () => {
     const nowMs = 500_000 * HOUR + 0.5 * HOUR;
     const clusterId = 'hours';
@@ -438,10 +449,10 @@ describe('hours of use', () => {
       history.take('task', 't1', atMs, [1]);
     }
     const managers = [new UsageHours(ports, database), new UsageHours(ports, database)];
-    await Promise.all(managers.map((manager) => manager.write(history, nowMs)));
+    await Promise.all(managers.map((manager) => write(manager, replicaOf(history), nowMs)));
     const other = new UsageHistory();
     other.take('node', 'n1', nowMs - HOUR, [99]);
-    await new UsageHours(ports, database).write(other, nowMs);
+    await write(new UsageHours(ports, database), replicaOf(other), nowMs);
     const read = async (days: number): Promise<(number | null)[]> => {
       const span = { fromMs: nowMs - days * 24 * HOUR, untilMs: nowMs };
       const steps = await managers[0]!.read('node', 'n1', span);
@@ -453,7 +464,7 @@ describe('hours of use', () => {
       (client) => client.$queryRaw<unknown[]>`SELECT 1 FROM usage_hour WHERE cluster_id = ${clusterId}`,
     );
     expect(rows).toHaveLength(5);
-    await managers[1]!.write(new UsageHistory(), nowMs + 32 * 24 * HOUR);
+    await write(managers[1]!, replicaOf(new UsageHistory()), nowMs + 32 * 24 * HOUR);
     expect(await read(31)).toEqual([]);
   });
 
@@ -464,15 +475,16 @@ describe('hours of use', () => {
       database,
     );
     const history = new UsageHistory();
+    const replica = replicaOf(history);
     const known = async (): Promise<number> => {
-      await hours.write(history, nowMs);
+      await write(hours, replica, nowMs);
       const steps = await hours.read('node', 'n1', { fromMs: nowMs - 24 * HOUR, untilMs: nowMs });
       return steps.column(0, 0).filter((value) => value !== null).length;
     };
     expect(await known()).toBe(0);
     history.take('node', 'n1', nowMs - 2 * HOUR, [1]);
     expect(await known()).toBe(0);
-    hours.beginAgain();
+    await replica.backfill({ untilMs: nowMs, widths: {}, series: [] });
     expect(await known()).toBe(1);
   });
 });

@@ -6,7 +6,7 @@ import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
-import { REACH, sendWebhook, testMessage } from '@skep/controlplane/notifications';
+import { notificationDuties, sendMessage } from '@skep/controlplane/notifications';
 import { until } from '@skep/kernel/testing';
 import { setNotificationChannel, requireCluster } from '@skep/orchestrator';
 import { pino } from 'pino';
@@ -14,12 +14,9 @@ import { SMTPServer } from 'smtp-server';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 
 import type { CallInput, Client } from '@skep/contract';
-import { readerFor } from '@skep/reasons/languages';
 
 import { Ids } from '../src/core/ids.ts';
-import { readConfig } from '../src/core/config.ts';
 import { channelOf } from '../src/http/notifications/channel-input.ts';
-import { NotificationDuty } from '../src/notifications/notification-duty.ts';
 import { FakeCluster } from './fake-cluster.ts';
 import { TestEdge } from './test-edge.ts';
 
@@ -30,7 +27,7 @@ const randomBytes = (count: number): Uint8Array => crypto.getRandomValues(new Ui
 
 /** A webhook on loopback. */
 class Hook {
-  answer: 'ok' | 'fail' | 'repeat' | 'redirect' | 'hang' = 'ok';
+  answer: 'ok' | 'fail' | 'repeat' | 'redirect' = 'ok';
   readonly got: { readonly path: string; readonly signature: unknown; readonly body: string }[] = [];
   readonly #server: Server = createServer((request, response) => {
     const chunks: Buffer[] = [];
@@ -42,7 +39,7 @@ class Hook {
         response.writeHead(302, { location: `${this.url}/elsewhere` }).end();
       } else if (this.answer === 'repeat') {
         response.writeHead(404).end(`Cannot POST ${request.url ?? ''}`);
-      } else if (this.answer !== 'hang') {
+      } else {
         response.writeHead(this.answer === 'ok' ? 204 : 404).end(this.answer === 'ok' ? '' : 'no_such_hook');
       }
     });
@@ -265,43 +262,30 @@ describe('channels of the API', () => {
   });
 });
 
-describe('sending', () => {
-  const message = testMessage('team', { id: '1', atMs: 1, cluster: 'test' }, readerFor('en'));
-  const place = () => ({ type: 'webhook', form: 'json', host: 'the hook' }) as const;
-
-  test('ends in time when nothing is answered', async () => {
-    hook.answer = 'hang';
-    const sending = { reach: REACH, limitMs: 300 };
-    await expect(sendWebhook(place(), { url: hook.url }, message, sending)).rejects.toThrow(
-      'the hook did not respond within 0.3 seconds',
-    );
-  });
-
-  test('does not speak to a host that is refused', async () => {
-    const reach = { ...REACH, isRefused: (host: string) => host === '127.0.0.1' };
-    await expect(
-      sendWebhook(place(), { url: hook.url }, message, { reach, limitMs: 5000 }),
-    ).rejects.toMatchObject({ code: 'invalid_argument' });
-    expect(hook.got).toEqual([]);
-  });
-});
-
 test('a node that is down is told once by all leaders, and so is its return', async () => {
   let nowMs = Date.now();
   const credentialUses: unknown[] = [];
-  const dutyOf = (manager = cluster.first): NotificationDuty =>
-    new NotificationDuty(
-      manager,
-      readConfig(['--data-root=/nowhere', '--run-root=/nowhere', '--advertise-addr=127.0.0.1'], {}),
-      { nowMs: () => nowMs, monotonicMs: () => nowMs },
-      new Ids(randomBytes),
-      { credentialsUsedAgain: (use) => Promise.resolve(void credentialUses.push(use)) },
-      pino({ enabled: false }),
-    );
-  const duties = cluster.managers.map((manager) => dutyOf(manager));
+  const loops = cluster.managers.map((manager) => {
+    const { loop } = notificationDuties({
+      clock: { nowMs: () => nowMs, monotonicMs: () => nowMs },
+      // The test runs the passes.
+      timers: { after: () => () => undefined },
+      log: pino({ enabled: false }),
+      hostname: manager.name,
+      newId: new Ids(randomBytes).newId,
+      view: (fn) => manager.view(fn),
+      update: (context, fn) => manager.update(context, fn),
+      watch: (options) => manager.watch(options),
+      usage: () => manager.usage(),
+      send: sendMessage,
+      auditCredentialUse: (use) => credentialUses.push(use),
+    });
+    manager.addDuty(loop);
+    return loop;
+  });
   const pass = async (minutes: number): Promise<void> => {
     for (const endMs = nowMs + minutes * 60_000; nowMs < endMs; nowMs += 30_000) {
-      await Promise.all(duties.map((duty) => duty.look()));
+      await Promise.all(loops.flatMap(({ current }) => current?.reconcile() ?? []));
     }
   };
   cluster.commit((tx) => {

@@ -13,7 +13,7 @@ import { pino } from 'pino';
 import WebSocket from 'ws';
 
 import { createClient, type Client, type HttpResponse, type Problem } from '@skep/contract';
-import { SwarmError, defined } from '@skep/kernel';
+import { SwarmError, defined, type Timers } from '@skep/kernel';
 
 import { readConfig, type ManagerConfig } from '../src/core/config.ts';
 import { Edge } from '../src/edge.ts';
@@ -42,6 +42,7 @@ export interface TestEdgeOptions {
   readonly config?: Partial<ManagerConfig>;
   /** What was used before. */
   readonly usageHistory?: UsageHistory;
+  readonly timers?: Timers;
 }
 
 /** Outlives the edges of this process, because starting its worker thread costs more than starting an edge. */
@@ -104,6 +105,7 @@ export class TestEdge {
       logger,
       randomBytes: (count) => randomBytes(count),
       usageHistory: options.usageHistory,
+      timers: options.timers,
       composeReader,
     });
   }

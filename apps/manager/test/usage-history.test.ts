@@ -1,10 +1,12 @@
+import { setImmediate } from 'node:timers/promises';
+
 import { USAGE_FIGURES, UsageHistory } from '@skep/controlplane/usage-history';
 import { until } from '@skep/kernel/testing';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 
 import type { QueryOf, UsageHistoryView, UsageTrendsView } from '@skep/contract';
-import type { UsageView } from '@skep/controlplane';
-import { encodeCbor } from '@skep/kernel';
+import { processTimers, type UsageView } from '@skep/controlplane';
+import { encodeCbor, type Timers } from '@skep/kernel';
 
 import { FakeCluster } from './fake-cluster.ts';
 import { TestEdge } from './test-edge.ts';
@@ -20,11 +22,27 @@ const LIMITED = {
   },
 };
 
+/** Runs on the fake `setInterval`. `setTimeout` stays real, because HTTP clients and `until` need it. */
+const timers: Timers = {
+  after: (delayMs, run) => {
+    if (delayMs === 0) {
+      return processTimers.after(0, run);
+    }
+    const timer = setInterval(() => {
+      clearInterval(timer);
+      run();
+    }, delayMs);
+    return () => clearInterval(timer);
+  },
+};
+
 let cluster: FakeCluster;
 let leader: TestEdge;
 let follower: TestEdge;
 /** What each task uses now; undefined is not known. */
 let cpusUsed: number | undefined;
+/** Responses to forwarded requests that {@link settle} has not waited for yet. */
+const responses: Promise<unknown>[] = [];
 
 beforeEach(async () => {
   vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval', 'Date', 'performance'], now: START });
@@ -32,9 +50,16 @@ beforeEach(async () => {
   cluster = new FakeCluster(2);
   cluster.managers.forEach((manager) => {
     manager.measured = usage(manager.cluster.first.nodeId);
+    const forward = manager.forward.bind(manager);
+    manager.forward = (request) => {
+      const response = forward(request);
+      responses.push(response);
+      return response;
+    };
   });
-  leader = await TestEdge.start(cluster.managers[0]!);
-  follower = await TestEdge.start(cluster.managers[1]!);
+  leader = await TestEdge.start(cluster.managers[0]!, { timers });
+  follower = await TestEdge.start(cluster.managers[1]!, { timers });
+  await settle();
   cluster.commit((tx) => {
     const spec = { name: 'web', task: LIMITED, mode: { type: 'replicated', replicas: 2 } } as const;
     tx.create('service', { id: 'web', spec, specVersion: 1 });
@@ -84,9 +109,18 @@ function usage(nodeId: string): UsageView {
 
 /** The managers look every ten seconds, and answer one another in between. */
 async function pass(ms: number): Promise<void> {
+  await settle();
   for (let gone = 0; gone < ms; gone += 10_000) {
     vi.advanceTimersByTime(10_000);
-    await new Promise((resolve) => setTimeout(resolve, 2));
+    await settle();
+  }
+}
+
+/** Lets the passes that are due end, including their requests to the leader. A pass schedules the next one only then. */
+async function settle(): Promise<void> {
+  for (let turn = 0; turn < 10; turn += 1) {
+    await setImmediate();
+    await Promise.allSettled(responses.splice(0));
   }
 }
 

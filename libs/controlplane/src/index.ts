@@ -6,7 +6,7 @@ export type { ControlPlaneOptions, LoopPorts } from './control-plane-options.ts'
 export type { Measured, UsageView } from './dispatcher/usage-book.ts';
 export { ImageBook } from './images/image-book.ts';
 export { ImageNames } from './images/image-names.ts';
-export { Leadership, type DutyRole, type LeaderDuty } from './leadership.ts';
+export { Leadership, type DutyRole, type DutySet, type LeaderDuty } from './leadership.ts';
 export { ControlLoops, type ControlLoopPorts, type LoopLog } from './loops/control-loops.ts';
 export { openBackup, sealBackup } from './recovery/backup-file.ts';
 export { isLocked, unlockFolder } from './recovery/locked-folder.ts';

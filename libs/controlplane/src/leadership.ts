@@ -7,6 +7,9 @@ export interface LeaderDuty {
 /** A `follower` duty runs whenever the leader duties do not, which includes elections. */
 export type DutyRole = 'leader' | 'follower';
 
+/** The duties of one feature. A duty that has both roles is restarted at each role change. */
+export type DutySet = Readonly<Record<DutyRole, readonly LeaderDuty[]>>;
+
 /**
  * Starts the leader duties when this manager is elected and has applied the first entry of its own term, and stops them
  * when it loses the leadership. Before that entry, its state may be older than what was acknowledged to clients.

@@ -1,5 +1,5 @@
 import { Inject, Injectable, type OnApplicationBootstrap, type OnApplicationShutdown } from '@nestjs/common';
-import type { ControlPlane, DutyRole, LeaderDuty } from '@skep/controlplane';
+import type { ControlPlane, DutyRole, DutySet, LeaderDuty } from '@skep/controlplane';
 
 import { CONTROL_PLANE } from './tokens.ts';
 
@@ -15,6 +15,11 @@ export class Duties implements OnApplicationBootstrap, OnApplicationShutdown {
   add<D extends LeaderDuty>(duty: D, role: DutyRole = 'leader'): D {
     this.#duties.push({ duty, role });
     return duty;
+  }
+
+  addAll({ leader, follower }: DutySet): void {
+    leader.forEach((duty) => this.add(duty));
+    follower.forEach((duty) => this.add(duty, 'follower'));
   }
 
   onApplicationBootstrap(): void {

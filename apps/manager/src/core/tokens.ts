@@ -2,6 +2,7 @@
 export const CONTROL_PLANE = Symbol('ControlPlane');
 export const CONFIG = Symbol('ManagerConfig');
 export const CLOCK = Symbol('Clock');
+export const CONTROLLER_PORTS = Symbol('ControllerPorts');
 export const LOGGER = Symbol('Logger');
 export const RANDOM_BYTES = Symbol('RandomBytes');
 export const DATABASE = Symbol('Database');

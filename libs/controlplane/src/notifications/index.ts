@@ -1,10 +1,8 @@
 export { openKeys, sealKeys, type ChannelKeys } from './channel-credentials.ts';
-export { clusterFacts } from './cluster-facts.ts';
-export { situationOf } from './conditions.ts';
-export { decide, type Notice, type Watch } from './decide.ts';
-export { messageOf, testMessage, wanted, type Envelope, type Message } from './message.ts';
-export { Outbox, type BoxState, type Letter } from './outbox.ts';
-export { REACH } from './senders/egress-policy.ts';
-export { sendMail } from './senders/send-mail.ts';
-export { sendWebhook } from './senders/send-webhook.ts';
-export { VolumeEvents } from './volume-events.ts';
+export type { Message } from './message.ts';
+export {
+  notificationDuties,
+  type NotificationLoop,
+  type NotificationPorts,
+} from './notification-controller.ts';
+export { sendMessage } from './senders/send-message.ts';

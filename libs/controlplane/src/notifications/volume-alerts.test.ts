@@ -99,8 +99,12 @@ test('a failover and a failed move are reported once, and a cancelled move is no
     poll: () => ({ type: 'entries', entries: entries.splice(0) }),
     close: () => undefined,
   });
-  const events = new VolumeEvents();
-  events.start({ watch });
+  const events = new VolumeEvents({ watch });
+  events.start();
+  // A follower is elected.
+  events.stop();
+  entries.length = 0;
+  events.start();
   const copies = [{ name: 'shop_data', users: [{ service: 'shop_db', slot: 1 }] }];
   const tx = { byName: () => db, list: () => copies } as unknown as ReadTx;
   const sent = messages((nowMs) => ({ incidents: events.recent(nowMs).map((each) => incidentOf(tx, each)) }));

@@ -3,6 +3,7 @@ import { stackOf } from '@skep/reasons';
 import type { ReadTx } from '@skep/store';
 
 import type { ControlPlane } from '../control-plane-api.ts';
+import type { LeaderDuty } from '../leadership.ts';
 import { NEWS_MS, type VolumeIncident } from './conditions.ts';
 
 const ACTIONS: ReadonlySet<string> = new Set([
@@ -24,15 +25,22 @@ export interface VolumeEvent {
  * Collects the volume events that need a notification. Every manager does, so that a new leader has them too. It watches
  * applied entries, because the store drops its history as soon as the database has it.
  */
-export class VolumeEvents {
+export class VolumeEvents implements LeaderDuty {
+  readonly #source: Pick<ControlPlane, 'watch'>;
   #events: VolumeEvent[] = [];
   #subscription: ReturnType<ControlPlane['watch']> | undefined;
 
-  start(source: Pick<ControlPlane, 'watch'>): void {
-    this.#subscription = source.watch({ onReady: () => queueMicrotask(() => this.#read()) });
+  constructor(source: Pick<ControlPlane, 'watch'>) {
+    this.#source = source;
+  }
+
+  start(): void {
+    this.#subscription = this.#source.watch({ onReady: () => queueMicrotask(() => this.#read()) });
   }
 
   stop(): void {
+    // A role change stops and restarts the duty. Entries that were not read yet must survive it.
+    this.#read();
     this.#subscription?.close();
     this.#subscription = undefined;
   }

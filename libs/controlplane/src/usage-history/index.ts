@@ -3,3 +3,7 @@ export { UsageHistory, type UsageChanges } from './usage-history.ts';
 export { UsageSteps } from './usage-steps.ts';
 export { hostUsage } from './host-usage.ts';
 export { UsageSample, WHOLE } from './usage-sample.ts';
+export { UsageArchiver, type HourlyUsage, type UsageArchive } from './usage-archiver.ts';
+export { usageDuties } from './usage-duties.ts';
+export { UsageReplica } from './usage-replica.ts';
+export type { UsageLeaderClient } from './usage-replicator.ts';

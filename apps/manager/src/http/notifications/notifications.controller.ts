@@ -2,7 +2,8 @@ import { Controller, Inject } from '@nestjs/common';
 
 import type { NotificationChannelView, RequestOf, ResponseOf } from '@skep/contract';
 import type { ControlPlane } from '@skep/controlplane';
-import { defined, type Clock, type RandomBytes } from '@skep/kernel';
+import type { NotificationLoop } from '@skep/controlplane/notifications';
+import { SwarmError, defined, type Clock, type RandomBytes } from '@skep/kernel';
 import type { NotificationChannel } from '@skep/model';
 import { removeNotificationChannel, setNotificationChannel, requireCluster } from '@skep/orchestrator';
 
@@ -11,16 +12,16 @@ import { From, Handles, Input } from '../../request/endpoint.decorator.ts';
 import type { Caller } from '../../request/request-context.ts';
 import { Writer } from '../../audit/writer.ts';
 import { channelOf } from './channel-input.ts';
-import { NotificationDuty } from '../../notifications/notification-duty.ts';
 import { CLOCK, CONTROL_PLANE, RANDOM_BYTES } from '../../core/tokens.ts';
 import { toChannelSettings } from './channel-view.ts';
+import { NOTIFICATION_LOOP } from './notifications.provider.ts';
 
 /** Where the cluster tells what happens. */
 @Controller()
 export class NotificationsController {
   constructor(
     @Inject(CONTROL_PLANE) private readonly controlPlane: ControlPlane,
-    @Inject(NotificationDuty) private readonly duty: NotificationDuty,
+    @Inject(NOTIFICATION_LOOP) private readonly loop: NotificationLoop,
     @Inject(Writer) private readonly writer: Writer,
     @Inject(AuditNotes) private readonly notes: AuditNotes,
     @Inject(CLOCK) private readonly clock: Clock,
@@ -47,7 +48,7 @@ export class NotificationsController {
         return setNotificationChannel(tx, channelOf(requireCluster(tx), body, setting));
       },
     );
-    this.duty.renew(value.name);
+    this.loop.current?.onChannelChanged(value.name);
     return { rev, item: this.#toView(value) };
   }
 
@@ -61,7 +62,7 @@ export class NotificationsController {
       { action: 'notificationChannel.remove', target: targetOf, detail: detailOf },
       (tx) => removeNotificationChannel(tx, params.channel),
     );
-    this.duty.renew(params.channel);
+    this.loop.current?.onChannelChanged(params.channel);
     return { rev };
   }
 
@@ -70,7 +71,11 @@ export class NotificationsController {
     @Input() { params: { channel } }: RequestOf<'testNotificationChannel'>,
     @From() { principal, requestId }: Caller,
   ): Promise<ResponseOf<'testNotificationChannel'>> {
-    const tested = await this.duty.test(channel);
+    const controller = this.loop.current;
+    if (controller === undefined) {
+      throw new SwarmError('not_leader', 'this manager is no longer the leader');
+    }
+    const tested = await controller.sendTest(channel);
     const target = { kind: 'notificationChannel', name: channel };
     await this.notes.note(
       principal,
@@ -81,7 +86,8 @@ export class NotificationsController {
   }
 
   #toView(channel: NotificationChannel): NotificationChannelView {
-    return defined({ ...toChannelSettings(channel), ...this.duty.stateOf(channel.name) });
+    const status = this.loop.current?.deliveryStatus(channel.name) ?? { waiting: 0 };
+    return defined({ ...toChannelSettings(channel), ...status });
   }
 }
 

@@ -2,14 +2,13 @@ import { Inject, Injectable } from '@nestjs/common';
 
 import { USAGE_HISTORY_MAX_MS, type RequestOf, type UsageHistoryView } from '@skep/contract';
 import type { ControlPlane } from '@skep/controlplane';
-import { USAGE_FIGURES, type UsageFigure, UsageSteps } from '@skep/controlplane/usage-history';
+import { USAGE_FIGURES, UsageReplica, UsageSteps, type UsageFigure } from '@skep/controlplane/usage-history';
 import { SwarmError, defined, errorMessage, type Clock } from '@skep/kernel';
 import type { Logger } from 'pino';
 
 import { UsageHours } from '../../history/usage-hours.ts';
 import { CLOCK, CONTROL_PLANE, LOGGER } from '../../core/tokens.ts';
 import { proposalFacts } from './proposal-facts.ts';
-import { UsageKeeper } from './usage-keeper.ts';
 import { UsageMarks } from './usage-marks.ts';
 import { proposeResources } from './usage-proposal.ts';
 import { targetOf, type UsageTarget } from './usage-target.ts';
@@ -29,7 +28,7 @@ type Query = RequestOf<'getUsageHistory'>['query'];
 export class UsageHistoryService {
   constructor(
     @Inject(CONTROL_PLANE) private readonly controlPlane: ControlPlane,
-    @Inject(UsageKeeper) private readonly keeper: UsageKeeper,
+    @Inject(UsageReplica) private readonly replica: UsageReplica,
     @Inject(UsageHours) private readonly hours: UsageHours,
     @Inject(UsageMarks) private readonly marks: UsageMarks,
     @Inject(CLOCK) private readonly clock: Clock,
@@ -56,7 +55,7 @@ export class UsageHistoryService {
   #propose(serviceId: string): UsageHistoryView['recommendation'] {
     const untilMs = this.clock.nowMs();
     const fromMs = untilMs - DAY_MS;
-    const steps = this.keeper.history.read('service', serviceId, { fromMs, untilMs, nowMs: untilMs });
+    const steps = this.replica.history.read('service', serviceId, { fromMs, untilMs, nowMs: untilMs });
     const facts = this.controlPlane.view((tx) => proposalFacts(tx, serviceId, fromMs));
     if (steps === undefined || facts === undefined) {
       return undefined;
@@ -77,7 +76,7 @@ export class UsageHistoryService {
   /** The last day from memory; what is longer by the hour, from the database as far as it has them. */
   async #read({ kind, key }: UsageTarget, span: Span): Promise<UsageSteps | undefined> {
     const nowMs = this.clock.nowMs();
-    const recent = this.keeper.history.read(kind, key, { ...span, nowMs });
+    const recent = this.replica.history.read(kind, key, { ...span, nowMs });
     if (kind === 'task' || span.fromMs >= nowMs - DAY_MS - RANGE_MS) {
       return recent;
     }

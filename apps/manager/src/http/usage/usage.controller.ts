@@ -1,10 +1,11 @@
 import { Controller, Get, Inject, Post, Query, Req, Res } from '@nestjs/common';
+import { UsageReplica, type UsageChanges } from '@skep/controlplane/usage-history';
 import type { ReadTx } from '@skep/store';
 import type { Request, Response } from 'express';
 
 import type { RequestOf, ResponseOf } from '@skep/contract';
 import type { ControlPlane } from '@skep/controlplane';
-import { SwarmError, type Clock } from '@skep/kernel';
+import { SwarmError, decodeCbor, encodeCbor, type Clock } from '@skep/kernel';
 import type { Task } from '@skep/model';
 
 import { CBOR_TYPE } from '../../request/body.ts';
@@ -24,7 +25,7 @@ import { unknownRoute } from '../../request/unknown-route.ts';
 import { CLOCK, CONTROL_PLANE } from '../../core/tokens.ts';
 import { isRunning, usageOfNode, usageOfService, usageOfTask } from './current-use.ts';
 import { UsageHistoryService } from './usage-history.service.ts';
-import { USAGE_CHANGES_PATH, UsageKeeper } from './usage-keeper.ts';
+import { USAGE_CHANGES_PATH } from './usage-leader-client.ts';
 import { usageTrends } from './usage-trends.ts';
 
 /** What nodes, services and tasks use now, which the leader alone hears from the nodes; and what they have used. */
@@ -33,7 +34,7 @@ export class UsageController {
   constructor(
     @Inject(CONTROL_PLANE) private readonly controlPlane: ControlPlane,
     @Inject(UsageHistoryService) private readonly past: UsageHistoryService,
-    @Inject(UsageKeeper) private readonly keeper: UsageKeeper,
+    @Inject(UsageReplica) private readonly replica: UsageReplica,
     @Inject(CLOCK) private readonly clock: Clock,
   ) {}
 
@@ -86,7 +87,7 @@ export class UsageController {
   @Handles('listUsageTrends')
   trends(@Input() { query }: RequestOf<'listUsageTrends'>): ResponseOf<'listUsageTrends'> {
     const nowMs = this.clock.nowMs();
-    return this.controlPlane.view((tx) => usageTrends(tx, this.keeper.history, { ...query, nowMs }));
+    return this.controlPlane.view((tx) => usageTrends(tx, this.replica.history, { ...query, nowMs }));
   }
 
   /** For the other managers. */
@@ -98,8 +99,8 @@ export class UsageController {
     @Query('after') after: unknown,
   ): void {
     this.#assertForLeader(request);
-    const changes = this.keeper.changes(Number(since) || 0, typeof after === 'string' ? after : '');
-    response.type(CBOR_TYPE).send(Buffer.from(changes));
+    const query = { sinceMs: Number(since) || 0, after: typeof after === 'string' ? after : '' };
+    response.type(CBOR_TYPE).send(Buffer.from(encodeCbor(this.replica.page(query, this.clock.nowMs()))));
   }
 
   /** From another manager that remembers more. */
@@ -110,7 +111,7 @@ export class UsageController {
     if (!(body instanceof Uint8Array)) {
       throw new SwarmError('invalid_argument', `the body must be ${CBOR_TYPE}`);
     }
-    await this.keeper.take(body);
+    await this.replica.backfill(decodeCbor(body) as UsageChanges);
     response.status(204).end();
   }
 

@@ -1,0 +1,15 @@
+import type { NotificationPorts } from '../notification-controller.ts';
+import { REACH } from './egress-policy.ts';
+import { sendMail } from './send-mail.ts';
+import { sendWebhook } from './send-webhook.ts';
+
+/** Shorter than the time that a follower waits for a forwarded test request. */
+const TIMEOUT_MS = 15_000;
+
+/** Delivers a message over the network, to a webhook or by email. */
+export const sendMessage: NotificationPorts['send'] = (destination, credentials, message) => {
+  const options = { reach: REACH, limitMs: TIMEOUT_MS };
+  return destination.type === 'webhook'
+    ? sendWebhook(destination, credentials, message, options)
+    : sendMail(destination, credentials, message, options);
+};

@@ -1,0 +1,51 @@
+import { ManualClock } from '@skep/kernel';
+import { expect, test, vi } from 'vitest';
+
+import { processTimers } from '../process-timers.ts';
+import { UsageArchiver, type UsageArchive } from './usage-archiver.ts';
+import { UsageHistory } from './usage-history.ts';
+import { UsageReplica } from './usage-replica.ts';
+
+const HOUR = 3_600_000;
+const NOW = 500_000.5 * HOUR;
+const SERVICES = 2_000;
+
+function setUp(insert: UsageArchive['insert']) {
+  const replica = new UsageReplica(new UsageHistory(), processTimers);
+  replica.position = { untilMs: NOW };
+  const archive = { isAvailable: () => true, insert, removeBefore: () => Promise.resolve() };
+  const ports = { clock: new ManualClock(NOW), timers: processTimers, archive };
+  return { replica, history: replica.history, archiver: new UsageArchiver(ports, replica) };
+}
+
+test('inserts thousands of services in batches, and skips hours without samples', async () => {
+  const sizes: number[] = [];
+  const { history, archiver } = setUp((rows) => Promise.resolve(void sizes.push(rows.length)));
+  history.take('cluster', 'all', NOW - HOUR, [1]);
+  for (let index = 0; index < SERVICES; index += 1) {
+    history.take('service', `s${String(index)}`, NOW - HOUR, [1]);
+  }
+  const read = vi.spyOn(history, 'read');
+  await archiver.reconcile();
+  expect(sizes).toEqual([500, 500, 500, 500, 1]);
+  // Once for each hour of the day, and once for each target in the hour that has samples.
+  expect(read).toHaveBeenCalledTimes(24 + 1 + SERVICES);
+});
+
+test('archives older hours that are backfilled during an insert', async () => {
+  const older = new UsageHistory();
+  older.take('cluster', 'all', NOW - 5 * HOUR, [1]);
+  older.take('cluster', 'all', NOW - 4 * HOUR, [1]);
+  const hoursAgo = new Set<number>();
+  const { replica, history, archiver } = setUp(async (rows) => {
+    if (hoursAgo.size === 0) {
+      await replica.backfill(older.changes({ sinceMs: 0 }, { nowMs: NOW, bytesMax: 2 ** 20 }));
+    }
+    rows.forEach(({ at }) => hoursAgo.add((NOW - at.getTime()) / HOUR));
+  });
+  history.take('cluster', 'all', NOW - 2 * HOUR, [1]);
+  history.take('cluster', 'all', NOW - HOUR, [1]);
+  await archiver.reconcile();
+  await archiver.reconcile();
+  expect(hoursAgo).toContain(5.5);
+});
