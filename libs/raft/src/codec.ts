@@ -6,8 +6,8 @@ import type { Member, MemberChange, Membership, MembershipChange } from './membe
 import type { SnapshotMeta } from './snapshot.ts';
 
 /**
- * The durable encodings: entries, hard state, membership, snapshot metadata. Each is canonical (one value, one
- * encoding). A change here is a change of the format on disk: add, never reorder.
+ * The on-disk encodings of entries, hard state, membership and snapshot metadata. Each is canonical. The format is
+ * stable: append to these lists, and never reorder them.
  */
 const MEMBER_CHANGE_KINDS = ['addVoter', 'addLearner', 'update', 'remove'] as const;
 const TRANSITIONS = ['auto', 'joint', 'jointExplicit'] as const;
@@ -84,7 +84,7 @@ export function readSnapshotMeta(reader: ByteReader): SnapshotMeta {
   return { logIndex: reader.uint(), term: reader.uint(), membership: readMembership(reader) };
 }
 
-/** The data of an entry of kind `membership`. */
+/** Encodes the data of a `membership` entry. */
 export function encodeMembershipChange(change: MembershipChange): Uint8Array {
   const writer = new ByteWriter(128);
   writer.byte(TRANSITIONS.indexOf(change.transition));
@@ -99,7 +99,7 @@ export function encodeMembershipChange(change: MembershipChange): Uint8Array {
   return writer.written;
 }
 
-/** @throws SwarmError `data_loss` when the bytes are no membership change. */
+/** @throws SwarmError `data_loss` if the bytes are not a valid membership change. */
 export function decodeMembershipChange(bytes: Uint8Array): MembershipChange {
   const reader = new ByteReader(bytes);
   const transition = TRANSITIONS[reader.byte()];

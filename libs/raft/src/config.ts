@@ -2,49 +2,49 @@ import { SwarmError } from '@skep/kernel';
 
 import type { ProgressLimits } from './progress.ts';
 
-/** Source of randomness for election timeouts; kernel's `Prng` is one. */
+/** Source of randomness for election timeouts, such as the kernel's `Prng`. */
 export interface RandomSource {
   /** An integer in [0, bound). */
   nextInt(bound: number): number;
 }
 
 /**
- * How linearizable reads are confirmed: `readIndex` asks a quorum for each batch of reads (thesis, 6.4); `lease`
- * trusts a quorum's last answers for a while, which is only right while clocks run at about the same speed (lease.ts).
- * All members of a group must use the same mode.
+ * How linearizable reads are confirmed. `readIndex` contacts a quorum for each batch of reads (thesis, section 6.4).
+ * `lease` relies on a leader lease, which is safe only with bounded clock drift (see lease.ts). All members must use
+ * the same mode.
  */
 export type ReadMode = 'readIndex' | 'lease';
 
-/** Everything a node needs to know. Sizes are bytes, periods are ticks. */
+/** The parameters of a Raft node. Sizes are in bytes and durations in ticks. */
 export interface RaftConfig extends ProgressLimits {
   readonly raftId: number;
   readonly random: RandomSource;
-  /** A follower campaigns after this many to twice as many ticks without a leader. */
+  /** The election timeout is randomized in [electionTicks, 2 * electionTicks). */
   readonly electionTicks: number;
   readonly heartbeatTicks: number;
-  /** Ask whether an election could be won before disturbing anyone (thesis, 9.6). */
+  /** Enables Pre-Vote, which keeps a rejoining node from disrupting the cluster (thesis, section 9.6). */
   readonly usePreVote: boolean;
-  /** A leader that does not hear from a quorum steps down (thesis, 6.2). */
+  /** Makes a leader step down if no quorum responds within an election timeout (thesis, section 6.2). */
   readonly useCheckQuorum: boolean;
   readonly readMode: ReadMode;
-  /** Whether a follower sends proposals on to the leader instead of refusing them. */
+  /** Makes a follower forward proposals to the leader instead of rejecting them. */
   readonly forwardProposals: boolean;
   /**
-   * Whether news of the commit index wait for the next entries, the next heartbeat or the host's word
-   * (`RaftNode.tellCommit`) instead of costing a round of messages for each commit.
+   * Piggybacks commit index updates on the next append or heartbeat, unless the host calls `RaftNode.broadcastCommit`.
+   * This saves a round of messages per commit.
    */
   readonly holdsCommitNews: boolean;
-  /** Limit of one append message. */
+  /** Maximum size of one append message. */
   readonly messageBytesMax: number;
-  /** Limit of the committed entries handed out by one `Ready`. */
+  /** Maximum size of the committed entries in one `Ready`. */
   readonly committedBytesMax: number;
-  /** Limit of proposed and not yet committed bytes; more is refused. */
+  /** Maximum size of the uncommitted entries. Further proposals are rejected. */
   readonly uncommittedBytesMax: number;
-  /** Limit of read requests that wait for confirmation. */
+  /** Maximum number of unconfirmed read requests. */
   readonly pendingReadsMax: number;
 }
 
-/** Defaults: at a tick of 100 ms an election starts after 1 to 2 s of silence. */
+/** With a tick of 100 ms, these defaults give an election timeout of 1 to 2 s. */
 export const RAFT_CONFIG_DEFAULTS: Omit<RaftConfig, 'raftId' | 'random'> = {
   electionTicks: 10,
   heartbeatTicks: 1,
@@ -62,8 +62,8 @@ export const RAFT_CONFIG_DEFAULTS: Omit<RaftConfig, 'raftId' | 'random'> = {
 };
 
 /**
- * Checks a configuration once, before anything runs.
- * @throws SwarmError `invalid_argument` naming the field.
+ * Validates a configuration.
+ * @throws SwarmError `invalid_argument` that names the field.
  */
 export function validateConfig(config: RaftConfig): void {
   const positive: readonly (keyof RaftConfig)[] = [

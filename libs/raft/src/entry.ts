@@ -1,10 +1,10 @@
-/** Raft id that stands for "nobody": no vote, no leader, no transfer target. */
+/** Placeholder Raft ID for no vote, no leader or no transfer target. */
 export const NO_NODE = 0;
 
-/** What an entry holds: bytes of the application, or an encoded change of the membership. */
+/** An entry holds either application data or an encoded membership change. */
 export type EntryKind = 'normal' | 'membership';
 
-/** One entry of the replicated log. `data` belongs to the log once proposed and is never changed after. */
+/** One entry of the replicated log. The log owns `data` once it is proposed, and it must not be modified. */
 export interface Entry {
   readonly logIndex: number;
   readonly term: number;
@@ -13,8 +13,8 @@ export interface Entry {
 }
 
 /**
- * The state that must survive a crash (Raft paper, figure 2: "persistent state on all servers"). `term` and `vote`
- * have to be durable before any message that depends on them leaves; `commit` may lag, it only saves work at start.
+ * The state that must survive a crash (Raft paper, figure 2: "persistent state on all servers"). `term` and `vote` must
+ * be durable before any message that depends on them is sent. `commit` may lag; it only speeds up a restart.
  */
 export interface HardState {
   readonly term: number;
@@ -22,17 +22,17 @@ export interface HardState {
   readonly commit: number;
 }
 
-/** Fixed cost in bytes that limits count for each entry beside its data. */
+/** Per-entry overhead that counts against byte limits, in addition to the data. */
 export const ENTRY_OVERHEAD_BYTES = 24;
 
-/** What one entry counts against every byte limit. */
+/** Returns an entry's size for all byte limits. */
 export function entrySizeBytes(entry: Entry): number {
   return entry.data.length + ENTRY_OVERHEAD_BYTES;
 }
 
 /**
- * The entries from place `start` up to `end` (not included) as far as their size is at most `limitBytes`, but at least
- * one when there is one. What lies beyond the limit is not looked at: a backlog costs each message nothing.
+ * Returns the longest prefix of `entries[start, end)` that fits in `limitBytes`, but at least one entry if the range is
+ * not empty. It stops at the limit, so its cost does not depend on the backlog.
  */
 export function limitEntries(
   entries: readonly Entry[],

@@ -7,7 +7,7 @@ import { RaftNode } from './raft-node.ts';
 
 const config: RaftConfig = { ...RAFT_CONFIG_DEFAULTS, raftId: 1, random: { nextInt: () => 0 } };
 
-/** A leader of three whose followers never answer anything but the vote. */
+/** Returns the leader of a three-node cluster. Node 2 has acknowledged its first entry; node 3 never responds. */
 function leader(overrides: Partial<RaftConfig>): RaftNode {
   const members = [1, 2, 3].map((raftId) => ({ raftId, nodeId: `n${String(raftId)}`, addr: '' }));
   const node = new RaftNode(

@@ -2,17 +2,17 @@ import { NO_NODE } from './entry.ts';
 import type { Message, MessageOf } from './message.ts';
 import type { RaftState } from './raft-state.ts';
 
-/** What a role asks the dispatcher to do, because another role's file does it. */
+/** A campaign that a role's handler asks `step` to start. Returning it avoids an import cycle between the roles. */
 export type Wish = 'campaign' | 'campaignForTransfer' | undefined;
 
-/** Follows `leaderId` (or waits for one) in `term`. */
+/** Becomes a follower in `term`. `leaderId` may be {@link NO_NODE}. */
 export function becomeFollower(state: RaftState, term: number, leaderId: number): void {
   state.reset(term);
   state.role = 'follower';
   state.leaderId = leaderId;
 }
 
-/** One tick without news; wishes to campaign when the leader was silent for too long (paper, section 5.2). */
+/** Advances the election timer, and requests a campaign on timeout (paper, section 5.2). */
 export function tickFollower(state: RaftState): Wish {
   state.electionElapsed += 1;
   if (!state.canCampaign || state.electionElapsed < state.electionTimeout) {
@@ -22,7 +22,7 @@ export function tickFollower(state: RaftState): Wish {
   return 'campaign';
 }
 
-/** A message of the current term, to a follower. */
+/** Handles a message of the current term as a follower. */
 export function stepFollower(state: RaftState, message: Message): Wish {
   switch (message.type) {
     case 'append':
@@ -48,7 +48,7 @@ export function stepFollower(state: RaftState, message: Message): Wish {
       state.readStates.push({ context: message.context, logIndex: message.logIndex });
       return undefined;
     default:
-      // Answers to a campaign or a leadership that is over.
+      // Ignore late responses to an earlier campaign or leadership.
       return undefined;
   }
 }
@@ -58,19 +58,19 @@ function followLeader(state: RaftState, leaderId: number): void {
   state.leaderId = leaderId;
 }
 
-/** Sends a request on to the leader once; without a leader it is dropped and the asker tries again. */
+/** Forwards a local request to the leader. Without a leader it is dropped, and the client retries. */
 function passOn(state: RaftState, message: MessageOf<'forward' | 'readIndex' | 'transfer'>): void {
   if (state.leaderId !== NO_NODE && message.from === state.id) {
     state.send(state.leaderId, message, 0);
   }
 }
 
-/** Paper, figure 2, AppendEntries as the receiver sees it. */
+/** The receiver implementation of AppendEntries (paper, figure 2). */
 export function handleAppend(state: RaftState, message: MessageOf<'append'>): void {
   const { log } = state;
   const { prevLogIndex, prevLogTerm, entries, from } = message;
   if (prevLogIndex < log.commit) {
-    // Older than what is committed: it can teach nothing, but the leader learns where this node stands.
+    // A stale append. Reply with the commit index, so that the leader can advance its match index.
     reply(state, from, log.commit);
     return;
   }
@@ -91,21 +91,21 @@ export function handleAppend(state: RaftState, message: MessageOf<'append'>): vo
 }
 
 export function handleHeartbeat(state: RaftState, message: MessageOf<'heartbeat'>): void {
-  // The leader never names more than it knows this follower to have, so the entries are here.
+  // The leader caps `commit` at this follower's match index, so the entries are present.
   state.log.commitTo(Math.min(message.commit, state.log.lastIndex));
   state.send(message.from, { type: 'heartbeatReply', readRound: message.readRound });
 }
 
-/** Paper, section 7, InstallSnapshot as the receiver sees it. */
+/** The receiver implementation of InstallSnapshot (paper, section 7). */
 export function handleSnapshot(state: RaftState, message: MessageOf<'snapshot'>): void {
   const { log } = state;
   const { meta } = message.snapshot;
   if (meta.logIndex > log.commit) {
     if (log.matches(meta.logIndex, meta.term)) {
-      // Everything in the snapshot is here already; only the news that it is committed is new.
+      // The log already contains the snapshot's entries, so only fast-forward the commit index.
       log.commitTo(meta.logIndex);
     } else {
-      // A new learner is not in the snapshot's membership yet; the entries after it will name it.
+      // A new learner is not in the snapshot's membership yet. A later entry adds it.
       log.restore(message.snapshot);
       state.membership = meta.membership;
       reply(state, message.from, log.lastIndex);

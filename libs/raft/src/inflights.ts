@@ -1,6 +1,6 @@
 import { assert } from '@skep/kernel';
 
-/** The append messages sent to one follower and not yet acknowledged, limited in count and bytes. */
+/** Sliding window of the unacknowledged append messages to one follower, limited by count and bytes. */
 export class Inflights {
   readonly #countMax: number;
   readonly #bytesMax: number;
@@ -20,14 +20,14 @@ export class Inflights {
     return this.#items.length >= this.#countMax || this.#sizeBytes >= this.#bytesMax;
   }
 
-  /** Adds a message whose last entry is `lastIndex`. The one that crosses the byte limit is let through. */
+  /** Adds a message whose last entry is `lastIndex`. One message may exceed the byte limit. */
   add(lastIndex: number, sizeBytes: number): void {
     assert(!this.isFull, 'an append was sent past the in-flight limit');
     this.#items.push({ lastIndex, sizeBytes });
     this.#sizeBytes += sizeBytes;
   }
 
-  /** Forgets all messages up to and including `logIndex`. */
+  /** Frees all messages up to and including `logIndex`. */
   release(logIndex: number): void {
     let freed = 0;
     for (const item of this.#items) {

@@ -6,7 +6,7 @@ import { rerunScript } from './testing/golden-script.ts';
 
 const FOLDER = new URL('../testdata/', import.meta.url);
 
-/** `UPDATE_GOLDEN=1 vitest run libs/raft` writes the files anew; review the difference. */
+/** `UPDATE_GOLDEN=1 vitest run libs/raft` regenerates the files. Review the diff. */
 describe('interaction scripts', () => {
   const names = readdirSync(FOLDER).filter((name) => name.endsWith('.txt'));
 

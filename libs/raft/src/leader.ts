@@ -11,7 +11,7 @@ import { committedIndex, hasQuorum } from './quorum.ts';
 import type { RaftState } from './raft-state.ts';
 import { noteMatch, requestSnapshotRetry } from './replication.ts';
 
-/** Where a proposal stands in the log. It is committed when this entry of this term is handed out as committed. */
+/** The log position of a proposal. It has succeeded once an entry with this index and term is committed. */
 export interface Proposed {
   readonly logIndex: number;
   readonly term: number;
@@ -19,7 +19,7 @@ export interface Proposed {
 
 const EMPTY = new Uint8Array(0);
 
-/** Takes over after a won election (paper, figure 2, Leaders). */
+/** Becomes the leader after winning an election (paper, figure 2, Leaders). */
 export function becomeLeader(state: RaftState): void {
   assert(state.role === 'candidate', `invalid transition [${state.role} -> leader]`);
   state.reset(state.term);
@@ -29,18 +29,19 @@ export function becomeLeader(state: RaftState): void {
   const self = present(state.progress.get(state.id), 'own progress');
   self.becomeReplicate();
   self.advanceMatch(state.log.stable);
-  // Changes of earlier terms may be in the log and not applied: none may be added until all of it is applied.
+  // The log may hold unapplied membership changes of earlier terms, so block new ones until all of it is applied.
   state.pendingMembershipIndex = state.log.lastIndex;
-  // An entry of the own term commits everything before it (paper, section 5.4.2, and section 8 for reads).
+  // Committing a no-op entry of the new term commits all earlier entries (paper, section 5.4.2, and section 8 for
+  // reads).
   appendEntries(state, [EMPTY], 'normal');
 }
 
-/** Makes the followed set equal to the membership; new followers start as probes. */
+/** Syncs the progress map with the membership. New followers start in the probe state. */
 function syncProgress(state: RaftState): void {
   for (const member of state.membership.members) {
     if (!state.progress.has(member.raftId)) {
       const progress = new Progress(state.log.lastIndex + 1, state.config);
-      // Give a newcomer a full period before the quorum check counts it as gone.
+      // Give a new member a full period before CheckQuorum counts it as inactive.
       progress.isRecentlyActive = true;
       state.progress.set(member.raftId, progress);
     }
@@ -67,8 +68,8 @@ function appendEntries(state: RaftState, items: readonly Uint8Array[], kind: Ent
 }
 
 /**
- * Appends proposals in one go. Refused with `unavailable` while the leadership is handed over, and with
- * `resource_exhausted` when too much is proposed and not committed.
+ * Appends a batch of proposals. Fails with `unavailable` during a leadership transfer, and with `resource_exhausted` if
+ * the uncommitted entries exceed their limit.
  */
 export function proposeEntries(state: RaftState, items: readonly Uint8Array[]): Result<Proposed> {
   if (state.transferee !== NO_NODE) {
@@ -78,7 +79,7 @@ export function proposeEntries(state: RaftState, items: readonly Uint8Array[]): 
     return fail('not_leader', 'this member was removed from the Raft group');
   }
   const sizeBytes = items.reduce((sum, data) => sum + data.length + ENTRY_OVERHEAD_BYTES, 0);
-  // The first proposal always passes, or one above the limit could never be made.
+  // Always accept a proposal if none is pending, or an oversized one could never succeed.
   if (state.uncommittedBytes > 0 && state.uncommittedBytes + sizeBytes > state.config.uncommittedBytesMax) {
     return fail(
       'resource_exhausted',
@@ -89,7 +90,7 @@ export function proposeEntries(state: RaftState, items: readonly Uint8Array[]): 
   return ok(appendEntries(state, items, 'normal'));
 }
 
-/** Proposes a change of the membership; one at a time (thesis, section 4.1). */
+/** Proposes a membership change. Only one may be pending at a time (thesis, section 4.1). */
 export function proposeMembershipChange(state: RaftState, change: MembershipChange): Result<Proposed> {
   if (state.pendingMembershipIndex > state.log.applied) {
     return fail('unavailable', 'another membership change is in progress; try again');
@@ -106,7 +107,7 @@ export function proposeMembershipChange(state: RaftState, change: MembershipChan
   return ok(proposed);
 }
 
-/** Follows up on a membership that was just applied (thesis, sections 4.2.2 and 4.3). */
+/** Updates the leader's state after a membership change was applied (thesis, sections 4.2.2 and 4.3). */
 export function onMembershipApplied(state: RaftState): void {
   syncProgress(state);
   if (!isMember(state.membership, state.id) || !isVoter(state.membership, state.id)) {
@@ -116,11 +117,11 @@ export function onMembershipApplied(state: RaftState): void {
   if (state.transferee !== NO_NODE && !isVoter(state.membership, state.transferee)) {
     state.transferee = NO_NODE;
   }
-  // A smaller quorum may already hold more than was committed.
+  // A smaller quorum may allow the commit index to advance.
   maybeCommit(state);
 }
 
-/** Leaves a joint configuration by itself as soon as everything up to it is applied. */
+/** Proposes leaving an `autoLeave` joint configuration once it is applied. */
 export function maybeLeaveJoint(state: RaftState): void {
   const isDue = isJoint(state.membership) && state.membership.autoLeave;
   if (isDue && state.log.applied >= state.pendingMembershipIndex) {
@@ -130,7 +131,10 @@ export function maybeLeaveJoint(state: RaftState): void {
   }
 }
 
-/** Commits what a quorum has, if it is of this term (paper, section 5.4.2 and figure 8). */
+/**
+ * Advances the commit index to the quorum's match index, if that entry is from the current term (paper, section 5.4.2
+ * and figure 8).
+ */
 export function maybeCommit(state: RaftState): boolean {
   const logIndex = committedIndex(state.membership, (raftId) => state.progress.get(raftId)?.match ?? 0);
   const isOwnTerm = state.log.matches(logIndex, state.term);
@@ -141,7 +145,9 @@ export function maybeCommit(state: RaftState): boolean {
   return true;
 }
 
-/** Called when entries of this leader became durable here: only now does it count itself. */
+/**
+ * Advances the leader's own match index after a write. The leader counts toward the quorum only for durable entries.
+ */
 export function acknowledgeOwnWrite(state: RaftState): void {
   const self = state.progress.get(state.id);
   if (self?.advanceMatch(state.log.stable) === true) {
@@ -155,7 +161,7 @@ export function tickLeader(state: RaftState): void {
   state.leaderTicks += 1;
   if (state.electionElapsed >= state.config.electionTicks) {
     state.electionElapsed = 0;
-    // A transfer that takes longer than an election has failed.
+    // Abort a leadership transfer that has not finished within an election timeout.
     state.transferee = NO_NODE;
     if (state.config.useCheckQuorum && !checkQuorum(state)) {
       becomeFollower(state, state.term, NO_NODE);
@@ -187,14 +193,14 @@ export function broadcastHeartbeat(state: RaftState): void {
   state.heartbeatElapsed = 0;
   for (const [raftId, progress] of state.progress) {
     if (raftId !== state.id) {
-      // Never more than the follower is known to have: it commits what it is told.
+      // Cap at the match index, because the follower commits this index without checking its log.
       const commit = Math.min(progress.match, state.log.commit);
       state.send(raftId, { type: 'heartbeat', commit, readRound: state.reads.pendingRound });
     }
   }
 }
 
-/** A message of the current term, to the leader. */
+/** Handles a message of the current term as the leader. */
 export function stepLeader(state: RaftState, message: Message): void {
   switch (message.type) {
     case 'appendReply':
@@ -255,19 +261,19 @@ function onHeartbeatReply(state: RaftState, message: MessageOf<'heartbeatReply'>
   progress.isRecentlyActive = true;
   progress.isProbeSent = false;
   if (progress.match < state.log.lastIndex || progress.state === 'probe') {
-    // What was sent may be lost, or the follower may have everything and only not be known to: an empty append finds out.
+    // Appends or their acknowledgements may have been lost. An empty append finds out.
     progress.isProbeDue = true;
     state.isReplicationDue = true;
   }
   if (message.from === state.transferee && progress.match === state.log.lastIndex) {
-    // It has not campaigned: the word was lost, or came before it knew that it is a voter.
+    // Resend: TimeoutNow was lost, or arrived before the transferee knew that it is a voter.
     tellToCampaign(state, state.transferee);
   }
   state.reads.acknowledge(message.readRound, message.from);
   releaseReads(state);
 }
 
-/** A follower could not be reached: go back to one careful message at a time. */
+/** Moves an unreachable follower to the probe state. */
 export function onUnreachable(state: RaftState, raftId: number): void {
   const progress = state.progress.get(raftId);
   if (progress?.state === 'replicate') {
@@ -275,7 +281,7 @@ export function onUnreachable(state: RaftState, raftId: number): void {
   }
 }
 
-/** A snapshot sent to `raftId` has arrived or failed. */
+/** Handles the delivery result of a snapshot for `raftId`. */
 export function onSnapshotSent(state: RaftState, raftId: number, hasArrived: boolean): void {
   const progress = state.progress.get(raftId);
   if (progress?.state === 'snapshot') {
@@ -283,7 +289,7 @@ export function onSnapshotSent(state: RaftState, raftId: number, hasArrived: boo
   }
 }
 
-/** Hands the leadership to a voter, when it has caught up (thesis, section 3.10). */
+/** Starts a leadership transfer to a voter, which first has to catch up (thesis, section 3.10). */
 export function transferTo(state: RaftState, transferee: number): void {
   const progress = state.progress.get(transferee);
   if (
@@ -306,12 +312,12 @@ export function transferTo(state: RaftState, transferee: number): void {
 }
 
 function tellToCampaign(state: RaftState, transferee: number): void {
-  // The message may be late; whenever it comes, no lease of this term holds its reader back.
+  // A transfer campaign overrides leases, and the message may be delayed, so give up the lease for this term.
   state.hasForfeitedLease = true;
   state.send(transferee, { type: 'timeoutNow' });
 }
 
-/** Takes a linearizable read of `from`; false when too many wait. */
+/** Queues a linearizable read. Returns false if the queue is full. */
 export function addRead(state: RaftState, from: number, context: number): boolean {
   if (state.reads.size >= state.config.pendingReadsMax) {
     return false;
@@ -320,7 +326,7 @@ export function addRead(state: RaftState, from: number, context: number): boolea
   return true;
 }
 
-/** Whether a round of reads can start: not before an entry of the own term is committed (thesis, section 6.4). */
+/** Whether reads are queued and can start. The leader must first commit an entry in its term (thesis, section 6.4). */
 export function canStartReads(state: RaftState): boolean {
   return state.reads.hasWaiting && hasCommittedInTerm(state);
 }
@@ -329,7 +335,7 @@ function hasCommittedInTerm(state: RaftState): boolean {
   return state.log.termAt(state.log.commit) === state.term;
 }
 
-/** Starts one round for all reads that wait, or answers them at once where no question is needed. */
+/** Starts one heartbeat round for all queued reads. A sole voter or a leader with a lease confirms them immediately. */
 export function startReads(state: RaftState): void {
   const isOnlyVoter = hasQuorum(state.membership, (raftId) => raftId === state.id);
   if (isOnlyVoter || holdsLease(state)) {

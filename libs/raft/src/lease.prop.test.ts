@@ -20,8 +20,8 @@ interface Host {
 }
 
 /**
- * Three nodes that read by lease, on clocks that differ, with messages that are late or lost and crashes. Every leader
- * asks for a read all the time; a read that is answered below what was committed anywhere when it was asked is stale.
+ * Simulates three nodes with lease reads under clock drift, message delay and loss, and crashes. Every leader requests
+ * reads continuously. A read is stale if its index is below the highest commit index at the time of the request.
  */
 class LeaseWorld {
   readonly #random: Prng;
@@ -73,7 +73,7 @@ class LeaseWorld {
     }
   }
 
-  /** Who can be reached changes about every second; a crash about every five. */
+  /** Injects faults: a new partition about every second, and a crash about every five. */
   #disturb(): void {
     if (this.#random.chance(STEP_MS / 1_000)) {
       this.#cut = new Set([1, 2, 3].filter(() => this.#random.chance(0.3)));

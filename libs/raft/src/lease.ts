@@ -1,24 +1,23 @@
 import type { RaftState } from './raft-state.ts';
 
 /**
- * Reads without a question (thesis, section 6.4.1). A follower that answered a heartbeat refuses its vote for
- * `electionTicks` of its own clock from then on, so until a quorum's promises may have run out nobody else can lead. The
- * leader counts from when the heartbeat left, not from when the answers came.
- *
- * It is right only while no clock runs more than a tenth faster than another, and while the host calls `tick` for all time
- * that passes, also after it stood still. That is why `readIndex` is the default.
+ * Lease-based reads (thesis, section 6.4.1). A follower that acknowledges a heartbeat ignores vote requests for
+ * `electionTicks` of its own clock, so no other node can be elected in that time. The lease starts when the heartbeat
+ * is sent, not when the responses arrive.
+ * This is safe only if no clock runs more than 10% faster than another, and the host calls `tick` for all elapsed time,
+ * even after a pause. `readIndex` is therefore the default.
  */
 const CLOCK_DRIFT_SHARE = 0.1;
 
 /**
- * How long a lease lasts. One tick less than the promise, because the first tick of a follower may come at once after
+ * Returns the lease duration. It is one tick shorter than the election timeout, because a follower may tick right after
  * the heartbeat.
  */
 function leaseTicks(electionTicks: number): number {
   return Math.floor((electionTicks - 1) * (1 - CLOCK_DRIFT_SHARE));
 }
 
-/** A quorum has answered a heartbeat that left at `sentTick`. */
+/** Extends the lease after a quorum has acknowledged the heartbeat sent at `sentTick`. */
 export function extendLease(state: RaftState, sentTick: number): void {
   state.leaseUntilTick = Math.max(state.leaseUntilTick, sentTick + leaseTicks(state.config.electionTicks));
 }

@@ -30,7 +30,7 @@ const anyStep: fc.Arbitrary<MembershipChange> = fc.record({
   changes: fc.array(anyChange, { maxLength: 4 }),
 });
 
-/** The memberships that a group goes through; refused steps change nothing. */
+/** Returns the sequence of memberships that the steps produce. Rejected steps are skipped. */
 function history(steps: readonly MembershipChange[]): readonly Membership[] {
   const all = [initialMembership([member(1), member(2), member(3)])];
   for (const step of steps) {
@@ -57,7 +57,8 @@ describe('any history of changes', () => {
           }
           const inAny = new Set([...now.voters, ...now.votersOutgoing, ...now.learners, ...now.learnersNext]);
           expect(now.members.map((item) => item.raftId)).toEqual([...inAny].sort((a, b) => a - b));
-          // A learner is no voter of either half; one that waits to become a learner is one of the outgoing half.
+          // A learner is not a voter in either half. A demoted voter stays in the outgoing half until the joint
+          // configuration ends.
           expect(now.learners.some((id) => now.voters.includes(id) || now.votersOutgoing.includes(id))).toBe(
             false,
           );
@@ -96,7 +97,7 @@ describe('any history of changes', () => {
         const entered = applyMembershipChange(start, { transition: 'joint', changes });
         fc.pre(changes.length > 0 && entered.ok);
         const left = applyMembershipChange(entered.value, { transition: 'auto', changes: [] });
-        // Additions first, so that no simple step on the way removes the last voter.
+        // Additions first, so that no intermediate step removes the last voter.
         const ordered = [...changes].sort((a, b) => rank(a) - rank(b));
         let simple: Membership | undefined = start;
         for (const change of ordered) {

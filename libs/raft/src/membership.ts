@@ -1,6 +1,6 @@
 import { fail, ok, type Result } from '@skep/kernel';
 
-/** A member of the group as the group agreed on it. `addr` is `host:port` of its manager port. */
+/** A member of the Raft cluster. `addr` is the `host:port` of its manager port. */
 export interface Member {
   readonly raftId: number;
   readonly nodeId: string;
@@ -8,8 +8,8 @@ export interface Member {
 }
 
 /**
- * Who takes part (Raft thesis, chapter 4; joint consensus of section 4.3). Lists are sorted by id, so that equal
- * memberships encode to equal bytes. While `votersOutgoing` is not empty the group is in a joint configuration.
+ * The cluster configuration (Raft thesis, chapter 4). Lists are sorted by ID, so that the encoding is canonical. A
+ * non-empty `votersOutgoing` means a joint configuration (section 4.3).
  */
 export interface Membership {
   readonly voters: readonly number[];
@@ -17,10 +17,10 @@ export interface Membership {
   readonly learners: readonly number[];
   /** Voters of the outgoing half that become learners when the joint configuration is left. */
   readonly learnersNext: readonly number[];
-  /** Whether the leader leaves the joint configuration by itself as soon as it is applied. */
+  /** Whether the leader leaves the joint configuration automatically once it is applied. */
   readonly autoLeave: boolean;
   readonly members: readonly Member[];
-  /** The ids removed last, oldest first, at most {@link REMOVED_IDS_MAX}: they are never let in again. */
+  /** The last {@link REMOVED_IDS_MAX} removed IDs, oldest first. They cannot rejoin. */
   readonly removed: readonly number[];
 }
 
@@ -31,16 +31,15 @@ export type MemberChange =
   | { readonly kind: 'remove'; readonly raftId: number };
 
 /**
- * One step from a membership to the next. `auto` takes the simple path when at most one voter changes and a joint
- * configuration (left automatically) otherwise; `joint` and `jointExplicit` force one, the latter to be left by an
- * empty change. No changes at all means: leave the joint configuration.
+ * A configuration change, like etcd's ConfChangeV2. `auto` is a simple change if at most one voter changes, and
+ * otherwise uses a joint configuration that is left automatically. `joint` and `jointExplicit` force joint consensus;
+ * the latter must be left explicitly. An empty change leaves the joint configuration.
  */
 export interface MembershipChange {
   readonly transition: 'auto' | 'joint' | 'jointExplicit';
   readonly changes: readonly MemberChange[];
 }
 
-/** How many removed ids are remembered. */
 export const REMOVED_IDS_MAX = 256;
 
 export const EMPTY_MEMBERSHIP: Membership = {
@@ -53,7 +52,7 @@ export const EMPTY_MEMBERSHIP: Membership = {
   removed: [],
 };
 
-/** The membership of a group that starts with these voters. */
+/** Returns the membership of a new cluster with these voters. */
 export function initialMembership(members: readonly Member[]): Membership {
   const sorted = [...members].sort((a, b) => a.raftId - b.raftId);
   return { ...EMPTY_MEMBERSHIP, voters: sorted.map((member) => member.raftId), members: sorted };
@@ -63,22 +62,22 @@ export function isJoint(membership: Membership): boolean {
   return membership.votersOutgoing.length > 0;
 }
 
-/** Whether `raftId` may vote and lead in either half of the configuration. */
+/** Whether `raftId` is a voter in either half of the configuration. */
 export function isVoter(membership: Membership, raftId: number): boolean {
   return membership.voters.includes(raftId) || membership.votersOutgoing.includes(raftId);
 }
 
-/** Whether `raftId` receives the log at all. */
+/** Whether `raftId` is a voter or a learner. */
 export function isMember(membership: Membership, raftId: number): boolean {
   return membership.members.some((member) => member.raftId === raftId);
 }
 
-/** All voters of both halves, in ascending order, each once. */
+/** Returns the voters of both halves, sorted and without duplicates. */
 export function allVoters(membership: Membership): readonly number[] {
   return sortedIds(new Set([...membership.voters, ...membership.votersOutgoing]));
 }
 
-/** The same decision on every member: the next membership, or why the change is refused. */
+/** Returns the next membership, or an error if the change is invalid. Deterministic, so all members agree. */
 export function applyMembershipChange(membership: Membership, change: MembershipChange): Result<Membership> {
   if (change.changes.length === 0) {
     return leaveJoint(membership);
@@ -93,7 +92,7 @@ export function applyMembershipChange(membership: Membership, change: Membership
   if (refused !== undefined) {
     return fail('failed_precondition', refused);
   }
-  // The first voters of a group replace nobody, so there is no old majority to agree with.
+  // The initial voters have no previous configuration, so they need no joint consensus.
   const isFirst = membership.voters.length === 0;
   const isSimple = change.transition === 'auto' && voterChangeCount(membership, change.changes) <= 1;
   const needsJoint = !isFirst && !isSimple;
@@ -156,7 +155,7 @@ function voterChangeCount(membership: Membership, changes: readonly MemberChange
   return gone + [...draft.incoming].filter((raftId) => !before.has(raftId)).length;
 }
 
-/** The sets of a membership while changes are made to them. */
+/** Mutable form of a membership while changes are applied. */
 class Draft {
   readonly incoming: Set<number>;
   outgoing: Set<number>;
@@ -186,7 +185,7 @@ class Draft {
       this.incoming.add(member.raftId);
     } else if (change.kind === 'addLearner') {
       this.#drop(member.raftId);
-      // A voter of the outgoing half must not be a learner too: that waits until the joint configuration is left.
+      // An outgoing voter cannot also be a learner. It becomes one when the joint configuration is left.
       const target = this.outgoing.has(member.raftId) ? this.learnersNext : this.learners;
       target.add(member.raftId);
     }

@@ -5,7 +5,7 @@ import { readEntry, readSnapshotMeta, writeEntry, writeSnapshotMeta } from './co
 import { entrySizeBytes } from './entry.ts';
 import type { Envelope, Message, MessageBody, MessageType } from './message.ts';
 
-/** The wire number of a message type is its place here: add at the end, never reorder. */
+/** The index in this list is the type's wire code. Append only. */
 const TYPES = [
   'append',
   'appendReply',
@@ -30,7 +30,7 @@ export function encodeMessage(message: Message): Uint8Array {
   return writer.written;
 }
 
-/** Writes what {@link encodeMessage} makes. */
+/** Like {@link encodeMessage}, into an existing writer. */
 export function writeMessage(writer: ByteWriter, message: Message): void {
   writer.byte(TYPES.indexOf(message.type));
   writer.uint(message.from);
@@ -39,14 +39,14 @@ export function writeMessage(writer: ByteWriter, message: Message): void {
   writeBody(writer, message);
 }
 
-/** Room enough for most messages, so that the writer seldom has to grow. */
+/** Estimates the encoded size, so that the writer rarely has to grow. */
 export function encodedBytesMax(message: Message): number {
   return message.type === 'append'
     ? message.entries.reduce((sum, entry) => sum + entrySizeBytes(entry), 64)
     : 64;
 }
 
-/** @throws SwarmError `data_loss` when the bytes are no message, or one of a newer version. */
+/** @throws SwarmError `data_loss` if the message is corrupt or from a newer version. */
 export function decodeMessage(bytes: Uint8Array): Message {
   const reader = new ByteReader(bytes);
   const type = TYPES[reader.byte()];

@@ -1,7 +1,7 @@
 import type { Entry } from './entry.ts';
 import type { Snapshot } from './snapshot.ts';
 
-/** Leader to follower: entries that follow `prevLogIndex`, and how far the log is committed (paper, figure 2). */
+/** AppendEntries: the entries after `prevLogIndex`, and the leader's commit index (paper, figure 2). */
 export interface AppendBody {
   readonly type: 'append';
   readonly prevLogIndex: number;
@@ -11,8 +11,8 @@ export interface AppendBody {
 }
 
 /**
- * Answer to an append or a snapshot. Accepted: `logIndex` is the last index known to match. Rejected: `logIndex` is
- * the refused `prevLogIndex`, and the hint names the last place where the logs may still agree.
+ * The response to an append or a snapshot. If accepted, `logIndex` is the last matching index. If rejected, it is the
+ * rejected `prevLogIndex`, and the hint is the last entry at which the logs may match.
  */
 export interface AppendReplyBody {
   readonly type: 'appendReply';
@@ -22,7 +22,7 @@ export interface AppendReplyBody {
   readonly hintTerm: number;
 }
 
-/** Leader to follower: still here. `readRound` asks to confirm leadership for reads (thesis, section 6.4). */
+/** The leader's heartbeat. A non-zero `readRound` requests confirmation for ReadIndex (thesis, section 6.4). */
 export interface HeartbeatBody {
   readonly type: 'heartbeat';
   readonly commit: number;
@@ -35,16 +35,16 @@ export interface HeartbeatReplyBody {
 }
 
 /**
- * The newest entry that the sender knows to be committed. Election messages carry it, because a voter may need a
- * committed membership change to win or to stop asking, and there is no leader to tell it: a leader that demoted itself
- * has a longer log than anyone who could follow it, and would refuse its vote for ever.
+ * The sender's last committed entry. Election messages carry it because, without a leader, a node has no other way to
+ * learn of a committed membership change. For example, a leader that demoted itself has a longer log than the remaining
+ * voter, and would reject its vote requests forever.
  */
 export interface CommitNews {
   readonly commit: number;
   readonly commitTerm: number;
 }
 
-/** Candidate to voter. `isTransfer` marks a campaign the leader asked for, which no lease holds back. */
+/** RequestVote. `isTransfer` marks a campaign for a leadership transfer, which overrides leases. */
 export interface VoteBody extends CommitNews {
   readonly type: 'vote' | 'preVote';
   readonly lastLogIndex: number;
@@ -62,18 +62,18 @@ export interface SnapshotBody {
   readonly snapshot: Snapshot;
 }
 
-/** Leader to the member that shall lead: campaign at once (thesis, section 3.10). */
+/** Tells the target of a leadership transfer to campaign immediately (thesis, section 3.10). */
 export interface TimeoutNowBody {
   readonly type: 'timeoutNow';
 }
 
-/** Follower to leader: proposals that arrived at the wrong place. */
+/** Proposals that a follower forwards to the leader. */
 export interface ForwardBody {
   readonly type: 'forward';
   readonly proposals: readonly Uint8Array[];
 }
 
-/** Follower to leader: which index must be applied before a linearizable read? `context` names the request. */
+/** A follower's request for the index to apply before a linearizable read. `context` identifies the request. */
 export interface ReadIndexBody {
   readonly type: 'readIndex';
   readonly context: number;
@@ -85,7 +85,7 @@ export interface ReadIndexReplyBody {
   readonly logIndex: number;
 }
 
-/** Follower to leader: hand the leadership to `transferee`. */
+/** A request to the leader to transfer leadership to `transferee`. */
 export interface TransferBody {
   readonly type: 'transfer';
   readonly transferee: number;
@@ -108,7 +108,7 @@ export type MessageBody =
 export interface Envelope {
   readonly from: number;
   readonly to: number;
-  /** The sender's term; 0 for requests that are no part of a term (forward, readIndex, transfer). */
+  /** The sender's term, or 0 for requests that are independent of a term (forward, readIndex, transfer). */
   readonly term: number;
 }
 
@@ -118,7 +118,7 @@ export type MessageType = Message['type'];
 /** A message whose `type` is one of `T`. */
 export type MessageOf<T extends MessageType> = Extract<MessageBody, { type: T }> & Envelope;
 
-/** Whether the message comes from a leader of its term, and so proves that there is one. */
+/** Whether only a leader sends this type of message. */
 export function isFromLeader(
   message: Message,
 ): message is MessageOf<'append'> | MessageOf<'heartbeat'> | MessageOf<'snapshot'> {

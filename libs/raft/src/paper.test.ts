@@ -8,7 +8,7 @@ import { initialMembership } from './membership.ts';
 import type { Message, MessageBody } from './message.ts';
 import { RaftNode, type Ready } from './raft-node.ts';
 
-/** The Raft paper (extended version), section by section: what it says a server does, one test each. */
+/** Tests the rules of the Raft paper (extended version), section by section. */
 
 const E = RAFT_CONFIG_DEFAULTS.electionTicks;
 
@@ -26,7 +26,7 @@ function entriesOf(terms: readonly number[], after = 0): readonly Entry[] {
   return terms.map((term, i) => ({ logIndex: after + i + 1, term, kind: 'normal', data: new Uint8Array(0) }));
 }
 
-/** Node 1 of a group, without pre-vote: that is not in the paper. */
+/** Node 1 of a cluster. Pre-Vote is off, because the paper does not have it. */
 class Server {
   readonly node: RaftNode;
   written: Entry[] = [];
@@ -60,7 +60,7 @@ class Server {
     this.drain();
   }
 
-  /** Does all that is ready, as a host would; the answer is what was sent. */
+  /** Processes every `Ready` as a host would, and returns the sent messages. */
   drain(): readonly Message[] {
     const sent: Message[] = [];
     while (this.node.hasReady()) {

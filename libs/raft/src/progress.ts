@@ -3,8 +3,8 @@ import { assert } from '@skep/kernel';
 import { Inflights } from './inflights.ts';
 
 /**
- * How a leader sends to one follower. `probe`: one message at a time, to find where the logs agree. `replicate`:
- * optimistic, many in flight. `snapshot`: nothing, until the snapshot has arrived or failed.
+ * The replication state of a follower, as in etcd. `probe`: one message at a time, to find the last matching index.
+ * `replicate`: pipelined appends. `snapshot`: paused until the snapshot is delivered or fails.
  */
 export type ProgressState = 'probe' | 'replicate' | 'snapshot';
 
@@ -13,21 +13,23 @@ export interface ProgressLimits {
   readonly inflightBytesMax: number;
 }
 
-/** What the leader knows about one follower (paper, figure 2: nextIndex and matchIndex, and flow control). */
+/** The leader's view of one follower: nextIndex and matchIndex (paper, figure 2), and flow control. */
 export class Progress {
   match = 0;
   next: number;
   state: ProgressState = 'probe';
-  /** The highest commit index sent so far, so that an advance alone is sent once. */
+  /** The highest commit index sent so far, to avoid redundant empty appends. */
   sentCommit = 0;
   pendingSnapshotIndex = 0;
-  /** Heard from since the last quorum check. */
+  /** The follower has responded since the last quorum check. */
   isRecentlyActive = false;
-  /** What the last quorum check found; with {@link isRecentlyActive}, a status that does not flicker. */
+  /**
+   * The result of the last quorum check. Combined with {@link isRecentlyActive}, it gives a status that does not flap.
+   */
   wasActive = true;
-  /** In `probe`: a message is out; wait for its answer or the next heartbeat's. */
+  /** A probe is in flight. Sending resumes on its response or the next heartbeat response. */
   isProbeSent = false;
-  /** An empty append is due, to find out whether the last ones arrived. */
+  /** An empty append is due, to detect lost appends. */
   isProbeDue = false;
   readonly inflights: Inflights;
 
@@ -36,7 +38,7 @@ export class Progress {
     this.inflights = new Inflights(limits.inflightMessagesMax, limits.inflightBytesMax);
   }
 
-  /** Whether nothing with entries may be sent now. */
+  /** Whether sending entries is throttled. */
   get isPaused(): boolean {
     switch (this.state) {
       case 'probe':
@@ -48,13 +50,13 @@ export class Progress {
     }
   }
 
-  /** Heard from in this quorum check period or the last one. */
+  /** Whether the follower responded in this quorum check period or the previous one. */
   get isHeard(): boolean {
     return this.isRecentlyActive || this.wasActive;
   }
 
   becomeProbe(): void {
-    // After a snapshot the follower stands at least where the snapshot ended.
+    // After a snapshot, the follower's log reaches at least the snapshot's index.
     const after = this.state === 'snapshot' ? this.pendingSnapshotIndex : 0;
     this.#reset('probe');
     this.next = Math.max(this.match, after) + 1;
@@ -81,7 +83,7 @@ export class Progress {
     this.inflights.clear();
   }
 
-  /** Notes that everything up to `logIndex` is on the follower; false for an answer that says nothing new. */
+  /** Advances the match index to `logIndex`. Returns false for a stale acknowledgement. */
   advanceMatch(logIndex: number): boolean {
     if (logIndex <= this.match) {
       return false;
@@ -92,8 +94,8 @@ export class Progress {
   }
 
   /**
-   * Steps back after a rejection of `rejectedIndex`; `hintIndex` is where the logs may agree. False for an answer to
-   * an older message, which must not move anything.
+   * Decrements the next index after a rejection of `rejectedIndex`. `hintIndex` is where the logs may match. Returns
+   * false, and changes nothing, for a stale rejection.
    */
   stepBack(rejectedIndex: number, hintIndex: number): boolean {
     if (this.state === 'replicate') {
@@ -111,7 +113,7 @@ export class Progress {
     return true;
   }
 
-  /** Notes that an append with `count` entries up to `lastIndex` was sent. */
+  /** Records an append of `count` entries up to `lastIndex`. */
   noteSent(count: number, lastIndex: number, sizeBytes: number): void {
     switch (this.state) {
       case 'replicate':
@@ -121,7 +123,7 @@ export class Progress {
         }
         break;
       case 'probe':
-        // A probe without entries costs nothing and proves nothing new, yet one answer a round is enough.
+        // Pause even after an empty probe: one response per round is enough.
         this.isProbeSent = true;
         break;
       case 'snapshot':

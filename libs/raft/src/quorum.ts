@@ -2,14 +2,14 @@ import { allVoters, type Membership } from './membership.ts';
 
 export type VoteResult = 'won' | 'lost' | 'pending';
 
-/** How many of `count` voters are a majority. */
+/** Returns the quorum size for `count` voters. */
 export function majorityOf(count: number): number {
   return Math.floor(count / 2) + 1;
 }
 
 /**
- * The highest log index that a majority of `voters` has acknowledged. A group of nobody has acknowledged everything,
- * so that the empty half of a joint configuration never holds the other one back.
+ * Returns the highest log index that a majority of `voters` has acknowledged. An empty set returns the maximum, so that
+ * an empty outgoing half does not limit the commit index.
  */
 export function majorityIndex(voters: readonly number[], acknowledged: (raftId: number) => number): number {
   if (voters.length === 0) {
@@ -19,7 +19,7 @@ export function majorityIndex(voters: readonly number[], acknowledged: (raftId: 
   return sorted[majorityOf(voters.length) - 1] ?? 0;
 }
 
-/** {@link majorityIndex} of both halves of a membership: what may be committed. */
+/** Returns the highest index that a majority of both halves has acknowledged. */
 export function committedIndex(membership: Membership, acknowledged: (raftId: number) => number): number {
   return Math.min(
     majorityIndex(membership.voters, acknowledged),
@@ -45,7 +45,7 @@ function majorityVote(voters: readonly number[], votes: ReadonlyMap<number, bool
   return granted + missing >= needed ? 'pending' : 'lost';
 }
 
-/** The outcome of a vote: both halves of a joint configuration have to agree (thesis, section 4.3). */
+/** Tallies votes. Both halves of a joint configuration must agree (thesis, section 4.3). */
 export function voteResult(membership: Membership, votes: ReadonlyMap<number, boolean>): VoteResult {
   const results = [majorityVote(membership.voters, votes), majorityVote(membership.votersOutgoing, votes)];
   if (results.includes('lost')) {

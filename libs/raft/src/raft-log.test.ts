@@ -4,7 +4,7 @@ import type { Entry } from './entry.ts';
 import { EMPTY_MEMBERSHIP } from './membership.ts';
 import { RaftLog } from './raft-log.ts';
 
-/** Entries with these terms, from `first` on. */
+/** Builds entries with these terms, starting at index `first`. */
 function entries(terms: readonly number[], first = 1): Entry[] {
   return terms.map((term, i) => ({ logIndex: first + i, term, kind: 'normal', data: new Uint8Array(10) }));
 }

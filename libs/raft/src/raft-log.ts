@@ -4,12 +4,10 @@ import { entrySizeBytes, limitEntries, type Entry } from './entry.ts';
 import type { Snapshot, SnapshotMeta } from './snapshot.ts';
 
 /**
- * The log since the last compaction, wholly in memory, with its cursors:
- *
- *   base < ... applied <= commit <= last      stable, persisting <= last
- *
- * `applied`: handed to the application. `stable`: durable on this member. `persisting`: handed to the host to be
- * made durable; what lies after it goes into the next `Ready`.
+ * The in-memory log since the last compaction. Its indexes satisfy base <= applied <= commit <= last, and stable <=
+ * persisting <= last.
+ * `applied`: delivered to the application. `stable`: durable on this member. `persisting`: given to the host to write.
+ * Later entries go into the next `Ready`.
  */
 export class RaftLog {
   #entries: Entry[];
@@ -19,11 +17,11 @@ export class RaftLog {
   #applied: number;
   #stable: number;
   #persisting: number;
-  /** Last index of each write that is under way, oldest first; cut when the log is truncated below it. */
+  /** The last index of each in-flight write, oldest first. Lowered when the log is truncated. */
   readonly #writes: number[] = [];
   #snapshotMeta: SnapshotMeta | undefined;
   #snapshotData: Uint8Array = new Uint8Array(0);
-  /** A snapshot from the leader that is not yet durable here. */
+  /** A snapshot from the leader that is not durable yet. */
   #incoming: Snapshot | undefined;
   #isIncomingHandedOut = false;
 
@@ -82,7 +80,7 @@ export class RaftLog {
       : { meta: this.#snapshotMeta, data: this.#snapshotData };
   }
 
-  /** The term of the entry at `logIndex`; undefined when it is compacted away or not there yet. */
+  /** Returns the term of the entry at `logIndex`, or undefined if it is compacted or beyond the log. */
   termAt(logIndex: number): number | undefined {
     if (logIndex === this.#baseIndex) {
       return this.#baseTerm;
@@ -94,18 +92,18 @@ export class RaftLog {
     return this.termAt(logIndex) === term;
   }
 
-  /** Whether a candidate with this last entry has all that this member has (paper, section 5.4.1). */
+  /** Whether a candidate's log is at least as up-to-date as this one (paper, section 5.4.1). */
   isUpToDate(lastIndex: number, lastTerm: number): boolean {
     return lastTerm > this.lastTerm || (lastTerm === this.lastTerm && lastIndex >= this.lastIndex);
   }
 
-  /** Entries in [from, to], at least one and then at most `limitBytes`. The range must not be compacted. */
+  /** Returns the entries in [from, to], up to `limitBytes` but at least one. The range must not be compacted. */
   slice(from: number, to: number, limitBytes: number): readonly Entry[] {
     assert(from >= this.firstIndex && to <= this.lastIndex, 'log range is not in memory');
     return limitEntries(this.#entries, from - this.firstIndex, to + 1 - this.firstIndex, limitBytes);
   }
 
-  /** Adds entries of this leader at the end. */
+  /** Appends entries at the end of the log. */
   append(entries: readonly Entry[]): void {
     for (const entry of entries) {
       assert(entry.logIndex === this.lastIndex + 1, 'an appended entry must follow the last one');
@@ -114,8 +112,8 @@ export class RaftLog {
   }
 
   /**
-   * Follower's side of an append (paper, figure 2, AppendEntries 2 to 5). Returns the last index that now matches the
-   * leader, or undefined when the log has no entry `prevLogTerm` at `prevLogIndex`.
+   * The follower's side of AppendEntries (paper, figure 2, steps 2 to 5). Returns the last index that matches the
+   * leader, or undefined if the entry at `prevLogIndex` does not have `prevLogTerm`.
    */
   tryAppend(prevLogIndex: number, prevLogTerm: number, entries: readonly Entry[]): number | undefined {
     if (!this.matches(prevLogIndex, prevLogTerm)) {
@@ -135,15 +133,15 @@ export class RaftLog {
     this.#entries.length = Math.min(this.#entries.length, logIndex - this.#baseIndex);
     this.#stable = Math.min(this.#stable, logIndex);
     this.#persisting = Math.min(this.#persisting, logIndex);
-    // A write that is under way and is now superseded must not vouch for the entries that replaced its own.
+    // An in-flight write of truncated entries must not mark their replacements as stable.
     for (let i = 0; i < this.#writes.length; i += 1) {
       this.#writes[i] = Math.min(this.#writes[i] ?? 0, logIndex);
     }
   }
 
   /**
-   * The last index at or below `logIndex` whose term is at most `term`: where two logs may still agree. It lets a
-   * probe skip a whole term for each rejection (paper, end of section 5.3).
+   * Returns the last entry at or below `logIndex` whose term is at most `term`, where two logs may still match. This
+   * lets a probe skip an entire term per rejection (paper, end of section 5.3).
    */
   findAgreement(logIndex: number, term: number): { readonly logIndex: number; readonly term: number } {
     for (let i = Math.min(logIndex, this.lastIndex); i > this.#baseIndex; i -= 1) {
@@ -155,7 +153,7 @@ export class RaftLog {
     return { logIndex: this.#baseIndex, term: this.#baseTerm };
   }
 
-  /** Moves the commit index forward; never back. */
+  /** Advances the commit index, which never decreases. Returns whether it changed. */
   commitTo(logIndex: number): boolean {
     if (logIndex <= this.#commit) {
       return false;
@@ -169,7 +167,7 @@ export class RaftLog {
     return this.#incoming === undefined && this.#applied < Math.min(this.#commit, this.#stable);
   }
 
-  /** Committed and locally durable entries not yet handed to the application, at most `limitBytes`. */
+  /** Returns up to `limitBytes` of committed, locally durable entries, and marks them as applied. */
   takeCommitted(limitBytes: number): readonly Entry[] {
     if (!this.hasCommittedToHandOut) {
       return [];
@@ -198,7 +196,7 @@ export class RaftLog {
     return this.#persisting < this.lastIndex || (this.#incoming !== undefined && !this.#isIncomingHandedOut);
   }
 
-  /** Hands out everything that must be made durable; each call must be met by one {@link finishWrite}, in order. */
+  /** Returns everything that must be persisted. Each call needs one {@link finishWrite}, in order. */
   startWrite(): { readonly entries: readonly Entry[]; readonly snapshot: Snapshot | undefined } {
     const entries = this.#entries.slice(this.#persisting - this.#baseIndex);
     const snapshot = this.#isIncomingHandedOut ? undefined : this.#incoming;
@@ -208,7 +206,7 @@ export class RaftLog {
     return { entries, snapshot };
   }
 
-  /** Notes that the oldest write under way is durable; `snapshotIndex` when it held a snapshot. */
+  /** Marks the oldest in-flight write as durable. `snapshotIndex` is set if it contained a snapshot. */
   finishWrite(snapshotIndex: number | undefined): void {
     const lastIndex = present(this.#writes.shift(), 'write under way');
     this.#stable = Math.max(this.#stable, Math.min(lastIndex, this.lastIndex));
@@ -219,7 +217,7 @@ export class RaftLog {
     }
   }
 
-  /** Replaces the whole log by a leader's snapshot (paper, section 7). */
+  /** Replaces the entire log with the leader's snapshot (paper, section 7). */
   restore(snapshot: Snapshot): void {
     const { logIndex, term } = snapshot.meta;
     assert(logIndex > this.#commit, 'a snapshot must not take back what is committed');
@@ -241,8 +239,8 @@ export class RaftLog {
   }
 
   /**
-   * Takes a snapshot of the application and forgets entries up to `compactIndex`, and of what the snapshot covers all but the last
-   * `keptBytesMax`.
+   * Records a snapshot and discards the entries up to `compactIndex`. Of the other entries that the snapshot covers, it
+   * retains at most `retainedBytesMax`.
    */
   compact(snapshot: Snapshot, compactIndex: number, keptBytesMax = Infinity): void {
     const { logIndex } = snapshot.meta;
@@ -261,7 +259,7 @@ export class RaftLog {
     }
   }
 
-  /** The index before the entries that end with `logIndex` and take at most `limitBytes` together. */
+  /** Returns the lowest base index that retains at most `limitBytes` of entries up to `logIndex`. */
   #baseOfLast(logIndex: number, limitBytes: number): number {
     let base = logIndex;
     let sizeBytes = 0;

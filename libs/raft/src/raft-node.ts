@@ -34,25 +34,21 @@ import { replicate } from './replication.ts';
 import type { Snapshot, SnapshotMeta } from './snapshot.ts';
 import { giveUpOutdatedCampaign, startCampaign, step, tick } from './step.ts';
 
-/** What changes often and need not survive a crash. */
+/** Volatile state that need not be persisted. */
 export interface SoftState {
   readonly role: Role;
   readonly leaderId: number;
 }
 
 /**
- * What the host has to do now. In this order:
- *
- * 1. `messages` may be sent at once, also while step 2 runs.
- * 2. Make durable, as one unit: `snapshot` (which replaces everything before it), then `entries` (which replace
- *    any stored entries at and after the first one's index), then `hardState`. When `mustSync` is false there is
- *    nothing that has to reach the disk now; `hardState` may wait for the next write.
- * 3. When this and all earlier writes are durable: send `messagesAfterWrite`, then call `advance()`.
- *
- * `committed` and `readStates` are independent of the write: everything in them is durable already. They go to the
- * application in order; a `snapshot` goes there after its write, before any later `committed`.
- *
- * Several `Ready` may be outstanding; each needs one `advance()`, in the order they were given.
+ * The work that the host must do, in this order:
+ * 1. Send `messages`. This may run in parallel with step 2.
+ * 2. Persist atomically: `snapshot`, which replaces the log; then `entries`, which overwrite any stored entries from
+ * their first index; then `hardState`. If `mustSync` is false, `hardState` may wait for the next write.
+ * 3. Once this and all earlier writes are durable, send `messagesAfterWrite` and call `advance()`.
+ * `committed` and `readStates` do not depend on the write, because their entries are already durable. Deliver them to
+ * the application in order. Deliver a `snapshot` after its write and before any later `committed`.
+ * Several `Ready` may be outstanding. Each needs one `advance()`, in order.
  */
 export interface Ready {
   readonly softState: SoftState | undefined;
@@ -63,12 +59,12 @@ export interface Ready {
   readonly messages: readonly Message[];
   readonly messagesAfterWrite: readonly Message[];
   readonly committed: readonly Entry[];
-  /** The membership, when `committed` or `snapshot` changed it. */
+  /** The new membership, if `committed` or `snapshot` changed it. */
   readonly membership: Membership | undefined;
   readonly readStates: readonly ReadState[];
 }
 
-/** What a node starts from: nothing, or what its disk holds. */
+/** The persisted state from which a node restarts. */
 export interface StoredState {
   readonly hardState: HardState;
   /** Newest snapshot, if there is one. */
@@ -108,15 +104,16 @@ interface PendingWrite {
 const EMPTY_HARD_STATE: HardState = { term: 0, vote: NO_NODE, commit: 0 };
 
 /**
- * One member of a Raft group, as a deterministic machine without clock, disk or network: inputs are `step`, `tick`
- * and the requests; output is {@link Ready}. The same inputs and the same random source always give the same output.
+ * One member of a Raft cluster, as a deterministic state machine without I/O, like etcd's RawNode. Its inputs are
+ * `step`, `tick` and requests, and its output is {@link Ready}. The same inputs and random source always give the same
+ * output.
  */
 export class RaftNode {
   readonly #state: RaftState;
   readonly #writes: PendingWrite[] = [];
   #lastHardState: HardState;
   #lastSoftState: SoftState = { role: 'follower', leaderId: NO_NODE };
-  /** Memberships by the index at which they took effect, newest last; for snapshots of older indexes. */
+  /** Memberships by the index at which they took effect, oldest first. Needed for snapshots at earlier indexes. */
   #history: { readonly logIndex: number; readonly membership: Membership }[];
 
   /** @throws SwarmError `invalid_argument` when the configuration is not valid. */
@@ -153,17 +150,17 @@ export class RaftNode {
     return this.#state.membership;
   }
 
-  /** The term of the entry at `logIndex`; undefined when it is compacted away or not there yet. */
+  /** Returns the term of the entry at `logIndex`, or undefined if it is compacted or beyond the log. */
   termAt(logIndex: number): number | undefined {
     return this.#state.log.termAt(logIndex);
   }
 
-  /** Takes in a message of another member. */
+  /** Advances the state machine with a message from another member. */
   step(message: Message): void {
     step(this.#state, message);
   }
 
-  /** One period of time has passed. */
+  /** Advances the logical clock by one tick. */
   tick(): void {
     tick(this.#state);
   }
@@ -173,12 +170,12 @@ export class RaftNode {
     startCampaign(this.#state);
   }
 
-  /** Proposes data; the answer says where it stands in the log, not that it is committed. */
+  /** Proposes data. The result is the entry's log position; the entry is not committed yet. */
   propose(data: Uint8Array): Result<Proposed> {
     return this.proposeBatch([data]);
   }
 
-  /** Proposes many in one go: they get consecutive indexes, starting at the answer's. */
+  /** Proposes a batch. The entries get consecutive indexes, starting at the returned one. */
   proposeBatch(items: readonly Uint8Array[]): Result<Proposed> {
     const state = this.#state;
     assert(items.length > 0, 'a batch of proposals must not be empty');
@@ -192,12 +189,12 @@ export class RaftNode {
     return this.#notLeader();
   }
 
-  /** Proposes a change of the membership. One at a time; only the leader takes it. */
+  /** Proposes a membership change. Only the leader accepts it, and only one at a time. */
   proposeMembership(change: MembershipChange): Result<Proposed> {
     return this.isLeader ? proposeMembershipChange(this.#state, change) : this.#notLeader();
   }
 
-  /** Asks for the index that a linearizable read has to wait for; it comes as a `readState` with `context`. */
+  /** Requests a linearizable read. The index to wait for arrives in `Ready.readStates` with the same `context`. */
   readIndex(context: number): Result<void> {
     const state = this.#state;
     if (state.role === 'leader') {
@@ -212,22 +209,22 @@ export class RaftNode {
     return ok(undefined);
   }
 
-  /** Hands the leadership to `transferee`; nothing happens when that is not possible. Any member may ask. */
+  /** Requests a leadership transfer, from any member. It is ignored if `transferee` cannot take over. */
   transferLeadership(transferee: number): void {
     const { id } = this.#state;
     step(this.#state, { type: 'transfer', transferee, from: id, to: id, term: 0 });
   }
 
   /**
-   * Keeps this member from campaigning and from taking a leadership over, or lets it again: for a host that could not
-   * do a leader's work now. It goes on following and voting.
+   * Prevents or allows campaigns and leadership transfers to this member, for a host that cannot serve as the leader at
+   * the moment. The member still follows and votes.
    */
   holdBack(isHeldBack: boolean): void {
     this.#state.isHeldBack = isHeldBack;
     giveUpOutdatedCampaign(this.#state);
   }
 
-  /** A leader goes back to following, in its own term; what it proposed may still be committed by the next one. */
+  /** Makes a leader a follower in the same term. The next leader may still commit its proposals. */
   stepDown(): void {
     const state = this.#state;
     if (state.role === 'leader') {
@@ -235,7 +232,7 @@ export class RaftNode {
     }
   }
 
-  /** Tells followers how far the log is committed, if nothing has told them yet; see `holdsCommitNews`. */
+  /** Sends the commit index to the followers that have not received it. See `piggybackCommit`. */
   tellCommit(): void {
     const state = this.#state;
     if (state.role === 'leader') {
@@ -244,12 +241,14 @@ export class RaftNode {
     }
   }
 
-  /** The host could not reach `raftId`. */
+  /** Reports that the host could not reach `raftId`. */
   reportUnreachable(raftId: number): void {
     onUnreachable(this.#state, raftId);
   }
 
-  /** A snapshot for `raftId` was delivered (or not). Every sent snapshot must be reported, or it blocks. */
+  /**
+   * Reports whether a snapshot was delivered to `raftId`. Replication to that follower is paused until this is called.
+   */
   reportSnapshot(raftId: number, hasArrived: boolean): void {
     onSnapshotSent(this.#state, raftId, hasArrived);
   }
@@ -263,7 +262,7 @@ export class RaftNode {
       : fail('not_leader', 'this manager is not the leader', { details: { leaderId } });
   }
 
-  /** Whether {@link ready} has anything to say. */
+  /** Whether {@link ready} has pending work. */
   hasReady(): boolean {
     const state = this.#state;
     return (
@@ -296,7 +295,7 @@ export class RaftNode {
     return last.role === role && last.leaderId === leaderId ? undefined : { role, leaderId };
   }
 
-  /** Everything that has to be done now; see {@link Ready} for the obligations. */
+  /** Returns the pending work. See {@link Ready} for the host's obligations. */
   ready(): Ready {
     const state = this.#state;
     const membershipBefore = state.membership;
@@ -310,7 +309,7 @@ export class RaftNode {
     const last = this.#lastHardState;
     const isVoteNew =
       hardState !== undefined && (hardState.term !== last.term || hardState.vote !== last.vote);
-    // Who starts again must know whose votes count: nobody may be left who could tell.
+    // Sync a commit index that covers a membership change: after a restart, there may be no leader to learn it from.
     const isMembershipNew = hardState !== undefined && state.log.hasCommittedMembershipAfter(last.commit);
     const softState = this.#changedSoftState();
     this.#lastHardState = hardState ?? last;
@@ -374,7 +373,7 @@ export class RaftNode {
     const state = this.#state;
     const next = applyMembershipChange(state.membership, decodeMembershipChange(entry.data));
     if (!next.ok) {
-      // Every member comes to the same refusal from the same log, so ignoring it is safe.
+      // Every member rejects the change for the same reason, so ignoring it is safe.
       return;
     }
     state.membership = next.value;
@@ -386,7 +385,7 @@ export class RaftNode {
     }
   }
 
-  /** The host has done what the oldest outstanding {@link Ready} asked for. */
+  /** Acknowledges that the host has processed the oldest outstanding {@link Ready}. */
   advance(): void {
     const state = this.#state;
     const write = present(this.#writes.shift(), 'outstanding ready');
@@ -400,17 +399,17 @@ export class RaftNode {
     }
   }
 
-  /** Stops (or goes on) handing out committed entries, for an application that has fallen behind. */
+  /** Pauses or resumes the delivery of committed entries, as backpressure from a slow application. */
   pauseHandOut(isPaused: boolean): void {
     this.#state.isHandOutPaused = isPaused;
   }
 
-  /** Forgets the bytes of the snapshot in memory: the host sends it from its own file. */
+  /** Frees the in-memory snapshot data, for a host that sends snapshots from a file. */
   releaseSnapshotData(): void {
     this.#state.log.releaseSnapshotData();
   }
 
-  /** Whether a quorum (or, on a follower, a leader) was heard from lately. */
+  /** Whether a quorum is active or, on a follower, whether a leader is known. */
   get hasQuorum(): boolean {
     const state = this.#state;
     if (state.role !== 'leader') {
@@ -421,23 +420,21 @@ export class RaftNode {
     return hasQuorum(state.membership, isActive);
   }
 
-  /** The membership that was valid after `logIndex` was applied; `logIndex` must not be compacted away. */
+  /** Returns the membership in effect at `logIndex`, which must not be compacted. */
   membershipAt(logIndex: number): Membership {
     const found = this.#history.findLast((item) => item.logIndex <= logIndex);
     return present(found, `membership at ${String(logIndex)}`).membership;
   }
 
-  /**
-   * The metadata for a snapshot of the application at `logIndex`, which must be applied and not compacted.
-   */
+  /** Returns the metadata for a snapshot at `logIndex`, which must be applied and not compacted. */
   snapshotMetaAt(logIndex: number): SnapshotMeta {
     const term = present(this.#state.log.termAt(logIndex), `term at ${String(logIndex)}`);
     return { logIndex, term, membership: this.membershipAt(logIndex) };
   }
 
   /**
-   * A snapshot is durable: forget entries up to `compactIndex` (at most the snapshot's; keeping some spares followers
-   * that are only a little behind a whole snapshot, unless they take more than `keptBytesMax`).
+   * Compacts the log up to `compactIndex` after a snapshot is durable. Retaining some entries below the snapshot's
+   * index, up to `retainedBytesMax`, lets a slightly lagging follower catch up without a snapshot.
    */
   compact(snapshot: Snapshot, compactIndex: number, keptBytesMax = Infinity): void {
     this.#state.log.compact(snapshot, compactIndex, keptBytesMax);

@@ -8,7 +8,7 @@ import { ReadIndexQueue, type ReadState } from './read-index.ts';
 
 export type Role = 'follower' | 'preCandidate' | 'candidate' | 'leader';
 
-/** All mutable state of one node. The roles' files change it; nobody outside of this package sees it. */
+/** The mutable state of one node, shared by the role handlers. It is private to this package. */
 export class RaftState {
   readonly config: RaftConfig;
   readonly log: RaftLog;
@@ -19,42 +19,44 @@ export class RaftState {
   leaderId = NO_NODE;
   membership: Membership;
 
-  /** Ticks since the leader was last heard (followers) or since the last quorum check (leader). */
+  /** Ticks since the last message from the leader or, on the leader, since the last quorum check. */
   electionElapsed = 0;
   heartbeatElapsed = 0;
   electionTimeout = 0;
 
-  /** Answers of the running election. */
+  /** The votes received in the current election. */
   readonly votes = new Map<number, boolean>();
 
   // Leader only; empty otherwise.
   readonly progress = new Map<number, Progress>();
   readonly reads = new ReadIndexQueue();
   transferee = NO_NODE;
-  /** No membership change is taken before this index is applied. */
+  /** Membership changes are rejected until this index is applied. */
   pendingMembershipIndex = 0;
   uncommittedBytes = 0;
-  /** Ticks of this leadership; what a lease is measured in. */
+  /** Ticks since this node became the leader. This is the lease's clock. */
   leaderTicks = 0;
-  /** Reads need no question before this tick; see lease.ts. */
+  /** The lease's expiry. See lease.ts. */
   leaseUntilTick = 0;
-  /** A member was told to campaign, whom no lease holds back: there is none in this term any more. */
+  /** A leadership transfer was started, which invalidates the lease for the rest of this term. */
   hasForfeitedLease = false;
-  /** Something changed that followers may have to hear of. */
+  /** The next `Ready` must check for entries or commit updates to send. */
   isReplicationDue = false;
-  /** Followers are to hear now how far the log is committed, though their messages hold no entries. */
+  /** The commit index must be sent even without entries to piggyback on. */
   isCommitNewsDue = false;
 
-  /** The term that is durable: answers that promise nothing else may leave at once. */
+  /** The last persisted term. Responses that depend only on the term need not wait for a write. */
   durableTerm: number;
   readStates: ReadState[] = [];
-  /** After a start: ticks for which this node refuses its vote, because it may have promised that and forgotten. */
+  /**
+   * Remaining ticks after a restart during which vote requests are ignored, because a leader may still hold a lease.
+   */
   quietTicks: number;
-  /** The host does not want this node to lead now. */
+  /** The host has disabled campaigns. */
   isHeldBack = false;
-  /** The application is behind: nothing more is handed to it for now. */
+  /** Delivery of committed entries is paused. */
   isHandOutPaused = false;
-  /** Messages that may leave while the write is under way, and those that must wait for it. */
+  /** Messages that may be sent in parallel with the write, and those that must wait for it. */
   outbox: Message[] = [];
   outboxAfterWrite: Message[] = [];
 
@@ -73,12 +75,12 @@ export class RaftState {
     return this.config.raftId;
   }
 
-  /** Whether this node may campaign: a voter that is not waiting for a snapshot and not held back by its host. */
+  /** Whether this node is a voter, has no pending snapshot, and is allowed to campaign by its host. */
   get canCampaign(): boolean {
     return isVoter(this.membership, this.id) && !this.log.hasIncomingSnapshot && !this.isHeldBack;
   }
 
-  /** Forgets everything that belonged to the last term or role. */
+  /** Resets the volatile state for a new term or role. */
   reset(term: number): void {
     if (term !== this.term) {
       this.term = term;
@@ -101,21 +103,21 @@ export class RaftState {
     this.hasForfeitedLease = false;
   }
 
-  /** Draws a timeout in [electionTicks, 2 * electionTicks), against split votes (paper, section 5.2). */
+  /** Randomizes the timeout in [electionTicks, 2 * electionTicks) to avoid split votes (paper, section 5.2). */
   drawElectionTimeout(): void {
     const { electionTicks, random } = this.config;
     this.electionTimeout = electionTicks + random.nextInt(electionTicks);
   }
 
-  /** What this node knows to be committed, for election messages. */
+  /** The last committed entry, for election messages. */
   get commitNews(): CommitNews {
     const { commit } = this.log;
     return { commit, commitTerm: this.log.termAt(commit) ?? 0 };
   }
 
   /**
-   * Takes in what another member knows to be committed. An entry of the same index and term is the same entry, so it
-   * and all before it are committed here as well (paper, figure 3, log matching).
+   * Adopts another member's commit index if the local entry there has the same term. By the Log Matching Property, it
+   * and all earlier entries are the same (paper, figure 3).
    */
   learnCommit(news: CommitNews): void {
     if (this.role !== 'leader' && news.commitTerm > 0 && this.log.matches(news.commit, news.commitTerm)) {
@@ -123,7 +125,7 @@ export class RaftState {
     }
   }
 
-  /** Sends in the current term, unless the message belongs to another one or to none. */
+  /** Queues a message. `term` defaults to the current term. */
   send(to: number, body: MessageBody, term = this.term): void {
     const message: Message = { ...body, from: this.id, to, term };
     const box = this.#mayLeaveBeforeWrite(body) ? this.outbox : this.outboxAfterWrite;
@@ -131,8 +133,8 @@ export class RaftState {
   }
 
   /**
-   * A message may overtake the write when it promises nothing that is not durable. A leader's term and vote were
-   * durable before it could win, so it sends entries while it writes them itself (thesis, section 10.2.1).
+   * Whether a message depends only on durable state. A leader's term and vote were durable before it won, so it sends
+   * entries in parallel with its own write (thesis, section 10.2.1).
    */
   #mayLeaveBeforeWrite(body: MessageBody): boolean {
     switch (body.type) {

@@ -1,12 +1,12 @@
 /** One linearizable read that waits for confirmation. */
 export interface ReadRequest {
-  /** The member that asked. */
+  /** The requesting member. */
   readonly from: number;
-  /** The asker's name for the request. */
+  /** The requester's ID for the request. */
   readonly context: number;
 }
 
-/** A confirmed read: safe to answer from local state once `logIndex` is applied. */
+/** A confirmed read. It can be served from local state once `logIndex` is applied. */
 export interface ReadState {
   readonly context: number;
   readonly logIndex: number;
@@ -20,17 +20,17 @@ interface Round {
   readonly acks: Set<number>;
 }
 
-/** Requests confirmed together, with the index they may read at. */
+/** The requests of one confirmed round, with their read index. */
 export interface ConfirmedReads {
   readonly logIndex: number;
-  /** The leader's tick at which the question left: a quorum followed it then or later. */
+  /** The leader's tick when the heartbeat was sent. A quorum acknowledged it at or after that time. */
   readonly sentTick: number;
   readonly requests: readonly ReadRequest[];
 }
 
 /**
- * Reads that wait until a quorum confirms that this leader still leads (thesis, section 6.4). All requests that
- * arrive between two rounds of heartbeats share one round, so reads cost messages per round and not per read.
+ * Reads that wait for a quorum to confirm the leadership (thesis, section 6.4). Requests are batched into heartbeat
+ * rounds, so the message cost is per round and not per read.
  */
 export class ReadIndexQueue {
   #waiting: ReadRequest[] = [];
@@ -45,7 +45,7 @@ export class ReadIndexQueue {
     return this.#waiting.length > 0;
   }
 
-  /** The newest round without an answer yet, 0 when there is none: what the next heartbeat asks about. */
+  /** The newest unconfirmed round, which the next heartbeat carries, or 0 if there is none. */
   get pendingRound(): number {
     return this.#rounds.at(-1)?.number ?? 0;
   }
@@ -54,7 +54,9 @@ export class ReadIndexQueue {
     this.#waiting.push(request);
   }
 
-  /** Starts a round for everything that waits. `logIndex` is the commit index now, `sentTick` the leader's tick. */
+  /**
+   * Starts a round for all queued requests. `logIndex` is the current commit index, and `sentTick` the leader's tick.
+   */
   startRound(round: { readonly logIndex: number; readonly self: number; readonly sentTick: number }): void {
     this.#lastRound += 1;
     this.#rounds.push({
@@ -67,7 +69,7 @@ export class ReadIndexQueue {
     this.#waiting = [];
   }
 
-  /** Notes that `from` still followed when it answered `round`, and so in all earlier rounds too. */
+  /** Records an acknowledgement of `round`, which also counts for all earlier rounds. */
   acknowledge(round: number, from: number): void {
     for (const item of this.#rounds) {
       if (item.number <= round) {
@@ -76,20 +78,20 @@ export class ReadIndexQueue {
     }
   }
 
-  /** Takes out the rounds that `isQuorum` holds for; a confirmed round confirms all before it. */
+  /** Removes and returns the confirmed rounds. A confirmed round confirms all earlier ones. */
   takeConfirmed(isQuorum: (acks: ReadonlySet<number>) => boolean): readonly ConfirmedReads[] {
     const index = this.#rounds.findLastIndex((round) => isQuorum(round.acks));
     return this.#rounds.splice(0, index + 1);
   }
 
-  /** Takes out everything that waits for a round. */
+  /** Removes and returns the requests that are not in a round yet. */
   takeWaiting(): readonly ReadRequest[] {
     const waiting = this.#waiting;
     this.#waiting = [];
     return waiting;
   }
 
-  /** Forgets all requests: the leadership that should confirm them is over. Round numbers go on. */
+  /** Drops all requests when leadership is lost. Round numbers are not reset. */
   clear(): void {
     this.#waiting = [];
     this.#rounds = [];

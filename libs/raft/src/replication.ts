@@ -5,8 +5,8 @@ import type { Progress } from './progress.ts';
 import type { RaftState } from './raft-state.ts';
 
 /**
- * Sends every follower what it lacks. It runs once for each `Ready` and not once for each proposal, so that all
- * proposals and acknowledgements since the last one share their messages.
+ * Sends each follower its missing entries. It runs once per `Ready`, which batches all proposals and acknowledgements
+ * since the last one.
  */
 export function replicate(state: RaftState): void {
   const tellsCommit = state.isCommitNewsDue || !state.config.holdsCommitNews;
@@ -25,8 +25,8 @@ function sendPending(state: RaftState, raftId: number, progress: Progress, tells
       return;
     }
   }
-  // An empty append carries news of the commit index, or asks whether the last ones arrived. While an answer is due,
-  // the news waits for it: under load it then travels with the next entries, and costs no message of its own.
+  // An empty append carries the commit index or probes for lost appends. While appends are in flight, the commit index
+  // waits: under load it is then piggybacked on the next entries.
   const isAnswerDue = progress.inflights.count > 0;
   const isBehind = progress.sentCommit < Math.min(state.log.commit, progress.next - 1);
   const hasCommitNews = tellsCommit && !isAnswerDue && isBehind;
@@ -36,7 +36,7 @@ function sendPending(state: RaftState, raftId: number, progress: Progress, tells
   }
 }
 
-/** Sends one append of at most `limitBytes`, or the snapshot when the log no longer reaches back far enough. */
+/** Sends one append of at most `limitBytes`, or a snapshot if the entries are compacted. */
 function sendAppend(state: RaftState, raftId: number, progress: Progress, limitBytes: number): boolean {
   const { log } = state;
   const prevLogIndex = progress.next - 1;
@@ -59,7 +59,7 @@ function sendAppend(state: RaftState, raftId: number, progress: Progress, limitB
 
 function sendSnapshot(state: RaftState, raftId: number, progress: Progress): boolean {
   if (!progress.isRecentlyActive) {
-    // Whoever does not answer heartbeats would not take a snapshot either.
+    // Do not send a snapshot to a follower that does not respond to heartbeats.
     return false;
   }
   const snapshot = present(state.log.snapshot, 'snapshot of a compacted log');
@@ -68,9 +68,9 @@ function sendSnapshot(state: RaftState, raftId: number, progress: Progress): boo
   return false;
 }
 
-/** Takes in that a follower has everything up to `logIndex`; false when that is no news. */
+/** Handles an acknowledgement up to `logIndex`. Returns false if it is stale. */
 export function noteMatch(state: RaftState, progress: Progress, logIndex: number): boolean {
-  // An answer to a probe may confirm what was known and still end the probing.
+  // A probe response ends probing even if it does not advance the match index.
   const isProbeAnswer = progress.state === 'probe' && progress.match === logIndex;
   if (!progress.advanceMatch(logIndex) && !isProbeAnswer) {
     return false;
@@ -80,7 +80,7 @@ export function noteMatch(state: RaftState, progress: Progress, logIndex: number
       progress.becomeReplicate();
       break;
     case 'snapshot':
-      // Caught up by other means, or by the snapshot itself, as far as this log still reaches back.
+      // The follower has caught up to the start of the log, through the snapshot or otherwise.
       if (progress.match + 1 >= state.log.firstIndex) {
         progress.becomeProbe();
         progress.becomeReplicate();
@@ -93,12 +93,12 @@ export function noteMatch(state: RaftState, progress: Progress, logIndex: number
   return true;
 }
 
-/** Ends waiting for a snapshot: probe from after it when it arrived, from the last match when it did not. */
+/** Leaves the snapshot state. Probes from the snapshot's index if it was delivered, or else from the match index. */
 export function requestSnapshotRetry(progress: Progress, hasArrived: boolean): void {
   if (!hasArrived) {
     progress.pendingSnapshotIndex = 0;
   }
   progress.becomeProbe();
-  // Wait for the follower's own answer, or the next heartbeat's, before the next append.
+  // Wait for the follower's response, or the next heartbeat response, before the next append.
   progress.isProbeSent = true;
 }

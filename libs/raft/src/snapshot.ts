@@ -1,6 +1,6 @@
 import type { Membership } from './membership.ts';
 
-/** What a snapshot stands for: the state after `logIndex`, and the membership that was valid there. */
+/** A snapshot's last included index and term, and the membership at that index. */
 export interface SnapshotMeta {
   readonly logIndex: number;
   readonly term: number;
@@ -8,8 +8,8 @@ export interface SnapshotMeta {
 }
 
 /**
- * A snapshot of the application. The core never looks into `data`; a host that streams snapshots from a file leaves
- * it empty on the sending side and fills it in before it steps the message on the receiving side.
+ * A snapshot of the application. `data` is opaque to Raft. A host that streams snapshots from a file leaves it empty
+ * when sending, and fills it in before it steps the received message.
  */
 export interface Snapshot {
   readonly meta: SnapshotMeta;

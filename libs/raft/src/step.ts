@@ -7,7 +7,7 @@ import { stepLeader, tickLeader } from './leader.ts';
 import { isFromLeader, type Message, type MessageOf } from './message.ts';
 import type { RaftState } from './raft-state.ts';
 
-/** One tick of time. */
+/** Advances the logical clock by one tick. */
 export function tick(state: RaftState): void {
   state.quietTicks = Math.max(0, state.quietTicks - 1);
   switch (state.role) {
@@ -24,7 +24,7 @@ export function tick(state: RaftState): void {
   }
 }
 
-/** Starts an election, with a pre-vote where that is configured. */
+/** Starts an election, with a pre-vote if that is enabled. */
 export function startCampaign(state: RaftState): void {
   if (state.role !== 'leader') {
     campaign(state, state.config.usePreVote ? 'preVote' : 'vote');
@@ -39,7 +39,7 @@ function fulfil(state: RaftState, wish: Wish): void {
   }
 }
 
-/** Takes in one message from another member (or a request made here: `from` is then this node). */
+/** Handles a message from another member, or a local request whose `from` is this node. */
 export function step(state: RaftState, message: Message): void {
   assert(message.to === state.id, `a message for ${String(message.to)} reached ${String(state.id)}`);
   if ('commitTerm' in message) {
@@ -71,7 +71,9 @@ export function step(state: RaftState, message: Message): void {
   }
 }
 
-/** A campaign that was begun in one membership must not be won in another. */
+/**
+ * Aborts a campaign if the membership is changing. An election must not start in one configuration and end in another.
+ */
 export function giveUpOutdatedCampaign(state: RaftState): void {
   const isCampaigning = state.role === 'candidate' || state.role === 'preCandidate';
   if (isCampaigning && (state.log.hasUnappliedMembership || !state.canCampaign)) {
@@ -79,12 +81,12 @@ export function giveUpOutdatedCampaign(state: RaftState): void {
   }
 }
 
-/** Requests carry term 0: they are for whoever leads now. */
+/** Requests have term 0, because they are for any current leader. */
 function isBoundToTerm(message: Message): boolean {
   return message.term !== 0;
 }
 
-/** A message of a later term (paper, section 5.1). False: it is to be ignored. */
+/** Handles a message with a higher term (paper, section 5.1). Returns false if it must be ignored. */
 function enterTerm(state: RaftState, message: Message): boolean {
   if (message.type === 'vote' || message.type === 'preVote') {
     const hasLease =
@@ -92,27 +94,27 @@ function enterTerm(state: RaftState, message: Message): boolean {
       state.leaderId !== NO_NODE &&
       state.electionElapsed < state.config.electionTicks;
     if ((hasLease || state.quietTicks > 0) && !message.isTransfer) {
-      // A member that was removed or cut off must not depose a leader that others hear (thesis, section 4.2.3).
+      // A removed or partitioned member must not disrupt an active leader (thesis, section 4.2.3).
       return false;
     }
   }
   if (message.type === 'preVote') {
-    // Only a question: nobody's term changes.
+    // A pre-vote never changes the term.
     return true;
   }
   if (message.type === 'preVoteReply' && !message.isRejected) {
-    // The term in it is the one that would be campaigned for; it is not anyone's yet.
+    // A granted pre-vote carries the future term, which starts only with the real election.
     return true;
   }
   becomeFollower(state, message.term, isFromLeader(message) ? message.from : NO_NODE);
   return true;
 }
 
-/** A message of an earlier term: dropped, but whoever sent it may need to learn of the new term. */
+/** Drops a message with a stale term, but responds if the sender needs to learn the current term. */
 function answerOldTerm(state: RaftState, message: Message): void {
   const { useCheckQuorum, usePreVote } = state.config;
   if (isFromLeader(message) && (useCheckQuorum || usePreVote)) {
-    // With leases this node's votes are ignored; only this answer can bring it and the leader together again.
+    // Leases make the others ignore this node's vote requests, so only this response can update the leader's term.
     state.send(message.from, {
       type: 'appendReply',
       logIndex: 0,
@@ -121,13 +123,16 @@ function answerOldTerm(state: RaftState, message: Message): void {
       hintTerm: 0,
     });
   } else if (message.type === 'preVote' || message.type === 'vote') {
-    // A candidate that is behind catches up with the term, and with what is committed, at once.
+    // Send a stale candidate the current term and commit index.
     const type = message.type === 'preVote' ? 'preVoteReply' : 'voteReply';
     state.send(message.from, { type, isRejected: true, ...state.commitNews });
   }
 }
 
-/** Paper, figure 2, RequestVote as the receiver sees it; learners answer too, they may be voters by now. */
+/**
+ * The receiver implementation of RequestVote (paper, figure 2). Learners also vote, because they may have been
+ * promoted.
+ */
 function handleVote(state: RaftState, message: MessageOf<'vote' | 'preVote'>): void {
   const isPreVote = message.type === 'preVote';
   const isFree =

@@ -1,11 +1,11 @@
 import type { Language } from './languages.ts';
 
-/** In English and in French, side by side: who adds one sees both. */
+/** A text in each language. They are side by side, so that both get updated together. */
 type Said = Readonly<Record<Language, string>>;
 
 const said = (en: string, fr: string): Said => ({ en, fr });
 
-/** What is done, with a place for what it is done to. Several codes of one deed have one wording. */
+/** Templates by verb, with a placeholder for the noun. */
 const VERBS: Readonly<Record<string, Said>> = {
   begin: said('Start {what}', 'Lancer {what}'),
   cancel: said('Cancel {what}', 'Annuler {what}'),
@@ -125,7 +125,7 @@ const NOUNS: Readonly<Record<string, Said>> = {
   volumes: said('volumes', 'les volumes'),
 };
 
-/** What a verb and a noun would say badly. */
+/** Complete phrases for actions that a verb and a noun would describe poorly. */
 const WHOLE: Readonly<Record<string, Said>> = {
   'atStackGit.look': said('Poll the repository of a stack', 'Interroger le dépôt d’une stack'),
   'backupSchedule.use': said(
@@ -166,7 +166,7 @@ const WHOLE: Readonly<Record<string, Said>> = {
   'volumeTransfer.cancel': said('Cancel a volume transfer', 'Annuler un transfert de volume'),
 };
 
-/** What an entry of the audit log says was done, or tried; undefined for a code of a newer manager. */
+/** Describes an audit log action. Returns undefined for an unknown code, such as one from a newer manager. */
 export function tellAction(action: string, language: Language): string | undefined {
   const whole = WHOLE[action];
   if (whole !== undefined) {

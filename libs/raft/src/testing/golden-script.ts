@@ -3,8 +3,8 @@ import { InteractionEnv } from './interaction-env.ts';
 const OUTPUT_MARK = '----';
 
 /**
- * Runs a script and writes it again with the outputs that it gives now. A script is lines: `# comment`, a command, the
- * mark `----`, the output, an empty line.
+ * Runs a script and returns it with the actual outputs. Each block has `#` comments, commands, the separator `----` and
+ * the output, and ends with an empty line.
  */
 export function rerunScript(text: string): string {
   const env = new InteractionEnv();

@@ -6,7 +6,7 @@ import { initialMembership, type Member, type MemberChange, type Membership } fr
 import type { Message } from '../message.ts';
 import { RaftNode, type Ready, type StoredState } from '../raft-node.ts';
 
-/** One command of a script: a verb, places (`1 2`), and named values (`to=2`). */
+/** One command of a script: a verb, positional arguments (`1 2`) and named arguments (`to=2`). */
 interface Command {
   readonly verb: string;
   readonly places: readonly string[];
@@ -16,7 +16,7 @@ interface Command {
 interface Host {
   readonly config: Omit<RaftConfig, 'raftId' | 'random'>;
   stored: StoredState;
-  /** A hard state that waits for the next write, and is lost with the power. */
+  /** A hard state that is not synced yet, and is lost in a crash. */
   lazyHardState: HardState | undefined;
   node: RaftNode | undefined;
 }
@@ -29,9 +29,8 @@ function memberOf(raftId: number): Member {
 }
 
 /**
- * Runs a group of nodes by a small command language and prints all that they do, so that a file with commands and
- * outputs is both a test and something to read. Nothing is random: node n waits n ticks longer than the least
- * election timeout. The verbs are in testdata/README.md.
+ * Data-driven test environment, like etcd's: runs a cluster from script commands and prints what the nodes do. It is
+ * deterministic: node n's election timeout is the minimum plus n ticks. testdata/README.md lists the commands.
  */
 export class InteractionEnv {
   readonly #hosts = new Map<number, Host>();
@@ -39,7 +38,7 @@ export class InteractionEnv {
   readonly #cut = new Set<number>();
   #lines: string[] = [];
 
-  /** Carries out one line of a script; the answer is what it prints. */
+  /** Executes one line of a script and returns its output. */
   run(line: string): string {
     this.#lines = [];
     const command = parse(line);
@@ -162,7 +161,7 @@ export class InteractionEnv {
     }
   }
 
-  /** A node with an empty disk, which learns from others who is in the group. */
+  /** Adds a node with an empty disk, which learns the membership from the leader. */
   #addEmpty(raftId: number, named: ReadonlyMap<string, string>): void {
     this.#add(raftId, named, {
       hardState: { term: 0, vote: 0, commit: 0 },
@@ -214,7 +213,7 @@ export class InteractionEnv {
     this.#print(answerOf(this.#node(raftId).proposeMembership({ transition: 'auto', changes })));
   }
 
-  /** Carries out all that one node has ready. */
+  /** Processes every pending `Ready` of one node. */
   #handle(raftId: number): boolean {
     const host = this.#host(raftId);
     let hasDone = false;
@@ -267,7 +266,7 @@ export class InteractionEnv {
     this.#print(`${String(raftId)}: ${parts.length === 0 ? '-' : parts.join('; ')}`);
   }
 
-  /** Delivers (or drops) what waits in the network, filtered by `to`, `from` and `type`. */
+  /** Delivers or drops the in-flight messages that match `to`, `from` and `type`. */
   #deliver(filter: ReadonlyMap<string, string>, isDelivered: boolean): void {
     const isMeant = (message: Message): boolean =>
       ['to', 'from', 'type'].every((field) => {
@@ -284,7 +283,7 @@ export class InteractionEnv {
     }
   }
 
-  /** Handles and delivers until nothing moves any more, among all nodes or the given ones. */
+  /** Handles and delivers until the given nodes, or all nodes, are idle. */
   #stabilize(among: readonly number[]): void {
     const ids = among.length > 0 ? among : [...this.#hosts.keys()].sort((a, b) => a - b);
     for (let i = 0; i < STEPS_MAX; i += 1) {
@@ -357,7 +356,7 @@ function parse(line: string): Command {
   return { verb, places, named };
 }
 
-/** What the host's disk holds after a write. */
+/** Simulates the host's disk write. */
 function store(host: Host, { snapshot, entries, hardState, mustSync }: Ready): void {
   const { stored } = host;
   if (!mustSync) {
