@@ -55,7 +55,7 @@ function settle(node: RaftNode): readonly string[] {
 const item = new Uint8Array(100);
 
 describe('in-flight limits', () => {
-  test('by count: no more messages until an answer frees one', () => {
+  test('by count: pauses until an acknowledgement frees a slot', () => {
     const node = leader({ inflightMessagesMax: 2, messageBytesMax: 100 });
     node.proposeBatch([item, item, item, item]);
     expect(settle(node).filter((line) => line.startsWith('2:'))).toEqual(['2:2', '2:3']);
@@ -72,7 +72,7 @@ describe('in-flight limits', () => {
     expect(settle(node)).toContain('2:4');
   });
 
-  test('by bytes: the message that crosses the limit is the last', () => {
+  test('by bytes: allows the message that crosses the limit, then pauses', () => {
     const inflights = new Inflights(100, 250);
     inflights.add(1, 200);
     expect(inflights.isFull).toBe(false);
@@ -85,14 +85,14 @@ describe('in-flight limits', () => {
     expect([inflights.count, inflights.isFull]).toEqual([1, false]);
   });
 
-  test('a follower that does not answer is sent one probe, not a stream', () => {
+  test('does not stream entries to an unresponsive follower', () => {
     const node = leader({ messageBytesMax: 100 });
     node.proposeBatch([item, item, item]);
     expect(settle(node).filter((line) => line.startsWith('3:'))).toEqual([]);
   });
 });
 
-test('more uncommitted bytes than the limit are refused, and taken again when they are committed', () => {
+test('rejects proposals over the uncommitted limit until earlier ones commit', () => {
   const node = leader({ uncommittedBytesMax: 300 });
   expect(node.propose(item).ok).toBe(true);
   expect(node.propose(item).ok).toBe(true);
@@ -113,12 +113,12 @@ test('more uncommitted bytes than the limit are refused, and taken again when th
   expect(node.propose(item).ok).toBe(true);
 });
 
-test('one proposal above the limit still passes when nothing else waits', () => {
+test('accepts an oversized proposal if nothing else is uncommitted', () => {
   const node = leader({ uncommittedBytesMax: 10 });
   expect(node.propose(item).ok).toBe(true);
 });
 
-test('reads beyond the limit are refused', () => {
+test('rejects reads over the pending limit', () => {
   const node = leader({ pendingReadsMax: 1 });
   expect(node.readIndex(1).ok).toBe(true);
   const refused = node.readIndex(2);
@@ -129,13 +129,13 @@ test.each<[Partial<RaftConfig>, string]>([
   [{ raftId: 0 }, 'raftId must be a positive integer'],
   [{ electionTicks: 1, heartbeatTicks: 1 }, 'electionTicks must be greater than heartbeatTicks'],
   [{ readMode: 'lease', useCheckQuorum: false }, 'readMode lease requires useCheckQuorum'],
-])('a wrong configuration %j is refused by name', (wrong, message) => {
+])('rejects the invalid configuration %j and names the field', (wrong, message) => {
   expect(() => {
     validateConfig({ ...config, ...wrong });
   }).toThrow(message);
 });
 
-describe('news of the commit index', () => {
+describe('commit index updates', () => {
   const answer = (logIndex: number) =>
     ({
       ...{ from: 2, to: 1, term: 1, logIndex, hintIndex: 0, hintTerm: 0 },
@@ -143,7 +143,7 @@ describe('news of the commit index', () => {
       isRejected: false,
     }) as const;
 
-  test('leave at once by default', () => {
+  test('are sent immediately by default', () => {
     const node = leader({});
     node.propose(item);
     settle(node);
@@ -151,7 +151,7 @@ describe('news of the commit index', () => {
     expect(settle(node)).toEqual(['2:']);
   });
 
-  test('wait for the next entries, or for the word of the host, where that is wished', () => {
+  test('are piggybacked on the next append if configured, unless the host requests a broadcast', () => {
     const node = leader({ holdsCommitNews: true });
     node.propose(item);
     settle(node);
@@ -170,7 +170,7 @@ describe('news of the commit index', () => {
   });
 });
 
-test('a follower that has everything is found to have it, also while nothing is proposed', () => {
+test('an up-to-date follower returns from probe to replicate without new proposals', () => {
   const node = leader({});
   const stateOfSecond = () => node.status().followers.find(({ raftId }) => raftId === 2)?.state;
   node.reportUnreachable(2);

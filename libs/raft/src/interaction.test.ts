@@ -10,7 +10,7 @@ const FOLDER = new URL('../testdata/', import.meta.url);
 describe('interaction scripts', () => {
   const names = readdirSync(FOLDER).filter((name) => name.endsWith('.txt'));
 
-  test('are there', () => {
+  test('are found', () => {
     expect(names.length).toBeGreaterThanOrEqual(8);
   });
 

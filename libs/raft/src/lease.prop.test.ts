@@ -133,9 +133,9 @@ class LeaseWorld {
   }
 }
 
-describe('reads by lease', () => {
+describe('lease reads', () => {
   test.each(Array.from({ length: 8 }, (_, i) => i + 1))(
-    'are never stale on clocks that differ by 10 %%, seed %i',
+    'are never stale with 10 %% clock drift, seed %i',
     (seed) => {
       const world = new LeaseWorld(seed, 0.045);
       world.run();
@@ -145,7 +145,7 @@ describe('reads by lease', () => {
     },
   );
 
-  test('this check finds stale ones where clocks differ too much', () => {
+  test('are detected as stale under excessive clock drift', () => {
     let stale = 0;
     for (let seed = 1; seed <= 20 && stale === 0; seed += 1) {
       const world = new LeaseWorld(seed, 0.6);

@@ -46,7 +46,7 @@ function isSorted(ids: readonly number[]): boolean {
   return ids.every((id, i) => i === 0 || id > (ids[i - 1] ?? 0));
 }
 
-describe('any history of changes', () => {
+describe('any sequence of changes', () => {
   test('keeps every membership well formed', () => {
     fc.assert(
       fc.property(fc.array(anyStep, { maxLength: 12 }), (steps) => {
@@ -72,7 +72,7 @@ describe('any history of changes', () => {
     );
   });
 
-  test('never lets two disjoint quorums of neighbouring memberships exist', () => {
+  test('keeps the quorums of consecutive memberships overlapping', () => {
     const sides = fc.array(fc.boolean(), { minLength: 9, maxLength: 9 });
     fc.assert(
       fc.property(fc.array(anyStep, { maxLength: 8 }), sides, (steps, side) => {
@@ -90,7 +90,7 @@ describe('any history of changes', () => {
     );
   });
 
-  test('comes to the same by one joint step as by simple ones', () => {
+  test('gives the same result as one joint change or as simple changes', () => {
     fc.assert(
       fc.property(fc.uniqueArray(anyChange, { maxLength: 3, selector: idOf }), (changes) => {
         const start = initialMembership([member(1), member(2), member(3)]);
@@ -120,7 +120,7 @@ function rank(change: MemberChange): number {
   return ['addVoter', 'update', 'addLearner', 'remove'].indexOf(change.kind);
 }
 
-describe('refusals name their reason', () => {
+describe('invalid changes', () => {
   const start = initialMembership([member(1), member(2)]);
   test.each<[string, MemberChange[], string]>([
     ['an unknown member', [{ kind: 'remove', raftId: 9 }], 'member 9 is not part of the group'],
@@ -141,12 +141,12 @@ describe('refusals name their reason', () => {
       'leave no voter',
     ],
     ['an id that is none', [{ kind: 'addVoter', member: member(0) }], 'raft id 0 is not a positive integer'],
-  ])('%s', (_name, changes, message) => {
+  ])('rejects %s', (_name, changes, message) => {
     const refused = applyMembershipChange(start, { transition: 'auto', changes });
     expect(refused.ok ? '' : refused.error.message).toContain(message);
   });
 
-  test('a removed id does not come back', () => {
+  test('rejects the reuse of a removed ID', () => {
     const without = applyMembershipChange(start, {
       transition: 'auto',
       changes: [{ kind: 'remove', raftId: 2 }],
@@ -160,7 +160,7 @@ describe('refusals name their reason', () => {
     expect(again.ok ? '' : again.error.message).toContain('needs a new raft id');
   });
 
-  test('a second change during a joint configuration', () => {
+  test('rejects a second change during a joint configuration', () => {
     const joint = applyMembershipChange(start, {
       transition: 'jointExplicit',
       changes: [{ kind: 'addVoter', member: member(3) }],

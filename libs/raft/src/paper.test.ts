@@ -132,20 +132,23 @@ function grantTo(server: Server, from: number, term: number, body: MessageBody):
 }
 
 describe('5.1 terms', () => {
-  test.each(['follower', 'candidate', 'leader'])('a %s that meets a later term follows in it', (role) => {
-    const server = new Server({ term: 1 });
-    if (role === 'candidate') {
-      server.node.campaign();
-      server.drain();
-    } else if (role === 'leader') {
-      server.lead();
-    }
-    expect(server.role).toBe(role);
-    server.receive(2, 9, heartbeat);
-    expect([server.role, server.node.term, server.node.leaderId]).toEqual(['follower', 9, 2]);
-  });
+  test.each(['follower', 'candidate', 'leader'])(
+    'a %s becomes a follower when it sees a higher term',
+    (role) => {
+      const server = new Server({ term: 1 });
+      if (role === 'candidate') {
+        server.node.campaign();
+        server.drain();
+      } else if (role === 'leader') {
+        server.lead();
+      }
+      expect(server.role).toBe(role);
+      server.receive(2, 9, heartbeat);
+      expect([server.role, server.node.term, server.node.leaderId]).toEqual(['follower', 9, 2]);
+    },
+  );
 
-  test('a message of an earlier term changes nothing', () => {
+  test('ignores a message with a stale term', () => {
     const server = new Server({ log: [1, 2], term: 5 });
     server.receive(2, 4, appendOf([0, 0], [4, 4, 4]));
     expect(server.terms).toEqual([1, 2]);
@@ -154,7 +157,7 @@ describe('5.1 terms', () => {
 });
 
 describe('5.2 leader election', () => {
-  test('a server starts as a follower, and stays one while it hears a leader', () => {
+  test('a server starts as a follower and remains one while it receives heartbeats', () => {
     const server = new Server();
     for (let i = 0; i < 5; i += 1) {
       server.ticks(E - 1);
@@ -163,7 +166,7 @@ describe('5.2 leader election', () => {
     expect(server.role).toBe('follower');
   });
 
-  test('silence makes it a candidate of the next term that votes for itself and asks all others', () => {
+  test('on election timeout, a follower increments its term and requests votes', () => {
     const server = new Server({ term: 3 });
     const sent = server.ticks(E);
     expect([server.role, server.node.term]).toEqual(['candidate', 4]);
@@ -173,7 +176,7 @@ describe('5.2 leader election', () => {
     ]);
   });
 
-  test('a candidate without a result starts another election', () => {
+  test('a candidate starts a new election on timeout', () => {
     const server = new Server();
     server.ticks(E);
     server.ticks(E);
@@ -191,21 +194,18 @@ describe('5.2 leader election', () => {
     [5, 1, 2, 'candidate'],
     [7, 3, 0, 'leader'],
     [7, 2, 3, 'candidate'],
-  ])(
-    'of %i servers, %i votes beside its own and %i refusals make it a %s',
-    (size, granted, refused, role) => {
-      const server = new Server({ count: size });
-      server.node.campaign();
-      server.drain();
-      for (let i = 0; i < granted + refused; i += 1) {
-        const isRejected = i >= granted;
-        server.receive(i + 2, 1, { type: 'voteReply', isRejected, commit: 0, commitTerm: 0 });
-      }
-      expect(server.role).toBe(role);
-    },
-  );
+  ])('with %i servers, %i more votes and %i rejections make it a %s', (size, granted, refused, role) => {
+    const server = new Server({ count: size });
+    server.node.campaign();
+    server.drain();
+    for (let i = 0; i < granted + refused; i += 1) {
+      const isRejected = i >= granted;
+      server.receive(i + 2, 1, { type: 'voteReply', isRejected, commit: 0, commitTerm: 0 });
+    }
+    expect(server.role).toBe(role);
+  });
 
-  test('one vote a term, first come, and again for the same', () => {
+  test('grants one vote per term, first come first served, and repeats it for the same candidate', () => {
     const server = new Server();
     expect(grantTo(server, 2, 1, voteOf(0, 0))).toBe(true);
     expect(grantTo(server, 3, 1, voteOf(0, 0))).toBe(false);
@@ -217,21 +217,21 @@ describe('5.2 leader election', () => {
     expect(grantTo(new Server({ term: 1, vote: 2 }), 3, 1, voteOf(0, 0))).toBe(false);
   });
 
-  test('a candidate that hears a leader of its term follows it', () => {
+  test('a candidate becomes a follower of a leader in its term', () => {
     const server = new Server();
     server.ticks(E);
     server.receive(3, 1, appendOf([0, 0], [1]));
     expect([server.role, server.node.leaderId]).toEqual(['follower', 3]);
   });
 
-  test('a leader sends heartbeats to all', () => {
+  test('a leader sends heartbeats to all followers', () => {
     const server = new Server();
     server.lead();
     const sent = server.ticks(RAFT_CONFIG_DEFAULTS.heartbeatTicks).filter(({ type }) => type === 'heartbeat');
     expect(sent.map(({ to }) => to)).toEqual([2, 3]);
   });
 
-  test('timeouts are drawn from [E, 2E), all of it', () => {
+  test('election timeouts cover the entire range [E, 2E)', () => {
     const random = new Prng(11n);
     const seen = new Set<number>();
     for (let run = 0; run < 400; run += 1) {
@@ -247,7 +247,7 @@ describe('5.2 leader election', () => {
 });
 
 describe('5.3 log replication', () => {
-  test('a proposal is appended and sent to all in parallel, with what comes before it', () => {
+  test('sends a proposal to all followers in parallel, with the previous log index', () => {
     const server = new Server();
     server.lead();
     server.acknowledge(2, 1);
@@ -270,7 +270,7 @@ describe('5.3 log replication', () => {
     [5, 2, true],
     [7, 2, false],
     [7, 3, true],
-  ])('of %i servers, %i acknowledgements: committed %s', (size, acknowledgers, isCommitted) => {
+  ])('with %i servers and %i acknowledgements, committed is %s', (size, acknowledgers, isCommitted) => {
     const server = new Server({ count: size });
     server.lead();
     for (let i = 0; i < acknowledgers; i += 1) {
@@ -280,7 +280,7 @@ describe('5.3 log replication', () => {
   });
 
   test.each<[log: readonly number[]]>([[[]], [[2]], [[1, 2]], [[1]]])(
-    'an entry of the own term commits the earlier ones %j with it, in order',
+    'committing an entry of the current term commits the earlier entries %j in order',
     (log) => {
       const server = new Server({ log, term: 2 });
       server.lead();
@@ -291,7 +291,7 @@ describe('5.3 log replication', () => {
     },
   );
 
-  test('a follower applies what the leader says is committed, and no more', () => {
+  test("a follower applies entries up to the leader's commit index", () => {
     const server = new Server();
     server.receive(2, 1, appendOf([0, 0], [1, 1, 1], 2));
     expect(server.applied.map(({ logIndex }) => logIndex)).toEqual([1, 2]);
@@ -304,7 +304,7 @@ describe('5.3 log replication', () => {
     [[1, 2], false],
     [[2, 1], false],
     [[3, 3], false],
-  ])('a follower with terms 1 2 asked to append after %j: taken %s', (prev, isTaken) => {
+  ])('a follower with terms 1 2 checks an append after %j: accepted is %s', (prev, isTaken) => {
     const server = new Server({ log: [1, 2] });
     const [reply] = server.receive(2, 3, appendOf(prev, []));
     expect(reply?.type === 'appendReply' && !reply.isRejected).toBe(isTaken);
@@ -332,7 +332,7 @@ describe('5.3 log replication', () => {
     ['d', [1, 1, 1, 4, 4, 5, 5, 6, 6, 6, 7, 7]],
     ['e', [1, 1, 1, 4, 4, 4, 4]],
     ['f', [1, 1, 1, 2, 2, 2, 3, 3, 3, 3, 3]],
-  ])("figure 7, follower (%s), ends with the leader's log in a few round trips", (_name, log) => {
+  ])("figure 7, follower (%s), converges to the leader's log in a few round trips", (_name, log) => {
     const leader = new Server({ log: [1, 1, 1, 4, 4, 5, 5, 6, 6, 6], term: 7 });
     const follower = new Server({ log, term: 7 });
     let toFollower = leader.lead().filter(({ to }) => to === 2);
@@ -362,18 +362,21 @@ describe('5.4 safety', () => {
     [[2], [1, 1], false],
     [[2], [2, 1], false],
     [[1, 1], [1, 1], false],
-  ])('5.4.1: terms %j asked for a vote by a log that ends at %j: granted %s', (own, candidate, isGranted) => {
-    const server = new Server({ log: own });
-    expect(grantTo(server, 2, 3, voteOf(...candidate))).toBe(isGranted);
-  });
+  ])(
+    '5.4.1: a voter with terms %j and a candidate whose log ends at %j: granted is %s',
+    (own, candidate, isGranted) => {
+      const server = new Server({ log: own });
+      expect(grantTo(server, 2, 3, voteOf(...candidate))).toBe(isGranted);
+    },
+  );
 
-  test('5.4.1: a candidate names its last entry', () => {
+  test("5.4.1: a vote request carries the candidate's last index and term", () => {
     const server = new Server({ log: [1, 2, 2] });
     const [vote] = server.ticks(E);
     expect(vote).toMatchObject({ type: 'vote', lastLogIndex: 3, lastLogTerm: 2 });
   });
 
-  test('5.4.2: entries of earlier terms are not committed by counting', () => {
+  test('5.4.2: entries of earlier terms are not committed by counting replicas', () => {
     const server = new Server({ log: [1, 2], term: 2 });
     server.lead();
     server.acknowledge(2, 2);

@@ -23,7 +23,7 @@ describe('majority', () => {
     expect(majorityOf(count)).toBe(expected);
   });
 
-  test('index is the highest that a majority has reached, as counting says', () => {
+  test('index is the highest index that a majority has acknowledged', () => {
     fc.assert(
       fc.property(voters, acks, (ids, acked) => {
         fc.pre(ids.length > 0);
@@ -39,7 +39,7 @@ describe('majority', () => {
 });
 
 describe('joint configurations', () => {
-  test('commit only what both halves have', () => {
+  test('commit only what both halves have acknowledged', () => {
     fc.assert(
       fc.property(voters, voters, acks, (incoming, outgoing, acked) => {
         const of = (raftId: number): number => acked[raftId] ?? 0;
@@ -49,7 +49,7 @@ describe('joint configurations', () => {
     );
   });
 
-  test('of two equal halves decide like one', () => {
+  test('with identical halves vote like a simple configuration', () => {
     fc.assert(
       fc.property(
         voters,
@@ -67,7 +67,7 @@ describe('joint configurations', () => {
     );
   });
 
-  test('any two quorums of one membership have a member in common', () => {
+  test('any two quorums of a membership intersect', () => {
     fc.assert(
       fc.property(voters, fc.array(fc.boolean(), { minLength: 10, maxLength: 10 }), (ids, side) => {
         fc.pre(ids.length > 0);
@@ -79,7 +79,7 @@ describe('joint configurations', () => {
     );
   });
 
-  test('a vote that is decided stays so whatever comes after', () => {
+  test('a decided vote is not changed by later votes', () => {
     fc.assert(
       fc.property(
         voters,

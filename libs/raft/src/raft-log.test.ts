@@ -29,14 +29,14 @@ describe('an append from the leader', () => {
     expect(found).toEqual(expected ?? terms);
   });
 
-  test('never replaces what is committed', () => {
+  test('never overwrites a committed entry', () => {
     const log = logOf([1, 1], 2);
     expect(() => log.tryAppend(1, 1, entries([2], 2))).toThrow('entry 2 is committed');
   });
 });
 
-describe('writes under way', () => {
-  test('count as durable only when they are', () => {
+describe('in-flight writes', () => {
+  test('advance the stable index only when they finish', () => {
     const log = logOf([]);
     log.append(entries([1, 1]));
     expect(log.startWrite().entries).toHaveLength(2);
@@ -49,7 +49,7 @@ describe('writes under way', () => {
     expect(log.stable).toBe(3);
   });
 
-  test('that were overtaken by a truncation do not vouch for what replaced them', () => {
+  test('do not mark entries as stable that replaced theirs after a truncation', () => {
     const log = logOf([]);
     log.append(entries([1, 1, 1]));
     log.startWrite();
@@ -61,7 +61,7 @@ describe('writes under way', () => {
     expect(log.stable).toBe(3);
   });
 
-  test('hold committed entries back until they are durable here', () => {
+  test('delay committed entries until they are durable locally', () => {
     const log = logOf([]);
     log.append(entries([1, 1]));
     log.commitTo(2);
@@ -74,7 +74,7 @@ describe('writes under way', () => {
 });
 
 describe('compaction', () => {
-  test('forgets entries and remembers the term before the first', () => {
+  test('discards entries and keeps the term of the last discarded one', () => {
     const log = logOf([1, 2, 3, 4], 4);
     log.takeCommitted(1000);
     const meta = { logIndex: 3, term: 3, membership: EMPTY_MEMBERSHIP };
@@ -95,7 +95,7 @@ describe('compaction', () => {
     expect(log.firstIndex).toBe(firstIndex);
   });
 
-  test('a restored snapshot holds back what follows until it is durable', () => {
+  test('a restored snapshot delays later entries until it is durable', () => {
     const log = logOf([1, 1]);
     const meta = { logIndex: 9, term: 2, membership: EMPTY_MEMBERSHIP };
     log.restore({ meta, data: new Uint8Array(1) });
@@ -112,11 +112,11 @@ test.each([
   [[1, 1, 1, 4, 4, 4], 6, 3, 3],
   [[1, 1, 1, 4, 4, 4], 9, 4, 6],
   [[2, 2], 2, 1, 0],
-])('in %j, logs that end at %i with term %i agree at most up to %i', (terms, index, term, expected) => {
+])('in %j, a log that ends at %i with term %i matches at most up to %i', (terms, index, term, expected) => {
   expect(logOf(terms).findAgreement(index, term).logIndex).toBe(expected);
 });
 
-test('limits keep at least one entry', () => {
+test('a size limit still returns at least one entry', () => {
   const log = logOf([1, 1, 1]);
   expect(log.slice(1, 3, 0)).toHaveLength(1);
   expect(log.slice(1, 3, 70)).toHaveLength(2);

@@ -7,11 +7,14 @@ test.each([
   ['secret.rotate', 'Rotate a secret', 'Renouveler un secret'],
   ['session.create', 'Sign in', 'Se connecter'],
   ['setup', 'Set up the first account', 'Créer le premier compte'],
-])('%s is told in words', (action, en, fr) => {
+])('describes %s in English and French', (action, en, fr) => {
   expect(tellAction(action, 'en')).toBe(en);
   expect(tellAction(action, 'fr')).toBe(fr);
 });
 
-test.each(['moon.create', 'service.charm', '', 'constructor.create'])('"%s" has none', (action) => {
-  expect(tellAction(action, 'en')).toBeUndefined();
-});
+test.each(['moon.create', 'service.charm', '', 'constructor.create'])(
+  'returns undefined for the unknown action "%s"',
+  (action) => {
+    expect(tellAction(action, 'en')).toBeUndefined();
+  },
+);
