@@ -1,5 +1,11 @@
 import { NO_NODE } from './entry.ts';
-import { becomeFollower, handleAppend, handleHeartbeat, handleSnapshot, type Wish } from './follower.ts';
+import {
+  becomeFollower,
+  handleAppend,
+  handleHeartbeat,
+  handleSnapshot,
+  type CampaignRequest,
+} from './follower.ts';
 import { becomeLeader } from './leader.ts';
 import { allVoters } from './membership.ts';
 import type { Message } from './message.ts';
@@ -81,7 +87,7 @@ function tally(state: RaftState): VoteResult {
 }
 
 /** Advances the election timer, and requests a new campaign on timeout. */
-export function tickCandidate(state: RaftState): Wish {
+export function tickCandidate(state: RaftState): CampaignRequest {
   state.electionElapsed += 1;
   if (state.electionElapsed < state.electionTimeout) {
     return undefined;

@@ -96,8 +96,8 @@ test('rejects proposals over the uncommitted limit until earlier ones commit', (
   const node = leader({ uncommittedBytesMax: 300 });
   expect(node.propose(item).ok).toBe(true);
   expect(node.propose(item).ok).toBe(true);
-  const refused = node.propose(item);
-  expect(refused.ok ? '' : refused.error.code).toBe('resource_exhausted');
+  const rejected = node.propose(item);
+  expect(rejected.ok ? '' : rejected.error.code).toBe('resource_exhausted');
   settle(node);
   node.step({
     type: 'appendReply',
@@ -121,22 +121,22 @@ test('accepts an oversized proposal if nothing else is uncommitted', () => {
 test('rejects reads over the pending limit', () => {
   const node = leader({ pendingReadsMax: 1 });
   expect(node.readIndex(1).ok).toBe(true);
-  const refused = node.readIndex(2);
-  expect(refused.ok ? '' : refused.error.code).toBe('resource_exhausted');
+  const rejected = node.readIndex(2);
+  expect(rejected.ok ? '' : rejected.error.code).toBe('resource_exhausted');
 });
 
 test.each<[Partial<RaftConfig>, string]>([
   [{ raftId: 0 }, 'raftId must be a positive integer'],
   [{ electionTicks: 1, heartbeatTicks: 1 }, 'electionTicks must be greater than heartbeatTicks'],
   [{ readMode: 'lease', useCheckQuorum: false }, 'readMode lease requires useCheckQuorum'],
-])('rejects the invalid configuration %j and names the field', (wrong, message) => {
+])('rejects the invalid configuration %j and names the field', (invalid, message) => {
   expect(() => {
-    validateConfig({ ...config, ...wrong });
+    validateConfig({ ...config, ...invalid });
   }).toThrow(message);
 });
 
 describe('commit index updates', () => {
-  const answer = (logIndex: number) =>
+  const appendReply = (logIndex: number) =>
     ({
       ...{ from: 2, to: 1, term: 1, logIndex, hintIndex: 0, hintTerm: 0 },
       type: 'appendReply',
@@ -147,7 +147,7 @@ describe('commit index updates', () => {
     const node = leader({});
     node.propose(item);
     settle(node);
-    node.step(answer(2));
+    node.step(appendReply(2));
     expect(settle(node)).toEqual(['2:']);
   });
 
@@ -155,12 +155,12 @@ describe('commit index updates', () => {
     const node = leader({ holdsCommitNews: true });
     node.propose(item);
     settle(node);
-    node.step(answer(2));
+    node.step(appendReply(2));
     expect(settle(node)).toEqual([]);
     node.propose(item);
     expect(node.ready().messages).toMatchObject([{ to: 2, type: 'append', commit: 2 }]);
     node.advance();
-    node.step(answer(3));
+    node.step(appendReply(3));
     expect(settle(node)).toEqual([]);
     node.tellCommit();
     expect(node.ready().messages).toMatchObject([{ to: 2, type: 'append', entries: [], commit: 3 }]);
@@ -175,10 +175,10 @@ test('an up-to-date follower returns from probe to replicate without new proposa
   const stateOfSecond = () => node.status().followers.find(({ raftId }) => raftId === 2)?.state;
   node.reportUnreachable(2);
   expect(stateOfSecond()).toBe('probe');
-  const heard = { from: 2, to: 1, term: 1 } as const;
-  node.step({ ...heard, type: 'heartbeatReply', readRound: 0 });
+  const envelope = { from: 2, to: 1, term: 1 } as const;
+  node.step({ ...envelope, type: 'heartbeatReply', readRound: 0 });
   expect(settle(node)).toEqual(['2:']);
-  node.step({ ...heard, type: 'appendReply', logIndex: 1, isRejected: false, hintIndex: 0, hintTerm: 0 });
+  node.step({ ...envelope, type: 'appendReply', logIndex: 1, isRejected: false, hintIndex: 0, hintTerm: 0 });
   settle(node);
   expect(stateOfSecond()).toBe('replicate');
 });

@@ -3,7 +3,7 @@ import type { Message, MessageOf } from './message.ts';
 import type { RaftState } from './raft-state.ts';
 
 /** A campaign that a role's handler asks `step` to start. Returning it avoids an import cycle between the roles. */
-export type Wish = 'campaign' | 'campaignForTransfer' | undefined;
+export type CampaignRequest = 'campaign' | 'campaignForTransfer' | undefined;
 
 /** Becomes a follower in `term`. `leaderId` may be {@link NO_NODE}. */
 export function becomeFollower(state: RaftState, term: number, leaderId: number): void {
@@ -13,7 +13,7 @@ export function becomeFollower(state: RaftState, term: number, leaderId: number)
 }
 
 /** Advances the election timer, and requests a campaign on timeout (paper, section 5.2). */
-export function tickFollower(state: RaftState): Wish {
+export function tickFollower(state: RaftState): CampaignRequest {
   state.electionElapsed += 1;
   if (!state.canCampaign || state.electionElapsed < state.electionTimeout) {
     return undefined;
@@ -23,7 +23,7 @@ export function tickFollower(state: RaftState): Wish {
 }
 
 /** Handles a message of the current term as a follower. */
-export function stepFollower(state: RaftState, message: Message): Wish {
+export function stepFollower(state: RaftState, message: Message): CampaignRequest {
   switch (message.type) {
     case 'append':
       followLeader(state, message.from);
@@ -42,7 +42,7 @@ export function stepFollower(state: RaftState, message: Message): Wish {
     case 'forward':
     case 'readIndex':
     case 'transfer':
-      passOn(state, message);
+      forwardToLeader(state, message);
       return undefined;
     case 'readIndexReply':
       state.readStates.push({ context: message.context, logIndex: message.logIndex });
@@ -59,7 +59,7 @@ function followLeader(state: RaftState, leaderId: number): void {
 }
 
 /** Forwards a local request to the leader. Without a leader it is dropped, and the client retries. */
-function passOn(state: RaftState, message: MessageOf<'forward' | 'readIndex' | 'transfer'>): void {
+function forwardToLeader(state: RaftState, message: MessageOf<'forward' | 'readIndex' | 'transfer'>): void {
   if (state.leaderId !== NO_NODE && message.from === state.id) {
     state.send(state.leaderId, message, 0);
   }

@@ -16,12 +16,12 @@ describe('interaction scripts', () => {
 
   test.each(names)('%s', (name) => {
     const path = new URL(name, FOLDER);
-    const written = readFileSync(path, 'utf8');
-    const now = rerunScript(written);
+    const expected = readFileSync(path, 'utf8');
+    const actual = rerunScript(expected);
     if (process.env['UPDATE_GOLDEN'] === '1') {
-      writeFileSync(path, now);
+      writeFileSync(path, actual);
     } else {
-      expect(now).toBe(written);
+      expect(actual).toBe(expected);
     }
   });
 });

@@ -9,7 +9,7 @@ import type { Message, MessageOf } from './message.ts';
 import { Progress } from './progress.ts';
 import { committedIndex, hasQuorum } from './quorum.ts';
 import type { RaftState } from './raft-state.ts';
-import { noteMatch, requestSnapshotRetry } from './replication.ts';
+import { handleAck, finishSnapshot } from './replication.ts';
 
 /** The log position of a proposal. It has succeeded once an entry with this index and term is committed. */
 export interface Proposed {
@@ -137,8 +137,8 @@ export function maybeLeaveJoint(state: RaftState): void {
  */
 export function maybeCommit(state: RaftState): boolean {
   const logIndex = committedIndex(state.membership, (raftId) => state.progress.get(raftId)?.match ?? 0);
-  const isOwnTerm = state.log.matches(logIndex, state.term);
-  if (!isOwnTerm || !state.log.commitTo(Math.min(logIndex, state.log.lastIndex))) {
+  const isCurrentTerm = state.log.matches(logIndex, state.term);
+  if (!isCurrentTerm || !state.log.commitTo(Math.min(logIndex, state.log.lastIndex))) {
     return false;
   }
   state.isReplicationDue = true;
@@ -178,7 +178,7 @@ export function tickLeader(state: RaftState): void {
 }
 
 function checkQuorum(state: RaftState): boolean {
-  const isHeld = hasQuorum(
+  const isQuorumActive = hasQuorum(
     state.membership,
     (raftId) => raftId === state.id || state.progress.get(raftId)?.isRecentlyActive === true,
   );
@@ -186,7 +186,7 @@ function checkQuorum(state: RaftState): boolean {
     progress.wasActive = progress.isRecentlyActive;
     progress.isRecentlyActive = false;
   }
-  return isHeld;
+  return isQuorumActive;
 }
 
 export function broadcastHeartbeat(state: RaftState): void {
@@ -243,13 +243,13 @@ function onAppendReply(state: RaftState, message: MessageOf<'appendReply'>): voi
     }
     return;
   }
-  if (!noteMatch(state, progress, message.logIndex)) {
+  if (!handleAck(state, progress, message.logIndex)) {
     return;
   }
   maybeCommit(state);
   state.isReplicationDue = true;
   if (message.from === state.transferee && progress.match === state.log.lastIndex) {
-    tellToCampaign(state, state.transferee);
+    sendTimeoutNow(state, state.transferee);
   }
 }
 
@@ -267,7 +267,7 @@ function onHeartbeatReply(state: RaftState, message: MessageOf<'heartbeatReply'>
   }
   if (message.from === state.transferee && progress.match === state.log.lastIndex) {
     // Resend: TimeoutNow was lost, or arrived before the transferee knew that it is a voter.
-    tellToCampaign(state, state.transferee);
+    sendTimeoutNow(state, state.transferee);
   }
   state.reads.acknowledge(message.readRound, message.from);
   releaseReads(state);
@@ -285,7 +285,7 @@ export function onUnreachable(state: RaftState, raftId: number): void {
 export function onSnapshotSent(state: RaftState, raftId: number, hasArrived: boolean): void {
   const progress = state.progress.get(raftId);
   if (progress?.state === 'snapshot') {
-    requestSnapshotRetry(progress, hasArrived);
+    finishSnapshot(progress, hasArrived);
   }
 }
 
@@ -303,7 +303,7 @@ export function transferTo(state: RaftState, transferee: number): void {
   state.electionElapsed = 0;
   state.transferee = transferee;
   if (progress.match === state.log.lastIndex) {
-    tellToCampaign(state, transferee);
+    sendTimeoutNow(state, transferee);
   } else {
     progress.isProbeSent = false;
     progress.isProbeDue = true;
@@ -311,7 +311,7 @@ export function transferTo(state: RaftState, transferee: number): void {
   }
 }
 
-function tellToCampaign(state: RaftState, transferee: number): void {
+function sendTimeoutNow(state: RaftState, transferee: number): void {
   // A transfer campaign overrides leases, and the message may be delayed, so give up the lease for this term.
   state.hasForfeitedLease = true;
   state.send(transferee, { type: 'timeoutNow' });
@@ -340,7 +340,7 @@ export function startReads(state: RaftState): void {
   const isOnlyVoter = hasQuorum(state.membership, (raftId) => raftId === state.id);
   if (isOnlyVoter || holdsLease(state)) {
     for (const request of state.reads.takeWaiting()) {
-      answerRead(state, request.from, request.context, state.log.commit);
+      respondToRead(state, request.from, request.context, state.log.commit);
     }
     return;
   }
@@ -360,12 +360,12 @@ function releaseReads(state: RaftState): void {
   for (const round of confirmed) {
     extendLease(state, round.sentTick);
     for (const request of round.requests) {
-      answerRead(state, request.from, request.context, round.logIndex);
+      respondToRead(state, request.from, request.context, round.logIndex);
     }
   }
 }
 
-function answerRead(state: RaftState, to: number, context: number, logIndex: number): void {
+function respondToRead(state: RaftState, to: number, context: number, logIndex: number): void {
   if (to === state.id) {
     state.readStates.push({ context, logIndex });
   } else {

@@ -27,10 +27,10 @@ class LeaseWorld {
   readonly #random: Prng;
   readonly #hosts = new Map<number, Host>();
   #network: { readonly atMs: number; readonly message: Message }[] = [];
-  #cut = new Set<number>();
+  #partitioned = new Set<number>();
   #nowMs = 0;
   #committed = 0;
-  readonly #asked = new Map<number, number>();
+  readonly #commitAtRequest = new Map<number, number>();
   #lastContext = 0;
   reads = 0;
   quickReads = 0;
@@ -52,20 +52,20 @@ class LeaseWorld {
     }
   }
 
-  #start(raftId: number, life: number, stored: StoredState): RaftNode {
-    const random = this.#random.fork(`${String(raftId)} life ${String(life)}`);
+  #start(raftId: number, incarnation: number, stored: StoredState): RaftNode {
+    const random = this.#random.fork(`${String(raftId)} life ${String(incarnation)}`);
     return new RaftNode({ ...RAFT_CONFIG_DEFAULTS, readMode: 'lease', raftId, random }, stored);
   }
 
   run(): void {
     for (; this.#nowMs < RUN_MS; this.#nowMs += STEP_MS) {
-      this.#disturb();
+      this.#injectFaults();
       for (const [raftId, host] of this.#hosts) {
         for (; host.nextTickMs <= this.#nowMs; host.nextTickMs += host.tickMs) {
           host.node.tick();
         }
         if (host.node.isLeader) {
-          this.#use(host.node);
+          this.#runWorkload(host.node);
         }
         this.#drain(raftId, host);
       }
@@ -74,9 +74,9 @@ class LeaseWorld {
   }
 
   /** Injects faults: a new partition about every second, and a crash about every five. */
-  #disturb(): void {
+  #injectFaults(): void {
     if (this.#random.chance(STEP_MS / 1_000)) {
-      this.#cut = new Set([1, 2, 3].filter(() => this.#random.chance(0.3)));
+      this.#partitioned = new Set([1, 2, 3].filter(() => this.#random.chance(0.3)));
     }
     if (this.#random.chance(STEP_MS / 5_000)) {
       const raftId = 1 + this.#random.nextInt(3);
@@ -86,10 +86,10 @@ class LeaseWorld {
     }
   }
 
-  #use(node: RaftNode): void {
+  #runWorkload(node: RaftNode): void {
     node.propose(new Uint8Array(1));
     this.#lastContext += 1;
-    this.#asked.set(this.#lastContext, this.#committed);
+    this.#commitAtRequest.set(this.#lastContext, this.#committed);
     node.readIndex(this.#lastContext);
     if (this.#random.chance(0.001)) {
       node.transferLeadership(1 + this.#random.nextInt(3));
@@ -107,7 +107,7 @@ class LeaseWorld {
         entries: [...host.stored.entries.slice(0, first - 1), ...ready.entries],
       };
       for (const message of [...ready.messages, ...ready.messagesAfterWrite]) {
-        if (!this.#cut.has(raftId) && !this.#cut.has(message.to)) {
+        if (!this.#partitioned.has(raftId) && !this.#partitioned.has(message.to)) {
           this.#network.push({ atMs: this.#nowMs + this.#random.nextInt(60), message });
         }
       }
@@ -120,7 +120,7 @@ class LeaseWorld {
     for (const { context, logIndex } of readStates) {
       this.reads += 1;
       this.quickReads += messages.some((message) => message.type === 'heartbeat') ? 0 : 1;
-      this.stale += logIndex < present(this.#asked.get(context), 'asked read') ? 1 : 0;
+      this.stale += logIndex < present(this.#commitAtRequest.get(context), 'asked read') ? 1 : 0;
     }
   }
 

@@ -7,14 +7,14 @@ import type { RaftState } from './raft-state.ts';
  * This is safe only if no clock runs more than 10% faster than another, and the host calls `tick` for all elapsed time,
  * even after a pause. `readIndex` is therefore the default.
  */
-const CLOCK_DRIFT_SHARE = 0.1;
+const CLOCK_DRIFT_MAX = 0.1;
 
 /**
  * Returns the lease duration. It is one tick shorter than the election timeout, because a follower may tick right after
  * the heartbeat.
  */
 function leaseTicks(electionTicks: number): number {
-  return Math.floor((electionTicks - 1) * (1 - CLOCK_DRIFT_SHARE));
+  return Math.floor((electionTicks - 1) * (1 - CLOCK_DRIFT_MAX));
 }
 
 /** Extends the lease after a quorum has acknowledged the heartbeat sent at `sentTick`. */

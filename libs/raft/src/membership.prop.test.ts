@@ -50,22 +50,32 @@ describe('any sequence of changes', () => {
   test('keeps every membership well formed', () => {
     fc.assert(
       fc.property(fc.array(anyStep, { maxLength: 12 }), (steps) => {
-        for (const now of history(steps)) {
-          expect(now.voters.length).toBeGreaterThan(0);
-          for (const ids of [now.voters, now.votersOutgoing, now.learners, now.learnersNext]) {
+        for (const current of history(steps)) {
+          expect(current.voters.length).toBeGreaterThan(0);
+          for (const ids of [
+            current.voters,
+            current.votersOutgoing,
+            current.learners,
+            current.learnersNext,
+          ]) {
             expect(isSorted(ids)).toBe(true);
           }
-          const inAny = new Set([...now.voters, ...now.votersOutgoing, ...now.learners, ...now.learnersNext]);
-          expect(now.members.map((item) => item.raftId)).toEqual([...inAny].sort((a, b) => a - b));
+          const inAny = new Set([
+            ...current.voters,
+            ...current.votersOutgoing,
+            ...current.learners,
+            ...current.learnersNext,
+          ]);
+          expect(current.members.map((item) => item.raftId)).toEqual([...inAny].sort((a, b) => a - b));
           // A learner is not a voter in either half. A demoted voter stays in the outgoing half until the joint
           // configuration ends.
-          expect(now.learners.some((id) => now.voters.includes(id) || now.votersOutgoing.includes(id))).toBe(
-            false,
-          );
-          expect(now.learnersNext.every((id) => now.votersOutgoing.includes(id))).toBe(true);
-          expect(now.removed.some((id) => inAny.has(id))).toBe(false);
-          if (!isJoint(now)) {
-            expect([now.learnersNext.length, now.autoLeave]).toEqual([0, false]);
+          expect(
+            current.learners.some((id) => current.voters.includes(id) || current.votersOutgoing.includes(id)),
+          ).toBe(false);
+          expect(current.learnersNext.every((id) => current.votersOutgoing.includes(id))).toBe(true);
+          expect(current.removed.some((id) => inAny.has(id))).toBe(false);
+          if (!isJoint(current)) {
+            expect([current.learnersNext.length, current.autoLeave]).toEqual([0, false]);
           }
         }
       }),
@@ -77,10 +87,10 @@ describe('any sequence of changes', () => {
     fc.assert(
       fc.property(fc.array(anyStep, { maxLength: 8 }), sides, (steps, side) => {
         const all = history(steps);
-        for (const [i, now] of all.entries()) {
+        for (const [i, current] of all.entries()) {
           const next = all[i + 1];
           if (next !== undefined) {
-            const isOne = hasQuorum(now, (id) => side[id] === true);
+            const isOne = hasQuorum(current, (id) => side[id] === true);
             const isOther = hasQuorum(next, (id) => side[id] !== true);
             expect(isOne && isOther).toBe(false);
           }
@@ -142,8 +152,8 @@ describe('invalid changes', () => {
     ],
     ['an id that is none', [{ kind: 'addVoter', member: member(0) }], 'raft id 0 is not a positive integer'],
   ])('rejects %s', (_name, changes, message) => {
-    const refused = applyMembershipChange(start, { transition: 'auto', changes });
-    expect(refused.ok ? '' : refused.error.message).toContain(message);
+    const rejected = applyMembershipChange(start, { transition: 'auto', changes });
+    expect(rejected.ok ? '' : rejected.error.message).toContain(message);
   });
 
   test('rejects the reuse of a removed ID', () => {

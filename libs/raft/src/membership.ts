@@ -88,41 +88,41 @@ export function applyMembershipChange(membership: Membership, change: Membership
       'a membership change is in progress; wait until the group leaves the joint configuration',
     );
   }
-  const refused = refusal(membership, change.changes);
-  if (refused !== undefined) {
-    return fail('failed_precondition', refused);
+  const problem = validateChanges(membership, change.changes);
+  if (problem !== undefined) {
+    return fail('failed_precondition', problem);
   }
   // The initial voters have no previous configuration, so they need no joint consensus.
   const isFirst = membership.voters.length === 0;
   const isSimple = change.transition === 'auto' && voterChangeCount(membership, change.changes) <= 1;
   const needsJoint = !isFirst && !isSimple;
-  const draft = new Draft(membership);
+  const builder = new MembershipBuilder(membership);
   if (needsJoint) {
-    draft.outgoing = new Set(draft.incoming);
+    builder.outgoing = new Set(builder.incoming);
   }
   for (const item of change.changes) {
-    draft.apply(item);
+    builder.apply(item);
   }
-  if (draft.incoming.size === 0) {
+  if (builder.incoming.size === 0) {
     return fail('failed_precondition', 'the change would leave no voter; keep at least one');
   }
-  return ok(draft.finish(needsJoint && change.transition !== 'jointExplicit'));
+  return ok(builder.finish(needsJoint && change.transition !== 'jointExplicit'));
 }
 
 function leaveJoint(membership: Membership): Result<Membership> {
   if (!isJoint(membership)) {
     return fail('failed_precondition', 'the group is not in a joint configuration');
   }
-  const draft = new Draft(membership);
-  draft.outgoing = new Set();
-  for (const raftId of draft.learnersNext) {
-    draft.learners.add(raftId);
+  const builder = new MembershipBuilder(membership);
+  builder.outgoing = new Set();
+  for (const raftId of builder.learnersNext) {
+    builder.learners.add(raftId);
   }
-  draft.learnersNext.clear();
-  return ok(draft.finish(false));
+  builder.learnersNext.clear();
+  return ok(builder.finish(false));
 }
 
-function refusal(membership: Membership, changes: readonly MemberChange[]): string | undefined {
+function validateChanges(membership: Membership, changes: readonly MemberChange[]): string | undefined {
   const seen = new Set<number>();
   for (const change of changes) {
     const raftId = change.kind === 'remove' ? change.raftId : change.member.raftId;
@@ -146,17 +146,17 @@ function refusal(membership: Membership, changes: readonly MemberChange[]): stri
 }
 
 function voterChangeCount(membership: Membership, changes: readonly MemberChange[]): number {
-  const draft = new Draft(membership);
+  const builder = new MembershipBuilder(membership);
   for (const change of changes) {
-    draft.apply(change);
+    builder.apply(change);
   }
   const before = new Set(membership.voters);
-  const gone = membership.voters.filter((raftId) => !draft.incoming.has(raftId)).length;
-  return gone + [...draft.incoming].filter((raftId) => !before.has(raftId)).length;
+  const removedCount = membership.voters.filter((raftId) => !builder.incoming.has(raftId)).length;
+  return removedCount + [...builder.incoming].filter((raftId) => !before.has(raftId)).length;
 }
 
 /** Mutable form of a membership while changes are applied. */
-class Draft {
+class MembershipBuilder {
   readonly incoming: Set<number>;
   outgoing: Set<number>;
   readonly learners: Set<number>;
@@ -199,7 +199,7 @@ class Draft {
 
   finish(autoLeave: boolean): Membership {
     const present = new Set([...this.incoming, ...this.outgoing, ...this.learners, ...this.learnersNext]);
-    const gone = sortedIds(new Set(this.#members.keys())).filter((raftId) => !present.has(raftId));
+    const removedIds = sortedIds(new Set(this.#members.keys())).filter((raftId) => !present.has(raftId));
     return {
       voters: sortedIds(this.incoming),
       votersOutgoing: sortedIds(this.outgoing),
@@ -209,7 +209,7 @@ class Draft {
       members: [...this.#members.values()]
         .filter((member) => present.has(member.raftId))
         .sort((a, b) => a.raftId - b.raftId),
-      removed: [...this.#removed, ...gone].slice(-REMOVED_IDS_MAX),
+      removed: [...this.#removed, ...removedIds].slice(-REMOVED_IDS_MAX),
     };
   }
 }

@@ -39,20 +39,20 @@ export interface HeartbeatReplyBody {
  * learn of a committed membership change. For example, a leader that demoted itself has a longer log than the remaining
  * voter, and would reject its vote requests forever.
  */
-export interface CommitNews {
+export interface CommitInfo {
   readonly commit: number;
   readonly commitTerm: number;
 }
 
 /** RequestVote. `isTransfer` marks a campaign for a leadership transfer, which overrides leases. */
-export interface VoteBody extends CommitNews {
+export interface VoteBody extends CommitInfo {
   readonly type: 'vote' | 'preVote';
   readonly lastLogIndex: number;
   readonly lastLogTerm: number;
   readonly isTransfer: boolean;
 }
 
-export interface VoteReplyBody extends CommitNews {
+export interface VoteReplyBody extends CommitInfo {
   readonly type: 'voteReply' | 'preVoteReply';
   readonly isRejected: boolean;
 }

@@ -12,7 +12,7 @@ import { RaftNode, type Ready } from './raft-node.ts';
 
 const E = RAFT_CONFIG_DEFAULTS.electionTicks;
 
-interface Start {
+interface ServerOptions {
   readonly count?: number;
   /** Terms of the entries on disk. */
   readonly log?: readonly number[];
@@ -39,7 +39,7 @@ class Server {
     vote = 0,
     commit = 0,
     config = {},
-  }: Start = {}) {
+  }: ServerOptions = {}) {
     const members = Array.from({ length: count }, (_, i) => ({ raftId: i + 1, nodeId: '', addr: '' }));
     this.node = new RaftNode(
       {
@@ -194,11 +194,11 @@ describe('5.2 leader election', () => {
     [5, 1, 2, 'candidate'],
     [7, 3, 0, 'leader'],
     [7, 2, 3, 'candidate'],
-  ])('with %i servers, %i more votes and %i rejections make it a %s', (size, granted, refused, role) => {
+  ])('with %i servers, %i more votes and %i rejections make it a %s', (size, granted, rejected, role) => {
     const server = new Server({ count: size });
     server.node.campaign();
     server.drain();
-    for (let i = 0; i < granted + refused; i += 1) {
+    for (let i = 0; i < granted + rejected; i += 1) {
       const isRejected = i >= granted;
       server.receive(i + 2, 1, { type: 'voteReply', isRejected, commit: 0, commitTerm: 0 });
     }
@@ -304,10 +304,10 @@ describe('5.3 log replication', () => {
     [[1, 2], false],
     [[2, 1], false],
     [[3, 3], false],
-  ])('a follower with terms 1 2 checks an append after %j: accepted is %s', (prev, isTaken) => {
+  ])('a follower with terms 1 2 checks an append after %j: accepted is %s', (prev, isAccepted) => {
     const server = new Server({ log: [1, 2] });
     const [reply] = server.receive(2, 3, appendOf(prev, []));
-    expect(reply?.type === 'appendReply' && !reply.isRejected).toBe(isTaken);
+    expect(reply?.type === 'appendReply' && !reply.isRejected).toBe(isAccepted);
   });
 
   test.each<[prev: readonly [number, number], terms: readonly number[], result: readonly number[]]>([
@@ -338,11 +338,11 @@ describe('5.3 log replication', () => {
     let toFollower = leader.lead().filter(({ to }) => to === 2);
     let trips = 0;
     for (; toFollower.length > 0; trips += 1) {
-      const answers = toFollower.flatMap((message) => {
+      const replies = toFollower.flatMap((message) => {
         follower.node.step({ ...message, from: 2, to: 1 });
         return follower.drain();
       });
-      toFollower = answers.flatMap((message) => {
+      toFollower = replies.flatMap((message) => {
         leader.node.step({ ...message, from: 2, to: 1 });
         return leader.drain().filter(({ to }) => to === 2);
       });
@@ -364,8 +364,8 @@ describe('5.4 safety', () => {
     [[1, 1], [1, 1], false],
   ])(
     '5.4.1: a voter with terms %j and a candidate whose log ends at %j: granted is %s',
-    (own, candidate, isGranted) => {
-      const server = new Server({ log: own });
+    (voterLog, candidate, isGranted) => {
+      const server = new Server({ log: voterLog });
       expect(grantTo(server, 2, 3, voteOf(...candidate))).toBe(isGranted);
     },
   );

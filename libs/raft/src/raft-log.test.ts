@@ -87,11 +87,11 @@ describe('compaction', () => {
     ['few entries', 0, 70, 3],
     ['what a follower a little behind needs, where entries are small', 2, 1000, 3],
     ['nothing of entries that are larger than the limit', 0, 33, 5],
-  ])('keeps %s', (_name, compactIndex, keptBytesMax, firstIndex) => {
+  ])('keeps %s', (_name, compactIndex, retainedBytesMax, firstIndex) => {
     const log = logOf([1, 1, 1, 1, 1], 5);
     log.takeCommitted(1000);
     const meta = { logIndex: 4, term: 1, membership: EMPTY_MEMBERSHIP };
-    log.compact({ meta, data: new Uint8Array(0) }, compactIndex, keptBytesMax);
+    log.compact({ meta, data: new Uint8Array(0) }, compactIndex, retainedBytesMax);
     expect(log.firstIndex).toBe(firstIndex);
   });
 

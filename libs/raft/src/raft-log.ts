@@ -22,8 +22,8 @@ export class RaftLog {
   #snapshotMeta: SnapshotMeta | undefined;
   #snapshotData: Uint8Array = new Uint8Array(0);
   /** A snapshot from the leader that is not durable yet. */
-  #incoming: Snapshot | undefined;
-  #isIncomingHandedOut = false;
+  #pendingSnapshot: Snapshot | undefined;
+  #isSnapshotWriteStarted = false;
 
   constructor(base: SnapshotMeta | undefined, entries: readonly Entry[], commit: number) {
     this.#baseIndex = base?.logIndex ?? 0;
@@ -70,7 +70,7 @@ export class RaftLog {
   }
 
   get hasIncomingSnapshot(): boolean {
-    return this.#incoming !== undefined;
+    return this.#pendingSnapshot !== undefined;
   }
 
   /** The newest snapshot that can be sent to a follower. */
@@ -164,7 +164,7 @@ export class RaftLog {
   }
 
   get hasCommittedToHandOut(): boolean {
-    return this.#incoming === undefined && this.#applied < Math.min(this.#commit, this.#stable);
+    return this.#pendingSnapshot === undefined && this.#applied < Math.min(this.#commit, this.#stable);
   }
 
   /** Returns up to `limitBytes` of committed, locally durable entries, and marks them as applied. */
@@ -193,15 +193,18 @@ export class RaftLog {
   }
 
   get hasUnstable(): boolean {
-    return this.#persisting < this.lastIndex || (this.#incoming !== undefined && !this.#isIncomingHandedOut);
+    return (
+      this.#persisting < this.lastIndex ||
+      (this.#pendingSnapshot !== undefined && !this.#isSnapshotWriteStarted)
+    );
   }
 
   /** Returns everything that must be persisted. Each call needs one {@link finishWrite}, in order. */
   startWrite(): { readonly entries: readonly Entry[]; readonly snapshot: Snapshot | undefined } {
     const entries = this.#entries.slice(this.#persisting - this.#baseIndex);
-    const snapshot = this.#isIncomingHandedOut ? undefined : this.#incoming;
+    const snapshot = this.#isSnapshotWriteStarted ? undefined : this.#pendingSnapshot;
     this.#persisting = this.lastIndex;
-    this.#isIncomingHandedOut = this.#incoming !== undefined;
+    this.#isSnapshotWriteStarted = this.#pendingSnapshot !== undefined;
     this.#writes.push(entries.length > 0 ? this.lastIndex : 0);
     return { entries, snapshot };
   }
@@ -210,9 +213,9 @@ export class RaftLog {
   finishWrite(snapshotIndex: number | undefined): void {
     const lastIndex = present(this.#writes.shift(), 'write under way');
     this.#stable = Math.max(this.#stable, Math.min(lastIndex, this.lastIndex));
-    if (snapshotIndex !== undefined && this.#incoming?.meta.logIndex === snapshotIndex) {
-      this.#incoming = undefined;
-      this.#isIncomingHandedOut = false;
+    if (snapshotIndex !== undefined && this.#pendingSnapshot?.meta.logIndex === snapshotIndex) {
+      this.#pendingSnapshot = undefined;
+      this.#isSnapshotWriteStarted = false;
       this.#applied = Math.max(this.#applied, snapshotIndex);
     }
   }
@@ -230,8 +233,8 @@ export class RaftLog {
     this.#writes.fill(0);
     this.#snapshotMeta = snapshot.meta;
     this.#snapshotData = snapshot.data;
-    this.#incoming = snapshot;
-    this.#isIncomingHandedOut = false;
+    this.#pendingSnapshot = snapshot;
+    this.#isSnapshotWriteStarted = false;
   }
 
   releaseSnapshotData(): void {
@@ -242,7 +245,7 @@ export class RaftLog {
    * Records a snapshot and discards the entries up to `compactIndex`. Of the other entries that the snapshot covers, it
    * retains at most `retainedBytesMax`.
    */
-  compact(snapshot: Snapshot, compactIndex: number, keptBytesMax = Infinity): void {
+  compact(snapshot: Snapshot, compactIndex: number, retainedBytesMax = Infinity): void {
     const { logIndex } = snapshot.meta;
     assert(logIndex <= this.#applied, 'only what was handed out can be in a snapshot');
     if (logIndex <= (this.#snapshotMeta?.logIndex ?? 0)) {
@@ -250,8 +253,8 @@ export class RaftLog {
     }
     this.#snapshotMeta = snapshot.meta;
     this.#snapshotData = snapshot.data;
-    const keptFrom = Math.max(compactIndex, this.#baseOfLast(logIndex, keptBytesMax));
-    const base = Math.min(keptFrom, logIndex, this.#stable);
+    const retainedFrom = Math.max(compactIndex, this.#baseForRetention(logIndex, retainedBytesMax));
+    const base = Math.min(retainedFrom, logIndex, this.#stable);
     if (base > this.#baseIndex) {
       this.#baseTerm = present(this.termAt(base), 'term of the compaction index');
       this.#entries.splice(0, base - this.#baseIndex);
@@ -260,7 +263,7 @@ export class RaftLog {
   }
 
   /** Returns the lowest base index that retains at most `limitBytes` of entries up to `logIndex`. */
-  #baseOfLast(logIndex: number, limitBytes: number): number {
+  #baseForRetention(logIndex: number, limitBytes: number): number {
     let base = logIndex;
     let sizeBytes = 0;
     while (base > this.#baseIndex) {

@@ -32,7 +32,7 @@ import type { ReadState } from './read-index.ts';
 import { hasQuorum } from './quorum.ts';
 import { replicate } from './replication.ts';
 import type { Snapshot, SnapshotMeta } from './snapshot.ts';
-import { giveUpOutdatedCampaign, startCampaign, step, tick } from './step.ts';
+import { abortStaleCampaign, startCampaign, step, tick } from './step.ts';
 
 /** Volatile state that need not be persisted. */
 export interface SoftState {
@@ -219,9 +219,9 @@ export class RaftNode {
    * Prevents or allows campaigns and leadership transfers to this member, for a host that cannot serve as the leader at
    * the moment. The member still follows and votes.
    */
-  holdBack(isHeldBack: boolean): void {
-    this.#state.isHeldBack = isHeldBack;
-    giveUpOutdatedCampaign(this.#state);
+  holdBack(isDisabled: boolean): void {
+    this.#state.isHeldBack = isDisabled;
+    abortStaleCampaign(this.#state);
   }
 
   /** Makes a leader a follower in the same term. The next leader may still commit its proposals. */
@@ -300,7 +300,7 @@ export class RaftNode {
     const state = this.#state;
     const membershipBefore = state.membership;
     const committed = this.#takeCommitted();
-    this.#lead();
+    this.#runLeaderWork();
     const { entries, snapshot } = state.log.startWrite();
     if (snapshot !== undefined) {
       this.#history = [{ logIndex: snapshot.meta.logIndex, membership: snapshot.meta.membership }];
@@ -338,7 +338,7 @@ export class RaftNode {
     return ready;
   }
 
-  #lead(): void {
+  #runLeaderWork(): void {
     const state = this.#state;
     if (state.role !== 'leader') {
       return;
@@ -381,7 +381,7 @@ export class RaftNode {
     if (state.role === 'leader') {
       onMembershipApplied(state);
     } else {
-      giveUpOutdatedCampaign(state);
+      abortStaleCampaign(state);
     }
   }
 
@@ -436,10 +436,10 @@ export class RaftNode {
    * Compacts the log up to `compactIndex` after a snapshot is durable. Retaining some entries below the snapshot's
    * index, up to `retainedBytesMax`, lets a slightly lagging follower catch up without a snapshot.
    */
-  compact(snapshot: Snapshot, compactIndex: number, keptBytesMax = Infinity): void {
-    this.#state.log.compact(snapshot, compactIndex, keptBytesMax);
-    const kept = this.#history.findLastIndex((item) => item.logIndex <= snapshot.meta.logIndex);
-    this.#history = this.#history.slice(Math.max(kept, 0));
+  compact(snapshot: Snapshot, compactIndex: number, retainedBytesMax = Infinity): void {
+    this.#state.log.compact(snapshot, compactIndex, retainedBytesMax);
+    const firstRetained = this.#history.findLastIndex((item) => item.logIndex <= snapshot.meta.logIndex);
+    this.#history = this.#history.slice(Math.max(firstRetained, 0));
   }
 
   status(): RaftNodeStatus {

@@ -1,7 +1,7 @@
 import type { RaftConfig } from './config.ts';
 import { NO_NODE, type HardState } from './entry.ts';
 import { isVoter, type Membership } from './membership.ts';
-import type { CommitNews, Message, MessageBody } from './message.ts';
+import type { CommitInfo, Message, MessageBody } from './message.ts';
 import type { Progress } from './progress.ts';
 import type { RaftLog } from './raft-log.ts';
 import { ReadIndexQueue, type ReadState } from './read-index.ts';
@@ -67,8 +67,8 @@ export class RaftState {
     this.vote = options.hardState.vote;
     this.membership = options.membership;
     this.durableTerm = options.hardState.term;
-    const mayHavePromised = options.config.readMode === 'lease' && options.hardState.term > 0;
-    this.quietTicks = mayHavePromised ? options.config.electionTicks : 0;
+    const mayHaveGrantedLease = options.config.readMode === 'lease' && options.hardState.term > 0;
+    this.quietTicks = mayHaveGrantedLease ? options.config.electionTicks : 0;
   }
 
   get id(): number {
@@ -110,7 +110,7 @@ export class RaftState {
   }
 
   /** The last committed entry, for election messages. */
-  get commitNews(): CommitNews {
+  get commitNews(): CommitInfo {
     const { commit } = this.log;
     return { commit, commitTerm: this.log.termAt(commit) ?? 0 };
   }
@@ -119,24 +119,24 @@ export class RaftState {
    * Adopts another member's commit index if the local entry there has the same term. By the Log Matching Property, it
    * and all earlier entries are the same (paper, figure 3).
    */
-  learnCommit(news: CommitNews): void {
-    if (this.role !== 'leader' && news.commitTerm > 0 && this.log.matches(news.commit, news.commitTerm)) {
-      this.log.commitTo(news.commit);
+  learnCommit(info: CommitInfo): void {
+    if (this.role !== 'leader' && info.commitTerm > 0 && this.log.matches(info.commit, info.commitTerm)) {
+      this.log.commitTo(info.commit);
     }
   }
 
   /** Queues a message. `term` defaults to the current term. */
   send(to: number, body: MessageBody, term = this.term): void {
     const message: Message = { ...body, from: this.id, to, term };
-    const box = this.#mayLeaveBeforeWrite(body) ? this.outbox : this.outboxAfterWrite;
-    box.push(message);
+    const queue = this.#maySendBeforeWrite(body) ? this.outbox : this.outboxAfterWrite;
+    queue.push(message);
   }
 
   /**
    * Whether a message depends only on durable state. A leader's term and vote were durable before it won, so it sends
    * entries in parallel with its own write (thesis, section 10.2.1).
    */
-  #mayLeaveBeforeWrite(body: MessageBody): boolean {
+  #maySendBeforeWrite(body: MessageBody): boolean {
     switch (body.type) {
       case 'append':
       case 'heartbeat':

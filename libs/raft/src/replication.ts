@@ -9,17 +9,17 @@ import type { RaftState } from './raft-state.ts';
  * since the last one.
  */
 export function replicate(state: RaftState): void {
-  const tellsCommit = state.isCommitNewsDue || !state.config.holdsCommitNews;
+  const shouldSendCommit = state.isCommitNewsDue || !state.config.holdsCommitNews;
   state.isReplicationDue = false;
   state.isCommitNewsDue = false;
   for (const [raftId, progress] of state.progress) {
     if (raftId !== state.id) {
-      sendPending(state, raftId, progress, tellsCommit);
+      sendPending(state, raftId, progress, shouldSendCommit);
     }
   }
 }
 
-function sendPending(state: RaftState, raftId: number, progress: Progress, tellsCommit: boolean): void {
+function sendPending(state: RaftState, raftId: number, progress: Progress, shouldSendCommit: boolean): void {
   while (!progress.isPaused && progress.next <= state.log.lastIndex) {
     if (!sendAppend(state, raftId, progress, state.config.messageBytesMax)) {
       return;
@@ -27,11 +27,11 @@ function sendPending(state: RaftState, raftId: number, progress: Progress, tells
   }
   // An empty append carries the commit index or probes for lost appends. While appends are in flight, the commit index
   // waits: under load it is then piggybacked on the next entries.
-  const isAnswerDue = progress.inflights.count > 0;
+  const hasInflights = progress.inflights.count > 0;
   const isBehind = progress.sentCommit < Math.min(state.log.commit, progress.next - 1);
-  const hasCommitNews = tellsCommit && !isAnswerDue && isBehind;
+  const hasCommitUpdate = shouldSendCommit && !hasInflights && isBehind;
   const mayProbe = progress.state === 'replicate' || !progress.isPaused;
-  if ((hasCommitNews || progress.isProbeDue) && mayProbe && progress.state !== 'snapshot') {
+  if ((hasCommitUpdate || progress.isProbeDue) && mayProbe && progress.state !== 'snapshot') {
     sendAppend(state, raftId, progress, 0);
   }
 }
@@ -44,8 +44,8 @@ function sendAppend(state: RaftState, raftId: number, progress: Progress, limitB
   if (prevLogTerm === undefined) {
     return sendSnapshot(state, raftId, progress);
   }
-  const wantsEntries = limitBytes > 0 && progress.next <= log.lastIndex;
-  const entries = wantsEntries ? log.slice(progress.next, log.lastIndex, limitBytes) : [];
+  const hasEntries = limitBytes > 0 && progress.next <= log.lastIndex;
+  const entries = hasEntries ? log.slice(progress.next, log.lastIndex, limitBytes) : [];
   state.send(raftId, { type: 'append', prevLogIndex, prevLogTerm, entries, commit: log.commit });
   const lastIndex = prevLogIndex + entries.length;
   progress.noteSent(
@@ -69,10 +69,10 @@ function sendSnapshot(state: RaftState, raftId: number, progress: Progress): boo
 }
 
 /** Handles an acknowledgement up to `logIndex`. Returns false if it is stale. */
-export function noteMatch(state: RaftState, progress: Progress, logIndex: number): boolean {
+export function handleAck(state: RaftState, progress: Progress, logIndex: number): boolean {
   // A probe response ends probing even if it does not advance the match index.
-  const isProbeAnswer = progress.state === 'probe' && progress.match === logIndex;
-  if (!progress.advanceMatch(logIndex) && !isProbeAnswer) {
+  const isProbeReply = progress.state === 'probe' && progress.match === logIndex;
+  if (!progress.advanceMatch(logIndex) && !isProbeReply) {
     return false;
   }
   switch (progress.state) {
@@ -94,7 +94,7 @@ export function noteMatch(state: RaftState, progress: Progress, logIndex: number
 }
 
 /** Leaves the snapshot state. Probes from the snapshot's index if it was delivered, or else from the match index. */
-export function requestSnapshotRetry(progress: Progress, hasArrived: boolean): void {
+export function finishSnapshot(progress: Progress, hasArrived: boolean): void {
   if (!hasArrived) {
     progress.pendingSnapshotIndex = 0;
   }

@@ -2,7 +2,7 @@ import { assert } from '@skep/kernel';
 
 import { campaign, stepCandidate, tickCandidate } from './candidate.ts';
 import { NO_NODE } from './entry.ts';
-import { becomeFollower, stepFollower, tickFollower, type Wish } from './follower.ts';
+import { becomeFollower, stepFollower, tickFollower, type CampaignRequest } from './follower.ts';
 import { stepLeader, tickLeader } from './leader.ts';
 import { isFromLeader, type Message, type MessageOf } from './message.ts';
 import type { RaftState } from './raft-state.ts';
@@ -15,11 +15,11 @@ export function tick(state: RaftState): void {
       tickLeader(state);
       break;
     case 'follower':
-      fulfil(state, tickFollower(state));
+      startRequestedCampaign(state, tickFollower(state));
       break;
     case 'preCandidate':
     case 'candidate':
-      fulfil(state, tickCandidate(state));
+      startRequestedCampaign(state, tickCandidate(state));
       break;
   }
 }
@@ -31,10 +31,10 @@ export function startCampaign(state: RaftState): void {
   }
 }
 
-function fulfil(state: RaftState, wish: Wish): void {
-  if (wish === 'campaign') {
+function startRequestedCampaign(state: RaftState, request: CampaignRequest): void {
+  if (request === 'campaign') {
     startCampaign(state);
-  } else if (wish === 'campaignForTransfer') {
+  } else if (request === 'campaignForTransfer') {
     campaign(state, 'transfer');
   }
 }
@@ -44,13 +44,13 @@ export function step(state: RaftState, message: Message): void {
   assert(message.to === state.id, `a message for ${String(message.to)} reached ${String(state.id)}`);
   if ('commitTerm' in message) {
     state.learnCommit(message);
-    giveUpOutdatedCampaign(state);
+    abortStaleCampaign(state);
   }
-  if (message.term > state.term && !enterTerm(state, message)) {
+  if (message.term > state.term && !handleHigherTerm(state, message)) {
     return;
   }
   if (message.term < state.term && isBoundToTerm(message)) {
-    answerOldTerm(state, message);
+    handleStaleTerm(state, message);
     return;
   }
   if (message.type === 'vote' || message.type === 'preVote') {
@@ -62,7 +62,7 @@ export function step(state: RaftState, message: Message): void {
       stepLeader(state, message);
       break;
     case 'follower':
-      fulfil(state, stepFollower(state, message));
+      startRequestedCampaign(state, stepFollower(state, message));
       break;
     case 'preCandidate':
     case 'candidate':
@@ -74,7 +74,7 @@ export function step(state: RaftState, message: Message): void {
 /**
  * Aborts a campaign if the membership is changing. An election must not start in one configuration and end in another.
  */
-export function giveUpOutdatedCampaign(state: RaftState): void {
+export function abortStaleCampaign(state: RaftState): void {
   const isCampaigning = state.role === 'candidate' || state.role === 'preCandidate';
   if (isCampaigning && (state.log.hasUnappliedMembership || !state.canCampaign)) {
     becomeFollower(state, state.term, NO_NODE);
@@ -87,7 +87,7 @@ function isBoundToTerm(message: Message): boolean {
 }
 
 /** Handles a message with a higher term (paper, section 5.1). Returns false if it must be ignored. */
-function enterTerm(state: RaftState, message: Message): boolean {
+function handleHigherTerm(state: RaftState, message: Message): boolean {
   if (message.type === 'vote' || message.type === 'preVote') {
     const hasLease =
       state.config.useCheckQuorum &&
@@ -111,7 +111,7 @@ function enterTerm(state: RaftState, message: Message): boolean {
 }
 
 /** Drops a message with a stale term, but responds if the sender needs to learn the current term. */
-function answerOldTerm(state: RaftState, message: Message): void {
+function handleStaleTerm(state: RaftState, message: Message): void {
   const { useCheckQuorum, usePreVote } = state.config;
   if (isFromLeader(message) && (useCheckQuorum || usePreVote)) {
     // Leases make the others ignore this node's vote requests, so only this response can update the leader's term.
@@ -135,13 +135,13 @@ function answerOldTerm(state: RaftState, message: Message): void {
  */
 function handleVote(state: RaftState, message: MessageOf<'vote' | 'preVote'>): void {
   const isPreVote = message.type === 'preVote';
-  const isFree =
+  const canVote =
     state.vote === message.from ||
     (state.vote === NO_NODE && state.leaderId === NO_NODE) ||
     (isPreVote && message.term > state.term);
   const isUpToDate = state.log.isUpToDate(message.lastLogIndex, message.lastLogTerm);
   const type = isPreVote ? 'preVoteReply' : 'voteReply';
-  if (!isFree || !isUpToDate) {
+  if (!canVote || !isUpToDate) {
     state.send(message.from, { type, isRejected: true, ...state.commitNews });
     return;
   }

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 
-import { tellAction } from './actions.ts';
+import { describeAction } from './actions.ts';
 
 test.each([
   ['service.scale', 'Scale a service', 'Mettre à l’échelle un service'],
@@ -8,13 +8,13 @@ test.each([
   ['session.create', 'Sign in', 'Se connecter'],
   ['setup', 'Set up the first account', 'Créer le premier compte'],
 ])('describes %s in English and French', (action, en, fr) => {
-  expect(tellAction(action, 'en')).toBe(en);
-  expect(tellAction(action, 'fr')).toBe(fr);
+  expect(describeAction(action, 'en')).toBe(en);
+  expect(describeAction(action, 'fr')).toBe(fr);
 });
 
 test.each(['moon.create', 'service.charm', '', 'constructor.create'])(
   'returns undefined for the unknown action "%s"',
   (action) => {
-    expect(tellAction(action, 'en')).toBeUndefined();
+    expect(describeAction(action, 'en')).toBeUndefined();
   },
 );

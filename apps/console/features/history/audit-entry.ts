@@ -4,7 +4,7 @@ import { useMemo } from 'react';
 import { useLocale } from 'use-intl';
 
 import { tellDetail } from '@skep/reasons';
-import { tellAction } from '@skep/reasons/actions';
+import { describeAction } from '@skep/reasons/actions';
 
 import { useReasonTexts } from '../../i18n/provider.tsx';
 import type { Facts } from '../../ui/lists/filter.ts';
@@ -22,7 +22,7 @@ export function useTeller(): Teller {
   const texts = useReasonTexts();
   const language = useLocale() === 'fr' ? 'fr' : 'en';
   return useMemo(() => {
-    const action = (entry: AuditEntry) => tellAction(entry.action, language) ?? entry.action;
+    const action = (entry: AuditEntry) => describeAction(entry.action, language) ?? entry.action;
     const detail = (entry: AuditEntry) => tellDetail(entry, texts);
     return {
       action,

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 
 import { ENDPOINTS, type Operation } from '@skep/contract';
-import { tellAction } from '@skep/reasons/actions';
+import { describeAction } from '@skep/reasons/actions';
 
 import { actionOf } from './failure-audit.ts';
 
@@ -38,7 +38,7 @@ test('whatever is done or refused stands in the audit in words, in both language
     ...RECORDED,
   ];
   const silent = actions.filter(
-    (action) => tellAction(action, 'en') === undefined || tellAction(action, 'fr') === undefined,
+    (action) => describeAction(action, 'en') === undefined || describeAction(action, 'fr') === undefined,
   );
   expect(silent).toEqual([]);
 });

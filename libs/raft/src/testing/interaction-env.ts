@@ -35,7 +35,7 @@ function memberOf(raftId: number): Member {
 export class InteractionEnv {
   readonly #hosts = new Map<number, Host>();
   #network: Message[] = [];
-  readonly #cut = new Set<number>();
+  readonly #partitioned = new Set<number>();
   #lines: string[] = [];
 
   /** Executes one line of a script and returns its output. */
@@ -59,8 +59,8 @@ export class InteractionEnv {
   }
 
   #execute(command: Command): void {
-    const { verb, places, named } = command;
-    const id = Number(places[0]);
+    const { verb, places: args, named } = command;
+    const id = Number(args[0]);
     switch (verb) {
       case 'nodes':
         this.#addNodes(id, named);
@@ -72,26 +72,26 @@ export class InteractionEnv {
         this.#node(id).campaign();
         break;
       case 'tick':
-        this.#tick(id, Number(places[1] ?? '1'));
+        this.#tick(id, Number(args[1] ?? '1'));
         break;
       case 'propose':
-        this.#print(answerOf(this.#node(id).propose(new TextEncoder().encode(places[1] ?? ''))));
+        this.#print(resultText(this.#node(id).propose(new TextEncoder().encode(args[1] ?? ''))));
         break;
       case 'change':
-        this.#change(id, places.slice(1));
+        this.#change(id, args.slice(1));
         break;
       case 'transfer':
-        this.#node(id).transferLeadership(Number(places[1]));
+        this.#node(id).transferLeadership(Number(args[1]));
         break;
       case 'read':
-        this.#print(this.#node(id).readIndex(Number(places[1])).ok ? 'asked' : 'refused');
+        this.#print(this.#node(id).readIndex(Number(args[1])).ok ? 'asked' : 'refused');
         break;
       default:
         this.#executeOnWorld(command, id);
     }
   }
 
-  #executeOnWorld({ verb, places, named }: Command, id: number): void {
+  #executeOnWorld({ verb, places: args, named }: Command, id: number): void {
     switch (verb) {
       case 'handle':
         this.#handle(id);
@@ -103,13 +103,13 @@ export class InteractionEnv {
         this.#deliver(named, false);
         break;
       case 'stabilize':
-        this.#stabilize(places.map(Number));
+        this.#stabilize(args.map(Number));
         break;
       case 'cut':
-        places.forEach((place) => this.#cut.add(Number(place)));
+        args.forEach((arg) => this.#partitioned.add(Number(arg)));
         break;
       case 'mend':
-        this.#cut.clear();
+        this.#partitioned.clear();
         break;
       case 'crash':
         Object.assign(this.#host(id), { node: undefined, lazyHardState: undefined });
@@ -119,7 +119,7 @@ export class InteractionEnv {
         this.#start(id, this.#host(id));
         break;
       case 'compact':
-        this.#compact(id, Number(places[1]));
+        this.#compact(id, Number(args[1]));
         break;
       case 'logs':
         this.#printLogs();
@@ -210,29 +210,29 @@ export class InteractionEnv {
         ? { kind, raftId: Number(target) }
         : { kind: kind as 'addVoter' | 'addLearner' | 'update', member: memberOf(Number(target)) };
     });
-    this.#print(answerOf(this.#node(raftId).proposeMembership({ transition: 'auto', changes })));
+    this.#print(resultText(this.#node(raftId).proposeMembership({ transition: 'auto', changes })));
   }
 
   /** Processes every pending `Ready` of one node. */
   #handle(raftId: number): boolean {
     const host = this.#host(raftId);
-    let hasDone = false;
+    let didWork = false;
     for (let i = 0; i < STEPS_MAX && host.node?.hasReady() === true; i += 1) {
-      hasDone = true;
+      didWork = true;
       const ready = host.node.ready();
       this.#printReady(raftId, ready);
       store(host, ready);
       this.#send([...ready.messages, ...ready.messagesAfterWrite]);
       host.node.advance();
     }
-    return hasDone;
+    return didWork;
   }
 
   #send(messages: readonly Message[]): void {
     for (const message of messages) {
-      const isCut = this.#cut.has(message.from) || this.#cut.has(message.to);
-      this.#print(`  ${describe(message)}${isCut ? ' (lost)' : ''}`);
-      if (!isCut) {
+      const isPartitioned = this.#partitioned.has(message.from) || this.#partitioned.has(message.to);
+      this.#print(`  ${describe(message)}${isPartitioned ? ' (lost)' : ''}`);
+      if (!isPartitioned) {
         this.#network.push(message);
       }
     }
@@ -249,7 +249,7 @@ export class InteractionEnv {
       parts.push(`term ${String(term)} vote ${String(vote)} commit ${String(commit)}`);
     }
     if (ready.snapshot !== undefined) {
-      parts.push(`snapshot ${placeOf(ready.snapshot.meta)}`);
+      parts.push(`snapshot ${positionText(ready.snapshot.meta)}`);
     }
     if (ready.entries.length > 0) {
       parts.push(`write ${ready.entries.map(entryText).join(' ')}`);
@@ -268,14 +268,14 @@ export class InteractionEnv {
 
   /** Delivers or drops the in-flight messages that match `to`, `from` and `type`. */
   #deliver(filter: ReadonlyMap<string, string>, isDelivered: boolean): void {
-    const isMeant = (message: Message): boolean =>
+    const matches = (message: Message): boolean =>
       ['to', 'from', 'type'].every((field) => {
-        const wanted = filter.get(field);
-        return wanted === undefined || wanted === String(message[field as 'to' | 'from' | 'type']);
+        const expected = filter.get(field);
+        return expected === undefined || expected === String(message[field as 'to' | 'from' | 'type']);
       });
-    const meant = this.#network.filter(isMeant);
-    this.#network = this.#network.filter((message) => !isMeant(message));
-    for (const message of meant) {
+    const matching = this.#network.filter(matches);
+    this.#network = this.#network.filter((message) => !matches(message));
+    for (const message of matching) {
       this.#print(`${isDelivered ? '->' : 'x '} ${describe(message)}`);
       if (isDelivered) {
         this.#hosts.get(message.to)?.node?.step(message);
@@ -287,16 +287,16 @@ export class InteractionEnv {
   #stabilize(among: readonly number[]): void {
     const ids = among.length > 0 ? among : [...this.#hosts.keys()].sort((a, b) => a - b);
     for (let i = 0; i < STEPS_MAX; i += 1) {
-      let hasMoved = false;
+      let didWork = false;
       for (const raftId of ids) {
-        hasMoved = this.#handle(raftId) || hasMoved;
+        didWork = this.#handle(raftId) || didWork;
       }
       const arriving = this.#network.filter((message) => ids.includes(message.to));
       this.#network = this.#network.filter((message) => !ids.includes(message.to));
       for (const message of arriving) {
         this.#hosts.get(message.to)?.node?.step(message);
       }
-      if (!hasMoved && arriving.length === 0) {
+      if (!didWork && arriving.length === 0) {
         return;
       }
     }
@@ -344,16 +344,16 @@ export class InteractionEnv {
 function parse(line: string): Command {
   const [verb = '', ...rest] = line.trim().split(/\s+/);
   const named = new Map<string, string>();
-  const places: string[] = [];
+  const args: string[] = [];
   for (const item of rest) {
     const at = item.indexOf('=');
     if (at > 0 && verb !== 'change') {
       named.set(item.slice(0, at), item.slice(at + 1));
     } else {
-      places.push(item);
+      args.push(item);
     }
   }
-  return { verb, places, named };
+  return { verb, places: args, named };
 }
 
 /** Simulates the host's disk write. */
@@ -364,25 +364,25 @@ function store(host: Host, { snapshot, entries, hardState, mustSync }: Ready): v
     return;
   }
   const first = entries[0]?.logIndex ?? Number.MAX_SAFE_INTEGER;
-  const kept = snapshot === undefined ? stored.entries.filter((entry) => entry.logIndex < first) : [];
+  const retained = snapshot === undefined ? stored.entries.filter((entry) => entry.logIndex < first) : [];
   host.stored = {
     hardState: hardState ?? host.lazyHardState ?? stored.hardState,
     snapshot: snapshot?.meta ?? stored.snapshot,
-    entries: [...kept, ...entries],
+    entries: [...retained, ...entries],
   };
   host.lazyHardState = undefined;
 }
 
-function placeOf(at: { readonly logIndex: number; readonly term: number }): string {
+function positionText(at: { readonly logIndex: number; readonly term: number }): string {
   return `${String(at.logIndex)}/${String(at.term)}`;
 }
 
 function entryText(entry: Entry): string {
   if (entry.kind === 'membership') {
-    return `${placeOf(entry)}(membership)`;
+    return `${positionText(entry)}(membership)`;
   }
   const data = TEXT.decode(entry.data);
-  return data === '' ? placeOf(entry) : `${placeOf(entry)}(${data})`;
+  return data === '' ? positionText(entry) : `${positionText(entry)}(${data})`;
 }
 
 function membershipText(membership: Membership): string {
@@ -396,12 +396,12 @@ function membershipText(membership: Membership): string {
   );
 }
 
-function answerOf(
+function resultText(
   result:
     | { readonly ok: true; readonly value: { logIndex: number; term: number } }
     | { readonly ok: false; readonly error: Error },
 ): string {
-  return result.ok ? `at ${placeOf(result.value)}` : `refused: ${result.error.message}`;
+  return result.ok ? `at ${positionText(result.value)}` : `refused: ${result.error.message}`;
 }
 
 function describe(message: Message): string {
@@ -427,7 +427,7 @@ function describe(message: Message): string {
     case 'preVoteReply':
       return `${head} ${message.isRejected ? 'no' : 'yes'}`;
     case 'snapshot':
-      return `${head} ${placeOf(message.snapshot.meta)}`;
+      return `${head} ${positionText(message.snapshot.meta)}`;
     case 'readIndexReply':
       return `${head} read ${String(message.context)} at ${String(message.logIndex)}`;
     case 'readIndex':
