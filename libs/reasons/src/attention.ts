@@ -10,7 +10,7 @@ export interface SummarisedService {
   readonly summary: ServiceSummary;
 }
 
-/** One line of "needs attention": what it is about, and what is wrong with it. */
+/** One item of the "needs attention" list: the affected object and its problem. */
 export type Problem =
   | {
       readonly kind: 'quorum';
@@ -43,7 +43,7 @@ export interface Cluster {
 
 const ORDER: readonly Problem['kind'][] = ['quorum', 'manager', 'service', 'node'];
 
-/** What a person should look at, the gravest first. */
+/** Lists the cluster's problems, most severe first. */
 export function problemsOf(cluster: Cluster): readonly Problem[] {
   const problems: Problem[] = [];
   if (!cluster.quorum) {
@@ -93,7 +93,7 @@ export interface Verdict {
   readonly nodesDown: number;
 }
 
-/** The one sentence on top of the overview, as numbers. */
+/** Returns the overall status and counts for the overview's headline. */
 export function verdictOf(cluster: Cluster): Verdict {
   const count = (family: string) =>
     cluster.services.filter(({ summary }) => summary.state.family === family).length;

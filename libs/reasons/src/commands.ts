@@ -1,6 +1,6 @@
 /**
- * The commands that do the next step, by the key of a sentence or its reason code. The first whose values are known is
- * shown; a word in capitals is for the reader to fill in.
+ * Suggested commands, by message key or reason code. The first one whose parameters are all known is shown. Uppercase
+ * words are placeholders for the user.
  */
 export const COMMANDS: Readonly<Record<string, readonly string[]>> = {
   'sched.constraint': ['swarm node update --label-add {label} NODE'],

@@ -20,7 +20,9 @@ export function overlayNodeIds(
   );
 }
 
-/** The probe failures in which one of the nodes `ids` is the receiver or a sender. `nodes` are all of the cluster. */
+/**
+ * Returns the probe failures in which one of `ids` is the receiver or a sender. `nodes` must list the entire cluster.
+ */
 export function dataPathFindings(ids: ReadonlySet<string>, nodes: readonly NodeFacts[]): Finding[] {
   return nodes.flatMap((node) =>
     conditionFindings(node)
@@ -29,7 +31,10 @@ export function dataPathFindings(ids: ReadonlySet<string>, nodes: readonly NodeF
   );
 }
 
-/** The ready nodes whose data path is not known. A probe needs two nodes that take part. A single node has no path. */
+/**
+ * Returns the ready nodes whose data path is unverified. A probe needs two participating nodes, and a single node has
+ * no data path.
+ */
 export function unprobedNodes(nodes: readonly NodeFacts[]): NodeFacts[] {
   const ready = nodes.filter(({ status }) => status.state === 'ready');
   const unprobed = ready.filter(({ status }) => status.isDataPathProbed !== true);

@@ -1,7 +1,7 @@
 /**
- * English, the reference: what is wrong (`says`), and what to do about it (`next`). A sentence may name what its reason
- * reports; `{self}` is the service or node it is about. The key of a sentence is a reason code, or begins with one and
- * says the same with more or with less.
+ * The English texts, which are the reference: the problem (`says`) and the next step (`next`). A message can use its
+ * reason's parameters, and `{self}` is the affected service or node. A key is a reason code, or a code with a suffix
+ * for a variant with more or less detail.
  */
 export const en = {
   says: {
@@ -246,7 +246,7 @@ export const en = {
     'cluster.disk': 'Remove unused images and volumes, or enlarge the disk.',
     'cluster.files': 'Remove unused images or small files to free inodes.',
   },
-  /** What one node lacks for a task. */
+  /** Why one node cannot run a task. */
   lacks: {
     'sched.resources': 'Not enough {res}: {need} required, {max} available.',
     'sched.plugin': 'Missing plugin {plugin}.',
@@ -264,7 +264,7 @@ export const en = {
     'node.unknown': 'No heartbeat since the last leader election.',
     'manager.lost': 'Unreachable.',
   },
-  /** What happened, by the action of its event. `{by}` is who did it, `{place}` where a task stood. */
+  /** Event messages, by action. `{by}` is the actor, and `{place}` is the task's slot name. */
   events: {
     'node.ready': 'Node {name} is ready.',
     'node.down': 'Node {name} is down.',
@@ -310,7 +310,7 @@ export const en = {
     'volume.restore-cancelled': 'The restore of volume {name} on {node} was cancelled.',
     'cluster.recovered': 'Cluster recovery finished. Scheduled backups have resumed.',
   },
-  /** What an entry of the audit log adds, by the code of each part; see detail.ts. */
+  /** Audit log details, by the code of each part. See detail.ts. */
   details: {
     none: 'no change',
     withMore: '{what}: {more}',
@@ -345,7 +345,7 @@ export const en = {
     replaced: 'replaced {what}',
     removed: 'removed {what}',
   },
-  /** What an exit code means, where it means something. */
+  /** The meaning of well-known exit codes. */
   exitCodes: {
     126: 'command not executable',
     127: 'command not found',
@@ -354,7 +354,7 @@ export const en = {
     139: 'segmentation fault',
     143: 'terminated (SIGTERM)',
   },
-  /** Around the sentences, where they are printed. */
+  /** Headings and labels for printed explanations. */
   labels: {
     noFailure: 'No failure found.',
     notRunning: 'No failure found, but not running normally (state: {state}).',
@@ -371,7 +371,7 @@ export const en = {
     change: 'Suggested fix',
     more: 'and {count} more',
   },
-  /** What is sent out: headings for several things of a kind, and the good news. */
+  /** Notification texts: titles for grouped alerts, and for resolved ones. */
   notices: {
     service: '{count} services are unhealthy',
     rollout: '{count} updates are stalled',
@@ -406,7 +406,7 @@ export const en = {
     test: 'Test notification for {channel}',
     testText: 'This channel receives notifications from cluster {cluster}.',
   },
-  /** Words that managers and nodes send as parameters. */
+  /** Translatable parameter values that managers and nodes send. */
   words: {
     service: 'service',
     network: 'network',

@@ -2,7 +2,7 @@ import { conditionFinding } from './find.ts';
 import { say, type Reader } from './say.ts';
 import { fill, type Params } from './texts.ts';
 
-/** What is on record of an event. */
+/** The stored fields of an event. */
 export interface EventFacts {
   readonly action: string;
   readonly severity: 'info' | 'warning' | 'error';
@@ -10,15 +10,15 @@ export interface EventFacts {
   readonly attributes?: Readonly<Record<string, string>> | undefined;
 }
 
-/** Before the parameters of a task's reason among the attributes of its event. */
+/** Prefix of the event attributes that hold the parameters of a task's reason. */
 const REASON_PARAM = 'reason.';
 
-/** Ended tasks: what there is to say is their reason. */
+/** Actions that are described by the task's reason. */
 const ENDS: ReadonlySet<string> = new Set(['task.failed', 'task.rejected']);
 
 /**
- * What happened, in the reader's language. Undefined where the record lacks what the sentence needs, as those of older
- * managers do: then its own English text is left.
+ * Describes an event in the reader's language. Returns undefined if a required attribute is missing, as in events from
+ * older managers. The caller then shows the stored English message.
  */
 export function tellEvent(event: EventFacts, reader: Reader): string | undefined {
   const { action, target, attributes = {} } = event;
@@ -35,12 +35,12 @@ export function tellEvent(event: EventFacts, reader: Reader): string | undefined
   }
   const texts: Readonly<Record<string, string>> = reader.texts.events;
   const text = texts[variantOf(action, event)];
-  // People are called by their names; tokens and hosts stay what they are.
+  // Users are shown by name. Tokens and hosts keep their prefix.
   const by = attributes['by']?.replace(/^user:/, '');
   return text === undefined ? undefined : fill(text, { ...attributes, by, name: target.name, place });
 }
 
-/** Some happenings have one action and more than one story. */
+/** Returns the message key. Some actions have several messages. */
 function variantOf(action: string, { severity, attributes }: EventFacts): string {
   if (action === 'rollout.completed' && severity !== 'info') {
     return 'rollout.incomplete';

@@ -1,6 +1,6 @@
 import type { Node, Service, Task } from '@skep/model';
 
-/** What is asked about. A task has its image instead of its whole spec, as the console knows it. */
+/** The objects that this package explains. A task has only its image instead of its spec, as in the console. */
 export type NodeFacts = Node;
 export type ServiceFacts = Service;
 export type TaskFacts = Omit<Task, 'spec' | 'assignedGenericResources' | 'requestId'> & {
@@ -9,12 +9,12 @@ export type TaskFacts = Omit<Task, 'spec' | 'assignedGenericResources' | 'reques
 
 export type NodeLookup = (id: string) => NodeFacts | undefined;
 
-/** A stored task as facts. */
+/** Converts a stored task to {@link TaskFacts}. */
 export function taskFacts(task: Task): TaskFacts {
   return { ...task, image: task.spec.container.image };
 }
 
-/** Label by which Docker marks the objects of a stack. */
+/** Docker's label for the objects of a stack. */
 export const STACK_LABEL = 'com.docker.stack.namespace';
 
 export function stackOf(labels: Readonly<Record<string, string>> | undefined): string | undefined {

@@ -12,10 +12,10 @@ import {
 import type { Params } from './texts.ts';
 import { isWanted, loopAround, nodeState, taskState } from './view-state.ts';
 
-/** `node.labels.disk==ssd`, as the label that a node lacks. Others, and names that a shell would read, are left out. */
+/** Extracts the label from a constraint such as `node.labels.disk==ssd`. It does not match shell metacharacters. */
 const LABEL_WANTED = /^node\.labels\.([\w./-]+)\s*==\s*([\w./:-]+)$/;
 
-/** Why a task is as it is: the reason that was reported, with what is known of the task itself. */
+/** Explains a task's state from its reported reason and status. */
 export function taskFinding(task: TaskFacts, nodeOf: NodeLookup): Finding {
   const { reason, state, err, message, atMs } = task.status;
   const own = task.nodeId === undefined ? undefined : nodeOf(task.nodeId);
@@ -29,7 +29,7 @@ export function taskFinding(task: TaskFacts, nodeOf: NodeLookup): Finding {
     return { code: 'task.checking', params: about, sinceMs };
   }
   if (reason !== undefined) {
-    // Managers name a node by its id where they have no name at hand.
+    // Managers report a node's ID when they do not have its name.
     const named = reason.params?.['node'];
     const node = named === undefined ? own : nodeOf(named);
     const params = { ...about, ...derived(task), ...reason.params, ...quotedCommand(reason.params) };
@@ -44,7 +44,7 @@ export function taskFinding(task: TaskFacts, nodeOf: NodeLookup): Finding {
   return { code, params, sinceMs };
 }
 
-/** A program name with spaces is a whole command line. The quotes show that, and let the API mask it. */
+/** A program name with spaces is an entire command line. The quotes show that, and let the API mask it. */
 function quotedCommand({ cmd = '' }: Params = {}): Params {
   return /\s/.test(cmd) ? { cmd: `\`${cmd}\`` } : {};
 }
@@ -53,7 +53,7 @@ function endOf({ code }: Params, err = ''): string {
   return code !== undefined && isLegacyPlainExit(err) ? 'run.exit' : 'engine.unknown';
 }
 
-/** What the status says beside its reason, and what a command needs of the reason. */
+/** Returns the parameters that are derived from the status: exit code, raw error and missing label. */
 function derived({ status: { container, err, reason } }: TaskFacts): Params {
   const [, key, value] = LABEL_WANTED.exec(reason?.params?.['constraint'] ?? '') ?? [];
   return {
@@ -63,13 +63,15 @@ function derived({ status: { container, err, reason } }: TaskFacts): Params {
   };
 }
 
-/** How often a place ended, since when, and with what code. */
+/** Describes a crash loop: its exit count, start time and last exit code. */
 export function loopFinding(loop: Omit<CrashLoop, 'places'>, self: string): Finding {
   const code = loop.exitCode === undefined ? undefined : String(loop.exitCode);
   return { code: 'run.loop', params: { self, count: String(loop.count), code }, sinceMs: loop.sinceMs };
 }
 
-/** What is wrong with a task: it failed, waits, is lost, or its place is in a crash loop. Undefined when it is well. */
+/**
+ * Returns a task's problem: it failed, is waiting, is lost or is in a crash loop. Returns undefined if it is healthy.
+ */
 export function taskTrouble(task: TaskFacts, nodeOf: NodeLookup, nowMs: number): Finding | undefined {
   const loop = loopAround(task, nowMs);
   if (loop !== undefined) {
@@ -81,10 +83,10 @@ export function taskTrouble(task: TaskFacts, nodeOf: NodeLookup, nowMs: number):
   return family === 'bad' || (isWaiting && isWanted(task)) ? taskFinding(task, nodeOf) : undefined;
 }
 
-/** Reasons that a loop's own sentence says already. */
+/** Reasons that the crash loop message already covers. */
 const SAID_BY_LOOP: ReadonlySet<string> = new Set(['run.exit', 'run.crashloop', 'run.done']);
 
-/** Why a task is as it is, for lists: an attempt that is well itself stands there for the loop of its place. */
+/** Explains a task in a list. A task without a specific reason reports its slot's crash loop, if there is one. */
 export function taskCause(task: TaskFacts, nodeOf: NodeLookup, nowMs: number): Finding {
   const loop = loopAround(task, nowMs);
   const own = taskFinding(task, nodeOf);
@@ -94,7 +96,7 @@ export function taskCause(task: TaskFacts, nodeOf: NodeLookup, nowMs: number): F
     : loopFinding(loop, task.serviceName);
 }
 
-/** What keeps a service from being well: its crash loop, and what ended the last attempt. */
+/** Returns why a service is unhealthy: its crash loop, and the reason of the last failed task. */
 export function causeFinding(
   { culprit, loop }: Pick<ServiceSummary, 'culprit' | 'loop'>,
   nodeOf: NodeLookup,
@@ -110,7 +112,7 @@ export function causeFinding(
   return { ...loopFinding(loop, culprit.serviceName), cause: isSaid ? undefined : last };
 }
 
-/** What a service waits for, and why waiting is futile if it is. */
+/** Returns the dependency that a service waits for, and its failure, if any. */
 export function dependencyFinding({
   spec,
   waitingFor,
@@ -142,7 +144,7 @@ function withHealthCheck(finding: Finding | undefined, { spec }: ServiceFacts): 
   return { ...finding, params: { ...finding.params, check: /^[\w./-]+(?=\s|$)/.exec(command)?.[0] } };
 }
 
-/** What is wrong with a service; undefined when it is well, or on its way without trouble. */
+/** Returns a service's problem, or undefined if it is healthy or progressing normally. */
 export function serviceTrouble(
   service: ServiceFacts,
   summary: ServiceSummary,
@@ -180,7 +182,7 @@ function texts(params: Readonly<Record<string, string | number>> = {}): Params {
   return Object.fromEntries(Object.entries(params).map(([name, value]) => [name, String(value)]));
 }
 
-/** States of a node that are no reason of its tasks, or another one. */
+/** Maps node state labels to reason codes where they differ. */
 const NODE_CODES: Readonly<Record<string, string>> = {
   'node.drain': 'node.drained',
   'node.pause': 'node.paused',
@@ -201,7 +203,7 @@ export function conditionFinding(kind: string, node: string, params: Params = {}
   return { code: `node.${kind}`, params: { ...params, self: node, node, raw: kind } };
 }
 
-/** What is wrong with a node, and with the managers without it. `nodes` are all of the cluster. */
+/** Returns a node's problem, with the remaining fault tolerance for a manager. `nodes` must list the entire cluster. */
 export function nodeTrouble(node: NodeFacts, nodes: readonly NodeFacts[]): Finding | undefined {
   const name = nodeName(node);
   const { sinceMs } = node.status;
@@ -223,7 +225,7 @@ export function nodeTrouble(node: NodeFacts, nodes: readonly NodeFacts[]): Findi
     : { code: NODE_CODES[label] ?? label, params: { self: name, node: name }, sinceMs };
 }
 
-/** The cluster without its majority. The managers' own view of each other may be older than that. */
+/** Describes a loss of quorum. Omits the counts if the stored reachability is stale and still shows a majority. */
 export function quorumFinding(nodes: readonly NodeFacts[]): Finding {
   const { managers, reachable } = faultTolerance(nodes);
   const isCounted = reachable <= managers / 2;

@@ -3,7 +3,7 @@ import { nodeTrouble } from './find.ts';
 import { say, type Reader } from './say.ts';
 import { fill, type Params } from './texts.ts';
 
-/** A node and what it lacks for a task. */
+/** A node and the requirements of a task that it does not meet. */
 export interface NodeFit {
   readonly node: NodeFacts;
   readonly lacks: readonly { readonly code: string; readonly params?: Params | undefined }[];
@@ -15,11 +15,11 @@ interface Wish {
   readonly service: string;
   readonly nanoCpus: number;
   readonly memoryBytes: number;
-  /** The task has data on a node. Its constraints may be all that keeps it there. */
+  /** The task has data on a node, and its constraints may be all that keeps it there. */
   readonly hasLocalData?: boolean;
 }
 
-/** What a node lacks, a sentence each. */
+/** Returns one message for each requirement that a node does not meet. */
 export function lacksOf({ node, lacks }: NodeFit, reader: Reader): string[] {
   const texts: Readonly<Record<string, string>> = reader.texts.lacks;
   const words: Readonly<Record<string, string>> = reader.texts.words;
@@ -35,15 +35,15 @@ export function lacksOf({ node, lacks }: NodeFit, reader: Reader): string[] {
   });
 }
 
-/** Nodes that lack the same. */
+/** A group of nodes that fail the same requirements. */
 export interface Lacking {
   readonly nodes: readonly string[];
   readonly lacks: readonly string[];
 }
 
 /**
- * Nodes that lack the same as one line, those that lack least first, and of these the most. Empty where a node fits: then
- * the task waits for something else.
+ * Groups nodes by their unmet requirements: fewest requirements first, then the largest group. Returns nothing if any
+ * node fits, because the task then waits for another reason.
  */
 export function groupByLacks(
   nodes: readonly { readonly name: string; readonly lacks: readonly string[] }[],
@@ -58,13 +58,15 @@ export function groupByLacks(
 }
 
 const MIB = 2 ** 20;
-/** Less than that cannot be reserved (`MEMORY_BYTES_MIN` of the model, whose schemas the console does without). */
+/**
+ * The minimum reservation. It duplicates the model's `MEMORY_BYTES_MIN` to keep the schemas out of the console bundle.
+ */
 const MEBIBYTES_MIN = 4;
 const SAFE = /^(?:node|engine)\.[\w.:/=!@ -]+$/;
 
 /**
- * The command of the smallest single change after which some node takes the task: rather one for a node that is kept
- * out by hand than one that asks less for the service. None where a node fits already: then the task only waits its turn.
+ * Suggests the command for the smallest single change that makes the task schedulable. Prefers activating a node to
+ * reducing the service's requirements. Returns undefined if a node already fits.
  */
 export function smallestChange(fits: readonly NodeFit[], wish: Wish): string | undefined {
   if (fits.some(({ lacks }) => lacks.length === 0)) {
@@ -91,7 +93,7 @@ function changeFor(fit: NodeFit, wish: Wish): Change | undefined {
     case 'sched.maxreplicas':
       return { cost: 1, command: update(`--replicas-max-per-node ${String(Number(n) + 1)}`) };
     case 'sched.resources':
-      // What a service reserves beside memory and processors, it needs: a graphics card is not made smaller.
+      // Only memory and CPU reservations can be lowered. A generic resource such as a GPU is a hard requirement.
       return res === 'memory' || res === 'CPU' ? reserveLess(fit, wish, update) : undefined;
     case 'sched.constraint':
       return SAFE.test(constraint) && wish.hasLocalData !== true
@@ -102,7 +104,9 @@ function changeFor(fit: NodeFit, wish: Wish): Change | undefined {
   }
 }
 
-/** Less memory and fewer processors, as far as the node is short of them. The cost is the share that is given up. */
+/**
+ * Lowers the memory and CPU reservations to what the node has free. The cost grows with the fraction that is given up.
+ */
 function reserveLess(fit: NodeFit, wish: Wish, update: (flags: string) => string): Change | undefined {
   const mebibytes = Math.floor(fit.freeMemoryBytes / MIB);
   const cpus = Math.floor(fit.freeNanoCpus / 1e7) / 100;

@@ -23,7 +23,7 @@ function languageOf(tag: string): Language | undefined {
   return language === 'en' || language === 'fr' ? language : undefined;
 }
 
-/** The language of a request, by its `Accept-Language`: the one that is preferred among those there are. */
+/** Returns the best supported language of an `Accept-Language` header. */
 export function languageOfHeader(header: string | undefined): Language {
   const wanted = (header ?? '').split(',').flatMap((part) => {
     const [tag = '', ...parameters] = part.split(';');
@@ -35,7 +35,7 @@ export function languageOfHeader(header: string | undefined): Language {
   return wanted.toSorted((a, b) => b.weight - a.weight)[0]?.language ?? 'en';
 }
 
-/** The language of a terminal: the first of LC_ALL, LC_MESSAGES and LANG that is set. */
+/** Returns the language of the first of LC_ALL, LC_MESSAGES and LANG that is set. */
 export function languageOfEnvironment(environment: Readonly<Record<string, string | undefined>>): Language {
   const set = [environment['LC_ALL'], environment['LC_MESSAGES'], environment['LANG']].find(
     (value) => value !== undefined && value !== '',

@@ -3,7 +3,7 @@ import type { NodeFacts } from './facts.ts';
 interface Tolerance {
   readonly managers: number;
   readonly reachable: number;
-  /** How many more managers may fail before the majority is lost. */
+  /** How many more managers can fail before quorum is lost. */
   readonly tolerance: number;
 }
 
@@ -18,14 +18,14 @@ export function faultTolerance(nodes: readonly NodeFacts[]): Tolerance {
   return toleranceOf(managers.length, reachable);
 }
 
-/** The same once one more is a manager: `node`, or a new one that is there. */
+/** Returns the fault tolerance after promoting `node`, or after adding a new, reachable manager. */
 export function faultToleranceWith(nodes: readonly NodeFacts[], node?: NodeFacts): Tolerance {
   const { managers, reachable } = faultTolerance(nodes);
   const isThere = node === undefined || node.status.state === 'ready';
   return toleranceOf(managers + 1, reachable + (isThere ? 1 : 0));
 }
 
-/** The same once `node` is no manager any more. */
+/** Returns the fault tolerance after demoting `node`. */
 export function faultToleranceWithout(nodes: readonly NodeFacts[], node: NodeFacts): Tolerance {
   return faultTolerance(nodes.filter(({ id }) => id !== node.id));
 }

@@ -3,7 +3,7 @@ import type { Node, Service } from '@skep/model';
 import { conditionFindings } from './find.ts';
 import type { Finding } from './say.ts';
 
-/** Returns one finding per node that cannot serve mesh ports of the service, because something else holds them there. */
+/** Returns one finding per node on which another process uses one of the service's routing mesh ports. */
 export function portConflictFindings(
   { endpoint }: Pick<Service, 'endpoint'>,
   nodes: readonly Node[],

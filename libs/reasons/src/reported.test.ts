@@ -9,15 +9,15 @@ import { VARIANTS, say } from './say.ts';
 import { fill, holesOf } from './texts.ts';
 
 /**
- * What managers and nodes report is read from their sources: whoever adds a reason or a parameter there hears here that
- * nobody can be told of it yet.
+ * Extracts the reason codes from the sources of managers and agents, so that a new code or parameter without a message
+ * fails this test.
  */
 const ROOT = join(import.meta.dirname, '../../..');
 const REASON_CODE = /^(?:sched|image|start|run|node|engine|volume)\.[a-z]+$/;
 
 interface Report {
   readonly code: string;
-  /** Names of the parameters that go with it, as far as they are written beside it. */
+  /** The names of its parameters, if they appear next to the code. */
   readonly params: readonly string[];
   readonly where: string;
 }
@@ -39,7 +39,7 @@ function valueOf(object: ts.ObjectLiteralExpression, name: string): ts.Expressio
         : undefined;
 }
 
-/** Keys of an object that is written out, or of the constant of that name in the same file. */
+/** Returns the keys of an object literal, or of the constant with that name in the same file. */
 function keysOf(value: ts.Expression | undefined, file: ts.SourceFile): string[] {
   if (value === undefined) {
     return [];
@@ -68,7 +68,7 @@ function keysOf(value: ts.Expression | undefined, file: ts.SourceFile): string[]
 function reportsIn(path: string): Report[] {
   const file = ts.createSourceFile(path, readFileSync(join(ROOT, path), 'utf8'), ts.ScriptTarget.Latest);
   const found: Report[] = [];
-  // A code that is chosen in one place and sent in another has the parameters of that other place.
+  // A code that is chosen in one function and sent in another gets the parameters of the sender.
   let sentLater: string[] = [];
   const add = (code: ts.Expression | undefined, params: ts.Expression | undefined): void => {
     if (code === undefined) {
@@ -117,7 +117,7 @@ const sources = globSync(['libs/{orchestrator,controlplane}/src/**/*.ts', 'agent
 }).filter((path) => !/\.i?test\.ts$|\/(?:testing|bench)\//.test(path));
 const reports = sources.flatMap(reportsIn).concat(volumeWaits());
 
-/** What is known of every task, whatever is reported; see `taskFinding`. */
+/** The parameters that every task has. See `taskFinding`. */
 const KNOWN = { self: 'web', ref: 'web:1', node: 'worker-1' };
 
 test('the sources tell what is reported', () => {

@@ -1,32 +1,32 @@
 import { COMMANDS } from './commands.ts';
 import { fill, type Params, type SentenceKey, type Texts } from './texts.ts';
 
-/** What is wrong, without words: a reason code with its parameters, and since when. */
+/** A language-independent problem: a reason code, its parameters, and when it started. */
 export interface Finding {
   readonly code: string;
   readonly params: Params;
   readonly sinceMs?: number | undefined;
-  /** What lies behind it, which tells more. */
+  /** The underlying cause. */
   readonly cause?: Finding | undefined;
 }
 
-/** The language of a reader, and how they are told a time. */
+/** A user's locale: the texts of their language, and a time formatter. */
 export interface Reader {
   readonly texts: Texts;
   readonly time: (atMs: number) => string;
 }
 
-/** What is wrong, since when, and what to do about it, in the reader's language. */
+/** A localized explanation: the problem, when it started, and the next step. */
 export interface Why {
   readonly code: string;
   readonly headline: string;
   readonly sinceMs?: number;
   readonly next: string;
-  /** The command that does the next step, where there is one. */
+  /** A command for the next step, if there is one. */
   readonly command?: string;
 }
 
-/** Codes with more than one sentence: the first whose parameters are all known is said. */
+/** Codes with several messages. The first one whose parameters are all known is used. */
 export const VARIANTS: Readonly<Record<string, readonly SentenceKey[]>> = {
   'sched.constraint': ['sched.constraintNode', 'sched.constraint'],
   'sched.port': ['sched.port', 'sched.portUnnamed'],
@@ -54,7 +54,9 @@ export const VARIANTS: Readonly<Record<string, readonly SentenceKey[]>> = {
   'cluster.quorum': ['cluster.quorum', 'cluster.quorumUncounted'],
 };
 
-/** States whose own next step comes before that of their cause: going back helps whatever was wrong. */
+/**
+ * Codes whose next step takes precedence over that of their cause. For example, a rollback helps whatever the cause is.
+ */
 const OWN_STEP: ReadonlySet<string> = new Set([
   'service.paused',
   'service.rollingBack',
@@ -64,9 +66,10 @@ const OWN_STEP: ReadonlySet<string> = new Set([
   'run.maxattempts',
 ]);
 
-/** Parameters whose values are words, not names. */
+/** Parameters whose values are translated. */
 const WORDS = ['res', 'why'] as const;
 
+/** Renders a finding and its chain of causes in the reader's language. */
 export function say(finding: Finding, reader: Reader): Why {
   const { code, cause } = finding;
   const own = sayOne(finding, reader);
@@ -107,7 +110,7 @@ function sayOne({ code, params: given, sinceMs }: Finding, { texts, time }: Read
   };
 }
 
-/** A code of a newer manager or node has no sentence here: then the engine's own words are left. */
+/** Falls back to the raw error for an unknown code, such as one from a newer manager or node. */
 function sentenceOf(code: string, params: Params, { says }: Texts): readonly [key: string, text: string] {
   const known: Readonly<Record<string, string>> = says;
   const last = VARIANTS['engine.unknown'] ?? [];
@@ -131,7 +134,7 @@ function commandOf(key: string, code: string, params: Params): string | undefine
   return undefined;
 }
 
-/** What an exit code means, where it means something. */
+/** Returns the meaning of a well-known exit code. */
 export function exitMeaning(code: number, { exitCodes }: Texts): string | undefined {
   return (exitCodes as Readonly<Record<number, string | undefined>>)[code];
 }

@@ -13,13 +13,13 @@ import {
   type ViewState,
 } from './view-state.ts';
 
-/** Places of a service whose program ends again and again, told by the one that did so most often. */
+/** A service's crash loop, described by the slot with the most exits. */
 export interface CrashLoop {
   readonly count: number;
   readonly sinceMs: number;
   readonly lastMs: number;
   readonly exitCode?: number | undefined;
-  /** How many places loop. */
+  /** The number of slots that are in a crash loop. */
   readonly places: number;
 }
 
@@ -28,9 +28,9 @@ export interface ServiceSummary {
   readonly desired: number;
   readonly healthy: number;
   readonly slots: readonly Slot[];
-  /** Families of the slots in order, missing ones as `wait`: the slot bar. */
+  /** The state family of each slot, for the slot bar. Missing slots are `wait`. */
   readonly bar: readonly Family[];
-  /** The task whose reason speaks for the service, when it is not well. */
+  /** The task whose reason explains an unhealthy service. */
   readonly culprit: TaskFacts | undefined;
   /** A task that waits for its first successful health check. It becomes the culprit once the service is late. */
   readonly checking?: TaskFacts | undefined;
@@ -40,12 +40,12 @@ export interface ServiceSummary {
   readonly stack: string | undefined;
 }
 
-/** Tasks may take this long to come up before a service counts as degraded. */
+/** How long tasks may take to start before the service counts as degraded. */
 export const START_GRACE_MS = 15_000;
 
 /**
- * Nodes that should run a task of a global service. One that is down or drained need not, however long its last task
- * lingers; where none is left, the service is short of them all.
+ * Returns the slots in which a global service should run. Excludes down or drained nodes, even if their last task
+ * lingers, unless no other slot is left.
  */
 function placesOf(slots: readonly Slot[]): readonly Slot[] {
   const filled = slots.filter((slot) => slot.current !== undefined);
@@ -67,9 +67,10 @@ export function desiredCount(service: ServiceFacts, slots: readonly Slot[]): num
 }
 
 /**
- * Whether a task is what its service wants now. Tasks that an update need not touch keep their older number, so a
- * rollout that has finished has them all, and a rollback has all but those of the version it leaves. An update that is
- * resumed after failures gets a new number; what it had replaced before keeps the one between.
+ * Whether a task is on its service's current version. A task that an update does not replace keeps its older spec
+ * version. So after a completed rollout all tasks count, and during a rollback all but those of the version being left.
+ * An update that is resumed after failures gets a new version, and the tasks that it already replaced keep the one in
+ * between.
  */
 export function isOnVersion(service: ServiceFacts, task: TaskFacts): boolean {
   const { updateStatus, specVersion, previousSpecVersion } = service;
@@ -93,7 +94,7 @@ export function mayComplete({ spec }: Pick<ServiceFacts, 'spec'>): boolean {
   return spec.mode.type.endsWith('-job') || (spec.task.restart?.condition ?? 'any') !== 'any';
 }
 
-/** Tasks of earlier runs of a job are history and say nothing about its state. */
+/** Tasks of a job's earlier runs are history and do not affect its state. */
 export function isOfCurrentRun(
   service: Pick<ServiceFacts, 'jobIteration'>,
   task: Pick<TaskFacts, 'jobIteration'>,
@@ -129,13 +130,13 @@ function isHealthy(task: TaskFacts | undefined, isJob: boolean, node: NodeFacts 
   return isWanted(task) && taskState(task, node).family === 'ok';
 }
 
-/** Ended without having been asked to. A job is meant to complete; a service is not. */
+/** Whether a task exited unexpectedly. Completion is expected only in a job. */
 function isFallen(task: TaskFacts | undefined, isJob: boolean): boolean {
   const state = task?.status.state;
   return state === 'failed' || state === 'rejected' || (state === 'complete' && !isJob);
 }
 
-/** The latest attempt of a slot that ended by itself and has no healthy successor. */
+/** Returns a slot's latest task that failed or is unhealthy, unless a healthy replacement is running. */
 function failureOf(slot: Slot, isJob: boolean): TaskFacts | undefined {
   const { current } = slot;
   if (isFallen(current, isJob)) {
@@ -154,11 +155,11 @@ function failureOf(slot: Slot, isJob: boolean): TaskFacts | undefined {
 interface Looping {
   readonly keys: ReadonlySet<string>;
   readonly loop: CrashLoop | undefined;
-  /** The attempt that ended last in the place that loops most. */
+  /** The last terminated task of the slot with the most exits. */
   readonly culprit: TaskFacts | undefined;
 }
 
-/** The places that are in a crash loop now, also while their next attempt runs. */
+/** Finds the slots that are in a crash loop, even if their latest task is running. */
 function loopingOf(slots: readonly Slot[], nowMs: number): Looping {
   const found = slots.flatMap((slot) => {
     const loop = slot.current === undefined ? undefined : crashLoopOf(slot.current, nowMs);
@@ -192,7 +193,7 @@ export const isWaitingForLostVolume = (task: TaskFacts | undefined): boolean =>
 interface Waiting {
   /** Tasks without a node; those whose volume is lost come first. */
   readonly unplaced: readonly TaskFacts[];
-  /** Tasks that a transfer holds, which is planned downtime. */
+  /** Tasks that wait for a transfer, which is planned downtime. */
   readonly held: readonly TaskFacts[];
 }
 
@@ -227,7 +228,7 @@ export function failedSlots({ updateStatus }: Pick<ServiceFacts, 'updateStatus'>
   return updateStatus?.failedSlots ?? legacyFailedSlots(updateStatus?.message ?? '');
 }
 
-/** Who has paused the update of a service; undefined when it goes on, or was paused by failures. */
+/** Returns who paused a service's update. Returns undefined if it is not paused, or paused after failures. */
 export function pausedBy({ updateStatus }: Pick<ServiceFacts, 'updateStatus'>): string | undefined {
   const { state, message = '', pausedBy: actor = legacyPausedBy(message) } = updateStatus ?? {};
   return state === 'paused' || state === 'rollback_paused' ? actor?.replace(/^user:/, '') : undefined;
@@ -258,7 +259,7 @@ function updateState(service: ServiceFacts, facts: Facts, updated: number): View
   }
 }
 
-/** The state of a service that a dependency holds back. A pause by a user comes first. */
+/** Returns the state of a service that waits for a dependency. A manual pause takes precedence. */
 function dependencyState(service: ServiceFacts, facts: Facts): ViewState | undefined {
   const { waitingFor, updateStatus } = service;
   if (waitingFor === undefined || pausedBy(service) !== undefined) {
@@ -290,7 +291,7 @@ function jobState({ healthy, desired, givenUp, looping, unplaced }: Facts): View
     : view('ok', 'complete', 'service.jobDone');
 }
 
-/** The state of a service that its volumes determine; undefined when they do not. */
+/** Returns the state of a service that waits for a volume, or undefined if it does not. */
 function volumeState({ healthy, desired, held, hasLostVolume }: Facts): ViewState | undefined {
   if (hasLostVolume && healthy === 0) {
     return view('bad', 'failed', 'service.down', { healthy, desired });
@@ -339,7 +340,7 @@ function settledState({ desired, completed }: Facts): ViewState {
     : view('ok', 'running', 'service.healthy');
 }
 
-/** The slots that count: those that have a task, and those whose task has run to its end. */
+/** Returns the slots to count: those with a current task, and those whose task has finished. */
 function shownSlots(service: ServiceFacts, all: readonly Slot[]): readonly Slot[] {
   const { type } = service.spec.mode;
   const isGlobal = type.startsWith('global');
@@ -369,7 +370,7 @@ function stateOf(service: ServiceFacts, facts: Facts, updated: number): ViewStat
   );
 }
 
-/** The last attempt of a place that nobody fills any more, where places are missing. */
+/** Returns the last failed task of a slot that was not refilled, if the service is short of slots. */
 function leftBehind(all: readonly Slot[], desired: number, isJob: boolean): TaskFacts | undefined {
   const isMissing = all.filter((slot) => slot.current !== undefined).length < desired;
   return isMissing ? all.map((slot) => slot.history[0]).find((task) => isFallen(task, isJob)) : undefined;
@@ -382,7 +383,7 @@ function familyOf(slot: Slot, nodeOf: NodeLookup): Family {
     : taskState(task, task.nodeId === undefined ? undefined : nodeOf(task.nodeId)).family;
 }
 
-/** How a service does, from the service and its tasks. */
+/** Computes a service's state from its tasks. */
 export function summarise(
   service: ServiceFacts,
   tasks: readonly TaskFacts[],

@@ -1,7 +1,7 @@
 import type { TaskFacts } from './facts.ts';
 import { isEnded, isWanted } from './view-state.ts';
 
-/** One place a task may stand: a slot number, or a node for global services. The newest wanted attempt comes first. */
+/** The tasks of one replica: a numbered slot, or one node of a global service. `current` is the newest active task. */
 export interface Slot {
   readonly key: string;
   readonly slot: number;
@@ -19,7 +19,7 @@ export function slotKeyOf(task: Pick<TaskFacts, 'slot' | 'nodeId' | 'id'>): stri
   return task.slot > 0 ? String(task.slot) : (task.nodeId ?? task.id);
 }
 
-/** Groups the tasks of one service by slot; slots in order, global ones by node id. */
+/** Groups a service's tasks by slot, sorted by slot number or, for a global service, by node ID. */
 export function slotsOf(tasks: readonly TaskFacts[]): readonly Slot[] {
   const groups = new Map<string, TaskFacts[]>();
   for (const task of tasks) {

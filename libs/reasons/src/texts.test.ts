@@ -25,7 +25,7 @@ const all = parts.flatMap((part) =>
   })),
 );
 
-/** The code that a sentence belongs to. */
+/** Returns the reason code of a message key. */
 function codeOf(key: string): string {
   return Object.entries(VARIANTS).find(([, keys]) => (keys as readonly string[]).includes(key))?.[0] ?? key;
 }

@@ -2,7 +2,7 @@ import { crashLoopOf } from '@skep/model/looping';
 
 import type { NodeFacts, TaskFacts } from './facts.ts';
 
-/** The six colour families of states; inside a family the glyph tells the states apart. */
+/** The six colour families of states. The glyph distinguishes the states within a family. */
 export type Family = 'ok' | 'go' | 'wait' | 'warn' | 'bad' | 'off';
 
 export type Glyph =
@@ -21,7 +21,7 @@ export type Glyph =
   | 'complete'
   | 'attention';
 
-/** A state as people see it. `label` is a key under `states` in the messages; `params` fill it. */
+/** A state for display. `label` is a key under `states` in the messages, and `params` fill its placeholders. */
 export interface ViewState {
   readonly family: Family;
   readonly glyph: Glyph;
@@ -68,7 +68,7 @@ export function isEnded(task: TaskFacts): boolean {
   return ENDED.has(task.status.state);
 }
 
-/** Whether the control plane still wants this task to run (or to complete, for a job). */
+/** Whether the task's desired state is to run or, for a job, to complete. */
 export function isWanted(task: TaskFacts): boolean {
   return !ENDED.has(task.desiredState) || task.desiredState === 'complete';
 }
@@ -88,14 +88,14 @@ export function taskState(task: TaskFacts, node?: NodeFacts): ViewState {
   return TASK_STATES[state];
 }
 
-/** The crash loop that the place of a task is in, as long as its next attempt waits or runs. */
+/** Returns the crash loop of a task's slot, while the task is waiting or running. */
 export function loopAround(task: TaskFacts, nowMs: number): ReturnType<typeof crashLoopOf> {
   return isWanted(task) && !isEnded(task) ? crashLoopOf(task, nowMs) : undefined;
 }
 
 /**
- * The state of a task as every list and picture shows it. A place that ends again and again is broken while its next
- * attempt waits or runs: else it blinks between well and failed.
+ * Returns a task's display state. A slot in a crash loop stays bad while its next task waits or runs, so that the state
+ * does not flap.
  */
 export function taskStateAt(task: TaskFacts, node: NodeFacts | undefined, nowMs: number): ViewState {
   const state = taskState(task, node);
@@ -104,7 +104,7 @@ export function taskStateAt(task: TaskFacts, node: NodeFacts | undefined, nowMs:
     : view('bad', 'attention', state.family === 'ok' ? 'task.again' : state.label);
 }
 
-/** Whether a task takes a place on its node: all that have not ended do, and failures that nothing has followed yet. */
+/** Whether a task is shown on its node: it has not terminated, or it failed and has no replacement yet. */
 export function takesPlace(task: TaskFacts): boolean {
   return !isEnded(task) || (isWanted(task) && taskState(task).family === 'bad');
 }
@@ -143,7 +143,7 @@ export function nodeState(node: NodeFacts): ViewState {
 
 const GRAVITY: readonly Family[] = ['off', 'ok', 'wait', 'go', 'warn', 'bad'];
 
-/** Negative when `a` is graver than `b`: sorts the worst first. */
+/** Comparator that sorts the most severe family first. */
 export function compareGravity(a: Family, b: Family): number {
   return GRAVITY.indexOf(b) - GRAVITY.indexOf(a);
 }
@@ -157,7 +157,7 @@ const STACK_STATES: Readonly<Record<Family, { readonly glyph: Glyph; readonly la
   off: { glyph: 'stopped', label: 'stack.off' },
 };
 
-/** A stack is as well as its worst service, and says how many are so. */
+/** Returns a stack's state: that of its worst service, with the number of services in it. */
 export function stackState(services: readonly ViewState[]): ViewState {
   const worst = services.toSorted((a, b) => compareGravity(a.family, b.family))[0];
   if (worst === undefined) {
