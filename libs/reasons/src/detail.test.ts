@@ -21,7 +21,7 @@ test.each([
   ['for this the quorum is missing', 'for this the quorum is missing'],
   ['role viewer, 30 days', 'rôle viewer, 30 jours'],
   ['', ''],
-])('"%s" is told in French, as far as it has a known form', (detail, french) => {
+])('translates the recognised parts of "%s" to French', (detail, french) => {
   expect(tellDetail({ detail }, LANGUAGES.fr)).toBe(french);
 });
 
@@ -32,7 +32,7 @@ test.each([
   'revision 4: created service web, network net; removed config old',
   'role viewer, 30 days',
   'all sessions',
-])('"%s" stays as it is in English', (detail) => {
+])('leaves "%s" unchanged in English', (detail) => {
   expect(tellDetail({ detail }, LANGUAGES.en)).toBe(detail);
 });
 
@@ -44,7 +44,7 @@ test.each([
   expect(storedDetail(legacyDetailParts(detail), LANGUAGES.en)).toBe(detail);
 });
 
-test('a detail with codes is translated whatever its English text is', () => {
+test('translates a detail from its codes, regardless of its English text', () => {
   const detailParts = [
     { code: 'revision', params: { what: '4' } },
     { code: 'created', params: { kind: 'network', name: 'net' } },

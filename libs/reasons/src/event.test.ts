@@ -9,7 +9,7 @@ const tell = (event: Partial<EventFacts>, language: Language = 'en'): string | u
     { texts: LANGUAGES[language], time: String },
   );
 
-test('an event is told by its action and what is on record', () => {
+test('describes an event from its action and attributes', () => {
   expect(tell({})).toBe('Node web is ready.');
   expect(tell({}, 'fr')).toBe('Le nœud web est prêt.');
   expect(tell({ action: 'service.updated', attributes: { by: 'user:ann' } }, 'fr')).toBe(
@@ -17,25 +17,25 @@ test('an event is told by its action and what is on record', () => {
   );
 });
 
-test('a node that somebody drains says who', () => {
+test('names the user who drained a node', () => {
   expect(tell({ action: 'node.drain', attributes: { by: 'user:ann' } })).toBe('ann drained node web.');
   expect(tell({ action: 'node.drain' })).toBeUndefined();
 });
 
-test('a record that lacks something, or is of a newer kind, keeps its own text', () => {
+test('returns undefined for missing attributes or an unknown action', () => {
   expect(tell({ action: 'service.updated' })).toBeUndefined();
   expect(tell({ action: 'moon.rose' })).toBeUndefined();
   expect(tell({ target: {} })).toBeUndefined();
 });
 
-test('a rollout that ended with failures says so', () => {
+test('reports the failures of a completed rollout', () => {
   const attributes = { failed: '1', total: '3' };
   expect(tell({ action: 'rollout.completed' })).toBe('Update of web completed.');
   expect(tell({ action: 'rollout.completed', severity: 'warning' })).toBeUndefined();
   expect(tell({ action: 'rollout.completed', severity: 'warning', attributes })).toMatch(/in 1 of 3 slots/);
 });
 
-test('a rollout is paused by its failures, or by a person', () => {
+test('distinguishes a pause after failures from a manual pause', () => {
   const action = 'rollout.paused';
   expect(tell({ action, severity: 'error', attributes: { failed: '1', total: '3' } })).toMatch(
     /1 of 3 slots/,
@@ -47,17 +47,17 @@ test('a rollout is paused by its failures, or by a person', () => {
   expect(tell({ action })).toBeUndefined();
 });
 
-test.each(['backup.incomplete', 'backup.damaged', 'backup.failed'])('%s says why', (action) => {
+test.each(['backup.incomplete', 'backup.damaged', 'backup.failed'])('includes the cause in %s', (action) => {
   expect(tell({ action, attributes: { why: 'disk full' } }, 'fr')).toMatch(/sauvegarde.* disk full$/);
   expect(tell({ action })).toBeUndefined();
 });
 
-test('a task that ran out of memory is named by its place', () => {
+test('names the slot of a task that ran out of memory', () => {
   const attributes = { service: 'web', slot: '2' };
   expect(tell({ action: 'task.oom', attributes }, 'fr')).toBe('web.2 a manqué de mémoire (OOM).');
 });
 
-test('a task that failed says its reason', () => {
+test('includes the reason of a failed task', () => {
   const known = { service: 'web', slot: '2', node: 'h1', reason: 'run.exit' };
   const event = { action: 'task.failed', severity: 'warning' } as const;
   expect(tell({ ...event, attributes: { ...known, 'reason.code': '3' } })).toBe(

@@ -53,11 +53,11 @@ const aboutTask = (each: TaskFacts, language?: Language): Why | undefined =>
   told(taskTrouble(each, nodeOf, NOW), language);
 
 describe('a task', () => {
-  test('that runs, or was stopped, has no trouble', () => {
+  test('has no problem if it is running or was shut down', () => {
     expect(aboutTask(task({}))).toBeUndefined();
     expect(aboutTask(task({ state: 'shutdown' }, { desiredState: 'shutdown' }))).toBeUndefined();
   });
-  test('that is well in a crash loop tells the loop in lists, and one with a reason of its own tells that', () => {
+  test('reports its crash loop in lists, unless it has a more specific reason', () => {
     const loop = { count: 9, sinceMs: NOW - 50_000, lastMs: NOW, exitCode: 3 };
     const codeOf = (each: TaskFacts, nowMs = NOW) => taskCause(each, nodeOf, nowMs).code;
     expect(codeOf(task({}, { loop }))).toBe('run.loop');
@@ -68,7 +68,7 @@ describe('a task', () => {
     expect(codeOf(task({}, { loop, nodeId: 'n2' }))).toBe('task.lost');
     expect(codeOf(task({}, { loop }), NOW + 600_000)).toBe('engine.unknown');
   });
-  test('that failed says why, since when, and what to do', () => {
+  test('that failed reports the cause, the time and the next step', () => {
     const failed = task({ state: 'failed', reason: { code: 'run.exit', params: { code: '3' } } });
     expect(aboutTask(failed)).toEqual({
       code: 'run.exit',
@@ -79,7 +79,7 @@ describe('a task', () => {
     });
     expect(aboutTask(failed, 'fr')?.headline).toBe('Le conteneur s’est arrêté avec le code 3.');
   });
-  test('that waits does so since it was made, and a missing label has its command', () => {
+  test('that is pending reports its creation time, and suggests adding a missing label', () => {
     const reason = { code: 'sched.constraint', params: { constraint: 'node.labels.disk==nvme' } };
     const waiting = task({ state: 'pending', reason }, { nodeId: undefined });
     expect(aboutTask(waiting)).toMatchObject({
@@ -91,7 +91,7 @@ describe('a task', () => {
       'Waiting to be scheduled on a node.',
     );
   });
-  test('has no command with words that a shell would read', () => {
+  test('gets no suggested command with shell metacharacters', () => {
     const reason = { code: 'sched.constraint', params: { constraint: 'node.labels.disk==$(reboot)' } };
     expect(aboutTask(task({ state: 'pending', reason }, { nodeId: undefined }))?.command).toBeUndefined();
   });
@@ -101,13 +101,13 @@ describe('a task', () => {
       sinceMs: NOW - 5_000,
     });
   });
-  test('that runs in a crash loop is in trouble', () => {
+  test('that is running in a crash loop has a problem', () => {
     const loop = { count: 5, sinceMs: NOW - 40_000, lastMs: NOW - 1_000, exitCode: 0 };
     expect(aboutTask(task({}, { loop }))?.headline).toBe(
       'Exited 5 times since -40s, most recently with code 0.',
     );
   });
-  test('with a reason of a newer node has the words of the engine', () => {
+  test('with an unknown reason code falls back to the raw error', () => {
     const odd = task({ state: 'failed', err: 'flux too low', reason: { code: 'run.flux' } });
     expect(aboutTask(odd)?.headline).toBe('The node reported: flux too low');
     const silent = task({ state: 'failed', reason: { code: 'run.flux' } });
@@ -133,10 +133,10 @@ describe('a service', () => {
     told(serviceTrouble(which, summarise(which, tasks, nodeOf, NOW), nodeOf));
   const ill = task({ state: 'failed', reason: { code: 'run.oom', params: { limit: '64 MiB' } } });
 
-  test('that is well has no trouble', () => {
+  test('that is healthy has no problem', () => {
     expect(about(service(), [task({})])).toBeUndefined();
   });
-  test('that is down has the reason and the step of what keeps it so', () => {
+  test('that is down reports the cause and next step of its failed task', () => {
     expect(about(service(), [ill])).toEqual({
       code: 'service.down',
       headline: 'Down, 0 of 1 running. Out of memory: the container exceeded its limit of 64 MiB.',
@@ -145,14 +145,14 @@ describe('a service', () => {
       command: 'swarm service update --limit-memory BYTES web',
     });
   });
-  test('whose update is paused is best rolled back', () => {
+  test('whose update paused after failures suggests a rollback', () => {
     const updateStatus = { state: 'paused', startedAtMs: NOW - 9_000, message: '' } as const;
     expect(about(service({ updateStatus }), [ill])).toMatchObject({
       code: 'service.paused',
       command: 'swarm service rollback web',
     });
   });
-  test('whose update a person has paused is theirs to resume', () => {
+  test('whose update was paused manually suggests resuming it', () => {
     for (const state of ['paused', 'rollback_paused'] as const) {
       const message = `${state === 'paused' ? 'update' : 'rollback'} paused by user:ada`;
       const updateStatus = { state, startedAtMs: NOW, message };
@@ -166,14 +166,14 @@ describe('a service', () => {
 });
 
 describe('nodes and managers', () => {
-  test('a node that is down says since when', () => {
+  test('a node that is down reports since when', () => {
     expect(told(nodeTrouble(nodes[1]!, nodes))).toMatchObject({
       headline: 'Node host-n2 is down.',
       sinceMs: NOW - 5_000,
     });
     expect(nodeTrouble(nodes[0]!, nodes)).toBeUndefined();
   });
-  test('a lost manager says how many more may fail', () => {
+  test('an unreachable manager reports the remaining fault tolerance', () => {
     const three = [manager('a', 'reachable'), manager('b', 'reachable'), manager('c', 'unreachable')];
     expect(told(nodeTrouble(three[2]!, three))?.headline).toBe(
       'Manager host-c is unreachable. The cluster cannot tolerate another manager failure.',
@@ -181,7 +181,7 @@ describe('nodes and managers', () => {
     const five = [...three, manager('d', 'reachable'), manager('e', 'reachable')];
     expect(told(nodeTrouble(five[2]!, five))?.headline).toMatch(/Remaining fault tolerance: 1\.$/);
   });
-  test('a cluster without its majority counts the managers that answer, if it knows', () => {
+  test('quorum loss includes the reachable count only if it is below a majority', () => {
     const lost = [manager('a', 'reachable'), manager('b', 'unreachable'), manager('c', 'unreachable')];
     expect(told(quorumFinding(lost))?.headline).toMatch(/Quorum lost, 1 of 3 managers reachable/);
     expect(told(quorumFinding([manager('a', 'reachable')]))?.headline).toMatch(

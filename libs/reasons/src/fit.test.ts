@@ -47,7 +47,7 @@ const gpu = { code: 'sched.resources', params: { res: 'gpu', need: '1', max: '0'
 const unmet = (constraint: string) => ({ code: 'sched.constraint', params: { constraint } });
 const reserve = (flags: string): string => `swarm service update ${flags} web`;
 
-describe('the smallest change', () => {
+describe('smallestChange', () => {
   test.each<[what: string, hosts: readonly Host[], command: string | undefined]>([
     ['without any node there is none', [], undefined],
     ['where a node fits already there is none', [{ lacks: [] }, { name: 'h2', lacks: [drained] }], undefined],
@@ -115,11 +115,11 @@ describe('the smallest change', () => {
   });
 });
 
-describe('what a node lacks', () => {
+describe('lacksOf', () => {
   const said = (fit: Host, language: 'en' | 'fr' = 'en'): string[] =>
     lacksOf(host(fit), { texts: LANGUAGES[language], time: String });
 
-  test('is a sentence each', () => {
+  test('returns one message per unmet requirement', () => {
     const lacks = [memory, unmet('node.role==manager')];
     expect(said({ lacks })).toEqual([
       'Not enough memory: 1 GiB required, ? available.',
@@ -127,18 +127,18 @@ describe('what a node lacks', () => {
     ]);
     expect(said({ lacks }, 'fr')[0]).toMatch(/^Pas assez de mémoire/);
   });
-  test('tells drained, paused and silent nodes apart', () => {
+  test('distinguishes drained, paused and down nodes', () => {
     expect(said({ lacks: [drained], availability: 'drain' })[0]).toBe('Drained.');
     expect(said({ lacks: [drained], availability: 'pause' })[0]).toBe('Paused.');
     expect(said({ lacks: [drained], state: 'down' })[0]).toBe('Down.');
   });
-  test('is told of a reason that is newer than this manager, too', () => {
+  test('falls back to a generic message for an unknown reason code', () => {
     expect(said({ lacks: [{ code: 'sched.moon' }] })[0]).not.toBe('');
   });
 });
 
-describe('nodes that lack the same', () => {
-  test('are one line, the nearest to fitting first', () => {
+describe('groupByLacks', () => {
+  test('groups nodes with the same reasons, fewest reasons first', () => {
     const far = { name: 'h1', lacks: ['Drained.', 'Does not satisfy a==b.'] };
     const near = ['h4', 'h3'].map((name) => ({ name, lacks: ['Does not satisfy a==b.'] }));
     const single = { name: 'h2', lacks: ['Drained.'] };
@@ -148,7 +148,7 @@ describe('nodes that lack the same', () => {
       { nodes: ['h1'], lacks: far.lacks },
     ]);
   });
-  test('are no cause where another node fits', () => {
+  test('returns nothing if any node fits', () => {
     expect(
       groupByLacks([
         { name: 'h1', lacks: ['Drained.'] },
@@ -158,7 +158,7 @@ describe('nodes that lack the same', () => {
   });
 });
 
-test('the smallest change never removes a constraint of a task with local data', () => {
+test('smallestChange never removes a constraint of a task with local data', () => {
   const hosts = [host({ lacks: [unmet('node.hostname == h3')] })];
   expect(smallestChange(hosts, wish)).toContain('--constraint-rm');
   expect(smallestChange(hosts, { ...wish, hasLocalData: true })).toBeUndefined();

@@ -13,7 +13,7 @@ test.each([
   ['de', 'en'],
   ['fr;q=x', 'fr'],
   ['*', 'en'],
-])('a request with Accept-Language %j is answered in %s', (header, language) => {
+])('Accept-Language %j selects %s', (header, language) => {
   expect(languageOfHeader(header)).toBe(language);
 });
 
@@ -24,6 +24,6 @@ test.each([
   [{ LANG: 'en_US.UTF-8', LC_MESSAGES: 'fr' }, 'fr'],
   [{ LANG: 'fr_BE@euro', LC_ALL: '' }, 'fr'],
   [{ LANG: 'C.UTF-8' }, 'en'],
-])('a terminal with %j is spoken to in %s', (environment, language) => {
+])('the environment %j selects %s', (environment, language) => {
   expect(languageOfEnvironment(environment)).toBe(language);
 });

@@ -12,7 +12,7 @@ const node = (id: string, state: string, ports: string): Node =>
     status: { state, conditions: [{ kind: 'portConflict', params: { ports }, sinceMs: 1 }] },
   }) as unknown as Node;
 
-test('a service gets the conflicts of its own mesh ports on ready nodes', () => {
+test("reports only conflicts with the service's mesh ports, on ready nodes", () => {
   const ports: PortConfig[] = [
     { protocol: 'tcp', targetPort: 80, publishedPort: 80, publishMode: 'ingress' },
     { protocol: 'tcp', targetPort: 22, publishedPort: 22, publishMode: 'host' },

@@ -120,7 +120,7 @@ const reports = sources.flatMap(reportsIn).concat(volumeWaits());
 /** The parameters that every task has. See `taskFinding`. */
 const KNOWN = { self: 'web', ref: 'web:1', node: 'worker-1' };
 
-test('the sources tell what is reported', () => {
+test('finds the reason codes in the sources', () => {
   const codes = new Set(reports.map(({ code }) => code));
   expect(codes).toContain('run.hook');
   expect(codes).toContain('sched.resources');
@@ -134,7 +134,7 @@ describe.each(Object.entries(LANGUAGES))('in %s', (_language, texts) => {
   const sentencesOf = (code: string): string[] =>
     (VARIANTS[code] ?? [code]).flatMap((key) => says[key] ?? []);
 
-  test.each(reports)('$code of $where has a sentence with $params', ({ code, params }) => {
+  test.each(reports)('$code in $where has a message that uses $params', ({ code, params }) => {
     const sentences = sentencesOf(code);
     const values = { ...KNOWN, ...Object.fromEntries(params.map((name) => [name, `a ${name}`])) };
     expect(sentences.some((sentence) => fill(sentence, values) !== undefined)).toBe(true);
@@ -144,7 +144,7 @@ describe.each(Object.entries(LANGUAGES))('in %s', (_language, texts) => {
     expect(why.headline + why.next + (why.command ?? '')).not.toMatch(/[{}]/);
   });
 
-  test('no sentence is for a reason that nobody reports', () => {
+  test('has no message for a code that is never reported', () => {
     const reported = new Set([...reports.map(({ code }) => code), ...conditionKinds()]);
     const own =
       /^(?:service|cluster|manager|task)\.|^run\.(?:loop|left|done)|^node\.(?:unknown|drained|paused)|^volume\.(?:failover|removed|\w+-failed)/;

@@ -54,19 +54,22 @@ describe.each([
     expect(describeState(once, [task('complete', place)])).toBe('ok: service.jobDone');
   });
 
-  test('is down after any other', () => {
+  test('is down after any other exit code', () => {
     expect(describeState(once, [task('failed', place)])).toMatch(/^bad: Down.*exited with code 3/);
   });
 });
 
-test.each([JOB, { type: 'global-job' } as const])('a $type is judged by its current run', (mode) => {
-  const job = service({ mode }, { jobIteration: 1 });
-  const [before, now] = [{ jobIteration: 0 }, { jobIteration: 1, createdAtMs: 5 }];
-  expect(describeState(job, [task('complete', before), task('failed', now)])).toBe(
-    'bad: Job failed, 0 of 1 completed. The container exited with code 3.',
-  );
-  expect(describeState(job, [task('failed', before), task('complete', now)])).toBe('ok: service.jobDone');
-});
+test.each([JOB, { type: 'global-job' } as const])(
+  'the state of a $type depends only on its current run',
+  (mode) => {
+    const job = service({ mode }, { jobIteration: 1 });
+    const [before, now] = [{ jobIteration: 0 }, { jobIteration: 1, createdAtMs: 5 }];
+    expect(describeState(job, [task('complete', before), task('failed', now)])).toBe(
+      'bad: Job failed, 0 of 1 completed. The container exited with code 3.',
+    );
+    expect(describeState(job, [task('failed', before), task('complete', now)])).toBe('ok: service.jobDone');
+  },
+);
 
 test('an update names the dependency that it waits for, and the one that failed', () => {
   const updateStatus = { state: 'updating', startedAtMs: 0, message: '' } as const;
@@ -78,7 +81,7 @@ test('an update names the dependency that it waits for, and the one that failed'
   );
 });
 
-test('a task that waits for its health check names the program, without its arguments', () => {
+test('a pending health check is shown with its program but not its arguments', () => {
   const healthcheck = { test: ['CMD-SHELL', 'mysqladmin ping -psecret'] };
   const status = { state: 'starting', atMs: 0, message: '', container: { health: 'starting' } } as const;
   expect(

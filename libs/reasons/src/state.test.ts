@@ -81,7 +81,7 @@ describe('task', () => {
     expect(taskState(row)).toMatchObject({ label, family });
   });
 
-  test('on a node that does not answer is unknown, unless it had ended', () => {
+  test('is unknown on an unreachable node, unless it has terminated', () => {
     const down = node({ status: { state: 'down', addr: '' } });
     expect(taskState(task(), down).label).toBe('task.unknown');
     expect(taskState(task({ state: 'failed' }), down).label).toBe('task.failed');
@@ -93,14 +93,11 @@ describe('task', () => {
     [task({ state: 'failed', desiredState: 'shutdown' }), false],
     [task({ state: 'complete', desiredState: 'complete' }), false],
     [task({ desiredState: 'shutdown' }), true],
-  ] as const)(
-    '%#: takes a place on its node as long as it has not ended, or is not followed',
-    (row, takes) => {
-      expect(takesPlace(row)).toBe(takes);
-    },
-  );
+  ] as const)('%#: occupies its node until it terminates, or until a failure is replaced', (row, takes) => {
+    expect(takesPlace(row)).toBe(takes);
+  });
 
-  test('in a crash loop is broken in every phase of its next attempt, and not after the loop', () => {
+  test('is bad in every phase of a crash loop, and recovers after it', () => {
     const loop = { count: 9, sinceMs: NOW - 50_000, lastMs: NOW };
     const down = node({ status: { state: 'down', addr: '' } });
     const at = (row: TaskFacts, on = node(), nowMs = NOW) => taskStateAt(row, on, nowMs);
@@ -115,7 +112,7 @@ describe('task', () => {
 });
 
 describe('slots', () => {
-  test('hold the newest wanted attempt and the rest as history', () => {
+  test('have the newest active task as current and the rest as history', () => {
     const slots = slotsOf([
       task({ id: 'a', createdAtMs: 1, state: 'failed', desiredState: 'shutdown' }),
       task({ id: 'b', createdAtMs: 2 }),
@@ -147,7 +144,7 @@ describe('service', () => {
     });
   });
 
-  test('on each node counts those that can run it, unless none can', () => {
+  test('in global mode counts only eligible nodes, unless there are none', () => {
     const everywhere = service({ spec: { ...service().spec, mode: { type: 'global' } } });
     const nodes = [node(), node({ id: 'n2', status: { state: 'down', addr: '' } })];
     const lost = task({ id: 't2', slot: 0, nodeId: 'n2', desiredState: 'shutdown' });
@@ -160,7 +157,7 @@ describe('service', () => {
     expect(summary(everywhere, [lost], nodes).state).toMatchObject({ label: 'service.down' });
   });
 
-  test('starts quietly within the grace, and is down after it', () => {
+  test('is starting within the grace period, and down after it', () => {
     const fresh = [
       task({ state: 'starting', createdAtMs: NOW }),
       task({ id: 't2', slot: 2, state: 'starting', createdAtMs: NOW }),
@@ -169,7 +166,7 @@ describe('service', () => {
     expect(summary(service(), fresh, [node()], NOW + START_GRACE_MS).state.label).toBe('service.down');
   });
 
-  test('is degraded at once when a slot fails over and over', () => {
+  test('is degraded immediately when a slot has failed', () => {
     const tasks = [
       task(),
       task({ id: 'old', slot: 2, state: 'failed', desiredState: 'shutdown', createdAtMs: NOW - 5_000 }),
@@ -180,7 +177,7 @@ describe('service', () => {
     expect(found.culprit?.id).toBe('old');
   });
 
-  test('says how many tasks cannot be placed', () => {
+  test('reports the number of unschedulable tasks', () => {
     const pending = task({
       id: 't2',
       slot: 2,
@@ -204,7 +201,7 @@ describe('service', () => {
     ['rollback_paused', 'service.rollbackPaused', 'bad'],
     ['rollback_completed', 'service.rolledBack', 'warn'],
     ['completed', 'service.healthy', 'ok'],
-  ] as const)('in update state %s says %s', (state, label, family) => {
+  ] as const)('in update state %s has the label %s', (state, label, family) => {
     const of = service({ updateStatus: { state, startedAtMs: 0, message: '' } }, 1);
     expect(summary(of, [task()]).state).toMatchObject({ label, family });
   });
@@ -215,7 +212,7 @@ describe('service', () => {
     expect(summary(of, tasks).state.params).toEqual({ done: 1, total: 2 });
   });
 
-  test('scaled to nothing is off, and a finished job is done', () => {
+  test('is off when scaled to zero, and done when it is a completed job', () => {
     expect(summary(service({}, 0), []).state).toMatchObject({ label: 'service.zero', family: 'off' });
     const job = service();
     const of: ServiceFacts = {
@@ -228,7 +225,7 @@ describe('service', () => {
   });
 });
 
-test('a stack is as well as its worst service', () => {
+test('a stack has the state of its worst service', () => {
   const well = summary(service({}, 1), [task()]).state;
   const bad = summary(service(), []).state;
   expect(stackState([well, bad, bad])).toMatchObject({
@@ -252,14 +249,14 @@ test.each([
   [3, 1, 0],
   [5, 0, 2],
   [1, 0, 0],
-])('of %i managers with %i away, %i more may fail', (count, away, tolerance) => {
+])('%i managers with %i unreachable tolerate %i more failures', (count, away, tolerance) => {
   const nodes = Array.from({ length: count }, (_, index) =>
     manager(`m${String(index)}`, index < away ? 'unreachable' : 'reachable'),
   );
   expect(faultTolerance(nodes).tolerance).toBe(tolerance);
 });
 
-test('a change of the managers is weighed by those that are there', () => {
+test('predicts the fault tolerance after a promotion or demotion', () => {
   const lost = manager('m1', 'unreachable');
   const nodes = [lost, manager('m2', 'reachable'), manager('m3', 'reachable'), node({ id: 'w1' })];
   const down = node({ id: 'w2', status: { state: 'down', addr: '' } });
@@ -272,7 +269,7 @@ test('a change of the managers is weighed by those that are there', () => {
   expect(faultToleranceWithout([...nodes, manager('m4', 'reachable')], lost)).toEqual(of(3, 3, 1));
 });
 
-test('problems come gravest first, each once', () => {
+test('lists each problem once, most severe first', () => {
   const down = node({ id: 'n9', status: { state: 'down', addr: '' } });
   const nodes = [manager('m1', 'reachable'), manager('m2', 'reachable'), manager('m3', 'unreachable'), down];
   const of = service();
@@ -298,7 +295,7 @@ describe('a crash loop', () => {
   const loop = (exitCode: number) => ({ count: 9, sinceMs: NOW - 50_000, lastMs: NOW, exitCode });
   const phases = ['ready', 'starting', 'running'] as const;
 
-  test.each([0, 3])('that ends with %i says so in every phase, and names the attempt that ended', (code) => {
+  test.each([0, 3])('with exit code %i is reported in every phase, with the last terminated task', (code) => {
     for (const [at, state] of phases.entries()) {
       const now = task({ id: 'now', state, createdAtMs: NOW, loop: loop(code) });
       const found = summary(service({}, 1), [ended(code, 'last', NOW), now], [node()], NOW + at * 2_000);
@@ -312,7 +309,7 @@ describe('a crash loop', () => {
     }
   });
 
-  test('of one place among healthy ones degrades the service, also while it is updated', () => {
+  test('in one of several slots degrades the service, even during an update', () => {
     const updateStatus = { state: 'updating' as const, startedAtMs: NOW, message: '' };
     const tasks = [task({ id: 'a', loop: loop(1) }), task({ id: 'b', slot: 2 })];
     const found = summary(service({ updateStatus }), tasks);
@@ -325,12 +322,12 @@ describe('a crash loop', () => {
     expect(problem).toMatchObject({ kind: 'service', loop: { count: 9 } });
   });
 
-  test('is over when the newest attempt has run long enough', () => {
+  test('ends when the newest task has run long enough', () => {
     const calm = task({ loop: loop(1) });
     expect(summary(service({}, 1), [calm], [node()], NOW + 600_000).state.label).toBe('service.healthy');
   });
 
-  test('a program that ended well and is not restarted is down at once, and is the culprit', () => {
+  test('a task that exits with code 0 makes its service down immediately, and is the culprit', () => {
     const done = task({ state: 'complete', status: { state: 'complete', atMs: NOW, message: 'finished' } });
     const found = summary(service({ updatedAtMs: NOW }, 1), [done]);
     expect(found.state.label).toBe('service.down');
@@ -338,7 +335,7 @@ describe('a crash loop', () => {
   });
 });
 
-test('a finished rollback counts the tasks it had no need to touch', () => {
+test('a completed rollback counts the tasks that it did not replace as current', () => {
   const back = (state: 'rollback_started' | 'rollback_completed') =>
     service({
       specVersion: 30,
@@ -350,7 +347,7 @@ test('a finished rollback counts the tasks it had no need to touch', () => {
   expect(tasks.map((each) => isOnVersion(back('rollback_completed'), each))).toEqual([true, true]);
 });
 
-test('an update that was resumed after failures keeps what it had replaced before', () => {
+test('a resumed update counts the tasks that it had already replaced as current', () => {
   const resumed = service({
     specVersion: 30,
     previousSpecVersion: 10,

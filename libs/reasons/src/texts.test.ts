@@ -30,12 +30,12 @@ function codeOf(key: string): string {
   return Object.entries(VARIANTS).find(([, keys]) => (keys as readonly string[]).includes(key))?.[0] ?? key;
 }
 
-test('both languages name the same things', () => {
+test('both languages use the same placeholders', () => {
   const holes = (text: string): string => [...new Set(holesOf(text))].sort().join();
   expect(all.filter(({ text, other }) => holes(text) !== holes(other)).map(({ key }) => key)).toEqual([]);
 });
 
-test('nothing in French is left in English', () => {
+test('no French text is left untranslated', () => {
   const same = all.filter(({ text, other }) => text === other && /\b(the|and|of|is|to|its)\b/.test(text));
   expect(same.map(({ key }) => key)).toEqual([]);
 });
@@ -45,7 +45,7 @@ test('apostrophes are typographic, and French punctuation has its narrow space',
   expect(all.filter(({ other }) => / [;:!?»]|« /.test(other)).map(({ key }) => key)).toEqual([]);
 });
 
-test('each sentence has a next step, which needs nothing that the sentence does not', () => {
+test("each message has a next step that uses only the message's placeholders", () => {
   const steps: Readonly<Record<string, string>> = en.next;
   for (const [key, sentence] of Object.entries(en.says)) {
     const step = steps[key] ?? steps[codeOf(key)];
@@ -58,17 +58,17 @@ test('each sentence has a next step, which needs nothing that the sentence does 
   }
 });
 
-test('steps, commands and variants belong to sentences that there are', () => {
+test('every step, command and variant belongs to an existing message', () => {
   const codes = new Set(Object.keys(en.says).flatMap((key) => [key, codeOf(key)]));
   const named = [...Object.keys(en.next), ...Object.keys(COMMANDS), ...Object.keys(VARIANTS)];
   expect(named.filter((key) => !codes.has(key))).toEqual([]);
 });
 
 describe('fill', () => {
-  test('puts values in as they are', () => {
+  test('inserts values literally', () => {
     expect(fill('{a} and {b}', { a: '$&', b: '{a}' })).toBe('$& and {a}');
   });
-  test('says nothing with a gap', () => {
+  test('returns undefined if a value is missing or empty', () => {
     expect(fill('{a} and {b}', { a: '1' })).toBeUndefined();
     expect(fill('{a} and {b}', { a: '1', b: '' })).toBeUndefined();
   });
