@@ -1,4 +1,4 @@
-import { tellEvent, type Reader } from '@skep/reasons';
+import { describeEvent, type Reader } from '@skep/reasons';
 
 import { personName } from './person-name.ts';
 import type { EventRow } from './rows.ts';
@@ -18,7 +18,7 @@ export function tellOrSay<E extends Told>(
     ...written.attributes,
     ...(node === undefined ? {} : { node: nameOfNode(node) ?? node }),
   };
-  return { ...event, message: tellEvent({ ...event, attributes }, reader) ?? event.message };
+  return { ...event, message: describeEvent({ ...event, attributes }, reader) ?? event.message };
 }
 
 /**

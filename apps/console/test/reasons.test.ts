@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 
 import type { ServiceSpec } from '@skep/model';
-import { say, taskFacts, taskFinding } from '@skep/reasons';
+import { explainFinding, taskFacts, taskFinding } from '@skep/reasons';
 import { en } from '@skep/reasons/en';
 
 import { World } from './fake-manager/world.ts';
@@ -19,7 +19,7 @@ function refusalOf(task: Partial<ServiceSpec['task']>, more: Partial<ServiceSpec
   const waiting = world.view.list('task').find((each) => each.status.reason !== undefined);
   return waiting === undefined
     ? undefined
-    : say(
+    : explainFinding(
         taskFinding(taskFacts(waiting), () => undefined),
         { texts: en, time: String },
       ).headline;

@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
 
 import type { QueryOf } from '@skep/contract';
-import { tellEvent } from '@skep/reasons';
+import { describeEvent } from '@skep/reasons';
 import { LANGUAGES } from '@skep/reasons/languages';
 
 import { FakeCluster } from './fake-cluster.ts';
@@ -97,7 +97,7 @@ test('explaining names what each node lacks, and the smallest change', async () 
 test('events carry what it takes to tell them in another language', async () => {
   const { items } = await edge.client(admin).call('listEvents', {});
   const reader = { texts: LANGUAGES.fr, time: String };
-  expect(items.map((event) => tellEvent(event, reader))).toContainEqual(
+  expect(items.map((event) => describeEvent(event, reader))).toContainEqual(
     expect.stringMatching(/ a créé le service web\.$/),
   );
 });

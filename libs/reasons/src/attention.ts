@@ -1,9 +1,9 @@
-import { conditionFindings, nodeTrouble, quorumFinding } from './find.ts';
+import { conditionFindings, nodeProblem, quorumFinding } from './find.ts';
 import { faultTolerance } from './managers.ts';
 import type { Finding } from './say.ts';
 import type { NodeFacts, ServiceFacts, TaskFacts } from './facts.ts';
 import type { CrashLoop, ServiceSummary } from './service-state.ts';
-import { compareGravity, nodeState, type ViewState } from './view-state.ts';
+import { compareSeverity, nodeState, type ViewState } from './view-state.ts';
 
 export interface SummarisedService {
   readonly service: ServiceFacts;
@@ -50,7 +50,7 @@ export function problemsOf(cluster: Cluster): readonly Problem[] {
     problems.push({ kind: 'quorum', key: 'quorum', family: 'bad', trouble: quorumFinding(cluster.nodes) });
   }
   for (const node of cluster.nodes) {
-    const trouble = nodeTrouble(node, cluster.nodes);
+    const trouble = nodeProblem(node, cluster.nodes);
     if (trouble?.code === 'manager.lost') {
       const family = faultTolerance(cluster.nodes).tolerance === 0 ? 'bad' : 'warn';
       problems.push({ kind: 'manager', key: node.id, family, node, trouble });
@@ -78,7 +78,7 @@ export function problemsOf(cluster: Cluster): readonly Problem[] {
   }
   return problems.toSorted(
     (a, b) =>
-      compareGravity(a.family, b.family) ||
+      compareSeverity(a.family, b.family) ||
       ORDER.indexOf(a.kind) - ORDER.indexOf(b.kind) ||
       (a.key < b.key ? -1 : 1),
   );

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 
-import { storedDetail, tellDetail } from './detail.ts';
+import { storedDetail, describeDetail } from './detail.ts';
 import { LANGUAGES } from './languages.ts';
 import { legacyDetailParts } from './legacy-detail.ts';
 
@@ -22,7 +22,7 @@ test.each([
   ['role viewer, 30 days', 'rôle viewer, 30 jours'],
   ['', ''],
 ])('translates the recognised parts of "%s" to French', (detail, french) => {
-  expect(tellDetail({ detail }, LANGUAGES.fr)).toBe(french);
+  expect(describeDetail({ detail }, LANGUAGES.fr)).toBe(french);
 });
 
 test.each([
@@ -33,14 +33,14 @@ test.each([
   'role viewer, 30 days',
   'all sessions',
 ])('leaves "%s" unchanged in English', (detail) => {
-  expect(tellDetail({ detail }, LANGUAGES.en)).toBe(detail);
+  expect(describeDetail({ detail }, LANGUAGES.en)).toBe(detail);
 });
 
 test.each([
   ['the program sh -c ls', 'command sh -c ls'],
   ['on n1: nobody used it', 'on n1: unused'],
 ])('the stored text "%s" is shown as "%s"', (detail, shown) => {
-  expect(tellDetail({ detail }, LANGUAGES.en)).toBe(shown);
+  expect(describeDetail({ detail }, LANGUAGES.en)).toBe(shown);
   expect(storedDetail(legacyDetailParts(detail), LANGUAGES.en)).toBe(detail);
 });
 
@@ -49,14 +49,14 @@ test('translates a detail from its codes, regardless of its English text', () =>
     { code: 'revision', params: { what: '4' } },
     { code: 'created', params: { kind: 'network', name: 'net' } },
   ];
-  expect(tellDetail({ detail: 'reworded', detailParts }, LANGUAGES.fr)).toBe(
+  expect(describeDetail({ detail: 'reworded', detailParts }, LANGUAGES.fr)).toBe(
     'révision 4\u202f: créé\u202f: réseau net',
   );
 });
 
 test('a code of a newer version falls back to the English text', () => {
   const detailParts = [{ code: 'onNode', params: { what: 'n1' } }, { code: 'future' }];
-  expect(tellDetail({ detail: 'on n1: new', detailParts }, LANGUAGES.fr)).toBe('on n1: new');
+  expect(describeDetail({ detail: 'on n1: new', detailParts }, LANGUAGES.fr)).toBe('on n1: new');
 });
 
 test.each(

@@ -18,7 +18,7 @@ export function detailPartsOf({ detail = '', detailParts }: Detailed): readonly 
 }
 
 /** Returns the detail of an audit entry in the reader's language, or its English text if a code is unknown. */
-export function tellDetail(entry: Detailed, texts: Texts): string {
+export function describeDetail(entry: Detailed, texts: Texts): string {
   const parts = detailPartsOf(entry);
   const objects = parts.filter(isAboutObject);
   const sections = [
@@ -35,7 +35,10 @@ export function tellDetail(entry: Detailed, texts: Texts): string {
  * backups omit codes that follow from the text, and 0.2.0 skips records with codes when it restores a backup.
  */
 export function storedDetail(detailParts: readonly AuditDetailPart[], english: Texts): string {
-  return tellDetail({ detailParts }, { ...english, details: { ...english.details, ...LEGACY_TEMPLATES } });
+  return describeDetail(
+    { detailParts },
+    { ...english, details: { ...english.details, ...LEGACY_TEMPLATES } },
+  );
 }
 
 function isAboutObject({ params }: AuditDetailPart): boolean {

@@ -1,5 +1,5 @@
 import { conditionFinding } from './find.ts';
-import { say, type Reader } from './say.ts';
+import { explainFinding, type Reader } from './say.ts';
 import { fill, type Params } from './texts.ts';
 
 /** The stored fields of an event. */
@@ -14,30 +14,35 @@ export interface EventFacts {
 const REASON_PARAM = 'reason.';
 
 /** Actions that are described by the task's reason. */
-const ENDS: ReadonlySet<string> = new Set(['task.failed', 'task.rejected']);
+const TASK_FAILURE_ACTIONS: ReadonlySet<string> = new Set(['task.failed', 'task.rejected']);
 
 /**
  * Describes an event in the reader's language. Returns undefined if a required attribute is missing, as in events from
  * older managers. The caller then shows the stored English message.
  */
-export function tellEvent(event: EventFacts, reader: Reader): string | undefined {
+export function describeEvent(event: EventFacts, reader: Reader): string | undefined {
   const { action, target, attributes = {} } = event;
   const service = attributes['service'];
   const slot = attributes['slot'];
-  const place = service === undefined || slot === undefined || slot === '0' ? service : `${service}.${slot}`;
-  if (ENDS.has(action)) {
+  const slotName =
+    service === undefined || slot === undefined || slot === '0' ? service : `${service}.${slot}`;
+  if (TASK_FAILURE_ACTIONS.has(action)) {
     const reason = reasonOf(attributes, reader);
-    return place === undefined || reason === undefined ? undefined : `${place}: ${reason}`;
+    return slotName === undefined || reason === undefined ? undefined : `${slotName}: ${reason}`;
   }
   if (action === 'node.condition') {
-    return say(conditionFinding(attributes['condition'] ?? '', target.name ?? '', attributes), reader)
-      .headline;
+    return explainFinding(
+      conditionFinding(attributes['condition'] ?? '', target.name ?? '', attributes),
+      reader,
+    ).headline;
   }
   const texts: Readonly<Record<string, string>> = reader.texts.events;
   const text = texts[variantOf(action, event)];
   // Users are shown by name. Tokens and hosts keep their prefix.
   const by = attributes['by']?.replace(/^user:/, '');
-  return text === undefined ? undefined : fill(text, { ...attributes, by, name: target.name, place });
+  return text === undefined
+    ? undefined
+    : fill(text, { ...attributes, by, name: target.name, place: slotName });
 }
 
 /** Returns the message key. Some actions have several messages. */
@@ -64,6 +69,6 @@ function reasonOf(attributes: Readonly<Record<string, string>>, reader: Reader):
     node: attributes['node'],
     ...Object.fromEntries(reported),
   };
-  const { headline } = say({ code, params }, reader);
+  const { headline } = explainFinding({ code, params }, reader);
   return headline === reader.texts.says['engine.unknown'] ? undefined : headline;
 }

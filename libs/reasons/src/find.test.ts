@@ -1,16 +1,16 @@
 import { describe, expect, test } from 'vitest';
 
 import type { NodeFacts, ServiceFacts, TaskFacts } from './facts.ts';
-import { nodeTrouble, quorumFinding, serviceTrouble, taskCause, taskTrouble } from './find.ts';
+import { nodeProblem, quorumFinding, serviceProblem, taskCause, taskProblem } from './find.ts';
 import { LANGUAGES, type Language } from './languages.ts';
-import { say, type Finding, type Why } from './say.ts';
+import { explainFinding, type Finding, type Why } from './say.ts';
 import { summarise } from './service-state.ts';
 
 const NOW = 1_000_000_000;
 
-function told(finding: Finding | undefined, language: Language = 'en'): Why | undefined {
+function explain(finding: Finding | undefined, language: Language = 'en'): Why | undefined {
   const reader = { texts: LANGUAGES[language], time: (atMs: number) => `-${String((NOW - atMs) / 1000)}s` };
-  return finding === undefined ? undefined : say(finding, reader);
+  return finding === undefined ? undefined : explainFinding(finding, reader);
 }
 
 function task(status: Partial<TaskFacts['status']>, part: Partial<TaskFacts> = {}): TaskFacts {
@@ -49,13 +49,13 @@ const manager = (id: string, reachability: 'reachable' | 'unreachable'): NodeFac
 
 const nodes = [node('n1'), node('n2', { status: { state: 'down', addr: '', sinceMs: NOW - 5_000 } })];
 const nodeOf = (id: string): NodeFacts | undefined => nodes.find((each) => each.id === id);
-const aboutTask = (each: TaskFacts, language?: Language): Why | undefined =>
-  told(taskTrouble(each, nodeOf, NOW), language);
+const explainTask = (each: TaskFacts, language?: Language): Why | undefined =>
+  explain(taskProblem(each, nodeOf, NOW), language);
 
 describe('a task', () => {
   test('has no problem if it is running or was shut down', () => {
-    expect(aboutTask(task({}))).toBeUndefined();
-    expect(aboutTask(task({ state: 'shutdown' }, { desiredState: 'shutdown' }))).toBeUndefined();
+    expect(explainTask(task({}))).toBeUndefined();
+    expect(explainTask(task({ state: 'shutdown' }, { desiredState: 'shutdown' }))).toBeUndefined();
   });
   test('reports its crash loop in lists, unless it has a more specific reason', () => {
     const loop = { count: 9, sinceMs: NOW - 50_000, lastMs: NOW, exitCode: 3 };
@@ -70,48 +70,48 @@ describe('a task', () => {
   });
   test('that failed reports the cause, the time and the next step', () => {
     const failed = task({ state: 'failed', reason: { code: 'run.exit', params: { code: '3' } } });
-    expect(aboutTask(failed)).toEqual({
+    expect(explainTask(failed)).toEqual({
       code: 'run.exit',
       headline: 'The container exited with code 3.',
       sinceMs: NOW - 60_000,
       next: 'Check the logs for the cause.',
       command: 'swarm service logs --tail 50 web',
     });
-    expect(aboutTask(failed, 'fr')?.headline).toBe('Le conteneur s’est arrêté avec le code 3.');
+    expect(explainTask(failed, 'fr')?.headline).toBe('Le conteneur s’est arrêté avec le code 3.');
   });
   test('that is pending reports its creation time, and suggests adding a missing label', () => {
     const reason = { code: 'sched.constraint', params: { constraint: 'node.labels.disk==nvme' } };
     const waiting = task({ state: 'pending', reason }, { nodeId: undefined });
-    expect(aboutTask(waiting)).toMatchObject({
+    expect(explainTask(waiting)).toMatchObject({
       headline: 'No node satisfies the constraint node.labels.disk==nvme.',
       sinceMs: NOW - 90_000,
       command: 'swarm node update --label-add disk=nvme NODE',
     });
-    expect(aboutTask(task({ state: 'pending' }, { nodeId: undefined }))?.headline).toBe(
+    expect(explainTask(task({ state: 'pending' }, { nodeId: undefined }))?.headline).toBe(
       'Waiting to be scheduled on a node.',
     );
   });
   test('gets no suggested command with shell metacharacters', () => {
     const reason = { code: 'sched.constraint', params: { constraint: 'node.labels.disk==$(reboot)' } };
-    expect(aboutTask(task({ state: 'pending', reason }, { nodeId: undefined }))?.command).toBeUndefined();
+    expect(explainTask(task({ state: 'pending', reason }, { nodeId: undefined }))?.command).toBeUndefined();
   });
   test('on a node that is down is lost', () => {
-    expect(aboutTask(task({}, { nodeId: 'n2' }))).toMatchObject({
+    expect(explainTask(task({}, { nodeId: 'n2' }))).toMatchObject({
       headline: 'host-n2 is unreachable, so the state of the task is unknown.',
       sinceMs: NOW - 5_000,
     });
   });
   test('that is running in a crash loop has a problem', () => {
     const loop = { count: 5, sinceMs: NOW - 40_000, lastMs: NOW - 1_000, exitCode: 0 };
-    expect(aboutTask(task({}, { loop }))?.headline).toBe(
+    expect(explainTask(task({}, { loop }))?.headline).toBe(
       'Exited 5 times since -40s, most recently with code 0.',
     );
   });
   test('with an unknown reason code falls back to the raw error', () => {
-    const odd = task({ state: 'failed', err: 'flux too low', reason: { code: 'run.flux' } });
-    expect(aboutTask(odd)?.headline).toBe('The node reported: flux too low');
+    const unknownCode = task({ state: 'failed', err: 'flux too low', reason: { code: 'run.flux' } });
+    expect(explainTask(unknownCode)?.headline).toBe('The node reported: flux too low');
     const silent = task({ state: 'failed', reason: { code: 'run.flux' } });
-    expect(aboutTask(silent)?.headline).toBe('The task stopped, and its node reported no reason.');
+    expect(explainTask(silent)?.headline).toBe('The task stopped, and its node reported no reason.');
   });
 });
 
@@ -129,15 +129,15 @@ describe('a service', () => {
     specVersion: 1,
     ...part,
   });
-  const about = (which: ServiceFacts, tasks: readonly TaskFacts[]): Why | undefined =>
-    told(serviceTrouble(which, summarise(which, tasks, nodeOf, NOW), nodeOf));
-  const ill = task({ state: 'failed', reason: { code: 'run.oom', params: { limit: '64 MiB' } } });
+  const explainService = (subject: ServiceFacts, tasks: readonly TaskFacts[]): Why | undefined =>
+    explain(serviceProblem(subject, summarise(subject, tasks, nodeOf, NOW), nodeOf));
+  const failed = task({ state: 'failed', reason: { code: 'run.oom', params: { limit: '64 MiB' } } });
 
   test('that is healthy has no problem', () => {
-    expect(about(service(), [task({})])).toBeUndefined();
+    expect(explainService(service(), [task({})])).toBeUndefined();
   });
   test('that is down reports the cause and next step of its failed task', () => {
-    expect(about(service(), [ill])).toEqual({
+    expect(explainService(service(), [failed])).toEqual({
       code: 'service.down',
       headline: 'Down, 0 of 1 running. Out of memory: the container exceeded its limit of 64 MiB.',
       sinceMs: NOW - 60_000,
@@ -147,7 +147,7 @@ describe('a service', () => {
   });
   test('whose update paused after failures suggests a rollback', () => {
     const updateStatus = { state: 'paused', startedAtMs: NOW - 9_000, message: '' } as const;
-    expect(about(service({ updateStatus }), [ill])).toMatchObject({
+    expect(explainService(service({ updateStatus }), [failed])).toMatchObject({
       code: 'service.paused',
       command: 'swarm service rollback web',
     });
@@ -156,7 +156,7 @@ describe('a service', () => {
     for (const state of ['paused', 'rollback_paused'] as const) {
       const message = `${state === 'paused' ? 'update' : 'rollback'} paused by user:ada`;
       const updateStatus = { state, startedAtMs: NOW, message };
-      expect(about(service({ updateStatus }), [task({})])).toMatchObject({
+      expect(explainService(service({ updateStatus }), [task({})])).toMatchObject({
         headline: 'Update paused by ada.',
         next: 'Resume the update, or roll back.',
         command: 'swarm service resume web',
@@ -167,24 +167,24 @@ describe('a service', () => {
 
 describe('nodes and managers', () => {
   test('a node that is down reports since when', () => {
-    expect(told(nodeTrouble(nodes[1]!, nodes))).toMatchObject({
+    expect(explain(nodeProblem(nodes[1]!, nodes))).toMatchObject({
       headline: 'Node host-n2 is down.',
       sinceMs: NOW - 5_000,
     });
-    expect(nodeTrouble(nodes[0]!, nodes)).toBeUndefined();
+    expect(nodeProblem(nodes[0]!, nodes)).toBeUndefined();
   });
   test('an unreachable manager reports the remaining fault tolerance', () => {
     const three = [manager('a', 'reachable'), manager('b', 'reachable'), manager('c', 'unreachable')];
-    expect(told(nodeTrouble(three[2]!, three))?.headline).toBe(
+    expect(explain(nodeProblem(three[2]!, three))?.headline).toBe(
       'Manager host-c is unreachable. The cluster cannot tolerate another manager failure.',
     );
     const five = [...three, manager('d', 'reachable'), manager('e', 'reachable')];
-    expect(told(nodeTrouble(five[2]!, five))?.headline).toMatch(/Remaining fault tolerance: 1\.$/);
+    expect(explain(nodeProblem(five[2]!, five))?.headline).toMatch(/Remaining fault tolerance: 1\.$/);
   });
   test('quorum loss includes the reachable count only if it is below a majority', () => {
     const lost = [manager('a', 'reachable'), manager('b', 'unreachable'), manager('c', 'unreachable')];
-    expect(told(quorumFinding(lost))?.headline).toMatch(/Quorum lost, 1 of 3 managers reachable/);
-    expect(told(quorumFinding([manager('a', 'reachable')]))?.headline).toMatch(
+    expect(explain(quorumFinding(lost))?.headline).toMatch(/Quorum lost, 1 of 3 managers reachable/);
+    expect(explain(quorumFinding([manager('a', 'reachable')]))?.headline).toMatch(
       /Quorum lost\. Tasks keep running/,
     );
   });

@@ -10,37 +10,45 @@ import {
   type ServiceSummary,
 } from './service-state.ts';
 import type { Params } from './texts.ts';
-import { isWanted, loopAround, nodeState, taskState } from './view-state.ts';
+import { isActive, activeCrashLoop, nodeState, taskState } from './view-state.ts';
 
 /** Extracts the label from a constraint such as `node.labels.disk==ssd`. It does not match shell metacharacters. */
-const LABEL_WANTED = /^node\.labels\.([\w./-]+)\s*==\s*([\w./:-]+)$/;
+const LABEL_CONSTRAINT = /^node\.labels\.([\w./-]+)\s*==\s*([\w./:-]+)$/;
 
 /** Explains a task's state from its reported reason and status. */
 export function taskFinding(task: TaskFacts, nodeOf: NodeLookup): Finding {
   const { reason, state, err, message, atMs } = task.status;
-  const own = task.nodeId === undefined ? undefined : nodeOf(task.nodeId);
+  const assignedNode = task.nodeId === undefined ? undefined : nodeOf(task.nodeId);
   const isWaiting = state === 'new' || state === 'pending';
   const sinceMs = isWaiting ? task.createdAtMs : atMs;
-  const about = { self: task.serviceName, ref: task.image };
-  if (own !== undefined && taskState(task, own).label === 'task.unknown') {
-    return { code: 'task.lost', params: { ...about, node: nodeName(own) }, sinceMs: own.status.sinceMs };
+  const common = { self: task.serviceName, ref: task.image };
+  if (assignedNode !== undefined && taskState(task, assignedNode).label === 'task.unknown') {
+    return {
+      code: 'task.lost',
+      params: { ...common, node: nodeName(assignedNode) },
+      sinceMs: assignedNode.status.sinceMs,
+    };
   }
   if (isAwaitingHealthCheck(task)) {
-    return { code: 'task.checking', params: about, sinceMs };
+    return { code: 'task.checking', params: common, sinceMs };
   }
   if (reason !== undefined) {
     // Managers report a node's ID when they do not have its name.
     const named = reason.params?.['node'];
-    const node = named === undefined ? own : nodeOf(named);
-    const params = { ...about, ...derived(task), ...reason.params, ...quotedCommand(reason.params) };
+    const node = named === undefined ? assignedNode : nodeOf(named);
+    const params = { ...common, ...derivedParams(task), ...reason.params, ...quotedCommand(reason.params) };
     return {
       code: reason.code,
       params: { ...params, node: node === undefined ? named : nodeName(node) },
       sinceMs,
     };
   }
-  const params: Params = { ...about, ...derived(task), raw: err === undefined || err === '' ? message : err };
-  const code = isWaiting ? 'task.pending' : state === 'complete' ? 'run.done' : endOf(params, err);
+  const params: Params = {
+    ...common,
+    ...derivedParams(task),
+    raw: err === undefined || err === '' ? message : err,
+  };
+  const code = isWaiting ? 'task.pending' : state === 'complete' ? 'run.done' : exitReasonOf(params, err);
   return { code, params, sinceMs };
 }
 
@@ -49,13 +57,13 @@ function quotedCommand({ cmd = '' }: Params = {}): Params {
   return /\s/.test(cmd) ? { cmd: `\`${cmd}\`` } : {};
 }
 
-function endOf({ code }: Params, err = ''): string {
+function exitReasonOf({ code }: Params, err = ''): string {
   return code !== undefined && isLegacyPlainExit(err) ? 'run.exit' : 'engine.unknown';
 }
 
 /** Returns the parameters that are derived from the status: exit code, raw error and missing label. */
-function derived({ status: { container, err, reason } }: TaskFacts): Params {
-  const [, key, value] = LABEL_WANTED.exec(reason?.params?.['constraint'] ?? '') ?? [];
+function derivedParams({ status: { container, err, reason } }: TaskFacts): Params {
+  const [, key, value] = LABEL_CONSTRAINT.exec(reason?.params?.['constraint'] ?? '') ?? [];
   return {
     code: container?.exitCode === undefined ? undefined : String(container.exitCode),
     raw: err,
@@ -72,27 +80,27 @@ export function loopFinding(loop: Omit<CrashLoop, 'places'>, self: string): Find
 /**
  * Returns a task's problem: it failed, is waiting, is lost or is in a crash loop. Returns undefined if it is healthy.
  */
-export function taskTrouble(task: TaskFacts, nodeOf: NodeLookup, nowMs: number): Finding | undefined {
-  const loop = loopAround(task, nowMs);
+export function taskProblem(task: TaskFacts, nodeOf: NodeLookup, nowMs: number): Finding | undefined {
+  const loop = activeCrashLoop(task, nowMs);
   if (loop !== undefined) {
     return loopFinding(loop, task.serviceName);
   }
   const { family } = taskState(task, task.nodeId === undefined ? undefined : nodeOf(task.nodeId));
   const isWaiting =
     family === 'wait' || (family === 'go' && task.status.reason !== undefined) || isAwaitingHealthCheck(task);
-  return family === 'bad' || (isWaiting && isWanted(task)) ? taskFinding(task, nodeOf) : undefined;
+  return family === 'bad' || (isWaiting && isActive(task)) ? taskFinding(task, nodeOf) : undefined;
 }
 
 /** Reasons that the crash loop message already covers. */
-const SAID_BY_LOOP: ReadonlySet<string> = new Set(['run.exit', 'run.crashloop', 'run.done']);
+const COVERED_BY_LOOP: ReadonlySet<string> = new Set(['run.exit', 'run.crashloop', 'run.done']);
 
 /** Explains a task in a list. A task without a specific reason reports its slot's crash loop, if there is one. */
 export function taskCause(task: TaskFacts, nodeOf: NodeLookup, nowMs: number): Finding {
-  const loop = loopAround(task, nowMs);
-  const own = taskFinding(task, nodeOf);
-  const isPlain = task.status.reason === undefined || SAID_BY_LOOP.has(own.code);
-  return loop === undefined || !isPlain || own.code === 'task.lost'
-    ? own
+  const loop = activeCrashLoop(task, nowMs);
+  const finding = taskFinding(task, nodeOf);
+  const isPlain = task.status.reason === undefined || COVERED_BY_LOOP.has(finding.code);
+  return loop === undefined || !isPlain || finding.code === 'task.lost'
+    ? finding
     : loopFinding(loop, task.serviceName);
 }
 
@@ -108,8 +116,8 @@ export function causeFinding(
   if (loop === undefined || isWaitingForLostVolume(culprit)) {
     return last;
   }
-  const isSaid = SAID_BY_LOOP.has(last.code) || culprit.status.reason === undefined;
-  return { ...loopFinding(loop, culprit.serviceName), cause: isSaid ? undefined : last };
+  const isCovered = COVERED_BY_LOOP.has(last.code) || culprit.status.reason === undefined;
+  return { ...loopFinding(loop, culprit.serviceName), cause: isCovered ? undefined : last };
 }
 
 /** Returns the dependency that a service waits for, and its failure, if any. */
@@ -145,7 +153,7 @@ function withHealthCheck(finding: Finding | undefined, { spec }: ServiceFacts): 
 }
 
 /** Returns a service's problem, or undefined if it is healthy or progressing normally. */
-export function serviceTrouble(
+export function serviceProblem(
   service: ServiceFacts,
   summary: ServiceSummary,
   nodeOf: NodeLookup,
@@ -156,18 +164,18 @@ export function serviceTrouble(
   }
   const culprit = summary.culprit ?? summary.checking;
   const cause = withHealthCheck(causeFinding({ culprit, loop: summary.loop }, nodeOf), service);
-  const isIll = family === 'bad' || family === 'warn';
-  if (!isIll && (family === 'ok' || family === 'off' || cause === undefined)) {
+  const isUnhealthy = family === 'bad' || family === 'warn';
+  if (!isUnhealthy && (family === 'ok' || family === 'off' || cause === undefined)) {
     return undefined;
   }
-  if (!isIll && (isWaitingForTransfer(culprit) || isAwaitingHealthCheck(culprit))) {
+  if (!isUnhealthy && (isWaitingForTransfer(culprit) || isAwaitingHealthCheck(culprit))) {
     return cause;
   }
   return {
     code: label,
     params: {
       self: service.spec.name,
-      ...texts(params),
+      ...stringifyParams(params),
     },
     sinceMs: cause?.sinceMs ?? lastChangeMs(service),
     cause,
@@ -178,7 +186,7 @@ function lastChangeMs({ updateStatus, updatedAtMs }: ServiceFacts): number {
   return updateStatus?.completedAtMs ?? updateStatus?.startedAtMs ?? updatedAtMs;
 }
 
-function texts(params: Readonly<Record<string, string | number>> = {}): Params {
+function stringifyParams(params: Readonly<Record<string, string | number>> = {}): Params {
   return Object.fromEntries(Object.entries(params).map(([name, value]) => [name, String(value)]));
 }
 
@@ -204,7 +212,7 @@ export function conditionFinding(kind: string, node: string, params: Params = {}
 }
 
 /** Returns a node's problem, with the remaining fault tolerance for a manager. `nodes` must list the entire cluster. */
-export function nodeTrouble(node: NodeFacts, nodes: readonly NodeFacts[]): Finding | undefined {
+export function nodeProblem(node: NodeFacts, nodes: readonly NodeFacts[]): Finding | undefined {
   const name = nodeName(node);
   const { sinceMs } = node.status;
   if (node.manager?.reachability === 'unreachable') {

@@ -9,7 +9,7 @@ import { LANGUAGES } from './languages.ts';
 const MIB = 2 ** 20;
 const GIB = 2 ** 30;
 const CPU = 1e9;
-const wish = { service: 'web', nanoCpus: 2 * CPU, memoryBytes: GIB };
+const requirements = { service: 'web', nanoCpus: 2 * CPU, memoryBytes: GIB };
 
 interface Host {
   readonly name?: string;
@@ -110,30 +110,30 @@ describe('smallestChange', () => {
     ['nor the address of a port', [{ lacks: [unmet('address 10.0.0.9')] }], undefined],
     ['nor one that a shell would read', [{ lacks: [unmet("node.labels.a=='$(reboot)")] }], undefined],
     ['an image for other processors stays one', [{ lacks: [{ code: 'sched.platform' }] }], undefined],
-  ])('%s', (_what, hosts, command) => {
-    expect(smallestChange(hosts.map(host), wish)).toBe(command);
+  ])('%s', (_name, hosts, command) => {
+    expect(smallestChange(hosts.map(host), requirements)).toBe(command);
   });
 });
 
 describe('lacksOf', () => {
-  const said = (fit: Host, language: 'en' | 'fr' = 'en'): string[] =>
+  const messagesOf = (fit: Host, language: 'en' | 'fr' = 'en'): string[] =>
     lacksOf(host(fit), { texts: LANGUAGES[language], time: String });
 
   test('returns one message per unmet requirement', () => {
     const lacks = [memory, unmet('node.role==manager')];
-    expect(said({ lacks })).toEqual([
+    expect(messagesOf({ lacks })).toEqual([
       'Not enough memory: 1 GiB required, ? available.',
       'Does not satisfy node.role==manager.',
     ]);
-    expect(said({ lacks }, 'fr')[0]).toMatch(/^Pas assez de mémoire/);
+    expect(messagesOf({ lacks }, 'fr')[0]).toMatch(/^Pas assez de mémoire/);
   });
   test('distinguishes drained, paused and down nodes', () => {
-    expect(said({ lacks: [drained], availability: 'drain' })[0]).toBe('Drained.');
-    expect(said({ lacks: [drained], availability: 'pause' })[0]).toBe('Paused.');
-    expect(said({ lacks: [drained], state: 'down' })[0]).toBe('Down.');
+    expect(messagesOf({ lacks: [drained], availability: 'drain' })[0]).toBe('Drained.');
+    expect(messagesOf({ lacks: [drained], availability: 'pause' })[0]).toBe('Paused.');
+    expect(messagesOf({ lacks: [drained], state: 'down' })[0]).toBe('Down.');
   });
   test('falls back to a generic message for an unknown reason code', () => {
-    expect(said({ lacks: [{ code: 'sched.moon' }] })[0]).not.toBe('');
+    expect(messagesOf({ lacks: [{ code: 'sched.moon' }] })[0]).not.toBe('');
   });
 });
 
@@ -160,6 +160,6 @@ describe('groupByLacks', () => {
 
 test('smallestChange never removes a constraint of a task with local data', () => {
   const hosts = [host({ lacks: [unmet('node.hostname == h3')] })];
-  expect(smallestChange(hosts, wish)).toContain('--constraint-rm');
-  expect(smallestChange(hosts, { ...wish, hasLocalData: true })).toBeUndefined();
+  expect(smallestChange(hosts, requirements)).toContain('--constraint-rm');
+  expect(smallestChange(hosts, { ...requirements, hasLocalData: true })).toBeUndefined();
 });

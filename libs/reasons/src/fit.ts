@@ -1,6 +1,6 @@
 import { nodeName, type NodeFacts } from './facts.ts';
-import { nodeTrouble } from './find.ts';
-import { say, type Reader } from './say.ts';
+import { nodeProblem } from './find.ts';
+import { explainFinding, type Reader } from './say.ts';
 import { fill, type Params } from './texts.ts';
 
 /** A node and the requirements of a task that it does not meet. */
@@ -11,7 +11,7 @@ export interface NodeFit {
   readonly freeMemoryBytes: number;
 }
 
-interface Wish {
+interface TaskRequirements {
   readonly service: string;
   readonly nanoCpus: number;
   readonly memoryBytes: number;
@@ -25,18 +25,18 @@ export function lacksOf({ node, lacks }: NodeFit, reader: Reader): string[] {
   const words: Readonly<Record<string, string>> = reader.texts.words;
   return lacks.map(({ code, params = {} }) => {
     const bare = { ...node, status: { ...node.status, conditions: [] } };
-    const known = code === 'sched.drained' ? (nodeTrouble(bare, [bare])?.code ?? code) : code;
+    const key = code === 'sched.drained' ? (nodeProblem(bare, [bare])?.code ?? code) : code;
     const res = params['res'] ?? '';
-    const text = texts[known];
+    const text = texts[key];
     return (
       (text === undefined ? undefined : fill(text, { ...params, res: words[res] ?? res })) ??
-      say({ code, params: { ...params, node: nodeName(node) } }, reader).headline
+      explainFinding({ code, params: { ...params, node: nodeName(node) } }, reader).headline
     );
   });
 }
 
 /** A group of nodes that fail the same requirements. */
-export interface Lacking {
+export interface RejectedNodes {
   readonly nodes: readonly string[];
   readonly lacks: readonly string[];
 }
@@ -47,13 +47,13 @@ export interface Lacking {
  */
 export function groupByLacks(
   nodes: readonly { readonly name: string; readonly lacks: readonly string[] }[],
-): Lacking[] {
+): RejectedNodes[] {
   if (nodes.some(({ lacks }) => lacks.length === 0)) {
     return [];
   }
   const groups = Map.groupBy(nodes, ({ lacks }) => lacks.join('\n'));
   return [...groups.values()]
-    .map((alike) => ({ nodes: alike.map(({ name }) => name).toSorted(), lacks: alike[0]?.lacks ?? [] }))
+    .map((group) => ({ nodes: group.map(({ name }) => name).toSorted(), lacks: group[0]?.lacks ?? [] }))
     .toSorted((a, b) => a.lacks.length - b.lacks.length || b.nodes.length - a.nodes.length);
 }
 
@@ -62,17 +62,17 @@ const MIB = 2 ** 20;
  * The minimum reservation. It duplicates the model's `MEMORY_BYTES_MIN` to keep the schemas out of the console bundle.
  */
 const MEBIBYTES_MIN = 4;
-const SAFE = /^(?:node|engine)\.[\w.:/=!@ -]+$/;
+const SHELL_SAFE_CONSTRAINT = /^(?:node|engine)\.[\w.:/=!@ -]+$/;
 
 /**
  * Suggests the command for the smallest single change that makes the task schedulable. Prefers activating a node to
  * reducing the service's requirements. Returns undefined if a node already fits.
  */
-export function smallestChange(fits: readonly NodeFit[], wish: Wish): string | undefined {
+export function smallestChange(fits: readonly NodeFit[], requirements: TaskRequirements): string | undefined {
   if (fits.some(({ lacks }) => lacks.length === 0)) {
     return undefined;
   }
-  const changes = fits.flatMap((fit) => (fit.lacks.length === 1 ? (changeFor(fit, wish) ?? []) : []));
+  const changes = fits.flatMap((fit) => (fit.lacks.length === 1 ? (changeFor(fit, requirements) ?? []) : []));
   return changes.toSorted((a, b) => a.cost - b.cost)[0]?.command;
 }
 
@@ -81,9 +81,9 @@ interface Change {
   readonly command: string;
 }
 
-function changeFor(fit: NodeFit, wish: Wish): Change | undefined {
+function changeFor(fit: NodeFit, requirements: TaskRequirements): Change | undefined {
   const [{ code, params = {} } = { code: '' }] = fit.lacks;
-  const update = (flags: string): string => `swarm service update ${flags} ${wish.service}`;
+  const update = (flags: string): string => `swarm service update ${flags} ${requirements.service}`;
   const { constraint = '', n, res } = params;
   switch (code) {
     case 'sched.drained':
@@ -94,9 +94,9 @@ function changeFor(fit: NodeFit, wish: Wish): Change | undefined {
       return { cost: 1, command: update(`--replicas-max-per-node ${String(Number(n) + 1)}`) };
     case 'sched.resources':
       // Only memory and CPU reservations can be lowered. A generic resource such as a GPU is a hard requirement.
-      return res === 'memory' || res === 'CPU' ? reserveLess(fit, wish, update) : undefined;
+      return res === 'memory' || res === 'CPU' ? reserveLess(fit, requirements, update) : undefined;
     case 'sched.constraint':
-      return SAFE.test(constraint) && wish.hasLocalData !== true
+      return SHELL_SAFE_CONSTRAINT.test(constraint) && requirements.hasLocalData !== true
         ? { cost: 3, command: update(`--constraint-rm '${constraint}'`) }
         : undefined;
     default:
@@ -107,11 +107,15 @@ function changeFor(fit: NodeFit, wish: Wish): Change | undefined {
 /**
  * Lowers the memory and CPU reservations to what the node has free. The cost grows with the fraction that is given up.
  */
-function reserveLess(fit: NodeFit, wish: Wish, update: (flags: string) => string): Change | undefined {
+function reserveLess(
+  fit: NodeFit,
+  requirements: TaskRequirements,
+  update: (flags: string) => string,
+): Change | undefined {
   const mebibytes = Math.floor(fit.freeMemoryBytes / MIB);
   const cpus = Math.floor(fit.freeNanoCpus / 1e7) / 100;
-  const needsMemory = fit.freeMemoryBytes < wish.memoryBytes;
-  const needsCpus = fit.freeNanoCpus < wish.nanoCpus;
+  const needsMemory = fit.freeMemoryBytes < requirements.memoryBytes;
+  const needsCpus = fit.freeNanoCpus < requirements.nanoCpus;
   if (
     (needsMemory && mebibytes < MEBIBYTES_MIN) ||
     (needsCpus && cpus <= 0) ||
@@ -123,9 +127,9 @@ function reserveLess(fit: NodeFit, wish: Wish, update: (flags: string) => string
     ...(needsMemory ? [`--reserve-memory ${String(mebibytes)}m`] : []),
     ...(needsCpus ? [`--reserve-cpu ${String(cpus)}`] : []),
   ];
-  const left = Math.min(
-    needsMemory ? fit.freeMemoryBytes / wish.memoryBytes : 1,
-    needsCpus ? fit.freeNanoCpus / wish.nanoCpus : 1,
+  const retainedFraction = Math.min(
+    needsMemory ? fit.freeMemoryBytes / requirements.memoryBytes : 1,
+    needsCpus ? fit.freeNanoCpus / requirements.nanoCpus : 1,
   );
-  return { cost: 2 + (1 - left), command: update(flags.join(' ')) };
+  return { cost: 2 + (1 - retainedFraction), command: update(flags.join(' ')) };
 }

@@ -3,8 +3,8 @@ export { failedSlots, isOfCurrentRun, mayComplete } from './service-state.ts';
 export { crashLoopOf } from '@skep/model/looping';
 
 export { problemsOf, verdictOf, type Cluster, type Problem, type SummarisedService } from './attention.ts';
-export { detailPartsOf, storedDetail, tellDetail, type DetailCode } from './detail.ts';
-export { tellEvent, type EventFacts } from './event.ts';
+export { detailPartsOf, storedDetail, describeDetail, type DetailCode } from './detail.ts';
+export { describeEvent, type EventFacts } from './event.ts';
 export {
   STACK_LABEL,
   nodeName,
@@ -20,15 +20,15 @@ export {
   conditionFinding,
   conditionFindings,
   loopFinding,
-  nodeTrouble,
+  nodeProblem,
   quorumFinding,
-  serviceTrouble,
+  serviceProblem,
   taskCause,
   taskFinding,
-  taskTrouble,
+  taskProblem,
 } from './find.ts';
 export { faultTolerance, faultToleranceWith, faultToleranceWithout } from './managers.ts';
-export { exitMeaning, say, type Finding, type Reader, type Why } from './say.ts';
+export { exitMeaning, explainFinding, type Finding, type Reader, type Why } from './say.ts';
 export {
   isOnVersion,
   isWaitingForLostVolume,
@@ -40,18 +40,18 @@ export {
 export { slotKeyOf, slotsOf, type Slot } from './slots.ts';
 export { fill, type Texts } from './texts.ts';
 export {
-  compareGravity,
+  compareSeverity,
   isEnded,
-  isWanted,
+  isActive,
   nodeState,
   stackState,
-  takesPlace,
+  occupiesNode,
   taskState,
   taskStateAt,
   type Family,
   type Glyph,
   type ViewState,
 } from './view-state.ts';
-export { groupByLacks, lacksOf, smallestChange, type Lacking, type NodeFit } from './fit.ts';
+export { groupByLacks, lacksOf, smallestChange, type RejectedNodes, type NodeFit } from './fit.ts';
 export { dataPathFindings, isDataPathFinding, overlayNodeIds, unprobedNodes } from './data-path.ts';
 export { portConflictFindings } from './port-conflicts.ts';

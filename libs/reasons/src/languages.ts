@@ -25,20 +25,20 @@ function languageOf(tag: string): Language | undefined {
 
 /** Returns the best supported language of an `Accept-Language` header. */
 export function languageOfHeader(header: string | undefined): Language {
-  const wanted = (header ?? '').split(',').flatMap((part) => {
+  const accepted = (header ?? '').split(',').flatMap((part) => {
     const [tag = '', ...parameters] = part.split(';');
     const quality = parameters.map((each) => /^\s*q=([\d.]+)\s*$/.exec(each)?.[1]).find(Boolean);
     const language = languageOf(tag);
     const weight = quality === undefined ? 1 : Number(quality);
     return language === undefined || !(weight > 0) ? [] : [{ language, weight }];
   });
-  return wanted.toSorted((a, b) => b.weight - a.weight)[0]?.language ?? 'en';
+  return accepted.toSorted((a, b) => b.weight - a.weight)[0]?.language ?? 'en';
 }
 
 /** Returns the language of the first of LC_ALL, LC_MESSAGES and LANG that is set. */
 export function languageOfEnvironment(environment: Readonly<Record<string, string | undefined>>): Language {
-  const set = [environment['LC_ALL'], environment['LC_MESSAGES'], environment['LANG']].find(
+  const locale = [environment['LC_ALL'], environment['LC_MESSAGES'], environment['LANG']].find(
     (value) => value !== undefined && value !== '',
   );
-  return languageOf(set ?? '') ?? 'en';
+  return languageOf(locale ?? '') ?? 'en';
 }

@@ -21,8 +21,8 @@ export function faultTolerance(nodes: readonly NodeFacts[]): Tolerance {
 /** Returns the fault tolerance after promoting `node`, or after adding a new, reachable manager. */
 export function faultToleranceWith(nodes: readonly NodeFacts[], node?: NodeFacts): Tolerance {
   const { managers, reachable } = faultTolerance(nodes);
-  const isThere = node === undefined || node.status.state === 'ready';
-  return toleranceOf(managers + 1, reachable + (isThere ? 1 : 0));
+  const isReachable = node === undefined || node.status.state === 'ready';
+  return toleranceOf(managers + 1, reachable + (isReachable ? 1 : 0));
 }
 
 /** Returns the fault tolerance after demoting `node`. */

@@ -15,8 +15,8 @@ export function portConflictFindings(
     .flatMap(conditionFindings)
     .filter(({ code }) => code === 'node.portConflict')
     .flatMap((finding) => {
-      const held = finding.params['ports']?.split(', ') ?? [];
-      const ports = published.filter((port) => held.includes(port)).join(', ');
+      const conflicting = finding.params['ports']?.split(', ') ?? [];
+      const ports = published.filter((port) => conflicting.includes(port)).join(', ');
       return ports === '' ? [] : [{ ...finding, params: { ...finding.params, ports } }];
     });
 }

@@ -5,8 +5,8 @@ import ts from 'typescript';
 import { describe, expect, test } from 'vitest';
 
 import { LANGUAGES } from './languages.ts';
-import { VARIANTS, say } from './say.ts';
-import { fill, holesOf } from './texts.ts';
+import { VARIANTS, explainFinding } from './say.ts';
+import { fill, placeholdersOf } from './texts.ts';
 
 /**
  * Extracts the reason codes from the sources of managers and agents, so that a new code or parameter without a message
@@ -48,7 +48,7 @@ function keysOf(value: ts.Expression | undefined, file: ts.SourceFile): string[]
     return value.properties.map(nameOf).filter((name) => name !== '');
   }
   let keys: string[] = [];
-  const look = (node: ts.Node): void => {
+  const visit = (node: ts.Node): void => {
     if (
       ts.isIdentifier(value) &&
       ts.isVariableDeclaration(node) &&
@@ -59,9 +59,9 @@ function keysOf(value: ts.Expression | undefined, file: ts.SourceFile): string[]
     ) {
       keys = keysOf(node.initializer, file);
     }
-    ts.forEachChild(node, look);
+    ts.forEachChild(node, visit);
   };
-  look(file);
+  visit(file);
   return keys;
 }
 
@@ -99,7 +99,7 @@ function volumeWaits(): Report[] {
   const says: Readonly<Record<string, string>> = LANGUAGES.en.says;
   return [...names].map(([, name = '']) => {
     const code = `sched.${name}`;
-    return { code, params: holesOf(says[code] ?? ''), where };
+    return { code, params: placeholdersOf(says[code] ?? ''), where };
   });
 }
 
@@ -118,7 +118,7 @@ const sources = globSync(['libs/{orchestrator,controlplane}/src/**/*.ts', 'agent
 const reports = sources.flatMap(reportsIn).concat(volumeWaits());
 
 /** The parameters that every task has. See `taskFinding`. */
-const KNOWN = { self: 'web', ref: 'web:1', node: 'worker-1' };
+const COMMON_PARAMS = { self: 'web', ref: 'web:1', node: 'worker-1' };
 
 test('finds the reason codes in the sources', () => {
   const codes = new Set(reports.map(({ code }) => code));
@@ -131,27 +131,26 @@ test('finds the reason codes in the sources', () => {
 
 describe.each(Object.entries(LANGUAGES))('in %s', (_language, texts) => {
   const says: Readonly<Record<string, string>> = texts.says;
-  const sentencesOf = (code: string): string[] =>
-    (VARIANTS[code] ?? [code]).flatMap((key) => says[key] ?? []);
+  const messagesOf = (code: string): string[] => (VARIANTS[code] ?? [code]).flatMap((key) => says[key] ?? []);
 
   test.each(reports)('$code in $where has a message that uses $params', ({ code, params }) => {
-    const sentences = sentencesOf(code);
-    const values = { ...KNOWN, ...Object.fromEntries(params.map((name) => [name, `a ${name}`])) };
-    expect(sentences.some((sentence) => fill(sentence, values) !== undefined)).toBe(true);
-    const said = new Set([...sentences.flatMap(holesOf), 'command']);
-    expect(params.filter((name) => !said.has(name))).toEqual([]);
-    const why = say({ code, params: values }, { texts, time: String });
+    const messages = messagesOf(code);
+    const values = { ...COMMON_PARAMS, ...Object.fromEntries(params.map((name) => [name, `a ${name}`])) };
+    expect(messages.some((message) => fill(message, values) !== undefined)).toBe(true);
+    const used = new Set([...messages.flatMap(placeholdersOf), 'command']);
+    expect(params.filter((name) => !used.has(name))).toEqual([]);
+    const why = explainFinding({ code, params: values }, { texts, time: String });
     expect(why.headline + why.next + (why.command ?? '')).not.toMatch(/[{}]/);
   });
 
   test('has no message for a code that is never reported', () => {
     const reported = new Set([...reports.map(({ code }) => code), ...conditionKinds()]);
-    const own =
+    const derivedCodes =
       /^(?:service|cluster|manager|task)\.|^run\.(?:loop|left|done)|^node\.(?:unknown|drained|paused)|^volume\.(?:failover|removed|\w+-failed)/;
     const codes = Object.keys(says).map(
       (key) =>
         Object.entries(VARIANTS).find(([, keys]) => (keys as readonly string[]).includes(key))?.[0] ?? key,
     );
-    expect(codes.filter((code) => !reported.has(code) && !own.test(code))).toEqual([]);
+    expect(codes.filter((code) => !reported.has(code) && !derivedCodes.test(code))).toEqual([]);
   });
 });

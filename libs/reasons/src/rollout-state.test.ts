@@ -2,24 +2,27 @@ import { describe, expect, test } from 'vitest';
 
 import { en } from './en.ts';
 import type { ServiceFacts, TaskFacts } from './facts.ts';
-import { serviceTrouble } from './find.ts';
-import { say } from './say.ts';
+import { serviceProblem } from './find.ts';
+import { explainFinding } from './say.ts';
 import { summarise } from './service-state.ts';
 
 const NOW = 1_000_000_000;
 const META = { version: 1, createdAtMs: 0, updatedAtMs: 0, specVersion: 1 };
 const JOB = { type: 'replicated-job', maxConcurrent: 1, totalCompletions: 1 } as const;
 
-function service(spec: Partial<ServiceFacts['spec']> = {}, more: Partial<ServiceFacts> = {}): ServiceFacts {
-  const usual = {
+function service(
+  spec: Partial<ServiceFacts['spec']> = {},
+  overrides: Partial<ServiceFacts> = {},
+): ServiceFacts {
+  const defaults = {
     name: 'web',
     task: { container: { image: 'web' } },
     mode: { type: 'replicated', replicas: 1 },
   } as const;
-  return { ...META, id: 's', spec: { ...usual, ...spec }, ...more };
+  return { ...META, id: 's', spec: { ...defaults, ...spec }, ...overrides };
 }
 
-function task(state: TaskFacts['status']['state'], more: Partial<TaskFacts> = {}): TaskFacts {
+function task(state: TaskFacts['status']['state'], overrides: Partial<TaskFacts> = {}): TaskFacts {
   const desiredState = state === 'complete' || state === 'failed' ? 'shutdown' : 'running';
   const status = { state, atMs: 0, message: '', container: state === 'failed' ? { exitCode: 3 } : {} };
   return {
@@ -32,30 +35,32 @@ function task(state: TaskFacts['status']['state'], more: Partial<TaskFacts> = {}
     networks: [],
     status,
     desiredState,
-    ...more,
+    ...overrides,
   };
 }
 
 function describeState(of: ServiceFacts, tasks: readonly TaskFacts[]): string {
   const summary = summarise(of, tasks, () => undefined, NOW);
-  const trouble = serviceTrouble(of, summary, () => undefined);
+  const problem = serviceProblem(of, summary, () => undefined);
   const text =
-    trouble === undefined ? summary.state.label : say(trouble, { texts: en, time: String }).headline;
+    problem === undefined
+      ? summary.state.label
+      : explainFinding(problem, { texts: en, time: String }).headline;
   return `${summary.state.family}: ${text}`;
 }
 
 describe.each([
   ['replicated', {}, {}],
   ['global', { mode: { type: 'global' } }, { slot: 0, nodeId: 'n1' }],
-] as const)('a %s one-shot service', (_mode, spec, place) => {
+] as const)('a %s one-shot service', (_mode, spec, position) => {
   const once = service({ ...spec, task: { container: { image: 'web' }, restart: { condition: 'none' } } });
 
   test('is complete after exit code 0', () => {
-    expect(describeState(once, [task('complete', place)])).toBe('ok: service.jobDone');
+    expect(describeState(once, [task('complete', position)])).toBe('ok: service.jobDone');
   });
 
   test('is down after any other exit code', () => {
-    expect(describeState(once, [task('failed', place)])).toMatch(/^bad: Down.*exited with code 3/);
+    expect(describeState(once, [task('failed', position)])).toMatch(/^bad: Down.*exited with code 3/);
   });
 });
 

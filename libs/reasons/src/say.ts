@@ -1,5 +1,5 @@
 import { COMMANDS } from './commands.ts';
-import { fill, type Params, type SentenceKey, type Texts } from './texts.ts';
+import { fill, type Params, type MessageKey, type Texts } from './texts.ts';
 
 /** A language-independent problem: a reason code, its parameters, and when it started. */
 export interface Finding {
@@ -27,7 +27,7 @@ export interface Why {
 }
 
 /** Codes with several messages. The first one whose parameters are all known is used. */
-export const VARIANTS: Readonly<Record<string, readonly SentenceKey[]>> = {
+export const VARIANTS: Readonly<Record<string, readonly MessageKey[]>> = {
   'sched.constraint': ['sched.constraintNode', 'sched.constraint'],
   'sched.port': ['sched.port', 'sched.portUnnamed'],
   'sched.network': ['sched.network', 'sched.networkUnnamed'],
@@ -57,7 +57,7 @@ export const VARIANTS: Readonly<Record<string, readonly SentenceKey[]>> = {
 /**
  * Codes whose next step takes precedence over that of their cause. For example, a rollback helps whatever the cause is.
  */
-const OWN_STEP: ReadonlySet<string> = new Set([
+const OVERRIDES_CAUSE_STEP: ReadonlySet<string> = new Set([
   'service.paused',
   'service.rollingBack',
   'service.rollbackPaused',
@@ -67,37 +67,37 @@ const OWN_STEP: ReadonlySet<string> = new Set([
 ]);
 
 /** Parameters whose values are translated. */
-const WORDS = ['res', 'why'] as const;
+const TRANSLATED_PARAMS = ['res', 'why'] as const;
 
 /** Renders a finding and its chain of causes in the reader's language. */
-export function say(finding: Finding, reader: Reader): Why {
+export function explainFinding(finding: Finding, reader: Reader): Why {
   const { code, cause } = finding;
-  const own = sayOne(finding, reader);
+  const outer = explainWithoutCause(finding, reader);
   if (cause === undefined) {
-    return own;
+    return outer;
   }
-  const behind = say(cause, reader);
-  const { next, command } = OWN_STEP.has(code) ? own : behind;
+  const inner = explainFinding(cause, reader);
+  const { next, command } = OVERRIDES_CAUSE_STEP.has(code) ? outer : inner;
   return {
     code,
-    headline: `${own.headline} ${behind.headline}`,
-    ...(own.sinceMs === undefined ? {} : { sinceMs: own.sinceMs }),
+    headline: `${outer.headline} ${inner.headline}`,
+    ...(outer.sinceMs === undefined ? {} : { sinceMs: outer.sinceMs }),
     next,
     ...(command === undefined ? {} : { command }),
   };
 }
 
-function sayOne({ code, params: given, sinceMs }: Finding, { texts, time }: Reader): Why {
+function explainWithoutCause({ code, params: reported, sinceMs }: Finding, { texts, time }: Reader): Why {
   const words: Readonly<Record<string, string>> = texts.words;
   const params: Record<string, string | undefined> = {
-    ...given,
+    ...reported,
     ...(sinceMs === undefined ? {} : { since: time(sinceMs) }),
   };
-  for (const name of WORDS) {
+  for (const name of TRANSLATED_PARAMS) {
     const value = params[name];
     params[name] = value === undefined ? undefined : (words[value] ?? value);
   }
-  const [key, headline] = sentenceOf(code, params, texts);
+  const [key, headline] = messageOf(code, params, texts);
   const steps: Readonly<Record<string, string>> = texts.next;
   const step = steps[key] ?? steps[code] ?? texts.next['engine.unknown'];
   const command = commandOf(key, code, params);
@@ -111,12 +111,12 @@ function sayOne({ code, params: given, sinceMs }: Finding, { texts, time }: Read
 }
 
 /** Falls back to the raw error for an unknown code, such as one from a newer manager or node. */
-function sentenceOf(code: string, params: Params, { says }: Texts): readonly [key: string, text: string] {
-  const known: Readonly<Record<string, string>> = says;
+function messageOf(code: string, params: Params, { says }: Texts): readonly [key: string, text: string] {
+  const messages: Readonly<Record<string, string>> = says;
   const last = VARIANTS['engine.unknown'] ?? [];
   for (const key of [...(VARIANTS[code] ?? [code]), ...last]) {
-    const sentence = known[key];
-    const text = sentence === undefined ? undefined : fill(sentence, params);
+    const template = messages[key];
+    const text = template === undefined ? undefined : fill(template, params);
     if (text !== undefined) {
       return [key, text];
     }

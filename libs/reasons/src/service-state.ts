@@ -5,7 +5,7 @@ import { legacyFailedSlots, legacyPausedBy } from './legacy-status.ts';
 import { slotsOf, type Slot } from './slots.ts';
 import {
   isEnded,
-  isWanted,
+  isActive,
   taskState,
   taskStateAt,
   view,
@@ -47,10 +47,10 @@ export const START_GRACE_MS = 15_000;
  * Returns the slots in which a global service should run. Excludes down or drained nodes, even if their last task
  * lingers, unless no other slot is left.
  */
-function placesOf(slots: readonly Slot[]): readonly Slot[] {
+function eligibleSlots(slots: readonly Slot[]): readonly Slot[] {
   const filled = slots.filter((slot) => slot.current !== undefined);
-  const wanted = filled.filter((slot) => slot.current !== undefined && isWanted(slot.current));
-  return wanted.length === 0 ? filled : wanted;
+  const active = filled.filter((slot) => slot.current !== undefined && isActive(slot.current));
+  return active.length === 0 ? filled : active;
 }
 
 export function desiredCount(service: ServiceFacts, slots: readonly Slot[]): number {
@@ -111,7 +111,7 @@ function isCompleted(slot: Slot): boolean {
 
 /** The last attempt of a slot that failed and is not retried. */
 function givenUpTask({ current, history: [last] }: Slot): TaskFacts | undefined {
-  return current === undefined && last?.desiredState === 'shutdown' && isFallen(last, true)
+  return current === undefined && last?.desiredState === 'shutdown' && hasFailed(last, true)
     ? last
     : undefined;
 }
@@ -127,11 +127,11 @@ function isHealthy(task: TaskFacts | undefined, isJob: boolean, node: NodeFacts 
   if (isJob) {
     return task.status.state === 'complete';
   }
-  return isWanted(task) && taskState(task, node).family === 'ok';
+  return isActive(task) && taskState(task, node).family === 'ok';
 }
 
 /** Whether a task exited unexpectedly. Completion is expected only in a job. */
-function isFallen(task: TaskFacts | undefined, isJob: boolean): boolean {
+function hasFailed(task: TaskFacts | undefined, isJob: boolean): boolean {
   const state = task?.status.state;
   return state === 'failed' || state === 'rejected' || (state === 'complete' && !isJob);
 }
@@ -139,7 +139,7 @@ function isFallen(task: TaskFacts | undefined, isJob: boolean): boolean {
 /** Returns a slot's latest task that failed or is unhealthy, unless a healthy replacement is running. */
 function failureOf(slot: Slot, isJob: boolean): TaskFacts | undefined {
   const { current } = slot;
-  if (isFallen(current, isJob)) {
+  if (hasFailed(current, isJob)) {
     return current;
   }
   if (current?.status.state === 'running' && current.status.container?.health !== 'unhealthy') {
@@ -149,7 +149,7 @@ function failureOf(slot: Slot, isJob: boolean): TaskFacts | undefined {
     return current;
   }
   const last = slot.history[0];
-  return isFallen(last, isJob) ? last : undefined;
+  return hasFailed(last, isJob) ? last : undefined;
 }
 
 interface Looping {
@@ -210,7 +210,7 @@ function waitingTasks(slots: readonly Slot[], nowMs: number): Waiting {
   };
 }
 
-interface Facts {
+interface SlotCounts {
   readonly desired: number;
   readonly healthy: number;
   readonly failures: readonly TaskFacts[];
@@ -234,7 +234,7 @@ export function pausedBy({ updateStatus }: Pick<ServiceFacts, 'updateStatus'>): 
   return state === 'paused' || state === 'rollback_paused' ? actor?.replace(/^user:/, '') : undefined;
 }
 
-function updateState(service: ServiceFacts, facts: Facts, updated: number): ViewState | undefined {
+function updateState(service: ServiceFacts, facts: SlotCounts, updated: number): ViewState | undefined {
   const counts = { done: updated, total: facts.desired };
   const by = pausedBy(service);
   if (by !== undefined) {
@@ -260,7 +260,7 @@ function updateState(service: ServiceFacts, facts: Facts, updated: number): View
 }
 
 /** Returns the state of a service that waits for a dependency. A manual pause takes precedence. */
-function dependencyState(service: ServiceFacts, facts: Facts): ViewState | undefined {
+function dependencyState(service: ServiceFacts, facts: SlotCounts): ViewState | undefined {
   const { waitingFor, updateStatus } = service;
   if (waitingFor === undefined || pausedBy(service) !== undefined) {
     return undefined;
@@ -276,7 +276,7 @@ function dependencyState(service: ServiceFacts, facts: Facts): ViewState | undef
     : view('go', 'pending', 'service.waiting', params);
 }
 
-function jobState({ healthy, desired, givenUp, looping, unplaced }: Facts): ViewState {
+function jobState({ healthy, desired, givenUp, looping, unplaced }: SlotCounts): ViewState {
   if (givenUp > 0) {
     return view('bad', 'failed', 'service.jobFailed', { healthy, desired });
   }
@@ -292,7 +292,7 @@ function jobState({ healthy, desired, givenUp, looping, unplaced }: Facts): View
 }
 
 /** Returns the state of a service that waits for a volume, or undefined if it does not. */
-function volumeState({ healthy, desired, held, hasLostVolume }: Facts): ViewState | undefined {
+function volumeState({ healthy, desired, held, hasLostVolume }: SlotCounts): ViewState | undefined {
   if (hasLostVolume && healthy === 0) {
     return view('bad', 'failed', 'service.down', { healthy, desired });
   }
@@ -301,7 +301,7 @@ function volumeState({ healthy, desired, held, hasLostVolume }: Facts): ViewStat
     : undefined;
 }
 
-function healthState(service: ServiceFacts, facts: Facts): ViewState {
+function healthState(service: ServiceFacts, facts: SlotCounts): ViewState {
   const counts = { healthy: facts.healthy, desired: facts.desired };
   const isShort = facts.healthy < facts.desired;
   const isLate = facts.failures.length > 0 || !facts.isInGrace;
@@ -331,7 +331,7 @@ function healthState(service: ServiceFacts, facts: Facts): ViewState {
   return settledState(facts);
 }
 
-function settledState({ desired, completed }: Facts): ViewState {
+function settledState({ desired, completed }: SlotCounts): ViewState {
   if (desired === 0) {
     return view('off', 'stopped', 'service.zero');
   }
@@ -351,11 +351,11 @@ function shownSlots(service: ServiceFacts, all: readonly Slot[]): readonly Slot[
   if (type === 'replicated-job') {
     return all;
   }
-  const filled = new Set(isGlobal ? placesOf(all) : all.filter((slot) => slot.current !== undefined));
+  const filled = new Set(isGlobal ? eligibleSlots(all) : all.filter((slot) => slot.current !== undefined));
   return all.filter((slot) => filled.has(slot) || isFinished(slot));
 }
 
-function stateOf(service: ServiceFacts, facts: Facts, updated: number): ViewState {
+function stateOf(service: ServiceFacts, facts: SlotCounts, updated: number): ViewState {
   if (service.pendingDelete === true) {
     return view('off', 'stopped', 'service.removing');
   }
@@ -371,9 +371,9 @@ function stateOf(service: ServiceFacts, facts: Facts, updated: number): ViewStat
 }
 
 /** Returns the last failed task of a slot that was not refilled, if the service is short of slots. */
-function leftBehind(all: readonly Slot[], desired: number, isJob: boolean): TaskFacts | undefined {
+function abandonedTask(all: readonly Slot[], desired: number, isJob: boolean): TaskFacts | undefined {
   const isMissing = all.filter((slot) => slot.current !== undefined).length < desired;
-  return isMissing ? all.map((slot) => slot.history[0]).find((task) => isFallen(task, isJob)) : undefined;
+  return isMissing ? all.map((slot) => slot.history[0]).find((task) => hasFailed(task, isJob)) : undefined;
 }
 
 function familyOf(slot: Slot, nodeOf: NodeLookup): Family {
@@ -416,7 +416,7 @@ export function summarise(
       isOnVersion(service, slot.current) &&
       taskStateAt(slot.current, undefined, nowMs).family === 'ok',
   ).length;
-  const facts: Facts = {
+  const facts: SlotCounts = {
     desired,
     healthy,
     failures,
@@ -451,7 +451,7 @@ export function summarise(
             ...held,
             ...(isOneShot ? givenUp : []),
           ].find((task) => task !== undefined) ??
-          leftBehind(all, desired, isOneShot) ??
+          abandonedTask(all, desired, isOneShot) ??
           (state.family === 'go' ? undefined : checking)),
     checking,
     loop: looping.loop,

@@ -1,5 +1,5 @@
 import type { TaskFacts } from './facts.ts';
-import { isEnded, isWanted } from './view-state.ts';
+import { isEnded, isActive } from './view-state.ts';
 
 /** The tasks of one replica: a numbered slot, or one node of a global service. `current` is the newest active task. */
 export interface Slot {
@@ -30,7 +30,7 @@ export function slotsOf(tasks: readonly TaskFacts[]): readonly Slot[] {
   }
   const slots = [...groups].map(([key, group]): Slot => {
     const sorted = group.toSorted(newestFirst);
-    const current = sorted.find((task) => isWanted(task)) ?? sorted.find((task) => !isEnded(task));
+    const current = sorted.find((task) => isActive(task)) ?? sorted.find((task) => !isEnded(task));
     const first = sorted[0];
     return {
       key,

@@ -5,7 +5,7 @@ import { faultTolerance, faultToleranceWith, faultToleranceWithout } from './man
 import type { NodeFacts, ServiceFacts, TaskFacts } from './facts.ts';
 import { isOnVersion, START_GRACE_MS, summarise } from './service-state.ts';
 import { slotsOf } from './slots.ts';
-import { nodeState, stackState, takesPlace, taskState, taskStateAt } from './view-state.ts';
+import { nodeState, stackState, occupiesNode, taskState, taskStateAt } from './view-state.ts';
 
 const NOW = 1_000_000_000;
 
@@ -93,9 +93,12 @@ describe('task', () => {
     [task({ state: 'failed', desiredState: 'shutdown' }), false],
     [task({ state: 'complete', desiredState: 'complete' }), false],
     [task({ desiredState: 'shutdown' }), true],
-  ] as const)('%#: occupies its node until it terminates, or until a failure is replaced', (row, takes) => {
-    expect(takesPlace(row)).toBe(takes);
-  });
+  ] as const)(
+    '%#: occupies its node until it terminates, or until a failure is replaced',
+    (row, expected) => {
+      expect(occupiesNode(row)).toBe(expected);
+    },
+  );
 
   test('is bad in every phase of a crash loop, and recovers after it', () => {
     const loop = { count: 9, sinceMs: NOW - 50_000, lastMs: NOW };
@@ -145,16 +148,16 @@ describe('service', () => {
   });
 
   test('in global mode counts only eligible nodes, unless there are none', () => {
-    const everywhere = service({ spec: { ...service().spec, mode: { type: 'global' } } });
+    const globalService = service({ spec: { ...service().spec, mode: { type: 'global' } } });
     const nodes = [node(), node({ id: 'n2', status: { state: 'down', addr: '' } })];
     const lost = task({ id: 't2', slot: 0, nodeId: 'n2', desiredState: 'shutdown' });
-    expect(summary(everywhere, [task({ slot: 0 }), lost], nodes)).toMatchObject({
+    expect(summary(globalService, [task({ slot: 0 }), lost], nodes)).toMatchObject({
       healthy: 1,
       desired: 1,
       bar: ['ok'],
       state: { label: 'service.healthy' },
     });
-    expect(summary(everywhere, [lost], nodes).state).toMatchObject({ label: 'service.down' });
+    expect(summary(globalService, [lost], nodes).state).toMatchObject({ label: 'service.down' });
   });
 
   test('is starting within the grace period, and down after it', () => {
@@ -226,14 +229,14 @@ describe('service', () => {
 });
 
 test('a stack has the state of its worst service', () => {
-  const well = summary(service({}, 1), [task()]).state;
+  const healthy = summary(service({}, 1), [task()]).state;
   const bad = summary(service(), []).state;
-  expect(stackState([well, bad, bad])).toMatchObject({
+  expect(stackState([healthy, bad, bad])).toMatchObject({
     family: 'bad',
     label: 'stack.bad',
     params: { count: 2 },
   });
-  expect(stackState([well])).toMatchObject({ family: 'ok', label: 'stack.ok' });
+  expect(stackState([healthy])).toMatchObject({ family: 'ok', label: 'stack.ok' });
   expect(stackState([])).toMatchObject({ family: 'off', label: 'stack.empty' });
 });
 
@@ -249,9 +252,9 @@ test.each([
   [3, 1, 0],
   [5, 0, 2],
   [1, 0, 0],
-])('%i managers with %i unreachable tolerate %i more failures', (count, away, tolerance) => {
+])('%i managers with %i unreachable tolerate %i more failures', (count, unreachable, tolerance) => {
   const nodes = Array.from({ length: count }, (_, index) =>
-    manager(`m${String(index)}`, index < away ? 'unreachable' : 'reachable'),
+    manager(`m${String(index)}`, index < unreachable ? 'unreachable' : 'reachable'),
   );
   expect(faultTolerance(nodes).tolerance).toBe(tolerance);
 });
@@ -323,8 +326,8 @@ describe('a crash loop', () => {
   });
 
   test('ends when the newest task has run long enough', () => {
-    const calm = task({ loop: loop(1) });
-    expect(summary(service({}, 1), [calm], [node()], NOW + 600_000).state.label).toBe('service.healthy');
+    const stable = task({ loop: loop(1) });
+    expect(summary(service({}, 1), [stable], [node()], NOW + 600_000).state.label).toBe('service.healthy');
   });
 
   test('a task that exits with code 0 makes its service down immediately, and is the culprit', () => {

@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { COMMANDS } from './commands.ts';
 import { LANGUAGES } from './languages.ts';
 import { VARIANTS } from './say.ts';
-import { fill, holesOf } from './texts.ts';
+import { fill, placeholdersOf } from './texts.ts';
 
 const { en, fr } = LANGUAGES;
 const parts = [
@@ -31,8 +31,10 @@ function codeOf(key: string): string {
 }
 
 test('both languages use the same placeholders', () => {
-  const holes = (text: string): string => [...new Set(holesOf(text))].sort().join();
-  expect(all.filter(({ text, other }) => holes(text) !== holes(other)).map(({ key }) => key)).toEqual([]);
+  const placeholders = (text: string): string => [...new Set(placeholdersOf(text))].sort().join();
+  expect(
+    all.filter(({ text, other }) => placeholders(text) !== placeholders(other)).map(({ key }) => key),
+  ).toEqual([]);
 });
 
 test('no French text is left untranslated', () => {
@@ -47,12 +49,12 @@ test('apostrophes are typographic, and French punctuation has its narrow space',
 
 test("each message has a next step that uses only the message's placeholders", () => {
   const steps: Readonly<Record<string, string>> = en.next;
-  for (const [key, sentence] of Object.entries(en.says)) {
+  for (const [key, message] of Object.entries(en.says)) {
     const step = steps[key] ?? steps[codeOf(key)];
     expect(step, key).toBeDefined();
-    const known = new Set(['self', ...holesOf(sentence)]);
+    const available = new Set(['self', ...placeholdersOf(message)]);
     expect(
-      holesOf(step ?? '').filter((name) => !known.has(name)),
+      placeholdersOf(step ?? '').filter((name) => !available.has(name)),
       key,
     ).toEqual([]);
   }

@@ -69,7 +69,7 @@ export function isEnded(task: TaskFacts): boolean {
 }
 
 /** Whether the task's desired state is to run or, for a job, to complete. */
-export function isWanted(task: TaskFacts): boolean {
+export function isActive(task: TaskFacts): boolean {
   return !ENDED.has(task.desiredState) || task.desiredState === 'complete';
 }
 
@@ -80,7 +80,7 @@ export function taskState(task: TaskFacts, node?: NodeFacts): ViewState {
     return view('bad', 'unknown', 'task.unknown');
   }
   if (state === 'running') {
-    if (!isWanted(task)) {
+    if (!isActive(task)) {
       return view('off', 'running', 'task.stopping');
     }
     return HEALTH_STATES[container?.health ?? 'none'] ?? TASK_STATES.running;
@@ -89,8 +89,8 @@ export function taskState(task: TaskFacts, node?: NodeFacts): ViewState {
 }
 
 /** Returns the crash loop of a task's slot, while the task is waiting or running. */
-export function loopAround(task: TaskFacts, nowMs: number): ReturnType<typeof crashLoopOf> {
-  return isWanted(task) && !isEnded(task) ? crashLoopOf(task, nowMs) : undefined;
+export function activeCrashLoop(task: TaskFacts, nowMs: number): ReturnType<typeof crashLoopOf> {
+  return isActive(task) && !isEnded(task) ? crashLoopOf(task, nowMs) : undefined;
 }
 
 /**
@@ -99,14 +99,14 @@ export function loopAround(task: TaskFacts, nowMs: number): ReturnType<typeof cr
  */
 export function taskStateAt(task: TaskFacts, node: NodeFacts | undefined, nowMs: number): ViewState {
   const state = taskState(task, node);
-  return state.family === 'bad' || loopAround(task, nowMs) === undefined
+  return state.family === 'bad' || activeCrashLoop(task, nowMs) === undefined
     ? state
     : view('bad', 'attention', state.family === 'ok' ? 'task.again' : state.label);
 }
 
 /** Whether a task is shown on its node: it has not terminated, or it failed and has no replacement yet. */
-export function takesPlace(task: TaskFacts): boolean {
-  return !isEnded(task) || (isWanted(task) && taskState(task).family === 'bad');
+export function occupiesNode(task: TaskFacts): boolean {
+  return !isEnded(task) || (isActive(task) && taskState(task).family === 'bad');
 }
 
 const CONDITION_LABELS: Readonly<Record<string, string>> = {
@@ -141,11 +141,11 @@ export function nodeState(node: NodeFacts): ViewState {
   }
 }
 
-const GRAVITY: readonly Family[] = ['off', 'ok', 'wait', 'go', 'warn', 'bad'];
+const SEVERITY_ORDER: readonly Family[] = ['off', 'ok', 'wait', 'go', 'warn', 'bad'];
 
 /** Comparator that sorts the most severe family first. */
-export function compareGravity(a: Family, b: Family): number {
-  return GRAVITY.indexOf(b) - GRAVITY.indexOf(a);
+export function compareSeverity(a: Family, b: Family): number {
+  return SEVERITY_ORDER.indexOf(b) - SEVERITY_ORDER.indexOf(a);
 }
 
 const STACK_STATES: Readonly<Record<Family, { readonly glyph: Glyph; readonly label: string }>> = {
@@ -159,7 +159,7 @@ const STACK_STATES: Readonly<Record<Family, { readonly glyph: Glyph; readonly la
 
 /** Returns a stack's state: that of its worst service, with the number of services in it. */
 export function stackState(services: readonly ViewState[]): ViewState {
-  const worst = services.toSorted((a, b) => compareGravity(a.family, b.family))[0];
+  const worst = services.toSorted((a, b) => compareSeverity(a.family, b.family))[0];
   if (worst === undefined) {
     return view('off', 'stopped', 'stack.empty');
   }

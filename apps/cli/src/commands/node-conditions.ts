@@ -1,12 +1,18 @@
 import type { Node } from '@skep/model';
-import { conditionFinding, conditionFindings, say, type Finding as Reason, type Reader } from '@skep/reasons';
+import {
+  conditionFinding,
+  conditionFindings,
+  explainFinding,
+  type Finding as Reason,
+  type Reader,
+} from '@skep/reasons';
 
 import type { HostInfo } from '../connection/host-info.ts';
 import type { Finding } from './volume/doctor.ts';
 
 /** A failed check of `swarm doctor` for a reason: the problem, the remedy and its command. */
 export function failedCheck(section: string, reason: Reason, reader: Reader): Finding {
-  const { headline, next, command } = say(reason, reader);
+  const { headline, next, command } = explainFinding(reason, reader);
   const lines = [`${section}: ${headline}`, next, ...(command === undefined ? [] : [command])];
   return { isOk: false, text: lines.join('\n       ') };
 }

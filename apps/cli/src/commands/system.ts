@@ -4,7 +4,7 @@ import type { Command } from 'commander';
 
 import type { EventView } from '@skep/contract';
 import { SwarmError, errorMessage } from '@skep/kernel';
-import { tellEvent } from '@skep/reasons';
+import { describeEvent } from '@skep/reasons';
 
 import type { Connection } from '../connection/connection.ts';
 import { hostInfo } from '../connection/host-info.ts';
@@ -102,7 +102,7 @@ function printEvent(event: EventView, format: string): void {
     printJson(event, 0);
   } else if (format === 'table') {
     const { atMs, severity, action: verb } = event;
-    const message = tellEvent(event, terminalReader(Date.now())) ?? event.message;
+    const message = describeEvent(event, terminalReader(Date.now())) ?? event.message;
     print(
       `${new Date(atMs).toISOString()}  ${severity.padEnd(7)}  ${verb.padEnd(22)}  ${harmlessLine(message)}`,
     );

@@ -2,7 +2,7 @@ import type { Command } from 'commander';
 
 import { allPages } from '@skep/contract';
 import { compareTaskStates, type Node, type Task } from '@skep/model';
-import { say, taskFacts, taskTrouble, type NodeLookup, type Reader } from '@skep/reasons';
+import { explainFinding, taskFacts, taskProblem, type NodeLookup, type Reader } from '@skep/reasons';
 
 import type { Connection } from '../connection/connection.ts';
 import { ago, print, printList, printObjects, shortId, type ListOptions } from '../output.ts';
@@ -116,8 +116,8 @@ interface Beside {
 
 /** What is wrong with a task, in a sentence. That its place loops is said below the table, with the last lines. */
 function troubleOf({ loop: _loop, ...task }: Task, { nodeOf, nowMs, reader }: Beside): string | undefined {
-  const finding = taskTrouble(taskFacts(task), nodeOf, nowMs);
-  return finding === undefined ? undefined : say(finding, reader).headline;
+  const finding = taskProblem(taskFacts(task), nodeOf, nowMs);
+  return finding === undefined ? undefined : explainFinding(finding, reader).headline;
 }
 
 function isInState(task: Task, state: string): boolean {

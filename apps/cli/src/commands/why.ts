@@ -7,13 +7,13 @@ import {
   dataPathFindings,
   overlayNodeIds,
   taskState,
-  nodeTrouble,
+  nodeProblem,
   portConflictFindings,
-  say,
-  serviceTrouble,
+  explainFinding,
+  serviceProblem,
   summarise,
   taskFacts,
-  taskTrouble,
+  taskProblem,
   type Finding,
   type Reader,
 } from '@skep/reasons';
@@ -86,7 +86,7 @@ async function answerTo(
   }
   const task = await orNone(findTask(connection, name, { isRunning: false }));
   if (task !== undefined) {
-    const finding = taskTrouble(taskFacts(task), (id) => nodes.find((node) => node.id === id), nowMs);
+    const finding = taskProblem(taskFacts(task), (id) => nodes.find((node) => node.id === id), nowMs);
     const state = stateOf(
       taskState(
         taskFacts(task),
@@ -102,7 +102,7 @@ async function answerTo(
       `no service, task or node named "${name}"; see "swarm service ls", "swarm ps" and "swarm node ls"`,
     );
   }
-  const finding = nodeTrouble(node, nodes);
+  const finding = nodeProblem(node, nodes);
   const others = conditionFindings(node).filter(({ code }) => code !== finding?.code);
   return { name: node.description?.hostname ?? node.id, finding, others, overlayIds: new Set([node.id]) };
 }
@@ -116,7 +116,7 @@ async function aboutService(
   const nodeOf = (id: string): Node | undefined => nodes.find((node) => node.id === id);
   const summary = summarise(service, items.map(taskFacts), nodeOf, nowMs);
   const task = items.find(({ id }) => id === summary.culprit?.id);
-  const trouble = serviceTrouble(service, summary, nodeOf);
+  const trouble = serviceProblem(service, summary, nodeOf);
   const [conflict, ...others] = portConflictFindings(service, nodes);
   const about = { name: service.spec.name, state: stateOf(summary.state), overlayIds: overlayNodeIds(items) };
   return trouble === undefined && conflict !== undefined
@@ -166,9 +166,13 @@ async function reportOn(
     const unchecked = await uncheckedOf(connection.client, { ids: overlayIds, nodes }, reader);
     return defined({ name, state, unchecked: unchecked.length === 0 ? undefined : unchecked });
   }
-  const why = say(finding, reader);
+  const why = explainFinding(finding, reader);
   if (task === undefined) {
-    return { name, why, ...(others.length === 0 ? {} : { others: others.map((each) => say(each, reader)) }) };
+    return {
+      name,
+      why,
+      ...(others.length === 0 ? {} : { others: others.map((each) => explainFinding(each, reader)) }),
+    };
   }
   const { container, err } = task.status;
   // What has never had a container has written nothing.
@@ -176,7 +180,7 @@ async function reportOn(
   return defined({
     name,
     why,
-    others: others.length === 0 ? undefined : others.map((each) => say(each, reader)),
+    others: others.length === 0 ? undefined : others.map((each) => explainFinding(each, reader)),
     task: task.id,
     exitCode: container?.exitCode,
     error: err,

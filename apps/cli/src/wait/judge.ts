@@ -2,7 +2,7 @@ import type { ServiceView } from '@skep/contract';
 import { defined } from '@skep/kernel';
 import type { ErrorCode } from '@skep/kernel';
 import { CRASH_LOOP_COUNT_FAILED, type Task } from '@skep/model';
-import { dependencyFinding, isOfCurrentRun, mayComplete, pausedBy, say } from '@skep/reasons';
+import { dependencyFinding, isOfCurrentRun, mayComplete, pausedBy, explainFinding } from '@skep/reasons';
 
 import {
   failureOf,
@@ -70,7 +70,7 @@ export function judge(asked: Asked, found: Facts): Verdict {
   }
   const dependency = dependencyFinding(view);
   if (dependency !== undefined) {
-    const { headline } = say(dependency, telling.reader);
+    const { headline } = explainFinding(dependency, telling.reader);
     return dependency.cause === undefined
       ? waiting(`${text}  (${headline})`, trouble)
       : { state: 'waiting', text, blocked: headline };
@@ -121,7 +121,7 @@ function judgeChange(
   const state = view.updateStatus?.state;
   const by = pausedBy(view);
   const stopped = (code: string) => {
-    const { headline } = say({ code, params: { self: view.spec.name, by } }, telling.reader);
+    const { headline } = explainFinding({ code, params: { self: view.spec.name, by } }, telling.reader);
     const reason = cause === undefined ? headline : `${headline} ${tell(cause, telling)}`;
     return { code: 'failed_precondition', reason } as const;
   };

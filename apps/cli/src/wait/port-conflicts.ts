@@ -1,5 +1,5 @@
 import { isSwarmError } from '@skep/kernel';
-import { portConflictFindings, say } from '@skep/reasons';
+import { portConflictFindings, explainFinding } from '@skep/reasons';
 
 import type { Connection } from '../connection/connection.ts';
 import { noteWarnings } from '../output.ts';
@@ -16,7 +16,7 @@ export async function warnOfPortConflicts({ client }: Connection, services: read
       ? publishing
       : []) {
       const service = await client.call('getService', { params: { service: id } });
-      const texts = portConflictFindings(service, nodes).map((finding) => say(finding, reader));
+      const texts = portConflictFindings(service, nodes).map((finding) => explainFinding(finding, reader));
       noteWarnings(texts.map(({ headline, next }) => `service ${spec.name}: ${headline} ${next}`));
     }
   } catch (error) {

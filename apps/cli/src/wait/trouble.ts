@@ -10,7 +10,7 @@ import {
 } from '@skep/model';
 import {
   causeFinding,
-  say,
+  explainFinding,
   taskFacts,
   taskFinding,
   type Finding,
@@ -36,7 +36,7 @@ export interface Telling {
 
 /** The place and what is wrong with it, in the sentences of the console: `web.1: Ended 5 times since 14:02, ...`. */
 export function tell(trouble: Trouble, { reader, nodeOf = () => undefined }: Telling): string {
-  return `${nameOf(trouble.task)}: ${say(findingOf(trouble, nodeOf), reader).headline}`;
+  return `${nameOf(trouble.task)}: ${explainFinding(findingOf(trouble, nodeOf), reader).headline}`;
 }
 
 function findingOf(trouble: Trouble, nodeOf: NodeLookup): Finding {

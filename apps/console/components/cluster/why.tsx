@@ -3,7 +3,14 @@
 import { useMemo } from 'react';
 import { useFormatter } from 'use-intl';
 
-import { causeFinding, exitMeaning, loopFinding, say, taskCause, taskFinding } from '@skep/reasons';
+import {
+  causeFinding,
+  exitMeaning,
+  loopFinding,
+  explainFinding,
+  taskCause,
+  taskFinding,
+} from '@skep/reasons';
 import type { CrashLoop, Finding, Reader, ServiceSummary, Why } from '@skep/reasons';
 
 import { useReasonTexts } from '../../i18n/provider.tsx';
@@ -37,7 +44,7 @@ export function useReader(): Reader {
 /** Says what was found, and what to do about it, in the reader's language. */
 export function useSay(): (finding: Finding) => Why {
   const reader = useReader();
-  return (finding) => say(finding, reader);
+  return (finding) => explainFinding(finding, reader);
 }
 
 /** Why a task is as it is. */

@@ -3,7 +3,7 @@
 import { useMemo } from 'react';
 import { useLocale } from 'use-intl';
 
-import { tellDetail } from '@skep/reasons';
+import { describeDetail } from '@skep/reasons';
 import { describeAction } from '@skep/reasons/actions';
 
 import { useReasonTexts } from '../../i18n/provider.tsx';
@@ -23,7 +23,7 @@ export function useTeller(): Teller {
   const language = useLocale() === 'fr' ? 'fr' : 'en';
   return useMemo(() => {
     const action = (entry: AuditEntry) => describeAction(entry.action, language) ?? entry.action;
-    const detail = (entry: AuditEntry) => tellDetail(entry, texts);
+    const detail = (entry: AuditEntry) => describeDetail(entry, texts);
     return {
       action,
       detail,

@@ -1,6 +1,6 @@
 import { nodeName } from '../../live/rows.ts';
 import type { NodeRow, TaskRow } from '../../live/rows.ts';
-import { isEnded, isWanted } from '@skep/reasons';
+import { isEnded, isActive } from '@skep/reasons';
 
 /** By what nodes can stand together: their role, or the value of a label, as `label.zone`. */
 const LABEL = 'label.';
@@ -33,7 +33,7 @@ export function groupNodes(nodes: readonly NodeRow[], by: string): readonly Node
 }
 
 export function isUnplaced(task: TaskRow): boolean {
-  return task.nodeId === undefined && !isEnded(task) && isWanted(task);
+  return task.nodeId === undefined && !isEnded(task) && isActive(task);
 }
 
 export interface Unplaced {

@@ -3,7 +3,7 @@
 import { lazy, Suspense, useDeferredValue, useMemo } from 'react';
 import { useTranslations } from 'use-intl';
 
-import { isWanted, takesPlace, taskStateAt } from '@skep/reasons';
+import { isActive, occupiesNode, taskStateAt } from '@skep/reasons';
 
 import { useNodeUsage } from '../../api/use-usage.ts';
 import { useIsLoaded, useLive, useRows, useTasksBySecond } from '../../live/live.tsx';
@@ -147,10 +147,10 @@ function Tally({ lens, nodes }: { readonly lens: Lens; readonly nodes: number })
   const t = useTranslations('map');
   const c = useTranslations('common');
   const { store } = useLive();
-  const tasks = useTasksBySecond().filter((task) => takesPlace(task));
+  const tasks = useTasksBySecond().filter((task) => occupiesNode(task));
   const isShown = useMemo(() => remembering(lens), [lens]);
   if (lens.terms.length === 0) {
-    const wanted = tasks.filter((task) => isWanted(task)).length;
+    const wanted = tasks.filter((task) => isActive(task)).length;
     const former = tasks.length - wanted;
     return <span className="text-muted figures">{t('tally', { tasks: wanted, nodes, former })}</span>;
   }

@@ -3,7 +3,7 @@
 import { useMemo } from 'react';
 import { useTranslations } from 'use-intl';
 
-import { takesPlace } from '@skep/reasons';
+import { occupiesNode } from '@skep/reasons';
 
 import { useAllTaskUsage } from '../../api/use-usage.ts';
 import { useTasksBySecond } from '../../live/live.tsx';
@@ -13,6 +13,6 @@ import { TasksTable } from '../../components/tasks/tasks-table.tsx';
 export function MapTable() {
   const t = useTranslations('map');
   const all = useTasksBySecond();
-  const tasks = useMemo(() => all.filter((task) => takesPlace(task)), [all]);
+  const tasks = useMemo(() => all.filter((task) => occupiesNode(task)), [all]);
   return <TasksTable tasks={tasks} label={t('title')} usage={useAllTaskUsage(true)} />;
 }

@@ -10,7 +10,7 @@ import type { Fill } from '../../live/fill.ts';
 import { useIsCrowded, useLive, useTasksOf } from '../../live/live.tsx';
 import { nodeName } from '../../live/rows.ts';
 import type { NodeRow, ServiceRow } from '../../live/rows.ts';
-import { nodeState, takesPlace } from '@skep/reasons';
+import { nodeState, occupiesNode } from '@skep/reasons';
 import { ShareBar } from '../../ui/charts/gauge.tsx';
 import { LeaderMark } from '../../components/cluster/leader-mark.tsx';
 import { fieldHeight, useNearView } from '../../ui/browser/near-view.ts';
@@ -48,7 +48,7 @@ export const NodeCard = memo(function NodeCard({ node, use, lens }: NodeCardProp
   const name = nodeName(node);
   const more = all.length - TILES_MAX;
   const tiles = more > 0 ? all.slice(0, TILES_MAX) : all;
-  const held = isNear ? 0 : Math.min(TILES_MAX, tasks.filter((task) => takesPlace(task)).length);
+  const held = isNear ? 0 : Math.min(TILES_MAX, tasks.filter((task) => occupiesNode(task)).length);
   return (
     <li
       ref={ref}

@@ -3,7 +3,7 @@ import { matchesFilter } from '../../ui/lists/filter.ts';
 import type { Counts, Term } from '../../ui/lists/filter.ts';
 import { taskName } from '../../live/rows.ts';
 import type { NodeRow, ServiceRow, TaskRow } from '../../live/rows.ts';
-import { isOnVersion, takesPlace, taskStateAt } from '@skep/reasons';
+import { isOnVersion, occupiesNode, taskStateAt } from '@skep/reasons';
 import type { Family, Glyph, ViewState } from '@skep/reasons';
 import { taskFacts } from '../../components/tasks/task-facts.ts';
 
@@ -136,7 +136,7 @@ export function isAskedFor(
 /** The tiles of a node, tasks of a service beside each other. No change of state moves one. */
 export function tilesOf(tasks: readonly TaskRow[], node: NodeRow | undefined, lens: Lens): readonly Tile[] {
   return tasks
-    .filter((task) => takesPlace(task))
+    .filter((task) => occupiesNode(task))
     .toSorted(compareTasks)
     .map((task) => {
       const state = taskStateAt(task, node, lens.nowMs);

@@ -1,5 +1,5 @@
 import { constraintSubject, constraintsOf, matchesConstraint } from '@skep/model/constraint';
-import { isEnded, isWanted } from '@skep/reasons';
+import { isEnded, isActive } from '@skep/reasons';
 
 import type { NodeRow, ServiceRow, TaskRow } from '../../live/rows.ts';
 import { quote } from '../deploy/cli.ts';
@@ -86,7 +86,7 @@ function touched(service: ServiceRow, node: NodeRow, isBeginning: boolean, clust
   const { mode, name } = service.spec;
   const isGlobal = mode.type === 'global' || mode.type === 'global-job';
   const alive = cluster.tasks.filter(
-    (task) => task.serviceId === service.id && !isEnded(task) && isWanted(task),
+    (task) => task.serviceId === service.id && !isEnded(task) && isActive(task),
   );
   const waiting = isGlobal ? 1 : alive.filter(({ nodeId }) => nodeId === undefined).length;
   return {

@@ -5,7 +5,7 @@ import { ServerCog } from 'lucide-react';
 import { useCallback, useMemo } from 'react';
 import { useTranslations } from 'use-intl';
 
-import { compareGravity, nodeState, nodeTrouble, takesPlace } from '@skep/reasons';
+import { compareSeverity, nodeState, nodeProblem, occupiesNode } from '@skep/reasons';
 
 import { useTrends } from '../../api/use-trends.ts';
 import { useNodeUsage } from '../../api/use-usage.ts';
@@ -168,7 +168,7 @@ function useColumns(
 function NodeTasks({ node }: { readonly node: NodeRow }) {
   const t = useTranslations('nodes');
   const stateOf = useTaskState();
-  const tasks = useTasksOf('node', node.id).filter((task) => takesPlace(task));
+  const tasks = useTasksOf('node', node.id).filter((task) => occupiesNode(task));
   return (
     <span className="flex items-center gap-2">
       <SlotBar
@@ -208,12 +208,12 @@ function Nodes() {
     () =>
       found.toSorted(
         (a, b) =>
-          compareGravity(nodeState(a).family, nodeState(b).family) || (nodeName(a) < nodeName(b) ? -1 : 1),
+          compareSeverity(nodeState(a).family, nodeState(b).family) || (nodeName(a) < nodeName(b) ? -1 : 1),
       ),
     [found],
   );
   const whyOf = (node: NodeRow) => {
-    const trouble = nodeTrouble(node, nodes);
+    const trouble = nodeProblem(node, nodes);
     return trouble === undefined ? undefined : tell(trouble).headline;
   };
   return (

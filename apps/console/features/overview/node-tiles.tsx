@@ -3,7 +3,7 @@
 import { memo } from 'react';
 import { useTranslations } from 'use-intl';
 
-import { nodeState, takesPlace } from '@skep/reasons';
+import { nodeState, occupiesNode } from '@skep/reasons';
 
 import { useIsCrowded, useTasksOf } from '../../live/live.tsx';
 import { nodeName } from '../../live/rows.ts';
@@ -26,7 +26,7 @@ const EDGES_PX = 31;
 const NodeTile = memo(function NodeTile({ node }: { readonly node: NodeRow }) {
   const t = useTranslations('overview');
   const stateOf = useTaskState();
-  const tasks = useTasksOf('node', node.id).filter((task) => takesPlace(task));
+  const tasks = useTasksOf('node', node.id).filter((task) => occupiesNode(task));
   const { ref, isNear, width } = useNearView<HTMLLIElement>(useIsCrowded());
   const held = isNear ? 0 : Math.min(TILES_MAX, tasks.length);
   const families = (isNear ? tasks : [])

@@ -2,7 +2,7 @@ import { effectiveUpdateConfig } from '@skep/model/defaults';
 import {
   failedSlots,
   isOnVersion,
-  isWanted,
+  isActive,
   mayComplete,
   pausedBy,
   slotsOf,
@@ -122,7 +122,7 @@ export function rolloutReport(facts: RolloutFacts): RolloutReport | undefined {
     done: fresh.filter(
       (task) =>
         hasSucceeded(service, task) ||
-        (isWanted(task) && taskStateAt(task, undefined, facts.nowMs).family === 'ok'),
+        (isActive(task) && taskStateAt(task, undefined, facts.nowMs).family === 'ok'),
     ).length,
     batch: isOver ? undefined : batchOf(places, policy),
     wait,
@@ -148,11 +148,11 @@ function placeOf(slot: Slot, { service, nodeOf }: RolloutFacts, policy: RolloutP
     made,
     // One that failed and is not followed by another stands for its place.
     fresh:
-      tasks.find((task) => isOnVersion(service, task) && isWanted(task)) ??
-      (tasks.some((task) => isWanted(task)) ? undefined : made.find(hasEndedByItself)),
+      tasks.find((task) => isOnVersion(service, task) && isActive(task)) ??
+      (tasks.some((task) => isActive(task)) ? undefined : made.find(hasEndedByItself)),
     old: tasks.filter(
       (task) =>
-        !isOnVersion(service, task) && (isWanted(task) || (task.status.state === 'running' && !isLost(task))),
+        !isOnVersion(service, task) && (isActive(task) || (task.status.state === 'running' && !isLost(task))),
     ),
     doneAtMs: known.length === 0 ? undefined : Math.min(...known),
     failed: made.findLast((task) => isFailure(task, policy) && !hasSucceeded(service, task)),
@@ -166,7 +166,7 @@ function isFailure(task: TaskRow, { monitorNs }: RolloutPolicy): boolean {
 }
 
 /** Still to be replaced. */
-const isDirty = ({ fresh, old }: Place) => fresh === undefined && old.some((task) => isWanted(task));
+const isDirty = ({ fresh, old }: Place) => fresh === undefined && old.some((task) => isActive(task));
 
 function waitOf(
   places: readonly Place[],
@@ -220,7 +220,7 @@ function turnOf({ doneAtMs, old }: Place, policy: RolloutPolicy, isLast: boolean
   }
   const watchedAtMs = doneAtMs + toMs(policy.monitorNs);
   const delayedAtMs = doneAtMs + toMs(policy.delayNs);
-  const isBesideOld = policy.order === 'start-first' && old.some((task) => isWanted(task));
+  const isBesideOld = policy.order === 'start-first' && old.some((task) => isActive(task));
   return isLast || (isBesideOld && watchedAtMs >= delayedAtMs)
     ? { kind: 'watching', untilMs: watchedAtMs }
     : { kind: 'delay', untilMs: delayedAtMs };

@@ -6,7 +6,7 @@ import { useRouter } from 'next/navigation';
 import { lazy, Suspense, useCallback, useMemo, useState } from 'react';
 import { useTranslations } from 'use-intl';
 
-import { compareGravity } from '@skep/reasons';
+import { compareSeverity } from '@skep/reasons';
 import type { SummarisedService } from '@skep/reasons';
 
 import { useTrends } from '../../api/use-trends.ts';
@@ -176,7 +176,7 @@ function useVisible(): Filtered<SummarisedService> & { readonly all: readonly Su
     () =>
       found.toSorted(
         (a, b) =>
-          compareGravity(a.summary.state.family, b.summary.state.family) ||
+          compareSeverity(a.summary.state.family, b.summary.state.family) ||
           (a.service.spec.name < b.service.spec.name ? -1 : 1),
       ),
     [found],

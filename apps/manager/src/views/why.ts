@@ -2,10 +2,10 @@ import type { WhyView } from '@skep/contract';
 import { serviceSummary } from '@skep/controlplane';
 import type { Node, Service, Task } from '@skep/model';
 import {
-  say,
-  serviceTrouble,
+  explainFinding,
+  serviceProblem,
   taskFacts,
-  taskTrouble,
+  taskProblem,
   type Finding,
   type NodeLookup,
   type Reader,
@@ -23,7 +23,7 @@ export function withWhy<T extends object>(
   finding: Finding | undefined,
   reader: Reader,
 ): T & { readonly why?: WhyView } {
-  return finding === undefined ? item : { ...item, why: say(finding, reader) };
+  return finding === undefined ? item : { ...item, why: explainFinding(finding, reader) };
 }
 
 export function nodesOf(tx: ReadTx): NodeLookup {
@@ -37,9 +37,9 @@ export function nodesNow(tx: ReadTx): NodeLookup {
 }
 
 export function troubleOfTask(tx: ReadTx, task: Task, nowMs: number): Finding | undefined {
-  return taskTrouble(taskFacts(task), nodesOf(tx), nowMs);
+  return taskProblem(taskFacts(task), nodesOf(tx), nowMs);
 }
 
 export function troubleOfService(tx: ReadTx, service: Service, nowMs: number): Finding | undefined {
-  return serviceTrouble(service, serviceSummary(tx, service, nowMs), nodesOf(tx));
+  return serviceProblem(service, serviceSummary(tx, service, nowMs), nodesOf(tx));
 }

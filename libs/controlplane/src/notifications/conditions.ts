@@ -11,7 +11,7 @@ import {
   nodeName,
   pausedBy,
   problemsOf,
-  serviceTrouble,
+  serviceProblem,
   stackOf,
   type Finding,
   type NodeFacts,
@@ -182,7 +182,7 @@ function ofProblem(
     case 'service': {
       const { service, state } = problem;
       const summary = summaries.get(service.id)?.summary;
-      const finding = summary && serviceTrouble(service, summary, nodeOf);
+      const finding = summary && serviceProblem(service, summary, nodeOf);
       // Going back is told as news, and who has paused an update knows it.
       const isKnown = ['service.rolledBack', 'service.rollingBack'].includes(state.label);
       if (finding === undefined || isKnown || pausedBy(service) !== undefined) {

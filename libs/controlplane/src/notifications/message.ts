@@ -1,6 +1,6 @@
 import { escapeLine } from '@skep/kernel';
 import type { NotificationChannel, NotificationKind, NotificationSeverity } from '@skep/model';
-import { fill, say, type Reader, type Texts } from '@skep/reasons';
+import { fill, explainFinding, type Reader, type Texts } from '@skep/reasons';
 
 import { HOURLY_MAX, graver, type Notice, type NoticeItem } from './decide.ts';
 
@@ -81,7 +81,7 @@ function rawMessageOf(notice: Notice, envelope: Envelope, reader: Reader): Messa
   if (only.finding === undefined) {
     return { ...whole, title: sentence(notices, `over.${kind}`, { name: only.name }), lines: [] };
   }
-  const { headline, next, command } = say(only.finding, reader);
+  const { headline, next, command } = explainFinding(only.finding, reader);
   return {
     ...whole,
     title: kind === 'service' || kind === 'rollout' ? `${only.name}: ${headline}` : headline,
@@ -124,7 +124,7 @@ function headingOf({ state, kind = 'service', items }: Notice, notices: NoticeTe
 
 function linesOf(items: readonly NoticeItem[], reader: Reader): readonly string[] {
   const lines = items.slice(0, ITEMS_MAX).map(({ name, finding }) => {
-    const text = finding === undefined ? name : say(finding, reader).headline;
+    const text = finding === undefined ? name : explainFinding(finding, reader).headline;
     return text.includes(name) ? text : `${name}: ${text}`;
   });
   const more = items.length - ITEMS_MAX;

@@ -10,7 +10,7 @@ import {
   exitMeaning,
   overlayNodeIds,
   lacksOf,
-  nodeTrouble,
+  nodeProblem,
   smallestChange,
   type Finding,
   type NodeFit,
@@ -78,7 +78,7 @@ export class ExplainController {
   node(@Input() { params }: RequestOf<'explainNode'>, @Reads() reader: Reader): ExplainView {
     const node = this.nodes.get(params.node);
     return this.controlPlane.view((tx) => {
-      const finding = nodeTrouble(node, tx.list('node')) ?? dataPathFailure(tx, new Set([node.id]));
+      const finding = nodeProblem(node, tx.list('node')) ?? dataPathFailure(tx, new Set([node.id]));
       return explained(tx, { name: nodeName(node), finding }, { reader, nowMs: this.clock.nowMs() });
     });
   }

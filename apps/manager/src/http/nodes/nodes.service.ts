@@ -5,7 +5,7 @@ import type { ControlPlane, UpdateContext } from '@skep/controlplane';
 import { SwarmError, mergePatch } from '@skep/kernel';
 import { NodeSpec, type Node, type NodeRole } from '@skep/model';
 import { assertVersion, updateNode } from '@skep/orchestrator';
-import { nodeTrouble, type Reader } from '@skep/reasons';
+import { nodeProblem, type Reader } from '@skep/reasons';
 import type { ReadTx } from '@skep/store';
 
 import { coded, type AuditDetail } from '../../audit/audit-detail.ts';
@@ -51,7 +51,7 @@ export class NodesService {
         name: nodeName(node),
         labels: node.description?.engine.labels,
       }));
-      const items = page.items.map((node) => withWhy(node, nodeTrouble(node, all), reader));
+      const items = page.items.map((node) => withWhy(node, nodeProblem(node, all), reader));
       return { ...page, items, rev: tx.logIndex };
     });
   }
@@ -60,7 +60,7 @@ export class NodesService {
   read(ref: string, reader: Reader): NodeView {
     const all = this.controlPlane.view((tx) => tx.list('node'));
     const node = this.get(ref);
-    return withWhy(node, nodeTrouble(node, all), reader);
+    return withWhy(node, nodeProblem(node, all), reader);
   }
 
   get(ref: string): Node {

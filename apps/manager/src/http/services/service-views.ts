@@ -1,6 +1,6 @@
 import type { ServiceView } from '@skep/contract';
 import type { Node, Service, Task } from '@skep/model';
-import { serviceTrouble, summarise, taskFacts, type NodeLookup, type Reader } from '@skep/reasons';
+import { serviceProblem, summarise, taskFacts, type NodeLookup, type Reader } from '@skep/reasons';
 import type { ReadTx } from '@skep/store';
 
 import { withWhy } from '../../views/why.ts';
@@ -46,7 +46,7 @@ interface Judged {
 
 function judge({ service, tasks }: ServiceSubject, { nodeOf, nowMs, reader }: Reading): Judged {
   const summary = summarise(service, tasks.map(taskFacts), nodeOf, nowMs);
-  const trouble = serviceTrouble(service, summary, nodeOf);
+  const trouble = serviceProblem(service, summary, nodeOf);
   const { family } = summary.state;
   return {
     view: withWhy({ ...service, tasks: countIn(service, tasks, nodeOf) }, trouble, reader),

@@ -5,7 +5,7 @@ import type { ControlPlane } from '@skep/controlplane';
 import { isSwarmError, type Clock } from '@skep/kernel';
 import type { Task } from '@skep/model';
 import { isTaskCurrent, resolveService, resolveTask } from '@skep/orchestrator';
-import { taskFacts, taskTrouble, type Reader } from '@skep/reasons';
+import { taskFacts, taskProblem, type Reader } from '@skep/reasons';
 import type { ReadTx } from '@skep/store';
 
 import { Handles, Input } from '../../request/endpoint.decorator.ts';
@@ -39,7 +39,7 @@ export class TasksController {
     });
     const nowMs = this.clock.nowMs();
     return listAnswer(page, (task) =>
-      JSON.stringify(withWhy(task, taskTrouble(taskFacts(task), nodeOf, nowMs), reader)),
+      JSON.stringify(withWhy(task, taskProblem(taskFacts(task), nodeOf, nowMs), reader)),
     );
   }
 
