@@ -1,5 +1,5 @@
-import { conditionFinding } from './find.ts';
-import { explainFinding, type Reader } from './say.ts';
+import { conditionFinding } from './findings.ts';
+import { explainFinding, type Reader } from './explain.ts';
 import { fill, type Params } from './texts.ts';
 
 /** The stored fields of an event. */

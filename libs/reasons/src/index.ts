@@ -1,4 +1,4 @@
-export { dependencyFinding } from './find.ts';
+export { dependencyFinding } from './findings.ts';
 export { failedSlots, isOfCurrentRun, mayComplete } from './service-state.ts';
 export { crashLoopOf } from '@skep/model/looping';
 
@@ -26,9 +26,9 @@ export {
   taskCause,
   taskFinding,
   taskProblem,
-} from './find.ts';
+} from './findings.ts';
 export { faultTolerance, faultToleranceWith, faultToleranceWithout } from './managers.ts';
-export { exitMeaning, explainFinding, type Finding, type Reader, type Why } from './say.ts';
+export { exitMeaning, explainFinding, type Finding, type Reader, type Why } from './explain.ts';
 export {
   isOnVersion,
   isWaitingForLostVolume,

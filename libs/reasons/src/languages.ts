@@ -1,6 +1,6 @@
 import { en } from './en.ts';
 import { fr } from './fr.ts';
-import type { Reader } from './say.ts';
+import type { Reader } from './explain.ts';
 import type { Texts } from './texts.ts';
 
 export type Language = 'en' | 'fr';

@@ -5,7 +5,7 @@ import ts from 'typescript';
 import { describe, expect, test } from 'vitest';
 
 import { LANGUAGES } from './languages.ts';
-import { VARIANTS, explainFinding } from './say.ts';
+import { VARIANTS, explainFinding } from './explain.ts';
 import { fill, placeholdersOf } from './texts.ts';
 
 /**

@@ -2,8 +2,8 @@ import { describe, expect, test } from 'vitest';
 
 import { en } from './en.ts';
 import type { ServiceFacts, TaskFacts } from './facts.ts';
-import { serviceProblem } from './find.ts';
-import { explainFinding } from './say.ts';
+import { serviceProblem } from './findings.ts';
+import { explainFinding } from './explain.ts';
 import { summarise } from './service-state.ts';
 
 const NOW = 1_000_000_000;

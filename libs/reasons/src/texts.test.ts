@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 
 import { COMMANDS } from './commands.ts';
 import { LANGUAGES } from './languages.ts';
-import { VARIANTS } from './say.ts';
+import { VARIANTS } from './explain.ts';
 import { fill, placeholdersOf } from './texts.ts';
 
 const { en, fr } = LANGUAGES;
