@@ -141,7 +141,7 @@ export class DockerApiServer {
 
   #isHijackRoute(method: string, url: string): boolean {
     const versioned = parseVersionedPath(pathOnly(url));
-    return versioned.ok && this.#router.find(method, versioned.value.path)?.takesOver === true;
+    return versioned.ok && this.#router.find(method, versioned.value.path)?.hijacks === true;
   }
 
   /** A hijackable request can still end in a normal response, so it also gets a response object. */

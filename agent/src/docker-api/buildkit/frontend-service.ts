@@ -56,7 +56,7 @@ export function frontendMethods(
       frontend: toCapabilities(FRONTEND_CAPABILITIES),
       steps: toCapabilities(LLB_CAPABILITIES),
     })),
-    Solve: unaryMethod(FRONTEND.solve, FRONTEND.answer, async (request, call) => {
+    Solve: unaryMethod(FRONTEND.solve, FRONTEND.solveResponse, async (request, call) => {
       const run = await runOf(call);
       if (isRemoteSource(request)) {
         return { result: { ref: { id: 'remote-source', def: request.definition } } };
@@ -68,7 +68,7 @@ export function frontendMethods(
           typeof solved === 'string' ? await resultOf(context, run, solved) : { metadata: solved ?? {} },
       };
     }),
-    Return: unaryMethod(FRONTEND.return, FRONTEND.answer, async ({ result, error }, call) => {
+    Return: unaryMethod(FRONTEND.return, FRONTEND.solveResponse, async ({ result, error }, call) => {
       const run = await runOf(call);
       if (error === null) {
         const imageId = result?.ref?.id ?? '';
@@ -86,7 +86,7 @@ export function frontendMethods(
       }
       throw error;
     }),
-    Evaluate: unaryMethod(CONTROL.empty, FRONTEND.answer, () => ({})),
+    Evaluate: unaryMethod(CONTROL.empty, FRONTEND.solveResponse, () => ({})),
   };
   return Object.entries(methods).map(([name, method]) => [
     `/moby.buildkit.v1.frontend.LLBBridge/${name}`,

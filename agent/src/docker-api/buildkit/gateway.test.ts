@@ -104,7 +104,7 @@ describe('BuildKit API', () => {
     solved.catch(() => undefined);
     try {
       const solve = FRONTEND.solve.encode({ frontend: 'dockerfile.v0', options });
-      const { result } = FRONTEND.answer.decode(await callGateway('Solve', solve));
+      const { result } = FRONTEND.solveResponse.decode(await callGateway('Solve', solve));
       await callGateway('Return', FRONTEND.return.encode({ result: { ref: null, metadata: {}, ...result } }));
     } catch (error) {
       const { code, message } = error as GrpcError;

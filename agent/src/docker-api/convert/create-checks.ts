@@ -7,9 +7,9 @@ import { parseBooleanOption } from '@skep/model';
 const MAC_PATTERN = /^([0-9a-f]{2}:){5}[0-9a-f]{2}$/i;
 /** Valid namespace modes, in addition to `container:<name or id>`. */
 const MODES = {
-  PidMode: { words: ['', 'host', 'private'], name: 'PID', isJoinable: true },
-  IpcMode: { words: ['', 'host', 'private', 'shareable', 'none'], name: 'IPC', isJoinable: true },
-  UTSMode: { words: ['', 'host'], name: 'UTS', isJoinable: false },
+  PidMode: { values: ['', 'host', 'private'], name: 'PID', isJoinable: true },
+  IpcMode: { values: ['', 'host', 'private', 'shareable', 'none'], name: 'IPC', isJoinable: true },
+  UTSMode: { values: ['', 'host'], name: 'UTS', isJoinable: false },
 } as const;
 
 /**
@@ -40,10 +40,10 @@ function environmentError(env: readonly string[]): string | undefined {
 
 function namespaceModeError(host: DockerHostConfig): string | undefined {
   for (const field of ['PidMode', 'IpcMode', 'UTSMode'] as const) {
-    const { words, name, isJoinable } = MODES[field];
+    const { values, name, isJoinable } = MODES[field];
     const mode = host[field] ?? '';
     const isJoining = isJoinable && /^container:./.test(mode);
-    if (!isJoining && !(words as readonly string[]).includes(mode)) {
+    if (!isJoining && !(values as readonly string[]).includes(mode)) {
       return `invalid ${name} mode: ${mode}`;
     }
   }

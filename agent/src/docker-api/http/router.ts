@@ -12,13 +12,13 @@ export interface Route {
   readonly method: Method;
   readonly path: string;
   /** The handler hijacks the connection, whether or not the client requests an upgrade. */
-  readonly takesOver?: boolean;
+  readonly hijacks?: boolean;
   readonly handle: Handler;
 }
 
 export interface RouteMatch {
   readonly handle: Handler;
-  readonly takesOver: boolean;
+  readonly hijacks: boolean;
   readonly params: Readonly<Record<string, string>>;
 }
 
@@ -26,7 +26,7 @@ interface CompiledRoute {
   readonly method: Method;
   readonly pattern: RegExp;
   readonly names: readonly string[];
-  readonly takesOver: boolean;
+  readonly hijacks: boolean;
   readonly handle: Handler;
 }
 
@@ -65,8 +65,8 @@ function compile(route: Route): CompiledRoute {
     // A container name may have the leading slash that `inspect` shows.
     return isDeep === '*' ? '(.+)' : '/?([^/]+)';
   });
-  const { method, handle, takesOver = false } = route;
-  return { method, pattern: new RegExp(`^${source}$`), names, takesOver, handle };
+  const { method, handle, hijacks = false } = route;
+  return { method, pattern: new RegExp(`^${source}$`), names, hijacks, handle };
 }
 
 function findIn(candidates: readonly CompiledRoute[], method: string, path: string): RouteMatch | undefined {
@@ -77,7 +77,7 @@ function findIn(candidates: readonly CompiledRoute[], method: string, path: stri
     const match = route.pattern.exec(path);
     const params = match === null ? undefined : decodeParams(route.names, match);
     if (params !== undefined) {
-      return { handle: route.handle, takesOver: route.takesOver, params };
+      return { handle: route.handle, hijacks: route.hijacks, params };
     }
   }
   return undefined;

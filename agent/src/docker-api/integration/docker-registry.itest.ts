@@ -15,26 +15,26 @@ const TLS_REGISTRY = `${ADDRESS}:5443`;
 const DOWN_REGISTRY = `${ADDRESS}:5999`;
 
 /** Creates a CA and a registry certificate signed by it. */
-function createCertificates(root: string): { authority: string; certificate: string; key: string } {
-  const [authority, caKey, certificate, key] = ['ca.crt', 'ca.key', 'server.crt', 'server.key'].map((name) =>
+function createCertificates(root: string): { caFile: string; certificate: string; key: string } {
+  const [caFile, caKey, certificate, key] = ['ca.crt', 'ca.key', 'server.crt', 'server.key'].map((name) =>
     join(root, name),
   ) as [string, string, string, string];
   const ec = ['-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:prime256v1', '-nodes', '-days', '2'];
   const openssl = (...args: string[]): Buffer => execFileSync('openssl', args, { stdio: 'pipe' });
-  openssl('req', '-x509', ...ec, '-subj', '/CN=authority', '-keyout', caKey, '-out', authority);
+  openssl('req', '-x509', ...ec, '-subj', '/CN=authority', '-keyout', caKey, '-out', caFile);
   openssl(
     ...['req', '-x509', ...ec, '-subj', '/CN=registry', '-addext', `subjectAltName=IP:${ADDRESS}`],
-    ...['-addext', 'basicConstraints=critical,CA:FALSE', '-CA', authority, '-CAkey', caKey],
+    ...['-addext', 'basicConstraints=critical,CA:FALSE', '-CA', caFile, '-CAkey', caKey],
     ...['-keyout', key, '-out', certificate],
   );
-  return { authority, certificate, key };
+  return { caFile, certificate, key };
 }
 
 /** Tests registry configuration: CA certificates in `certs.d`, and mirrors set by flags. Needs root. */
 describe.skipIf(!hasDockerCli())('docker CLI with registries', () => {
   let host: SwarmdFixture;
   let registry: ReturnType<SwarmdFixture['inNamespaces']>;
-  let authority: string;
+  let caFile: string;
 
   beforeAll(async () => {
     host = await SwarmdFixture.start((root) => [
@@ -43,7 +43,7 @@ describe.skipIf(!hasDockerCli())('docker CLI with registries', () => {
       `--registry-mirror=${DOWN_REGISTRY}=https://${TLS_REGISTRY}`,
     ]);
     const certificates = createCertificates(host.root);
-    authority = certificates.authority;
+    caFile = certificates.caFile;
     const config = join(host.root, 'registry.yml');
     writeFileSync(
       config,
@@ -68,7 +68,7 @@ describe.skipIf(!hasDockerCli())('docker CLI with registries', () => {
     expect(refused.code).toBe(1);
     expect(refused.stderr).toMatch(/unable to verify|self.signed certificate/);
     mkdirSync(join(host.root, 'certs.d', TLS_REGISTRY), { recursive: true });
-    copyFileSync(authority, join(host.root, 'certs.d', TLS_REGISTRY, 'ca.crt'));
+    copyFileSync(caFile, join(host.root, 'certs.d', TLS_REGISTRY, 'ca.crt'));
     expect(await host.ok('push', `${TLS_REGISTRY}/team/box:1`)).toMatch(
       /1: digest: sha256:[0-9a-f]{64} size: \d+/,
     );
@@ -116,7 +116,7 @@ describe.skipIf(!hasDockerCli())('docker CLI with registries', () => {
       (JSON.parse(readFileSync(metadata, 'utf8')) as Record<string, string>)['containerimage.digest'] ?? '';
     const url = `https://${TLS_REGISTRY}/v2/built/manifests/${digest}`;
     const manifest = host.onHost(
-      `curl -s --noproxy '*' --cacert ${authority} -H 'Accept: ${MEDIA_TYPES.ociManifest}' ${url}`,
+      `curl -s --noproxy '*' --cacert ${caFile} -H 'Accept: ${MEDIA_TYPES.ociManifest}' ${url}`,
     );
     expect(JSON.parse(manifest)).toMatchObject({
       annotations: { team: 'web' },

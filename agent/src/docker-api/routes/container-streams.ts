@@ -30,7 +30,7 @@ export function containerStreamRoutes(context: DockerApiContext): Route[] {
     {
       method: 'POST',
       path: '/containers/{name}/attach',
-      takesOver: true,
+      hijacks: true,
       handle: (exchange) => attach(context, exchange),
     },
     { method: 'GET', path: '/containers/{name}/stats', handle: (exchange) => stats(context, exchange) },

@@ -27,7 +27,7 @@ export function execRoutes(context: DockerApiContext): Route[] {
     {
       method: 'POST',
       path: '/exec/{id}/start',
-      takesOver: true,
+      hijacks: true,
       handle: (exchange) => start(context, exchange),
     },
     {

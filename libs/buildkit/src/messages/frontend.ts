@@ -20,7 +20,7 @@ message FrontendSolve {
 }
 message Ref { string id = 1; Definition def = 2; }
 message Result { Ref ref = 3; map<string, bytes> metadata = 10; }
-message FrontendAnswer { Result result = 3; }
+message FrontendSolveResponse { Result result = 3; }
 
 message StatFile { string path = 2; }
 
@@ -54,7 +54,7 @@ export interface BuildResultRef {
   readonly ref: { readonly id: string; readonly def: Definition | null } | null;
   readonly metadata: Readonly<Record<string, Uint8Array>>;
 }
-export interface FrontendAnswer {
+export interface FrontendSolveResponse {
   readonly result: Partial<BuildResultRef>;
 }
 /** `google.rpc.Status` */
@@ -80,7 +80,7 @@ const codec = codecsOf(SCHEMA);
 export const FRONTEND = {
   pong: codec<Pong>('Pong'),
   solve: codec<FrontendSolve>('FrontendSolve'),
-  answer: codec<FrontendAnswer>('FrontendAnswer'),
+  solveResponse: codec<FrontendSolveResponse>('FrontendSolveResponse'),
   return: codec<Return>('Return'),
   statFile: codec<{ readonly path: string }>('StatFile'),
   status: codec<RpcStatus>('Status'),
