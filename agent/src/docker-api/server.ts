@@ -6,7 +6,8 @@ import type { Duplex } from 'node:stream';
 import { API_VERSION_MAX, answerForError, formatApiVersion, parseVersionedPath } from '@skep/docker-api';
 import { SwarmError, defined, errorMessage } from '@skep/kernel';
 
-import { ActiveBuilds, buildkitRoutes } from './buildkit/gateway.ts';
+import { ActiveBuilds } from './buildkit/active-builds.ts';
+import { buildkitRoutes } from './buildkit/gateway.ts';
 import type { DockerApiContext } from './context.ts';
 import { Exchange } from './http/exchange.ts';
 import { Router, type Route } from './http/router.ts';

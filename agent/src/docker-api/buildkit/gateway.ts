@@ -6,35 +6,10 @@ import { SwarmError } from '@skep/kernel';
 import type { DockerApiContext } from '../context.ts';
 import type { Exchange } from '../http/exchange.ts';
 import type { Route } from '../http/router.ts';
-import { BuildHistory } from './build-history.ts';
-import type { BuildRun } from './build-run.ts';
+import type { ActiveBuilds } from './active-builds.ts';
 import { ClientSession, SHARED_KEY_HEADER } from './client-session.ts';
 import { controlMethods } from './control-service.ts';
 import { frontendMethods } from './frontend-service.ts';
-import { Rendezvous } from './rendezvous.ts';
-
-/** Registry of running builds and client sessions, which arrive on separate connections. */
-export class ActiveBuilds {
-  readonly runs = new Rendezvous<BuildRun>('the build');
-  readonly sessions = new Rendezvous<ClientSession>('the session');
-  readonly history: BuildHistory;
-
-  constructor({ buildHistoryDirectory, log }: DockerApiContext) {
-    this.history = new BuildHistory(buildHistoryDirectory, log);
-  }
-
-  /** Registers a session, and resolves when the client closes it. */
-  async keepSession(session: ClientSession): Promise<void> {
-    this.sessions.put(session.id, session);
-    await new Promise<void>((resolve) => {
-      if (session.signal.aborted) {
-        resolve();
-      }
-      session.signal.addEventListener('abort', () => resolve(), { once: true });
-    });
-    this.sessions.remove(session.id, session);
-  }
-}
 
 /**
  * Serves the BuildKit API on top of Skep's builder, for `docker build`, `docker buildx` and Compose. `/grpc` receives

@@ -12,7 +12,7 @@ import type { BuildRequest, BuildResources, BuildSource, NamedContext } from '..
 import { matchesCacheFilters } from '../buildkit/cache-usage.ts';
 import type { ClientSession } from '../buildkit/client-session.ts';
 import { parseContextLocation, type ContextLocation } from '../buildkit/frontend-options.ts';
-import type { ActiveBuilds } from '../buildkit/gateway.ts';
+import type { ActiveBuilds } from '../buildkit/active-builds.ts';
 import { saveFiles } from '../buildkit/image-exports.ts';
 import type { DockerApiContext } from '../context.ts';
 import type { Exchange } from '../http/exchange.ts';

@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 
-import { ActiveBuilds } from '../buildkit/gateway.ts';
+import { ActiveBuilds } from '../buildkit/active-builds.ts';
 import { apiRoutes } from '../server.ts';
 import { Harness } from '../testing/harness.ts';
 import { probe, type Outcome, type ProbeRequest } from '../testing/support-probe.ts';

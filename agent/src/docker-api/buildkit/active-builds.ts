@@ -1,0 +1,28 @@
+import type { DockerApiContext } from '../context.ts';
+import { BuildHistory } from './build-history.ts';
+import type { BuildRun } from './build-run.ts';
+import type { ClientSession } from './client-session.ts';
+import { Rendezvous } from './rendezvous.ts';
+
+/** Registry of running builds and client sessions, which arrive on separate connections. */
+export class ActiveBuilds {
+  readonly runs = new Rendezvous<BuildRun>('the build');
+  readonly sessions = new Rendezvous<ClientSession>('the session');
+  readonly history: BuildHistory;
+
+  constructor({ buildHistoryDirectory, log }: DockerApiContext) {
+    this.history = new BuildHistory(buildHistoryDirectory, log);
+  }
+
+  /** Registers a session, and resolves when the client closes it. */
+  async keepSession(session: ClientSession): Promise<void> {
+    this.sessions.put(session.id, session);
+    await new Promise<void>((resolve) => {
+      if (session.signal.aborted) {
+        resolve();
+      }
+      session.signal.addEventListener('abort', () => resolve(), { once: true });
+    });
+    this.sessions.remove(session.id, session);
+  }
+}
