@@ -31,4 +31,4 @@ export {
 } from './messages/history.ts';
 export { FILE_MODE, SESSION, SESSION_ID_HEADER, hasMode, type FileStat } from './messages/session.ts';
 export { receiveFiles, type ReceivedFile } from './files/receive-files.ts';
-export { sendFiles } from './files/send-files.ts';
+export { sendFiles, toGoMode } from './files/send-files.ts';

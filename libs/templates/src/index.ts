@@ -15,6 +15,17 @@ export type { TemplateParameter, Template, LocalizedText } from './template.ts';
 
 /** Sorted by name. */
 export const TEMPLATES: readonly Template[] = [
-  ...[caddy, gitea, grafana, matomo, n8n, nextcloud],
-  ...[postgres, redis, rustfs, uptimeKuma, vaultwarden, website, wordpress],
+  caddy,
+  gitea,
+  grafana,
+  matomo,
+  n8n,
+  nextcloud,
+  postgres,
+  redis,
+  rustfs,
+  uptimeKuma,
+  vaultwarden,
+  website,
+  wordpress,
 ];

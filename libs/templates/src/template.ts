@@ -27,7 +27,9 @@ export interface Template {
 }
 
 export const port = (fallback: number, name = 'PORT', ask = PORT): TemplateParameter => ({
-  ...{ name, ask, kind: 'port' },
+  name,
+  ask,
+  kind: 'port',
   fallback: String(fallback),
 });
 
@@ -40,12 +42,14 @@ export const NODE: TemplateParameter = {
 };
 
 export const secret = (name: string): TemplateParameter => ({
-  ...{ name, kind: 'secret' },
+  name,
+  kind: 'secret',
   ask: { en: 'Generated for this stack', fr: 'Généré pour cette stack' },
 });
 
 export const password = (en: string, fr: string): TemplateParameter => ({
-  ...{ name: 'PASSWORD', kind: 'password' },
+  name: 'PASSWORD',
+  kind: 'password',
   ask: { en, fr },
 });
 
@@ -55,6 +59,8 @@ const ADDRESS: LocalizedText = {
 };
 
 export const domain = (example: string, ask = ADDRESS): TemplateParameter => ({
-  ...{ name: 'DOMAIN', kind: 'text', example },
+  name: 'DOMAIN',
+  kind: 'text',
+  example,
   ask,
 });

@@ -110,9 +110,11 @@ export function solveSettings(
 }
 
 function rejectUnsupported(options: Readonly<Record<string, string>>): void {
-  const unsupported = (message: string): SwarmError => new SwarmError('unimplemented', message);
   if (options['platform']?.includes(',') === true) {
-    throw unsupported('multi-platform builds are not supported: build once for each --platform');
+    throw new SwarmError(
+      'unimplemented',
+      'multi-platform builds are not supported: build once for each --platform',
+    );
   }
 }
 

@@ -20,8 +20,15 @@ export function eventToJsonLine(event: EngineEvent): string {
 
 /** Filters that select objects of one event type by name or ID. */
 const OBJECT_FILTERS = [
-  ...['container', 'volume', 'network', 'daemon', 'plugin'],
-  ...['service', 'node', 'secret', 'config'],
+  'container',
+  'volume',
+  'network',
+  'daemon',
+  'plugin',
+  'service',
+  'node',
+  'secret',
+  'config',
 ];
 
 /** Returns the familiar name of an image, without tag and digest. */

@@ -63,7 +63,9 @@ function withRequiredFields(requested: RequestedHostConfig): Readonly<Record<str
           ]),
         ),
       Devices: devices?.map((device) => ({
-        ...{ PathOnHost: '', PathInContainer: '', CgroupPermissions: '' },
+        PathOnHost: '',
+        PathInContainer: '',
+        CgroupPermissions: '',
         ...device,
       })),
     }),
@@ -154,7 +156,9 @@ function hostConfigOfTask({ config }: ContainerDetails): Readonly<Record<string,
     OomScoreAdj: resources.oomScoreAdj,
     DeviceCgroupRules: resources.deviceCgroupRules,
     Devices: resources.devices?.map(({ pathOnHost, pathInContainer = pathOnHost, permissions = 'rwm' }) => ({
-      ...{ PathOnHost: pathOnHost, PathInContainer: pathInContainer, CgroupPermissions: permissions },
+      PathOnHost: pathOnHost,
+      PathInContainer: pathInContainer,
+      CgroupPermissions: permissions,
     })),
   });
 }

@@ -10,40 +10,35 @@ import type {
   RestartPolicy,
 } from '../../engine/api/container-config.ts';
 
-/** Zero means "not set" in Docker's numbers. */
-function given<T>(value: T | undefined): T | undefined {
-  return orOmit(value);
-}
-
 /** Converts the resource limits of a create or update request. Docker uses zero for "not set". */
 export function resourcesOf(host: DockerHostConfig): ResourceConfig {
   const pids = host.PidsLimit;
   const resources = {
-    memoryBytes: given(host.Memory),
-    memorySwapBytes: given(host.MemorySwap),
-    memoryReservationBytes: given(host.MemoryReservation),
+    memoryBytes: orOmit(host.Memory),
+    memorySwapBytes: orOmit(host.MemorySwap),
+    memoryReservationBytes: orOmit(host.MemoryReservation),
     memorySwappiness: host.MemorySwappiness === -1 ? undefined : host.MemorySwappiness,
-    oomKillDisable: given(host.OomKillDisable),
-    oomScoreAdj: given(host.OomScoreAdj),
-    nanoCpus: given(host.NanoCpus),
-    cpuShares: given(host.CpuShares),
-    cpuPeriodMicros: given(host.CpuPeriod),
-    cpuQuotaMicros: given(host.CpuQuota),
-    cpusetCpus: given(host.CpusetCpus),
-    cpusetMems: given(host.CpusetMems),
+    oomKillDisable: orOmit(host.OomKillDisable),
+    oomScoreAdj: orOmit(host.OomScoreAdj),
+    nanoCpus: orOmit(host.NanoCpus),
+    cpuShares: orOmit(host.CpuShares),
+    cpuPeriodMicros: orOmit(host.CpuPeriod),
+    cpuQuotaMicros: orOmit(host.CpuQuota),
+    cpusetCpus: orOmit(host.CpusetCpus),
+    cpusetMems: orOmit(host.CpusetMems),
     pidsLimit: pids === undefined || pids <= 0 ? undefined : pids,
-    shmBytes: given(host.ShmSize),
-    blkioWeight: given(host.BlkioWeight),
-    blockIoLimits: given(blockIoLimitsOf(host)),
+    shmBytes: orOmit(host.ShmSize),
+    blkioWeight: orOmit(host.BlkioWeight),
+    blockIoLimits: orOmit(blockIoLimitsOf(host)),
     ulimits: host.Ulimits?.map(({ Name, Soft, Hard }) => ({
       name: Name ?? '',
       soft: Soft ?? 0,
       hard: Hard ?? 0,
     })),
     devices: host.Devices?.map(deviceOf),
-    gpus: given(host.DeviceRequests?.map(gpuOf)),
-    deviceCgroupRules: given(host.DeviceCgroupRules),
-    cgroupParent: given(host.CgroupParent),
+    gpus: orOmit(host.DeviceRequests?.map(gpuOf)),
+    deviceCgroupRules: orOmit(host.DeviceCgroupRules),
+    cgroupParent: orOmit(host.CgroupParent),
   };
   return defined(resources);
 }

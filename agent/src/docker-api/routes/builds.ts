@@ -146,15 +146,12 @@ function rejectUnsupported(exchange: Exchange): void {
 function readRequest(exchange: Exchange): BuildRequest {
   const findAuth = parseRegistryConfig(exchange.header('x-registry-config'));
   const text = (name: string): string | undefined => exchange.text(name);
-  const [dockerfile, target, platform, networkMode] = [
-    ...[text('dockerfile'), text('target'), text('platform'), text('networkmode')],
-  ];
   return defined({
     source: sourceOf(exchange),
-    dockerfile,
-    target,
-    platform,
-    networkMode,
+    dockerfile: text('dockerfile'),
+    target: text('target'),
+    platform: text('platform'),
+    networkMode: text('networkmode'),
     tags: exchange.query.getAll('t').filter((tag) => tag !== ''),
     buildArgs: parseStringMap(text('buildargs'), 'buildargs'),
     labels: parseStringMap(text('labels'), 'labels'),

@@ -1,6 +1,7 @@
 import type { Writable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 
+import { toGoMode } from '@skep/buildkit';
 import { encodeFrame, isAtLeast, parseRequestTimeMs, type ApiVersion } from '@skep/docker-api';
 import { SwarmError, defined, isSwarmError } from '@skep/kernel';
 
@@ -70,7 +71,7 @@ function timeParameter(exchange: Exchange, name: string): number | undefined {
 }
 
 /** As in Docker, a value that is not a number selects all lines. */
-export function tailParameter(exchange: Exchange): number | undefined {
+function tailParameter(exchange: Exchange): number | undefined {
   const text = exchange.text('tail');
   return text !== undefined && /^\d{1,9}$/.test(text) ? Number(text) : undefined;
 }
@@ -301,35 +302,11 @@ function pathParameter(exchange: Exchange): string {
   return path;
 }
 
-const GO_MODE_DIRECTORY = 2 ** 31;
-const GO_MODE_SYMLINK = 2 ** 27;
-const GO_MODE_DEVICE = 2 ** 26;
-const GO_MODE_PIPE = 2 ** 25;
-const GO_MODE_SOCKET = 2 ** 24;
-const GO_MODE_CHARACTER_DEVICE = 2 ** 21;
-const S_IFMT = 0o170000;
-
-const GO_TYPES: Readonly<Record<number, number>> = {
-  0o040000: GO_MODE_DIRECTORY,
-  0o120000: GO_MODE_SYMLINK,
-  0o060000: GO_MODE_DEVICE,
-  0o020000: GO_MODE_DEVICE + GO_MODE_CHARACTER_DEVICE,
-  0o010000: GO_MODE_PIPE,
-  0o140000: GO_MODE_SOCKET,
-};
-
-/** st_mode in the bits of Go's `os.FileMode`, which the client expects. */
-export function goFileMode(mode: number): number {
-  // Setuid and setgid are bits 23 and 22, and the sticky bit is 20.
-  const special = ((mode & 0o6000) << 12) | ((mode & 0o1000) << 11);
-  return (mode & 0o777) + special + (GO_TYPES[mode & S_IFMT] ?? 0);
-}
-
 function setPathStat(exchange: Exchange, stat: PathStat): void {
   const header = {
     name: stat.name,
     size: stat.sizeBytes,
-    mode: goFileMode(stat.mode),
+    mode: toGoMode(stat.mode),
     mtime: new Date(stat.modifiedAtMs).toISOString(),
     linkTarget: stat.linkTarget,
   };
