@@ -457,10 +457,8 @@ describe('tasks, nodes, secrets and configs', () => {
   test('returns the data of a config but never that of a secret', async () => {
     const Data = Buffer.from('s3cr3t').toString('base64');
     for (const kind of ['secrets', 'configs']) {
-      const created = await harness.call('POST', `/${kind}/create`, {
-        body: { Name: 'x', Labels: null, Data },
-      });
-      expect(created.status).toBe(201);
+      const body = { Name: 'x', Labels: null, Data };
+      expect((await harness.call('POST', `/${kind}/create`, { body })).status).toBe(201);
     }
     const secret = await harness.call('GET', '/secrets/x');
     expect(secret.text).not.toContain(Data);

@@ -29,7 +29,7 @@ describe.skipIf(!hasDockerCli() || !existsSync('/proc/net/if_inet6'))('IPv6 on b
       ].join('; '),
     );
     await host.ok('network create --ipv6 --subnet 10.71.0.0/24 --subnet fd00:71::/64 six');
-    await host.ok('run -d --name web --network six --network-alias www -p 8080:80', ...serverCommand('web'));
+    await host.ok('run -d --name web --network six --network-alias www -p 8080:80', ...sender('web'));
     await host.ok('run', '-d', '--name', 'box', '--network', 'six', ...SLEEP);
   });
 
@@ -39,7 +39,7 @@ describe.skipIf(!hasDockerCli() || !existsSync('/proc/net/if_inet6'))('IPv6 on b
   });
 
   const SLEEP = ['busybox', 'sleep', '1000'];
-  const serverCommand = (word: string): string[] => [
+  const sender = (word: string): string[] => [
     'busybox',
     'sh',
     '-c',
@@ -50,7 +50,7 @@ describe.skipIf(!hasDockerCli() || !existsSync('/proc/net/if_inet6'))('IPv6 on b
   const inside = (container: string, script: string): Promise<string> =>
     host.ok('exec', container, 'sh', '-c', script);
   const outside = (script: string): string => host.onHost(`ip netns exec outside sh -c '${script}'`);
-  const readPort = (address: string, port: number): string =>
+  const read = (address: string, port: number): string =>
     `timeout 3 busybox nc -w 2 ${address} ${String(port)} </dev/null 2>&1`;
   interface Endpoint {
     readonly [field: string]: unknown;
@@ -193,36 +193,26 @@ describe.skipIf(!hasDockerCli() || !existsSync('/proc/net/if_inet6'))('IPv6 on b
   test('isolates networks from each other, and an internal network from external hosts', async () => {
     await host.ok('network', 'create', '--ipv6', '--subnet', 'fd00:77::/64', 'apart');
     await host.ok('network', 'create', '--ipv6', '--subnet', 'fd00:78::/64', '--internal', 'vault');
-    await host.ok('run', '-d', '--name', 'apart', '--network', 'apart', ...serverCommand('apart'));
-    await host.ok(
-      'run',
-      '-d',
-      '--name',
-      'vault',
-      '--network',
-      'vault',
-      '-p',
-      '8087:80',
-      ...serverCommand('vault'),
-    );
+    await host.ok('run', '-d', '--name', 'apart', '--network', 'apart', ...sender('apart'));
+    await host.ok('run', '-d', '--name', 'vault', '--network', 'vault', '-p', '8087:80', ...sender('vault'));
     expect(await inside('box', ping('fd00:77::2'))).toBe('lost');
-    expect(await inside('box', `${readPort('fd00:77::2', 80)}; true`)).not.toContain('apart');
+    expect(await inside('box', `${read('fd00:77::2', 80)}; true`)).not.toContain('apart');
     expect(await inside('box', ping('fd00:78::2'))).toBe('lost');
     expect(await inside('vault', ping(OUTSIDE))).toBe('lost');
     expect(await inside('vault', ping('fd00:71::2'))).toBe('lost');
     expect(await inside('vault', 'ip -6 route | grep -c default; true')).toBe('0');
     expect(await host.ok('port', 'vault')).toBe('');
     // An internal network cannot reach the host's listening ports either.
-    expect(await inside('vault', `${readPort('fd00:78::1', 8080)}; true`)).not.toContain('web');
+    expect(await inside('vault', `${read('fd00:78::1', 8080)}; true`)).not.toContain('web');
     await expect
       .poll(
-        () => host.ok('run', '--rm', '--network', 'vault', 'busybox', 'sh', '-c', readPort('fd00:78::2', 80)),
+        () => host.ok('run', '--rm', '--network', 'vault', 'busybox', 'sh', '-c', read('fd00:78::2', 80)),
         POLL,
       )
       .toBe('vault');
     // An external host cannot reach a container by its address.
     outside(`ip -6 route add fd00:71::/64 via ${HOST}`);
-    expect(outside(readPort('fd00:71::2', 80))).not.toContain('web');
+    expect(outside(read('fd00:71::2', 80))).not.toContain('web');
     await host.ok('rm', '-f', 'apart', 'vault');
     await host.ok('network', 'rm', 'apart', 'vault');
   });
@@ -233,17 +223,15 @@ describe.skipIf(!hasDockerCli() || !existsSync('/proc/net/if_inet6'))('IPv6 on b
         '80/tcp -> 0.0.0.0:8080',
         '80/tcp -> [::]:8080',
       ]);
-      await expect.poll(() => outside(readPort(HOST, 8080)), POLL).toBe('web');
-      await expect.poll(() => outside(readPort('10.99.0.1', 8080)), POLL).toBe('web');
+      await expect.poll(() => outside(read(HOST, 8080)), POLL).toBe('web');
+      await expect.poll(() => outside(read('10.99.0.1', 8080)), POLL).toBe('web');
       for (const address of [HOST, 'fd00:71::1', '::1', '127.0.0.1']) {
-        await expect
-          .poll(() => [address, host.onHost(readPort(address, 8080))], POLL)
-          .toEqual([address, 'web']);
+        await expect.poll(() => [address, host.onHost(read(address, 8080))], POLL).toEqual([address, 'web']);
       }
       // Containers reach the port too, including the server itself (hairpin NAT).
-      await expect.poll(() => inside('box', readPort(HOST, 8080)), POLL).toBe('web');
-      await expect.poll(() => inside('box', readPort('fd00:71::1', 8080)), POLL).toBe('web');
-      await expect.poll(() => inside('web', readPort(HOST, 8080)), POLL).toBe('web');
+      await expect.poll(() => inside('box', read(HOST, 8080)), POLL).toBe('web');
+      await expect.poll(() => inside('box', read('fd00:71::1', 8080)), POLL).toBe('web');
+      await expect.poll(() => inside('web', read(HOST, 8080)), POLL).toBe('web');
     });
 
     test("preserve the client's source address", async () => {
@@ -253,7 +241,7 @@ describe.skipIf(!hasDockerCli() || !existsSync('/proc/net/if_inet6'))('IPv6 on b
       const serverPid = await host.ok('inspect', '-f', '{{.State.Pid}}', 'teller');
       expect(pid).not.toBe(serverPid);
       const server = host.inNamespaces('nsenter', ['-t', serverPid, '-n', process.execPath, '-e', script]);
-      await expect.poll(() => outside(readPort(HOST, 8090)), POLL).toBe(OUTSIDE);
+      await expect.poll(() => outside(read(HOST, 8090)), POLL).toBe(OUTSIDE);
       await server.stop();
       await host.ok('rm', '-f', 'teller');
     });
@@ -269,31 +257,22 @@ describe.skipIf(!hasDockerCli() || !existsSync('/proc/net/if_inet6'))('IPv6 on b
         '-p',
         '[::]:8084:80',
       ];
-      await host.ok(
-        'run',
-        '-d',
-        '--name',
-        'chosen',
-        '--network',
-        'six',
-        ...ports,
-        ...serverCommand('chosen'),
-      );
+      await host.ok('run', '-d', '--name', 'chosen', '--network', 'six', ...ports, ...sender('chosen'));
       expect((await host.ok('port', 'chosen')).split('\n').sort()).toEqual([
         '80/tcp -> 0.0.0.0:8083',
         `80/tcp -> [${HOST}]:8082`,
         '80/tcp -> [::1]:8081',
         '80/tcp -> [::]:8084',
       ]);
-      await expect.poll(() => host.onHost(readPort('::1', 8081)), POLL).toBe('chosen');
-      expect(outside(readPort(HOST, 8081))).not.toContain('chosen');
-      expect(host.onHost(readPort('127.0.0.1', 8081))).not.toContain('chosen');
-      await expect.poll(() => outside(readPort(HOST, 8082)), POLL).toBe('chosen');
-      expect(host.onHost(readPort('::1', 8082))).not.toContain('chosen');
-      await expect.poll(() => outside(readPort('10.99.0.1', 8083)), POLL).toBe('chosen');
-      expect(outside(readPort(HOST, 8083))).not.toContain('chosen');
-      await expect.poll(() => outside(readPort(HOST, 8084)), POLL).toBe('chosen');
-      expect(outside(readPort('10.99.0.1', 8084))).not.toContain('chosen');
+      await expect.poll(() => host.onHost(read('::1', 8081)), POLL).toBe('chosen');
+      expect(outside(read(HOST, 8081))).not.toContain('chosen');
+      expect(host.onHost(read('127.0.0.1', 8081))).not.toContain('chosen');
+      await expect.poll(() => outside(read(HOST, 8082)), POLL).toBe('chosen');
+      expect(host.onHost(read('::1', 8082))).not.toContain('chosen');
+      await expect.poll(() => outside(read('10.99.0.1', 8083)), POLL).toBe('chosen');
+      expect(outside(read(HOST, 8083))).not.toContain('chosen');
+      await expect.poll(() => outside(read(HOST, 8084)), POLL).toBe('chosen');
+      expect(outside(read('10.99.0.1', 8084))).not.toContain('chosen');
       expect(
         await host.refused('run', '--rm', '--network', 'six', '-p', '[2001:db8::9]:80:80', 'busybox', 'true'),
       ).toContain('2001:db8::9 is not an address of this host');
@@ -332,20 +311,20 @@ describe.skipIf(!hasDockerCli() || !existsSync('/proc/net/if_inet6'))('IPv6 on b
 
   test('IPv6 networking survives a daemon crash, and a restart restores deleted rules and addresses', async () => {
     await host.killDaemon();
-    await expect.poll(() => outside(readPort(HOST, 8080)), POLL).toBe('web');
+    await expect.poll(() => outside(read(HOST, 8080)), POLL).toBe('web');
     host.onHost(
       'nft delete table ip6 skep; sysctl -w net.ipv6.conf.all.forwarding=0; ip -6 addr flush dev $(ip -br link show type bridge | grep -o "skb[0-9a-f]\\{12\\}" | head -1) scope global',
     );
     await host.startDaemon();
-    await expect.poll(() => outside(readPort(HOST, 8080)), POLL).toBe('web');
-    await expect.poll(() => host.onHost(readPort('::1', 8080)), POLL).toBe('web');
+    await expect.poll(() => outside(read(HOST, 8080)), POLL).toBe('web');
+    await expect.poll(() => host.onHost(read('::1', 8080)), POLL).toBe('web');
     expect(await inside('box', ping(OUTSIDE))).toBe('reached');
     expect(await inside('box', lookUp('www'))).toBe('fd00:71::2');
     expect(await endpoint('web', 'six')).toMatchObject({ GlobalIPv6Address: 'fd00:71::2' });
     const taken = ['run', '--rm', '--network', 'six', '--ip6', 'fd00:71::2', 'busybox', 'true'];
     expect(await host.refused(...taken)).toContain('already in use');
     await host.ok('restart', '-t', '0', 'web');
-    await expect.poll(() => outside(readPort(HOST, 8080)), POLL).toBe('web');
+    await expect.poll(() => outside(read(HOST, 8080)), POLL).toBe('web');
   });
 
   test('the host still accepts router advertisements with forwarding enabled', async () => {

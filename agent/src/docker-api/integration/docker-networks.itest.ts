@@ -37,7 +37,7 @@ describe.skipIf(!hasDockerCli())('docker networks', () => {
   const inside = (container: string, script: string): Promise<string> =>
     host.ok('exec', container, 'sh', '-c', script);
   const outside = (script: string): string => host.onHost(`ip netns exec outside sh -c '${script}'`);
-  const readPort = (address: string, port: number): string =>
+  const read = (address: string, port: number): string =>
     `timeout 3 busybox nc -w 2 ${address} ${String(port)} </dev/null 2>&1`;
   const addressOf = (container: string, network: string): Promise<string> =>
     host.ok('inspect', '-f', `{{(index .NetworkSettings.Networks "${network}").IPAddress}}`, container);
@@ -59,7 +59,7 @@ describe.skipIf(!hasDockerCli())('docker networks', () => {
         `s.send("ask", +port, host); setTimeout(() => process.exit(), 1000)' ${address} ${String(port)}`,
     );
   /** Returns the image and command of a container that sends `word` to every client. */
-  const serverCommand = (word: string): string[] => [
+  const sender = (word: string): string[] => [
     'busybox',
     'sh',
     '-c',
@@ -161,13 +161,7 @@ describe.skipIf(!hasDockerCli())('docker networks', () => {
       await host.ok('network', 'create', '--label', 'tier=web', 'two');
       await host.ok('run', '-d', '--name', 'user', '--network', 'one', ...SLEEP);
       const list = (...filters: string[]): Promise<string> =>
-        host.ok(
-          'network',
-          'ls',
-          '--format',
-          '{{.Name}}',
-          ...filters.flatMap((filter) => ['--filter', filter]),
-        );
+        host.ok('network', 'ls', '--format', '{{.Name}}', ...filters.flatMap((arg) => ['--filter', arg]));
       expect(await list()).toBe('bridge\nhost\nnone\none\ntwo');
       expect(await list('type=custom')).toBe('one\ntwo');
       expect(await list('type=builtin', 'driver=null')).toBe('none');
@@ -377,10 +371,10 @@ describe.skipIf(!hasDockerCli())('docker networks', () => {
 
     test('container:<name> shares the network of another container', async () => {
       await host.ok('network', 'create', 'shared');
-      await host.ok('run', '-d', '--name', 'owner', '--network', 'shared', ...serverCommand('owner'));
+      await host.ok('run', '-d', '--name', 'owner', '--network', 'shared', ...sender('owner'));
       const share = ['run', '--rm', '--network', 'container:owner', 'busybox', 'sh', '-c'];
       await expect
-        .poll(() => host.ok(...share, `${readPort('127.0.0.1', 80)}; hostname; cat /etc/hostname`), POLL)
+        .poll(() => host.ok(...share, `${read('127.0.0.1', 80)}; hostname; cat /etc/hostname`), POLL)
         .toMatch(/^owner\n([0-9a-f]{12})\n\1$/);
       expect(await host.ok(...share, 'nslookup -type=a owner 127.0.0.11 | grep -c ^Address')).not.toBe('0');
       const ports = ['run', '--rm', '--network', 'container:owner', '-p', '80:80', 'busybox', 'true'];
@@ -409,13 +403,13 @@ describe.skipIf(!hasDockerCli())('docker networks', () => {
         network,
         '-p',
         '80',
-        ...serverCommand(network),
+        ...sender(network),
       );
     }
     expect(await host.ok('inspect', '-f', '{{.Internal}}', 'vault')).toBe('true');
     expect(await inside('in-one', ping('10.99.0.254'))).toBe('reached');
     expect(await inside('in-one', ping('10.52.0.2'))).toBe('lost');
-    expect(await inside('in-one', `${readPort('10.52.0.2', 80)}; true`)).not.toContain('two');
+    expect(await inside('in-one', `${read('10.52.0.2', 80)}; true`)).not.toContain('two');
     // An internal network has no outbound or inbound traffic and no published ports. Its containers reach each other.
     expect(await inside('in-vault', `${ping('10.99.0.254')}; ip route`)).toMatch(
       /^lost\n10\.53\.0\.0\/24 [^\n]*$/,
@@ -425,31 +419,28 @@ describe.skipIf(!hasDockerCli())('docker networks', () => {
     expect(await host.ok('port', 'in-vault')).toBe('');
     await expect
       .poll(
-        () => host.ok('run', '--rm', '--network', 'vault', 'busybox', 'sh', '-c', readPort('in-vault', 80)),
+        () => host.ok('run', '--rm', '--network', 'vault', 'busybox', 'sh', '-c', read('in-vault', 80)),
         POLL,
       )
       .toBe('vault');
     // An external host cannot reach a container by its address.
     host.onHost('ip netns exec outside ip route add 10.51.0.0/16 via 10.99.0.1');
-    expect(outside(readPort('10.51.0.2', 80))).not.toContain('one');
+    expect(outside(read('10.51.0.2', 80))).not.toContain('one');
     await host.ok('rm', '-f', 'in-one', 'in-two', 'in-vault');
     await host.ok('network', 'rm', 'one', 'two', 'vault');
   });
 
   describe('published ports', () => {
     test('bind only to the specified host address', async () => {
-      await host.ok(
-        'run -d --name chosen -p 127.0.0.1:8080:80 -p 10.99.0.1:8081:80',
-        ...serverCommand('here'),
-      );
+      await host.ok('run -d --name chosen -p 127.0.0.1:8080:80 -p 10.99.0.1:8081:80', ...sender('here'));
       expect((await host.ok('port', 'chosen')).split('\n').sort()).toEqual([
         '80/tcp -> 10.99.0.1:8081',
         '80/tcp -> 127.0.0.1:8080',
       ]);
-      await expect.poll(() => host.onHost(readPort('127.0.0.1', 8080)), POLL).toBe('here');
-      await expect.poll(() => host.onHost(readPort('10.99.0.1', 8081)), POLL).toBe('here');
-      await expect.poll(() => outside(readPort('10.99.0.1', 8081)), POLL).toBe('here');
-      expect(outside(readPort('10.99.0.1', 8080))).not.toContain('here');
+      await expect.poll(() => host.onHost(read('127.0.0.1', 8080)), POLL).toBe('here');
+      await expect.poll(() => host.onHost(read('10.99.0.1', 8081)), POLL).toBe('here');
+      await expect.poll(() => outside(read('10.99.0.1', 8081)), POLL).toBe('here');
+      expect(outside(read('10.99.0.1', 8080))).not.toContain('here');
       expect(await host.refused('run', '--rm', '-p', '203.0.113.9:80:80', 'busybox', 'true')).toContain(
         '203.0.113.9 is not an address of this host',
       );
@@ -457,23 +448,13 @@ describe.skipIf(!hasDockerCli())('docker networks', () => {
     });
 
     test('support TCP and UDP on the same port', async () => {
-      await host.ok(
-        'run',
-        '-d',
-        '--name',
-        'both',
-        '-p',
-        '5353:53/udp',
-        '-p',
-        '5353:80',
-        ...serverCommand('tcp'),
-      );
+      await host.ok('run', '-d', '--name', 'both', '-p', '5353:53/udp', '-p', '5353:80', ...sender('tcp'));
       const stop = await startUdpEcho('both', 53);
       expect((await host.ok('port', 'both')).split('\n').sort()).toEqual([
         '53/udp -> 0.0.0.0:5353',
         '80/tcp -> 0.0.0.0:5353',
       ]);
-      await expect.poll(() => outside(readPort('10.99.0.1', 5353)), POLL).toBe('tcp');
+      await expect.poll(() => outside(read('10.99.0.1', 5353)), POLL).toBe('tcp');
       await expect.poll(() => sendDatagram('10.99.0.1', 5353)).toBe('echo ask');
       await stop();
       await host.ok('rm', '-f', 'both');
@@ -484,13 +465,13 @@ describe.skipIf(!hasDockerCli())('docker networks', () => {
         'for p in 8000 8001 8002 8003 8004 8005; do (while :; do echo $p | nc -l -p $p; done) & done; wait';
       await host.ok('run -d --name range -p 8000-8005:8000-8005 busybox sh -c', listen);
       for (const port of [8000, 8003, 8005]) {
-        await expect.poll(() => outside(readPort('10.99.0.1', port)), POLL).toBe(String(port));
+        await expect.poll(() => outside(read('10.99.0.1', port)), POLL).toBe(String(port));
       }
       expect((await host.ok('port', 'range')).split('\n')).toHaveLength(6);
       // Ports of the range that are in use are skipped.
-      await host.ok('run', '-d', '--name', 'pick', '-p', '8004-8010:80', ...serverCommand('picked'));
+      await host.ok('run', '-d', '--name', 'pick', '-p', '8004-8010:80', ...sender('picked'));
       expect(await host.ok('port', 'pick', '80')).toBe('0.0.0.0:8006');
-      await expect.poll(() => outside(readPort('10.99.0.1', 8006)), POLL).toBe('picked');
+      await expect.poll(() => outside(read('10.99.0.1', 8006)), POLL).toBe('picked');
       expect(await host.refused('run', '--rm', '-p', '8000-8005:80', 'busybox', 'true')).toContain(
         'port is already allocated',
       );
@@ -498,18 +479,7 @@ describe.skipIf(!hasDockerCli())('docker networks', () => {
     });
 
     test('support ephemeral ports and -P, and detect conflicts', async () => {
-      await host.ok(
-        'run',
-        '-d',
-        '--name',
-        'free',
-        '-p',
-        '80',
-        '--expose',
-        '90',
-        '-P',
-        ...serverCommand('free'),
-      );
+      await host.ok('run', '-d', '--name', 'free', '-p', '80', '--expose', '90', '-P', ...sender('free'));
       const ports = (await host.ok('port', 'free')).split('\n').sort();
       expect(ports).toEqual([
         expect.stringMatching(/^80\/tcp -> 0\.0\.0\.0:\d{5}$/),
@@ -517,7 +487,7 @@ describe.skipIf(!hasDockerCli())('docker networks', () => {
       ]);
       const port = Number(ports[0]?.split(':')[1]);
       expect(port).toBeGreaterThanOrEqual(32_768);
-      await expect.poll(() => outside(readPort('10.99.0.1', port)), POLL).toBe('free');
+      await expect.poll(() => outside(read('10.99.0.1', port)), POLL).toBe('free');
       const clash = await host.docker([
         'run',
         '--name',
@@ -541,12 +511,12 @@ describe.skipIf(!hasDockerCli())('docker networks', () => {
   test('names, addresses and ports survive a daemon crash', async () => {
     await host.ok('network', 'create', '--subnet', '10.61.0.0/24', 'lasting');
     const web = ['--name', 'lasting-web', '--network', 'lasting', '--network-alias', 'www', '-p', '8099:80'];
-    await host.ok('run', '-d', ...web, ...serverCommand('lasting'));
+    await host.ok('run', '-d', ...web, ...sender('lasting'));
     await host.ok('run', '-d', '--name', 'lasting-box', '--network', 'lasting', ...SLEEP);
     await host.killDaemon();
-    await expect.poll(() => outside(readPort('10.99.0.1', 8099)), POLL).toBe('lasting');
+    await expect.poll(() => outside(read('10.99.0.1', 8099)), POLL).toBe('lasting');
     await host.startDaemon();
-    await expect.poll(() => outside(readPort('10.99.0.1', 8099)), POLL).toBe('lasting');
+    await expect.poll(() => outside(read('10.99.0.1', 8099)), POLL).toBe('lasting');
     expect(await inside('lasting-box', ping('www'))).toBe('reached');
     expect(await host.refused('run', '--rm', '-p', '8099:80', 'busybox', 'true')).toContain(
       'port is already allocated',
