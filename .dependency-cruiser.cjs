@@ -14,6 +14,7 @@ const pure = [
 /** A package may import only the packages named beside it (and npm packages). */
 const mayImport = {
   'libs/kernel': [],
+  'libs/io': ['kernel'],
   'libs/model': ['kernel'],
   'libs/raft': ['kernel'],
   'libs/store': ['kernel', 'model'],
@@ -25,10 +26,11 @@ const mayImport = {
   'libs/contract': ['kernel', 'model'],
   'libs/docker-api': ['kernel', 'model'],
   'libs/wire': ['kernel', 'model'],
-  'libs/oci': ['kernel'],
+  'libs/oci': ['kernel', 'io'],
   'libs/buildkit': ['kernel'],
   'libs/controlplane': [
     'kernel',
+    'io',
     'model',
     'raft',
     'store',
@@ -40,9 +42,10 @@ const mayImport = {
   ],
   // It drives the agent's worker as well; see sim-imports-the-worker-only.
   'libs/sim': ['kernel', 'model', 'raft', 'store', 'orchestrator', 'wire', 'controlplane', 'agent'],
-  agent: ['kernel', 'model', 'wire', 'oci', 'docker-api', 'buildkit', 'contract'],
+  agent: ['kernel', 'io', 'model', 'wire', 'oci', 'docker-api', 'buildkit', 'contract'],
   'apps/manager': [
     'kernel',
+    'io',
     'model',
     'reasons',
     'contract',
@@ -52,7 +55,7 @@ const mayImport = {
     'wire',
     'controlplane',
   ],
-  'apps/cli': ['kernel', 'model', 'reasons', 'contract', 'compose', 'templates', 'buildkit'],
+  'apps/cli': ['kernel', 'io', 'model', 'reasons', 'contract', 'compose', 'templates', 'buildkit'],
   'apps/console': ['contract', 'model', 'reasons', 'compose', 'templates'],
   'docker-dev': ['kernel', 'model', 'contract', 'oci'],
 };
@@ -130,7 +133,8 @@ module.exports = {
           '^libs/oci/src/confined\\.ts$',
           '^libs/wire/src/tree-codec\\.ts$',
           '^libs/(kernel|oci)/src/testing/index\\.ts$',
-          '^libs/kernel/src/(closest|errors|host-port|ip|units)\\.ts$',
+          '^libs/kernel/src/(backoff|closest|errors|host-port|ip|shell-quote|units)\\.ts$',
+          '^libs/io/src/',
           '^libs/compose/src/testing/used-keys\\.ts$',
           '^libs/compose/src/text/env-file\\.ts$',
           '^libs/compose/src/shape/key-(tree|help-en|help-fr)\\.ts$',

@@ -1,8 +1,9 @@
 import { hostname } from 'node:os';
 import { join } from 'node:path';
 
+import { proxiesOf, type ProxySettings } from '@skep/io/proxy';
 import { SwarmError, VERSION, defined } from '@skep/kernel';
-import { DEFAULT_DOMAIN, proxiesOf, type ProxySettings } from '@skep/oci';
+import { DEFAULT_DOMAIN } from '@skep/oci';
 
 import { readFlags } from './config/flags.ts';
 import type { GivenSettings } from './config/given.ts';

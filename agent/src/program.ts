@@ -13,6 +13,7 @@ import { fileURLToPath } from 'node:url';
 
 import { pino, type Logger } from 'pino';
 
+import { DELAY_MAX_MS, processTimers } from '@skep/io/timers';
 import { INVARIANT_EXIT_CODE, SwarmError, errorMessage, isJournal, journalLine, logFile } from '@skep/kernel';
 import { believeHostAuthorities } from '@skep/oci';
 
@@ -36,7 +37,6 @@ import { giveBackWhenIdle, processMemory } from './supervise/idle-memory.ts';
 import { refuseWaiting } from './supervise/refuse-waiting.ts';
 import { Swarmd } from './swarmd.ts';
 import { formatRecord, isProcessAlive, parseRecord, recordProcess } from './supervise/process-record.ts';
-import { processTimers } from './worker/process-timers.ts';
 
 /** A stop that takes longer is cut short, and containers run on. At the end of the host, systemd watches over the time. */
 const STOP_TIMEOUT_MS = 10_000;
@@ -112,6 +112,8 @@ async function run(config: AgentConfig): Promise<void> {
   believeHostAuthorities();
   giveBackWhenIdle(processMemory(processTimers));
   const host = takeHostService(process.env, process.pid);
+  // processTimers do not keep the process alive, and no socket is open early in startup or late in shutdown.
+  setInterval(() => undefined, DELAY_MAX_MS);
   const swarmd = new Swarmd(config, log, host);
   await swarmd.start();
   host.service.ready();

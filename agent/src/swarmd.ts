@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import type { Logger } from 'pino';
 
 import { allPages } from '@skep/contract';
+import { processTimers } from '@skep/io/timers';
 import { defined, errorMessage } from '@skep/kernel';
 
 import { PRODUCT_VERSION, agentPaths, type AgentConfig } from './config.ts';
@@ -43,7 +44,6 @@ import { attachmentsLine } from './worker/attachments-line.ts';
 import { IdentityStore } from './worker/identity-store.ts';
 import { describeNode } from './worker/node-description.ts';
 import { NodeConditions } from './worker/node-conditions.ts';
-import { processTimers } from './worker/process-timers.ts';
 import { Worker } from './worker/worker.ts';
 import { WorkerStore } from './worker/worker-store.ts';
 

@@ -2,8 +2,8 @@ import { chmodSync, existsSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
+import { proxiesOf } from '@skep/io/proxy';
 import { SwarmError } from '@skep/kernel';
-import { proxiesOf } from '@skep/oci';
 
 import { LABS_ROOT, REGISTRY_ADDRESS, type HostPaths } from './paths.ts';
 import { readableProgram, type Program } from './readable-program.ts';

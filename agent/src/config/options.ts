@@ -1,7 +1,7 @@
 import { z } from 'zod';
 
+import { parseProxy } from '@skep/io/proxy';
 import { parseBytes, parseListenAddress } from '@skep/kernel';
-import { parseProxy } from '@skep/oci';
 import { IMAGE_PORT_DEFAULT } from '@skep/wire';
 
 /** Every flag; a setting of the configuration file has the same name. */

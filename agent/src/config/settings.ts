@@ -1,5 +1,6 @@
-import { withoutCredentials } from '@skep/oci';
 import type { z } from 'zod';
+
+import { withoutCredentials } from '@skep/io/proxy';
 
 import { isSetting, type GivenSetting, type GivenSettings, type OptionName } from './given.ts';
 import { Flags, OPTIONS } from './options.ts';

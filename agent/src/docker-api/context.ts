@@ -1,5 +1,6 @@
-import type { ProxySettings } from '@skep/oci';
 import type { Logger } from 'pino';
+
+import type { ProxySettings } from '@skep/io/proxy';
 
 import type { EngineApi } from '../engine/api/engine-api.ts';
 import type { NetworkApi, NetworkDetails } from '../network/network-api.ts';

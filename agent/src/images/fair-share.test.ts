@@ -1,6 +1,7 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 
-import { processTimers } from '../worker/process-timers.ts';
+import { processTimers } from '@skep/io/timers';
+
 import { FairShare } from './fair-share.ts';
 
 beforeEach(() => {

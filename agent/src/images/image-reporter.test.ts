@@ -1,8 +1,8 @@
+import { processTimers } from '@skep/io/timers';
 import { levelOf } from '@skep/model';
 import { type ImageReport, type NodeImage } from '@skep/wire';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 
-import { processTimers } from '../worker/process-timers.ts';
 import { ImageReporter } from './image-reporter.ts';
 
 let images: NodeImage[];

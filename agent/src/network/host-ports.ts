@@ -1,7 +1,8 @@
+import { ERRNO } from '@skep/io/libc/errno';
 import { SwarmError, isSwarmError, parseIp, requireIp } from '@skep/kernel';
 
 import type { TransportProtocol } from '../engine/api/network-provider.ts';
-import { ERRNO, closeFd, openSocket } from './kernel/libc.ts';
+import { closeFd, openSocket } from './kernel/libc.ts';
 import type { SocketRequest } from './kernel/libc.ts';
 import { TcpRelay, UdpRelay } from './port-relay.ts';
 import type { RelayTarget } from './port-relay.ts';

@@ -1,12 +1,13 @@
 import { closeSync, openSync } from 'node:fs';
 
+import { ERRNO } from '@skep/io/libc/errno';
 import { SwarmError, errorMessage, isSwarmError } from '@skep/kernel';
 
 import { containerRequests, hostEndOfPlan, hostRequests, interfaceSysctls } from './attach.ts';
 import type { InterfacePlan } from './attach.ts';
 import type { VethLink } from './kernel/kernel-object.ts';
 import { KernelSocket } from './kernel/kernel-socket.ts';
-import { ERRNO, deviceIndexOf } from './kernel/libc.ts';
+import { deviceIndexOf } from './kernel/libc.ts';
 import { setSysctls } from './kernel/namespace-setup.ts';
 import { addMacvlan, removeLink, renameLink } from './kernel/netlink.ts';
 import type { NetlinkRequest } from './kernel/netlink.ts';

@@ -1,24 +1,13 @@
 import { closeSync } from 'node:fs';
 
-import koffi from 'koffi';
+import { fsconfig, fsmount, fsopen } from '@skep/io/libc/mount';
 
-/** System calls without a function in older C libraries: the same numbers on all machines (Linux 5.2). */
-const SYS_FSOPEN = 430;
-const SYS_FSCONFIG = 431;
-const SYS_FSMOUNT = 432;
 const CLOEXEC = 1;
 const FSCONFIG_CMD_CREATE = 6;
 /** No set-user-id, no devices, no programs. */
 const MOUNT_ATTRIBUTES = 0x2 | 0x4 | 0x8;
 
 const USES_MAX = 64;
-
-const libc = koffi.load('libc.so.6');
-const fsopen = libc.func('long syscall(long number, const char *type, unsigned int flags)');
-const fsconfig = libc.func(
-  'long syscall(long number, int fd, unsigned int command, const char *key, const void *value, int extra)',
-);
-const fsmount = libc.func('long syscall(long number, int fd, unsigned int flags, unsigned int attributes)');
 
 let mounted: { readonly fd: number; uses: number } | undefined;
 
@@ -44,13 +33,13 @@ export function freshProc(): string {
 
 /** Answers a descriptor of a mount that no path leads to, below 0 when there is none. */
 function mountProc(): number {
-  const context = Number(fsopen(SYS_FSOPEN, 'proc', CLOEXEC));
+  const context = fsopen('proc', CLOEXEC);
   if (context < 0) {
     return context;
   }
   try {
-    const made = Number(fsconfig(SYS_FSCONFIG, context, FSCONFIG_CMD_CREATE, null, null, 0));
-    return made < 0 ? made : Number(fsmount(SYS_FSMOUNT, context, CLOEXEC, MOUNT_ATTRIBUTES));
+    const made = fsconfig(context, FSCONFIG_CMD_CREATE, null, null, 0);
+    return made < 0 ? made : fsmount(context, CLOEXEC, MOUNT_ATTRIBUTES);
   } finally {
     closeSync(context);
   }

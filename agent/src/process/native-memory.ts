@@ -1,10 +1,6 @@
 import { readFileSync } from 'node:fs';
 
-import koffi from 'koffi';
-
-const libc = koffi.load('libc.so.6');
-const setOption = libc.func('int mallopt(int option, int value)');
-const trim = libc.func('int malloc_trim(size_t keep)');
+import { mallocTrim, mallopt } from '@skep/io/libc/memory';
 
 const M_TRIM_THRESHOLD = -1;
 const M_MMAP_THRESHOLD = -3;
@@ -16,13 +12,13 @@ const PAGE_BYTES = 4096;
  * tens of megabytes that a compiler thread needed for a moment. A limit that is set stays as it is.
  */
 export function limitFreeMemory(): void {
-  setOption(M_MMAP_THRESHOLD, FREE_BYTES_MAX);
-  setOption(M_TRIM_THRESHOLD, FREE_BYTES_MAX);
+  mallopt(M_MMAP_THRESHOLD, FREE_BYTES_MAX);
+  mallopt(M_TRIM_THRESHOLD, FREE_BYTES_MAX);
 }
 
 /** Gives what is free between used blocks back to the system. */
 export function trimFreeMemory(): void {
-  trim(0);
+  mallocTrim(0);
 }
 
 /** Memory of this process that is no part of a file. */

@@ -1,34 +1,15 @@
 import { existsSync } from 'node:fs';
-import koffi from 'koffi';
+import { ERRNO, errnoName } from '@skep/io/libc/errno';
+import { lseek, pipe2 } from '@skep/io/libc/file';
+import { fileActions, posixSpawn, spawnAttributes, waitpid } from '@skep/io/libc/process';
 import { SwarmError } from '@skep/kernel';
-import { errnoName } from './errno.ts';
 import { createMemoryFile } from './memory-file.ts';
 
-/**
+/*
  * Starts programs by posix_spawn(3). Node forks: that copies the page tables of this process and makes each page that
  * is written afterwards fault once more, which costs several milliseconds of the event loop for each program.
  * posix_spawn shares the memory until the program has been loaded, and costs a fraction of one.
  */
-const libc = koffi.load('libc.so.6');
-
-const nativeSpawn = libc.func(
-  'int posix_spawn(_Out_ int *pid, const char *path, const void *actions, const void *attributes, const char **argv, const char **envp)',
-);
-const actionsInit = libc.func('int posix_spawn_file_actions_init(void *actions)');
-const actionsDestroy = libc.func('int posix_spawn_file_actions_destroy(void *actions)');
-const addOpen = libc.func(
-  'int posix_spawn_file_actions_addopen(void *actions, int fd, const char *path, int flags, unsigned int mode)',
-);
-const addDuplicate = libc.func('int posix_spawn_file_actions_adddup2(void *actions, int fd, int target)');
-const addDirectory = libc.func('int posix_spawn_file_actions_addchdir_np(void *actions, const char *path)');
-const attributesInit = libc.func('int posix_spawnattr_init(void *attributes)');
-const attributesDestroy = libc.func('int posix_spawnattr_destroy(void *attributes)');
-const setFlags = libc.func('int posix_spawnattr_setflags(void *attributes, short flags)');
-const setDefaults = libc.func('int posix_spawnattr_setsigdefault(void *attributes, const void *signals)');
-const setMask = libc.func('int posix_spawnattr_setsigmask(void *attributes, const void *signals)');
-const nativePipe = libc.func('int pipe2(_Out_ int *ends, int flags)');
-const nativeSeek = libc.func('long lseek(int fd, long offset, int whence)');
-const nativeWait = libc.func('int waitpid(int pid, _Out_ int *status, int options)');
 
 /** Larger than either structure in any C library. */
 const STRUCTURE_BYTES = 1024;
@@ -39,7 +20,6 @@ const POSIX_SPAWN_SETSID = 0x80;
 const O_RDWR = 2;
 const O_CLOEXEC = 0o2000000;
 const WNOHANG = 1;
-const ENOENT = 2;
 const STANDARD_DESCRIPTORS: readonly number[] = [0, 1, 2];
 const NO_SIGNALS = Buffer.alloc(SIGNAL_SET_BYTES);
 const ALL_SIGNALS = Buffer.alloc(SIGNAL_SET_BYTES, 0xff);
@@ -64,27 +44,27 @@ export interface ProgramRequest {
 export function startProgram(request: ProgramRequest): number {
   const actions = Buffer.alloc(STRUCTURE_BYTES);
   const attributes = Buffer.alloc(STRUCTURE_BYTES);
-  actionsInit(actions);
-  attributesInit(attributes);
+  fileActions.init(actions);
+  spawnAttributes.init(attributes);
   try {
     for (const fd of STANDARD_DESCRIPTORS.filter((each) => !request.descriptors.has(each))) {
-      addOpen(actions, fd, '/dev/null', O_RDWR, 0);
+      fileActions.addOpen(actions, fd, '/dev/null', O_RDWR, 0);
     }
     for (const [target, fd] of request.descriptors) {
-      addDuplicate(actions, fd, target);
+      fileActions.addDup2(actions, fd, target);
     }
     if (request.directory !== undefined) {
-      addDirectory(actions, request.directory);
+      fileActions.addChdir(actions, request.directory);
     }
     // What this process ignores (SIGPIPE) would stay ignored in the program.
     const session = request.isSessionLeader === true ? POSIX_SPAWN_SETSID : 0;
-    setFlags(attributes, POSIX_SPAWN_SETSIGDEF | POSIX_SPAWN_SETSIGMASK | session);
-    setDefaults(attributes, ALL_SIGNALS);
-    setMask(attributes, NO_SIGNALS);
+    spawnAttributes.setFlags(attributes, POSIX_SPAWN_SETSIGDEF | POSIX_SPAWN_SETSIGMASK | session);
+    spawnAttributes.setSigDefault(attributes, ALL_SIGNALS);
+    spawnAttributes.setSigMask(attributes, NO_SIGNALS);
     return spawnFirst(request, actions, attributes);
   } finally {
-    attributesDestroy(attributes);
-    actionsDestroy(actions);
+    spawnAttributes.destroy(attributes);
+    fileActions.destroy(actions);
   }
 }
 
@@ -93,13 +73,13 @@ function spawnFirst(request: ProgramRequest, actions: Buffer, attributes: Buffer
   const argv = [command, ...args, null];
   const envp = [...Object.entries(environment).map(([name, value]) => `${name}=${value}`), null];
   const pid = [0];
-  let errno = ENOENT;
+  let errno = ERRNO.ENOENT;
   for (const path of candidates(command, environment['PATH'] ?? '')) {
-    errno = nativeSpawn(pid, path, actions, attributes, argv, envp) as number;
+    errno = posixSpawn(pid, path, actions, attributes, argv, envp);
     if (errno === 0) {
       return pid[0] ?? 0;
     }
-    if (errno !== ENOENT) {
+    if (errno !== ERRNO.ENOENT) {
       break;
     }
   }
@@ -120,7 +100,7 @@ function candidates(command: string, path: string): readonly string[] {
 /** A pipe whose ends no program inherits unless it is given one. */
 export function openPipe(): { readonly readEnd: number; readonly writeEnd: number } {
   const ends = [-1, -1];
-  if ((nativePipe(ends, O_CLOEXEC) as number) !== 0) {
+  if (pipe2(ends, O_CLOEXEC) !== 0) {
     throw new SwarmError('resource_exhausted', 'failed to create a pipe: too many open files');
   }
   return { readEnd: ends[0] ?? -1, writeEnd: ends[1] ?? -1 };
@@ -132,7 +112,7 @@ export function memoryFile(text: string): number {
   if (fd === undefined) {
     throw new SwarmError('resource_exhausted', 'failed to create an in-memory file: too many open files');
   }
-  nativeSeek(fd, 0, 0);
+  lseek(fd, 0, 0);
   return fd;
 }
 
@@ -154,7 +134,7 @@ export function awaitEnd(pid: number): ProgramEnd {
 
 function endOf(pid: number, options: number): ProgramEnd | undefined {
   const status = [0];
-  const answered = nativeWait(pid, status, options) as number;
+  const answered = waitpid(pid, status, options);
   if (answered === 0) {
     return undefined;
   }

@@ -9,11 +9,9 @@ import {
   symlinkSync,
 } from 'node:fs';
 
-import koffi from 'koffi';
+import { fcntl } from '@skep/io/libc/file';
 
 import { createMemoryFile } from './memory-file.ts';
-
-const nativeSeal = koffi.load('libc.so.6').func('int fcntl(int fd, int command, int seals)');
 
 const MFD_ALLOW_SEALING = 2;
 /** Since Linux 6.3, which takes a file for one without programs where the host says so; earlier ones refuse it. */
@@ -79,7 +77,7 @@ function sealedCopy(source: string): number | undefined {
   if (fd === undefined) {
     return undefined;
   }
-  if ((nativeSeal(fd, F_ADD_SEALS, ALL_SEALS) as number) !== 0) {
+  if (fcntl(fd, F_ADD_SEALS, ALL_SEALS) !== 0) {
     closeSync(fd);
     return undefined;
   }

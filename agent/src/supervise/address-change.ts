@@ -1,9 +1,9 @@
+import { processTimers } from '@skep/io/timers';
 import { SwarmError, errorMessage, formatHostPort, hostOf, parseHostPort, parseIp } from '@skep/kernel';
 import type { ManagerAddress } from '@skep/wire';
 
 import { closeFd, openSocket } from '../network/kernel/libc.ts';
 import type { MembershipState } from '../worker/identity-store.ts';
-import { processTimers } from '../worker/process-timers.ts';
 import type { Worker } from '../worker/worker.ts';
 import { AddressAnnouncer } from './address-announcer.ts';
 import { AddressFollower } from './address-follower.ts';

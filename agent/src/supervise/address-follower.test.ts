@@ -1,7 +1,8 @@
 import { pino } from 'pino';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 
-import { processTimers } from '../worker/process-timers.ts';
+import { processTimers } from '@skep/io/timers';
+
 import { movedState } from './address-change.ts';
 import { AddressFollower, type LostAddress } from './address-follower.ts';
 import type { HostAddress, NodeAddresses } from './address.ts';

@@ -1,8 +1,6 @@
 import { readFileSync, readlinkSync } from 'node:fs';
 
-import koffi from 'koffi';
-
-const nativeFcntl = koffi.load('libc.so.6').func('int fcntl(int fd, int command, int argument)');
+import { fcntl } from '@skep/io/libc/file';
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
@@ -34,9 +32,9 @@ function givenDescriptors(environment: Environment, pid: number): readonly numbe
  */
 export function keepingGivenSockets(environment: Environment, pid: number, action: () => void): void {
   const descriptors = givenDescriptors(environment, pid);
-  descriptors.forEach((fd) => nativeFcntl(fd, F_SETFD, 0) as number);
+  descriptors.forEach((fd) => fcntl(fd, F_SETFD, 0));
   action();
-  descriptors.forEach((fd) => nativeFcntl(fd, F_SETFD, FD_CLOEXEC) as number);
+  descriptors.forEach((fd) => fcntl(fd, F_SETFD, FD_CLOEXEC));
 }
 
 /**

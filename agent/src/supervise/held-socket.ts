@@ -1,7 +1,8 @@
 import { existsSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import type { Server } from 'node:net';
 
-import koffi from 'koffi';
+import { close } from '@skep/io/libc/file';
+import { pidfdGetfd, pidfdOpen } from '@skep/io/libc/process';
 
 import { reapLater, startProgram } from '../process/posix-spawn.ts';
 import {
@@ -12,14 +13,6 @@ import {
   type ProcessRecord,
 } from './process-record.ts';
 
-const nativeCall = koffi
-  .load('libc.so.6')
-  .func('long syscall(long number, long first, long second, long third)') as (...args: number[]) => number;
-
-/** The same numbers on every processor. */
-const SYS_PIDFD_OPEN = 434;
-const SYS_PIDFD_GETFD = 438;
-const SYS_CLOSE_RANGE = 436;
 /** The holder's descriptor of the socket. */
 const HELD_FD = 3;
 
@@ -92,10 +85,10 @@ export class HeldSocket {
     if (holder === undefined || this.#recorded()[1] !== this.#inode) {
       return undefined;
     }
-    const process = nativeCall(SYS_PIDFD_OPEN, holder.pid, 0, 0);
-    const fd = process < 0 ? -1 : nativeCall(SYS_PIDFD_GETFD, process, HELD_FD, 0);
+    const process = pidfdOpen(holder.pid, 0);
+    const fd = process < 0 ? -1 : pidfdGetfd(process, HELD_FD, 0);
     if (process >= 0) {
-      nativeCall(SYS_CLOSE_RANGE, process, process, 0);
+      close(process);
     }
     return fd < 0 ? undefined : fd;
   }

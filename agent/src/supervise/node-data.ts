@@ -1,5 +1,6 @@
 import type { Logger } from 'pino';
 
+import { processTimers } from '@skep/io/timers';
 import type { ManagerAddress } from '@skep/wire';
 
 import type { Engine } from '../engine/engine.ts';
@@ -8,7 +9,6 @@ import { DataPathProbe } from '../network/probe/data-path-probe.ts';
 import { ProbeSocket } from '../network/probe/probe-socket.ts';
 import { NodeVolumes } from '../volume/node-volumes.ts';
 import type { MembershipState } from '../worker/identity-store.ts';
-import { processTimers } from '../worker/process-timers.ts';
 import { announcementRoute } from './address-announcer.ts';
 
 interface NodeDataOptions extends Pick<NodeImagesOptions, 'port' | 'bytesPerSecond' | 'identity'> {

@@ -1,11 +1,5 @@
-import koffi from 'koffi';
-
-const libc = koffi.load('libc.so.6');
-const nativeSocket = libc.func('int socket(int domain, int type, int protocol)');
-const nativeSendTo = libc.func(
-  'long sendto(int fd, const void *buffer, size_t length, int flags, const void *address, unsigned int size)',
-);
-const nativeClose = libc.func('int close(int fd)');
+import { close } from '@skep/io/libc/file';
+import { sendto, socket } from '@skep/io/libc/socket';
 
 const AF_UNIX = 1;
 const SOCK_DGRAM = 2;
@@ -32,16 +26,16 @@ export function unixAddress(name: string): Buffer {
 
 /** One datagram to a unix socket, which Node cannot send. False when nobody takes it. */
 export function sendDatagram(name: string, text: string): boolean {
-  const fd = nativeSocket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0) as number;
+  const fd = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
   if (fd < 0) {
     return false;
   }
   try {
     const address = unixAddress(name);
     const bytes = Buffer.from(text);
-    const sent = nativeSendTo(fd, bytes, bytes.length, MSG_DONTWAIT, address, address.length) as number;
+    const sent = sendto(fd, bytes, bytes.length, MSG_DONTWAIT, address, address.length);
     return sent === bytes.length;
   } finally {
-    nativeClose(fd);
+    close(fd);
   }
 }

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 
+import { processTimers } from '@skep/io/timers';
 import {
   HOST_ANSWERS,
   TreeRecordReader,
@@ -21,7 +22,6 @@ import { ClusterCertificates } from '../images/testing/cluster-certificates.ts';
 import { BreakingLine } from '../images/testing/image-host.ts';
 import { HostAnswers } from '../worker/host-answers.ts';
 import type { NodeTls } from '../worker/identity-store.ts';
-import { processTimers } from '../worker/process-timers.ts';
 import { TASK_ID_LABEL } from '../worker/task-container.ts';
 import { loadImage, saveImage } from './image-archives.ts';
 import { NodeVolumes } from './node-volumes.ts';

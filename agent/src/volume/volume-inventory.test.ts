@@ -2,12 +2,12 @@ import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
+import { globalTimers } from '@skep/kernel/testing';
 import { VolumeReport } from '@skep/wire';
 import { pino } from 'pino';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 
 import { EventBus } from '../engine/state/event-bus.ts';
-import { processTimers } from '../worker/process-timers.ts';
 import { DirectoryFinder } from './find-directory.ts';
 import { VolumeInventory } from './volume-inventory.ts';
 import type { VolumeRecord } from './volume-records.ts';
@@ -35,7 +35,7 @@ function connect(level: number) {
   const reports: VolumeReport[] = [];
   const volumes = { records: () => records, mountpoint: (name: string) => join(root, name) };
   mkdirSync(join(root, 'db'));
-  new VolumeInventory({ volumes, events, transferIds: () => ['t1'], timers: processTimers }).connected(
+  new VolumeInventory({ volumes, events, transferIds: () => ['t1'], timers: globalTimers }).connected(
     level,
     (report) => reports.push(VolumeReport.parse(report)),
   );

@@ -1,5 +1,6 @@
 import { PassThrough, Readable } from 'node:stream';
 
+import { processTimers } from '@skep/io/timers';
 import { levelOf } from '@skep/model';
 import { pino } from 'pino';
 import { expect, test } from 'vitest';
@@ -9,7 +10,6 @@ import { type AgentMessage } from '@skep/wire';
 import type { LogRecord } from '../engine/api/container-api.ts';
 import type { EngineApi } from '../engine/api/engine-api.ts';
 import { AgentStreams } from './agent-streams.ts';
-import { processTimers } from './process-timers.ts';
 
 const NO_MEMORY = { loadShellEnds: () => [], saveShellEnds: () => undefined };
 

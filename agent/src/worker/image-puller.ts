@@ -1,12 +1,12 @@
 import type { Logger } from 'pino';
 
+import { processTimers } from '@skep/io/timers';
 import { SwarmError, errorMessage, isSwarmError, type Timers } from '@skep/kernel';
 
 import type { ImageApi } from '../engine/api/image-api.ts';
 import type { ObtainImage } from '../images/node-images.ts';
 import { ExpiringKeys } from './expiring-keys.ts';
 import { pullLoggedIn, type NeededImage } from './logged-in-pull.ts';
-import { processTimers } from './process-timers.ts';
 import type { AskPullLogin } from './pull-login.ts';
 
 /** An image with a tag that is here already is looked up again at most this often, and not longer than this. */

@@ -1,11 +1,11 @@
 import type { Logger } from 'pino';
 
+import { processTimers } from '@skep/io/timers';
 import { errorMessage, type Timers } from '@skep/kernel';
 
 import type { NetworkApi } from '../network/network-api.ts';
 import type { DataPathProbe } from '../network/probe/data-path-probe.ts';
 import type { ClusterNetworkState } from '../network/state/state.ts';
-import { processTimers } from './process-timers.ts';
 
 /**
  * Brings the newest cluster state into the host's network, one application at a time: what comes while one is under

@@ -1,5 +1,6 @@
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 
+import { globalTimers } from '@skep/kernel/testing';
 import type { TaskState, TaskStatus } from '@skep/model';
 import type { AgentMessage } from '@skep/wire';
 
@@ -30,10 +31,14 @@ beforeEach(() => {
   vi.useFakeTimers();
   log = new MemoryLog();
   sent = [];
-  reporter = new Reporter(log, (message) => {
-    sent.push(message);
-    return true;
-  });
+  reporter = new Reporter(
+    log,
+    (message) => {
+      sent.push(message);
+      return true;
+    },
+    globalTimers,
+  );
 });
 afterEach(() => {
   reporter.stop();

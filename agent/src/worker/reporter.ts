@@ -1,8 +1,7 @@
+import { processTimers } from '@skep/io/timers';
 import type { Timers } from '@skep/kernel';
 import type { TaskStatus } from '@skep/model';
 import type { AgentMessage } from '@skep/wire';
-
-import { processTimers } from './process-timers.ts';
 
 /** States that somebody waits for: they are sent at once. */
 const URGENT: ReadonlySet<string> = new Set(['running', 'complete', 'shutdown', 'failed', 'rejected']);

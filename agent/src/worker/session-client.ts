@@ -1,5 +1,6 @@
 import type { Logger } from 'pino';
 
+import { processTimers } from '@skep/io/timers';
 import { errorMessage, every, type Timers } from '@skep/kernel';
 import {
   CLOSE_RESTART,
@@ -14,7 +15,6 @@ import { askLeader } from './ask-leader.ts';
 import type { NodeTls } from './identity-store.ts';
 import { otherPlaces, searchLeader, type LeaderAnswer } from './leader-search.ts';
 import { dialManager, type DialManager, type ManagerSocket } from './manager-socket.ts';
-import { processTimers } from './process-timers.ts';
 
 /** From dialling on. The welcome comes after a Raft entry; a leader that cannot write any more says nothing. */
 const WELCOME_TIMEOUT_MS = 8_000;

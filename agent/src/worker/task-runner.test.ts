@@ -1,3 +1,4 @@
+import { processTimers } from '@skep/io/timers';
 import { until } from '@skep/kernel/testing';
 import { pino } from 'pino';
 import { describe, expect, test, vi } from 'vitest';
@@ -14,7 +15,6 @@ import type {
 import type { ExecApi } from '../engine/api/exec-api.ts';
 import type { ImageApi } from '../engine/api/image-api.ts';
 import { ImagePuller } from './image-puller.ts';
-import { processTimers } from './process-timers.ts';
 import { Semaphore } from './semaphore.ts';
 import type { ObservedContainer } from './task-machine.ts';
 import { TaskRunner, hostPortsOf, observe, type RunnerPorts } from './task-runner.ts';

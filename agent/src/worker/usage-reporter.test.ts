@@ -1,9 +1,9 @@
 import { pino } from 'pino';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 
+import { globalTimers } from '@skep/kernel/testing';
 import { TASK_FIGURES, unpackFigures, type TaskFigures, type UsageReport } from '@skep/wire';
 
-import { processTimers } from './process-timers.ts';
 import { UsageReporter } from './usage-reporter.ts';
 
 let sent: UsageReport[];
@@ -26,7 +26,7 @@ beforeEach(() => {
     ],
     send: (report) => sent.push(report),
     random: () => 0.5,
-    timers: processTimers,
+    timers: globalTimers,
   });
 });
 

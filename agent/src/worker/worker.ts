@@ -1,5 +1,6 @@
 import type { Logger } from 'pino';
 
+import { processTimers } from '@skep/io/timers';
 import { defined, errorMessage, hostOf } from '@skep/kernel';
 import { compareTaskStates, isTerminalState, type NodeDescription, type TaskStatus } from '@skep/model';
 import { SESSION_PROTOCOL_VERSION, type Assignments, type ManagerMessage } from '@skep/wire';
@@ -17,7 +18,6 @@ import { ImagePuller, type ImagePullerOptions } from './image-puller.ts';
 import { dialManager } from './manager-socket.ts';
 import { NetworkFollower } from './network-follower.ts';
 import { portConflictParams } from './port-conflicts.ts';
-import { processTimers } from './process-timers.ts';
 import { pullLoginFrom } from './pull-login.ts';
 import { Reporter } from './reporter.ts';
 import { Semaphore } from './semaphore.ts';

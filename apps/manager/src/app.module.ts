@@ -1,7 +1,8 @@
 import { Module, type DynamicModule, type Provider } from '@nestjs/common';
 import { APP_FILTER, APP_GUARD, APP_INTERCEPTOR } from '@nestjs/core';
-import { processTimers, type ControlPlane } from '@skep/controlplane';
+import { type ControlPlane } from '@skep/controlplane';
 import { UsageHistory } from '@skep/controlplane/usage-history';
+import { processTimers } from '@skep/io/timers';
 import type { Clock, RandomBytes, Timers } from '@skep/kernel';
 import type { Logger } from 'pino';
 

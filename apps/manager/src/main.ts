@@ -4,13 +4,9 @@ import { randomBytes } from 'node:crypto';
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 
-import {
-  createControlPlane,
-  processTimers,
-  type ControlPlane,
-  type ControlPlaneOptions,
-} from '@skep/controlplane';
-import { INVARIANT_EXIT_CODE, defined, errorMessage, type Clock } from '@skep/kernel';
+import { createControlPlane, type ControlPlane, type ControlPlaneOptions } from '@skep/controlplane';
+import { processTimers, systemClock } from '@skep/io/timers';
+import { INVARIANT_EXIT_CODE, defined, errorMessage } from '@skep/kernel';
 import type { Logger } from 'pino';
 
 import { trustHostCertificates } from './core/host-certificates.ts';
@@ -24,8 +20,6 @@ import { RestoredHistory } from './history/restored-history.ts';
 import { spareMemory } from './spare-memory.ts';
 import { unpackTexts } from './stacks/stack-copy.ts';
 import { WaitingRoom } from './waiting-room.ts';
-
-const systemClock: Clock = { nowMs: () => Date.now(), monotonicMs: () => performance.now() };
 
 /** A stop that takes longer is cut short. */
 const STOP_MS = 12_000;

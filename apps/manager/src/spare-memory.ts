@@ -72,11 +72,10 @@ export async function spareMemory(timers: Timers, logger: Pick<Logger, 'debug'>)
 /** glibc gives back by itself only the end of its heap, where something small always stands. */
 async function loadTrim(logger: Pick<Logger, 'debug'>): Promise<() => void> {
   try {
-    const { default: koffi } = await import('koffi');
-    const trim = koffi.load('libc.so.6').func('int malloc_trim(size_t pad)');
+    const { mallocTrim } = await import('@skep/io/libc/memory');
     return () => {
       // Takes some milliseconds, beside the event loop.
-      trim.async(0, () => undefined);
+      mallocTrim.async(0, () => undefined);
     };
   } catch (error: unknown) {
     // Another C library: its memory is its own affair.

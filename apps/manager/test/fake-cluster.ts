@@ -6,7 +6,6 @@ import {
   ImageBook,
   ImageNames,
   Leadership,
-  processTimers,
   sealBackup,
   type Backup,
   type ControlPlane,
@@ -29,6 +28,7 @@ import {
 } from '@skep/controlplane';
 import { ClusterBackups } from '@skep/controlplane/backups';
 import { PackageStore } from '@skep/controlplane/upgrades';
+import { processTimers } from '@skep/io/timers';
 import { SwarmError, defined, newObjectId } from '@skep/kernel';
 import { defaultClusterSpec, type HistoryEntry } from '@skep/model';
 import { createCluster, updateNode } from '@skep/orchestrator';

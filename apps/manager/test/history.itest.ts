@@ -6,11 +6,12 @@ import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
 import { UsageArchiver, UsageHistory, UsageReplica } from '@skep/controlplane/usage-history';
+import { processTimers } from '@skep/io/timers';
 import { ManualClock, defined } from '@skep/kernel';
 import { until } from '@skep/kernel/testing';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 
-import { processTimers, type ControlPlaneStatus } from '@skep/controlplane';
+import { type ControlPlaneStatus } from '@skep/controlplane';
 import type { HistoryRecord } from '@skep/model';
 import { Store, encodeEntry } from '@skep/store';
 

@@ -1,11 +1,12 @@
 import { setImmediate } from 'node:timers/promises';
 
 import { USAGE_FIGURES, UsageHistory } from '@skep/controlplane/usage-history';
+import { processTimers } from '@skep/io/timers';
 import { until } from '@skep/kernel/testing';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 
 import type { QueryOf, UsageHistoryView, UsageTrendsView } from '@skep/contract';
-import { processTimers, type UsageView } from '@skep/controlplane';
+import { type UsageView } from '@skep/controlplane';
 import { encodeCbor, type Timers } from '@skep/kernel';
 
 import { FakeCluster } from './fake-cluster.ts';

@@ -1,12 +1,5 @@
-import {
-  SwarmError,
-  defined,
-  errorMessage,
-  formatHostPort,
-  hostOf,
-  withPort,
-  type Clock,
-} from '@skep/kernel';
+import { systemClock } from '@skep/io/timers';
+import { SwarmError, defined, errorMessage, formatHostPort, hostOf, withPort } from '@skep/kernel';
 import type { HistoryEntry, NodeRole } from '@skep/model';
 import type { ReadTx, Subscription, WatchOptions, WriteTx } from '@skep/store';
 
@@ -47,8 +40,6 @@ import type { StreamChannel, StreamRequest } from './stream-api.ts';
 import type { PackageStore } from './upgrades/package-store.ts';
 
 const REPLAY_TIMEOUT_MS = 10 * 60_000;
-
-const systemClock: Clock = { nowMs: () => Date.now(), monotonicMs: () => performance.now() };
 
 /**
  * Makes the control plane of one manager. Reads identity from disk (or makes it, on bootstrap); nothing runs before

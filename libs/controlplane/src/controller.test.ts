@@ -1,7 +1,8 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 
+import { processTimers } from '@skep/io/timers';
+
 import { ControllerLoop, type Controller, type Term } from './controller.ts';
-import { processTimers } from './process-timers.ts';
 
 beforeEach(() => {
   vi.useFakeTimers({ now: 0 });

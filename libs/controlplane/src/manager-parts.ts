@@ -1,5 +1,6 @@
 import { join } from 'node:path';
 
+import { processTimers } from '@skep/io/timers';
 import { MANAGER_LEVEL } from '@skep/model';
 import type { Logger } from 'pino';
 
@@ -45,7 +46,6 @@ import { ImageService } from './images/image-service.ts';
 import { askHelper } from './logins/credential-helper.ts';
 import { systemCredentialAudit } from './credential-audit.ts';
 import { LoginService } from './logins/login-service.ts';
-import { processTimers } from './process-timers.ts';
 import { KeyLock } from './recovery/key-lock.ts';
 import { makeBackup } from './recovery/make-backup.ts';
 import { nodeVolumes } from './recovery/node-volumes.ts';

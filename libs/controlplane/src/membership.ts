@@ -1,10 +1,10 @@
+import { processTimers } from '@skep/io/timers';
 import { SwarmError, defined, errorMessage, every, type Timers } from '@skep/kernel';
 import type { ManagerStatus, Node } from '@skep/model';
 import type { ReadTx } from '@skep/store';
 import type { Logger } from 'pino';
 
 import type { MembershipRequest, RaftMemberStatus, RaftStatus } from './driver/raft-handle.ts';
-import { processTimers } from './process-timers.ts';
 import type { ChangesState } from './state-access.ts';
 
 export interface MembershipPorts extends ChangesState {

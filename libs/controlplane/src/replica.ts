@@ -1,3 +1,4 @@
+import { processTimers } from '@skep/io/timers';
 import { SwarmError, errorMessage, type Clock, type Timers } from '@skep/kernel';
 import type { HistoryRecord } from '@skep/model';
 import {
@@ -15,7 +16,6 @@ import type { Logger } from 'pino';
 import { ApplyQueue } from './apply-queue.ts';
 import type { UpdateContext, UpdateResult } from './control-plane-api.ts';
 import type { CommittedEntry, RaftHandle } from './driver/raft-handle.ts';
-import { processTimers } from './process-timers.ts';
 
 /** How often a change is planned anew because another one came between. */
 const ATTEMPTS_MAX = 12;

@@ -1,4 +1,5 @@
 export { assert, assertNever, present, InvariantError, INVARIANT_EXIT_CODE } from './assert.ts';
+export { backoffMs, type BackoffPolicy } from './backoff.ts';
 export { ManualClock, type Clock, type TimestampMs } from './clock.ts';
 export { closest } from './closest.ts';
 export { decodeCbor, encodeCbor } from './codec.ts';
@@ -54,6 +55,7 @@ export { isJournal, journalLine } from './journal-lines.ts';
 export { isLoopbackHost } from './loopback.ts';
 export { Prng } from './prng.ts';
 export { parseProcStat, type ProcStat } from './proc-stat.ts';
+export { shellQuote } from './shell-quote.ts';
 export { compileTemplate, type Template, type TemplateFunctions } from './template/template.ts';
 export { every, type Timers } from './timers.ts';
 export { formatBytes, formatDurationMs, parseBytes, parseDurationMs } from './units.ts';

@@ -33,13 +33,6 @@ export {
   type ImageHealthcheckConfig,
   type ImageHistory,
 } from './core/image-config.ts';
-export {
-  parseProxy,
-  proxiesOf,
-  proxyFor,
-  withoutCredentials,
-  type ProxySettings,
-} from './core/proxy-choice.ts';
 export { cleanEntryPath } from './core/layer-entry.ts';
 export {
   OVERFLOW_ID,

@@ -1,5 +1,5 @@
 import { formatTimeMs } from '@skep/docker-api';
-import { withoutCredentials, type ProxySettings } from '@skep/oci';
+import { withoutCredentials, type ProxySettings } from '@skep/io/proxy';
 
 import type { EngineInfo } from '../../engine/api/engine-api.ts';
 

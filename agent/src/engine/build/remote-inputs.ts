@@ -4,8 +4,8 @@ import { utimes } from 'node:fs/promises';
 import { join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 
+import { proxyFor } from '@skep/io/proxy';
 import { SwarmError, unwrap } from '@skep/kernel';
-import { proxyFor } from '@skep/oci';
 
 import type { Input } from '../dockerfile/build-plan.ts';
 import type { Build } from './build.ts';

@@ -3,7 +3,7 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Readable } from 'node:stream';
 
-import type { ProxySettings } from '@skep/oci';
+import type { ProxySettings } from '@skep/io/proxy';
 
 import { fetchSource } from './url-source.ts';
 

@@ -3,8 +3,8 @@ import http, { type IncomingMessage } from 'node:http';
 import https from 'node:https';
 import { pipeline } from 'node:stream/promises';
 
+import { parseProxy, proxyFor, type ProxySettings } from '@skep/io/proxy';
 import { SwarmError, VERSION, errorMessage, fail, formatBytes, ok, unwrap, type Result } from '@skep/kernel';
-import { parseProxy, proxyFor, type ProxySettings } from '@skep/oci';
 
 /** Nothing has come for this long: the server has gone. */
 const SILENCE_MS = 60_000;

@@ -1,27 +1,10 @@
 import { closeSync } from 'node:fs';
 
+import { errnoName } from '@skep/io/libc/errno';
+import { mountSetattr, moveMount, openTree } from '@skep/io/libc/mount';
 import { SwarmError } from '@skep/kernel';
-import koffi from 'koffi';
 
-import { errnoName } from '../../process/errno.ts';
-
-/*
- * Idmapped mounts (mount_setattr(2)): the same files under other owners, without a change on the disk. The numbers of
- * these system calls are the same on every architecture.
- */
-const libc = koffi.load('libc.so.6');
-
-const openTree = libc.func('long syscall(long number, int directory, const char *path, unsigned int flags)');
-const setAttributes = libc.func(
-  'long syscall(long number, int tree, const char *path, unsigned int flags, const void *attributes, size_t size)',
-);
-const moveMount = libc.func(
-  'long syscall(long number, int tree, const char *path, int directory, const char *target, unsigned int flags)',
-);
-
-const SYS_OPEN_TREE = 428;
-const SYS_MOVE_MOUNT = 429;
-const SYS_MOUNT_SETATTR = 442;
+// ID-mapped mounts (mount_setattr(2)) show the same files with other owners, without a change on disk.
 const AT_FDCWD = -100;
 const AT_EMPTY_PATH = 0x1000;
 const OPEN_TREE_CLONE = 1;
@@ -42,16 +25,13 @@ export function mountMapped(request: {
   readonly userNamespaceFd: number;
 }): void {
   const { source, target, userNamespaceFd } = request;
-  const tree = check(Number(openTree(SYS_OPEN_TREE, AT_FDCWD, source, OPEN_TREE_CLONE | O_CLOEXEC)), source);
+  const tree = check(openTree(AT_FDCWD, source, OPEN_TREE_CLONE | O_CLOEXEC), source);
   try {
     const attributes = Buffer.alloc(ATTRIBUTES_BYTES);
     attributes.writeBigUInt64LE(MOUNT_ATTR_IDMAP, 0);
     attributes.writeBigUInt64LE(BigInt(userNamespaceFd), 24);
-    check(
-      Number(setAttributes(SYS_MOUNT_SETATTR, tree, '', AT_EMPTY_PATH, attributes, ATTRIBUTES_BYTES)),
-      source,
-    );
-    check(Number(moveMount(SYS_MOVE_MOUNT, tree, '', AT_FDCWD, target, MOVE_MOUNT_F_EMPTY_PATH)), source);
+    check(mountSetattr(tree, '', AT_EMPTY_PATH, attributes, ATTRIBUTES_BYTES), source);
+    check(moveMount(tree, '', AT_FDCWD, target, MOVE_MOUNT_F_EMPTY_PATH), source);
   } finally {
     closeSync(tree);
   }
@@ -59,7 +39,7 @@ export function mountMapped(request: {
 
 function check(result: number, source: string): number {
   if (result < 0) {
-    const errno = errnoName(koffi.errno());
+    const errno = errnoName();
     throw new SwarmError(
       'failed_precondition',
       `failed to create an ID-mapped mount of ${source} (${errno})`,

@@ -2,13 +2,10 @@ import { createHash } from 'node:crypto';
 import { closeSync, mkdirSync, openSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 
-import { assert } from '@skep/kernel';
-import koffi from 'koffi';
+import { loadSeccomp, type Libseccomp } from '@skep/io/libc/seccomp';
 
 import type { SeccompArgument, SeccompSection } from './seccomp-profile.ts';
 
-/** Libraries of Debian, Fedora and their kin. */
-const LIBRARY = 'libseccomp.so.2';
 const CACHE_MAX = 64;
 /** SCMP_FLTATR_CTL_OPTIMIZE: 2 makes a binary tree of the filter, which is faster for each system call. */
 const ATTRIBUTE_OPTIMIZE = 8;
@@ -26,39 +23,20 @@ const COMPARISONS: readonly string[] = [
   'SCMP_CMP_MASKED_EQ',
 ];
 
-interface Library {
-  readonly init: (action: number) => unknown;
-  readonly release: (context: unknown) => void;
-  readonly setAttribute: (context: unknown, attribute: number, value: number) => number;
-  readonly resolveArchitecture: (name: string) => number;
-  readonly addArchitecture: (context: unknown, architecture: number) => number;
-  readonly resolveSyscall: (name: string) => number;
-  readonly addRule: (
-    ...args: readonly [
-      context: unknown,
-      action: number,
-      syscall: number,
-      count: number,
-      args: readonly object[],
-    ]
-  ) => number;
-  readonly exportFilter: (context: unknown, fd: number) => number;
-}
-
 /**
  * Compiles seccomp profiles with libseccomp, once for each distinct profile: the runtime would do it anew for each
  * container, which is half of the time that it takes to create one. `crun` takes the compiled filter by annotation.
  */
 export class SeccompCompiler {
   readonly #scratch: string;
-  readonly #library: Library | undefined;
+  readonly #library: Libseccomp | undefined;
   readonly #cache = new Map<string, string>();
   #latest: { readonly profile: SeccompSection; readonly filter: string | undefined } | undefined;
 
   /** `scratch` is a directory for temporary files. */
   constructor(scratch: string) {
     this.#scratch = scratch;
-    this.#library = loadLibrary();
+    this.#library = loadSeccomp();
   }
 
   /** The filter in base64, or undefined when it cannot be compiled here: then the runtime has to. */
@@ -86,7 +64,7 @@ export class SeccompCompiler {
     return filter;
   }
 
-  #compileNew(library: Library, profile: SeccompSection): string | undefined {
+  #compileNew(library: Libseccomp, profile: SeccompSection): string | undefined {
     const fallbackErrno = profile.defaultErrnoRet ?? EPERM;
     const defaultAction = actionCode(profile.defaultAction, fallbackErrno);
     if (defaultAction === undefined) {
@@ -118,7 +96,7 @@ export class SeccompCompiler {
     }
   }
 
-  #exportFilter(library: Library, context: unknown): string | undefined {
+  #exportFilter(library: Libseccomp, context: unknown): string | undefined {
     mkdirSync(this.#scratch, { recursive: true, mode: 0o700 });
     const path = join(this.#scratch, `seccomp-${String(process.pid)}.bpf`);
     const fd = openSync(path, 'w', 0o600);
@@ -131,44 +109,8 @@ export class SeccompCompiler {
   }
 }
 
-let loaded: { readonly library: Library | undefined } | undefined;
-
-/** Loaded once for all engines of a process: koffi refuses to define a structure twice. */
-function loadLibrary(): Library | undefined {
-  loaded ??= { library: openLibrary() };
-  return loaded.library;
-}
-
-function openLibrary(): Library | undefined {
-  try {
-    const library = koffi.load(LIBRARY);
-    koffi.struct('scmp_arg_cmp', {
-      arg: 'unsigned int',
-      op: 'int',
-      datum_a: 'uint64_t',
-      datum_b: 'uint64_t',
-    });
-    return {
-      init: library.func('void *seccomp_init(uint32_t action)'),
-      release: library.func('void seccomp_release(void *ctx)'),
-      setAttribute: library.func('int seccomp_attr_set(void *ctx, int attribute, uint32_t value)'),
-      resolveArchitecture: library.func('uint32_t seccomp_arch_resolve_name(const char *name)'),
-      addArchitecture: library.func('int seccomp_arch_add(void *ctx, uint32_t arch)'),
-      resolveSyscall: library.func('int seccomp_syscall_resolve_name(const char *name)'),
-      addRule: library.func(
-        'int seccomp_rule_add_array(void *ctx, uint32_t action, int syscall, unsigned int count, scmp_arg_cmp *args)',
-      ),
-      exportFilter: library.func('int seccomp_export_bpf(void *ctx, int fd)'),
-    };
-  } catch (error: unknown) {
-    // Hosts without libseccomp have runtimes that bring their own, or none.
-    assert(error instanceof Error, 'koffi throws errors');
-    return undefined;
-  }
-}
-
 function addRule(
-  library: Library,
+  library: Libseccomp,
   context: unknown,
   rule: {
     readonly action: number;

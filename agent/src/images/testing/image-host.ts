@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 
+import { processTimers } from '@skep/io/timers';
 import { ImageStore, loadImages, type StoredImage } from '@skep/oci';
 import { buildArchive, buildImage } from '@skep/oci/testing';
 import { pino } from 'pino';
@@ -12,7 +13,6 @@ import { pino } from 'pino';
 import { ImageExchange } from '../../engine/image/image-exchange.ts';
 import { EventBus } from '../../engine/state/event-bus.ts';
 import type { NodeTls } from '../../worker/identity-store.ts';
-import { processTimers } from '../../worker/process-timers.ts';
 import { ImageDoor } from '../image-door.ts';
 
 const log = pino({ level: 'silent' });

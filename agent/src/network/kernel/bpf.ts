@@ -1,11 +1,10 @@
 /** Programs that the kernel runs for packets, and their memory: bpf(2). */
+import { ERRNO, callInBackground, errnoName, lastErrno } from '@skep/io/libc/errno';
+import { addressOf } from '@skep/io/libc/memory';
+import { prlimit } from '@skep/io/libc/process';
+import { SYS_BPF, bpfSyscall } from '@skep/io/libc/socket';
 import { SwarmError } from '@skep/kernel';
-import koffi from 'koffi';
 
-import { errnoName } from '../../process/errno.ts';
-import { ERRNO } from './libc.ts';
-
-const BPF_CALL = process.arch === 'arm64' ? 280 : 321;
 const COMMAND = { createMap: 0, updateElement: 2, loadProgram: 5 } as const;
 const MAP_TYPE = { array: 2, lruHash: 9 } as const;
 const TRAFFIC_CLASSIFIER = 3;
@@ -14,13 +13,6 @@ const INSTRUCTION_BYTES = 8;
 const REQUEST_BYTES = 72;
 const NAME_BYTES_MAX = 15;
 const RLIMIT_MEMLOCK = 8;
-
-const libc = koffi.load('libc.so.6');
-const nativeSyscall = libc.func('long syscall(long number, int command, const void *request, uint length)');
-const call = {
-  syscall: nativeSyscall,
-  prlimit: libc.func('int prlimit(int pid, int resource, const void *wanted, void *former)'),
-} as Readonly<Record<'syscall' | 'prlimit', (...args: readonly unknown[]) => number>>;
 
 export interface BpfMap {
   readonly name: string;
@@ -67,9 +59,9 @@ export function loadProgram(name: string, code: Buffer): number {
 
 /** Answers what the kernel does. @throws SwarmError `unavailable` with its reason, in `details.errno` too. */
 export function bpf(command: number, request: Buffer): number {
-  const result = call.syscall(BPF_CALL, command, request, request.length);
+  const result = bpfSyscall(SYS_BPF, command, request, request.length);
   if (result < 0) {
-    throw refusal();
+    throw bpfError(lastErrno());
   }
   return result;
 }
@@ -78,21 +70,15 @@ export function bpf(command: number, request: Buffer): number {
  * As {@link bpf}, on another thread: for what waits behind the kernel's lock for networks. Answers the request, with what
  * the kernel has written into it.
  */
-export function bpfInBackground(command: number, request: Buffer): Promise<Buffer> {
-  return new Promise((resolve, reject) => {
-    nativeSyscall.async(BPF_CALL, command, request, request.length, (error: unknown, result: number) => {
-      if (error === null && result >= 0) {
-        resolve(request);
-      } else {
-        // Only here the number is the one of that call.
-        reject(refusal());
-      }
-    });
-  });
+export async function bpfInBackground(command: number, request: Buffer): Promise<Buffer> {
+  const { result, errno } = await callInBackground(bpfSyscall, SYS_BPF, command, request, request.length);
+  if (result < 0) {
+    throw bpfError(errno);
+  }
+  return request;
 }
 
-function refusal(): SwarmError {
-  const errno = koffi.errno();
+function bpfError(errno: number): SwarmError {
   return new SwarmError('unavailable', `the kernel rejected an eBPF request (${errnoName(errno)})`, {
     details: { errno },
   });
@@ -106,7 +92,7 @@ function withMemory(work: () => number): number {
     const former = Buffer.alloc(16);
     if (
       !(error instanceof SwarmError && error.details['errno'] === ERRNO.EPERM) ||
-      call.prlimit(0, RLIMIT_MEMLOCK, Buffer.alloc(16, 0xff), former) < 0
+      prlimit(0, RLIMIT_MEMLOCK, Buffer.alloc(16, 0xff), former) < 0
     ) {
       throw error;
     }
@@ -114,11 +100,7 @@ function withMemory(work: () => number): number {
       return work();
     } finally {
       // Containers inherit it.
-      call.prlimit(0, RLIMIT_MEMLOCK, former, null);
+      prlimit(0, RLIMIT_MEMLOCK, former, null);
     }
   }
-}
-
-export function addressOf(buffer: Buffer): bigint {
-  return koffi.address(buffer);
 }

@@ -1,6 +1,6 @@
+import { errnoName } from '@skep/io/libc/errno';
 import { SwarmError } from '@skep/kernel';
 
-import { errnoName } from '../../process/errno.ts';
 import { closeFd, openFilterSocket, openRouteSocket, receiveNow, sendBlocking } from './libc.ts';
 import { decodeAnswers, encodeBatch } from './netlink.ts';
 import type { NetlinkAnswer, NetlinkRequest } from './netlink.ts';

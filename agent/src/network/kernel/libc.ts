@@ -1,7 +1,8 @@
+import { ERRNO, callInBackground, errnoName, lastErrno } from '@skep/io/libc/errno';
+import { close } from '@skep/io/libc/file';
+import { mount, setns, umount2, unshare } from '@skep/io/libc/mount';
+import { bind, ioctl, listen, recv, send, setsockopt, socket } from '@skep/io/libc/socket';
 import { SwarmError, type IpAddress } from '@skep/kernel';
-import koffi from 'koffi';
-
-import { errnoName } from '../../process/errno.ts';
 
 /** Numbers of the Linux ABI that are the same on every architecture Node runs on here. */
 const AF_INET = 2;
@@ -28,87 +29,47 @@ const SIOCGIFINDEX = 0x8933;
 const IFF_UP = 1;
 const IFF_RUNNING = 0x40;
 
-const libc = koffi.load('libc.so.6');
-const call = {
-  unshare: libc.func('int unshare(int flags)'),
-  setns: libc.func('int setns(int fd, int type)'),
-  mount: libc.func(
-    'int mount(const char *source, const char *target, const char *type, ulong flags, const char *data)',
-  ),
-  umount2: libc.func('int umount2(const char *target, int flags)'),
-  socket: libc.func('int socket(int domain, int type, int protocol)'),
-  bind: libc.func('int bind(int fd, const void *address, uint length)'),
-  listen: libc.func('int listen(int fd, int backlog)'),
-  setsockopt: libc.func('int setsockopt(int fd, int level, int name, const void *value, uint length)'),
-  ioctl: libc.func('int ioctl(int fd, ulong request, const void *argument)'),
-  close: libc.func('int close(int fd)'),
-  send: libc.func('long send(int fd, const void *buffer, size_t length, int flags)'),
-  recv: libc.func('long recv(int fd, void *buffer, size_t length, int flags)'),
-} as Readonly<Record<string, (...args: readonly unknown[]) => number>>;
-
-const nativeSend = libc.func('long send(int fd, const void *buffer, size_t length, int flags)');
-
-/** errno values callers tell apart. */
-export const ERRNO = {
-  EADDRINUSE: koffi.os.errno['EADDRINUSE'],
-  EADDRNOTAVAIL: koffi.os.errno['EADDRNOTAVAIL'],
-  EEXIST: koffi.os.errno['EEXIST'],
-  EINVAL: koffi.os.errno['EINVAL'],
-  ENODEV: koffi.os.errno['ENODEV'],
-  ENOENT: koffi.os.errno['ENOENT'],
-  EPERM: koffi.os.errno['EPERM'],
-  ENOBUFS: koffi.os.errno['ENOBUFS'],
-} as const;
-
 /** A system call that failed; `details.errno` holds the number. */
 function check(name: string, result: number): number {
   if (result < 0) {
-    const errno = koffi.errno();
+    const errno = lastErrno();
     const code = errnoName(errno);
     throw new SwarmError('internal', `${name} failed with ${code}`, { details: { errno, code } });
   }
   return result;
 }
 
-function invoke(name: string, ...args: readonly unknown[]): number {
-  const fn = call[name];
-  if (fn === undefined) {
-    throw new SwarmError('internal', `${name} is not a bound system call`);
-  }
-  return check(name, fn(...args));
-}
-
 /** CLONE_NEWNET: the calling thread gets a new network namespace. */
 export function unshareNetwork(): void {
-  invoke('unshare', 0x40000000);
+  check('unshare', unshare(0x40000000));
 }
 
 /** The calling thread joins the network namespace open as `fd`. */
 export function joinNetwork(fd: number): void {
-  invoke('setns', fd, 0x40000000);
+  check('setns', setns(fd, 0x40000000));
 }
 
 export function bindMount(source: string, target: string): void {
-  invoke('mount', source, target, 'none', 4096, null);
+  check('mount', mount(source, target, 'none', 4096, null));
 }
 
 /** Takes the mount away at once; the kernel frees it when its last user is gone. */
 export function detachMount(target: string): void {
-  invoke('umount2', target, 2);
+  check('umount2', umount2(target, 2));
 }
 
 export function closeFd(fd: number): void {
-  invoke('close', fd);
+  check('close', close(fd));
 }
 
 /** Brings a device of the calling thread's namespace up. */
 export function bringUp(device: string): void {
-  const fd = invoke('socket', AF_INET, SOCKET_TYPE.udp | SOCK_NONBLOCK_CLOEXEC, 0);
+  const fd = check('socket', socket(AF_INET, SOCKET_TYPE.udp | SOCK_NONBLOCK_CLOEXEC, 0));
   try {
     const request = Buffer.alloc(40);
     request.write(device.slice(0, 15), 'latin1');
     request.writeInt16LE(IFF_UP | IFF_RUNNING, 16);
-    invoke('ioctl', fd, SIOCSIFFLAGS, request);
+    check('ioctl', ioctl(fd, SIOCSIFFLAGS, request));
   } finally {
     closeFd(fd);
   }
@@ -116,11 +77,11 @@ export function bringUp(device: string): void {
 
 /** Index of a device in the calling thread's namespace; undefined when there is none of this name. */
 export function deviceIndexOf(device: string): number | undefined {
-  const fd = invoke('socket', AF_INET, SOCKET_TYPE.udp | SOCK_NONBLOCK_CLOEXEC, 0);
+  const fd = check('socket', socket(AF_INET, SOCKET_TYPE.udp | SOCK_NONBLOCK_CLOEXEC, 0));
   try {
     const request = Buffer.alloc(40);
     request.write(device.slice(0, 15), 'latin1');
-    return (call['ioctl']?.(fd, SIOCGIFINDEX, request) ?? -1) < 0 ? undefined : request.readInt32LE(16);
+    return ioctl(fd, SIOCGIFINDEX, request) < 0 ? undefined : request.readInt32LE(16);
   } finally {
     closeFd(fd);
   }
@@ -128,26 +89,26 @@ export function deviceIndexOf(device: string): number | undefined {
 
 /** A socket to the kernel's networks that speaks for the calling thread's namespace. */
 export function openRouteSocket(): number {
-  return invoke('socket', AF_NETLINK, SOCK_RAW_CLOEXEC, NETLINK_ROUTE);
+  return check('socket', socket(AF_NETLINK, SOCK_RAW_CLOEXEC, NETLINK_ROUTE));
 }
 
 /** A socket to the kernel's connection tracking, for the calling thread's namespace. */
 export function openFilterSocket(): number {
-  return invoke('socket', AF_NETLINK, SOCK_RAW_CLOEXEC, NETLINK_NETFILTER);
+  return check('socket', socket(AF_NETLINK, SOCK_RAW_CLOEXEC, NETLINK_NETFILTER));
 }
 
 /** A socket that hears what changes in the calling thread's namespace; bit n - 1 of `groups` stands for group n. */
 export function openNoticeSocket(about: 'routes' | 'filters', groups: number): number {
   const protocol = about === 'routes' ? NETLINK_ROUTE : NETLINK_NETFILTER;
-  const fd = invoke('socket', AF_NETLINK, SOCK_RAW_CLOEXEC, protocol);
+  const fd = check('socket', socket(AF_NETLINK, SOCK_RAW_CLOEXEC, protocol));
   try {
     const name = Buffer.alloc(12);
     name.writeUInt16LE(AF_NETLINK, 0);
     name.writeUInt32LE(groups, 8);
     const size = Buffer.alloc(4);
     size.writeInt32LE(NOTICE_BYTES_MAX);
-    invoke('setsockopt', fd, SOL_SOCKET, SO_RCVBUFFORCE, size, 4);
-    invoke('bind', fd, name, name.length);
+    check('setsockopt', setsockopt(fd, SOL_SOCKET, SO_RCVBUFFORCE, size, 4));
+    check('bind', bind(fd, name, name.length));
     return fd;
   } catch (error) {
     closeFd(fd);
@@ -158,7 +119,7 @@ export function openNoticeSocket(about: 'routes' | 'filters', groups: number): n
 /** A socket for the Ethernet frames of one type on one device. */
 export function openPacketSocket(deviceIndex: number, etherType: number): number {
   // Protocol 0 receives nothing until the socket is bound.
-  const fd = invoke('socket', AF_PACKET, SOCK_RAW_CLOEXEC, 0);
+  const fd = check('socket', socket(AF_PACKET, SOCK_RAW_CLOEXEC, 0));
   try {
     // struct sockaddr_ll
     const name = Buffer.alloc(20);
@@ -167,8 +128,8 @@ export function openPacketSocket(deviceIndex: number, etherType: number): number
     name.writeInt32LE(deviceIndex, 4);
     const size = Buffer.alloc(4);
     size.writeInt32LE(NOTICE_BYTES_MAX);
-    invoke('setsockopt', fd, SOL_SOCKET, SO_RCVBUFFORCE, size, 4);
-    invoke('bind', fd, name, name.length);
+    check('setsockopt', setsockopt(fd, SOL_SOCKET, SO_RCVBUFFORCE, size, 4));
+    check('bind', bind(fd, name, name.length));
     return fd;
   } catch (error) {
     closeFd(fd);
@@ -180,38 +141,32 @@ export function openPacketSocket(deviceIndex: number, etherType: number): number
 export function deviceMtuOf(fd: number, device: string): number {
   const request = Buffer.alloc(40);
   request.write(device.slice(0, 15), 'latin1');
-  invoke('ioctl', fd, SIOCGIFMTU, request);
+  check('ioctl', ioctl(fd, SIOCGIFMTU, request));
   return request.readInt32LE(16);
 }
 
 /** Sends without blocking, and drops the message if the kernel rejects it. */
 export function sendNow(fd: number, message: Buffer): void {
-  call['send']?.(fd, message, message.length, MSG_DONTWAIT);
+  send(fd, message, message.length, MSG_DONTWAIT);
 }
 
 /** Sends a message from another thread, however long the kernel takes to work on it. */
-export function sendBlocking(fd: number, message: Buffer): Promise<void> {
-  return new Promise((resolve, reject) => {
-    const settle = (error: unknown, sent: number): void => {
-      if (error === null && sent === message.length) {
-        resolve();
-      } else {
-        reject(new SwarmError('unavailable', 'failed to send a netlink request'));
-      }
-    };
-    nativeSend.async(fd, message, message.length, 0, settle);
-  });
+export async function sendBlocking(fd: number, message: Buffer): Promise<void> {
+  const { result } = await callInBackground(send, fd, message, message.length, 0);
+  if (result !== message.length) {
+    throw new SwarmError('unavailable', 'failed to send a netlink request');
+  }
 }
 
 /** Reads what waits in a socket; 0 when nothing does. */
 export function receiveNow(fd: number, buffer: Buffer): number {
-  return Math.max(0, call['recv']?.(fd, buffer, buffer.length, MSG_DONTWAIT) ?? 0);
+  return Math.max(0, recv(fd, buffer, buffer.length, MSG_DONTWAIT));
 }
 
 /** As {@link receiveNow}; `lost` when more came than the socket could keep. */
 export function receiveNotice(fd: number, buffer: Buffer): number | 'lost' {
-  const length = call['recv']?.(fd, buffer, buffer.length, MSG_DONTWAIT) ?? 0;
-  return length < 0 && koffi.errno() === ERRNO.ENOBUFS ? 'lost' : Math.max(0, length);
+  const length = recv(fd, buffer, buffer.length, MSG_DONTWAIT);
+  return length < 0 && lastErrno() === ERRNO.ENOBUFS ? 'lost' : Math.max(0, length);
 }
 
 export interface SocketRequest {
@@ -226,20 +181,23 @@ export interface SocketRequest {
 export function openSocket(request: SocketRequest): number {
   const { protocol, address } = request;
   const family = address.family === 4 ? AF_INET : AF_INET6;
-  const fd = invoke('socket', family, SOCKET_TYPE[protocol] | SOCK_NONBLOCK_CLOEXEC, IP_PROTOCOL[protocol]);
+  const fd = check(
+    'socket',
+    socket(family, SOCKET_TYPE[protocol] | SOCK_NONBLOCK_CLOEXEC, IP_PROTOCOL[protocol]),
+  );
   try {
     const on = Buffer.alloc(4);
     on.writeInt32LE(1);
     if (request.mode !== 'hold') {
-      invoke('setsockopt', fd, SOL_SOCKET, SO_REUSEADDR, on, 4);
+      check('setsockopt', setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, on, 4));
     }
     if (address.family === 6) {
-      invoke('setsockopt', fd, IPPROTO_IPV6, IPV6_V6ONLY, on, 4);
+      check('setsockopt', setsockopt(fd, IPPROTO_IPV6, IPV6_V6ONLY, on, 4));
     }
     const name = socketName(address, request.port);
-    invoke('bind', fd, name, name.length);
+    check('bind', bind(fd, name, name.length));
     if (request.mode === 'serve' && protocol === 'tcp') {
-      invoke('listen', fd, 128);
+      check('listen', listen(fd, 128));
     }
     return fd;
   } catch (error) {

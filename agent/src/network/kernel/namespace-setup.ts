@@ -1,5 +1,6 @@
 import { writeFileSync } from 'node:fs';
 
+import { ERRNO } from '@skep/io/libc/errno';
 import { SwarmError, isSwarmError, requireIp, type IpAddress, type IpFamily } from '@skep/kernel';
 
 import { freshProc } from '../../process/fresh-proc.ts';
@@ -8,7 +9,7 @@ import { EMBEDDED_DNS_ADDRESS } from '../dns/resolv-conf.ts';
 import { runChild } from './child.ts';
 import type { ChildResult } from './child.ts';
 import { KernelSocket } from './kernel-socket.ts';
-import { ERRNO, closeFd, openSocket } from './libc.ts';
+import { closeFd, openSocket } from './libc.ts';
 import type { NetlinkRequest } from './netlink.ts';
 import { redirectPorts, type RedirectWay } from './port-redirect.ts';
 

@@ -2,10 +2,12 @@
  * Programs at the ends of a device, as Linux has them from 6.6 on: each packet goes straight to them, past the filters of
  * `tc`, whose own work costs it more than a small program does. They outlast the process that sets them, and go with the device.
  */
+import { ERRNO } from '@skep/io/libc/errno';
+import { addressOf } from '@skep/io/libc/memory';
 import { isSwarmError } from '@skep/kernel';
 
-import { addressOf, bpf, bpfInBackground } from './bpf.ts';
-import { ERRNO, closeFd } from './libc.ts';
+import { bpf, bpfInBackground } from './bpf.ts';
+import { closeFd } from './libc.ts';
 
 const COMMAND = { attach: 8, detach: 9, open: 13, describe: 15, list: 16 } as const;
 const END = { arriving: 46, leaving: 47 } as const;

@@ -1,54 +1,29 @@
 import { constants } from 'node:fs';
 
-import koffi from 'koffi';
-
+import { ERRNO, errnoName, lastErrno } from '@skep/io/libc/errno';
+import * as libc from '@skep/io/libc/file';
 import { encodeDevice } from '@skep/oci/confined';
 import type { TreeEntry } from '@skep/wire';
-
-import { errnoName } from '../../process/errno.ts';
 
 /*
  * System calls that Node lacks, or offers only without nanoseconds or byte-string names. Paths are latin1 strings,
  * relative to the working directory of the calling thread; the empty path is that directory.
  */
 
-const libc = koffi.load('libc.so.6');
-const bind = (signature: string): ((...values: unknown[]) => number) =>
-  libc.func(signature) as (...values: unknown[]) => number;
-
-const statx = bind('int statx(int dirfd, const void *path, int flags, unsigned int mask, void *result)');
-const lseek = bind('long lseek(int fd, long offset, int whence)');
-const syncFileRange = bind('int sync_file_range(int fd, long offset, long length, unsigned int flags)');
-const fallocate = bind('int fallocate(int fd, int mode, long offset, long length)');
-const futimens = bind('int futimens(int fd, const void *times)');
-const utimensat = bind('int utimensat(int dirfd, const void *path, const void *times, int flags)');
-const mknod = bind('int mknod(const void *path, unsigned int mode, unsigned long device)');
-const openat = bind('int openat(int dirfd, const char *path, int flags, unsigned int mode)');
-const ioctl = bind('int ioctl(int fd, unsigned long request, long argument)');
-const close = bind('int close(int fd)');
-
 /** A file descriptor, or a path whose last component is not followed. */
 export type FileRef = number | string;
 
-function bindXattrCall(
-  result: string,
-  name: string,
-  parameters: string,
-): (file: FileRef, ...values: unknown[]) => number {
-  const byFd = bind(`${result} f${name}(int fd, ${parameters})`);
-  const byPath = bind(`${result} l${name}(const void *path, ${parameters})`);
+type Call<File> = (file: File, ...values: unknown[]) => number;
+
+function byFileRef(byFd: Call<number>, byPath: Call<Buffer>): Call<FileRef> {
   return (file, ...values) =>
     typeof file === 'number' ? byFd(file, ...values) : byPath(cPath(file), ...values);
 }
 
-const listxattr = bindXattrCall('long', 'listxattr', 'void *list, size_t size');
-const getxattr = bindXattrCall('long', 'getxattr', 'const void *name, void *value, size_t size');
-const setxattr = bindXattrCall(
-  'int',
-  'setxattr',
-  'const void *name, const void *value, size_t size, int flags',
-);
-const removexattr = bindXattrCall('int', 'removexattr', 'const void *name');
+const listxattr = byFileRef(libc.flistxattr, libc.llistxattr);
+const getxattr = byFileRef(libc.fgetxattr, libc.lgetxattr);
+const setxattr = byFileRef(libc.fsetxattr, libc.lsetxattr);
+const removexattr = byFileRef(libc.fremovexattr, libc.lremovexattr);
 
 const AT_FDCWD = -100;
 const AT_SYMLINK_NOFOLLOW = 0x100;
@@ -85,11 +60,7 @@ function cString(text: string): Buffer {
   return Buffer.from(`${text}\0`, 'latin1');
 }
 
-function lastError(): string {
-  return errnoName(koffi.errno());
-}
-
-function systemError(call: string, code = lastError()): Error {
+function systemError(call: string, code = errnoName()): Error {
   return Object.assign(new Error(`${call} failed: ${code}`), { code });
 }
 
@@ -148,10 +119,10 @@ function deviceAt(offset: number): number {
 export function statFile(file: FileRef): FileStat | undefined {
   const result =
     typeof file === 'number'
-      ? statx(file, EMPTY_STRING, AT_EMPTY_PATH, STATX_BASIC_STATS, statBuffer)
-      : statx(AT_FDCWD, cPath(file), AT_SYMLINK_NOFOLLOW, STATX_BASIC_STATS, statBuffer);
+      ? libc.statx(file, EMPTY_STRING, AT_EMPTY_PATH, STATX_BASIC_STATS, statBuffer)
+      : libc.statx(AT_FDCWD, cPath(file), AT_SYMLINK_NOFOLLOW, STATX_BASIC_STATS, statBuffer);
   if (result < 0) {
-    const code = lastError();
+    const code = errnoName();
     if (VANISHED.has(code)) {
       return undefined;
     }
@@ -192,8 +163,8 @@ export function setMtime(file: FileRef, mtimeNs: bigint): void {
   times[3] = nanos;
   const result =
     typeof file === 'number'
-      ? futimens(file, times)
-      : utimensat(AT_FDCWD, cPath(file), times, AT_SYMLINK_NOFOLLOW);
+      ? libc.futimens(file, times)
+      : libc.utimensat(AT_FDCWD, cPath(file), times, AT_SYMLINK_NOFOLLOW);
   if (result < 0) {
     throw systemError('utimensat');
   }
@@ -209,14 +180,14 @@ function xattrNames(file: FileRef): string[] {
     const names = xattrBuffer.toString('latin1', 0, length - 1).split('\0');
     return names.filter((name) => COPIED_XATTR.test(name)).sort();
   }
-  if (length < 0 && !isUnsupported() && !VANISHED.has(lastError())) {
+  if (length < 0 && !isUnsupported() && !VANISHED.has(errnoName())) {
     throw systemError('listxattr');
   }
   return [];
 }
 
 function isUnsupported(): boolean {
-  return koffi.errno() === koffi.os.errno['EOPNOTSUPP'];
+  return lastErrno() === ERRNO.EOPNOTSUPP;
 }
 
 /** Returns the extended attributes that are part of a copy, sorted by name. */
@@ -226,7 +197,7 @@ export function readXattrs(file: FileRef): TreeEntry['xattrs'] {
     const length = getxattr(file, cString(name), xattrBuffer, xattrBuffer.length);
     if (length >= 0) {
       xattrs.push([name, new Uint8Array(xattrBuffer.subarray(0, length))]);
-    } else if (lastError() !== 'ENODATA' && !VANISHED.has(lastError())) {
+    } else if (errnoName() !== 'ENODATA' && !VANISHED.has(errnoName())) {
       throw systemError(`reading the extended attribute ${name}`);
     }
   }
@@ -248,36 +219,36 @@ export function writeXattrs(file: FileRef, xattrs: TreeEntry['xattrs']): void {
 }
 
 export function makeNode(path: string, mode: number, device: number): void {
-  if (mknod(cPath(path), mode, device) < 0) {
+  if (libc.mknod(cPath(path), mode, device) < 0) {
     throw systemError('mknod');
   }
 }
 
 /** Returns the first offset from `offset` on that is not in a hole, or Infinity. Waits for a write in progress. */
 export function seekData(fd: number, offset: number): number {
-  const found = lseek(fd, offset, SEEK_DATA);
+  const found = libc.lseek(fd, offset, SEEK_DATA);
   if (found >= 0) {
     return found;
   }
-  return lastError() === 'ENXIO' ? Infinity : offset;
+  return errnoName() === 'ENXIO' ? Infinity : offset;
 }
 
 /** Starts writeback of all dirty pages, which write-protects them in every mapping. Returns whether it succeeded. */
 export function startWriteback(fd: number): boolean {
-  return syncFileRange(fd, 0, 0, SYNC_WAIT_BEFORE_AND_WRITE) === 0;
+  return libc.syncFileRange(fd, 0, 0, SYNC_WAIT_BEFORE_AND_WRITE) === 0;
 }
 
 /** Starts to write a range to disk, and does not wait. */
 export function writeBehind(fd: number, offset: number, length: number): void {
-  syncFileRange(fd, offset, length, SYNC_WRITE);
+  libc.syncFileRange(fd, offset, length, SYNC_WRITE);
 }
 
 function tryFallocate(fd: number, mode: number, offset: number, length: number): boolean {
-  while (fallocate(fd, mode, offset, length) < 0) {
+  while (libc.fallocate(fd, mode, offset, length) < 0) {
     if (isUnsupported()) {
       return false;
     }
-    if (lastError() !== 'EINTR') {
+    if (errnoName() !== 'EINTR') {
       throw systemError('fallocate');
     }
   }
@@ -296,7 +267,7 @@ export function punchHole(fd: number, offset: number, length: number): boolean {
 
 /** Creates a reflink of `fd` in a directory, which may be outside the chroot. Returns whether it succeeded. */
 export function cloneFile(fd: number, directoryFd: number, name: string): boolean {
-  const clone = openat(
+  const clone = libc.openat(
     directoryFd,
     name,
     constants.O_WRONLY | constants.O_CREAT | constants.O_TRUNC | O_CLOEXEC,
@@ -305,7 +276,7 @@ export function cloneFile(fd: number, directoryFd: number, name: string): boolea
   if (clone < 0) {
     return false;
   }
-  const isCloned = ioctl(clone, FICLONE, fd) === 0;
-  close(clone);
+  const isCloned = libc.ioctl(clone, FICLONE, fd) === 0;
+  libc.close(clone);
   return isCloned;
 }

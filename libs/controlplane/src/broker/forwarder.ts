@@ -1,7 +1,7 @@
+import { processTimers } from '@skep/io/timers';
 import { SwarmError, isSwarmError, type Timers } from '@skep/kernel';
 
 import type { ForwardedAnswer, ForwardedRequest } from '../control-plane-api.ts';
-import { processTimers } from '../process-timers.ts';
 import type { LeaderLink } from './leader-link.ts';
 import type { RequestFate, RequestFates, WatchedRequest } from './request-fates.ts';
 

@@ -1,3 +1,4 @@
+import { processTimers } from '@skep/io/timers';
 import { SwarmError, errorMessage, every, isSwarmError, type Clock, type Timers } from '@skep/kernel';
 import { sessionLevelOf, type Node, type NodeRole } from '@skep/model';
 import { isInstalling } from '@skep/orchestrator';
@@ -15,7 +16,6 @@ import type { Logger } from 'pino';
 
 import { ImageBook } from '../images/image-book.ts';
 import { Listeners } from '../listeners.ts';
-import { processTimers } from '../process-timers.ts';
 import type { ChangesStateInBatches } from '../state-access.ts';
 import type { Channel } from '../transport/channel.ts';
 import { VolumeReports } from '../volumes/volume-reports.ts';

@@ -1,7 +1,7 @@
+import { processTimers } from '@skep/io/timers';
 import { ManualClock } from '@skep/kernel';
 import { expect, test, vi } from 'vitest';
 
-import { processTimers } from '../process-timers.ts';
 import { UsageArchiver, type UsageArchive } from './usage-archiver.ts';
 import { UsageHistory } from './usage-history.ts';
 import { UsageReplica } from './usage-replica.ts';

@@ -1,3 +1,4 @@
+import { processTimers } from '@skep/io/timers';
 import { SwarmError } from '@skep/kernel';
 import type { Logger } from 'pino';
 
@@ -7,7 +8,6 @@ import type { ControlPlane } from '../control-plane-api.ts';
 import type { PartPorts } from '../control-plane-options.ts';
 import { ControllerLoop } from '../controller.ts';
 import type { Dispatcher } from '../dispatcher/dispatcher.ts';
-import { processTimers } from '../process-timers.ts';
 import type { Replica } from '../replica.ts';
 import { InventoryController, type InventoryPorts } from './inventory-controller.ts';
 import { TransferController } from './transfer-controller.ts';

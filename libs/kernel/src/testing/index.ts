@@ -1,6 +1,7 @@
 export { figureTable, median, timesBetter, type BenchFigure } from './bench-figures.ts';
 export { benchOptions } from './bench-options.ts';
 export { commandWords } from './command-words.ts';
+export { globalTimers } from './global-timers.ts';
 export { reservePort } from './reserve-port.ts';
 export { testSize } from './test-size.ts';
 export { until } from './until.ts';

@@ -1,26 +1,13 @@
-import koffi from 'koffi';
-import { SwarmError, errorMessage } from '@skep/kernel';
+import { ERRNO, callInBackground, errnoName, lastErrno } from '@skep/io/libc/errno';
+import { lgetxattr, llistxattr, lsetxattr, mknod, syncfs } from '@skep/io/libc/file';
+import { chdir, chroot, fchdir, unshare } from '@skep/io/libc/mount';
+import { SwarmError } from '@skep/kernel';
 import { rawPath, type RawPath } from './raw-path.ts';
 
-/**
+/*
  * The few system calls that Node does not offer. All of them are synchronous and act on the calling thread, which is
  * what confinement by chroot needs: see archive-worker.ts.
  */
-const libc = koffi.load('libc.so.6');
-
-const nativeMknod = libc.func('int mknod(const char *path, unsigned int mode, unsigned long dev)');
-const nativeLsetxattr = libc.func(
-  'int lsetxattr(const char *path, const char *name, const void *value, size_t size, int flags)',
-);
-const nativeLgetxattr = libc.func(
-  'long lgetxattr(const char *path, const char *name, _Out_ void *value, size_t size)',
-);
-const nativeLlistxattr = libc.func('long llistxattr(const char *path, _Out_ void *list, size_t size)');
-const nativeUnshare = libc.func('int unshare(int flags)');
-const nativeChroot = libc.func('int chroot(const char *path)');
-const nativeFchdir = libc.func('int fchdir(int fd)');
-const nativeChdir = libc.func('int chdir(const char *path)');
-const nativeSyncfs = libc.func('int syncfs(int fd)');
 
 const CLONE_FS = 0x200;
 const XATTR_BYTES_MAX = 65536;
@@ -29,27 +16,20 @@ export const S_IFIFO = 0o010000;
 export const S_IFCHR = 0o020000;
 export const S_IFBLK = 0o060000;
 
-/** The last error of a native call on this thread, by name (`ENOENT`) or number. */
-export function lastErrno(): string {
-  const code = koffi.errno();
-  const name = Object.entries(koffi.os.errno).find(([, value]) => value === code)?.[0];
-  return name ?? `errno ${String(code)}`;
-}
-
 function cPath(path: string): RawPath {
   return path.isWellFormed() ? path : rawPath(`${path}\0`);
 }
 
 function check(result: number, call: string, path: string): void {
   if (result < 0) {
-    const code = lastErrno();
+    const code = errnoName();
     throw new SwarmError('internal', `${call} failed for ${path}: ${code}`, { details: { errno: code } });
   }
 }
 
 /** mknod(2): makes a device node or fifo. `mode` includes the file type. */
 export function makeNode(path: string, mode: number, device: { major: number; minor: number }): void {
-  check(nativeMknod(cPath(path), mode, encodeDevice(device)) as number, 'mknod', path);
+  check(mknod(cPath(path), mode, encodeDevice(device)), 'mknod', path);
 }
 
 /** The number Linux gives a device (glibc's makedev). */
@@ -69,32 +49,32 @@ export function decodeDevice(device: number): { major: number; minor: number } {
 
 /** lsetxattr(2). */
 export function setXattr(path: string, name: string, value: Uint8Array): void {
-  check(nativeLsetxattr(cPath(path), name, value, value.length, 0) as number, `setting ${name}`, path);
+  check(lsetxattr(cPath(path), name, value, value.length, 0), `setting ${name}`, path);
 }
 
 /** lgetxattr(2): the value, or undefined when there is none. */
 export function getXattr(path: string, name: string): Buffer | undefined {
   const value = Buffer.alloc(256);
-  let length = Number(nativeLgetxattr(cPath(path), name, value, value.length));
+  let length = lgetxattr(cPath(path), name, value, value.length);
   if (length >= 0) {
     return value.subarray(0, length);
   }
-  if (koffi.errno() !== koffi.os.errno['ERANGE']) {
+  if (lastErrno() !== ERRNO.ERANGE) {
     return undefined;
   }
   const large = Buffer.alloc(XATTR_BYTES_MAX);
-  length = Number(nativeLgetxattr(cPath(path), name, large, large.length));
+  length = lgetxattr(cPath(path), name, large, large.length);
   return length < 0 ? undefined : Buffer.from(large.subarray(0, length));
 }
 
 /** llistxattr(2): names, or an empty list where the file system has none. */
 export function listXattrs(path: string): string[] {
   // Most files have none, so the size is requested first.
-  if (Number(nativeLlistxattr(cPath(path), null, 0)) <= 0) {
+  if (llistxattr(cPath(path), null, 0) <= 0) {
     return [];
   }
   const list = Buffer.alloc(XATTR_BYTES_MAX);
-  const length = Number(nativeLlistxattr(cPath(path), list, list.length));
+  const length = llistxattr(cPath(path), list, list.length);
   return length <= 0
     ? []
     : list
@@ -105,32 +85,26 @@ export function listXattrs(path: string): string[] {
 
 /** Gives the calling thread a root and working directory of its own, apart from the process's other threads. */
 export function detachFilesystemRoot(): void {
-  check(nativeUnshare(CLONE_FS) as number, 'unshare', 'the file system root');
+  check(unshare(CLONE_FS), 'unshare', 'the file system root');
 }
 
 /** Makes `directory` the root of the calling thread. {@link detachFilesystemRoot} must have come first. */
 export function confineTo(directory: string): void {
-  check(nativeChdir(directory) as number, 'chdir', directory);
-  check(nativeChroot('.') as number, 'chroot', directory);
+  check(chdir(directory), 'chdir', directory);
+  check(chroot('.'), 'chroot', directory);
 }
 
 /** Returns the calling thread to the root that `rootFd` was opened on. */
 export function returnToRoot(rootFd: number): void {
-  check(nativeFchdir(rootFd) as number, 'fchdir', '/');
-  check(nativeChroot('.') as number, 'chroot', '/');
+  check(fchdir(rootFd), 'fchdir', '/');
+  check(chroot('.'), 'chroot', '/');
 }
 
 /** Writes everything of the file system that `fd` is on to its disk, on another thread. */
-export function syncFilesystem(fd: number): Promise<void> {
-  return new Promise((resolve, reject) => {
-    nativeSyncfs.async(fd, (error: unknown, result: number) => {
-      if (error === null && result >= 0) {
-        resolve();
-        return;
-      }
-      // Only here the number is the one of that call.
-      const errno = error === null ? lastErrno() : errorMessage(error);
-      reject(new SwarmError('internal', `syncfs failed: ${errno}`, { details: { errno } }));
-    });
-  });
+export async function syncFilesystem(fd: number): Promise<void> {
+  const { result, errno } = await callInBackground(syncfs, fd);
+  if (result < 0) {
+    const code = errnoName(errno);
+    throw new SwarmError('internal', `syncfs failed: ${code}`, { details: { errno: code } });
+  }
 }

@@ -3,8 +3,8 @@ import { isIP, BlockList } from 'node:net';
 import { join } from 'node:path';
 import { getCACertificates } from 'node:tls';
 
+import type { ProxySettings } from '@skep/io/proxy';
 import { hostOf } from '@skep/kernel';
-import type { ProxySettings } from '../core/proxy-choice.ts';
 import { DEFAULT_DOMAIN } from '../core/reference.ts';
 import type { Patience, RegistryPauses } from './registry-patience.ts';
 

@@ -1,5 +1,6 @@
 import { Agent, Pool, ProxyAgent, buildConnector, errors, type Dispatcher } from 'undici';
-import { parseProxy, proxyFor, withoutCredentials } from '../core/proxy-choice.ts';
+
+import { parseProxy, proxyFor, withoutCredentials } from '@skep/io/proxy';
 import { guardLoopback } from './loopback-guard.ts';
 import { trustedAuthorities, type RegistryConfig } from './registry-config.ts';
 

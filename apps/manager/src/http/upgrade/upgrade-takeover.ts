@@ -1,6 +1,7 @@
 import type { FactoryProvider } from '@nestjs/common';
-import { ControllerLoop, processTimers, type ControlPlane } from '@skep/controlplane';
+import { ControllerLoop, type ControlPlane } from '@skep/controlplane';
 import { UpgradeTakeover, type TakeoverPorts } from '@skep/controlplane/upgrades';
+import { processTimers } from '@skep/io/timers';
 import type { Clock } from '@skep/kernel';
 import type { Logger } from 'pino';
 

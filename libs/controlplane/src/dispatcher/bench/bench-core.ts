@@ -1,5 +1,6 @@
 import type { MessagePort } from 'node:worker_threads';
 
+import { processTimers } from '@skep/io/timers';
 import type { Clock, Timers } from '@skep/kernel';
 import type { ReadTx, WriteTx } from '@skep/store';
 import { pino } from 'pino';
@@ -8,7 +9,6 @@ import type { CommittedBatch } from '../../driver/raft-handle.ts';
 import { leaderLoops } from '../../loops/leader-loops.ts';
 import { managerIds } from '../../manager-list.ts';
 import { objectIds } from '../../object-ids.ts';
-import { processTimers } from '../../process-timers.ts';
 import { Replica, type ReplicationPort } from '../../replica.ts';
 import { BridgedChannels } from '../../transport/bridged-channel.ts';
 import { Dispatcher } from '../dispatcher.ts';

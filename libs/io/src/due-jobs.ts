@@ -3,7 +3,7 @@ const STRETCH_MS = 5;
 
 export interface LoopPorts {
   /** Calls back once the event loop has looked at what has arrived; in order. */
-  readonly afterNextLook: (run: () => void) => void;
+  readonly afterPoll: (run: () => void) => void;
   readonly nowMs: () => number;
 }
 
@@ -31,7 +31,7 @@ export class DueJobs {
   add(run: () => void): () => void {
     const job: Job = { run };
     this.#jobs.push(job);
-    this.#ports.afterNextLook(this.#next);
+    this.#ports.afterPoll(this.#next);
     return () => {
       job.run = undefined;
     };
@@ -43,11 +43,11 @@ export class DueJobs {
     if (this.#startMs === undefined) {
       this.#startMs = nowMs;
       // Comes before all that is put off from now on.
-      this.#ports.afterNextLook(() => {
+      this.#ports.afterPoll(() => {
         this.#startMs = undefined;
       });
     } else if (nowMs - this.#startMs >= STRETCH_MS) {
-      this.#ports.afterNextLook(this.#next);
+      this.#ports.afterPoll(this.#next);
       return;
     }
     this.#jobs.shift()?.run?.();

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { parseProxy, proxiesOf, proxyFor, withoutCredentials } from './proxy-choice.ts';
+import { parseProxy, proxiesOf, proxyFor, withoutCredentials } from './proxy.ts';
 
 const REGISTRY = 'https://registry.example.net/v2/';
 

@@ -8,7 +8,7 @@ function handLoop(): { jobs: DueJobs; clock: ManualClock; look: () => void } {
   const clock = new ManualClock();
   let callbacks: (() => void)[] = [];
   const jobs = new DueJobs({
-    afterNextLook: (run) => callbacks.push(run),
+    afterPoll: (run) => callbacks.push(run),
     nowMs: () => clock.monotonicMs(),
   });
   const look = (): void => {

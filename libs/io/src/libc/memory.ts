@@ -1,0 +1,12 @@
+/** The allocator of glibc, and raw addresses. */
+import koffi from 'koffi';
+
+import { bind } from './bind.ts';
+
+export const mallopt = bind('int mallopt(int option, int value)');
+export const mallocTrim = bind('int malloc_trim(size_t pad)');
+
+/** Returns the address of a buffer. The caller must keep the buffer alive while the address is in use. */
+export function addressOf(buffer: Buffer): bigint {
+  return koffi.address(buffer);
+}

@@ -1,0 +1,86 @@
+import { SwarmError, type Clock, type Timers } from '@skep/kernel';
+
+import { DueJobs } from './due-jobs.ts';
+
+/** The longest delay of `setTimeout`, about 25 days. With a longer delay it fires at once. */
+export const DELAY_MAX_MS = 2 ** 31 - 1;
+
+export const systemClock: Clock = { nowMs: () => Date.now(), monotonicMs: () => performance.now() };
+
+const dueJobs = new DueJobs({ afterPoll: setImmediate, nowMs: () => performance.now() });
+
+function startTimer(delayMs: number, run: () => void, keepsAlive: boolean): () => void {
+  const timer = setTimeout(run, Math.min(delayMs, DELAY_MAX_MS));
+  if (!keepsAlive) {
+    timer.unref();
+  }
+  return () => {
+    clearTimeout(timer);
+  };
+}
+
+/** The real {@link Timers}. They do not keep the process alive, and clamp delays to {@link DELAY_MAX_MS}. */
+export const processTimers: Timers = {
+  after: (delayMs, run) => (delayMs <= 0 ? dueJobs.add(run) : startTimer(delayMs, run, false)),
+};
+
+/** The default of the functions below. A process must not exit while it awaits one of them. */
+const awaitedTimers: Timers = { after: (delayMs, run) => startTimer(delayMs, run, true) };
+
+export interface SleepOptions {
+  readonly signal?: AbortSignal | undefined;
+  readonly timers?: Timers;
+}
+
+/** Resolves after `durationMs`, or as soon as `signal` aborts. Never rejects. */
+export function sleep(
+  durationMs: number,
+  { signal, timers = awaitedTimers }: SleepOptions = {},
+): Promise<void> {
+  return new Promise((resolve) => {
+    if (signal?.aborted === true) {
+      resolve();
+      return;
+    }
+    const onAbort = (): void => {
+      cancel();
+      resolve();
+    };
+    const cancel = timers.after(durationMs, () => {
+      signal?.removeEventListener('abort', onAbort);
+      resolve();
+    });
+    signal?.addEventListener('abort', onAbort, { once: true });
+  });
+}
+
+/** Returns whether `work` resolves within the timeout, and rejects if it rejects first. Does not cancel the work. */
+export async function resolvesWithin(
+  work: Promise<unknown>,
+  timeoutMs: number,
+  timers: Timers = awaitedTimers,
+): Promise<boolean> {
+  const timeout = Promise.withResolvers<boolean>();
+  const cancel = timers.after(timeoutMs, () => timeout.resolve(false));
+  try {
+    return await Promise.race([work.then(() => true), timeout.promise]);
+  } finally {
+    cancel();
+  }
+}
+
+/**
+ * Returns the result of `work`. Does not cancel the work.
+ * @throws SwarmError `deadline_exceeded` with `message` after the timeout.
+ */
+export async function withTimeout<T>(
+  work: Promise<T>,
+  timeoutMs: number,
+  message: string,
+  timers: Timers = awaitedTimers,
+): Promise<T> {
+  if (!(await resolvesWithin(work, timeoutMs, timers))) {
+    throw new SwarmError('deadline_exceeded', message);
+  }
+  return work;
+}
