@@ -2,7 +2,24 @@ export { allocateNetwork, allocateService, allocateTask } from './allocator/allo
 export { unknownHostAddresses } from './allocator/host-ranges.ts';
 export { AddressAllocator } from './allocator/ipam.ts';
 export { ingressNetwork } from './allocator/vip.ts';
-export { applyTaskPlan } from './reconciler/apply-task-plan.ts';
+export {
+  copyHealthOf,
+  hookFailure,
+  isGoodBackup,
+  missingBackupParts,
+  withCheckResult,
+  type BackupDamage,
+  type BackupResult,
+} from './backups/health.ts';
+export { backupNamePrefix, backupTimeOf, isOwnBackup, newBackupName } from './backups/names.ts';
+export {
+  lastCopiesIn,
+  planRetention,
+  type RetentionInput,
+  type StoredImageCopy,
+  type StoredVolumeCopy,
+} from './backups/retention.ts';
+export { dueBackup, nextBackupTime } from './backups/timing.ts';
 export {
   createApiToken,
   createSession,
@@ -28,6 +45,14 @@ export {
   type AttachmentRequest,
 } from './control/attachment.ts';
 export {
+  BACKUP_RECORDS_MAX,
+  backupResultOf,
+  updateBackupRecords,
+  recordBackup,
+  removeBackupPlan,
+  setBackupPlan,
+} from './control/backup.ts';
+export {
   createCluster,
   setJoinTokens,
   setSetupLink,
@@ -36,41 +61,16 @@ export {
   type UpdateClusterInput,
 } from './control/cluster.ts';
 export {
-  BACKUP_RECORDS_MAX,
-  backupResultOf,
-  updateBackupRecords,
-  recordBackup,
-  removeBackupPlan,
-  setBackupPlan,
-  type BackupResult,
-} from './control/backup.ts';
-export { backupNamePrefix, backupTimeOf, isOwnBackup, newBackupName } from './backups/names.ts';
-export {
-  copyHealthOf,
-  hookFailure,
-  isGoodBackup,
-  missingBackupParts,
-  withCheckResult,
-  type BackupDamage,
-} from './backups/health.ts';
-export {
-  lastCopiesIn,
-  planRetention,
-  type RetentionInput,
-  type StoredImageCopy,
-  type StoredVolumeCopy,
-} from './backups/retention.ts';
-export { dueBackup, nextBackupTime } from './backups/timing.ts';
-export { assertVersion, type ControlEnv } from './control/env.ts';
-export {
   setServiceCredentials,
   credentialsFor,
   removeRegistryCredentials,
   setRegistryCredentials,
 } from './control/credentials.ts';
+export { assertVersion, type ControlEnv } from './control/env.ts';
 export { createNetwork, removeNetwork } from './control/network.ts';
-export { removeNotificationChannel, setNotificationChannel, setNotified } from './control/notification.ts';
 export { removeNode, updateNode, type RemoveNodeInput, type UpdateNodeInput } from './control/node.ts';
+export { removeNotificationChannel, setNotificationChannel, setNotified } from './control/notification.ts';
+export { originalNameOf } from './control/payload-versions.ts';
 export {
   createConfig,
   createSecret,
@@ -91,13 +91,13 @@ export {
   resolveTask,
   resolveUser,
 } from './control/resolve.ts';
+export { pauseRollout, resumeRollout, type RolloutInput } from './control/rollout.ts';
 export {
   rotatePayload,
   servicesOnOldVersions,
   type RotatedPayload,
   type RotatePayloadInput,
 } from './control/rotate-payload.ts';
-export { pauseRollout, resumeRollout, type RolloutInput } from './control/rollout.ts';
 export {
   createService,
   removeService,
@@ -108,6 +108,8 @@ export {
   type ServiceTarget,
   type UpdateServiceInput,
 } from './control/service.ts';
+export { changeStackGit, requireStackGit } from './control/stacks/stack-git.ts';
+export type { StackChange } from './control/stacks/stack-service.ts';
 export {
   STACK_LABEL,
   deployStack,
@@ -119,54 +121,20 @@ export {
   type DeployStackInput,
   type DeployStackResult,
   type PutStackInput,
-  type StackChange,
   type StackPayload,
 } from './control/stacks/stack.ts';
-export { changeStackGit, requireStackGit } from './control/stacks/stack-git.ts';
-export { forecastTasks } from './forecast/forecast.ts';
-export { isTaskCurrent, specChange, type SpecChange } from './tasks/spec-change.ts';
-export { reapService, reapTasks, removeServiceIfEmpty } from './reaper/reap-service.ts';
-export { originalNameOf } from './control/payload-versions.ts';
-export { reconcileService } from './reconciler/reconcile-service.ts';
-export {
-  continueScaleUp,
-  isSettled,
-  reconcileSlots,
-  type RolloutProgress,
-} from './reconciler/reconcile-incremental.ts';
-export { canStoreRolloutState } from './nodes/manager-level.ts';
-export { recordWait, blockingDependency } from './reconciler/start-order.ts';
-export { groupTasks, scheduleTasks, type TaskGroup } from './placement/schedule-tasks.ts';
-export { demandOf, type Demand } from './scheduler/demand.ts';
-export type { Explanation } from './scheduler/explain.ts';
-export { fitsOf, hasLocalData, type NodeFit } from './placement/fit.ts';
-export { NodeSet } from './scheduler/node-set.ts';
-export { scheduleGroup, type GroupResult } from './scheduler/schedule.ts';
-export { isAlive, isActive } from './tasks/slot.ts';
-export type { PendingScaleUp, ReconcileInput, TaskPlan } from './reconciler/task-plan.ts';
-export { ORPHAN_AFTER_MS } from './reaper/plan-reap.ts';
-export { advanceUpgrade, orderFor, packageOf } from './upgrade/advance.ts';
 export {
   beginUpgrade,
   cancelUpgrade,
   isInstalling,
   isUnknownToLeader,
-  nodeTitle,
   planClusterUpgrade,
   replaceUpgrade,
   resumeUpgrade,
   latestUpgrade,
   type UpgradeInput,
 } from './control/upgrade.ts';
-export type { UpgradePlan } from './upgrade/plan.ts';
-export { observeCluster, type UpgradeLeaderState } from './upgrade/observe-cluster.ts';
-export {
-  beginRecovery,
-  copiesOnNode,
-  endRecovery,
-  forgetVolume,
-  useVolume,
-} from './control/volumes/volume.ts';
+export { recoverVolumes, restoreVolume } from './control/volumes/volume-restore.ts';
 export {
   cancelTransfer,
   moveNodeVolumes,
@@ -174,7 +142,39 @@ export {
   resolveTransfer,
   type StartedTransfers,
 } from './control/volumes/volume-transfer.ts';
-export { recoverVolumes, restoreVolume } from './control/volumes/volume-restore.ts';
+export {
+  beginRecovery,
+  copiesOnNode,
+  endRecovery,
+  forgetVolume,
+  useVolume,
+} from './control/volumes/volume.ts';
+export { forecastTasks } from './forecast/forecast.ts';
+export { canStoreRolloutState } from './nodes/manager-level.ts';
+export { nodeTitle } from './nodes/node-name.ts';
+export { fitsOf, hasLocalData, type NodeFit } from './placement/fit.ts';
+export { groupTasks, scheduleTasks, type TaskGroup } from './placement/schedule-tasks.ts';
+export { ORPHAN_AFTER_MS } from './reaper/plan-reap.ts';
+export { reapService, reapTasks, removeServiceIfEmpty } from './reaper/reap-service.ts';
+export { applyTaskPlan } from './reconciler/apply-task-plan.ts';
+export {
+  continueScaleUp,
+  isSettled,
+  reconcileSlots,
+  type RolloutProgress,
+} from './reconciler/reconcile-incremental.ts';
+export { reconcileService } from './reconciler/reconcile-service.ts';
+export { recordWait, blockingDependency } from './reconciler/start-order.ts';
+export type { PendingScaleUp, ReconcileInput, TaskPlan } from './reconciler/task-plan.ts';
+export { demandOf, type Demand } from './scheduler/demand.ts';
+export type { Explanation } from './scheduler/explain.ts';
+export { NodeSet } from './scheduler/node-set.ts';
+export { scheduleGroup, type GroupResult } from './scheduler/schedule.ts';
+export { isAlive, isActive } from './tasks/slot.ts';
+export { isTaskCurrent, specChange, type SpecChange } from './tasks/spec-change.ts';
+export { advanceUpgrade, orderFor, packageOf } from './upgrade/advance.ts';
+export { observeCluster, type UpgradeLeaderState } from './upgrade/observe-cluster.ts';
+export type { UpgradePlan } from './upgrade/plan.ts';
 export { adoptTasks } from './volumes/adopt.ts';
 export { evictionOf, heldNodeOf } from './volumes/holds.ts';
 export {
@@ -203,5 +203,5 @@ export {
   type TransferStep,
 } from './volumes/transfer-steps.ts';
 export { VolumeIndex, isFailoverEnabled } from './volumes/volume-index.ts';
-export { volumeWarnings } from './volumes/warnings.ts';
 export { copyNodeState, isCopyLost } from './volumes/wait-reasons.ts';
+export { volumeWarnings } from './volumes/warnings.ts';

@@ -138,7 +138,12 @@ test.each<[Partial<RaftConfig>, string]>([
 describe('commit index updates', () => {
   const appendReply = (logIndex: number) =>
     ({
-      ...{ from: 2, to: 1, term: 1, logIndex, hintIndex: 0, hintTerm: 0 },
+      from: 2,
+      to: 1,
+      term: 1,
+      logIndex,
+      hintIndex: 0,
+      hintTerm: 0,
       type: 'appendReply',
       isRejected: false,
     }) as const;

@@ -14,7 +14,7 @@ export function needsIngress(spec: Service['spec']): boolean {
   return (spec.endpoint?.ports ?? []).some((port) => port.publishMode === 'ingress');
 }
 
-const hasStaticPort = (port: PortConfig): boolean =>
+export const hasStaticPort = (port: PortConfig): boolean =>
   port.publishedPort !== undefined && port.publishedPort !== 0;
 
 /**

@@ -1,7 +1,8 @@
 import { defined } from '@skep/kernel';
 import type { BackupRecord, SavedImage } from '@skep/model';
 
-import type { BackupResult } from '../control/backup.ts';
+/** The outcome of a backup attempt. */
+export type BackupResult = Omit<BackupRecord, 'id' | 'version' | 'createdAtMs' | 'updatedAtMs' | 'failures'>;
 
 /** The error of a backup in which a hook failed. */
 export function hookFailure(message: string): { error: string; errorCode: 'hook_failed' } {

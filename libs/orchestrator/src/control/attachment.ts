@@ -3,11 +3,11 @@ import { addressProblem, type Attachment, type Network, type NetworkAttachment }
 import { addressOf, attachmentsOn, type ReadTx, type WriteTx } from '@skep/store';
 
 import type { AddressAllocator } from '../allocator/ipam.ts';
-import { nameOfNode } from '../upgrade/plan.ts';
 import type { ControlEnv } from './env.ts';
 import { describeOwner } from './static-addresses.ts';
 import { assertManagersSupport } from '../nodes/manager-level.ts';
 import { resolveNetwork } from './resolve.ts';
+import { nameOfNode } from '../nodes/node-name.ts';
 
 /** Maximum number of containers changed in one log entry. */
 const CHANGES_MAX = 100;

@@ -4,6 +4,7 @@ import type { WriteTx } from '@skep/store';
 
 import { invalidField, type ControlEnv } from './env.ts';
 import { assertManagersSupport } from '../nodes/manager-level.ts';
+import type { BackupResult } from '../backups/health.ts';
 
 /** Maximum number of records. The oldest are deleted first; their files remain. */
 export const BACKUP_RECORDS_MAX = 1000;
@@ -48,9 +49,6 @@ function clearPlans(tx: WriteTx): void {
     tx.remove('backupPlan', id);
   }
 }
-
-/** The outcome of a backup attempt. */
-export type BackupResult = Omit<BackupRecord, 'id' | 'version' | 'createdAtMs' | 'updatedAtMs' | 'failures'>;
 
 /**
  * Records the outcome of a backup. Always recreates the record, because older managers skip these objects and so no

@@ -1,7 +1,7 @@
 import { isTerminalState, type Config, type Secret, type TaskSpec } from '@skep/model';
 import type { ReadTx, WriteTx } from '@skep/store';
 
-type PayloadKind = 'secret' | 'config';
+export type PayloadKind = 'secret' | 'config';
 
 /** Label on a previous version of a secret or config. It holds the original name, which the newest version now has. */
 const ORIGINAL_NAME_LABEL = 'skep.former';

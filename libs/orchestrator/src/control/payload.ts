@@ -13,8 +13,7 @@ import { servicesReferencing, type WriteTx } from '@skep/store';
 
 import { assertVersion, invalidField, type ControlEnv } from './env.ts';
 import { resolveConfig, resolveSecret } from './resolve.ts';
-
-type PayloadKind = 'secret' | 'config';
+import type { PayloadKind } from './payload-versions.ts';
 
 const BYTES_MAX = { secret: SECRET_BYTES_MAX, config: CONFIG_BYTES_MAX } as const;
 

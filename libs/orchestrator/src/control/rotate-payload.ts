@@ -3,12 +3,10 @@ import type { Config, Secret, Service, ServiceSpec } from '@skep/model';
 import { servicesReferencing, type ReadTx, type WriteTx } from '@skep/store';
 
 import type { ControlEnv } from './env.ts';
-import { originalNameOf, retirePayload } from './payload-versions.ts';
+import { originalNameOf, retirePayload, type PayloadKind } from './payload-versions.ts';
 import { createConfig, createSecret } from './payload.ts';
 import { resolveConfig, resolveSecret, resolveService } from './resolve.ts';
 import { updateService } from './service.ts';
-
-type PayloadKind = 'secret' | 'config';
 
 export interface RotatePayloadInput {
   /** ID or name. */

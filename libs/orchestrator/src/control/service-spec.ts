@@ -15,7 +15,7 @@ import {
 import type { ReadTx } from '@skep/store';
 
 import { ingressNetwork } from '../allocator/vip.ts';
-import { needsIngress } from '../allocator/ports.ts';
+import { hasStaticPort, needsIngress } from '../allocator/ports.ts';
 import { assertContainer } from './container-checks.ts';
 import { invalidField } from './env.ts';
 import { assertStaticAddresses } from './static-addresses.ts';
@@ -143,9 +143,6 @@ function assertMeshLabels(spec: ServiceSpec): void {
     throw invalidField('labels', `label ${found.label}: ${found.problem}`);
   }
 }
-
-const hasStaticPort = (port: PortConfig): boolean =>
-  port.publishedPort !== undefined && port.publishedPort !== 0;
 
 /** An ingress port conflicts with any use of that port by another service. Services may share a host-mode port. */
 function assertPortsFree(tx: ReadTx, spec: ServiceSpec, ownId: string | undefined): void {

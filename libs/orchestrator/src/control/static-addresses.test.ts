@@ -84,8 +84,14 @@ test.each<[string, string, Partial<ServiceSpec>, string]>([
   fixture.run((tx) => {
     const [service] = tx.list('service');
     const task = tx.create('task', {
-      ...{ id: 't1', serviceId: service!.id, serviceName: 'web', slot: 1, specVersion: 1 },
-      ...{ spec: service!.spec.task, desiredState: 'running', networks: [] },
+      id: 't1',
+      serviceId: service!.id,
+      serviceName: 'web',
+      slot: 1,
+      specVersion: 1,
+      spec: service!.spec.task,
+      desiredState: 'running',
+      networks: [],
       status: { state: 'new', atMs: 0, message: '' },
     });
     allocateTask(tx, service!, task, fixture.picker);

@@ -4,7 +4,7 @@ import type { ReadTx, WriteTx } from '@skep/store';
 
 import type { ControlEnv } from './env.ts';
 import { packageOf } from '../upgrade/advance.ts';
-import { nameOfNode, initialNodes, planUpgrade, versionOfNode, type UpgradePlan } from '../upgrade/plan.ts';
+import { initialNodes, planUpgrade, versionOfNode, type UpgradePlan } from '../upgrade/plan.ts';
 
 export interface UpgradeInput extends Pick<Upgrade, 'parallel' | 'monitorMs' | 'timeoutMs'> {
   readonly packages: readonly UpgradePackage[];
@@ -136,10 +136,4 @@ function resetForRetry(
   }
   // An operator may have fixed the node manually.
   return { ...rest, step: isUpgraded ? 'watching' : 'ready', sinceMs: tx.nowMs };
-}
-
-/** Returns a node's display name, such as `worker-2`, or its ID if the node was removed. */
-export function nodeTitle(tx: ReadTx, nodeId: string): string {
-  const node = tx.get('node', nodeId);
-  return node === undefined ? nodeId : nameOfNode(node);
 }

@@ -2,6 +2,8 @@ import { SwarmError } from '@skep/kernel';
 import { supports, type ManagerFeature } from '@skep/model';
 import type { ReadTx } from '@skep/store';
 
+import { nameOfNode } from './node-name.ts';
+
 /** Whether all managers can store `Service.waitingFor` and `Task.generation`. */
 export const canStoreRolloutState = (tx: ReadTx): boolean => managersWithout(tx, 'rolloutState').length === 0;
 
@@ -9,7 +11,7 @@ function managersWithout(tx: ReadTx, feature: ManagerFeature): string[] {
   return tx
     .list('node')
     .filter((node) => node.manager !== undefined && !supports(node, feature))
-    .map((node) => node.spec.name ?? node.description?.hostname ?? node.id)
+    .map(nameOfNode)
     .sort();
 }
 

@@ -9,10 +9,10 @@ import { withServiceName } from './fit.ts';
 import type { NodeSet } from '../scheduler/node-set.ts';
 import { scheduleGroup, schedulePreassigned, type GroupResult } from '../scheduler/schedule.ts';
 import { isRunning, isActive } from '../tasks/slot.ts';
-import { nodeTitle } from '../control/upgrade.ts';
 import { claimsOf } from '../volumes/claims.ts';
 import { placeWithVolumes, type PlaceContext } from '../volumes/place.ts';
 import { VolumeIndex } from '../volumes/volume-index.ts';
+import { nodeTitle } from '../nodes/node-name.ts';
 
 /** Tasks with the same service and spec version, and therefore the same scheduling requirements. */
 export interface TaskGroup {

@@ -11,7 +11,7 @@ import {
   type Task,
 } from '@skep/model';
 
-import { hostAddressesOf, hostModePorts } from '../allocator/ports.ts';
+import { hasStaticPort, hostAddressesOf, hostModePorts } from '../allocator/ports.ts';
 import { compileConstraint } from '../nodes/node-fitness.ts';
 import { hostPortText } from './host-ports.ts';
 
@@ -59,9 +59,7 @@ function staticHostPorts(ports: readonly PortConfig[]): readonly string[] {
   if (ports.length === 0) {
     return NO_PORTS;
   }
-  return ports
-    .filter(({ publishedPort }) => publishedPort !== undefined && publishedPort !== 0)
-    .map(hostPortText);
+  return ports.filter(hasStaticPort).map(hostPortText);
 }
 
 export function usageOf(task: Task): Usage {

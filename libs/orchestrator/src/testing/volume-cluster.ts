@@ -71,7 +71,10 @@ export class VolumeCluster extends FakeCluster {
   /** Simulates a node's inventory report. By default each volume is local, has data and has a unique copy ID. */
   report(nodeId: string, byName: Readonly<Record<string, Partial<ObservedVolume>>>): void {
     const volumes = Object.entries(byName).map(([name, observed]) => ({
-      ...({ name, storage: 'local', copyId: `${nodeId}-${name}`, hasData: true } as const),
+      name,
+      storage: 'local' as const,
+      copyId: `${nodeId}-${name}`,
+      hasData: true,
       ...observed,
     }));
     this.run((tx) => applyInventories(tx, [{ nodeId, volumes, isComplete: true }]));

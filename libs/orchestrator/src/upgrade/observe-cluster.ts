@@ -2,7 +2,8 @@ import { taskNameOf, type Node, type Task, type UpgradeReport } from '@skep/mode
 import type { ReadTx } from '@skep/store';
 
 import type { ObservedCluster, ObservedNode } from './advance.ts';
-import { upgradeMethodOf, nameOfNode, versionOfNode } from './plan.ts';
+import { upgradeMethodOf, versionOfNode } from './plan.ts';
+import { nameOfNode } from '../nodes/node-name.ts';
 
 /** Tasks younger than this are not monitored, because they may fail for unrelated reasons. */
 const SETTLED_MS = 30_000;

@@ -7,6 +7,8 @@ import {
   type UpgradePackage,
 } from '@skep/model';
 
+import { nameOfNode } from '../nodes/node-name.ts';
+
 export interface PlannedNode {
   readonly nodeId: string;
   readonly name: string;
@@ -31,8 +33,6 @@ const ARCHITECTURES: Readonly<Record<string, UpgradePackage['architecture']>> = 
   x86_64: 'amd64',
   aarch64: 'arm64',
 };
-
-export const nameOfNode = (node: Node): string => node.spec.name ?? node.description?.hostname ?? node.id;
 
 export const versionOfNode = (node: Node): string => node.description?.engine.version ?? '';
 

@@ -9,9 +9,9 @@ import {
 import type { ReadTx } from '@skep/store';
 
 import { isAlive } from '../tasks/slot.ts';
-import { nodeTitle } from '../control/upgrade.ts';
 import { claimsOf, identityOf } from './claims.ts';
 import type { VolumeIndex } from './volume-index.ts';
+import { nodeTitle } from '../nodes/node-name.ts';
 
 /** Whether a transfer has reached the phases in which no task may use its volumes. */
 export const isStoppingTasks = ({ phase }: VolumeTransfer): boolean =>

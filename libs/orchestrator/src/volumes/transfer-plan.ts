@@ -16,11 +16,11 @@ import type { ReadTx } from '@skep/store';
 import { demandOf } from '../scheduler/demand.ts';
 import type { NodeSet } from '../scheduler/node-set.ts';
 import { scheduleGroup } from '../scheduler/schedule.ts';
-import { nodeTitle } from '../control/upgrade.ts';
 import { claimsOf, isGlobal } from './claims.ts';
 import { mayHaveData } from './locate.ts';
 import type { VolumeIndex } from './volume-index.ts';
 import { isCopyLost } from './wait-reasons.ts';
+import { nodeTitle } from '../nodes/node-name.ts';
 
 export const precondition = (message: string): SwarmError => new SwarmError('failed_precondition', message);
 

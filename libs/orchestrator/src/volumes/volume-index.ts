@@ -11,8 +11,8 @@ import {
 import type { ReadTx, WriteTx } from '@skep/store';
 
 import { isActive } from '../tasks/slot.ts';
-import { nodeTitle } from '../control/upgrade.ts';
 import { claimsOf, serviceClaims, type NodeIdentity, type SlotSpec } from './claims.ts';
+import { nodeTitle } from '../nodes/node-name.ts';
 
 export const isSameUser = (a: VolumeUser, b: VolumeUser): boolean =>
   a.service === b.service && a.slot === b.slot;

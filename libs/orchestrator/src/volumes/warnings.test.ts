@@ -55,7 +55,10 @@ const remove = (name: string): string[] =>
 function addCopy(nodeId: string, observed: Partial<Volume['observed']> = {}, isBound = true): void {
   cluster.run((tx) =>
     tx.create('volume', {
-      ...{ id: volumeIdOf(nodeId, 'data'), name: 'data', nodeId, nodeName: `host-${nodeId}` },
+      id: volumeIdOf(nodeId, 'data'),
+      name: 'data',
+      nodeId,
+      nodeName: `host-${nodeId}`,
       observed: { storage: 'local', copyId: nodeId, hasData: true, ...observed },
       users: isBound ? [{ service: 'db', slot: 1 }] : [],
     }),

@@ -12,9 +12,19 @@ import type { WriteTx } from '@skep/store';
 import type { ControlEnv } from '../env.ts';
 import { resolveServiceSpec } from '../service-spec.ts';
 import { createService, isRetryable, updateService } from '../service.ts';
-import type { StackChange } from './stack.ts';
 
 const DIGEST_LENGTH = 16;
+
+/** What a deploy did (or, on a plan, would do) to one object. */
+export interface StackChange {
+  readonly kind: 'network' | 'secret' | 'config' | 'service';
+  /** `replace`: a new version of a secret or config under the same name. */
+  readonly op: 'create' | 'update' | 'replace' | 'none' | 'remove';
+  readonly id: string;
+  readonly name: string;
+  /** Set for a service whose definition is unchanged: the spec from the file, which may differ from the running one. */
+  readonly wanted?: ServiceSpec;
+}
 
 interface ServiceDeploy {
   /** The file's image, pinned to a digest where needed. */

@@ -22,7 +22,7 @@ import { createConfig, createSecret, removeConfig, removeSecret } from '../paylo
 import { removeService } from '../service.ts';
 import { copiesOf } from './stack-copies.ts';
 import { gitOfRevision } from './stack-git.ts';
-import { deployService, withServiceContext, stampFileDigests } from './stack-service.ts';
+import { deployService, withServiceContext, stampFileDigests, type StackChange } from './stack-service.ts';
 
 export { STACK_LABEL };
 
@@ -62,17 +62,6 @@ export interface DeployStackInput {
   readonly message?: string;
   /** The Git sync settings. If absent, the stack keeps its current ones. */
   readonly git?: StackGit;
-}
-
-/** What a deploy did (or, on a plan, would do) to one object. */
-export interface StackChange {
-  readonly kind: 'network' | 'secret' | 'config' | 'service';
-  /** `replace`: a new version of a secret or config under the same name. */
-  readonly op: 'create' | 'update' | 'replace' | 'none' | 'remove';
-  readonly id: string;
-  readonly name: string;
-  /** Set for a service whose definition is unchanged: the spec from the file, which may differ from the running one. */
-  readonly wanted?: ServiceSpec;
 }
 
 export interface DeployStackResult {

@@ -3,7 +3,6 @@ import { isTransferActive, type Node, type Volume, type VolumeTransfer } from '@
 import type { ReadTx, WriteTx } from '@skep/store';
 
 import { NodeSet } from '../../scheduler/node-set.ts';
-import { nodeTitle } from '../upgrade.ts';
 import { isGlobal } from '../../volumes/claims.ts';
 import {
   canTransfer,
@@ -20,6 +19,7 @@ import { assertManagersSupport } from '../../nodes/manager-level.ts';
 import { updateNode } from '../node.ts';
 import { notFound, resolveNode } from '../resolve.ts';
 import { copiesOnNode } from './volume.ts';
+import { nodeTitle } from '../../nodes/node-name.ts';
 
 export interface MoveVolumeInput {
   readonly volume: string;

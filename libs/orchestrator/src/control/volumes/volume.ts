@@ -2,7 +2,6 @@ import { SwarmError } from '@skep/kernel';
 import { isDataDirectory, volumeIdOf, type Service, type Volume, type VolumeUser } from '@skep/model';
 import type { ReadTx, WriteTx } from '@skep/store';
 
-import { nodeTitle } from '../upgrade.ts';
 import { concurrentTasks, isGlobal } from '../../volumes/claims.ts';
 import { liveTasksOn } from '../../volumes/holds.ts';
 import { assertNotInTransfer, precondition } from '../../volumes/transfer-plan.ts';
@@ -12,6 +11,7 @@ import { isCopyLost, nodeNames } from '../../volumes/wait-reasons.ts';
 import { requireCluster } from '../cluster.ts';
 import { assertManagersSupport } from '../../nodes/manager-level.ts';
 import { resolveNode, resolveService } from '../resolve.ts';
+import { nodeTitle } from '../../nodes/node-name.ts';
 
 /**
  * Returns the copies on the referenced node. The reference may match a removed node, or several nodes with the same
