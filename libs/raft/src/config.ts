@@ -33,7 +33,7 @@ export interface RaftConfig extends ProgressLimits {
    * Piggybacks commit index updates on the next append or heartbeat, unless the host calls `RaftNode.broadcastCommit`.
    * This saves a round of messages per commit.
    */
-  readonly holdsCommitNews: boolean;
+  readonly piggybackCommit: boolean;
   /** Maximum size of one append message. */
   readonly messageBytesMax: number;
   /** Maximum size of the committed entries in one `Ready`. */
@@ -52,7 +52,7 @@ export const RAFT_CONFIG_DEFAULTS: Omit<RaftConfig, 'raftId' | 'random'> = {
   useCheckQuorum: true,
   readMode: 'readIndex',
   forwardProposals: false,
-  holdsCommitNews: false,
+  piggybackCommit: false,
   messageBytesMax: 1024 * 1024,
   committedBytesMax: 4 * 1024 * 1024,
   uncommittedBytesMax: 64 * 1024 * 1024,

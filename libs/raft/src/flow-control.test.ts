@@ -157,7 +157,7 @@ describe('commit index updates', () => {
   });
 
   test('are piggybacked on the next append if configured, unless the host requests a broadcast', () => {
-    const node = leader({ holdsCommitNews: true });
+    const node = leader({ piggybackCommit: true });
     node.propose(item);
     settle(node);
     node.step(appendReply(2));
@@ -167,10 +167,10 @@ describe('commit index updates', () => {
     node.advance();
     node.step(appendReply(3));
     expect(settle(node)).toEqual([]);
-    node.tellCommit();
+    node.broadcastCommit();
     expect(node.ready().messages).toMatchObject([{ to: 2, type: 'append', entries: [], commit: 3 }]);
     node.advance();
-    node.tellCommit();
+    node.broadcastCommit();
     expect(settle(node)).toEqual([]);
   });
 });

@@ -219,7 +219,7 @@ export class RaftNode {
    * Prevents or allows campaigns and leadership transfers to this member, for a host that cannot serve as the leader at
    * the moment. The member still follows and votes.
    */
-  holdBack(isDisabled: boolean): void {
+  setCampaignDisabled(isDisabled: boolean): void {
     this.#state.isHeldBack = isDisabled;
     abortStaleCampaign(this.#state);
   }
@@ -233,7 +233,7 @@ export class RaftNode {
   }
 
   /** Sends the commit index to the followers that have not received it. See `piggybackCommit`. */
-  tellCommit(): void {
+  broadcastCommit(): void {
     const state = this.#state;
     if (state.role === 'leader') {
       state.isCommitNewsDue = true;

@@ -9,7 +9,7 @@ import type { RaftState } from './raft-state.ts';
  * since the last one.
  */
 export function replicate(state: RaftState): void {
-  const shouldSendCommit = state.isCommitNewsDue || !state.config.holdsCommitNews;
+  const shouldSendCommit = state.isCommitNewsDue || !state.config.piggybackCommit;
   state.isReplicationDue = false;
   state.isCommitNewsDue = false;
   for (const [raftId, progress] of state.progress) {

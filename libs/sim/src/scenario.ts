@@ -32,7 +32,7 @@ export interface Scenario {
   readonly inflightMessagesMax: number;
   readonly messageBytesMax: number;
   /** Whether news of commits wait for the next entries, as they do in managers. */
-  readonly holdsCommitNews: boolean;
+  readonly piggybackCommit: boolean;
   /** Size of a log segment on disk. */
   readonly segmentBytes: number;
   /** Share of crashes after which a bit of the log reads wrong at the next start. */
@@ -80,7 +80,7 @@ export function drawScenario(random: Prng): Scenario {
     usePreVote: random.chance(0.8),
     inflightMessagesMax,
     messageBytesMax,
-    holdsCommitNews: random.fork('news').chance(0.5),
+    piggybackCommit: random.fork('news').chance(0.5),
     segmentBytes: random.pick([2_048, 16_384, 131_072]),
     flipShare: sometimes(0.3, 0.5),
     clockJumpPerMinute: sometimes(0.3, 10),

@@ -43,7 +43,7 @@ export type MemberScenario = Pick<
   | 'usePreVote'
   | 'inflightMessagesMax'
   | 'messageBytesMax'
-  | 'holdsCommitNews'
+  | 'piggybackCommit'
   | 'writeMs'
   | 'slowDiskShare'
   | 'snapshotEveryEntries'
@@ -138,7 +138,7 @@ export class SimMember<A extends MemberApplication = MemberApplication> {
     if (snapshot !== undefined) {
       this.#application.restore(snapshot);
     }
-    const { usePreVote, inflightMessagesMax, messageBytesMax, holdsCommitNews } = this.#scenario;
+    const { usePreVote, inflightMessagesMax, messageBytesMax, piggybackCommit } = this.#scenario;
     this.#node = new RaftNode(
       {
         ...RAFT_CONFIG_DEFAULTS,
@@ -147,7 +147,7 @@ export class SimMember<A extends MemberApplication = MemberApplication> {
         usePreVote,
         inflightMessagesMax,
         messageBytesMax,
-        holdsCommitNews,
+        piggybackCommit,
       },
       stored,
     );
@@ -254,9 +254,9 @@ export class SimMember<A extends MemberApplication = MemberApplication> {
     }
     this.#startWrite(node);
     this.#maybeSnapshot(node);
-    if (this.#scenario.holdsCommitNews && ready.hardState !== undefined && node.isLeader) {
+    if (this.#scenario.piggybackCommit && ready.hardState !== undefined && node.isLeader) {
       this.process.after(TELL_COMMIT_MS, () => {
-        node.tellCommit();
+        node.broadcastCommit();
         this.pump();
       });
     }

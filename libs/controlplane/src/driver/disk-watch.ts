@@ -58,7 +58,7 @@ export class DiskWatch {
     logger[state === 'ok' ? 'info' : 'error']({ disk: state, was: this.#state }, SAID[state]);
     this.#state = state;
     this.#ticksSinceAsked = Number.MAX_SAFE_INTEGER;
-    node.holdBack(state === 'full');
+    node.setCampaignDisabled(state === 'full');
     onChange();
   }
 

@@ -256,18 +256,18 @@ export class RaftLoop {
       this.#options.onChange();
     }
     if (ready.hardState !== undefined && this.#node.isLeader) {
-      this.#tellCommitSoon();
+      this.#broadcastCommitSoon();
     }
   }
 
   /** See {@link TELL_COMMIT_MS}; each commit starts the time anew. */
-  #tellCommitSoon(): void {
+  #broadcastCommitSoon(): void {
     if (this.#tellingCommit !== undefined) {
       this.#tellingCommit.refresh();
       return;
     }
     this.#tellingCommit = setTimeout(() => {
-      this.#node.tellCommit();
+      this.#node.broadcastCommit();
       this.schedule();
     }, TELL_COMMIT_MS);
   }

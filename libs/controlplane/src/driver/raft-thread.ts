@@ -82,7 +82,7 @@ class RaftThread {
         inflightMessagesMax: INFLIGHT_MESSAGES_MAX,
         electionTicks: ELECTION_TICKS,
         heartbeatTicks: HEARTBEAT_TICKS,
-        holdsCommitNews: true,
+        piggybackCommit: true,
       },
       member.stored,
     );

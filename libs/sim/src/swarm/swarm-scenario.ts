@@ -72,7 +72,7 @@ export function drawSwarmScenario(random: Prng): SwarmScenario {
     usePreVote: true,
     inflightMessagesMax: random.pick([4, 256]),
     messageBytesMax: random.pick([1000, 1024 * 1024]),
-    holdsCommitNews: true,
+    piggybackCommit: true,
     roleChangesPerMinute: sometimes(0.5, 8),
     absencePerMinute: random.fork('absence').chance(0.4) ? 1 : 0,
   };
