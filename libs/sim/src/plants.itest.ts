@@ -54,6 +54,12 @@ const FOUND: Readonly<Record<Plant, readonly [World, number, string]>> = {
   keepStaging: ['storage', 4, 'finally_stagingIsGone'],
   hideSnapshotError: ['storage', 5, 'anytime_goodBackupRestores'],
   pruneWholeBackups: ['storage', 5, 'anytime_newestBackupIsKept'],
+  forgetSentAlerts: ['controllers', 2, 'anytime_oneAlertPerIncident'],
+  sendAlertBeforeCommit: ['controllers', 1, 'anytime_alertIsRecordedFirst'],
+  ignoreSendFailure: ['controllers', 1, 'eventually_alertsAreDelivered'],
+  followerSamplesUsage: ['controllers', 1, 'anytime_onlyLeaderSamples'],
+  discardFetchedUsage: ['controllers', 1, 'anytime_newLeaderHasHistory'],
+  discardUsageBackfill: ['controllers', 2, 'eventually_usageIsReplicated'],
 };
 
 describe('a planted mistake is found', () => {

@@ -46,7 +46,14 @@ export const STORAGE_PLANTS = [
   'pruneWholeBackups',
 ] as const;
 
-export const CONTROLLERS_PLANTS = [] as const;
+export const CONTROLLERS_PLANTS = [
+  'forgetSentAlerts',
+  'sendAlertBeforeCommit',
+  'ignoreSendFailure',
+  'followerSamplesUsage',
+  'discardFetchedUsage',
+  'discardUsageBackfill',
+] as const;
 
 export type ControllersPlant = (typeof CONTROLLERS_PLANTS)[number];
 export type StoragePlant = (typeof STORAGE_PLANTS)[number];

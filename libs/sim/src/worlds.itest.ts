@@ -30,6 +30,11 @@ const ACTIVITY: Readonly<Record<World, Readonly<Record<string, number>>>> = {
   controllers: {
     committed: 20,
     leaders: 1,
+    alertsFired: 1,
+    alertsResolved: 1,
+    alertEvents: 0,
+    usageSamples: 20,
+    usageHandovers: 0,
   },
 };
 

@@ -1,14 +1,19 @@
 import { Prng } from '@skep/kernel';
 
+import { AlertsExtension } from '../alerts/alerts-extension.ts';
 import type { ControllersPlant } from '../plants.ts';
 import type { SwarmRun } from '../swarm/swarm-run.ts';
 import { drawSwarmScenario, type SwarmScenario } from '../swarm/swarm-scenario.ts';
 import { SwarmWorld } from '../swarm/swarm-world.ts';
 import type { WorldExtension } from '../swarm/world-extension.ts';
+import { UsageExtension } from '../usage/usage-extension.ts';
 import type { ControllersExtension, ExtensionContext } from './extension.ts';
 
 /** The key names the extension's random stream. */
-const EXTENSIONS: Readonly<Record<string, (context: ExtensionContext) => ControllersExtension>> = {};
+const EXTENSIONS: Readonly<Record<string, (context: ExtensionContext) => ControllersExtension>> = {
+  alerts: (context) => new AlertsExtension(context),
+  usage: (context) => new UsageExtension(context),
+};
 
 /** A swarm scenario with frequent failovers. Few service changes keep a seed cheap. */
 export function drawControllersScenario(random: Prng): SwarmScenario {

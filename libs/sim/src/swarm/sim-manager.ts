@@ -122,6 +122,7 @@ export class SimManager implements MemberApplication {
       process,
       ports,
       dispatcher: this.#dispatcher,
+      watch: (options) => this.replica.store.watch(options),
       isLeader: () => this.isLeading,
       raftStatus: () => this.#group.status(),
     });

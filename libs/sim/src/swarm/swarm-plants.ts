@@ -1,4 +1,4 @@
-import type { WriteTx } from '@skep/store';
+import type { ReadTx, WriteTx } from '@skep/store';
 import { isTerminalState, type Service, type Task } from '@skep/model';
 import { AgentMessage, ManagerMessage, decodeFrame, encodeFrame } from '@skep/wire';
 
@@ -11,10 +11,10 @@ export function plantedTx(plant: SwarmPlant | undefined, tx: WriteTx): WriteTx {
 }
 
 /** A transaction with some of its methods replaced. */
-export function withOverrides(tx: WriteTx, changes: Partial<WriteTx>): WriteTx {
+export function withOverrides<T extends ReadTx>(tx: T, changes: Partial<T>): T {
   return new Proxy(tx, {
     get: (target, name) => {
-      const own = changes[name as keyof WriteTx];
+      const own = changes[name as keyof T];
       if (own !== undefined) {
         return own;
       }

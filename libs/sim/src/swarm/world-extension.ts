@@ -1,5 +1,5 @@
 import type { ManagerSocket } from '@skep/agent/worker';
-import type { ControllerPorts, DutyRole } from '@skep/controlplane';
+import type { ControlPlane, ControllerPorts, DutyRole } from '@skep/controlplane';
 import type { Dispatcher, LeaderDuty, RaftStatus, leaderLoops } from '@skep/controlplane/parts';
 import type { NodeDescription } from '@skep/model';
 import type { AppliedEntry, ReadTx, WriteTx } from '@skep/store';
@@ -17,6 +17,7 @@ export interface ManagerParts {
   readonly process: SimProcess;
   readonly ports: Parameters<typeof leaderLoops>[0] & ControllerPorts;
   readonly dispatcher: Dispatcher;
+  readonly watch: ControlPlane['watch'];
   /** Whether the leader duties are running. */
   readonly isLeader: () => boolean;
   /** Throws `unavailable` while the duties are being created. */

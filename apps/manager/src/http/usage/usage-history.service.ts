@@ -2,7 +2,12 @@ import { Inject, Injectable } from '@nestjs/common';
 
 import { USAGE_HISTORY_MAX_MS, type RequestOf, type UsageHistoryView } from '@skep/contract';
 import type { ControlPlane } from '@skep/controlplane';
-import { USAGE_FIGURES, UsageReplica, UsageSteps, type UsageFigure } from '@skep/controlplane/usage-history';
+import {
+  USAGE_FIGURES,
+  UsageReplica,
+  type UsageFigure,
+  type UsageSteps,
+} from '@skep/controlplane/usage-history';
 import { SwarmError, defined, errorMessage, type Clock } from '@skep/kernel';
 import type { Logger } from 'pino';
 

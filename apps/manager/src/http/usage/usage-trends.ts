@@ -1,5 +1,5 @@
 import type { RequestOf, UsageTrend, UsageTrendsView } from '@skep/contract';
-import { UsageHistory, WHOLE, type UsageKind } from '@skep/controlplane/usage-history';
+import { WHOLE, type UsageHistory, type UsageKind } from '@skep/controlplane/usage-history';
 import { resolveService } from '@skep/orchestrator';
 import type { ReadTx } from '@skep/store';
 

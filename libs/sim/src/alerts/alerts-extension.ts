@@ -1,0 +1,226 @@
+import type { EventDraft, UsageView } from '@skep/controlplane';
+import {
+  notificationDuties,
+  sealKeys,
+  type Message,
+  type NotificationPorts,
+} from '@skep/controlplane/notifications';
+import { SwarmError } from '@skep/kernel';
+import { requireCluster, setNotificationChannel } from '@skep/orchestrator';
+import type { AppliedEntry, ReadTx, WriteTx } from '@skep/store';
+
+import type { ControllersExtension, ExtensionContext } from '../controllers/extension.ts';
+import { FastTime } from '../controllers/fast-time.ts';
+import { sometimes } from '../poisson.ts';
+import type { Problem } from '../swarm/coming-right.ts';
+import { withOverrides } from '../swarm/swarm-plants.ts';
+import type { Duties, ManagerParts } from '../swarm/world-extension.ts';
+import { AlertReceiver } from './alert-receiver.ts';
+
+/** A disk alert fires after 10 simulated seconds and resolves after 2. */
+const SPEED = 60;
+const CHANNEL = 'ops';
+const SENT_PREFIX = `Sent to ${CHANNEL}: `;
+const VOLUME_EVENTS_PER_MINUTE = 4;
+/** Fewer than the attempts after which the controller drops a message. */
+const FAILURES_PER_MESSAGE_MAX = 3;
+
+/** The disk of a node fills up once per run, and stays full until its alert is committed. */
+interface DiskIncident {
+  readonly startMs: number;
+  endMs?: number;
+  isResolved?: boolean;
+}
+
+/** One term of a leader, with the titles of the messages that it has recorded and not delivered yet. */
+interface LeaderTerm {
+  readonly isRunning: () => boolean;
+  readonly undelivered: string[];
+}
+
+/**
+ * Runs the notification controller against an unreliable receiver. No message may be sent twice. A message may be lost
+ * only if the write of its record is in doubt, or if the leader's term ends before the delivery.
+ */
+export class AlertsExtension implements ControllersExtension {
+  readonly #context: ExtensionContext;
+  readonly #time: FastTime;
+  readonly #receiver = new AlertReceiver();
+  readonly #incidents = new Map<string, DiskIncident>();
+  /** The latest term of each manager. */
+  readonly #terms = new Map<string, LeaderTerm>();
+  /** Failed attempts by message ID. */
+  readonly #failures = new Map<string, number>();
+  #logIndex = 0;
+  #volumeCount = 0;
+
+  constructor(context: ExtensionContext) {
+    this.#context = context;
+    this.#time = new FastTime(context.world.queue, SPEED);
+  }
+
+  setUp(tx: WriteTx): void {
+    setNotificationChannel(tx, {
+      name: CHANNEL,
+      place: { type: 'webhook', form: 'json', host: 'receiver' },
+      least: 'info',
+      language: 'en',
+      setAtMs: 0,
+      sealed: sealKeys(requireCluster(tx), {}, (count) => new Uint8Array(count)),
+    });
+  }
+
+  start(): void {
+    const { world, random } = this.#context;
+    for (const { nodeId } of world.hosts) {
+      this.#incidents.set(nodeId, {
+        startMs: world.queue.nowMs + random.nextInt(world.scenario.safetyMs - 30_000),
+      });
+    }
+    sometimes({ queue: world.queue, random, isOn: () => world.isHarmful }, VOLUME_EVENTS_PER_MINUTE, () => {
+      this.#volumeCount += 1;
+      const target = { kind: 'volume', name: `volume${String(this.#volumeCount)}` };
+      const event = {
+        type: 'event',
+        action: 'volume.removed',
+        severity: 'warning',
+        target,
+        message: '',
+      } as const;
+      world.guard(world.requests.command((tx) => tx.record({ ...event, atMs: this.#time.from(tx.nowMs) })));
+    });
+  }
+
+  duties(manager: ManagerParts): Duties {
+    const { nodeId, ports, process, isLeader, watch } = manager;
+    const { life } = process;
+    let hasWritten = false;
+    const { leader, follower } = notificationDuties({
+      ...ports,
+      ...this.#time.ports(ports),
+      hostname: nodeId,
+      watch,
+      view: (fn) => ports.view((tx) => fn(hasWritten ? tx : this.#inheritedState(tx))),
+      update: async (context, fn) => {
+        const term = this.#terms.get(nodeId);
+        const result = await this.#update(manager)(context, fn);
+        hasWritten = true;
+        term?.undelivered.push(...sentTitles(typeof context.events === 'object' ? context.events : []));
+        return result;
+      },
+      usage: () => this.#usage,
+      send: (_destination, _credentials, message) => this.#send(manager, message),
+      auditCredentialUse: () => undefined,
+    });
+    const start = (): void => {
+      hasWritten = false;
+      this.#terms.set(nodeId, { isRunning: () => process.life === life && isLeader(), undelivered: [] });
+    };
+    return { leader: [{ start, stop: () => undefined }, ...leader], follower };
+  }
+
+  /** Planted fault: a new leader does not see which alerts its predecessors have sent. */
+  #inheritedState(tx: ReadTx): ReadTx {
+    const cluster = tx.cluster();
+    return this.#context.plant === 'forgetSentAlerts' && cluster !== undefined
+      ? withOverrides(tx, { cluster: () => ({ ...cluster, notified: { things: {}, sentMs: [] } }) })
+      : tx;
+  }
+
+  /** Planted fault: the write is acknowledged before it is proposed. */
+  #update({ ports, process }: ManagerParts): NotificationPorts['update'] {
+    if (this.#context.plant !== 'sendAlertBeforeCommit') {
+      return (context, fn) => ports.update(context, fn);
+    }
+    return (context, fn) => {
+      process.after(100, () => void ports.update(context, fn).catch(() => undefined));
+      return Promise.resolve({ value: undefined as never, rev: 0 });
+    };
+  }
+
+  readonly #usage: UsageView = {
+    task: () => undefined,
+    node: (nodeId) => {
+      const { startMs = Infinity, endMs = Infinity } = this.#incidents.get(nodeId) ?? {};
+      const { nowMs } = this.#context.world.queue;
+      const diskFreeBytes = nowMs >= startMs && nowMs < endMs ? 1 : 50;
+      return { atMs: 0, everyMs: 10_000, figures: { diskBytes: 100, diskFreeBytes }, perSecond: {} };
+    },
+  };
+
+  /** Delivers a request. While faults are injected, the request or its response may be lost. */
+  async #send({ nodeId, process }: ManagerParts, message: Message): Promise<void> {
+    const { world, random, plant } = this.#context;
+    const term = this.#terms.get(nodeId);
+    const failures = this.#failures.get(message.id) ?? 0;
+    const isFailing = world.isHarmful && failures < FAILURES_PER_MESSAGE_MAX && random.chance(0.3);
+    const latencyMs = 1 + random.nextInt(100);
+    if (!isFailing || random.chance(0.5)) {
+      world.queue.after(latencyMs, () => {
+        world.trace.note(world.queue.nowMs, 'alert', message.title);
+        world.check(() => this.#receiver.receive(message));
+      });
+    }
+    await new Promise<void>((resolve) => process.post(2 * latencyMs, resolve));
+    if (!isFailing) {
+      this.#receiver.onAcknowledged(message);
+      const index = term?.undelivered.indexOf(message.title) ?? -1;
+      term?.undelivered.splice(index, index < 0 ? 0 : 1);
+      return;
+    }
+    this.#failures.set(message.id, failures + 1);
+    // Planted fault: a failed request counts as delivered.
+    if (plant !== 'ignoreSendFailure') {
+      throw new SwarmError('unavailable', 'the receiver did not respond');
+    }
+  }
+
+  onApplied(tx: ReadTx, { logIndex, history }: AppliedEntry): void {
+    if (logIndex <= this.#logIndex) {
+      return;
+    }
+    this.#logIndex = logIndex;
+    const { world, random } = this.#context;
+    const events = history.flatMap(({ record }) => (record.type === 'event' ? record : []));
+    sentTitles(events).forEach((title) => this.#receiver.onRecorded(title));
+    for (const [nodeId, incident] of this.#incidents) {
+      const alert = tx.cluster()?.notified?.things[`disk:${nodeId}`];
+      if (alert !== undefined) {
+        incident.endMs ??= world.queue.nowMs + random.nextInt(30_000);
+        incident.isResolved = alert.overMs !== undefined;
+      }
+    }
+  }
+
+  problem(): Problem | undefined {
+    const open = [...this.#incidents].find(([, { isResolved }]) => isResolved !== true);
+    if (open !== undefined) {
+      return {
+        property: 'eventually_alertsResolve',
+        text: `the disk alert of ${open[0]} has not fired and resolved`,
+      };
+    }
+    const [title] = [...this.#terms.values()].flatMap((term) => (term.isRunning() ? term.undelivered : []));
+    return title === undefined
+      ? undefined
+      : { property: 'eventually_alertsAreDelivered', text: `the leader has not delivered "${title}"` };
+  }
+
+  figures(): Record<string, number> {
+    const receiver = this.#receiver;
+    return {
+      alerts: receiver.messageCount,
+      alertsFired: receiver.countOf('problem'),
+      alertsResolved: receiver.countOf('over'),
+      alertEvents: receiver.countOf('news'),
+      alertRetries: receiver.retryCount,
+      alertsLost: receiver.missingCount,
+    };
+  }
+}
+
+function sentTitles(events: readonly EventDraft[]): string[] {
+  return events
+    .filter(({ action }) => action === 'notification.sent')
+    .map(({ message }) => message.slice(SENT_PREFIX.length));
+}
