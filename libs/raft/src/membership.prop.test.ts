@@ -135,7 +135,7 @@ describe('invalid changes', () => {
   test.each<[string, MemberChange[], string]>([
     ['an unknown member', [{ kind: 'remove', raftId: 9 }], 'member 9 is not part of the group'],
     [
-      'an id twice',
+      'a duplicate ID',
       [
         { kind: 'remove', raftId: 1 },
         { kind: 'remove', raftId: 1 },
@@ -143,14 +143,18 @@ describe('invalid changes', () => {
       'member 1 is changed twice',
     ],
     [
-      'no voter left',
+      'removing all voters',
       [
         { kind: 'remove', raftId: 1 },
         { kind: 'remove', raftId: 2 },
       ],
       'leave no voter',
     ],
-    ['an id that is none', [{ kind: 'addVoter', member: member(0) }], 'raft id 0 is not a positive integer'],
+    [
+      'an ID that is not positive',
+      [{ kind: 'addVoter', member: member(0) }],
+      'raft id 0 is not a positive integer',
+    ],
   ])('rejects %s', (_name, changes, message) => {
     const rejected = applyMembershipChange(start, { transition: 'auto', changes });
     expect(rejected.ok ? '' : rejected.error.message).toContain(message);

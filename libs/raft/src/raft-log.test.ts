@@ -16,8 +16,8 @@ function logOf(terms: readonly number[], commit = 0): RaftLog {
 describe('an append from the leader', () => {
   test.each<[string, number[], number, number, number[], number[] | undefined]>([
     ['follows the last entry', [1, 1], 2, 1, [2], [1, 1, 2]],
-    ['repeats what is there', [1, 1], 0, 0, [1, 1], [1, 1]],
-    ['is older than what is there', [1, 1, 1], 0, 0, [1, 1], [1, 1, 1]],
+    ['duplicates existing entries', [1, 1], 0, 0, [1, 1], [1, 1]],
+    ['is a prefix of the log', [1, 1, 1], 0, 0, [1, 1], [1, 1, 1]],
     ['replaces a conflict and all after it', [1, 2, 2, 2], 1, 1, [3], [1, 3]],
     ['leaves a gap', [1], 2, 1, [1], undefined],
     ['follows an entry of another term', [1, 2], 2, 1, [3], undefined],
@@ -84,9 +84,9 @@ describe('compaction', () => {
   });
 
   test.each([
-    ['few entries', 0, 70, 3],
-    ['what a follower a little behind needs, where entries are small', 2, 1000, 3],
-    ['nothing of entries that are larger than the limit', 0, 33, 5],
+    ['only the entries within the byte limit', 0, 70, 3],
+    ['the entries after the compaction index if they fit', 2, 1000, 3],
+    ['no covered entry that exceeds the byte limit', 0, 33, 5],
   ])('keeps %s', (_name, compactIndex, retainedBytesMax, firstIndex) => {
     const log = logOf([1, 1, 1, 1, 1], 5);
     log.takeCommitted(1000);

@@ -49,18 +49,18 @@ const reserve = (flags: string): string => `swarm service update ${flags} web`;
 
 describe('smallestChange', () => {
   test.each<[what: string, hosts: readonly Host[], command: string | undefined]>([
-    ['without any node there is none', [], undefined],
-    ['where a node fits already there is none', [{ lacks: [] }, { name: 'h2', lacks: [drained] }], undefined],
-    ['a drained node is activated', [{ lacks: [drained], availability: 'drain' }], 'swarm node activate h1'],
-    ['a node that is down is not helped by a command', [{ lacks: [drained], state: 'down' }], undefined],
-    ['two lacks at once need more than one change', [{ lacks: [drained, memory], memory: MIB }], undefined],
+    ['suggests nothing without nodes', [], undefined],
+    ['suggests nothing if a node already fits', [{ lacks: [] }, { name: 'h2', lacks: [drained] }], undefined],
+    ['activates a drained node', [{ lacks: [drained], availability: 'drain' }], 'swarm node activate h1'],
+    ['suggests nothing for a node that is down', [{ lacks: [drained], state: 'down' }], undefined],
+    ['suggests nothing for two unmet requirements', [{ lacks: [drained, memory], memory: MIB }], undefined],
     [
-      'the node with one lack counts, not the one with two',
+      'chooses the node with a single unmet requirement',
       [{ lacks: [drained, full] }, { name: 'h2', lacks: [full] }],
       'swarm service update --replicas-max-per-node 3 web',
     ],
     [
-      'a node is activated rather than anything taken from the service',
+      'prefers activating a node to changing the service',
       [
         { name: 'h1', lacks: [memory], memory: 900 * MIB },
         { name: 'h2', lacks: [full] },
@@ -69,22 +69,18 @@ describe('smallestChange', () => {
       'swarm node activate h3',
     ],
     [
-      'memory is given in whole mebibytes, rounded down',
+      'rounds memory down to whole mebibytes',
       [{ lacks: [memory], memory: 700 * MIB + 5 }],
       reserve('--reserve-memory 700m'),
     ],
+    ['rounds CPUs down to hundredths', [{ lacks: [cpu], cpus: 1.239 }], reserve('--reserve-cpu 1.23')],
     [
-      'processors are given in hundredths, rounded down',
-      [{ lacks: [cpu], cpus: 1.239 }],
-      reserve('--reserve-cpu 1.23'),
-    ],
-    [
-      'memory and processors are short together',
+      'lowers memory and CPU together',
       [{ lacks: [memory], memory: 512 * MIB, cpus: 0.5 }],
       reserve('--reserve-memory 512m --reserve-cpu 0.5'),
     ],
     [
-      'the node that leaves the most is taken',
+      'chooses the smallest reduction',
       [
         { name: 'h1', lacks: [memory], memory: 100 * MIB },
         { name: 'h2', lacks: [memory], memory: 800 * MIB },
@@ -92,24 +88,32 @@ describe('smallestChange', () => {
       ],
       reserve('--reserve-memory 800m'),
     ],
-    ['less than can be reserved is no offer', [{ lacks: [memory], memory: MEMORY_BYTES_MIN - 1 }], undefined],
     [
-      'the least that can be reserved is one',
+      'suggests nothing below the minimum reservation',
+      [{ lacks: [memory], memory: MEMORY_BYTES_MIN - 1 }],
+      undefined,
+    ],
+    [
+      'suggests the minimum reservation',
       [{ lacks: [memory], memory: MEMORY_BYTES_MIN }],
       reserve('--reserve-memory 4m'),
     ],
-    ['a full host has no processor to offer', [{ lacks: [cpu], cpus: 0 }], undefined],
-    ['an overbooked host neither', [{ lacks: [memory], memory: -GIB }], undefined],
-    ['a graphics card is not made smaller', [{ lacks: [gpu], memory: 512 * MIB }], undefined],
+    ['suggests nothing for a node without free CPU', [{ lacks: [cpu], cpus: 0 }], undefined],
+    ['suggests nothing for an overcommitted node', [{ lacks: [memory], memory: -GIB }], undefined],
+    ['never lowers a GPU reservation', [{ lacks: [gpu], memory: 512 * MIB }], undefined],
     [
-      'a constraint is dropped',
+      'removes a constraint',
       [{ lacks: [unmet('node.labels.disk == ssd')] }],
       reserve("--constraint-rm 'node.labels.disk == ssd'"),
     ],
-    ['but not two', [{ lacks: [unmet('node.labels.a==1, node.labels.b==2')] }], undefined],
-    ['nor the address of a port', [{ lacks: [unmet('address 10.0.0.9')] }], undefined],
-    ['nor one that a shell would read', [{ lacks: [unmet("node.labels.a=='$(reboot)")] }], undefined],
-    ['an image for other processors stays one', [{ lacks: [{ code: 'sched.platform' }] }], undefined],
+    ['never removes two constraints', [{ lacks: [unmet('node.labels.a==1, node.labels.b==2')] }], undefined],
+    ['never removes the host IP of a port', [{ lacks: [unmet('address 10.0.0.9')] }], undefined],
+    [
+      'never suggests a constraint with shell metacharacters',
+      [{ lacks: [unmet("node.labels.a=='$(reboot)")] }],
+      undefined,
+    ],
+    ['suggests nothing for an unsupported platform', [{ lacks: [{ code: 'sched.platform' }] }], undefined],
   ])('%s', (_name, hosts, command) => {
     expect(smallestChange(hosts.map(host), requirements)).toBe(command);
   });

@@ -81,13 +81,13 @@ describe('entries of other versions', () => {
   });
 
   test.each([
-    ['no map', encodeCbor([1])],
+    ['not a map', encodeCbor([1])],
     ['no id', encodeCbor({ v: 1, atMs: 1, actions: [] })],
     ['action without kind', wire({ op: 'put' })],
     ['object without id', wire({ op: 'put', k: 'task', o: {} })],
     ['bad reference', wire({ op: 'put', k: 'task', o: { id: 't' }, r: { spec: 4 } })],
     ['set without object', wire({ op: 'set', k: 'task', f: {} })],
-    ['rubbish', new Uint8Array([0xff, 0x00])],
+    ['invalid CBOR', new Uint8Array([0xff, 0x00])],
   ])('rejects a corrupt entry: %s', (_name, bytes) => {
     expect(() => decodeEntry(bytes)).toThrow(expect.objectContaining({ code: 'data_loss' }));
   });

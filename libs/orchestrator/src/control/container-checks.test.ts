@@ -12,9 +12,9 @@ const MIB = 2 ** 20;
 
 test.each([
   ['a quota alone', task({ tuning: { cpuQuotaMicros: 50_000 } })],
-  ['swap without limit', task({ tuning: { memorySwapBytes: -1 } })],
+  ['unlimited swap', task({ tuning: { memorySwapBytes: -1 } })],
   ['more swap than memory', task({ tuning: { memorySwapBytes: 64 * MIB } }, { memoryBytes: 32 * MIB })],
-  ['the names of the node', task({ hostAccess: { utsMode: 'host' } })],
+  ['the host UTS namespace', task({ hostAccess: { utsMode: 'host' } })],
 ])('accepts %s', (_name, spec) => {
   expect(() => {
     assertContainer(spec);

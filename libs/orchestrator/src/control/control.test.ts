@@ -140,7 +140,7 @@ describe('services', () => {
       'invalid_argument: config not found: c',
     ],
     [
-      'two mounts at one place',
+      'a duplicate mount point',
       () =>
         aSpec('b', {
           task: {
@@ -317,7 +317,7 @@ describe('services', () => {
 describe('networks', () => {
   test.each([
     [
-      'a bridge',
+      'the bridge driver',
       { name: 'n', driver: 'bridge' as const },
       'invalid_argument: invalid driver specified: bridge; cluster networks must use the overlay driver',
     ],
@@ -333,7 +333,7 @@ describe('networks', () => {
       'already_exists: ingress network (ingress) is already present',
     ],
     [
-      'no subnet',
+      'an invalid subnet',
       { name: 'n', ipam: { configs: [{ subnet: 'x' }] } },
       'invalid_argument: ipam configuration: invalid subnet x',
     ],
@@ -343,12 +343,12 @@ describe('networks', () => {
       'unimplemented: IPv6 networks are not supported yet; remove the subnet 2001:db8::1/64',
     ],
     [
-      'a foreign gateway',
+      'a gateway outside the subnet',
       { name: 'n', ipam: { configs: [{ subnet: '10.9.0.0/24', gateway: '10.8.0.1' }] } },
       'invalid_argument: ipam configuration: subnet 10.9.0.0/24 does not contain gateway 10.8.0.1',
     ],
     [
-      'an overlap',
+      'an overlapping subnet',
       { name: 'n', ipam: { configs: [{ subnet: '10.0.0.0/16' }] } },
       'failed_precondition: Pool overlaps with other one on this address space',
     ],

@@ -75,17 +75,17 @@ test('rotates configs too', () => {
 
 test.each<[string, { ref: string; data?: Uint8Array; services: string[] }, string]>([
   [
-    'the value it has',
+    'an unchanged value',
     { ref: 'pw', data: bytes('2'), services: [] },
     'failed_precondition: secret pw already has this value',
   ],
   [
-    'a former version',
+    'a previous version',
     { ref: 'pw.1', data: bytes('4'), services: [] },
     'invalid_argument: secret pw.1 is a previous version of pw; rotate pw instead',
   ],
   [
-    'a service without it',
+    'a service that does not use the secret',
     { ref: 'pw', services: ['other'] },
     'invalid_argument: service other does not use secret pw',
   ],

@@ -72,7 +72,7 @@ test.each<[string, string, Partial<ServiceSpec>, string]>([
   ['taken by a service', '10.20.0.4', {}, 'on network inner is in use by service web; choose another'],
   ['taken by a task', '10.20.0.3', {}, 'on network inner is in use by a task of service web; choose another'],
   [
-    'without a virtual address',
+    'for a dnsrr service',
     '10.20.0.6',
     { endpoint: { mode: 'dnsrr' } },
     'is a virtual IP, which endpoint mode dnsrr',

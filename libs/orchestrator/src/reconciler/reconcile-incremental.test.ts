@@ -38,12 +38,12 @@ const input = {
 
 describe('reconciling a single slot', () => {
   test.each<[string, Task[], number | undefined]>([
-    ['that serves needs nothing', [taskOf(1, 'running', 'running')], 0],
-    ['whose task has ended gets another', [taskOf(1, 'failed', 'running')], 1],
-    ['that was taken away stays empty', [taskOf(1, 'running', 'remove')], 0],
-    ['that is gone stays so', [], 0],
+    ['leaves a running task alone', [taskOf(1, 'running', 'running')], 0],
+    ['replaces a failed task', [taskOf(1, 'failed', 'running')], 1],
+    ['does not refill a removed slot', [taskOf(1, 'running', 'remove')], 0],
+    ['does not refill a slot without tasks', [], 0],
     // Whether to fill another slot instead depends on the replica count.
-    ['that nobody fills is a matter of the whole service', [taskOf(1, 'shutdown', 'shutdown')], undefined],
+    ['requires a full pass for a vacant slot', [taskOf(1, 'shutdown', 'shutdown')], undefined],
   ])('%s', (_name, tasks, created) => {
     const result = reconcileSlots({ ...input, tasksOf: () => tasks }, [1]);
     expect(result?.plan.create.length).toBe(created);

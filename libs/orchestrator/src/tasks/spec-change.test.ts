@@ -13,20 +13,20 @@ const spec = (task: Partial<TaskSpec>): ServiceSpec => ({
 
 test.each<[string, Partial<TaskSpec>, string]>([
   ['nothing', {}, 'none'],
-  ['more time to end', { container: { ...container, stopGracePeriodNs: 120e9 } }, 'in-place'],
-  ['another signal to end by', { container: { ...container, stopSignal: 'SIGINT' } }, 'in-place'],
+  ['the stop grace period', { container: { ...container, stopGracePeriodNs: 120e9 } }, 'in-place'],
+  ['the stop signal', { container: { ...container, stopSignal: 'SIGINT' } }, 'in-place'],
   [
-    'what is run before the signal',
+    'the pre-stop hook',
     { container: { ...container, hooks: { preStop: [{ command: ['sync'] }] } } },
     'in-place',
   ],
   [
-    'what is run after the start',
+    'the post-start hook',
     { container: { ...container, hooks: { postStart: [{ command: ['sync'] }] } } },
     'replace',
   ],
   ['the restart policy', { restart: { condition: 'on-failure' } }, 'in-place'],
-  ['places', { placement: { constraints: ['node.role==worker'] } }, 'in-place'],
+  ['the placement', { placement: { constraints: ['node.role==worker'] } }, 'in-place'],
   ['the image', { container: { image: 'db:2' } }, 'replace'],
 ])('classifies a change of %s', (_name, change, expected) => {
   expect(specChange(spec({}), spec(change))).toBe(expected);
