@@ -239,10 +239,7 @@ export class DockerApiServer {
   }
 }
 
-/**
- * Discards the rest of a small request body. A client that is cut off while sending reports a broken pipe instead of
- * the error response.
- */
+/** Discards a small unread body. A client cut off while sending would report that instead of the error response. */
 function drainBody(request: IncomingMessage): Promise<void> {
   return new Promise((resolve) => {
     let size = 0;

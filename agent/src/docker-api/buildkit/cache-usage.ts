@@ -38,10 +38,7 @@ const FIELDS: Readonly<Record<string, (record: UsageRecord) => string>> = {
   immutable: ({ mutable }) => String(!mutable),
 };
 
-/**
- * Compiles filters such as `type==regular,id~=abc`. A record must match every term of at least one filter.
- * @throws SwarmError for an unknown field.
- */
+/** Matches all terms of any filter, such as `type==regular,id~=abc`. @throws SwarmError for an unknown field. */
 export function usageFilter(filters: readonly string[]): UsagePredicate {
   const alternatives = filters
     .filter((filter) => filter !== '')

@@ -62,9 +62,7 @@ export class ClientSession {
     return openTunnel(this.#client.open('/moby.upload.v1.Upload/Pull', { metadata, signal })).end();
   }
 
-  /**
-   * Opens the stream that sends a result to the client. `exporter` is the index of the exporter in the Solve request.
-   */
+  /** Opens a stream to send a result to the client. `exporter` is an index into the Solve request's exporters. */
   saveFiles(exporter: number, signal: AbortSignal): GrpcRequest {
     const metadata = { 'buildkit-attachable-exporter-id': [String(exporter)] };
     return this.#client.open('/moby.filesync.v1.FileSend/DiffCopy', { metadata, signal });

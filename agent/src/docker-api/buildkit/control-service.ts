@@ -90,10 +90,7 @@ export function controlMethods(
   ]);
 }
 
-/**
- * Handles Control.Solve. Without a frontend, the client drives the build through the gateway API. Otherwise the build
- * runs here.
- */
+/** Handles Control.Solve. If the request names no frontend, the client drives the build through the gateway API. */
 async function solve(
   context: DockerApiContext,
   builds: ActiveBuilds,
@@ -180,10 +177,7 @@ async function sendProgress(
   }
 }
 
-/**
- * Handles Control.Session, which tunnels a session's HTTP/2 connection through the call. The daemon is the client on
- * that connection.
- */
+/** Handles Control.Session, which tunnels a reverse HTTP/2 connection: on it, the daemon calls the client. */
 async function tunnelSession(builds: ActiveBuilds, call: GrpcCall): Promise<void> {
   const id = call.metadata[SESSION_ID_HEADER]?.[0] ?? '';
   if (id === '') {

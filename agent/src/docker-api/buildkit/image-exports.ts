@@ -28,10 +28,7 @@ export function hasImageExporter(exporters: readonly Exporter[]): boolean {
   return exporters.some(({ type }) => IMAGE_TYPES.includes(type));
 }
 
-/**
- * Runs the exporters: tags the image or sends its files to the client. Returns the metadata for `--metadata-file` and
- * `--iidfile`.
- */
+/** Tags the image or sends its files to the client. Returns the metadata for `--metadata-file` and `--iidfile`. */
 export async function exportImage(request: ExportRequest): Promise<Record<string, string>> {
   const { run, exporters } = request;
   let response: Record<string, string> = {};

@@ -25,10 +25,7 @@ function readDer(bytes: Uint8Array, offset: number): DerValue {
 
 const EXPLICIT_VERSION_TAG = 0xa0;
 
-/**
- * Returns the DER-encoded subject of an X.509 certificate: the sixth field of the TBSCertificate (RFC 5280, section
- * 4.1).
- */
+/** Returns the DER subject of an X.509 certificate: the sixth field of TBSCertificate (RFC 5280, section 4.1). */
 export function subjectOfCertificate(der: Uint8Array): Uint8Array {
   const tbs = readDer(der, readDer(der, 0).contentStart);
   let offset = tbs.contentStart;

@@ -37,10 +37,7 @@ export interface ContainerCreateOptions {
   readonly echo: unknown;
 }
 
-/**
- * Converts a create request to the engine's container configuration.
- * @throws SwarmError `invalid_argument` or `unimplemented`, with a message that names the field.
- */
+/** Converts a create request. @throws SwarmError `invalid_argument` or `unimplemented` that names the field. */
 export function containerConfigOf(
   body: DockerContainerCreate,
   options: ContainerCreateOptions,

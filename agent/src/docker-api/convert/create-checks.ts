@@ -12,10 +12,7 @@ const MODES = {
   UTSMode: { values: ['', 'host'], name: 'UTS', isJoinable: false },
 } as const;
 
-/**
- * Rejects settings in a create request that would fail at start or be silently ignored.
- * @throws SwarmError `invalid_argument` with Docker's message.
- */
+/** Rejects settings that would fail at start or be silently ignored. @throws SwarmError with Docker's message. */
 export function checkCreate(body: DockerContainerCreate): void {
   const host = body.HostConfig ?? {};
   const message =

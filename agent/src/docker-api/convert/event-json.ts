@@ -37,10 +37,7 @@ function repositoryOf(image: string): string {
   return reference.ok ? familiarName(reference.value) : image;
 }
 
-/**
- * Applies the filters of `docker events`. Any value of a key may match, but all labels must. Names and IDs match by
- * prefix.
- */
+/** Applies event filters. Any value of a key may match, but all labels must. Names and IDs match by prefix. */
 export function matchesEvent(event: EngineEvent, filters: Filters): boolean {
   const isOneOf = (key: string, actual: readonly (string | undefined)[]): boolean => {
     const values = filters.get(key) ?? [];

@@ -5,10 +5,7 @@ import type { MountConfig, NamespaceConfig, ResourceConfig } from '../../engine/
 import { parseLink } from '../../engine/api/link-text.ts';
 import { createRequestOf } from './create-request.ts';
 
-/**
- * Returns the `HostConfig` of a container: the create request merged with Docker's defaults, with the current limits
- * and restart policy.
- */
+/** Merges the create request with Docker's defaults. Limits and the restart policy have their current values. */
 export function hostConfigToDocker(details: ContainerDetails): DockerHostConfigJson {
   const { config } = details;
   const { restartPolicy: restart } = config;
@@ -129,9 +126,7 @@ function limitsToDocker(resources: ResourceConfig): Readonly<Record<string, unkn
   };
 }
 
-/**
- * Returns the non-default `HostConfig` fields of a container that was not created through this API, such as a task's.
- */
+/** Returns the non-default fields of a container that was not created through this API, such as a task's. */
 function hostConfigOfTask({ config }: ContainerDetails): Readonly<Record<string, unknown>> {
   const { security = {}, network = {}, namespaces = {}, resources = {}, logging } = config;
   return compact({

@@ -3,10 +3,7 @@ import { SwarmError } from '@skep/kernel';
 /** Docker's default. */
 const DEFAULT_KEYS = 'ctrl-p,ctrl-q';
 
-/**
- * Parses `ctrl-p,ctrl-q` or `a,b` into the bytes a terminal sends for them.
- * @throws SwarmError `invalid_argument` for anything else.
- */
+/** Parses `ctrl-p,ctrl-q` or `a,b` into the bytes that a terminal sends. @throws SwarmError `invalid_argument`. */
 export function parseDetachKeys(text: string | undefined): Uint8Array {
   const keys = (text ?? DEFAULT_KEYS).split(',');
   return Uint8Array.from(keys, (key) => {
@@ -30,10 +27,7 @@ export class DetachKeyFilter {
     this.#keys = keys;
   }
 
-  /**
-   * Returns the bytes to forward and whether the sequence is complete. The keys of a failed partial match are
-   * forwarded.
-   */
+  /** Returns the bytes to forward, including those of a failed partial match, and whether the sequence is complete. */
   push(chunk: Uint8Array): { readonly pass: Uint8Array; readonly isDetached: boolean } {
     const pass: number[] = [];
     for (const byte of chunk) {

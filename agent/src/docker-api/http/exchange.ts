@@ -55,9 +55,7 @@ export class Exchange {
     });
   }
 
-  /**
-   * Returns a signal that aborts when the connection closes, or after `ms`. The connection can outlive this request.
-   */
+  /** Returns a signal that aborts after `ms` or when the connection, which can outlive this request, closes. */
   connectionEnds(ms: number): AbortSignal {
     const controller = new AbortController();
     const end = (): void => {
@@ -119,10 +117,7 @@ export class Exchange {
     return this.request;
   }
 
-  /**
-   * Parses the body as JSON. Returns undefined for an empty body.
-   * @throws SwarmError `too_large`, or `invalid_argument` for invalid JSON.
-   */
+  /** Parses a JSON body, or returns undefined if it is empty. @throws SwarmError `too_large` or `invalid_argument`. */
   async json(): Promise<unknown> {
     const bytes = await this.#readBody();
     if (bytes.length === 0) {

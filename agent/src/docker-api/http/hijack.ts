@@ -119,10 +119,7 @@ async function pumpOutput(source: Readable, socket: Duplex, frame: StreamName | 
   }
 }
 
-/**
- * Frees the memory of a written chunk. Few objects are allocated here, so the garbage collector rarely runs, and a long
- * stream would accumulate tens of megabytes.
- */
+/** Frees a written chunk. The garbage collector rarely runs here, so a long stream would hold tens of megabytes. */
 function freeChunk(chunk: Uint8Array): void {
   const { buffer } = chunk;
   // A small chunk is a slice of a shared pool.

@@ -3,9 +3,7 @@ import { IncomingMessage } from 'node:http';
 /** Returns whether a request hijacks its connection. */
 export type HijackPredicate = (method: string, url: string) => boolean;
 
-/**
- * The upgrade flag from Node's parser. It cannot be a field: the base constructor sets it before subclass fields exist.
- */
+/** The upgrade flag from Node's parser. The base constructor sets it before a subclass field would exist. */
 const parsedUpgrade = new WeakMap<IncomingMessage, boolean>();
 
 /**

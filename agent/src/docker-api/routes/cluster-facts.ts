@@ -7,9 +7,7 @@ import { subjectOfCertificate } from '../convert/certificate-subject.ts';
 
 let cached: { readonly pem: string; readonly info: DockerTlsInfo } | undefined;
 
-/**
- * Returns Docker's `TLSInfo` for the cluster CA. The last result is cached, because a node list needs it once per node.
- */
+/** Returns the `TLSInfo` of the cluster CA. The last result is cached, because node lists need it for every node. */
 export function tlsInfoOf(certificatePem: string): DockerTlsInfo {
   if (cached?.pem !== certificatePem) {
     cached = { pem: certificatePem, info: readTlsInfo(certificatePem) };

@@ -150,9 +150,7 @@ async function copyLogs(output: () => Writable, records: LogRecords, format: Log
 /** How long a stream stays open after its output ends, waiting for the container to exit. */
 const EXIT_WAIT_MS = 1000;
 
-/**
- * Returns a function that briefly waits for the container to exit, so that the exit code is set when the stream ends.
- */
+/** Returns a function that briefly waits for the container, so that its exit code is set when the stream ends. */
 function exitWaiter({ engine }: DockerApiContext, id: string, signal: AbortSignal): () => Promise<unknown> {
   return () =>
     engine.containers

@@ -4,10 +4,7 @@ import { SwarmError, containsIp, isSwarmError, requireIp, requirePrefix, type Ip
 import type { NetworkDetails } from '../../network/network-api.ts';
 import type { DockerApiContext } from '../context.ts';
 
-/**
- * Rejects a connect or disconnect that involves the host, none or container network mode, with Docker's messages.
- * @throws SwarmError `permission_denied` or `invalid_argument`.
- */
+/** Rejects a connect or disconnect in the host, none or container network mode. @throws SwarmError as Docker does. */
 export async function checkNetworkMode(
   { engine, networks }: DockerApiContext,
   change: { readonly network: string; readonly container: string },

@@ -20,10 +20,7 @@ const platformSchema = z.object({
   variant: z.string().nullish(),
 });
 
-/**
- * Parses the `platform` parameter, which is ignored before API 1.`minor`. It is an OCI platform in JSON, or the short
- * form `linux/arm64`.
- */
+/** Parses an OCI platform in JSON, or one such as `linux/arm64`. The parameter is ignored before API 1.`minor`. */
 export function platformParameter(
   exchange: Exchange,
   minor: number,

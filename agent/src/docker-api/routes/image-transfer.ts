@@ -19,10 +19,7 @@ import { isRepository, localTags, targetName, withTagParameter } from './image-n
 import { checkPulledPlatform, platformParameter, requirePlatform } from './image-platform.ts';
 import { credentialsOf } from './registry-credentials.ts';
 
-/**
- * Routes that pull, import, load, save and push images. They must precede those of images.ts, because `{name*}` is
- * greedy.
- */
+/** Routes that transfer images. They must precede those of images.ts, because `{name*}` is greedy. */
 export function imageTransferRoutes(context: DockerApiContext): Route[] {
   return [
     { method: 'POST', path: '/images/create', handle: (exchange) => create(context, exchange) },

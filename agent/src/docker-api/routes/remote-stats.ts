@@ -7,9 +7,7 @@ import { emptyStatsToDocker, statsToDocker, type DockerStats } from '../convert/
 
 const NANO = 1e9;
 const TASK_ID = /^[0-9a-z]{25}$/;
-/**
- * A name that ends with a task ID or a slot. Only these are looked up, so removed containers cause no manager requests.
- */
+/** Only names that end with a task ID or slot are looked up, so removed containers cause no manager requests. */
 const TASK_NAME = /(^|\.)[0-9a-z]{25}$|\.\d+$/;
 
 /** Resource usage of a task on another node, in the format of Docker's container stats. */
@@ -18,10 +16,7 @@ export interface RemoteStats {
   read(): Promise<DockerStats | undefined>;
 }
 
-/**
- * Finds a task by ID, name (`web.1`) or container name (`web.1.<id>`). Returns undefined if this node is not an active
- * manager or the task does not exist.
- */
+/** Finds a task by ID, name (`web.1`) or container name (`web.1.<id>`). Only an active manager finds any. */
 export async function findRemoteStats(
   { node, swarm }: Pick<DockerApiContext, 'node' | 'swarm'>,
   ref: string,
@@ -77,9 +72,7 @@ function nextPollMs(task: TaskUsage | undefined, nowMs: number): number {
   return Math.min(nowMs + intervalMs, Math.max(nowMs + POLL_INTERVAL_MIN_MS, atMs + intervalMs));
 }
 
-/**
- * Clients compute CPU usage from two samples, so this builds two that are one second apart at the last reported rate.
- */
+/** Clients compute CPU usage from two samples, so this builds two, one second apart at the last reported rate. */
 function toDockerStats(
   container: { readonly id: string; readonly name: string },
   task: TaskUsage,

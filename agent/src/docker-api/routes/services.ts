@@ -116,10 +116,7 @@ async function list(context: DockerApiContext, exchange: Exchange): Promise<void
 /** Docker's predefined networks. Clients refer to them by the ID of the local network. */
 const PREDEFINED = ['bridge', 'host', 'none'];
 
-/**
- * Resolves the network references of a spec to cluster network IDs.
- * @throws SwarmError `not_found`, or `permission_denied` for a local network.
- */
+/** Resolves networks to cluster IDs. @throws SwarmError `not_found`, or `permission_denied` for a local network. */
 async function withNetworkIds(
   { networks }: DockerApiContext,
   swarm: SwarmApi,
@@ -172,10 +169,7 @@ const CREDENTIALS_WARNING =
   'The registry credentials were not sent to the nodes, because some managers run an older version of Skep. ' +
   'Until all managers are upgraded, pull private images on each node first.';
 
-/**
- * 0.1.0 managers do not support credentials. Such a leader rejects the unknown field, and a newer one names the old
- * managers.
- */
+/** 0.1.0 does not support credentials. A 0.1.0 leader rejects the field, and a newer one names the old managers. */
 function requiresNewerManagers(error: unknown): boolean {
   return (
     isSwarmError(error) &&
@@ -184,10 +178,7 @@ function requiresNewerManagers(error: unknown): boolean {
   );
 }
 
-/**
- * Applies a change with the request's credentials. If the managers cannot store them, retries without them and adds a
- * warning.
- */
+/** Applies a change with the request's credentials. Retries without them, and warns, if the managers are too old. */
 async function withCredentials<T extends { readonly warnings?: string[] | undefined }>(
   exchange: Exchange,
   change: (auth: { readonly registryLogin?: RegistryCredentials }) => Promise<T>,

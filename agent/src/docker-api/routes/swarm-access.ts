@@ -11,10 +11,7 @@ const NO_LEADER =
 /** Kinds of swarm objects, as named in Docker's error messages. */
 export type SwarmKind = 'service' | 'node' | 'task' | 'secret' | 'config' | 'network' | 'swarm';
 
-/**
- * Runs `action` against the manager API. This node must be a manager.
- * @throws SwarmError with Docker's message and status.
- */
+/** Runs `action` against the manager API if this node is a manager. @throws SwarmError with Docker's message. */
 export async function onManager<T>(
   context: DockerApiContext,
   subject: { readonly kind: SwarmKind; readonly ref?: string },

@@ -6,10 +6,7 @@ import { Agent, request } from 'undici';
 
 /** Response timeout. A write has to wait for a quorum. */
 const RESPONSE_TIMEOUT_MS = 30_000;
-/**
- * How long a request is retried while the manager is not listening. At boot the manager starts shortly after swarmd,
- * and Docker clients do not retry.
- */
+/** Retry period for a manager that is not listening. At boot it starts after swarmd, and clients do not retry. */
 const CONNECT_TIMEOUT_MS = 5_000;
 const RETRY_INTERVAL_MS = 100;
 

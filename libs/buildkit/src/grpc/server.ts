@@ -18,10 +18,7 @@ export interface GrpcCall extends MessageStream {
   readonly signal: AbortSignal;
 }
 
-/**
- * Handles a call. A thrown {@link GrpcError} becomes its status. Any other error becomes `unknown` with the error's
- * message.
- */
+/** Handles a call. A thrown {@link GrpcError} becomes its status. Other errors become `unknown` with their message. */
 export type GrpcMethod = (call: GrpcCall) => Promise<void>;
 
 export interface GrpcServer {

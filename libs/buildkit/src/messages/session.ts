@@ -66,9 +66,7 @@ export const FILE_MODE = {
   sticky: 2 ** 20,
 } as const;
 
-/**
- * Tests a bit of {@link FILE_MODE}. It uses arithmetic, because JavaScript's bitwise operators treat bit 31 as a sign.
- */
+/** Tests a bit of {@link FILE_MODE} with arithmetic, because bitwise operators treat bit 31 as a sign. */
 export function hasMode(mode: number, bit: number): boolean {
   return Math.floor(mode / bit) % 2 === 1;
 }

@@ -93,10 +93,7 @@ volumes:
 `,
 };
 
-/**
- * Returns the `db` service for an application that needs MySQL. The root user can only connect from inside the
- * container.
- */
+/** Returns the `db` service of an application that needs MySQL. Root can only connect from inside the container. */
 const mariadb = (name: string): string => `  db:
     image: mariadb:11.4
     environment:
