@@ -53,7 +53,10 @@ const DOCKERFILE = 'dockerfile';
 
 /** Parses the options of the `dockerfile.v0` frontend. @throws SwarmError for unsupported options. */
 export function readFrontendOptions(options: Readonly<Record<string, string>>): FrontendOptions {
-  rejectUnsupported(options);
+  if (options['platform']?.includes(',') === true) {
+    const message = 'multi-platform builds are not supported: build once for each --platform';
+    throw new SwarmError('unimplemented', message);
+  }
   const text = (name: string): string | undefined => (options[name] === '' ? undefined : options[name]);
   const remote = text('context');
   const isRemote = remote !== undefined;
@@ -107,15 +110,6 @@ export function solveSettings(
       attributes.get('rewrite-timestamp') === '' ||
       parseBooleanOption(attributes.get('rewrite-timestamp')) === true,
   };
-}
-
-function rejectUnsupported(options: Readonly<Record<string, string>>): void {
-  if (options['platform']?.includes(',') === true) {
-    throw new SwarmError(
-      'unimplemented',
-      'multi-platform builds are not supported: build once for each --platform',
-    );
-  }
 }
 
 /** Returns the options that start with `prefix`, with the prefix removed. */

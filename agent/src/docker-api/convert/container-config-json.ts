@@ -3,6 +3,7 @@ import { CONFIG_DEFAULTS, compact, type DockerContainerConfigJson } from '@skep/
 import type { ContainerDetails } from '../../engine/api/container-api.ts';
 import type { HealthcheckConfig } from '../../engine/api/container-config.ts';
 import { createRequestOf } from './create-request.ts';
+import { toObjects } from './image-json.ts';
 
 const NANOS_PER_MS = 1e6;
 
@@ -40,10 +41,6 @@ function inheritedToDocker({ config, shown }: ContainerDetails): Readonly<Record
     StopSignal: shown.stopSignal,
     MacAddress: config.network?.attachments?.[0]?.macAddress,
   });
-}
-
-function toObjects(keys: readonly string[]): Readonly<Record<string, object>> {
-  return Object.fromEntries(keys.map((key) => [key, {}]));
 }
 
 function healthcheckToDocker(check: HealthcheckConfig): DockerContainerConfigJson['Healthcheck'] {

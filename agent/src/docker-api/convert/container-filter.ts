@@ -9,6 +9,7 @@ import {
 import { SwarmError } from '@skep/kernel';
 
 import type { ContainerSummary } from '../../engine/api/container-api.ts';
+import { isUp } from './container-json.ts';
 import { portsIn } from './port.ts';
 
 const SUPPORTED_FILTERS = [
@@ -83,17 +84,13 @@ export function selectContainers(
   const since = findReference(containers, filters, 'since');
   const selected = newestFirst.filter(
     (container) =>
-      (includeStopped || isUp(container)) &&
+      (includeStopped || isUp(container.state)) &&
       (before === undefined || container.createdAtMs < before.createdAtMs) &&
       (since === undefined || container.createdAtMs > since.createdAtMs) &&
       (selection.imageIds.has(container.imageId) || matchesAncestor(container, filters)) &&
       matchesContainer(container, filters),
   );
   return selection.limit > 0 ? selected.slice(0, selection.limit) : selected;
-}
-
-function isUp({ state }: ContainerSummary): boolean {
-  return state.status === 'running' || state.status === 'paused' || state.status === 'restarting';
 }
 
 function findReference(

@@ -99,7 +99,7 @@ function withoutStaleNetwork<T extends ContainerSummary>(summary: T): T {
   return isUp(summary.state) ? summary : { ...summary, interfaces: [], ports: [], exposedPorts: [] };
 }
 
-function isUp({ status }: ContainerState): boolean {
+export function isUp({ status }: ContainerState): boolean {
   return status === 'running' || status === 'paused' || status === 'restarting';
 }
 

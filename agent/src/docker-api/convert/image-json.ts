@@ -52,7 +52,7 @@ function orNull<T>(list: readonly T[]): readonly T[] | null {
   return list.length === 0 ? null : list;
 }
 
-function toObjects(keys: readonly string[]): Readonly<Record<string, object>> {
+export function toObjects(keys: readonly string[]): Readonly<Record<string, object>> {
   return Object.fromEntries(keys.map((key) => [key, {}]));
 }
 

@@ -82,17 +82,14 @@ function logOptions(exchange: Exchange): LogOptions {
   if (!stdout && !stderr) {
     throw new SwarmError('invalid_argument', "must specify at least one of 'stdout' or 'stderr'");
   }
-  const sinceMs = timeParameter(exchange, 'since');
-  const untilMs = timeParameter(exchange, 'until');
-  const tail = tailParameter(exchange);
   return defined({
     stdout,
     stderr,
     follow: exchange.flag('follow'),
     signal: exchange.signal,
-    sinceMs,
-    untilMs,
-    tail,
+    sinceMs: timeParameter(exchange, 'since'),
+    untilMs: timeParameter(exchange, 'until'),
+    tail: tailParameter(exchange),
   });
 }
 

@@ -107,12 +107,7 @@ function stateRoutes({ engine: { containers } }: DockerApiContext): Route[] {
 }
 
 function stopOptions(exchange: Exchange): { readonly signal?: string; readonly timeoutSeconds?: number } {
-  const signal = exchange.text('signal');
-  const timeoutSeconds = exchange.integer('t');
-  return defined({
-    signal,
-    timeoutSeconds,
-  });
+  return defined({ signal: exchange.text('signal'), timeoutSeconds: exchange.integer('t') });
 }
 
 async function list({ engine }: DockerApiContext, exchange: Exchange): Promise<void> {

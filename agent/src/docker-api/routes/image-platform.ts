@@ -1,5 +1,5 @@
 import { isAtLeast } from '@skep/docker-api';
-import { SwarmError } from '@skep/kernel';
+import { SwarmError, unwrap } from '@skep/kernel';
 import {
   formatPlatform,
   isIndexType,
@@ -37,21 +37,13 @@ export function platformParameter(
 
 /** @throws SwarmError `invalid_argument` if `text` is not a platform. */
 export function readPlatform(text: string): Platform {
-  const parsed = parsePlatform(text.trimStart().startsWith('{') ? fromJson(text) : text);
-  if (!parsed.ok) {
-    throw parsed.error;
-  }
-  return parsed.value;
+  return unwrap(parsePlatform(text.trimStart().startsWith('{') ? fromJson(text) : text));
 }
 
 function fromJson(text: string): string {
   try {
     const { os, architecture, variant } = platformSchema.parse(JSON.parse(text));
-    return [
-      os,
-      architecture,
-      ...(variant === null || variant === undefined || variant === '' ? [] : [variant]),
-    ].join('/');
+    return [os, architecture, ...(variant ? [variant] : [])].join('/');
   } catch (cause) {
     throw new SwarmError(
       'invalid_argument',

@@ -12,7 +12,7 @@ import {
   parseFilters,
   parseRequestTimeMs,
 } from '@skep/docker-api';
-import { isSwarmError } from '@skep/kernel';
+import { isSwarmError, unwrap } from '@skep/kernel';
 
 import type { EngineEvent } from '../../engine/api/engine-api.ts';
 import type { NodeControlInfo } from '../../supervise/node-control.ts';
@@ -177,14 +177,7 @@ const EVENTS_PENDING_MAX = 10_000;
 
 function timeParameter(exchange: Exchange, name: string): number | undefined {
   const text = exchange.text(name);
-  if (text === undefined) {
-    return undefined;
-  }
-  const parsed = parseRequestTimeMs(text);
-  if (!parsed.ok) {
-    throw parsed.error;
-  }
-  return parsed.value;
+  return text === undefined ? undefined : unwrap(parseRequestTimeMs(text));
 }
 
 async function events({ engine }: DockerApiContext, exchange: Exchange): Promise<void> {
