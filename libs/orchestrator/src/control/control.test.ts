@@ -237,7 +237,7 @@ describe('services', () => {
     expect(update('first', created)).toBe('not refused');
     const first = version();
     writeStatus('completed');
-    expect(update('of somebody who has not seen the first', created)).toMatch(/update out of sequence/);
+    expect(update('stale', created)).toMatch(/update out of sequence/);
     expect(update('second', first)).toBe('not refused');
     expect(update('from the future', version() + 1)).toMatch(/update out of sequence/);
   });

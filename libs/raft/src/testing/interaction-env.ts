@@ -65,7 +65,7 @@ export class InteractionEnv {
       case 'nodes':
         this.#addNodes(id, named);
         break;
-      case 'learn-nothing':
+      case 'add-empty':
         this.#addEmpty(id, named);
         break;
       case 'campaign':
@@ -105,10 +105,10 @@ export class InteractionEnv {
       case 'stabilize':
         this.#stabilize(args.map(Number));
         break;
-      case 'cut':
+      case 'partition':
         args.forEach((arg) => this.#partitioned.add(Number(arg)));
         break;
-      case 'mend':
+      case 'heal':
         this.#partitioned.clear();
         break;
       case 'crash':
