@@ -26,7 +26,7 @@ export type AttachmentPorts = Pick<PartPorts, 'newId' | 'view' | 'update' | 'lea
 /** Gives addresses on networks of the cluster to containers that are no tasks, as their nodes tell of them. */
 export class AttachmentService {
   readonly #ports: AttachmentPorts;
-  readonly #picker = new AddressAllocator();
+  readonly #allocator = new AddressAllocator();
 
   constructor(ports: AttachmentPorts) {
     this.#ports = ports;
@@ -84,7 +84,7 @@ export class AttachmentService {
     if (!this.#ports.isLeader()) {
       throw notLeader(this.#ports.leaderAddr());
     }
-    const env = { newId: this.#ports.newId, picker: this.#picker };
+    const env = { newId: this.#ports.newId, allocator: this.#allocator };
     for (;;) {
       const context = systemContext<ReturnType<typeof setAttachments>>(this.#ports, {
         name: `node:${nodeId}`,

@@ -56,7 +56,7 @@ export class ControlLoops {
   readonly #ports: ControlLoopPorts;
   readonly #work = new WorkList();
   readonly #wakeTimes = new WakeTimes();
-  #picker = new AddressAllocator();
+  #allocator = new AddressAllocator();
   #stops: (() => void)[] = [];
   #cancelTurn: (() => void) | undefined;
   #turnAtMs = Number.POSITIVE_INFINITY;
@@ -80,7 +80,7 @@ export class ControlLoops {
     this.#term += 1;
     this.#isTurning = false;
     this.#failures = 0;
-    this.#picker = new AddressAllocator();
+    this.#allocator = new AddressAllocator();
     this.#stops = [
       this.#ports.onApplied((applied) => this.#noteApplied(applied)),
       this.#ports.onRestored(() => this.#rebuild()),
@@ -192,7 +192,7 @@ export class ControlLoops {
       work: this.#work,
       createMax: this.#ports.createMax ?? TURN_CREATE_MAX,
       wakeTimes: this.#wakeTimes,
-      picker: this.#picker,
+      allocator: this.#allocator,
       newId: this.#ports.newId,
       onProblem: (problem) => {
         this.#ports.log.warn(problem, 'allocation failed');

@@ -31,7 +31,7 @@ describe('a service that is as it should be', () => {
           work,
           createMax: 100,
           wakeTimes: new WakeTimes(),
-          picker: new AddressAllocator(),
+          allocator: new AddressAllocator(),
           newId: cluster.newId,
           onProblem: () => undefined,
         });

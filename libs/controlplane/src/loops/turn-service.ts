@@ -31,7 +31,7 @@ export function turnService(tx: WriteTx, serviceId: string, context: ServiceCont
     work.noteLook(serviceId);
     return false;
   }
-  const { service, error } = allocateService(tx, stored, context.picker);
+  const { service, error } = allocateService(tx, stored, context.allocator);
   if (error !== undefined) {
     context.onProblem({ kind: 'service', id: serviceId, message: error.message });
   }

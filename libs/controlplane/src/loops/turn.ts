@@ -22,7 +22,7 @@ export interface TurnContext {
   readonly createMax: number;
   readonly work: WorkList;
   readonly wakeTimes: WakeTimes;
-  readonly picker: AddressAllocator;
+  readonly allocator: AddressAllocator;
   readonly newId: () => string;
   /** Told of what could not be allocated. */
   readonly onProblem: (problem: {
@@ -136,7 +136,11 @@ function tasksToPlace(tx: ReadTx, created: readonly Task[], work: WorkList): Tas
 }
 
 /** Answers how many tasks were left without address or node. */
-function placeTasks(tx: WriteTx, tasks: readonly Task[], { work, picker, volumes }: ServiceContext): number {
+function placeTasks(
+  tx: WriteTx,
+  tasks: readonly Task[],
+  { work, allocator, volumes }: ServiceContext,
+): number {
   const ready: Task[] = [];
   let left = Math.max(0, tasks.length - TURN_PLACE_MAX);
   for (const { id } of tasks.slice(0, TURN_PLACE_MAX)) {
@@ -145,7 +149,7 @@ function placeTasks(tx: WriteTx, tasks: readonly Task[], { work, picker, volumes
     if (task === undefined || service === undefined || !isPlaceable(task)) {
       continue;
     }
-    if (task.status.state === 'pending' || allocateTask(tx, service, task, picker)) {
+    if (task.status.state === 'pending' || allocateTask(tx, service, task, allocator)) {
       ready.push(tx.get('task', id) ?? task);
     } else {
       left += 1;

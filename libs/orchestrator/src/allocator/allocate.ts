@@ -30,12 +30,12 @@ export function allocateNetwork(tx: WriteTx, network: Network): SwarmError | und
 export function allocateService(
   tx: WriteTx,
   service: Service,
-  picker: AddressAllocator,
+  allocator: AddressAllocator,
 ): { readonly service: Service; readonly error?: SwarmError } {
   if (service.pendingDelete === true) {
     return { service };
   }
-  const endpoint = chooseEndpoint(tx, service, picker);
+  const endpoint = chooseEndpoint(tx, service, allocator);
   if (!endpoint.ok) {
     return { service, error: endpoint.error };
   }
@@ -50,9 +50,14 @@ export function allocateService(
  * Allocates a new task's addresses and moves it from NEW to PENDING. On failure, the task stays NEW and its status
  * records the error. Returns whether the task can be scheduled.
  */
-export function allocateTask(tx: WriteTx, service: Service, task: Task, picker: AddressAllocator): boolean {
+export function allocateTask(
+  tx: WriteTx,
+  service: Service,
+  task: Task,
+  allocator: AddressAllocator,
+): boolean {
   const memberships = membershipsOf(tx, service.spec);
-  const attachments = memberships.ok ? chooseAttachments(tx, memberships.value, picker) : memberships;
+  const attachments = memberships.ok ? chooseAttachments(tx, memberships.value, allocator) : memberships;
   if (!attachments.ok) {
     recordAllocationError(tx, task, attachments.error);
     return false;

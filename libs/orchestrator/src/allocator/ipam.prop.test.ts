@@ -76,10 +76,10 @@ test('allocates every address of the range except the gateway, network and broad
         });
         const subnet = requirePrefix(text);
         const seen = new Set<string>();
-        const picker = new AddressAllocator();
+        const allocator = new AddressAllocator();
         for (;;) {
           const stored = store.view.get('network', network.id)!;
-          const chosen = picker.choose(store.view, stored);
+          const chosen = allocator.choose(store.view, stored);
           if (!chosen.ok) {
             expect(chosen.error.message).toBe('could not find an available IP on network n');
             break;

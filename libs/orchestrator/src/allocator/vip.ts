@@ -64,7 +64,7 @@ export function membershipsOf(tx: ReadTx, spec: Service['spec']): Result<Members
 export function chooseEndpoint(
   tx: ReadTx,
   service: Service,
-  picker: AddressAllocator,
+  allocator: AddressAllocator,
 ): Result<ServiceEndpoint> {
   const ports = choosePorts(tx, service);
   if (!ports.ok) {
@@ -87,7 +87,7 @@ export function chooseEndpoint(
     }
     const address =
       staticIp === undefined
-        ? picker.choose(tx, network)
+        ? allocator.choose(tx, network)
         : staticAddress(tx, network, { wanted: staticIp, service });
     if (!address.ok) {
       return address;
@@ -116,11 +116,11 @@ function staticAddress(
 export function chooseAttachments(
   tx: ReadTx,
   memberships: readonly Membership[],
-  picker: AddressAllocator,
+  allocator: AddressAllocator,
 ): Result<NetworkAttachment[]> {
   const attachments: NetworkAttachment[] = [];
   for (const { network, aliases } of memberships) {
-    const address = picker.choose(tx, network);
+    const address = allocator.choose(tx, network);
     if (!address.ok) {
       return address;
     }

@@ -10,7 +10,7 @@ import { removeNode } from './node.ts';
 
 /** A store with two nodes, a small attachable network `open`, and a non-attachable network `closed`. */
 class AttachmentFixture extends TestStore {
-  readonly picker = new AddressAllocator();
+  readonly allocator = new AddressAllocator();
 
   constructor() {
     super();

@@ -46,7 +46,7 @@ export type AttachmentResult = {
 export function setAttachments(
   tx: WriteTx,
   { nodeId, containers }: { readonly nodeId: string; readonly containers: readonly NodeContainer[] },
-  env: ControlEnv & { readonly picker: AddressAllocator },
+  env: ControlEnv & { readonly allocator: AddressAllocator },
 ): { readonly places: readonly AttachmentResult[]; readonly isWhole: boolean } {
   if (tx.get('node', nodeId) === undefined) {
     throw new SwarmError('not_found', `node ${nodeId} is not part of this cluster`);
@@ -71,7 +71,7 @@ export function setAttachments(
       return { places: results, isWhole: false };
     }
     const before = existing.get(container.containerId);
-    const allocated = allocateAddresses(tx, container, { before, picker: env.picker });
+    const allocated = allocateAddresses(tx, container, { before, allocator: env.allocator });
     results.push(...allocated.places);
     changes += writeAttachment(tx, { nodeId, container, before, networks: allocated.networks }, env) ? 1 : 0;
   }
@@ -110,7 +110,7 @@ function writeAttachment(
 function allocateAddresses(
   tx: ReadTx,
   { containerId, networks }: NodeContainer,
-  context: { readonly before: Attachment | undefined; readonly picker: AddressAllocator },
+  context: { readonly before: Attachment | undefined; readonly allocator: AddressAllocator },
 ): { readonly places: AttachmentResult[]; readonly networks: NetworkAttachment[] } {
   const results: AttachmentResult[] = [];
   const joined = new Map<string, NetworkAttachment>();
@@ -139,7 +139,7 @@ function addressFor(
   context: {
     readonly wish: AttachmentRequest;
     readonly before: Attachment | undefined;
-    readonly picker: AddressAllocator;
+    readonly allocator: AddressAllocator;
   },
 ): string {
   const { name, attachable } = network.spec;
@@ -156,7 +156,7 @@ function addressFor(
     throw new SwarmError('failed_precondition', `network ${name} has no subnet yet; try again in a moment`);
   }
   if (staticIp === undefined) {
-    const chosen = context.picker.choose(tx, network);
+    const chosen = context.allocator.choose(tx, network);
     if (!chosen.ok) {
       throw chosen.error;
     }

@@ -13,7 +13,7 @@ const SUBNET = { subnet: '10.20.0.0/28', auxAddresses: { printer: '10.20.0.2' } 
 
 /** A store with a small network `inner`, and a network `auto` with a dynamic subnet. */
 class AddressFixture extends TestStore {
-  readonly picker = new AddressAllocator();
+  readonly allocator = new AddressAllocator();
 
   constructor() {
     super();
@@ -33,7 +33,7 @@ class AddressFixture extends TestStore {
 
   /** Runs the allocator, checks its invariants, and returns each service's VIP. */
   addresses(): Record<string, string | undefined> {
-    this.run((tx) => tx.list('service').forEach((service) => allocateService(tx, service, this.picker)));
+    this.run((tx) => tx.list('service').forEach((service) => allocateService(tx, service, this.allocator)));
     checkUniqueAllocations(this.view);
     expect(findAddressLeak(this.view)).toBeUndefined();
     return Object.fromEntries(
@@ -94,7 +94,7 @@ test.each<[string, string, Partial<ServiceSpec>, string]>([
       networks: [],
       status: { state: 'new', atMs: 0, message: '' },
     });
-    allocateTask(tx, service!, task, fixture.picker);
+    allocateTask(tx, service!, task, fixture.allocator);
   });
   expect(fixture.view.get('task', 't1')?.networks[0]?.addresses).toEqual(['10.20.0.3/28']);
   expect(
