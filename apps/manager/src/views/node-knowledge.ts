@@ -1,15 +1,15 @@
 import type { Node } from '@skep/model';
 
-/** What a manager knows of the nodes while it has a leader, or since when it has none. */
+/** Whether this manager's information about the nodes is current. */
 export interface Knowledge {
-  /** The node of this manager, which it knows at any time. */
+  /** This manager's node, whose state it always knows. */
   readonly selfId: string;
   readonly leaderlessSinceMs: number | undefined;
 }
 
 /**
- * A node as it is known now. Only the leader hears the nodes: without one the last state is old news, and is not shown
- * as if it were still so.
+ * Returns a node as it may be shown. Only the leader receives heartbeats, so without a leader the stored state is stale
+ * and is shown as unknown.
  */
 export function asKnownNow(node: Node, { selfId, leaderlessSinceMs }: Knowledge): Node {
   if (leaderlessSinceMs === undefined) {

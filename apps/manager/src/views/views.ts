@@ -37,12 +37,15 @@ import type { ReadTx } from '@skep/store';
 import type { Principal } from '../access/principal.ts';
 import { toGitSummary } from './git-view.ts';
 
-/** Filter for the objects of a stack. */
+/** Returns the label filter that selects the objects of a stack. */
 export function stackLabel(stack: string): string {
   return `${STACK_LABEL}=${stack}`;
 }
 
-/** Stored objects in the form in which they leave the manager: the one place where secrets are left out. */
+/**
+ * Returns the cluster without its secrets. The functions in this file are the only place that removes secrets from
+ * stored objects.
+ */
 export function toClusterView(cluster: Cluster): ClusterView {
   const {
     ca,
@@ -67,8 +70,8 @@ export function toClusterView(cluster: Cluster): ClusterView {
 }
 
 /**
- * SHA-256 of a certificate as every tool shows it. The stored one is Swarm's digest of the PEM text, by which join tokens
- * are made.
+ * Returns the standard SHA-256 fingerprint of a certificate. The stored one is Swarm's digest of the PEM text, which
+ * join tokens use.
  */
 function fingerprintOf(certificatePem: string): string {
   const [body = ''] = certificatePem.split('-----END', 1);
@@ -90,14 +93,14 @@ export function toConfigDataView(config: Config): ConfigDataView {
   return { ...config, data: Buffer.from(config.data).toString('base64') };
 }
 
-/** `sessions`: how many are open. */
+/** `sessions` is the number of open sessions. */
 export function toUserView(user: User, sessions: number, nowMs: number): UserView {
   const { passwordHash: _passwordHash, link, ...rest } = user;
   const linkExpiresAtMs = link !== undefined && link.expiresAtMs > nowMs ? link.expiresAtMs : undefined;
   return defined({ ...rest, sessions, linkExpiresAtMs });
 }
 
-/** A token made on a manager host has an owner `local:<id>` that is no user. */
+/** A token that was created on a manager host has the owner `local:<id>`, which is not a user. */
 export function toTokenView(tx: ReadTx, token: ApiToken): TokenView {
   const { tokenSha256: _tokenSha256, ...rest } = token;
   return { ...rest, ownerName: tx.get('user', token.ownerId)?.name ?? token.ownerId.split(':')[0] ?? '' };
@@ -108,14 +111,14 @@ export function toServiceView(tx: ReadTx, service: Service): ServiceView {
 }
 
 /**
- * Tasks that run, and that should: Docker's ServiceStatus. What ran on a host that is down is not known to run; once the
- * host is called down, others take its place.
+ * Returns the running and desired task counts, like Docker's ServiceStatus. Tasks on a node that is down do not count
+ * as running.
  */
 export function countTasks(tx: ReadTx, service: Service): TaskCounts {
   return countIn(service, tx.tasksByService(service.id), (id) => tx.get('node', id));
 }
 
-/** The same from the tasks of the service. */
+/** Like {@link countTasks}, for a given list of tasks. */
 export function countIn(service: Service, tasks: readonly Task[], nodeOf: NodeLookup): TaskCounts {
   const { mode } = service.spec;
   const running = tasks.filter(({ status, nodeId = '' }) => {
@@ -164,12 +167,11 @@ function completed(service: Service, tasks: readonly Task[]): number {
   ).length;
 }
 
-/** The services of a stack. */
 export function servicesOfStack(tx: ReadTx, name: string): Service[] {
   return tx.list('service').filter(({ spec }) => spec.labels?.[STACK_LABEL] === name);
 }
 
-/** Without its text, and of what it follows only what everybody may know. */
+/** Returns a stack without its source and its private Git settings. */
 export function toStackRow(stack: Stack): StackRow {
   const { source: _source, variables: _variables, copies: _copies, git, deployedAtMs, ...row } = stack;
   return {
@@ -179,7 +181,6 @@ export function toStackRow(stack: Stack): StackRow {
   };
 }
 
-/** `services`: those of the stack. */
 export function toStackView(tx: ReadTx, stack: Stack, services: readonly Service[]): StackView {
   const counts = services.map((service) => {
     const tasks = countTasks(tx, service);
@@ -215,7 +216,7 @@ export function toMeView(
   });
 }
 
-/** An event that is still in the store. */
+/** Converts an event that is still in the store. */
 export function toEventView(entry: HistoryEntry): EventView | undefined {
   if (entry.record.type !== 'event') {
     return undefined;

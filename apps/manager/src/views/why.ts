@@ -12,7 +12,7 @@ import {
 } from '@skep/reasons';
 import type { ReadTx } from '@skep/store';
 
-/** Who reads, and when. */
+/** The language and the time for which findings are explained. */
 export interface Reading {
   readonly reader: Reader;
   readonly nowMs: number;
@@ -30,7 +30,7 @@ export function nodesOf(tx: ReadTx): NodeLookup {
   return (id): Node | undefined => tx.get('node', id);
 }
 
-/** Nodes as they are now, also when the view is over. */
+/** Returns a lookup over a copy of the nodes, which stays valid after the transaction. */
 export function nodesNow(tx: ReadTx): NodeLookup {
   const nodes = new Map(tx.list('node').map((node) => [node.id, node]));
   return (id) => nodes.get(id);

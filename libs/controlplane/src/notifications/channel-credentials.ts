@@ -4,13 +4,13 @@ import { SwarmError, type RandomBytes } from '@skep/kernel';
 import type { Cluster } from '@skep/model';
 import { z } from 'zod';
 
-/** What nobody reads of a channel. */
+/** The secrets of a channel. They are stored encrypted, and the API never returns them. */
 export const ChannelKeys = z.strictObject({
-  /** The whole address of a webhook. */
+  /** The complete webhook URL. */
   url: z.string().optional(),
-  /** Signs what is sent there. */
+  /** The HMAC key that signs webhook requests. */
   signWith: z.string().optional(),
-  /** Of the login at the mail server. */
+  /** The SMTP password. */
   password: z.string().optional(),
 });
 export type ChannelKeys = z.infer<typeof ChannelKeys>;
@@ -21,7 +21,7 @@ const TAG_BYTES = 16;
 
 type Owner = Pick<Cluster, 'id' | 'ca'>;
 
-/** Only managers have the key of the cluster's authority, from which this one is made. */
+/** Derives the encryption key from the CA key, which only managers have. */
 function keyOf({ id, ca }: Owner): Uint8Array {
   return new Uint8Array(hkdfSync('sha256', ca.keyPem, id, 'skep notification channels', 32));
 }
@@ -33,7 +33,7 @@ export function sealKeys(cluster: Owner, keys: ChannelKeys, randomBytes: RandomB
   return Buffer.concat([iv, cipher.getAuthTag(), sealed]).toString('base64');
 }
 
-/** @throws SwarmError `data_loss` for what another cluster sealed. */
+/** @throws SwarmError `data_loss` if another cluster encrypted them. */
 export function openKeys(cluster: Owner, sealed: string): ChannelKeys {
   const bytes = Buffer.from(sealed, 'base64');
   try {

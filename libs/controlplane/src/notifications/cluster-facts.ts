@@ -7,7 +7,7 @@ import { serviceSummary } from '../service-summary.ts';
 import type { ClusterFacts } from './conditions.ts';
 import { incidentOf, type VolumeEvent } from './volume-events.ts';
 
-/** What the leader knows of everything that may be worth a message. */
+/** Collects the inputs of the alert conditions from the store and the node reports. */
 export function clusterFacts(
   tx: ReadTx,
   usage: UsageView,

@@ -19,7 +19,7 @@ function node(id: string, more: Partial<Node> = {}): Node {
   };
 }
 
-/** A service without tasks: down, unless none are wanted. */
+/** A service without tasks. It is down unless it has no replicas. */
 function service(id: string, replicas: number, updateStatus?: Service['updateStatus']): Service {
   const spec: Service['spec'] = {
     name: `shop_${id}`,
@@ -85,7 +85,7 @@ test('a rollout is told by how it ended, and is no news for long', () => {
     `error news:back:web:${at} service.rolledBack`,
   ]);
   expect(told(web({ ...status('completed'), completedAtMs: NOW - NEWS_MS - 1 }))).toEqual([]);
-  // An update may be what mends a service that is down.
+  // An update may fix a service that is down.
   const updating = look({ services: [service('web', 2, status('updating'))] });
   expect(updating.conditions).toEqual([]);
   expect([...updating.unsure]).toContain('service:web');

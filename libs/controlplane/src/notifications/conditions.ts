@@ -21,33 +21,33 @@ import {
   type SummarisedService,
 } from '@skep/reasons';
 
-/** What a message can be about. */
+/** The object that an alert is about. */
 export interface Subject {
   readonly kind: NotificationKind;
   readonly name: string;
   readonly stack?: string | undefined;
 }
 
-/** Something that is so now and that people may have to know. */
+/** An alert condition that currently holds. */
 export interface Condition extends Subject {
-  /** The same for as long as it is the same trouble. */
+  /** Identifies the alert across evaluations and leaders. */
   readonly key: string;
   readonly severity: NotificationSeverity;
   readonly finding: Finding;
-  /** How long it must last before it is told. */
+  /** How long the condition must hold before the alert fires. */
   readonly holdMs: number;
 }
 
-/** The cluster in the eyes of whoever decides what is told. */
+/** The result of evaluating all alert conditions. */
 export interface Situation {
   readonly conditions: readonly Condition[];
-  /** Troubles that nobody can judge at the moment: they neither begin nor end. */
+  /** Keys of conditions that cannot be evaluated now. Their alerts neither fire nor resolve. */
   readonly unsure: ReadonlySet<string>;
-  /** What a key is about; undefined when that is no longer there. */
+  /** Returns the subject of a key, or undefined if it was removed. */
   readonly subjectOf: (key: string) => Subject | undefined;
 }
 
-/** Room on a node's disk, as it measured it last. */
+/** The latest disk usage that a node reported. */
 export interface DiskFacts {
   readonly diskBytes?: number | undefined;
   readonly diskFreeBytes?: number | undefined;
@@ -60,7 +60,7 @@ export interface ClusterFacts {
   readonly services: readonly SummarisedService[];
   readonly diskOf: (nodeId: string) => DiskFacts | undefined;
   readonly rootEndsMs: number | undefined;
-  /** The newest backup of the schedule, and what it lacks. */
+  /** The newest scheduled backup and its missing parts. */
   readonly backup:
     | (Pick<BackupRecord, 'rev' | 'error'> & { readonly missing: readonly string[] })
     | undefined;
@@ -78,20 +78,20 @@ export interface VolumeIncident extends Omit<Subject, 'kind'> {
   readonly finding: Finding;
 }
 
-/** Keys of what happened once. It is told or not, but never "well again". */
+/** Key prefix of one-time events, which are never resolved. */
 const NEWS = 'news:';
 export const isNews = (key: string): boolean => key.startsWith(NEWS);
-/** What happened longer ago is no news. */
+/** Older one-time events are not sent. */
 export const NEWS_MS = 900_000;
 
 const DAY_MS = 86_400_000;
 const MINUTE_MS = 60_000;
 const ROOT_DAYS = 30;
-/** Nodes renew at half of the time; with less than this part of it left, something is in the way. */
+/** Nodes renew their certificate at half of its lifetime. With less than this fraction left, renewal is failing. */
 const CERTIFICATE_PART_LEFT = 0.25;
 const DISK_PART_FREE = 0.1;
 
-/** Tasks are moved, started again and placed by themselves. Only what that does not mend is told. */
+/** The orchestrator restarts and reschedules tasks. An alert fires only if that does not fix the service in time. */
 const SERVICE_HOLD_MS: Readonly<Record<string, number>> = {
   'service.down': MINUTE_MS,
   'service.looping': 10_000,
@@ -101,12 +101,12 @@ const SERVICE_HOLD_MS: Readonly<Record<string, number>> = {
 const DEGRADED_HOLD_MS = 5 * MINUTE_MS;
 const RECOVERY_HOLD_MS = 60 * MINUTE_MS;
 
-/** Everything that is worth a message, if it lasts. */
+/** Evaluates all alert conditions. */
 export function situationOf(facts: ClusterFacts): Situation {
   const { nodes, services } = facts;
   const byId = new Map(nodes.map((node) => [node.id, node]));
   const summaries = new Map(services.map((each) => [each.service.id, each]));
-  // Whoever decides has a majority behind them.
+  // Only a leader evaluates, so there is a quorum.
   const problems = problemsOf({ nodes, services, quorum: true });
   const disks = nodes.map((node) => diskCondition(node, facts.diskOf(node.id)));
   return {
@@ -122,7 +122,7 @@ export function situationOf(facts: ClusterFacts): Situation {
     unsure: new Set([
       ...nodes.filter((_, at) => disks[at] === 'unknown').map(({ id }) => `disk:${id}`),
       ...nodes.filter(({ status }) => status.state !== 'ready').flatMap(conditionKeys),
-      // One message for a host: that a manager is lost says that its node is.
+      // One alert per host: an unreachable manager implies its node.
       ...problems.flatMap((problem) => (problem.kind === 'manager' ? `node:${problem.node.id}` : [])),
       ...services.filter(isOnItsWay).map(({ service }) => `service:${service.id}`),
     ]),
@@ -150,7 +150,7 @@ export function situationOf(facts: ClusterFacts): Situation {
   };
 }
 
-/** An update may be what mends a service: until it has ended, nobody knows. */
+/** Whether the service is unhealthy or updating. Its alert does not resolve until the outcome is known. */
 function isOnItsWay({ summary: { state } }: SummarisedService): boolean {
   return !['ok', 'off'].includes(state.family) && state.label !== 'service.rolledBack';
 }
@@ -176,14 +176,14 @@ function ofProblem(
         return undefined;
       }
       const key = `${kind}:${node.id}`;
-      // One that is silent since a leader was chosen has a minute to come back by itself.
+      // A node has a minute to reconnect, for example after an election.
       return { key, kind, severity, name: nodeName(node), finding: trouble, holdMs: MINUTE_MS };
     }
     case 'service': {
       const { service, state } = problem;
       const summary = summaries.get(service.id)?.summary;
       const finding = summary && serviceProblem(service, summary, nodeOf);
-      // Going back is told as news, and who has paused an update knows it.
+      // A rollback is a one-time event, and a user who paused an update needs no alert.
       const isKnown = ['service.rolledBack', 'service.rollingBack'].includes(state.label);
       if (finding === undefined || isKnown || pausedBy(service) !== undefined) {
         return undefined;
@@ -232,7 +232,7 @@ function incidentCondition({ id, ...incident }: VolumeIncident): Condition {
   return { ...incident, key: `${NEWS}volume:${id}`, kind: 'service', holdMs: 0 };
 }
 
-/** A rollout that has ended: well, or back where it began. */
+/** Returns the one-time event for a rollout that completed or was rolled back. */
 function newsOf(service: ServiceFacts, nowMs: number): Condition | undefined {
   const { state, startedAtMs, completedAtMs } = service.updateStatus ?? {};
   const atMs = completedAtMs ?? startedAtMs ?? 0;
@@ -241,7 +241,7 @@ function newsOf(service: ServiceFacts, nowMs: number): Condition | undefined {
   }
   const about = { kind: 'rollout', ...aboutService(service), holdMs: 0 } as const;
   const params = { self: service.spec.name };
-  // One that a person asked for is told when it has ended; one that a failure caused, at once.
+  // A manual rollback is reported when it completes, and an automatic one at once.
   // Only an automatic rollback drops the previous spec.
   const isCaused =
     state?.startsWith('rollback') === true &&

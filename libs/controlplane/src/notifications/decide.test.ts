@@ -9,7 +9,7 @@ const SECOND = 1000;
 const MINUTE = 60 * SECOND;
 const START = 1_800_000_000_000;
 
-/** Leaders that look every ten seconds, and keep nothing from each other but what was told. */
+/** A series of leaders that evaluate every ten seconds and share only the replicated alert state. */
 class Leaders {
   nowMs = START;
   notified: Notified | undefined;
@@ -19,7 +19,7 @@ class Leaders {
   readonly gone = new Set<string>();
   isWanted: (notice: Notice) => boolean = () => true;
 
-  /** Looks for some time; `conditions` may depend on the time since the beginning. */
+  /** Evaluates for a duration. `conditions` gets the time since the start. */
   run(
     forMs: number,
     conditions: (atMs: number) => readonly Condition[],

@@ -4,20 +4,20 @@ import type { Finding } from '@skep/reasons';
 
 import { NEWS_MS, isNews, type Condition, type Situation, type Subject } from './conditions.ts';
 
-/** Messages within an hour, at most. Of good news and warnings there may be fewer, so that the gravest has room. */
+/** The hourly rate limit. Lower severities may use only a share of it, which reserves the rest for errors. */
 export const HOURLY_MAX = 30;
 const SHARE: Readonly<Record<NotificationSeverity, number>> = { info: 0.5, warning: 0.75, error: 1 };
 const HOUR_MS = 3_600_000;
-/** What was bad must be well for so long before that is told, or it counts as one trouble. */
+/** How long a condition must be clear before its alert resolves. If it returns sooner, it is the same alert. */
 const CALM_MS = 120_000;
-/** What is bad again so soon after is told later each time, and has to be well for longer. */
+/** An alert that fires again within this time is flapping. Its delays before firing and resolving double each time. */
 const AGAIN_MS = 3_600_000;
 const PATIENCE_MAX_MS = 1_800_000;
-/** Things that can have been told at a time; about 70 bytes each. */
+/** The limit of alert records in the store. Each takes about 70 bytes. */
 const THINGS_MAX = 5000;
 
 const GRAVITY: readonly NotificationSeverity[] = ['info', 'warning', 'error'];
-/** Above 0 when `a` is graver than `b`. */
+/** Returns a positive number if `a` is more severe than `b`. */
 export const graver = (a: NotificationSeverity, b: NotificationSeverity): number =>
   GRAVITY.indexOf(a) - GRAVITY.indexOf(b);
 
@@ -25,49 +25,52 @@ export interface NoticeItem extends Omit<Subject, 'kind'> {
   readonly finding?: Finding;
 }
 
-/** One message: several things of one kind and cause. */
+/**
+ * The content of one message: alerts of one kind and cause. The states mean firing, resolved, one-time event and
+ * suppressed.
+ */
 export interface Notice {
   readonly state: 'problem' | 'over' | 'news' | 'held';
-  /** Absent for what is said of the messages themselves. */
+  /** Absent in the notice about the rate limit. */
   readonly kind?: NotificationKind;
-  /** Of good news, how grave it was: whoever heard of the trouble hears of its end. */
+  /** A resolved notice has the severity of its alert, so that the same channels receive it. */
   readonly severity: NotificationSeverity;
   readonly items: readonly NoticeItem[];
 }
 
-/** Since when something is wrong, as one leader has seen it. A new leader begins anew, and is later by that. */
+/** The timing of a condition as one leader has observed it. A new leader restarts it, which delays the alert. */
 export interface Watched {
   readonly severity: NotificationSeverity;
   readonly sinceMs: number;
-  /** Since when it is as grave as it is. */
+  /** Since when the condition has had its current severity. */
   readonly gravelyMs: number;
-  /** Since when it is well. */
+  /** Since when the condition has been clear. */
   readonly goneMs?: number;
 }
 export type Watch = ReadonlyMap<string, Watched>;
 
 export interface Memory {
-  /** Absent before the first look: then news of before are old. */
+  /** The replicated state. It is absent before the first evaluation, which skips earlier one-time events. */
   readonly notified: Notified | undefined;
   readonly watch: Watch;
 }
 
 export interface Decision {
   readonly notices: readonly Notice[];
-  /** To be kept before anything is sent; undefined while it is as before. */
+  /** The state to commit before anything is sent, or undefined if it is unchanged. */
   readonly notified: Notified | undefined;
   readonly watch: Watch;
 }
 
-/** A notice with the keys that are told by it. */
+/** A notice with the keys of its alerts. */
 interface Draft {
   readonly notice: Notice;
   readonly keys: readonly string[];
 }
 
 /**
- * What is to be told now. Nothing is told twice, what comes and goes counts as one trouble, and what has one cause goes
- * into one message. What no channel wants takes no place of others within the hour, and is not written down.
+ * Decides which messages to send now. It deduplicates alerts, dampens flapping, and groups alerts with the same cause.
+ * An alert that no channel receives does not count towards the rate limit and is not recorded.
  */
 export function decide(
   situation: Situation,
@@ -122,7 +125,7 @@ export function decide(
   };
 }
 
-/** That messages are held back is said once an hour. */
+/** The rate limit is reported at most once an hour. */
 function notYetSaid(held: Notice | undefined, saidMs: number | undefined, nowMs: number): Notice | undefined {
   return saidMs === undefined || nowMs - saidMs >= HOUR_MS ? held : undefined;
 }
@@ -143,7 +146,7 @@ function isKept({ subjectOf }: Situation, key: string, { atMs, overMs }: ToldThi
   return subjectOf(key) !== undefined && (overMs === undefined || nowMs - overMs < AGAIN_MS);
 }
 
-/** Twice as long each time that it came back. */
+/** Doubles a delay for each time that the alert has fired again. */
 function patience(baseMs: number, { times = 0 }: Pick<ToldThing, 'times'> = {}): number {
   return Math.max(baseMs, Math.min(baseMs * 2 ** times, PATIENCE_MAX_MS));
 }
@@ -188,7 +191,7 @@ interface Seen {
 }
 
 function troubles({ conditions }: Situation, { things, watch }: Seen, nowMs: number): readonly Draft[] {
-  /** 1 and more: it has lasted long enough. */
+  /** Returns the elapsed fraction of the hold time. The alert is due at 1. */
   const ripeness = (condition: Condition): number => {
     const told = things.get(condition.key);
     const isOpen = told !== undefined && (told.overMs === undefined || isNews(condition.key));
@@ -208,7 +211,7 @@ function troubles({ conditions }: Situation, { things, watch }: Seen, nowMs: num
     if (!group.some(({ ripe }) => ripe >= 1)) {
       return [];
     }
-    // What has the same cause and would be due soon comes along.
+    // Alerts with the same cause that are almost due join the message.
     const told = group.filter(({ ripe }) => ripe >= 0.5).map(({ condition }) => condition);
     const [{ key, kind, severity }] = told as [Condition];
     const items = told.map(({ name, stack, finding }): NoticeItem => defined({ name, stack, finding }));
@@ -217,7 +220,7 @@ function troubles({ conditions }: Situation, { things, watch }: Seen, nowMs: num
   });
 }
 
-/** The same for what has one cause. */
+/** Returns a key that is equal for conditions with the same root cause. */
 function groupOf({ key, kind, severity, finding }: Condition): string {
   let { code, cause } = finding;
   while (cause !== undefined) {

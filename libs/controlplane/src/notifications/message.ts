@@ -6,7 +6,7 @@ import { HOURLY_MAX, graver, type Notice, type NoticeItem } from './decide.ts';
 
 const ITEMS_MAX = 10;
 
-/** What a person gets, in their language. */
+/** A notice that is rendered in the language of a channel. */
 export interface Message {
   readonly id: string;
   readonly atMs: number;
@@ -15,7 +15,7 @@ export interface Message {
   readonly kind?: NotificationKind;
   readonly severity: NotificationSeverity;
   readonly title: string;
-  /** Below the title: one thing a line. */
+  /** Details below the title, one line per object. */
   readonly lines: readonly string[];
   readonly next?: string;
   readonly command?: string;
@@ -30,7 +30,7 @@ export interface Envelope {
 
 type Filter = Pick<NotificationChannel, 'least' | 'kinds' | 'stacks'>;
 
-/** The part of a notice that a channel wants; undefined when that is nothing. */
+/** Returns the part of a notice that matches the filter of a channel, or undefined if nothing does. */
 export function wanted(notice: Notice, { least, kinds, stacks }: Filter): Notice | undefined {
   const { kind, severity, items } = notice;
   if (graver(severity, least) < 0) {
@@ -112,7 +112,7 @@ function sentence(notices: NoticeTexts, key: string, params: Readonly<Record<str
 const SILENT_NODE: ReadonlySet<string> = new Set(['node.down', 'node.unknown']);
 
 function headingOf({ state, kind = 'service', items }: Notice, notices: NoticeTexts): string {
-  // All items of a news notice have one code.
+  // All items of a one-time event have the same code.
   const code = items[0]?.finding?.code ?? '';
   const news = code.startsWith('volume.') ? code : code === 'service.rolledBack' ? 'rolledBack' : 'updated';
   // A node with a condition still responds.

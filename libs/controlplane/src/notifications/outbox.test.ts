@@ -7,7 +7,7 @@ import { Outbox } from './outbox.ts';
 
 const MINUTE = 60_000;
 
-/** A channel that can be down, and a clock that the test moves. */
+/** An outbox with a channel that can be down, and a manual clock. */
 class Post {
   nowMs = 0;
   isDown = true;

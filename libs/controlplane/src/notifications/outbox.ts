@@ -2,7 +2,7 @@ import { errorMessage, isSwarmError } from '@skep/kernel';
 
 import type { Notice } from './decide.ts';
 
-/** Messages that wait for one channel. When there are more, the oldest go. */
+/** The queue length per channel. The oldest messages are dropped first. */
 const WAITING_MAX = 50;
 const GAPS_MS = [10_000, 60_000, 300_000, 900_000, 3_600_000] as const;
 
@@ -12,7 +12,7 @@ export interface Letter {
   readonly notice: Notice;
 }
 
-/** How the sending to a channel goes, as the manager that leads has seen it. */
+/** The delivery status of a channel on the current leader. */
 export interface BoxState {
   readonly waiting: number;
   readonly sentAtMs?: number;
@@ -31,14 +31,14 @@ interface Box {
 }
 
 interface OutboxPorts {
-  /** Fails with what went wrong. */
+  /** Makes one delivery attempt. */
   readonly send: (channel: string, letter: Letter) => Promise<void>;
   readonly nowMs: () => number;
-  /** Called for the first failure in a row. */
+  /** Called for the first of consecutive failures. */
   readonly onFailure: (channel: string, error: string) => void;
 }
 
-/** What waits to be sent, a queue for each channel, so that one that hangs holds up no other. */
+/** In-memory delivery queues with retries. Each channel has its own queue, so a slow one does not block the others. */
 export class Outbox {
   readonly #boxes = new Map<string, Box>();
   readonly #ports: OutboxPorts;
@@ -53,14 +53,14 @@ export class Outbox {
     void this.#work(channel, box);
   }
 
-  /** Tries what is due. */
+  /** Starts the attempts that are due. */
   tick(): void {
     for (const [channel, box] of this.#boxes) {
       void this.#work(channel, box);
     }
   }
 
-  /** A channel that was set anew is tried at once; one that is gone has nothing waiting. */
+  /** Resets the backoff of a channel that was updated, or drops the queue of one that was removed. */
   renew(channel: string, isThere: boolean): void {
     const box = this.#boxes.get(channel);
     if (!isThere) {
@@ -71,7 +71,6 @@ export class Outbox {
     }
   }
 
-  /** Another manager leads: what it decides it also sends. */
   clear(): void {
     this.#boxes.clear();
   }
@@ -86,12 +85,12 @@ export class Outbox {
     };
   }
 
-  /** Notes how a sending went that did not come from here: a test. */
+  /** Records the result of a test message, which bypasses the queue. */
   noteResult(channel: string, error?: unknown): void {
     const box = this.#boxOf(channel);
     this.#note(box, error === undefined ? undefined : errorMessage(error));
     if (error === undefined) {
-      // What waits need not wait any longer.
+      // The channel works, so the backoff ends.
       box.dueMs = 0;
       void this.#work(channel, box);
     }

@@ -15,7 +15,7 @@ interface TinyS3Options {
   readonly secretAccessKey?: string;
 }
 
-/** A server with one bucket, that wants every request signed and tells keys in pages. */
+/** Fake S3 server with one bucket. It verifies signatures and paginates listings. */
 export class TinyS3 {
   readonly objects = new Map<string, Buffer>();
   /** Failures of the next requests, one each. `reset` closes the connection in the middle of the response. */
@@ -113,7 +113,7 @@ export class TinyS3 {
   }
 }
 
-// As a program it serves hosts of the lab: `tiny-s3.ts ADDRESS PORT SECRET-KEY`.
+// Run as a program, it serves the hosts of the lab: `tiny-s3.ts ADDRESS PORT SECRET-KEY`.
 if (import.meta.main) {
   const [address, port, secretAccessKey = ''] = process.argv.slice(2);
   await new TinyS3({ secretAccessKey }).start(address, Number(port));

@@ -1,6 +1,6 @@
 /**
- * Figures in two bytes each: 0 is "not known", 1 is zero, and the rest are logarithms from {@link SMALLEST} to
- * {@link LARGEST}. What is read is within 0.04 % of what was written, which no chart shows.
+ * Encodes a value in two bytes: 0 is unknown, 1 is zero, and the other codes are on a logarithmic scale from {@link
+ * SMALLEST} to {@link LARGEST}. The error is at most 0.04%.
  */
 const SMALLEST = 1e-4;
 const LARGEST = 1e18;
@@ -16,7 +16,7 @@ export function toCode(value: number): number {
   return value < SMALLEST ? 1 : 2 + Math.round(Math.log(Math.min(value, LARGEST) / SMALLEST) / PER_CODE);
 }
 
-/** NaN for what is not known. */
+/** Returns NaN for an unknown value. */
 export function fromCode(code: number): number {
   return code === UNKNOWN ? Number.NaN : code === 1 ? 0 : SMALLEST * Math.exp((code - 2) * PER_CODE);
 }

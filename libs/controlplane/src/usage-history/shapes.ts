@@ -10,18 +10,20 @@ const CONTAINERS = [
 ] as const;
 const HOSTS = ['cpusUsed', 'memoryUsedBytes', ...TRAFFIC, 'diskUsedBytes'] as const;
 
-/** What is kept of each kind, in this order. Names are only ever added at the end: managers of two versions share these. */
+/**
+ * The metrics of each kind, in storage order. Only append names: managers of different versions exchange these rows.
+ */
 export const USAGE_FIGURES = {
   cluster: HOSTS,
   node: HOSTS,
   service: [
     ...CONTAINERS,
-    /** Running tasks that the sums are made of. */
+    /** The number of running tasks in the sums. */
     'tasks',
-    /** Of the one task that used the most. */
+    /** The usage of the largest task. */
     'cpusUsedByLargest',
     'memoryUsedBytesByLargest',
-    /** Processors that the tasks wanted besides, and that their limits kept from them. */
+    /** CPU time that the limits of the tasks withheld, in CPUs. */
     'cpusThrottled',
   ],
   task: CONTAINERS,
@@ -30,13 +32,13 @@ export const USAGE_FIGURES = {
 export type UsageKind = keyof typeof USAGE_FIGURES;
 export type UsageFigure = (typeof USAGE_FIGURES)[UsageKind][number];
 
-/** A ring of steps: each has the average and the peak of all figures. */
+/** A ring buffer of steps. Each step has the average and the peak of every metric. */
 export interface Level {
   readonly stepMs: number;
   readonly steps: number;
 }
 
-/** A little more than an hour, and than a day. The many tasks have longer steps. */
+/** Slightly more than an hour and a day. Tasks are numerous, so they have longer steps. */
 const LONG: readonly [Level, Level] = [
   { stepMs: MINUTE_MS / 2, steps: 128 },
   { stepMs: 10 * MINUTE_MS, steps: 150 },

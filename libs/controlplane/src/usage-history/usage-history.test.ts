@@ -10,12 +10,12 @@ const MINUTE = 60_000;
 const HOUR = 60 * MINUTE;
 const START = 500_000 * HOUR;
 
-/** Processors alone; the rest is not known. */
+/** A sample with only the CPU usage. */
 function cpus(used: number): number[] {
   return [used];
 }
 
-/** A measurement every 10 seconds. */
+/** Adds a sample every 10 seconds. */
 function fill(
   history: UsageHistory,
   { from = START, until, id = 'n1' }: { from?: number; until: number; id?: string },
@@ -67,7 +67,7 @@ test('a day is there in long steps, made of the short ones, the one under way to
   expect([values[0], values.at(-2), values.at(-1)].map((value) => Math.round(value ?? 0))).toEqual([
     7, 30, 31,
   ]);
-  // What is older than the ring is not what took its place.
+  // A step that has left the ring buffer must not return the value that replaced it.
   const old = history.read('node', 'n1', { fromMs: START, untilMs: START + HOUR, nowMs });
   expect(new Set(shown(old))).toEqual(new Set([null]));
 });
@@ -106,7 +106,7 @@ test('a clock that was ahead takes nothing of the time before with it', () => {
 test('a leader that was one before begins its averages anew', () => {
   const [first, second] = [new UsageHistory(), new UsageHistory()];
   fill(first, { until: START + 20_000 }, () => 8);
-  // The other one's clock is ahead: for it the next step is over.
+  // The clock of the second manager is ahead, so the next step is complete there.
   fill(second, { from: START + 30_000, until: START + MINUTE }, () => 2);
   first.merge(second.changes({ sinceMs: 0 }, { nowMs: START + MINUTE, bytesMax: 1e6 }));
   first.take('node', 'n1', START + 50_000, cpus(4));
@@ -157,7 +157,7 @@ test('another manager gets all of it in parts, and then what is new', () => {
   const news = leader.changes({ sinceMs: first }, { nowMs: second, bytesMax: 1e6 });
   expect(news.series.map(({ key }) => key)).toEqual(['node/a', 'node/b']);
   copy(first, second, 1e6);
-  // Twice changes nothing.
+  // Merging is idempotent.
   copy(first, second, 1e6);
   other.tidy(second);
   for (const id of ['a', 'b', 'c']) {
@@ -199,7 +199,7 @@ test('what a newer manager tells besides is passed over', () => {
   fill(newer, { until: START + MINUTE }, () => 2);
   const changes = newer.changes({ sinceMs: 0 }, { nowMs: START + MINUTE, bytesMax: 1e6 });
   const [node] = changes.series;
-  // One more figure, the last of each step, and a kind of its own.
+  // One more metric at the end of each step, and an unknown kind.
   const width = USAGE_FIGURES.node.length;
   const codes = new Uint8Array(2 * (width + 1) * 4);
   codes.set(node!.fine!.codes.subarray(0, width * 4));

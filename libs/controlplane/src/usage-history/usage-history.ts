@@ -7,19 +7,19 @@ import type { UsageSteps } from './usage-steps.ts';
 /** Enough for 10,000 tasks of 500 nodes. */
 const BYTES_MAX = 48 * 1024 * 1024;
 const DAY_MS = 86_400_000;
-/** A task that was not measured for so long has ended, and is the first to make room. */
+/** A task without a sample for this long has ended, and is evicted first. */
 const ENDED_MS = 300_000;
 
-/** Some of the history, as managers tell it one another. */
+/** A page of the history, as managers exchange it. */
 export interface UsageChanges {
-  /** Steps that were over then are told. */
+  /** The page has the steps that were complete at this time. */
   readonly untilMs: number;
-  /** Since when the writer knows what the cluster used, to ten minutes; left out when it knows nothing of it. */
+  /** The start of the sender's cluster series, rounded down to ten minutes. Absent if that series is empty. */
   readonly beginMs?: number;
-  /** Number of figures of each kind, as the writer's version has them. */
+  /** The number of metrics of each kind in the sender's version. */
   readonly widths: Readonly<Record<string, number>>;
   readonly series: readonly PackedSeries[];
-  /** Where the rest begins; left out at the end. */
+  /** The cursor of the next page. Absent on the last page. */
   readonly next?: string;
 }
 
@@ -38,17 +38,17 @@ export interface UsageWanted {
 }
 
 /**
- * What the cluster, its nodes, services and tasks have used in the last day, in memory that does not grow beyond a limit. At
- * the limit tasks lose their history: first those that ended, the longest ago first; then new ones get none. Nodes and
- * services take the place of tasks.
+ * In-memory time series of the last day's usage of the cluster, its nodes, services and tasks. At the memory limit,
+ * ended tasks are evicted first, oldest first, and then new tasks get no series. Nodes and services evict running
+ * tasks.
  */
 export class UsageHistory {
   readonly #series = new Map<string, UsageSeries>();
   readonly #bytesMax: number;
   #bytes = 0;
-  /** Keys of ended tasks, the longest ended last. */
+  /** Keys of ended tasks. The one that ended first is last. */
   #ended: string[] = [];
-  /** Ids of the other tasks, the newest last: looked for once when thousands of services want room. */
+  /** IDs of the other tasks, newest last. Cached, because thousands of new services may each need an eviction. */
   #others: string[] = [];
 
   constructor(bytesMax: number = BYTES_MAX) {
@@ -59,7 +59,7 @@ export class UsageHistory {
     return this.#bytes;
   }
 
-  /** Number of things that have a history. */
+  /** The number of series. */
   get size(): number {
     return this.#series.size;
   }
@@ -68,7 +68,7 @@ export class UsageHistory {
     this.#seriesOf(kind, id)?.take(atMs, values);
   }
 
-  /** To be called now and then: what is older than a day goes, and tasks that ended are the next to make room. */
+  /** Drops series that are older than a day, and marks ended tasks for eviction. Call it periodically. */
   tidy(nowMs: number): void {
     const ended: { readonly key: string; readonly untilMs: number }[] = [];
     for (const [key, series] of this.#series) {
@@ -83,20 +83,19 @@ export class UsageHistory {
     this.#others = [];
   }
 
-  /** In the finest steps that reach back so far; undefined when nothing is kept of it. */
+  /** Returns the finest steps that cover the range, or undefined if there is no series. */
   read(kind: UsageKind, id: string, { fromMs, untilMs, nowMs }: UsageWanted): UsageSteps | undefined {
     const [fine] = LEVELS[kind];
     const reachMs = (fine.steps - 1) * fine.stepMs;
     return this.#series.get(keyOf(kind, id))?.read(fromMs >= nowMs - reachMs ? 0 : 1, fromMs, untilMs);
   }
 
-  /** One figure in a few steps of the last hour; undefined when nothing is kept of it. */
+  /** Returns one metric of the last hour in a few steps, or undefined if there is no series. */
   trend(kind: UsageKind, id: string, name: UsageFigure, wanted: TrendWanted): (number | null)[] | undefined {
     const figure = USAGE_FIGURES[kind].findIndex((each) => each === name);
     return figure < 0 ? undefined : this.#series.get(keyOf(kind, id))?.trend(figure, wanted);
   }
 
-  /** Ids of all of a kind that have a history. */
   idsOf(kind: UsageKind): string[] {
     const start = keyOf(kind, '');
     return [...this.#series.keys()]
@@ -104,7 +103,7 @@ export class UsageHistory {
       .map((key) => key.slice(start.length));
   }
 
-  /** Steps that ended after `sinceMs`, of the things after `after`, until there are `bytesMax` of them. */
+  /** Returns about `bytesMax` of the steps that ended after `sinceMs`, starting after the series key `after`. */
   changes(
     { sinceMs, after = '' }: { readonly sinceMs: number; readonly after?: string | undefined },
     { nowMs, bytesMax }: { readonly nowMs: number; readonly bytesMax: number },
@@ -133,7 +132,7 @@ export class UsageHistory {
     return { ...head, series: packed };
   }
 
-  /** Takes what another manager told. Kinds that this version does not know are passed over. */
+  /** Merges a page from another manager. Ignores kinds that this version does not know. */
   merge({ series, widths }: UsageChanges): void {
     for (const { key, fine, coarse } of series) {
       const [kind, id] = partsOf(key);
@@ -148,9 +147,9 @@ export class UsageHistory {
     }
   }
 
-  /** Whether it reaches further back than that of another manager, or less far. The two may always end a step apart. */
+  /** Compares how far back this history and that of another manager go. A difference of one coarse step is normal. */
   reachBeside({ beginMs = Number.POSITIVE_INFINITY }: Pick<UsageChanges, 'beginMs'>): Reach {
-    // Not a number when neither knows anything.
+    // NaN if both are empty.
     const apartMs = beginMs - (this.#beginMs ?? Number.POSITIVE_INFINITY);
     const [, { stepMs }] = LEVELS.cluster;
     return apartMs > stepMs ? 'longer' : apartMs < -stepMs ? 'shorter' : 'same';

@@ -6,15 +6,15 @@ import { hostUsage } from './host-usage.ts';
 import { USAGE_FIGURES, type UsageFigure, type UsageKind } from './shapes.ts';
 import type { UsageHistory } from './usage-history.ts';
 
-/** Id of the one cluster in the history. */
+/** The ID of the cluster's series. */
 export const WHOLE = 'all';
 
 type MeasuredTask = NonNullable<ReturnType<UsageView['task']>>;
 
-/** All that is taken of a task. Its own history has the first of them, those of {@link USAGE_FIGURES}. */
+/** The metrics that are read for a task. Its series stores only those in {@link USAGE_METRICS}, which come first. */
 const OF_TASK = [...USAGE_FIGURES.task, 'cpusThrottled'] as const;
 
-/** Where each of these is found. Thousands of tasks are read at each look, so none gets an object of its own. */
+/** Accessors for these metrics. Each sample reads thousands of tasks, so it allocates no object per task. */
 const READ: Readonly<Record<(typeof OF_TASK)[number], (measured: MeasuredTask) => number | undefined>> = {
   cpusUsed: ({ perSecond }) => perSecond.cpuSecondsTotal,
   memoryUsedBytes: ({ figures }) => figures.memoryBytes,
@@ -26,19 +26,19 @@ const READ: Readonly<Record<(typeof OF_TASK)[number], (measured: MeasuredTask) =
 };
 const READERS = OF_TASK.map((name) => READ[name]);
 
-/** Services whose sums are written between two stops. */
+/** Services that are written between two yields. */
 const SERVICES_AT_ONCE = 500;
 
 /**
- * One look at what everything uses, written into the history node by node. Services and the cluster are the sum of what is
- * known, and have lines of their own: what tasks used that went since still counts.
+ * One sample of the whole cluster, written to the history node by node. Services and the cluster have their own series
+ * of sums, which therefore still include tasks that were removed later.
  */
 export class UsageSample {
   readonly #history: UsageHistory;
   readonly #atMs: number;
   readonly #services = new Map<string, Sum>();
   readonly #cluster = new Sum(USAGE_FIGURES.cluster);
-  /** Of one task after the other. */
+  /** Scratch buffer that is reused for each task. */
   readonly #task = new Float64Array(OF_TASK.length);
 
   constructor(history: UsageHistory, atMs: number) {
@@ -67,7 +67,7 @@ export class UsageSample {
     }
   }
 
-  /** Writes the sums, with stops at which requests can be answered. */
+  /** Writes the sums. Yields between batches, so that the caller can let the event loop run. */
   *finish(): Generator<undefined, void> {
     if (this.#cluster.count > 0) {
       this.#take('cluster', WHOLE, (name) => this.#cluster.total(name));
@@ -109,7 +109,7 @@ export class UsageSample {
   }
 }
 
-/** Of some figures the sum and the largest, as far as they are known: NaN where none was. */
+/** The sum and the maximum of each metric. They are NaN if no value was known. */
 class Sum {
   readonly #names: readonly UsageFigure[];
   readonly #totals: Float64Array;
@@ -122,7 +122,7 @@ class Sum {
     this.#largest = new Float64Array(names.length).fill(Number.NaN);
   }
 
-  /** Values in the order of the names; NaN is not known. */
+  /** Adds values in the order of the names. NaN is unknown. */
   add(values: ArrayLike<number>): void {
     this.count += 1;
     for (let figure = 0; figure < this.#names.length; figure += 1) {

@@ -3,22 +3,25 @@ import { LANES, LEVELS, USAGE_FIGURES, type Level, type UsageKind } from './shap
 import { UsageSteps } from './usage-steps.ts';
 
 const CODE_BYTES = 2;
-/** What the objects around the figures take, about: three views, what they look at, and the place in the history. */
+/** Approximate overhead of a series: three typed arrays, their buffer, and the map entry. */
 const OBJECT_BYTES = 750;
-/** A clock that goes back by no more than this many steps is waited for; after more, what was ahead of it is forgotten. */
+/**
+ * If the clock goes back by up to this many steps, samples are dropped until it catches up. After a larger jump, the
+ * later steps are discarded.
+ */
 const STEPS_BACK_MAX = 4;
 
 export interface TrendWanted {
   readonly nowMs: number;
-  /** A whole number of fine steps. */
+  /** A multiple of the fine step. */
   readonly stepMs: number;
   readonly count: number;
 }
 
-/** Steps as they travel between managers. */
+/** The wire format of consecutive steps. */
 export interface PackedSteps {
   readonly first: number;
-  /** Codes of one step after another, little-endian. */
+  /** The encoded values of each step, little-endian. */
   readonly codes: Uint8Array;
 }
 
@@ -30,15 +33,15 @@ export function bytesOfSeries(kind: UsageKind): number {
 }
 
 /**
- * What one thing has used: an hour in fine steps, and a day in coarse ones that are made of the fine. Steps are counted from
- * 1970, so that all managers cut time in the same places.
+ * The time series of one object: an hour in fine steps, downsampled to a day in coarse steps. Steps are counted from
+ * the Unix epoch, so all managers use the same boundaries.
  */
 export class UsageSeries {
   readonly kind: UsageKind;
   readonly #width: number;
   readonly #fine: Uint16Array;
   readonly #coarse: Uint16Array;
-  /** Sum and number of what came in one fine step, by figure. */
+  /** The sum and the count of the samples in the current fine step, per metric. */
   readonly #open: Float64Array;
   #openStep = -1;
   #lastFine = -1;
@@ -48,7 +51,7 @@ export class UsageSeries {
     const [fine, coarse] = LEVELS[kind];
     this.kind = kind;
     this.#width = USAGE_FIGURES[kind].length;
-    // One piece of memory for all: each has a price of its own, and there are thousands of series.
+    // One buffer for all three arrays: each buffer has an overhead, and there are thousands of series.
     const openLength = this.#width * 2;
     const openBytes = openLength * Float64Array.BYTES_PER_ELEMENT;
     const fineLength = fine.steps * this.#width * LANES;
@@ -59,12 +62,12 @@ export class UsageSeries {
     this.#coarse = new Uint16Array(memory, openBytes + fineLength * CODE_BYTES, coarseLength);
   }
 
-  /** End of the last step that something is known of. */
+  /** The end of the last step with data. */
   get untilMs(): number {
     return (this.#lastFine + 1) * LEVELS[this.kind][0].stepMs;
   }
 
-  /** Begin of the coarse step that has the first thing known; undefined when nothing is. */
+  /** The start of the first coarse step with data, or undefined if there is none. */
   get beginMs(): number | undefined {
     const levels = LEVELS[this.kind];
     const lengthMs = levels[1].stepMs;
@@ -77,7 +80,7 @@ export class UsageSeries {
     return undefined;
   }
 
-  /** Takes a measurement, in the order of the figures; NaN is not known. */
+  /** Records a sample, in the order of the metrics. NaN is unknown. */
   take(atMs: number, values: ArrayLike<number>): void {
     const step = Math.floor(atMs / LEVELS[this.kind][0].stepMs);
     if (step < this.#lastFine - STEPS_BACK_MAX) {
@@ -87,7 +90,7 @@ export class UsageSeries {
     }
     this.#roll(step);
     this.#moveFine(step);
-    // The step may be here already, from another manager whose clock is ahead: its sums are not.
+    // The step may already exist, from a manager whose clock is ahead. Its sums were not replicated.
     if (step !== this.#openStep) {
       this.#openStep = step;
       this.#open.fill(0);
@@ -108,8 +111,8 @@ export class UsageSeries {
   }
 
   /**
-   * Averages of one figure over `count` equal times up to now, from the fine steps; null is not known. For small pictures of
-   * many things: it reads nothing but what they show.
+   * Returns the averages of one metric in `count` intervals up to now, with null for gaps. It serves the sparklines of
+   * many objects, so it decodes only the fine steps that it needs.
    */
   trend(figure: number, { nowMs, stepMs, count }: TrendWanted): (number | null)[] {
     const perStep = stepMs / LEVELS[this.kind][0].stepMs;
@@ -129,7 +132,7 @@ export class UsageSeries {
     });
   }
 
-  /** Steps of one level, from the one that has `fromMs` to the one before `untilMs`. */
+  /** Returns the steps of one resolution that overlap the range. */
   read(level: 0 | 1, fromMs: number, untilMs: number): UsageSteps {
     const { stepMs } = LEVELS[this.kind][level];
     const first = Math.floor(fromMs / stepMs);
@@ -148,7 +151,7 @@ export class UsageSeries {
     return found;
   }
 
-  /** The steps of a level that ended after `sinceMs` and are over by `nowMs`; undefined when there are none. */
+  /** Encodes the steps that ended after `sinceMs` and are complete at `nowMs`. Returns undefined if there are none. */
   pack(level: 0 | 1, sinceMs: number, nowMs: number): PackedSteps | undefined {
     const { stepMs, steps } = LEVELS[this.kind][level];
     const lastKnown = level === 0 ? this.#lastFine : this.#lastCoarse;
@@ -172,7 +175,10 @@ export class UsageSeries {
     return { first, codes: new Uint8Array(packed.buffer) };
   }
 
-  /** Puts in what another manager has packed, which may know fewer or more figures. What is not known there stays as it is. */
+  /**
+   * Merges the steps of another manager, which may have fewer or more metrics. Unknown values do not overwrite existing
+   * ones.
+   */
   unpack(level: 0 | 1, { first, codes: bytes }: PackedSteps, width: number): void {
     const packed = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
     const length = width * LANES;
@@ -199,7 +205,7 @@ export class UsageSeries {
     }
   }
 
-  /** Makes the coarse steps that are over by then, before newer fine steps take the place of theirs. */
+  /** Downsamples the coarse steps that are complete, before newer fine steps overwrite their source. */
   #roll(fineNow: number): void {
     const [fine, coarse] = LEVELS[this.kind];
     if (this.#lastFine < 0) {
@@ -216,7 +222,7 @@ export class UsageSeries {
     }
   }
 
-  /** Makes one coarse step of its fine ones. */
+  /** Computes one coarse step from its fine steps. */
   #sumUp(step: number, into: UsageSteps): void {
     const { stepMs } = into;
     into.put(step, this.read(0, step * stepMs, (step + 1) * stepMs));
@@ -232,7 +238,7 @@ export class UsageSeries {
     this.#lastCoarse = Math.max(this.#lastCoarse, step);
   }
 
-  /** The ring's places of the steps after `last`, up to `step`, still have what was there a round ago. */
+  /** Clears the ring slots of the steps after `last` up to `step`, which still hold the previous cycle. */
   #forgetBetween(codes: Uint16Array, { steps }: Level, last: number, step: number): void {
     const length = this.#width * LANES;
     for (let next = Math.max(last + 1, step - steps + 1); next <= step; next += 1) {
@@ -250,7 +256,7 @@ export class UsageSeries {
     return (step % LEVELS[this.kind][level].steps) * this.#width * LANES;
   }
 
-  /** Forgets what a clock that was ahead has left at and after a fine step; what was before stays. */
+  /** Discards the steps from `step` on, which were recorded while the clock was ahead. */
   #goBackBefore(step: number): void {
     const [fine, coarse] = LEVELS[this.kind];
     const coarseNow = Math.floor((step * fine.stepMs) / coarse.stepMs);

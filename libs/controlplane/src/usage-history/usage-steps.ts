@@ -1,12 +1,12 @@
 import { LANES } from './shapes.ts';
 
-/** Averages and peaks of some figures over steps of time; NaN is not known. */
+/** The averages and peaks of some metrics in consecutive steps. NaN is unknown. */
 export class UsageSteps {
-  /** Number of the first step, counted from 1970. */
+  /** The number of the first step, counted from the Unix epoch. */
   readonly first: number;
   readonly stepMs: number;
   readonly count: number;
-  /** Average and peak of each figure, one step after another. */
+  /** The average and the peak of each metric, step by step. */
   readonly values: Float64Array;
   readonly #width: number;
 
@@ -21,7 +21,7 @@ export class UsageSteps {
     this.values = new Float64Array(this.count * width * LANES).fill(Number.NaN);
   }
 
-  /** Makes one step of many: the average of their averages, the highest of their peaks. Those that are not known do not count. */
+  /** Aggregates many steps into one: the average of the averages and the highest peak. Skips unknown steps. */
   put(step: number, from: UsageSteps): void {
     const row = (step - this.first) * this.#width * LANES;
     for (let figure = 0; figure < this.#width; figure += 1) {
@@ -48,7 +48,7 @@ export class UsageSteps {
     }
   }
 
-  /** Takes what is not known here from others of the same length and figures. */
+  /** Fills unknown values from steps with the same length and metrics. */
   fillGaps(others: UsageSteps): void {
     const offset = (others.first - this.first) * this.#width * LANES;
     others.values.forEach((value, at) => {
@@ -58,7 +58,7 @@ export class UsageSteps {
     });
   }
 
-  /** The same in steps that are `factor` times as long. */
+  /** Downsamples to steps that are `factor` times as long. */
   merged(factor: number): UsageSteps {
     if (factor === 1) {
       return this;
@@ -72,13 +72,13 @@ export class UsageSteps {
     return merged;
   }
 
-  /** The last of them. */
+  /** Returns the last `count` steps. */
   newest(count: number): UsageSteps {
     const end = this.first + this.count;
     return count >= this.count ? this : this.#slice(end - count, end);
   }
 
-  /** One figure's averages (lane 0) or peaks (lane 1), with null for gaps. */
+  /** Returns the averages (lane 0) or peaks (lane 1) of one metric, with null for gaps. */
   column(figure: number, lane: 0 | 1): (number | null)[] {
     return Array.from({ length: this.count }, (_, step) => {
       const value = this.values[(step * this.#width + figure) * LANES + lane] ?? Number.NaN;

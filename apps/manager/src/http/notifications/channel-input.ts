@@ -14,7 +14,7 @@ interface Setting {
 }
 
 /**
- * A channel as it is kept: what a person sent, with the keys of the channel there was where they left them out.
+ * Validates a request and returns the channel to store. Omitted credentials keep their previous values.
  * @throws SwarmError `invalid_argument` that names the field.
  */
 export function channelOf(
@@ -40,7 +40,7 @@ export function channelOf(
   });
 }
 
-/** Keys that cannot be read any more are given anew. */
+/** Credentials that cannot be decrypted must be entered again. */
 function knownKeys(cluster: Cluster, { sealed }: NotificationChannel): ChannelKeys {
   try {
     return openKeys(cluster, sealed);
@@ -92,7 +92,7 @@ function mailKeys(
       'must be tls or starttls when a username is set, so that the password is not sent in plaintext',
     );
   }
-  // A password goes to the server that it was given for, and to no other.
+  // A stored password is sent only to the server that it was entered for.
   const kept =
     former?.place.type === 'email' && isSameLogin(former.place, place) ? known.password : undefined;
   if ((password ?? kept) === undefined) {

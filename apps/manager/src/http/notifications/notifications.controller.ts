@@ -16,7 +16,7 @@ import { CLOCK, CONTROL_PLANE, RANDOM_BYTES } from '../../core/tokens.ts';
 import { toChannelSettings } from './channel-view.ts';
 import { NOTIFICATION_LOOP } from './notifications.provider.ts';
 
-/** Where the cluster tells what happens. */
+/** REST endpoints for notification channels. */
 @Controller()
 export class NotificationsController {
   constructor(

@@ -9,9 +9,7 @@ import type { BackupStorage } from '../backup-storage.ts';
 /** Temporary files that this process is writing. */
 const partsInUse = new Set<string>();
 
-/**
- * A folder on this host. It must be there: one that is made by itself would hide that a mount is missing.
- */
+/** Stores backups in a local directory. The directory must exist: creating it would hide a missing mount. */
 export class FolderStorage implements BackupStorage {
   readonly #path: string;
   readonly #hostname: string;
@@ -80,7 +78,7 @@ export class FolderStorage implements BackupStorage {
     }
   }
 
-  /** The new name of a file is on the disk only when its folder is. Some network mounts cannot be asked for that. */
+  /** A rename is durable only after the directory is synced. Some network file systems do not support that. */
   async #sync(): Promise<void> {
     const folder = await open(this.#path, 'r');
     try {

@@ -14,7 +14,7 @@ interface SigningKey {
   readonly secretAccessKey: string;
 }
 
-/** The headers that sign a request for S3, its body too. */
+/** Returns the Signature Version 4 headers of an S3 request. The signature covers the body. */
 export async function signedHeaders(
   { method, url, body }: Request,
   { region, accessKeyId, secretAccessKey }: SigningKey,
@@ -23,7 +23,7 @@ export async function signedHeaders(
   const signer = new AwsV4Signer({
     ...{ service: 's3', region, accessKeyId, secretAccessKey },
     ...{ method, url: url.href, datetime: new Date(nowMs).toISOString().replace(/[-:]|\.\d+/g, '') },
-    // Left to the signer, the body would not be signed.
+    // By default, the signer does not sign the body.
     headers: {
       'x-amz-content-sha256': createHash('sha256').update(body).digest('hex'),
       // Buckets with Object Lock reject a PUT without a checksum.

@@ -31,7 +31,7 @@ export interface BucketOptions {
   readonly nowMs: () => number;
   /** Aborts requests and ends retries. */
   readonly signal?: AbortSignal | undefined;
-  /** The most attempts of one request. */
+  /** The maximum number of attempts per request. */
   readonly attempts?: number;
   /** Waits between attempts. Tests replace it. */
   readonly sleep?: (ms: number) => Promise<void>;
@@ -74,7 +74,7 @@ export class BucketStorage implements BackupStorage {
     const own = this.#keyOf('');
     for (;;) {
       const last = names.at(-1);
-      // Continued after the last key and not with a token, which would have to be taken out of XML.
+      // Paginates with the last key, because a continuation token would need XML parsing.
       const query = {
         'list-type': '2',
         prefix: own + prefix,

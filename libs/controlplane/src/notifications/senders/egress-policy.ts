@@ -4,13 +4,13 @@ import { SwarmError } from '@skep/kernel';
 
 import { isMetadataAddress, lookUpStorage } from '../../transport/metadata-address.ts';
 
-/** Which servers may be spoken to. */
+/** Restricts the hosts that a sender may connect to. */
 export interface Reach {
   readonly isRefused: (host: string) => boolean;
   readonly lookup: LookupFunction;
 }
 
-/** All but those by which clouds tell a host its credentials. */
+/** Allows every host except cloud metadata services. */
 export const REACH: Reach = { isRefused: isMetadataAddress, lookup: lookUpStorage };
 
 /** @throws SwarmError `invalid_argument`. */
@@ -23,7 +23,7 @@ export function assertReachable(host: string, { isRefused }: Reach): void {
   }
 }
 
-/** The address behind a name, for clients that would look it up by themselves. */
+/** Resolves a host name under the policy, for clients that do not accept a lookup function. */
 export async function addressOf(host: string, reach: Reach): Promise<string> {
   assertReachable(host, reach);
   if (isIP(host) !== 0) {

@@ -17,7 +17,7 @@ interface Sending {
   readonly limitMs: number;
 }
 
-/** Sends a message as a mail. @throws SwarmError that says in a sentence what went wrong. */
+/** Sends a message by email. @throws SwarmError with a message for the user. */
 export async function sendMail(
   place: MailPlace,
   { password }: ChannelKeys,
@@ -29,7 +29,7 @@ export async function sendMail(
   const name = greetingName(hostname(), from);
   const transport = createTransport({
     name,
-    // Already looked up, so that no other address is taken than the one that was checked.
+    // Resolved above, so that the connection uses the address that was checked.
     host: address,
     port,
     secure: security === 'tls',
@@ -54,7 +54,7 @@ export async function sendMail(
     text: `${plainText(message)}\n`,
     date: new Date(atMs),
     messageId: `<${id}@${name}>`,
-    // No answering machine answers to it.
+    // Suppresses automatic replies (RFC 3834).
     headers: { 'Auto-Submitted': 'auto-generated' },
   };
   let rejected: readonly string[];
@@ -95,7 +95,7 @@ interface MailError {
   readonly response?: string;
 }
 
-/** What a mail server's refusal means, and what to do about it. */
+/** Converts an SMTP or TLS failure to an error that suggests a fix. */
 function mailProblem({ host, port, security, username = '' }: MailPlace, error: unknown): SwarmError {
   const { code = '', originalCode = '', response } = (error ?? {}) as MailError;
   const said = (response ?? errorMessage(error)).replace(/\s+/g, ' ').slice(0, 200);

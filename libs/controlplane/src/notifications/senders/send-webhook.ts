@@ -11,11 +11,11 @@ import { assertReachable, type Reach } from './egress-policy.ts';
 import type { ChannelKeys } from '../channel-credentials.ts';
 import { webhookBody } from './webhook-bodies.ts';
 
-/** What a person is shown of an answer. */
+/** The length of the response excerpt in an error message. */
 const SHOWN_CHARS_MAX = 200;
-/** Read of an answer: more than is shown, so that no part of the address is cut in two and taken for something else. */
+/** More is read than shown, so that a secret is not cut in two and missed by the redaction. */
 const ANSWER_CHARS_MAX = 8192;
-/** Shorter parts of an address keep no secret. */
+/** Shorter parts of a URL are not treated as secrets. */
 const KEY_CHARS_MIN = 5;
 
 interface Answer {
@@ -26,11 +26,11 @@ interface Answer {
 
 interface Sending {
   readonly reach: Reach;
-  /** For all of it, the answer included. */
+  /** Timeout of the request, including the response. */
   readonly limitMs: number;
 }
 
-/** Sends a message to a webhook. @throws SwarmError that says in a sentence what went wrong, without the address. */
+/** Sends a message to a webhook. @throws SwarmError with a message for the user, which never contains the URL. */
 export async function sendWebhook(
   { form, host, caPem }: WebhookPlace,
   { url = '', signWith }: ChannelKeys,
@@ -70,7 +70,7 @@ export async function sendWebhook(
   assertTaken(host, { ...answer, text: withoutKeys(answer.text, address) });
 }
 
-/** Servers like to repeat the path that they do not know, and that of a webhook is its key. */
+/** Servers often echo an unknown path, and the path of a webhook is its secret. */
 function withoutKeys(text: string, { pathname, search }: URL): string {
   return `${pathname}${search}`
     .split(/[/?&=]/)
@@ -109,14 +109,14 @@ function assertTaken(host: string, { status, location, text }: Answer): void {
     return;
   }
   if (status >= 300 && status < 400) {
-    // Whoever redirects must not choose where the cluster sends things.
+    // A redirect must not choose where the cluster sends requests.
     const to = location !== undefined && URL.canParse(location) ? ` to ${new URL(location).host}` : '';
     throw new SwarmError(
       'failed_precondition',
       `${host} redirects${to}: redirects are not followed, so use the final URL`,
     );
   }
-  // What a server says is shown in terminals.
+  // The response is shown in terminals, so control characters are removed.
   const said = text
     .replace(/\p{Cc}+/gu, ' ')
     .trim()

@@ -2,10 +2,10 @@ import type { WebhookForm } from '@skep/model';
 
 import type { Message } from '../message.ts';
 
-/** Raised when a field changes its meaning or goes; new ones may come at any time. */
+/** Increases when a field is removed or changes its meaning. New fields may be added at any time. */
 const BODY_VERSION = 1;
 const MARKS = { problem: '🔴', over: '🟢', news: '🔵', held: '🟠', test: '🔵' } as const;
-/** Discord refuses longer ones; Slack cuts at 40,000. */
+/** Discord rejects longer messages. Slack truncates at 40,000. */
 const CHAT_CHARS_MAX = 2000;
 
 type Status = 'firing' | 'resolved' | 'info' | 'suppressed';
@@ -18,7 +18,7 @@ const STATUSES: Readonly<Record<Message['state'], Status>> = {
   test: 'info',
 };
 
-/** The body of a POST, as its receiver wants it. */
+/** Returns the request body in the format of the receiver. */
 export function webhookBody(message: Message, form: WebhookForm): string {
   switch (form) {
     case 'json':
@@ -26,7 +26,7 @@ export function webhookBody(message: Message, form: WebhookForm): string {
     case 'slack':
       return JSON.stringify({ text: chatText(message, escapeSlack) });
     case 'discord':
-      // No name in a message calls anybody.
+      // Names in a message must not mention users.
       return JSON.stringify({ content: chatText(message, escapeMarkdown), allowed_mentions: { parse: [] } });
   }
 }
@@ -57,7 +57,7 @@ function legacyFields({ state, lines, next, things }: Message): Readonly<Record<
   return { state, lines, next, things };
 }
 
-/** For mails, and for whoever shows the text alone. */
+/** Returns the email body, which is also the `text` field of a JSON webhook. */
 export function plainText({ title, lines, next, command }: Message): string {
   return [
     title,
