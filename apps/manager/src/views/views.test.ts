@@ -7,7 +7,7 @@ import type { Cluster } from '@skep/model';
 
 import { toClusterView } from './views.ts';
 
-test('fingerprint and end of the CA are those that every tool shows', () => {
+test('the CA fingerprint and expiry match the X.509 certificate', () => {
   for (const certificatePem of rootCertificates.slice(0, 5)) {
     const cluster = { ca: { certificatePem, fingerprint: 'of the text' } } as Cluster;
     const digits = new X509Certificate(certificatePem).fingerprint256.replaceAll(':', '').toLowerCase();

@@ -51,11 +51,11 @@ function look({ services = [], nodes = [], ...more }: Given) {
 const told = (given: Given): string[] =>
   look(given).conditions.map(({ key, severity, finding }) => `${severity} ${key} ${finding.code}`);
 
-test('all is well', () => {
+test('a healthy cluster has no conditions', () => {
   expect(told({ nodes: [node('w1')], services: [service('web', 0)] })).toEqual([]);
 });
 
-test('services that are down are told with their stack', () => {
+test('reports a service that is down, with its stack', () => {
   expect(told({ services: [service('web', 2)] })).toEqual(['error service:web service.down']);
   const { conditions, subjectOf } = look({ services: [service('web', 2)] });
   expect(conditions[0]).toMatchObject({ name: 'shop_web', stack: 'shop', holdMs: 60_000 });
@@ -64,7 +64,7 @@ test('services that are down are told with their stack', () => {
   expect(look({ services: [service('web', 0)] }).subjectOf('service:web')).toBeUndefined();
 });
 
-test('a rollout is told by how it ended, and is no news for long', () => {
+test('reports the outcome of a recent rollout', () => {
   const status = (state: 'completed' | 'paused' | 'rollback_started' | 'updating', message = '') => ({
     state,
     startedAtMs: NOW - 5000,
@@ -91,14 +91,14 @@ test('a rollout is told by how it ended, and is no news for long', () => {
   expect([...updating.unsure]).toContain('service:web');
 });
 
-test('a rollout that a failed dependency blocks is an error at once', () => {
+test('reports a rollout that a failed dependency blocks as an error at once', () => {
   const waitingFor = { service: 'db', failure: { service: 'db', cause: 'failed' } } as const;
   expect(look({ services: [{ ...service('web', 1), waitingFor }] }).conditions).toMatchObject([
     { kind: 'rollout', severity: 'error', holdMs: 0, finding: { code: 'service.blocked' } },
   ]);
 });
 
-test('a host whose manager is lost is told once', () => {
+test('reports an unreachable manager and its node as one alert', () => {
   const status = { state: 'down', addr: '10.0.0.1' } as const;
   const manager = (reachability: 'reachable' | 'unreachable', raftId: number) => ({
     manager: { raftId, addr: '10.0.0.1:2377', reachability, isLeader: false },
@@ -113,7 +113,7 @@ test('a host whose manager is lost is told once', () => {
   expect([...look({ nodes }).unsure]).toContain('node:m3');
 });
 
-test('certificates, disks and backups', () => {
+test('reports expiring certificates, full disks and failed backups', () => {
   const certificate = (leftDays: number) => ({
     certificate: {
       issuedAtMs: NOW - (90 - leftDays) * DAY,

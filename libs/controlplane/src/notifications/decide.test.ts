@@ -67,7 +67,7 @@ function started(): Leaders {
   return leaders;
 }
 
-test('what lasts is told once, and once that it is over', () => {
+test('a lasting condition fires once and resolves once', () => {
   const leaders = started();
   expect(leaders.run(50 * SECOND, () => [down('web')])).toEqual([]);
   expect(names(leaders.run(60 * MINUTE, () => [down('web')]))).toEqual(['problem web']);
@@ -76,13 +76,13 @@ test('what lasts is told once, and once that it is over', () => {
   expect(leaders.writes).toBe(3);
 });
 
-test('what mends itself in time is not told', () => {
+test('a condition that clears within its hold time does not fire', () => {
   const leaders = started();
   leaders.run(40 * SECOND, () => [down('web')]);
   expect(leaders.run(60 * MINUTE, () => [])).toEqual([]);
 });
 
-test('a storm of one cause is one message, with what would follow it', () => {
+test('groups alerts with one cause into one message, including those that are almost due', () => {
   const leaders = started();
   const conditions = (atMs: number): Condition[] =>
     Array.from({ length: 100 }, (_, index) => down(`s${String(index)}`)).slice(0, 1 + atMs / 250);
@@ -91,7 +91,7 @@ test('a storm of one cause is one message, with what would follow it', () => {
   expect(told[0]?.items).toHaveLength(100);
 });
 
-test('other causes and kinds have messages of their own, the gravest first', () => {
+test('sends separate messages for different causes, the most severe first', () => {
   const leaders = started();
   const cause = { code: 'image.notfound', params: {} };
   const told = leaders.run(2 * MINUTE, () => [
@@ -103,7 +103,7 @@ test('other causes and kinds have messages of their own, the gravest first', () 
   expect(names(told)).toEqual(['problem web,db', 'problem api', 'problem slow']);
 });
 
-test('what comes and goes is one trouble, and is told ever more rarely when it rests in between', () => {
+test('treats a flapping condition as one alert, and backs off when it returns', () => {
   const leaders = started();
   const quick = (atMs: number) => (Math.floor(atMs / (30 * SECOND)) % 2 === 0 ? [down('web')] : []);
   expect(names(leaders.run(60 * MINUTE, quick))).toEqual(['problem web']);
@@ -113,7 +113,7 @@ test('what comes and goes is one trouble, and is told ever more rarely when it r
   expect(leaders.run(60 * MINUTE, slow).length).toBeLessThan(undamped / 2);
 });
 
-test('what gets worse is told again, but not for a moment of it', () => {
+test('fires again after a lasting increase in severity, but not after a brief one', () => {
   const leaders = started();
   const warning = down('web', { severity: 'warning' });
   leaders.run(5 * MINUTE, () => [warning]);
@@ -123,7 +123,7 @@ test('what gets worse is told again, but not for a moment of it', () => {
   expect(leaders.run(5 * MINUTE, () => [warning])).toEqual([]);
 });
 
-test('the next leader repeats nothing, and ends what the former began', () => {
+test('a new leader does not repeat an alert, and resolves the alerts of its predecessor', () => {
   const leaders = started();
   expect(names(leaders.run(5 * MINUTE, () => [down('web')]))).toEqual(['problem web']);
   for (let change = 0; change < 10; change += 1) {
@@ -134,7 +134,7 @@ test('the next leader repeats nothing, and ends what the former began', () => {
   expect(names(leaders.run(10 * MINUTE, () => []))).toEqual(['over web']);
 });
 
-test('news are told once by all leaders together, and old ones not at all', () => {
+test('sends a one-time event once across leaders, and skips events from before the first evaluation', () => {
   const leaders = new Leaders();
   const done = (id: string): Condition =>
     down(id, { key: `news:done:${id}:1`, kind: 'rollout', severity: 'info', holdMs: 0 });
@@ -145,7 +145,7 @@ test('news are told once by all leaders together, and old ones not at all', () =
   expect(leaders.run(60 * MINUTE, () => [])).toEqual([]);
 });
 
-test('what nobody can judge neither begins nor ends, and what is removed ends in silence', () => {
+test('an indeterminate alert stays open, and the alert of a removed object ends without a message', () => {
   const leaders = started();
   leaders.run(5 * MINUTE, () => [down('web')]);
   expect(leaders.run(30 * MINUTE, () => [], ['service:web'])).toEqual([]);
@@ -153,7 +153,7 @@ test('what nobody can judge neither begins nor ends, and what is removed ends in
   expect(leaders.run(30 * MINUTE, () => [])).toEqual([]);
 });
 
-test('an hour has a limit, which is said once; what was held back is told together', () => {
+test('reports the hourly rate limit once, and groups the suppressed messages later', () => {
   const leaders = started();
   const alone = (index: number): Condition =>
     down(`s${String(index)}`, { finding: { code: `cause.${String(index)}`, params: {} }, holdMs: 0 });
@@ -166,7 +166,7 @@ test('an hour has a limit, which is said once; what was held back is told togeth
   expect(well[0]?.items).toHaveLength(HOURLY_MAX);
 });
 
-test('the gravest still has room when less grave things have filled the hour', () => {
+test('reserves part of the hourly rate limit for errors', () => {
   const leaders = started();
   const cause = (index: number) => ({ code: `cause.${String(index)}`, params: {} });
   const warnings = Array.from({ length: 60 }, (_, index) =>
@@ -176,7 +176,7 @@ test('the gravest still has room when less grave things have filled the hour', (
   expect(names(leaders.run(5 * MINUTE, () => [...warnings, down('db')]))).toEqual(['problem db']);
 });
 
-test('what no channel wants takes no room in the hour, and costs no entry', () => {
+test('an alert that no channel receives uses neither the rate limit nor a Raft entry', () => {
   const leaders = started();
   leaders.isWanted = ({ severity }) => severity === 'error';
   const { writes } = leaders;

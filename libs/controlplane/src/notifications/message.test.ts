@@ -13,7 +13,7 @@ const down = (name: string, stack?: string) => ({
 });
 const notice: Notice = { state: 'problem', kind: 'service', severity: 'error', items: [down('web', 'shop')] };
 
-test('one thing is told with what to do, in the language of the channel', () => {
+test('renders a single alert with its remediation, in the language of the channel', () => {
   expect(messageOf(notice, envelope, readerFor('en'))).toMatchObject({
     title: 'web: Down, 0 of 3 running.',
     next: 'Check the service’s tasks.',
@@ -24,7 +24,7 @@ test('one thing is told with what to do, in the language of the channel', () => 
   expect(messageOf(over, envelope, readerFor('fr')).title).toBe('web est rétabli');
 });
 
-test('a hundred things are ten lines and a number', () => {
+test('lists ten of a hundred objects and counts the rest', () => {
   const items = Array.from({ length: 100 }, (_, index) => down(`s${String(index)}`));
   const { title, lines } = messageOf({ ...notice, items }, envelope, readerFor('en'));
   expect(title).toBe('100 services are unhealthy');
@@ -32,7 +32,7 @@ test('a hundred things are ten lines and a number', () => {
   expect(lines.at(-1)).toBe('and 90 more');
 });
 
-test.each(['en', 'fr'] as const)('every kind has its words in %s', (language) => {
+test.each(['en', 'fr'] as const)('every kind has a title in %s', (language) => {
   for (const state of ['problem', 'over', 'news'] as const) {
     for (const kind of ['service', 'rollout', 'node', 'manager', 'certificate', 'disk'] as const) {
       const items = state === 'over' ? [{ name: 'a' }, { name: 'b' }] : [down('a'), down('b')];
@@ -47,7 +47,7 @@ test.each(['en', 'fr'] as const)('every kind has its words in %s', (language) =>
   }
 });
 
-test('a channel hears what it wants to', () => {
+test('filters a notice by severity, kind and stack', () => {
   const two: Notice = { ...notice, items: [down('web', 'shop'), down('blog', 'blog')] };
   expect(wanted(two, { least: 'error' })).toEqual(two);
   expect(wanted({ ...two, severity: 'warning' }, { least: 'error' })).toBeUndefined();
@@ -58,7 +58,7 @@ test('a channel hears what it wants to', () => {
   expect(wanted(node, { least: 'info', stacks: ['other'] })).toEqual(node);
 });
 
-test('chat rooms get text in which no name is a command', () => {
+test('escapes markup and mentions in chat messages', () => {
   const named: Notice = { ...notice, items: [{ ...down('a_b*<!channel>&'), stack: 'x' }] };
   const message = messageOf(named, envelope, readerFor('en'));
   const slack = JSON.parse(webhookBody(message, 'slack')) as { text: string };
@@ -74,7 +74,7 @@ test('chat rooms get text in which no name is a command', () => {
   expect(JSON.parse(webhookBody(message, 'json'))).toMatchObject({ version: 1, text: plainText(message) });
 });
 
-test('control characters in names reach no receiver', () => {
+test('escapes control characters in names', () => {
   const name = 'a\u001b[2J\u009b\u202e\nb';
   const message = messageOf(
     { ...notice, items: [down(name)] },

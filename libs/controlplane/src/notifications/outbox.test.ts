@@ -46,7 +46,7 @@ test('a message that some recipients received is reported, and not sent again', 
   expect(post.box.stateOf('team')).toMatchObject({ waiting: 0, error: 'rejected bob' });
 });
 
-test('a channel that does not answer is tried with growing gaps, and its failure is told once', async () => {
+test('retries a failing channel with backoff, and reports the failure once', async () => {
   const post = new Post();
   post.put('a');
   await post.pass(20);
@@ -60,7 +60,7 @@ test('a channel that does not answer is tried with growing gaps, and its failure
   expect(post.box.stateOf('team')).toEqual({ waiting: 0, sentAtMs: expect.any(Number) as number });
 });
 
-test('no more than fifty wait, and in the end each is given up', async () => {
+test('queues at most 50 messages, and drops a message after its last retry', async () => {
   const post = new Post();
   for (let index = 0; index < 60; index += 1) {
     post.put(String(index));
@@ -70,7 +70,7 @@ test('no more than fifty wait, and in the end each is given up', async () => {
   expect(post.box.stateOf('team').waiting).toBe(49);
 });
 
-test('a channel that is set anew is tried at once, and one that is gone no more', async () => {
+test('retries at once when a channel is updated, and stops when it is removed', async () => {
   const post = new Post();
   post.put('a');
   await post.pass(2);

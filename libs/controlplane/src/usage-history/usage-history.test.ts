@@ -31,7 +31,7 @@ function shown(steps: UsageSteps | undefined, lane: 0 | 1 = 0): (number | null)[
   return steps?.column(0, lane).map((value) => (value === null ? null : Math.round(value * 100) / 100));
 }
 
-test('figures of any size are kept within a thousandth, and zero and unknown stay what they are', () => {
+test('encodes values of any size within 0.1%, and preserves zero and unknown', () => {
   for (const value of [0.001, 0.25, 1, 64, 1500, 2 ** 33, 1e15]) {
     expect(Math.abs(fromCode(toCode(value)) / value - 1)).toBeLessThan(0.001);
   }
@@ -40,7 +40,7 @@ test('figures of any size are kept within a thousandth, and zero and unknown sta
   expect(toCode(1e30)).toBeLessThan(2 ** 16);
 });
 
-test('steps have average and peak; a gap stays a gap', () => {
+test('a step has an average and a peak, and gaps stay empty', () => {
   const history = new UsageHistory();
   fill(history, { until: START + MINUTE }, (atMs) => ((atMs - START) % 30_000) / 10_000);
   fill(history, { from: START + 2 * MINUTE, until: START + 2.5 * MINUTE }, () => 5);
@@ -55,7 +55,7 @@ test('steps have average and peak; a gap stays a gap', () => {
   expect(history.read('node', 'other', { fromMs: START, untilMs: nowMs, nowMs })).toBeUndefined();
 });
 
-test('a day is there in long steps, made of the short ones, the one under way too', () => {
+test('downsamples a day to coarse steps, including the current one', () => {
   const history = new UsageHistory();
   const nowMs = START + 30 * HOUR + 5 * MINUTE;
   fill(history, { until: nowMs }, (atMs) => 1 + Math.floor((atMs - START) / HOUR));
@@ -72,7 +72,7 @@ test('a day is there in long steps, made of the short ones, the one under way to
   expect(new Set(shown(old))).toEqual(new Set([null]));
 });
 
-test('a pause longer than a ring leaves nothing of the round before', () => {
+test('returns no stale steps after a pause longer than the ring buffer', () => {
   const history = new UsageHistory();
   fill(history, { until: START + 2 * HOUR }, () => 3);
   fill(history, { from: START + 20 * HOUR, until: START + 20 * HOUR + MINUTE }, () => 4);
@@ -83,7 +83,7 @@ test('a pause longer than a ring leaves nothing of the round before', () => {
   expect(day?.filter((value) => value !== null)).toEqual([...Array<number>(12).fill(3), 4]);
 });
 
-test('a clock that is set back does not end the history', () => {
+test('keeps recording after the clock is set back', () => {
   const history = new UsageHistory();
   fill(history, { from: START + 10 * HOUR, until: START + 10 * HOUR + MINUTE }, () => 3);
   fill(history, { until: START + MINUTE }, () => 4);
@@ -91,7 +91,7 @@ test('a clock that is set back does not end the history', () => {
   expect(shown(history.read('node', 'n1', { fromMs: START, untilMs: nowMs, nowMs }))).toEqual([4, 4]);
 });
 
-test('a clock that was ahead takes nothing of the time before with it', () => {
+test('keeps the earlier steps when the clock is set back', () => {
   const history = new UsageHistory();
   fill(history, { until: START + 5 * HOUR }, () => 3);
   // A new leader whose clock is half an hour behind.
@@ -103,7 +103,7 @@ test('a clock that was ahead takes nothing of the time before with it', () => {
   expect(day).toEqual([...Array<number>(27).fill(3), 4]);
 });
 
-test('a leader that was one before begins its averages anew', () => {
+test('a re-elected leader restarts the average of the current step', () => {
   const [first, second] = [new UsageHistory(), new UsageHistory()];
   fill(first, { until: START + 20_000 }, () => 8);
   // The clock of the second manager is ahead, so the next step is complete there.
@@ -114,7 +114,7 @@ test('a leader that was one before begins its averages anew', () => {
   expect(shown(first.read('node', 'n1', wanted))).toEqual([8, 4]);
 });
 
-test('a trend is one figure in a few steps, with gaps', () => {
+test('a trend has one metric in a few steps, with gaps', () => {
   const history = new UsageHistory();
   fill(history, { until: START + 3 * MINUTE }, () => 1);
   fill(history, { from: START + 6 * MINUTE, until: START + 8 * MINUTE }, (atMs) =>
@@ -133,7 +133,7 @@ test('a trend is one figure in a few steps, with gaps', () => {
   expect(history.trend('node', 'other', 'cpusUsed', wanted)).toBeUndefined();
 });
 
-test('another manager gets all of it in parts, and then what is new', () => {
+test('replicates the full history in pages, and then the changes', () => {
   const leader = new UsageHistory();
   const other = new UsageHistory();
   const copy = (sinceMs: number, nowMs: number, bytesMax: number): number => {
@@ -170,7 +170,7 @@ test('another manager gets all of it in parts, and then what is new', () => {
   }
 });
 
-test('of two managers the one that was restarted lacks the past, until the other gives it', () => {
+test('detects that a restarted manager has less history, and backfills it', () => {
   const [longer, shorter, empty] = [new UsageHistory(), new UsageHistory(), new UsageHistory()];
   const nowMs = START + 30 * HOUR + 7 * MINUTE;
   const run = (history: UsageHistory, fromMs: number): void => {
@@ -194,7 +194,7 @@ test('of two managers the one that was restarted lacks the past, until the other
   }
 });
 
-test('what a newer manager tells besides is passed over', () => {
+test('ignores the additional metrics and kinds of a newer manager', () => {
   const [newer, older] = [new UsageHistory(), new UsageHistory()];
   fill(newer, { until: START + MINUTE }, () => 2);
   const changes = newer.changes({ sinceMs: 0 }, { nowMs: START + MINUTE, bytesMax: 1e6 });
@@ -217,7 +217,7 @@ test('what a newer manager tells besides is passed over', () => {
   expect(older.size).toBe(1);
 });
 
-test('however many services want room, the tasks that make it are looked for once', () => {
+test('lists the eviction candidates once for any number of new services', () => {
   const history = new UsageHistory(2000 * bytesOfSeries('task'));
   for (let index = 0; index < 2000; index += 1) {
     history.take('task', `t${String(index)}`, START, cpus(1));
@@ -231,7 +231,7 @@ test('however many services want room, the tasks that make it are looked for onc
   expect(history.idsOf('task').at(0)).toBe('t0');
 });
 
-test('at the limit tasks make room: those that ended, then the newest; nodes always have theirs', () => {
+test('at the memory limit, evicts ended tasks first and then the newest, but never nodes', () => {
   const history = new UsageHistory(3 * bytesOfSeries('task') + bytesOfSeries('node'));
   const take = (kind: 'node' | 'task', id: string, atMs: number): void => {
     history.take(kind, id, atMs, cpus(1));

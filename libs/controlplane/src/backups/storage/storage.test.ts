@@ -49,7 +49,7 @@ describe.each([
   ['a folder', () => folder()],
   ['a bucket', () => openStorage(bucket, WRITER)],
 ])('%s', (_what, open) => {
-  test('gives back what was written, lists it and forgets what is removed', async () => {
+  test('writes, reads, lists and removes files', async () => {
     const storage = open();
     const names = Array.from({ length: 8 }, (_, index) => `skep-a-${String(index)}`);
     await Promise.all(names.map((name) => storage.write(name, Buffer.from(`file ${name}`))));
@@ -67,8 +67,8 @@ describe.each([
   });
 });
 
-describe('a folder says what is wrong', () => {
-  test('when it is not there, or no folder', async () => {
+describe('directory storage', () => {
+  test('explains a path that is missing or is not a directory', async () => {
     await expect(folder(join(dir, 'missing')).write('a', Buffer.from('a'))).rejects.toThrow(
       /^directory .*missing on manager-1 does not exist; create or mount it/,
     );
@@ -76,7 +76,7 @@ describe('a folder says what is wrong', () => {
     await expect(folder(join(dir, 'file')).list('')).rejects.toThrow(/is not a directory/);
   });
 
-  test('and leaves no part of a file behind, nor lets others read one', async () => {
+  test('removes the temporary file after a failure, and writes files with mode 0600', async () => {
     const path = join(dir, 'inner');
     mkdirSync(join(path, 'taken', 'by-a-folder'), { recursive: true });
     await expect(folder(path).write('taken', Buffer.from('a'))).rejects.toThrow();
@@ -87,18 +87,18 @@ describe('a folder says what is wrong', () => {
   });
 });
 
-describe('a bucket says what is wrong', () => {
+describe('S3 errors', () => {
   const put = (change: Partial<BackupBucket>): Promise<void> =>
     openStorage({ ...bucket, ...change }, WRITER).write('a', Buffer.from('a'));
 
-  test('with the words of the server and a remedy', async () => {
+  test("include the server's message and a remedy", async () => {
     await expect(put({ secretAccessKey: 'wrong' })).rejects.toThrow(
       /^cannot write to bucket backups at .*: SignatureDoesNotMatch: No\. \(check the secret key\)$/,
     );
     await expect(put({ bucket: 'other' })).rejects.toThrow(/NoSuchBucket.*create the bucket/);
   });
 
-  test('when what listens there hangs up', async () => {
+  test('name the endpoint when the connection is closed', async () => {
     const silent = createServer((socket) => socket.destroy());
     await new Promise<void>((resolve) => silent.listen(0, '127.0.0.1', resolve));
     const { port } = silent.address() as AddressInfo;
@@ -161,7 +161,7 @@ test('a bucket name with dots goes into the path', () => {
   expect(urlOf('with.dots')).toBe('https://s3.example.com/with.dots/a');
 });
 
-test('a server with a certificate of its own is trusted when that is given, and else not', async () => {
+test('trusts a self-signed server only with its CA certificate', async () => {
   const [key, cert] = [join(dir, 'key.pem'), join(dir, 'cert.pem')];
   const kind = ['-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:prime256v1', '-nodes', '-days', '2'];
   const name = ['-subj', '/CN=s3', '-addext', 'subjectAltName=IP:127.0.0.1'];
@@ -180,13 +180,13 @@ test('a server with a certificate of its own is trusted when that is given, and 
   }
 });
 
-test('addresses at which clouds tell credentials are known', () => {
+test('recognizes cloud metadata addresses', () => {
   const known = ['169.254.169.254', '[fd00:ec2::254]', '[::ffff:a9fe:a9fe]', 'fe80::1', '100.100.100.200'];
   expect(known.filter((address) => !isMetadataAddress(address))).toEqual([]);
   expect(['10.0.0.1', 's3.example.com', '[::1]', '127.0.0.1'].filter(isMetadataAddress)).toEqual([]);
 });
 
-test('an endpoint is a server and no page of it', () => {
+test('accepts only an HTTP origin as the endpoint', () => {
   const reads = (endpoint: string): boolean => BackupPlace.safeParse({ ...bucket, endpoint }).success;
   expect(reads('https://s3.example.com:9000')).toBe(true);
   expect(['s3.example.com', 'https://s3.example.com/x', 'https://a@b', 'file:///etc'].filter(reads)).toEqual(

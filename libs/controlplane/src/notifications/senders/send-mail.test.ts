@@ -51,13 +51,16 @@ test('the greeting and the message id have a domain name', async () => {
   expect(received.at(-1)?.mail).toContain(`Message-ID: <m1@${name}>`);
 });
 
-test('rejected recipients are named', async () => {
+test('names the rejected recipients in the error', async () => {
   await expect(send(['ops@example.com', 'gone@example.com'])).rejects.toMatchObject({
     message: expect.stringContaining('rejected the email for gone@example.com; the other'),
     details: { isPartlySent: true },
   });
 });
 
-test.each(['tls', 'starttls'] as const)('a server without %s is explained', async (security) => {
-  await expect(send(['ops@example.com'], security)).rejects.toThrow(/TLS negotiation with .* failed/);
-});
+test.each(['tls', 'starttls'] as const)(
+  'explains the error when the server does not support %s',
+  async (security) => {
+    await expect(send(['ops@example.com'], security)).rejects.toThrow(/TLS negotiation with .* failed/);
+  },
+);
