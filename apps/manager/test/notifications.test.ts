@@ -16,7 +16,7 @@ import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } fr
 import type { CallInput, Client } from '@skep/contract';
 
 import { Ids } from '../src/core/ids.ts';
-import { channelOf } from '../src/http/notifications/channel-input.ts';
+import { toStoredChannel } from '../src/http/notifications/channel-input.ts';
 import { FakeCluster } from './fake-cluster.ts';
 import { TestEdge } from './test-edge.ts';
 
@@ -293,7 +293,7 @@ test('a node that is down is told once by all leaders, and so is its return', as
     const body = { destination, minSeverity: filter.least, language: filter.language };
     setNotificationChannel(
       tx,
-      channelOf(requireCluster(tx), body, { name: 'team', setAtMs: 1, randomBytes }),
+      toStoredChannel(requireCluster(tx), body, { name: 'team', setAtMs: 1, randomBytes }),
     );
     for (const id of ['w1', 'w2']) {
       const spec = { name: id, role: 'worker', availability: 'active' } as const;

@@ -1,6 +1,6 @@
 import { setImmediate } from 'node:timers/promises';
 
-import { USAGE_FIGURES, UsageHistory } from '@skep/controlplane/usage-history';
+import { USAGE_METRICS, UsageHistory } from '@skep/controlplane/usage-history';
 import { processTimers } from '@skep/io/timers';
 import { until } from '@skep/kernel/testing';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
@@ -199,7 +199,7 @@ function pastOf(hours: number): UsageHistory {
       'cluster',
       'all',
       atMs,
-      USAGE_FIGURES.cluster.map(() => 1.5),
+      USAGE_METRICS.cluster.map(() => 1.5),
     );
   }
   return history;
@@ -344,7 +344,7 @@ test('a service that reserves far more than it uses is told after a day', async 
         'service',
         'web',
         atMs,
-        USAGE_FIGURES.service.map(() => 0.3),
+        USAGE_METRICS.service.map(() => 0.3),
       );
       history.tidy(atMs);
     }

@@ -1,4 +1,4 @@
-import { USAGE_FIGURES, UsageHistory, UsageSample, UsageSteps } from '@skep/controlplane/usage-history';
+import { USAGE_METRICS, UsageHistory, UsageSample, UsageSteps } from '@skep/controlplane/usage-history';
 
 import type { HoursWanted } from './history.ts';
 import { measuredUse, type Then } from './use.ts';
@@ -56,7 +56,7 @@ export class PastUse extends UsageHistory {
       return [];
     }
     const hourly = day.merged(HOUR_MS / day.stepMs);
-    const columns = USAGE_FIGURES[kind].map((name, figure) => ({
+    const columns = USAGE_METRICS[kind].map((name, figure) => ({
       name,
       avg: hourly.column(figure, 0),
       max: hourly.column(figure, 1),

@@ -2,7 +2,7 @@ import { Inject, Injectable } from '@nestjs/common';
 
 import type { ControlPlane } from '@skep/controlplane';
 import {
-  USAGE_FIGURES,
+  USAGE_METRICS,
   UsageSteps,
   type HourlyUsage,
   type UsageArchive,
@@ -67,7 +67,7 @@ export class UsageHours implements UsageArchive {
     targetId: string,
     { fromMs, untilMs }: { readonly fromMs: number; readonly untilMs: number },
   ): Promise<UsageSteps> {
-    const names = USAGE_FIGURES[kind];
+    const names = USAGE_METRICS[kind];
     const first = Math.floor(fromMs / HOUR_MS);
     const count = Math.ceil(untilMs / HOUR_MS) - first;
     const hours = new UsageSteps(names.length, { first, stepMs: HOUR_MS, count });

@@ -125,12 +125,12 @@ export function countIn(service: Service, tasks: readonly Task[], nodeOf: NodeLo
     const node = status.state === 'running' ? nodeOf(nodeId) : undefined;
     return node !== undefined && node.status.state !== 'down';
   }).length;
-  const wanted = tasks.filter(({ desiredState }) => desiredState === 'running').length;
+  const desired = tasks.filter(({ desiredState }) => desiredState === 'running').length;
   switch (mode.type) {
     case 'replicated':
       return { running, desired: mode.replicas, ...completedOneShots(service, tasks) };
     case 'global':
-      return { running, desired: wanted, ...completedOneShots(service, tasks) };
+      return { running, desired, ...completedOneShots(service, tasks) };
     case 'replicated-job':
       return {
         running,
@@ -138,7 +138,7 @@ export function countIn(service: Service, tasks: readonly Task[], nodeOf: NodeLo
         completed: completed(service, tasks),
       };
     case 'global-job':
-      return { running, desired: wanted, completed: completed(service, tasks) };
+      return { running, desired, completed: completed(service, tasks) };
   }
 }
 

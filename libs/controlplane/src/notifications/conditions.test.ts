@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import type { Node, Service } from '@skep/model';
 import { summarise } from '@skep/reasons';
 
-import { NEWS_MS, situationOf, type ClusterFacts } from './conditions.ts';
+import { EVENT_MAX_AGE_MS, evaluateConditions, type ClusterFacts } from './conditions.ts';
 
 const NOW = 1_800_000_000_000;
 const DAY = 86_400_000;
@@ -34,8 +34,8 @@ interface Given extends Partial<Omit<ClusterFacts, 'services'>> {
   readonly services?: readonly Service[];
 }
 
-function look({ services = [], nodes = [], ...more }: Given) {
-  return situationOf({
+function evaluate({ services = [], nodes = [], ...more }: Given) {
+  return evaluateConditions({
     nodes,
     services: services.map((each) => ({ service: each, summary: summarise(each, [], () => undefined, NOW) })),
     diskOf: () => ({ diskBytes: 100e9, diskFreeBytes: 50e9 }),
@@ -48,20 +48,20 @@ function look({ services = [], nodes = [], ...more }: Given) {
   });
 }
 
-const told = (given: Given): string[] =>
-  look(given).conditions.map(({ key, severity, finding }) => `${severity} ${key} ${finding.code}`);
+const alerts = (given: Given): string[] =>
+  evaluate(given).conditions.map(({ key, severity, finding }) => `${severity} ${key} ${finding.code}`);
 
 test('a healthy cluster has no conditions', () => {
-  expect(told({ nodes: [node('w1')], services: [service('web', 0)] })).toEqual([]);
+  expect(alerts({ nodes: [node('w1')], services: [service('web', 0)] })).toEqual([]);
 });
 
 test('reports a service that is down, with its stack', () => {
-  expect(told({ services: [service('web', 2)] })).toEqual(['error service:web service.down']);
-  const { conditions, subjectOf } = look({ services: [service('web', 2)] });
+  expect(alerts({ services: [service('web', 2)] })).toEqual(['error service:web service.down']);
+  const { conditions, subjectOf } = evaluate({ services: [service('web', 2)] });
   expect(conditions[0]).toMatchObject({ name: 'shop_web', stack: 'shop', holdMs: 60_000 });
   expect(subjectOf('service:web')).toMatchObject({ kind: 'service', name: 'shop_web' });
   expect(subjectOf('service:gone')).toBeUndefined();
-  expect(look({ services: [service('web', 0)] }).subjectOf('service:web')).toBeUndefined();
+  expect(evaluate({ services: [service('web', 0)] }).subjectOf('service:web')).toBeUndefined();
 });
 
 test('reports the outcome of a recent rollout', () => {
@@ -72,28 +72,28 @@ test('reports the outcome of a recent rollout', () => {
   });
   const web = (update: Service['updateStatus']) => ({ services: [service('web', 0, update)] });
   const at = String(NOW - 5000);
-  expect(told(web(status('completed')))).toEqual([`info news:done:web:${at} service.updated`]);
-  expect(told(web(status('paused')))).toEqual(['error rollout:web service.paused']);
-  expect(told(web(status('paused', 'update paused by user:ada')))).toEqual([]);
-  expect(told(web(status('rollback_started', 'update rolled back due to failure of task x')))).toEqual([
+  expect(alerts(web(status('completed')))).toEqual([`info news:done:web:${at} service.updated`]);
+  expect(alerts(web(status('paused')))).toEqual(['error rollout:web service.paused']);
+  expect(alerts(web(status('paused', 'update paused by user:ada')))).toEqual([]);
+  expect(alerts(web(status('rollback_started', 'update rolled back due to failure of task x')))).toEqual([
     `error news:back:web:${at} service.rolledBack`,
   ]);
   const undone = service('web', 0, status('rollback_started', 'manually requested rollback'));
-  expect(told({ services: [{ ...undone, previousSpec: undone.spec }] })).toEqual([]);
+  expect(alerts({ services: [{ ...undone, previousSpec: undone.spec }] })).toEqual([]);
   // A rollback can finish between two checks.
-  expect(told(web({ ...status('completed'), state: 'rollback_completed' }))).toEqual([
+  expect(alerts(web({ ...status('completed'), state: 'rollback_completed' }))).toEqual([
     `error news:back:web:${at} service.rolledBack`,
   ]);
-  expect(told(web({ ...status('completed'), completedAtMs: NOW - NEWS_MS - 1 }))).toEqual([]);
+  expect(alerts(web({ ...status('completed'), completedAtMs: NOW - EVENT_MAX_AGE_MS - 1 }))).toEqual([]);
   // An update may fix a service that is down.
-  const updating = look({ services: [service('web', 2, status('updating'))] });
+  const updating = evaluate({ services: [service('web', 2, status('updating'))] });
   expect(updating.conditions).toEqual([]);
   expect([...updating.unsure]).toContain('service:web');
 });
 
 test('reports a rollout that a failed dependency blocks as an error at once', () => {
   const waitingFor = { service: 'db', failure: { service: 'db', cause: 'failed' } } as const;
-  expect(look({ services: [{ ...service('web', 1), waitingFor }] }).conditions).toMatchObject([
+  expect(evaluate({ services: [{ ...service('web', 1), waitingFor }] }).conditions).toMatchObject([
     { kind: 'rollout', severity: 'error', holdMs: 0, finding: { code: 'service.blocked' } },
   ]);
 });
@@ -109,8 +109,8 @@ test('reports an unreachable manager and its node as one alert', () => {
     node('m3', { ...manager('unreachable', 3), status }),
     node('w1', { status }),
   ];
-  expect(told({ nodes }).sort()).toEqual(['error manager:m3 manager.lost', 'error node:w1 node.down']);
-  expect([...look({ nodes }).unsure]).toContain('node:m3');
+  expect(alerts({ nodes }).sort()).toEqual(['error manager:m3 manager.lost', 'error node:w1 node.down']);
+  expect([...evaluate({ nodes }).unsure]).toContain('node:m3');
 });
 
 test('reports expiring certificates, full disks and failed backups', () => {
@@ -122,29 +122,29 @@ test('reports expiring certificates, full disks and failed backups', () => {
     },
   });
   const nodes = [node('w1', certificate(40)), node('w2', certificate(20))];
-  expect(told({ nodes })).toEqual(['warning certificate:w2 cluster.certificate']);
-  expect(told({ rootEndsMs: NOW + 29 * DAY })).toEqual(['warning certificate:root cluster.root']);
+  expect(alerts({ nodes })).toEqual(['warning certificate:w2 cluster.certificate']);
+  expect(alerts({ rootEndsMs: NOW + 29 * DAY })).toEqual(['warning certificate:root cluster.root']);
   const disk = (diskFreeBytes: number) => ({
     nodes: [node('w1')],
     diskOf: () => ({ diskBytes: 100, diskFreeBytes }),
   });
-  expect(told(disk(10))).toEqual([]);
-  expect(told(disk(9))).toEqual(['warning disk:w1 cluster.disk']);
-  expect(told(disk(2))).toEqual(['error disk:w1 cluster.disk']);
-  expect([...look({ nodes: [node('w1')], diskOf: () => undefined }).unsure]).toEqual(['disk:w1']);
+  expect(alerts(disk(10))).toEqual([]);
+  expect(alerts(disk(9))).toEqual(['warning disk:w1 cluster.disk']);
+  expect(alerts(disk(2))).toEqual(['error disk:w1 cluster.disk']);
+  expect([...evaluate({ nodes: [node('w1')], diskOf: () => undefined }).unsure]).toEqual(['disk:w1']);
   const backup = { rev: 5, error: undefined, missing: [] };
-  expect(told({ backup })).toEqual([]);
-  expect(told({ backup: { ...backup, missing: ['volume data: gone'] } })).toEqual([
+  expect(alerts({ backup })).toEqual([]);
+  expect(alerts({ backup: { ...backup, missing: ['volume data: gone'] } })).toEqual([
     'warning backup cluster.backup',
   ]);
-  expect(told({ backup: { ...backup, rev: undefined, error: 'no room' } })).toEqual([
+  expect(alerts({ backup: { ...backup, rev: undefined, error: 'no room' } })).toEqual([
     'error backup cluster.backup',
   ]);
 });
 
 test('during a recovery, the paused schedule is reported instead of the last backup', () => {
   const backup = { rev: undefined, error: 'no room', missing: [] };
-  expect(look({ backup, isRecovering: true }).conditions).toMatchObject([
+  expect(evaluate({ backup, isRecovering: true }).conditions).toMatchObject([
     { severity: 'warning', finding: { code: 'cluster.recovery' }, holdMs: 3_600_000 },
   ]);
 });
@@ -155,9 +155,9 @@ test('each condition of a node is one alert, which does not end while the node i
     node('w1', { status: { state, addr: '', conditions } }),
   ];
   const diskOf = () => ({ diskBytes: 100e9, diskFreeBytes: 1e9 });
-  expect(told({ nodes: nodes('ready'), diskOf })).toEqual([
+  expect(alerts({ nodes: nodes('ready'), diskOf })).toEqual([
     'error node:w1:node.cloned node.cloned',
     'error disk:w1 node.diskPressure',
   ]);
-  expect([...look({ nodes: nodes('down') }).unsure]).toEqual(['node:w1:node.cloned', 'disk:w1']);
+  expect([...evaluate({ nodes: nodes('down') }).unsure]).toEqual(['node:w1:node.cloned', 'disk:w1']);
 });

@@ -39,7 +39,7 @@ export interface Condition extends Subject {
 }
 
 /** The result of evaluating all alert conditions. */
-export interface Situation {
+export interface Evaluation {
   readonly conditions: readonly Condition[];
   /** Keys of conditions that cannot be evaluated now. Their alerts neither fire nor resolve. */
   readonly unsure: ReadonlySet<string>;
@@ -79,17 +79,17 @@ export interface VolumeIncident extends Omit<Subject, 'kind'> {
 }
 
 /** Key prefix of one-time events, which are never resolved. */
-const NEWS = 'news:';
-export const isNews = (key: string): boolean => key.startsWith(NEWS);
+const EVENT_PREFIX = 'news:';
+export const isOneTimeEvent = (key: string): boolean => key.startsWith(EVENT_PREFIX);
 /** Older one-time events are not sent. */
-export const NEWS_MS = 900_000;
+export const EVENT_MAX_AGE_MS = 900_000;
 
 const DAY_MS = 86_400_000;
 const MINUTE_MS = 60_000;
-const ROOT_DAYS = 30;
+const CA_EXPIRY_DAYS = 30;
 /** Nodes renew their certificate at half of its lifetime. With less than this fraction left, renewal is failing. */
-const CERTIFICATE_PART_LEFT = 0.25;
-const DISK_PART_FREE = 0.1;
+const CERTIFICATE_LEFT_MIN = 0.25;
+const DISK_FREE_MIN = 0.1;
 
 /** The orchestrator restarts and reschedules tasks. An alert fires only if that does not fix the service in time. */
 const SERVICE_HOLD_MS: Readonly<Record<string, number>> = {
@@ -102,7 +102,7 @@ const DEGRADED_HOLD_MS = 5 * MINUTE_MS;
 const RECOVERY_HOLD_MS = 60 * MINUTE_MS;
 
 /** Evaluates all alert conditions. */
-export function situationOf(facts: ClusterFacts): Situation {
+export function evaluateConditions(facts: ClusterFacts): Evaluation {
   const { nodes, services } = facts;
   const byId = new Map(nodes.map((node) => [node.id, node]));
   const summaries = new Map(services.map((each) => [each.service.id, each]));
@@ -111,8 +111,8 @@ export function situationOf(facts: ClusterFacts): Situation {
   const disks = nodes.map((node) => diskCondition(node, facts.diskOf(node.id)));
   return {
     conditions: [
-      ...problems.flatMap((problem) => ofProblem(problem, summaries, (id) => byId.get(id)) ?? []),
-      ...services.flatMap(({ service }) => newsOf(service, facts.nowMs) ?? []),
+      ...problems.flatMap((problem) => problemCondition(problem, summaries, (id) => byId.get(id)) ?? []),
+      ...services.flatMap(({ service }) => rolloutEvent(service, facts.nowMs) ?? []),
       ...facts.incidents.map(incidentCondition),
       ...nodes.flatMap(nodeConditions),
       ...certificateConditions(facts),
@@ -124,7 +124,7 @@ export function situationOf(facts: ClusterFacts): Situation {
       ...nodes.filter(({ status }) => status.state !== 'ready').flatMap(conditionKeys),
       // One alert per host: an unreachable manager implies its node.
       ...problems.flatMap((problem) => (problem.kind === 'manager' ? `node:${problem.node.id}` : [])),
-      ...services.filter(isOnItsWay).map(({ service }) => `service:${service.id}`),
+      ...services.filter(isUnsettled).map(({ service }) => `service:${service.id}`),
     ]),
     subjectOf: (key) => {
       const [kind = '', id = ''] = key.split(':');
@@ -135,7 +135,7 @@ export function situationOf(facts: ClusterFacts): Situation {
         case 'rollout':
           return found === undefined || found.summary.state.family === 'off'
             ? undefined
-            : { kind, ...aboutService(found.service) };
+            : { kind, ...serviceSubject(found.service) };
         case 'node':
         case 'manager':
         case 'disk':
@@ -151,15 +151,15 @@ export function situationOf(facts: ClusterFacts): Situation {
 }
 
 /** Whether the service is unhealthy or updating. Its alert does not resolve until the outcome is known. */
-function isOnItsWay({ summary: { state } }: SummarisedService): boolean {
+function isUnsettled({ summary: { state } }: SummarisedService): boolean {
   return !['ok', 'off'].includes(state.family) && state.label !== 'service.rolledBack';
 }
 
-function aboutService({ spec }: ServiceFacts): Omit<Subject, 'kind'> {
+function serviceSubject({ spec }: ServiceFacts): Omit<Subject, 'kind'> {
   return { name: spec.name, stack: stackOf(spec.labels) };
 }
 
-function ofProblem(
+function problemCondition(
   problem: Problem,
   summaries: ReadonlyMap<string, SummarisedService>,
   nodeOf: NodeLookup,
@@ -184,19 +184,19 @@ function ofProblem(
       const summary = summaries.get(service.id)?.summary;
       const finding = summary && serviceProblem(service, summary, nodeOf);
       // A rollback is a one-time event, and a user who paused an update needs no alert.
-      const isKnown = ['service.rolledBack', 'service.rollingBack'].includes(state.label);
-      if (finding === undefined || isKnown || pausedBy(service) !== undefined) {
+      const isRollback = ['service.rolledBack', 'service.rollingBack'].includes(state.label);
+      if (finding === undefined || isRollback || pausedBy(service) !== undefined) {
         return undefined;
       }
-      const about = { ...aboutService(service), finding };
+      const common = { ...serviceSubject(service), finding };
       return state.glyph === 'paused'
-        ? { ...about, key: `rollout:${service.id}`, kind: 'rollout', severity: 'error', holdMs: 0 }
+        ? { ...common, key: `rollout:${service.id}`, kind: 'rollout', severity: 'error', holdMs: 0 }
         : {
-            ...about,
+            ...common,
             key: `service:${service.id}`,
             kind: 'service',
             severity,
-            holdMs: holdOf(finding, problem),
+            holdMs: serviceHoldMs(finding, problem),
           };
     }
   }
@@ -222,40 +222,40 @@ function nodeConditions(node: NodeFacts): Condition[] {
   }));
 }
 
-function holdOf({ code }: Finding, { culprit }: Extract<Problem, { kind: 'service' }>): number {
+function serviceHoldMs({ code }: Finding, { culprit }: Extract<Problem, { kind: 'service' }>): number {
   const holdMs = SERVICE_HOLD_MS[code] ?? DEGRADED_HOLD_MS;
   return isWaitingForLostVolume(culprit) ? Math.min(holdMs, MINUTE_MS) : holdMs;
 }
 
 /** The kind is `service`, so that existing channels and their stack filters receive it. */
 function incidentCondition({ id, ...incident }: VolumeIncident): Condition {
-  return { ...incident, key: `${NEWS}volume:${id}`, kind: 'service', holdMs: 0 };
+  return { ...incident, key: `${EVENT_PREFIX}volume:${id}`, kind: 'service', holdMs: 0 };
 }
 
 /** Returns the one-time event for a rollout that completed or was rolled back. */
-function newsOf(service: ServiceFacts, nowMs: number): Condition | undefined {
+function rolloutEvent(service: ServiceFacts, nowMs: number): Condition | undefined {
   const { state, startedAtMs, completedAtMs } = service.updateStatus ?? {};
   const atMs = completedAtMs ?? startedAtMs ?? 0;
-  if (startedAtMs === undefined || nowMs - atMs > NEWS_MS) {
+  if (startedAtMs === undefined || nowMs - atMs > EVENT_MAX_AGE_MS) {
     return undefined;
   }
-  const about = { kind: 'rollout', ...aboutService(service), holdMs: 0 } as const;
+  const common = { kind: 'rollout', ...serviceSubject(service), holdMs: 0 } as const;
   const params = { self: service.spec.name };
   // A manual rollback is reported when it completes, and an automatic one at once.
   // Only an automatic rollback drops the previous spec.
-  const isCaused =
+  const isAutomatic =
     state?.startsWith('rollback') === true &&
     state !== 'rollback_paused' &&
     service.previousSpec === undefined;
-  if (isCaused || state === 'rollback_completed') {
-    const key = `${NEWS}back:${service.id}:${String(startedAtMs)}`;
+  if (isAutomatic || state === 'rollback_completed') {
+    const key = `${EVENT_PREFIX}back:${service.id}:${String(startedAtMs)}`;
     const finding = { code: 'service.rolledBack', params, sinceMs: startedAtMs };
-    return { ...about, key, severity: isCaused ? 'error' : 'warning', finding };
+    return { ...common, key, severity: isAutomatic ? 'error' : 'warning', finding };
   }
   return state === 'completed'
     ? {
-        ...about,
-        key: `${NEWS}done:${service.id}:${String(startedAtMs)}`,
+        ...common,
+        key: `${EVENT_PREFIX}done:${service.id}:${String(startedAtMs)}`,
         severity: 'info',
         finding: { code: 'service.updated', params, sinceMs: atMs },
       }
@@ -263,24 +263,24 @@ function newsOf(service: ServiceFacts, nowMs: number): Condition | undefined {
 }
 
 function certificateConditions({ nodes, rootEndsMs, nowMs }: ClusterFacts): readonly Condition[] {
-  const daysLeft = (endsMs: number): string => String(Math.max(0, Math.floor((endsMs - nowMs) / DAY_MS)));
-  const about = { kind: 'certificate', severity: 'warning', holdMs: 0 } as const;
-  const late = nodes.flatMap((node): Condition[] => {
+  const daysLeft = (expiryMs: number): string => String(Math.max(0, Math.floor((expiryMs - nowMs) / DAY_MS)));
+  const common = { kind: 'certificate', severity: 'warning', holdMs: 0 } as const;
+  const overdue = nodes.flatMap((node): Condition[] => {
     const { issuedAtMs, expiresAtMs } = node.certificate ?? {};
     if (issuedAtMs === undefined || expiresAtMs === undefined || node.status.state !== 'ready') {
       return [];
     }
-    const isLate = expiresAtMs - nowMs < (expiresAtMs - issuedAtMs) * CERTIFICATE_PART_LEFT;
+    const isOverdue = expiresAtMs - nowMs < (expiresAtMs - issuedAtMs) * CERTIFICATE_LEFT_MIN;
     const name = nodeName(node);
     const params = { self: name, node: name, days: daysLeft(expiresAtMs) };
     const finding = { code: 'cluster.certificate', params };
-    return isLate ? [{ ...about, key: `certificate:${node.id}`, name, finding, holdMs: 3_600_000 }] : [];
+    return isOverdue ? [{ ...common, key: `certificate:${node.id}`, name, finding, holdMs: 3_600_000 }] : [];
   });
-  if (rootEndsMs === undefined || rootEndsMs - nowMs > ROOT_DAYS * DAY_MS) {
-    return late;
+  if (rootEndsMs === undefined || rootEndsMs - nowMs > CA_EXPIRY_DAYS * DAY_MS) {
+    return overdue;
   }
   const finding = { code: 'cluster.root', params: { days: daysLeft(rootEndsMs) } };
-  return [...late, { ...about, key: 'certificate:root', name: 'CA', finding }];
+  return [...overdue, { ...common, key: 'certificate:root', name: 'CA', finding }];
 }
 
 function diskCondition(node: NodeFacts, disk: DiskFacts | undefined): Condition | 'unknown' | undefined {
@@ -292,25 +292,25 @@ function diskCondition(node: NodeFacts, disk: DiskFacts | undefined): Condition 
     return 'unknown';
   }
   const name = nodeName(node);
-  const about = {
+  const common = {
     key: `disk:${node.id}`,
     kind: 'disk',
     name,
     holdMs: 10 * MINUTE_MS,
   } as const;
-  const ofDisk = (code: string, free: string, size: string): Finding => ({
+  const diskFinding = (code: string, free: string, size: string): Finding => ({
     code,
     params: { self: name, node: name, free, size },
   });
-  const severityOf = (part: number): NotificationSeverity =>
-    part < DISK_PART_FREE / 4 ? 'error' : 'warning';
-  if (diskFreeBytes < diskBytes * DISK_PART_FREE) {
-    const finding = ofDisk('cluster.disk', formatBytes(diskFreeBytes), formatBytes(diskBytes));
-    return { ...about, severity: severityOf(diskFreeBytes / diskBytes), finding };
+  const severityOf = (fraction: number): NotificationSeverity =>
+    fraction < DISK_FREE_MIN / 4 ? 'error' : 'warning';
+  if (diskFreeBytes < diskBytes * DISK_FREE_MIN) {
+    const finding = diskFinding('cluster.disk', formatBytes(diskFreeBytes), formatBytes(diskBytes));
+    return { ...common, severity: severityOf(diskFreeBytes / diskBytes), finding };
   }
-  if (files !== undefined && filesFree !== undefined && filesFree < files * DISK_PART_FREE) {
-    const finding = ofDisk('cluster.files', String(filesFree), String(files));
-    return { ...about, severity: severityOf(filesFree / files), finding };
+  if (files !== undefined && filesFree !== undefined && filesFree < files * DISK_FREE_MIN) {
+    const finding = diskFinding('cluster.files', String(filesFree), String(files));
+    return { ...common, severity: severityOf(filesFree / files), finding };
   }
   return undefined;
 }

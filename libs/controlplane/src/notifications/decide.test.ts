@@ -2,8 +2,8 @@ import { expect, test } from 'vitest';
 
 import type { Notified } from '@skep/model';
 
-import type { Condition, Situation } from './conditions.ts';
-import { HOURLY_MAX, decide, type Notice, type Watch } from './decide.ts';
+import type { Condition, Evaluation } from './conditions.ts';
+import { HOURLY_MAX, decide, type Notice, type Observations } from './decide.ts';
 
 const SECOND = 1000;
 const MINUTE = 60 * SECOND;
@@ -13,7 +13,7 @@ const START = 1_800_000_000_000;
 class Leaders {
   nowMs = START;
   notified: Notified | undefined;
-  watch: Watch = new Map();
+  watch: Observations = new Map();
   writes = 0;
   readonly told: Notice[] = [];
   readonly gone = new Set<string>();
@@ -27,12 +27,12 @@ class Leaders {
   ): Notice[] {
     const from = this.told.length;
     for (const endMs = this.nowMs + forMs; this.nowMs < endMs; this.nowMs += 10 * SECOND) {
-      const situation: Situation = {
+      const evaluation: Evaluation = {
         conditions: conditions(this.nowMs - START),
         unsure: new Set(unsure),
         subjectOf: (key) => (this.gone.has(key) ? undefined : { kind: 'service', name: nameOf(key) }),
       };
-      const { notices, notified, watch } = decide(situation, this, this.nowMs, this.isWanted);
+      const { notices, notified, watch } = decide(evaluation, this, this.nowMs, this.isWanted);
       this.watch = watch;
       this.told.push(...notices);
       if (notified !== undefined) {

@@ -1,4 +1,4 @@
-export { openKeys, sealKeys, type ChannelKeys } from './channel-credentials.ts';
+export { decryptCredentials, encryptCredentials, type ChannelCredentials } from './channel-credentials.ts';
 export type { Message } from './message.ts';
 export {
   notificationDuties,

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { readerFor } from '@skep/reasons/languages';
 
 import type { Notice } from './decide.ts';
-import { messageOf, wanted } from './message.ts';
+import { renderMessage, filterNotice } from './message.ts';
 import { plainText, webhookBody } from './senders/webhook-bodies.ts';
 
 const envelope = { id: '1', atMs: 1, cluster: 'production' };
@@ -14,19 +14,19 @@ const down = (name: string, stack?: string) => ({
 const notice: Notice = { state: 'problem', kind: 'service', severity: 'error', items: [down('web', 'shop')] };
 
 test('renders a single alert with its remediation, in the language of the channel', () => {
-  expect(messageOf(notice, envelope, readerFor('en'))).toMatchObject({
+  expect(renderMessage(notice, envelope, readerFor('en'))).toMatchObject({
     title: 'web: Down, 0 of 3 running.',
     next: 'Check the service’s tasks.',
     command: 'swarm service ps web',
     things: [{ name: 'web', stack: 'shop', code: 'service.down' }],
   });
   const over: Notice = { ...notice, state: 'over', items: [{ name: 'web' }] };
-  expect(messageOf(over, envelope, readerFor('fr')).title).toBe('web est rétabli');
+  expect(renderMessage(over, envelope, readerFor('fr')).title).toBe('web est rétabli');
 });
 
 test('lists ten of a hundred objects and counts the rest', () => {
   const items = Array.from({ length: 100 }, (_, index) => down(`s${String(index)}`));
-  const { title, lines } = messageOf({ ...notice, items }, envelope, readerFor('en'));
+  const { title, lines } = renderMessage({ ...notice, items }, envelope, readerFor('en'));
   expect(title).toBe('100 services are unhealthy');
   expect(lines).toHaveLength(11);
   expect(lines.at(-1)).toBe('and 90 more');
@@ -38,7 +38,7 @@ test.each(['en', 'fr'] as const)('every kind has a title in %s', (language) => {
       const items = state === 'over' ? [{ name: 'a' }, { name: 'b' }] : [down('a'), down('b')];
       const titleOf = (count: number): string => {
         const some: Notice = { state, kind, severity: 'info', items: items.slice(0, count) };
-        return messageOf(some, envelope, readerFor(language)).title;
+        return renderMessage(some, envelope, readerFor(language)).title;
       };
       const isCountFirst = state !== 'over' || kind !== 'disk';
       expect(titleOf(2)).toMatch(isCountFirst ? /^2 [^{}]+$/ : /^[^{}]+ 2 [^{}]+$/);
@@ -49,18 +49,20 @@ test.each(['en', 'fr'] as const)('every kind has a title in %s', (language) => {
 
 test('filters a notice by severity, kind and stack', () => {
   const two: Notice = { ...notice, items: [down('web', 'shop'), down('blog', 'blog')] };
-  expect(wanted(two, { least: 'error' })).toEqual(two);
-  expect(wanted({ ...two, severity: 'warning' }, { least: 'error' })).toBeUndefined();
-  expect(wanted(two, { least: 'info', kinds: ['node'] })).toBeUndefined();
-  expect(wanted(two, { least: 'info', stacks: ['blog'] })?.items.map(({ name }) => name)).toEqual(['blog']);
-  expect(wanted(two, { least: 'info', stacks: ['other'] })).toBeUndefined();
+  expect(filterNotice(two, { least: 'error' })).toEqual(two);
+  expect(filterNotice({ ...two, severity: 'warning' }, { least: 'error' })).toBeUndefined();
+  expect(filterNotice(two, { least: 'info', kinds: ['node'] })).toBeUndefined();
+  expect(filterNotice(two, { least: 'info', stacks: ['blog'] })?.items.map(({ name }) => name)).toEqual([
+    'blog',
+  ]);
+  expect(filterNotice(two, { least: 'info', stacks: ['other'] })).toBeUndefined();
   const node: Notice = { ...notice, kind: 'node' };
-  expect(wanted(node, { least: 'info', stacks: ['other'] })).toEqual(node);
+  expect(filterNotice(node, { least: 'info', stacks: ['other'] })).toEqual(node);
 });
 
 test('escapes markup and mentions in chat messages', () => {
   const named: Notice = { ...notice, items: [{ ...down('a_b*<!channel>&'), stack: 'x' }] };
-  const message = messageOf(named, envelope, readerFor('en'));
+  const message = renderMessage(named, envelope, readerFor('en'));
   const slack = JSON.parse(webhookBody(message, 'slack')) as { text: string };
   expect(slack.text).toContain('🔴 production: a_b*&lt;!channel&gt;&amp;: Down');
   const discord = JSON.parse(webhookBody(message, 'discord')) as {
@@ -76,7 +78,7 @@ test('escapes markup and mentions in chat messages', () => {
 
 test('escapes control characters in names', () => {
   const name = 'a\u001b[2J\u009b\u202e\nb';
-  const message = messageOf(
+  const message = renderMessage(
     { ...notice, items: [down(name)] },
     { ...envelope, cluster: name },
     readerFor('en'),

@@ -2,7 +2,7 @@ import { escapeLine } from '@skep/kernel';
 import type { NotificationChannel, NotificationKind, NotificationSeverity } from '@skep/model';
 import { fill, explainFinding, type Reader, type Texts } from '@skep/reasons';
 
-import { HOURLY_MAX, graver, type Notice, type NoticeItem } from './decide.ts';
+import { HOURLY_MAX, compareSeverity, type Notice, type NoticeItem } from './decide.ts';
 
 const ITEMS_MAX = 10;
 
@@ -31,42 +31,42 @@ export interface Envelope {
 type Filter = Pick<NotificationChannel, 'least' | 'kinds' | 'stacks'>;
 
 /** Returns the part of a notice that matches the filter of a channel, or undefined if nothing does. */
-export function wanted(notice: Notice, { least, kinds, stacks }: Filter): Notice | undefined {
+export function filterNotice(notice: Notice, { least, kinds, stacks }: Filter): Notice | undefined {
   const { kind, severity, items } = notice;
-  if (graver(severity, least) < 0) {
+  if (compareSeverity(severity, least) < 0) {
     return undefined;
   }
   if (kind === undefined) {
     return notice;
   }
-  const left =
+  const matching =
     stacks === undefined || (kind !== 'service' && kind !== 'rollout')
       ? items
       : items.filter(({ stack }) => stacks.includes(stack ?? ''));
-  return (kinds !== undefined && !kinds.includes(kind)) || left.length === 0
+  return (kinds !== undefined && !kinds.includes(kind)) || matching.length === 0
     ? undefined
-    : { ...notice, items: left };
+    : { ...notice, items: matching };
 }
 
-export function messageOf(notice: Notice, envelope: Envelope, reader: Reader): Message {
-  return escaped(rawMessageOf(notice, envelope, reader));
+export function renderMessage(notice: Notice, envelope: Envelope, reader: Reader): Message {
+  return escapeMessage(renderUnescaped(notice, envelope, reader));
 }
 
 /** Names and error messages come from users and containers, and receivers may show them in a terminal. */
-function escaped(message: Message): Message {
+function escapeMessage(message: Message): Message {
   const json = JSON.stringify(message, (_key, value: unknown) =>
     typeof value === 'string' ? escapeLine(value) : value,
   );
   return JSON.parse(json) as Message;
 }
 
-function rawMessageOf(notice: Notice, envelope: Envelope, reader: Reader): Message {
+function renderUnescaped(notice: Notice, envelope: Envelope, reader: Reader): Message {
   const { state, kind, severity, items } = notice;
-  const about = { ...envelope, state, severity };
+  const header = { ...envelope, state, severity };
   const { notices } = reader.texts;
   if (kind === undefined) {
     const text = fill(notices.heldText, { count: String(HOURLY_MAX) }) ?? '';
-    return { ...about, title: notices.held, lines: [text], things: [] };
+    return { ...header, title: notices.held, lines: [text], things: [] };
   }
   const things = items.slice(0, 100).map(({ name, stack, finding }) => ({
     name,
@@ -74,16 +74,16 @@ function rawMessageOf(notice: Notice, envelope: Envelope, reader: Reader): Messa
     ...(finding === undefined ? {} : { code: finding.code }),
   }));
   const [only] = items;
-  const whole = { ...about, kind, things };
+  const common = { ...header, kind, things };
   if (only === undefined || items.length > 1) {
-    return { ...whole, title: headingOf(notice, notices), lines: linesOf(items, reader) };
+    return { ...common, title: groupTitle(notice, notices), lines: detailLines(items, reader) };
   }
   if (only.finding === undefined) {
-    return { ...whole, title: sentence(notices, `over.${kind}`, { name: only.name }), lines: [] };
+    return { ...common, title: formatText(notices, `over.${kind}`, { name: only.name }), lines: [] };
   }
   const { headline, next, command } = explainFinding(only.finding, reader);
   return {
-    ...whole,
+    ...common,
     title: kind === 'service' || kind === 'rollout' ? `${only.name}: ${headline}` : headline,
     lines: [],
     ...(state === 'news' && severity === 'info' ? {} : { next }),
@@ -92,7 +92,7 @@ function rawMessageOf(notice: Notice, envelope: Envelope, reader: Reader): Messa
 }
 
 export function testMessage(channel: string, envelope: Envelope, { texts }: Reader): Message {
-  return escaped({
+  return escapeMessage({
     ...envelope,
     state: 'test',
     severity: 'info',
@@ -104,29 +104,34 @@ export function testMessage(channel: string, envelope: Envelope, { texts }: Read
 
 type NoticeTexts = Texts['notices'];
 
-function sentence(notices: NoticeTexts, key: string, params: Readonly<Record<string, string>>): string {
+function formatText(notices: NoticeTexts, key: string, params: Readonly<Record<string, string>>): string {
   const text = (notices as Readonly<Record<string, string>>)[key] ?? '{name}';
   return fill(text, params) ?? Object.values(params).join(' ');
 }
 
-const SILENT_NODE: ReadonlySet<string> = new Set(['node.down', 'node.unknown']);
+const UNREACHABLE_NODE_CODES: ReadonlySet<string> = new Set(['node.down', 'node.unknown']);
 
-function headingOf({ state, kind = 'service', items }: Notice, notices: NoticeTexts): string {
+function groupTitle({ state, kind = 'service', items }: Notice, notices: NoticeTexts): string {
   // All items of a one-time event have the same code.
   const code = items[0]?.finding?.code ?? '';
-  const news = code.startsWith('volume.') ? code : code === 'service.rolledBack' ? 'rolledBack' : 'updated';
+  const eventKey = code.startsWith('volume.')
+    ? code
+    : code === 'service.rolledBack'
+      ? 'rolledBack'
+      : 'updated';
   // A node with a condition still responds.
-  const hasConditions = kind === 'node' && items.some(({ finding }) => !SILENT_NODE.has(finding?.code ?? ''));
-  const begun = hasConditions ? 'nodeConditions' : kind;
-  const key = state === 'over' ? `overAll.${kind}` : state === 'news' ? news : begun;
-  return sentence(notices, key, { count: String(items.length) });
+  const hasConditions =
+    kind === 'node' && items.some(({ finding }) => !UNREACHABLE_NODE_CODES.has(finding?.code ?? ''));
+  const firingKey = hasConditions ? 'nodeConditions' : kind;
+  const key = state === 'over' ? `overAll.${kind}` : state === 'news' ? eventKey : firingKey;
+  return formatText(notices, key, { count: String(items.length) });
 }
 
-function linesOf(items: readonly NoticeItem[], reader: Reader): readonly string[] {
+function detailLines(items: readonly NoticeItem[], reader: Reader): readonly string[] {
   const lines = items.slice(0, ITEMS_MAX).map(({ name, finding }) => {
     const text = finding === undefined ? name : explainFinding(finding, reader).headline;
     return text.includes(name) ? text : `${name}: ${text}`;
   });
   const more = items.length - ITEMS_MAX;
-  return more > 0 ? [...lines, sentence(reader.texts.notices, 'more', { count: String(more) })] : lines;
+  return more > 0 ? [...lines, formatText(reader.texts.notices, 'more', { count: String(more) })] : lines;
 }

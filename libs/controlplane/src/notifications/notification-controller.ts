@@ -7,12 +7,12 @@ import type { ControlPlane, EventDraft } from '../control-plane-api.ts';
 import { ControllerLoop, type Controller, type ControllerPorts } from '../controller.ts';
 import type { CredentialUse } from '../credential-audit.ts';
 import type { DutySet } from '../leadership.ts';
-import { openKeys, type ChannelKeys } from './channel-credentials.ts';
+import { decryptCredentials, type ChannelCredentials } from './channel-credentials.ts';
 import { clusterFacts } from './cluster-facts.ts';
-import { situationOf } from './conditions.ts';
-import { decide, type Notice, type Watch } from './decide.ts';
-import { messageOf, testMessage, wanted, type Envelope, type Message } from './message.ts';
-import { Outbox, type BoxState, type Letter } from './outbox.ts';
+import { evaluateConditions } from './conditions.ts';
+import { decide, type Notice, type Observations } from './decide.ts';
+import { renderMessage, testMessage, filterNotice, type Envelope, type Message } from './message.ts';
+import { Outbox, type DeliveryStatus, type QueuedNotice } from './outbox.ts';
 import { VolumeEvents } from './volume-events.ts';
 
 const EVALUATION_INTERVAL_MS = 10_000;
@@ -27,7 +27,7 @@ export interface NotificationPorts
   /** Makes one delivery attempt. Rejects with an error whose message is shown to users. */
   readonly send: (
     destination: NotificationChannel['place'],
-    credentials: ChannelKeys,
+    credentials: ChannelCredentials,
     message: Message,
   ) => Promise<void>;
   readonly auditCredentialUse: (use: CredentialUse) => void;
@@ -52,13 +52,13 @@ export class NotificationController implements Controller {
   readonly #ports: NotificationPorts;
   readonly #volumeEvents: VolumeEvents;
   readonly #outbox: Outbox;
-  #watch: Watch = new Map();
+  #observations: Observations = new Map();
 
   constructor(ports: NotificationPorts, volumeEvents: VolumeEvents) {
     this.#ports = ports;
     this.#volumeEvents = volumeEvents;
     this.#outbox = new Outbox({
-      send: (name, letter) => this.#sendQueued(name, letter),
+      send: (name, entry) => this.#sendQueued(name, entry),
       nowMs: () => ports.clock.nowMs(),
       onFailure: (name, error) => void this.#recordFailure(name, error),
     });
@@ -79,7 +79,7 @@ export class NotificationController implements Controller {
     this.#ports.timers.after(DRAIN_MS, () => this.#outbox.clear());
   }
 
-  deliveryStatus(name: string): BoxState {
+  deliveryStatus(name: string): DeliveryStatus {
     return this.#outbox.stateOf(name);
   }
 
@@ -110,12 +110,17 @@ export class NotificationController implements Controller {
       tx.cluster()?.notified,
     ]);
     const hasReceiver = (notice: Notice): boolean => receiversOf(notice, channels).length > 0;
-    const decision = decide(situationOf(facts), { notified, watch: this.#watch }, nowMs, hasReceiver);
+    const decision = decide(
+      evaluateConditions(facts),
+      { notified, watch: this.#observations },
+      nowMs,
+      hasReceiver,
+    );
     if (decision.notified !== undefined) {
       const events = decision.notices.flatMap((notice) => sentEvent(notice, channels) ?? []);
       await this.#record(events, decision.notified);
     }
-    this.#watch = decision.watch;
+    this.#observations = decision.watch;
     for (const { name, notice } of decision.notices.flatMap((each) => receiversOf(each, channels))) {
       this.#outbox.put(name, { id: this.#ports.newId(), atMs: nowMs, notice });
     }
@@ -158,13 +163,13 @@ export class NotificationController implements Controller {
     return channel;
   }
 
-  #envelope({ id, atMs }: Pick<Letter, 'id' | 'atMs'>): Envelope {
+  #envelope({ id, atMs }: Pick<QueuedNotice, 'id' | 'atMs'>): Envelope {
     return { id, atMs, cluster: this.#ports.view((tx) => tx.cluster()?.spec.name ?? '') };
   }
 
-  async #sendQueued(name: string, letter: Letter): Promise<void> {
+  async #sendQueued(name: string, entry: QueuedNotice): Promise<void> {
     const channel = this.#requireChannel(name);
-    const message = messageOf(letter.notice, this.#envelope(letter), readerFor(channel.language));
+    const message = renderMessage(entry.notice, this.#envelope(entry), readerFor(channel.language));
     await this.#deliver(channel, message);
   }
 
@@ -173,7 +178,7 @@ export class NotificationController implements Controller {
     if (cluster === undefined) {
       throw new SwarmError('failed_precondition', 'the cluster is not initialised yet');
     }
-    const credentials = openKeys(cluster, sealed);
+    const credentials = decryptCredentials(cluster, sealed);
     const audit = (error?: unknown): void => {
       if (place.type === 'webhook' || place.username !== undefined) {
         const target = { kind: 'notificationChannel', name };
@@ -196,7 +201,7 @@ function receiversOf(
   channels: readonly NotificationChannel[],
 ): { readonly name: string; readonly notice: Notice }[] {
   return channels.flatMap((channel) => {
-    const part = wanted(notice, channel);
+    const part = filterNotice(notice, channel);
     return part === undefined ? [] : { name: channel.name, notice: part };
   });
 }
@@ -206,7 +211,7 @@ function sentEvent(notice: Notice, channels: readonly NotificationChannel[]): Ev
   if (names.length === 0) {
     return undefined;
   }
-  const { title } = messageOf(notice, { id: '', atMs: 0, cluster: '' }, readerFor('en'));
+  const { title } = renderMessage(notice, { id: '', atMs: 0, cluster: '' }, readerFor('en'));
   const message = `Sent to ${names.join(', ')}: ${title}`.slice(0, EVENT_CHARS_MAX);
   return { action: 'notification.sent', severity: 'info', target: { kind: 'notification' }, message };
 }

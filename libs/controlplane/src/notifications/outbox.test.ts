@@ -8,7 +8,7 @@ import { Outbox } from './outbox.ts';
 const MINUTE = 60_000;
 
 /** An outbox with a channel that can be down, and a manual clock. */
-class Post {
+class Fixture {
   nowMs = 0;
   isDown = true;
   error = new Error('no answer');
@@ -38,48 +38,48 @@ class Post {
 }
 
 test('a message that some recipients received is reported, and not sent again', async () => {
-  const post = new Post();
-  post.error = new SwarmError('failed_precondition', 'rejected bob', { details: { isPartlySent: true } });
-  post.put('a');
-  await post.pass(20);
-  expect([post.log, post.failures]).toEqual([['team a 0'], ['team: rejected bob']]);
-  expect(post.box.stateOf('team')).toMatchObject({ waiting: 0, error: 'rejected bob' });
+  const fixture = new Fixture();
+  fixture.error = new SwarmError('failed_precondition', 'rejected bob', { details: { isPartlySent: true } });
+  fixture.put('a');
+  await fixture.pass(20);
+  expect([fixture.log, fixture.failures]).toEqual([['team a 0'], ['team: rejected bob']]);
+  expect(fixture.box.stateOf('team')).toMatchObject({ waiting: 0, error: 'rejected bob' });
 });
 
 test('retries a failing channel with backoff, and reports the failure once', async () => {
-  const post = new Post();
-  post.put('a');
-  await post.pass(20);
-  expect(post.log.map((line) => Number(line.split(' ')[2]))).toEqual([0, 0, 1, 6]);
-  expect(post.failures).toEqual(['team: no answer']);
-  expect(post.box.stateOf('team')).toMatchObject({ waiting: 1, error: 'no answer' });
-  post.isDown = false;
-  post.put('b');
-  await post.pass(5);
-  expect(post.log.slice(4).map((line) => line.split(' ')[1])).toEqual(['a', 'b']);
-  expect(post.box.stateOf('team')).toEqual({ waiting: 0, sentAtMs: expect.any(Number) as number });
+  const fixture = new Fixture();
+  fixture.put('a');
+  await fixture.pass(20);
+  expect(fixture.log.map((line) => Number(line.split(' ')[2]))).toEqual([0, 0, 1, 6]);
+  expect(fixture.failures).toEqual(['team: no answer']);
+  expect(fixture.box.stateOf('team')).toMatchObject({ waiting: 1, error: 'no answer' });
+  fixture.isDown = false;
+  fixture.put('b');
+  await fixture.pass(5);
+  expect(fixture.log.slice(4).map((line) => line.split(' ')[1])).toEqual(['a', 'b']);
+  expect(fixture.box.stateOf('team')).toEqual({ waiting: 0, sentAtMs: expect.any(Number) as number });
 });
 
 test('queues at most 50 messages, and drops a message after its last retry', async () => {
-  const post = new Post();
+  const fixture = new Fixture();
   for (let index = 0; index < 60; index += 1) {
-    post.put(String(index));
+    fixture.put(String(index));
   }
-  expect(post.box.stateOf('team').waiting).toBe(50);
-  await post.pass(90);
-  expect(post.box.stateOf('team').waiting).toBe(49);
+  expect(fixture.box.stateOf('team').waiting).toBe(50);
+  await fixture.pass(90);
+  expect(fixture.box.stateOf('team').waiting).toBe(49);
 });
 
 test('retries at once when a channel is updated, and stops when it is removed', async () => {
-  const post = new Post();
-  post.put('a');
-  await post.pass(2);
-  const before = post.log.length;
-  post.box.renew('team', true);
-  post.box.tick();
-  expect(post.log).toHaveLength(before + 1);
+  const fixture = new Fixture();
+  fixture.put('a');
+  await fixture.pass(2);
+  const before = fixture.log.length;
+  fixture.box.renew('team', true);
+  fixture.box.tick();
+  expect(fixture.log).toHaveLength(before + 1);
   await setImmediate();
-  post.box.renew('team', false);
-  await post.pass(90);
-  expect(post.log).toHaveLength(before + 1);
+  fixture.box.renew('team', false);
+  await fixture.pass(90);
+  expect(fixture.log).toHaveLength(before + 1);
 });

@@ -3,25 +3,25 @@ import { errorMessage, isSwarmError } from '@skep/kernel';
 import type { Notice } from './decide.ts';
 
 /** The queue length per channel. The oldest messages are dropped first. */
-const WAITING_MAX = 50;
-const GAPS_MS = [10_000, 60_000, 300_000, 900_000, 3_600_000] as const;
+const QUEUE_LENGTH_MAX = 50;
+const RETRY_DELAYS_MS = [10_000, 60_000, 300_000, 900_000, 3_600_000] as const;
 
-export interface Letter {
+export interface QueuedNotice {
   readonly id: string;
   readonly atMs: number;
   readonly notice: Notice;
 }
 
 /** The delivery status of a channel on the current leader. */
-export interface BoxState {
+export interface DeliveryStatus {
   readonly waiting: number;
   readonly sentAtMs?: number;
   readonly error?: string;
   readonly failedAtMs?: number;
 }
 
-interface Box {
-  letters: Letter[];
+interface ChannelQueue {
+  letters: QueuedNotice[];
   tries: number;
   dueMs: number;
   isBusy: boolean;
@@ -32,7 +32,7 @@ interface Box {
 
 interface OutboxPorts {
   /** Makes one delivery attempt. */
-  readonly send: (channel: string, letter: Letter) => Promise<void>;
+  readonly send: (channel: string, entry: QueuedNotice) => Promise<void>;
   readonly nowMs: () => number;
   /** Called for the first of consecutive failures. */
   readonly onFailure: (channel: string, error: string) => void;
@@ -40,43 +40,43 @@ interface OutboxPorts {
 
 /** In-memory delivery queues with retries. Each channel has its own queue, so a slow one does not block the others. */
 export class Outbox {
-  readonly #boxes = new Map<string, Box>();
+  readonly #queues = new Map<string, ChannelQueue>();
   readonly #ports: OutboxPorts;
 
   constructor(ports: OutboxPorts) {
     this.#ports = ports;
   }
 
-  put(channel: string, letter: Letter): void {
-    const box = this.#boxOf(channel);
-    box.letters = [...box.letters, letter].slice(-WAITING_MAX);
-    void this.#work(channel, box);
+  put(channel: string, entry: QueuedNotice): void {
+    const queue = this.#queueOf(channel);
+    queue.letters = [...queue.letters, entry].slice(-QUEUE_LENGTH_MAX);
+    void this.#drain(channel, queue);
   }
 
   /** Starts the attempts that are due. */
   tick(): void {
-    for (const [channel, box] of this.#boxes) {
-      void this.#work(channel, box);
+    for (const [channel, queue] of this.#queues) {
+      void this.#drain(channel, queue);
     }
   }
 
   /** Resets the backoff of a channel that was updated, or drops the queue of one that was removed. */
-  renew(channel: string, isThere: boolean): void {
-    const box = this.#boxes.get(channel);
-    if (!isThere) {
-      this.#boxes.delete(channel);
-    } else if (box !== undefined) {
-      box.dueMs = 0;
-      box.tries = 0;
+  renew(channel: string, exists: boolean): void {
+    const queue = this.#queues.get(channel);
+    if (!exists) {
+      this.#queues.delete(channel);
+    } else if (queue !== undefined) {
+      queue.dueMs = 0;
+      queue.tries = 0;
     }
   }
 
   clear(): void {
-    this.#boxes.clear();
+    this.#queues.clear();
   }
 
-  stateOf(channel: string): BoxState {
-    const { letters = [], sentAtMs, error, failedAtMs } = this.#boxes.get(channel) ?? {};
+  stateOf(channel: string): DeliveryStatus {
+    const { letters = [], sentAtMs, error, failedAtMs } = this.#queues.get(channel) ?? {};
     return {
       waiting: letters.length,
       ...(sentAtMs === undefined ? {} : { sentAtMs }),
@@ -87,30 +87,30 @@ export class Outbox {
 
   /** Records the result of a test message, which bypasses the queue. */
   noteResult(channel: string, error?: unknown): void {
-    const box = this.#boxOf(channel);
-    this.#note(box, error === undefined ? undefined : errorMessage(error));
+    const queue = this.#queueOf(channel);
+    this.#updateStatus(queue, error === undefined ? undefined : errorMessage(error));
     if (error === undefined) {
       // The channel works, so the backoff ends.
-      box.dueMs = 0;
-      void this.#work(channel, box);
+      queue.dueMs = 0;
+      void this.#drain(channel, queue);
     }
   }
 
-  #boxOf(channel: string): Box {
-    const box = this.#boxes.get(channel) ?? { letters: [], tries: 0, dueMs: 0, isBusy: false };
-    this.#boxes.set(channel, box);
-    return box;
+  #queueOf(channel: string): ChannelQueue {
+    const queue = this.#queues.get(channel) ?? { letters: [], tries: 0, dueMs: 0, isBusy: false };
+    this.#queues.set(channel, queue);
+    return queue;
   }
 
-  async #work(channel: string, box: Box): Promise<void> {
+  async #drain(channel: string, queue: ChannelQueue): Promise<void> {
     const { send, nowMs, onFailure } = this.#ports;
-    while (!box.isBusy && box.dueMs <= nowMs() && this.#boxes.get(channel) === box) {
-      const [letter] = box.letters;
-      if (letter === undefined) {
+    while (!queue.isBusy && queue.dueMs <= nowMs() && this.#queues.get(channel) === queue) {
+      const [entry] = queue.letters;
+      if (entry === undefined) {
         return;
       }
-      box.isBusy = true;
-      const { error, isSent } = await send(channel, letter).then(
+      queue.isBusy = true;
+      const { error, isSent } = await send(channel, entry).then(
         () => ({ error: undefined, isSent: true }),
         // A retry would send the message twice to the recipients that have it.
         (cause: unknown) => ({
@@ -118,30 +118,30 @@ export class Outbox {
           isSent: isSwarmError(cause) && cause.details['isPartlySent'] === true,
         }),
       );
-      box.isBusy = false;
-      const wasWell = box.error === undefined;
-      this.#note(box, error);
-      if (error !== undefined && wasWell) {
+      queue.isBusy = false;
+      const wasHealthy = queue.error === undefined;
+      this.#updateStatus(queue, error);
+      if (error !== undefined && wasHealthy) {
         onFailure(channel, error);
       }
-      if (isSent || box.tries >= GAPS_MS.length) {
-        box.letters = box.letters.filter((each) => each !== letter);
-        box.tries = 0;
+      if (isSent || queue.tries >= RETRY_DELAYS_MS.length) {
+        queue.letters = queue.letters.filter((each) => each !== entry);
+        queue.tries = 0;
         continue;
       }
-      box.dueMs = nowMs() + (GAPS_MS[box.tries] ?? 0);
-      box.tries += 1;
+      queue.dueMs = nowMs() + (RETRY_DELAYS_MS[queue.tries] ?? 0);
+      queue.tries += 1;
     }
   }
 
-  #note(box: Box, error: string | undefined): void {
+  #updateStatus(queue: ChannelQueue, error: string | undefined): void {
     if (error === undefined) {
-      box.sentAtMs = this.#ports.nowMs();
-      delete box.error;
-      delete box.failedAtMs;
+      queue.sentAtMs = this.#ports.nowMs();
+      delete queue.error;
+      delete queue.failedAtMs;
     } else {
-      box.error = error;
-      box.failedAtMs = this.#ports.nowMs();
+      queue.error = error;
+      queue.failedAtMs = this.#ports.nowMs();
     }
   }
 }

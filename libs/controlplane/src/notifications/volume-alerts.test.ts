@@ -6,9 +6,9 @@ import type { EventRecord, Service } from '@skep/model';
 import { summarise, type TaskFacts } from '@skep/reasons';
 
 import type { ControlPlane } from '../control-plane-api.ts';
-import { NEWS_MS, situationOf, type ClusterFacts } from './conditions.ts';
-import { decide, type Memory } from './decide.ts';
-import { messageOf, type Message } from './message.ts';
+import { EVENT_MAX_AGE_MS, evaluateConditions, type ClusterFacts } from './conditions.ts';
+import { decide, type AlertState } from './decide.ts';
+import { renderMessage, type Message } from './message.ts';
 import { VolumeEvents, incidentOf } from './volume-events.ts';
 
 const START = 1_800_000_000_000;
@@ -27,15 +27,15 @@ const db: Service = {
 
 /** The messages of the first 20 minutes, each with the seconds after which it is sent. */
 function messages(factsAt: (nowMs: number) => Partial<ClusterFacts>): (Message & { afterS: number })[] {
-  let memory: Memory = { notified: { things: {}, sentMs: [] }, watch: new Map() };
+  let memory: AlertState = { notified: { things: {}, sentMs: [] }, watch: new Map() };
   return Array.from({ length: 120 }, (_, tick) => tick * 10).flatMap((afterS) => {
     const nowMs = START + afterS * 1000;
     const empty = { nodes: [], services: [], incidents: [], rootEndsMs: undefined, backup: undefined };
     const facts = { ...empty, diskOf: () => undefined, isRecovering: false, nowMs, ...factsAt(nowMs) };
-    const { notices, notified = memory.notified, watch } = decide(situationOf(facts), memory, nowMs);
+    const { notices, notified = memory.notified, watch } = decide(evaluateConditions(facts), memory, nowMs);
     memory = { notified, watch };
     const envelope = { id: '', atMs: nowMs, cluster: '' };
-    return notices.map((notice) => ({ ...messageOf(notice, envelope, readerFor('en')), afterS }));
+    return notices.map((notice) => ({ ...renderMessage(notice, envelope, readerFor('en')), afterS }));
   });
 }
 
@@ -116,5 +116,5 @@ test('a failover and a failed move are reported once, and a cancelled move is no
     },
     { title: 'shop_db: The move of volume shop_data to h2 failed: no space left' },
   ]);
-  expect(events.recent(START + NEWS_MS + 1)).toEqual([]);
+  expect(events.recent(START + EVENT_MAX_AGE_MS + 1)).toEqual([]);
 });

@@ -4,7 +4,7 @@ import type { ReadTx } from '@skep/store';
 
 import type { ControlPlane } from '../control-plane-api.ts';
 import type { LeaderDuty } from '../leadership.ts';
-import { NEWS_MS, type VolumeIncident } from './conditions.ts';
+import { EVENT_MAX_AGE_MS, type VolumeIncident } from './conditions.ts';
 
 const ACTIONS: ReadonlySet<string> = new Set([
   'volume.failover',
@@ -47,7 +47,7 @@ export class VolumeEvents implements LeaderDuty {
 
   recent(nowMs: number): readonly VolumeEvent[] {
     this.#read();
-    return this.#events.filter(({ record }) => nowMs - record.atMs <= NEWS_MS);
+    return this.#events.filter(({ record }) => nowMs - record.atMs <= EVENT_MAX_AGE_MS);
   }
 
   #read(): void {

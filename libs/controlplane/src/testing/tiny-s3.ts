@@ -35,8 +35,8 @@ export class TinyS3 {
     this.#scheme = tls === undefined ? 'http' : 'https';
   }
 
-  async start(address = '127.0.0.1', wantedPort = 0): Promise<BackupBucket> {
-    await new Promise<void>((resolve) => this.#server.listen(wantedPort, address, resolve));
+  async start(address = '127.0.0.1', listenPort = 0): Promise<BackupBucket> {
+    await new Promise<void>((resolve) => this.#server.listen(listenPort, address, resolve));
     const { port } = this.#server.address() as AddressInfo;
     const endpoint = `${this.#scheme}://${address}:${String(port)}`;
     return { type: 's3', endpoint, bucket: 'backups', prefix: 'skep/', isPathStyle: true, ...this.#key };
@@ -76,24 +76,24 @@ export class TinyS3 {
       '$1-$2-$3T$4:$5:',
     );
     const atMs = Date.parse(time);
-    const wanted = Number.isNaN(atMs) ? {} : await signedHeaders({ method, url, body }, this.#key, atMs);
-    const refuse = (status: number, code: string): void => {
+    const expected = Number.isNaN(atMs) ? {} : await signedHeaders({ method, url, body }, this.#key, atMs);
+    const reject = (status: number, code: string): void => {
       response.writeHead(status).end(`<Error><Code>${code}</Code><Message>No.</Message></Error>`);
     };
     const [, bucket, ...rest] = url.pathname.split('/');
     const key = rest.join('/');
     const stored = this.objects.get(key);
-    if (headers.authorization === undefined || headers.authorization !== wanted['authorization']) {
-      refuse(403, 'SignatureDoesNotMatch');
+    if (headers.authorization === undefined || headers.authorization !== expected['authorization']) {
+      reject(403, 'SignatureDoesNotMatch');
     } else if (bucket !== 'backups') {
-      refuse(404, 'NoSuchBucket');
+      reject(404, 'NoSuchBucket');
     } else if (method === 'PUT') {
       // A bucket with Object Lock does the same.
       if (headers['content-md5'] === createHash('md5').update(body).digest('base64')) {
         this.objects.set(key, body);
         response.writeHead(200, this.isVersioned ? { 'x-amz-version-id': 'v1' } : {}).end();
       } else {
-        refuse(400, 'InvalidRequest');
+        reject(400, 'InvalidRequest');
       }
     } else if (method === 'DELETE') {
       this.objects.delete(key);
@@ -106,7 +106,7 @@ export class TinyS3 {
       const page = keys.slice(0, PAGE).map((each) => `<Contents><Key>${each}</Key></Contents>`);
       response.end(`<R><IsTruncated>${String(keys.length > PAGE)}</IsTruncated>${page.join('')}</R>`);
     } else if (stored === undefined) {
-      refuse(404, 'NoSuchKey');
+      reject(404, 'NoSuchKey');
     } else {
       response.end(stored);
     }

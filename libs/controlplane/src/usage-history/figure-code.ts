@@ -9,7 +9,7 @@ const PER_CODE = Math.log(LARGEST / SMALLEST) / CODES;
 
 export const UNKNOWN = 0;
 
-export function toCode(value: number): number {
+export function encodeValue(value: number): number {
   if (!(value >= 0)) {
     return UNKNOWN;
   }
@@ -17,6 +17,6 @@ export function toCode(value: number): number {
 }
 
 /** Returns NaN for an unknown value. */
-export function fromCode(code: number): number {
+export function decodeValue(code: number): number {
   return code === UNKNOWN ? Number.NaN : code === 1 ? 0 : SMALLEST * Math.exp((code - 2) * PER_CODE);
 }

@@ -1,8 +1,8 @@
-export { USAGE_FIGURES, type UsageFigure, type UsageKind } from './shapes.ts';
+export { USAGE_METRICS, type UsageMetric, type UsageKind } from './shapes.ts';
 export { UsageHistory, type UsageChanges } from './usage-history.ts';
 export { UsageSteps } from './usage-steps.ts';
 export { hostUsage } from './host-usage.ts';
-export { UsageSample, WHOLE } from './usage-sample.ts';
+export { UsageSample, CLUSTER_SERIES_ID } from './usage-sample.ts';
 export { UsageArchiver, type HourlyUsage, type UsageArchive } from './usage-archiver.ts';
 export { usageDuties } from './usage-duties.ts';
 export { UsageReplica } from './usage-replica.ts';

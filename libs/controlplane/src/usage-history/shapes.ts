@@ -13,7 +13,7 @@ const HOSTS = ['cpusUsed', 'memoryUsedBytes', ...TRAFFIC, 'diskUsedBytes'] as co
 /**
  * The metrics of each kind, in storage order. Only append names: managers of different versions exchange these rows.
  */
-export const USAGE_FIGURES = {
+export const USAGE_METRICS = {
   cluster: HOSTS,
   node: HOSTS,
   service: [
@@ -29,25 +29,25 @@ export const USAGE_FIGURES = {
   task: CONTAINERS,
 } as const;
 
-export type UsageKind = keyof typeof USAGE_FIGURES;
-export type UsageFigure = (typeof USAGE_FIGURES)[UsageKind][number];
+export type UsageKind = keyof typeof USAGE_METRICS;
+export type UsageMetric = (typeof USAGE_METRICS)[UsageKind][number];
 
 /** A ring buffer of steps. Each step has the average and the peak of every metric. */
-export interface Level {
+export interface Resolution {
   readonly stepMs: number;
   readonly steps: number;
 }
 
 /** Slightly more than an hour and a day. Tasks are numerous, so they have longer steps. */
-const LONG: readonly [Level, Level] = [
+const DEFAULT_RESOLUTIONS: readonly [Resolution, Resolution] = [
   { stepMs: MINUTE_MS / 2, steps: 128 },
   { stepMs: 10 * MINUTE_MS, steps: 150 },
 ];
 
-export const LEVELS: Readonly<Record<UsageKind, readonly [Level, Level]>> = {
-  cluster: LONG,
-  node: LONG,
-  service: LONG,
+export const RESOLUTIONS: Readonly<Record<UsageKind, readonly [Resolution, Resolution]>> = {
+  cluster: DEFAULT_RESOLUTIONS,
+  node: DEFAULT_RESOLUTIONS,
+  service: DEFAULT_RESOLUTIONS,
   task: [
     { stepMs: MINUTE_MS, steps: 64 },
     { stepMs: 30 * MINUTE_MS, steps: 50 },

@@ -1,5 +1,5 @@
 import type { Controller, ControllerPorts } from '../controller.ts';
-import { USAGE_FIGURES, type UsageKind } from './shapes.ts';
+import { USAGE_METRICS, type UsageKind } from './shapes.ts';
 import type { UsageHistory } from './usage-history.ts';
 import { yieldTo, type UsageReplica } from './usage-replica.ts';
 
@@ -105,7 +105,7 @@ function rowOf(
   const fromMs = hour * HOUR_MS;
   const found = history.read(kind, targetId, { fromMs, untilMs: fromMs + HOUR_MS, nowMs });
   const steps = found?.merged(HOUR_MS / found.stepMs);
-  const figures = USAGE_FIGURES[kind].flatMap((name, figure) => {
+  const figures = USAGE_METRICS[kind].flatMap((name, figure) => {
     const [average, peak] = [steps?.column(figure, 0)[0], steps?.column(figure, 1)[0]];
     return typeof average !== 'number' || typeof peak !== 'number'
       ? []

@@ -1,7 +1,7 @@
 import { expect, test, vi } from 'vitest';
 
-import { fromCode, toCode } from './figure-code.ts';
-import { USAGE_FIGURES } from './shapes.ts';
+import { decodeValue, encodeValue } from './figure-code.ts';
+import { USAGE_METRICS } from './shapes.ts';
 import { UsageHistory } from './usage-history.ts';
 import { bytesOfSeries } from './usage-series.ts';
 import type { UsageSteps } from './usage-steps.ts';
@@ -27,17 +27,21 @@ function fill(
   }
 }
 
-function shown(steps: UsageSteps | undefined, lane: 0 | 1 = 0): (number | null)[] | undefined {
+function rounded(steps: UsageSteps | undefined, lane: 0 | 1 = 0): (number | null)[] | undefined {
   return steps?.column(0, lane).map((value) => (value === null ? null : Math.round(value * 100) / 100));
 }
 
 test('encodes values of any size within 0.1%, and preserves zero and unknown', () => {
   for (const value of [0.001, 0.25, 1, 64, 1500, 2 ** 33, 1e15]) {
-    expect(Math.abs(fromCode(toCode(value)) / value - 1)).toBeLessThan(0.001);
+    expect(Math.abs(decodeValue(encodeValue(value)) / value - 1)).toBeLessThan(0.001);
   }
-  expect([fromCode(toCode(0)), fromCode(toCode(Number.NaN)), fromCode(toCode(-1))]).toEqual([0, NaN, NaN]);
-  expect(fromCode(toCode(1e30))).toBeCloseTo(1e18, -16);
-  expect(toCode(1e30)).toBeLessThan(2 ** 16);
+  expect([
+    decodeValue(encodeValue(0)),
+    decodeValue(encodeValue(Number.NaN)),
+    decodeValue(encodeValue(-1)),
+  ]).toEqual([0, NaN, NaN]);
+  expect(decodeValue(encodeValue(1e30))).toBeCloseTo(1e18, -16);
+  expect(encodeValue(1e30)).toBeLessThan(2 ** 16);
 });
 
 test('a step has an average and a peak, and gaps stay empty', () => {
@@ -47,11 +51,11 @@ test('a step has an average and a peak, and gaps stay empty', () => {
   const nowMs = START + 3 * MINUTE;
   const steps = history.read('node', 'n1', { fromMs: START, untilMs: nowMs, nowMs });
   expect(steps?.stepMs).toBe(30_000);
-  expect(shown(steps)).toEqual([1, 1, null, null, 5, null]);
-  expect(shown(steps, 1)).toEqual([2, 2, null, null, 5, null]);
+  expect(rounded(steps)).toEqual([1, 1, null, null, 5, null]);
+  expect(rounded(steps, 1)).toEqual([2, 2, null, null, 5, null]);
   expect(steps?.column(1, 0)).toEqual([null, null, null, null, null, null]);
-  expect(shown(steps?.merged(2))).toEqual([1, null, 5]);
-  expect(shown(steps?.merged(4))).toEqual([1, 5]);
+  expect(rounded(steps?.merged(2))).toEqual([1, null, 5]);
+  expect(rounded(steps?.merged(4))).toEqual([1, 5]);
   expect(history.read('node', 'other', { fromMs: START, untilMs: nowMs, nowMs })).toBeUndefined();
 });
 
@@ -62,14 +66,14 @@ test('downsamples a day to coarse steps, including the current one', () => {
   const steps = history.read('node', 'n1', { fromMs: nowMs - 24 * HOUR, untilMs: nowMs, nowMs });
   expect(steps?.stepMs).toBe(10 * MINUTE);
   expect(steps?.count).toBe(145);
-  const values = shown(steps) ?? [];
+  const values = rounded(steps) ?? [];
   expect(values).not.toContain(null);
   expect([values[0], values.at(-2), values.at(-1)].map((value) => Math.round(value ?? 0))).toEqual([
     7, 30, 31,
   ]);
   // A step that has left the ring buffer must not return the value that replaced it.
   const old = history.read('node', 'n1', { fromMs: START, untilMs: START + HOUR, nowMs });
-  expect(new Set(shown(old))).toEqual(new Set([null]));
+  expect(new Set(rounded(old))).toEqual(new Set([null]));
 });
 
 test('returns no stale steps after a pause longer than the ring buffer', () => {
@@ -78,8 +82,8 @@ test('returns no stale steps after a pause longer than the ring buffer', () => {
   fill(history, { from: START + 20 * HOUR, until: START + 20 * HOUR + MINUTE }, () => 4);
   const nowMs = START + 20 * HOUR + MINUTE;
   const hour = history.read('node', 'n1', { fromMs: nowMs - HOUR, untilMs: nowMs, nowMs });
-  expect(shown(hour)?.filter((value) => value !== null)).toEqual([4, 4]);
-  const day = shown(history.read('node', 'n1', { fromMs: START, untilMs: nowMs, nowMs }));
+  expect(rounded(hour)?.filter((value) => value !== null)).toEqual([4, 4]);
+  const day = rounded(history.read('node', 'n1', { fromMs: START, untilMs: nowMs, nowMs }));
   expect(day?.filter((value) => value !== null)).toEqual([...Array<number>(12).fill(3), 4]);
 });
 
@@ -88,7 +92,7 @@ test('keeps recording after the clock is set back', () => {
   fill(history, { from: START + 10 * HOUR, until: START + 10 * HOUR + MINUTE }, () => 3);
   fill(history, { until: START + MINUTE }, () => 4);
   const nowMs = START + MINUTE;
-  expect(shown(history.read('node', 'n1', { fromMs: START, untilMs: nowMs, nowMs }))).toEqual([4, 4]);
+  expect(rounded(history.read('node', 'n1', { fromMs: START, untilMs: nowMs, nowMs }))).toEqual([4, 4]);
 });
 
 test('keeps the earlier steps when the clock is set back', () => {
@@ -97,9 +101,9 @@ test('keeps the earlier steps when the clock is set back', () => {
   // A new leader whose clock is half an hour behind.
   fill(history, { from: START + 4.5 * HOUR, until: START + 4.5 * HOUR + MINUTE }, () => 4);
   const nowMs = START + 4.5 * HOUR + MINUTE;
-  const hour = shown(history.read('node', 'n1', { fromMs: nowMs - 3 * MINUTE, untilMs: nowMs, nowMs }));
+  const hour = rounded(history.read('node', 'n1', { fromMs: nowMs - 3 * MINUTE, untilMs: nowMs, nowMs }));
   expect(hour).toEqual([3, 3, 3, 3, 4, 4]);
-  const day = shown(history.read('node', 'n1', { fromMs: START, untilMs: nowMs, nowMs }));
+  const day = rounded(history.read('node', 'n1', { fromMs: START, untilMs: nowMs, nowMs }));
   expect(day).toEqual([...Array<number>(27).fill(3), 4]);
 });
 
@@ -110,8 +114,8 @@ test('a re-elected leader restarts the average of the current step', () => {
   fill(second, { from: START + 30_000, until: START + MINUTE }, () => 2);
   first.merge(second.changes({ sinceMs: 0 }, { nowMs: START + MINUTE, bytesMax: 1e6 }));
   first.take('node', 'n1', START + 50_000, cpus(4));
-  const wanted = { fromMs: START, untilMs: START + MINUTE, nowMs: START + MINUTE };
-  expect(shown(first.read('node', 'n1', wanted))).toEqual([8, 4]);
+  const range = { fromMs: START, untilMs: START + MINUTE, nowMs: START + MINUTE };
+  expect(rounded(first.read('node', 'n1', range))).toEqual([8, 4]);
 });
 
 test('a trend has one metric in a few steps, with gaps', () => {
@@ -120,17 +124,17 @@ test('a trend has one metric in a few steps, with gaps', () => {
   fill(history, { from: START + 6 * MINUTE, until: START + 8 * MINUTE }, (atMs) =>
     atMs < START + 7 * MINUTE ? 2 : 4,
   );
-  const wanted = { nowMs: START + 8 * MINUTE, stepMs: 3 * MINUTE, count: 4 };
-  const trend = history.trend('node', 'n1', 'cpusUsed', wanted);
+  const range = { nowMs: START + 8 * MINUTE, stepMs: 3 * MINUTE, count: 4 };
+  const trend = history.trend('node', 'n1', 'cpusUsed', range);
   expect(trend?.map((value) => (value === null ? null : Math.round(value * 100) / 100))).toEqual([
     null,
     1,
     null,
     3,
   ]);
-  expect(history.trend('node', 'n1', 'memoryUsedBytes', wanted)).toEqual([null, null, null, null]);
-  expect(history.trend('node', 'n1', 'readBytesPerSecond', wanted)).toBeUndefined();
-  expect(history.trend('node', 'other', 'cpusUsed', wanted)).toBeUndefined();
+  expect(history.trend('node', 'n1', 'memoryUsedBytes', range)).toEqual([null, null, null, null]);
+  expect(history.trend('node', 'n1', 'readBytesPerSecond', range)).toBeUndefined();
+  expect(history.trend('node', 'other', 'cpusUsed', range)).toBeUndefined();
 });
 
 test('replicates the full history in pages, and then the changes', () => {
@@ -154,18 +158,18 @@ test('replicates the full history in pages, and then the changes', () => {
   for (const id of ['a', 'b']) {
     fill(leader, { from: first, until: second, id }, () => 9);
   }
-  const news = leader.changes({ sinceMs: first }, { nowMs: second, bytesMax: 1e6 });
-  expect(news.series.map(({ key }) => key)).toEqual(['node/a', 'node/b']);
+  const changes = leader.changes({ sinceMs: first }, { nowMs: second, bytesMax: 1e6 });
+  expect(changes.series.map(({ key }) => key)).toEqual(['node/a', 'node/b']);
   copy(first, second, 1e6);
   // Merging is idempotent.
   copy(first, second, 1e6);
   other.tidy(second);
   for (const id of ['a', 'b', 'c']) {
     for (const span of [HOUR, 24 * HOUR]) {
-      const wanted = { fromMs: second - span, untilMs: second, nowMs: second };
-      const own = shown(leader.read('node', id, wanted));
-      expect(shown(other.read('node', id, wanted))).toEqual(own);
-      expect(own?.some((value) => value !== null)).toBe(true);
+      const range = { fromMs: second - span, untilMs: second, nowMs: second };
+      const expected = rounded(leader.read('node', id, range));
+      expect(rounded(other.read('node', id, range))).toEqual(expected);
+      expect(expected?.some((value) => value !== null)).toBe(true);
     }
   }
 });
@@ -180,17 +184,17 @@ test('detects that a restarted manager has less history, and backfills it', () =
   };
   run(longer, START);
   run(shorter, nowMs - 3 * MINUTE);
-  const told = (history: UsageHistory) => history.changes({ sinceMs: 0 }, { nowMs, bytesMax: 1e6 });
-  expect(longer.reachBeside(told(shorter))).toBe('longer');
-  expect(shorter.reachBeside(told(longer))).toBe('shorter');
-  expect(longer.reachBeside(told(empty))).toBe('longer');
-  expect(empty.reachBeside(told(longer))).toBe('shorter');
-  expect(empty.reachBeside(told(new UsageHistory()))).toBe('same');
-  shorter.merge(told(longer));
-  expect(shorter.reachBeside(told(longer))).toBe('same');
+  const exported = (history: UsageHistory) => history.changes({ sinceMs: 0 }, { nowMs, bytesMax: 1e6 });
+  expect(longer.reachBeside(exported(shorter))).toBe('longer');
+  expect(shorter.reachBeside(exported(longer))).toBe('shorter');
+  expect(longer.reachBeside(exported(empty))).toBe('longer');
+  expect(empty.reachBeside(exported(longer))).toBe('shorter');
+  expect(empty.reachBeside(exported(new UsageHistory()))).toBe('same');
+  shorter.merge(exported(longer));
+  expect(shorter.reachBeside(exported(longer))).toBe('same');
   for (const span of [HOUR, 24 * HOUR]) {
     const steps = shorter.read('cluster', 'all', { fromMs: nowMs - span, untilMs: nowMs, nowMs });
-    expect(new Set(shown(steps))).toEqual(new Set([3]));
+    expect(new Set(rounded(steps))).toEqual(new Set([3]));
   }
 });
 
@@ -200,7 +204,7 @@ test('ignores the additional metrics and kinds of a newer manager', () => {
   const changes = newer.changes({ sinceMs: 0 }, { nowMs: START + MINUTE, bytesMax: 1e6 });
   const [node] = changes.series;
   // One more metric at the end of each step, and an unknown kind.
-  const width = USAGE_FIGURES.node.length;
+  const width = USAGE_METRICS.node.length;
   const codes = new Uint8Array(2 * (width + 1) * 4);
   codes.set(node!.fine!.codes.subarray(0, width * 4));
   codes.set(node!.fine!.codes.subarray(width * 4), (width + 1) * 4);
@@ -212,8 +216,8 @@ test('ignores the additional metrics and kinds of a newer manager', () => {
       { key: 'dream/x', fine: { first: 1, codes } },
     ],
   });
-  const wanted = { fromMs: START, untilMs: START + MINUTE, nowMs: START + MINUTE };
-  expect(shown(older.read('node', 'n1', wanted))).toEqual([2, 2]);
+  const range = { fromMs: START, untilMs: START + MINUTE, nowMs: START + MINUTE };
+  expect(rounded(older.read('node', 'n1', range))).toEqual([2, 2]);
   expect(older.size).toBe(1);
 });
 
@@ -222,11 +226,11 @@ test('lists the eviction candidates once for any number of new services', () => 
   for (let index = 0; index < 2000; index += 1) {
     history.take('task', `t${String(index)}`, START, cpus(1));
   }
-  const look = vi.spyOn(history, 'idsOf');
+  const listIds = vi.spyOn(history, 'idsOf');
   for (let index = 0; index < 500; index += 1) {
     history.take('service', `s${String(index)}`, START, cpus(1));
   }
-  expect(look).toHaveBeenCalledTimes(1);
+  expect(listIds).toHaveBeenCalledTimes(1);
   expect(history.idsOf('service')).toHaveLength(500);
   expect(history.idsOf('task').at(0)).toBe('t0');
 });

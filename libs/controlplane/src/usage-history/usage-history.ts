@@ -1,7 +1,7 @@
 import { defined } from '@skep/kernel';
 
-import { LEVELS, USAGE_FIGURES, type UsageFigure, type UsageKind } from './shapes.ts';
-import { UsageSeries, bytesOfSeries, type PackedSteps, type TrendWanted } from './usage-series.ts';
+import { RESOLUTIONS, USAGE_METRICS, type UsageMetric, type UsageKind } from './shapes.ts';
+import { UsageSeries, bytesOfSeries, type PackedSteps, type TrendOptions } from './usage-series.ts';
 import type { UsageSteps } from './usage-steps.ts';
 
 /** Enough for 10,000 tasks of 500 nodes. */
@@ -29,9 +29,9 @@ interface PackedSeries {
   readonly coarse?: PackedSteps;
 }
 
-type Reach = 'longer' | 'same' | 'shorter';
+type Coverage = 'longer' | 'same' | 'shorter';
 
-export interface UsageWanted {
+export interface UsageRange {
   readonly fromMs: number;
   readonly untilMs: number;
   readonly nowMs: number;
@@ -49,7 +49,7 @@ export class UsageHistory {
   /** Keys of ended tasks. The one that ended first is last. */
   #ended: string[] = [];
   /** IDs of the other tasks, newest last. Cached, because thousands of new services may each need an eviction. */
-  #others: string[] = [];
+  #runningTasks: string[] = [];
 
   constructor(bytesMax: number = BYTES_MAX) {
     this.#bytesMax = bytesMax;
@@ -73,27 +73,32 @@ export class UsageHistory {
     const ended: { readonly key: string; readonly untilMs: number }[] = [];
     for (const [key, series] of this.#series) {
       const { kind, untilMs } = series;
-      if (untilMs < nowMs - DAY_MS - LEVELS[kind][1].stepMs) {
+      if (untilMs < nowMs - DAY_MS - RESOLUTIONS[kind][1].stepMs) {
         this.#drop(key);
       } else if (kind === 'task' && untilMs < nowMs - ENDED_MS) {
         ended.push({ key, untilMs });
       }
     }
     this.#ended = ended.sort((a, b) => b.untilMs - a.untilMs).map(({ key }) => key);
-    this.#others = [];
+    this.#runningTasks = [];
   }
 
   /** Returns the finest steps that cover the range, or undefined if there is no series. */
-  read(kind: UsageKind, id: string, { fromMs, untilMs, nowMs }: UsageWanted): UsageSteps | undefined {
-    const [fine] = LEVELS[kind];
-    const reachMs = (fine.steps - 1) * fine.stepMs;
-    return this.#series.get(keyOf(kind, id))?.read(fromMs >= nowMs - reachMs ? 0 : 1, fromMs, untilMs);
+  read(kind: UsageKind, id: string, { fromMs, untilMs, nowMs }: UsageRange): UsageSteps | undefined {
+    const [fine] = RESOLUTIONS[kind];
+    const fineSpanMs = (fine.steps - 1) * fine.stepMs;
+    return this.#series.get(keyOf(kind, id))?.read(fromMs >= nowMs - fineSpanMs ? 0 : 1, fromMs, untilMs);
   }
 
   /** Returns one metric of the last hour in a few steps, or undefined if there is no series. */
-  trend(kind: UsageKind, id: string, name: UsageFigure, wanted: TrendWanted): (number | null)[] | undefined {
-    const figure = USAGE_FIGURES[kind].findIndex((each) => each === name);
-    return figure < 0 ? undefined : this.#series.get(keyOf(kind, id))?.trend(figure, wanted);
+  trend(
+    kind: UsageKind,
+    id: string,
+    name: UsageMetric,
+    options: TrendOptions,
+  ): (number | null)[] | undefined {
+    const metric = USAGE_METRICS[kind].findIndex((each) => each === name);
+    return metric < 0 ? undefined : this.#series.get(keyOf(kind, id))?.trend(metric, options);
   }
 
   idsOf(kind: UsageKind): string[] {
@@ -109,7 +114,7 @@ export class UsageHistory {
     { nowMs, bytesMax }: { readonly nowMs: number; readonly bytesMax: number },
   ): UsageChanges {
     const widths = Object.fromEntries(
-      Object.entries(USAGE_FIGURES).map(([kind, names]) => [kind, names.length]),
+      Object.entries(USAGE_METRICS).map(([kind, names]) => [kind, names.length]),
     );
     const head = defined<Omit<UsageChanges, 'series' | 'next'>>({
       untilMs: nowMs,
@@ -135,24 +140,24 @@ export class UsageHistory {
   /** Merges a page from another manager. Ignores kinds that this version does not know. */
   merge({ series, widths }: UsageChanges): void {
     for (const { key, fine, coarse } of series) {
-      const [kind, id] = partsOf(key);
+      const [kind, id] = parseKey(key);
       const width = widths[kind ?? ''] ?? 0;
-      const own = kind === undefined || width <= 0 ? undefined : this.#seriesOf(kind, id);
+      const target = kind === undefined || width <= 0 ? undefined : this.#seriesOf(kind, id);
       if (coarse !== undefined) {
-        own?.unpack(1, coarse, width);
+        target?.unpack(1, coarse, width);
       }
       if (fine !== undefined) {
-        own?.unpack(0, fine, width);
+        target?.unpack(0, fine, width);
       }
     }
   }
 
   /** Compares how far back this history and that of another manager go. A difference of one coarse step is normal. */
-  reachBeside({ beginMs = Number.POSITIVE_INFINITY }: Pick<UsageChanges, 'beginMs'>): Reach {
+  reachBeside({ beginMs = Number.POSITIVE_INFINITY }: Pick<UsageChanges, 'beginMs'>): Coverage {
     // NaN if both are empty.
-    const apartMs = beginMs - (this.#beginMs ?? Number.POSITIVE_INFINITY);
-    const [, { stepMs }] = LEVELS.cluster;
-    return apartMs > stepMs ? 'longer' : apartMs < -stepMs ? 'shorter' : 'same';
+    const differenceMs = beginMs - (this.#beginMs ?? Number.POSITIVE_INFINITY);
+    const [, { stepMs }] = RESOLUTIONS.cluster;
+    return differenceMs > stepMs ? 'longer' : differenceMs < -stepMs ? 'shorter' : 'same';
   }
 
   get #beginMs(): number | undefined {
@@ -162,9 +167,9 @@ export class UsageHistory {
 
   #seriesOf(kind: UsageKind, id: string): UsageSeries | undefined {
     const key = keyOf(kind, id);
-    const known = this.#series.get(key);
-    if (known !== undefined || !this.#makeRoom(kind)) {
-      return known;
+    const existing = this.#series.get(key);
+    if (existing !== undefined || !this.#evictFor(kind)) {
+      return existing;
     }
     const series = new UsageSeries(kind);
     this.#series.set(key, series);
@@ -172,16 +177,16 @@ export class UsageHistory {
     return series;
   }
 
-  #makeRoom(kind: UsageKind): boolean {
+  #evictFor(kind: UsageKind): boolean {
     const isFull = (): boolean => this.#bytes + bytesOfSeries(kind) > this.#bytesMax;
     while (isFull() && this.#ended.length > 0) {
       this.#drop(this.#ended.pop() ?? '');
     }
     while (isFull() && kind !== 'task') {
-      if (this.#others.length === 0) {
-        this.#others = this.idsOf('task');
+      if (this.#runningTasks.length === 0) {
+        this.#runningTasks = this.idsOf('task');
       }
-      const newest = this.#others.pop();
+      const newest = this.#runningTasks.pop();
       if (newest === undefined) {
         break;
       }
@@ -203,8 +208,8 @@ function keyOf(kind: UsageKind, id: string): string {
   return `${kind}/${id}`;
 }
 
-function partsOf(key: string): [UsageKind | undefined, string] {
+function parseKey(key: string): [UsageKind | undefined, string] {
   const slash = key.indexOf('/');
   const kind = key.slice(0, slash);
-  return [Object.hasOwn(USAGE_FIGURES, kind) ? (kind as UsageKind) : undefined, key.slice(slash + 1)];
+  return [Object.hasOwn(USAGE_METRICS, kind) ? (kind as UsageKind) : undefined, key.slice(slash + 1)];
 }

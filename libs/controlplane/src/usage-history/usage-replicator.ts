@@ -80,12 +80,12 @@ export class UsageReplicator implements Controller {
    * each start that a leader reports, because a second attempt would have the same result.
    */
   async #align(term: number, page: UsageChanges): Promise<void> {
-    const reach = this.#replica.history.reachBeside(page);
+    const coverage = this.#replica.history.reachBeside(page);
     const leaderStart = `${String(term)}/${String(page.beginMs)}`;
-    if (reach === 'same' || leaderStart === this.#alignedWith) {
+    if (coverage === 'same' || leaderStart === this.#alignedWith) {
       return;
     }
-    if (reach === 'longer') {
+    if (coverage === 'longer') {
       await this.#backfill(page.untilMs);
     } else {
       this.#replica.position = { untilMs: 0 };

@@ -3,31 +3,32 @@ import type { ReadTx } from '@skep/store';
 
 import type { UsageView } from '../dispatcher/usage-book.ts';
 import { hostUsage } from './host-usage.ts';
-import { USAGE_FIGURES, type UsageFigure, type UsageKind } from './shapes.ts';
+import { USAGE_METRICS, type UsageMetric, type UsageKind } from './shapes.ts';
 import type { UsageHistory } from './usage-history.ts';
 
 /** The ID of the cluster's series. */
-export const WHOLE = 'all';
+export const CLUSTER_SERIES_ID = 'all';
 
 type MeasuredTask = NonNullable<ReturnType<UsageView['task']>>;
 
 /** The metrics that are read for a task. Its series stores only those in {@link USAGE_METRICS}, which come first. */
-const OF_TASK = [...USAGE_FIGURES.task, 'cpusThrottled'] as const;
+const TASK_METRICS = [...USAGE_METRICS.task, 'cpusThrottled'] as const;
 
 /** Accessors for these metrics. Each sample reads thousands of tasks, so it allocates no object per task. */
-const READ: Readonly<Record<(typeof OF_TASK)[number], (measured: MeasuredTask) => number | undefined>> = {
-  cpusUsed: ({ perSecond }) => perSecond.cpuSecondsTotal,
-  memoryUsedBytes: ({ figures }) => figures.memoryBytes,
-  receivedBytesPerSecond: ({ perSecond }) => perSecond.receivedBytesTotal,
-  sentBytesPerSecond: ({ perSecond }) => perSecond.sentBytesTotal,
-  readBytesPerSecond: ({ perSecond }) => perSecond.readBytesTotal,
-  writtenBytesPerSecond: ({ perSecond }) => perSecond.writtenBytesTotal,
-  cpusThrottled: ({ perSecond }) => perSecond.throttledSecondsTotal,
-};
-const READERS = OF_TASK.map((name) => READ[name]);
+const READ: Readonly<Record<(typeof TASK_METRICS)[number], (measured: MeasuredTask) => number | undefined>> =
+  {
+    cpusUsed: ({ perSecond }) => perSecond.cpuSecondsTotal,
+    memoryUsedBytes: ({ figures }) => figures.memoryBytes,
+    receivedBytesPerSecond: ({ perSecond }) => perSecond.receivedBytesTotal,
+    sentBytesPerSecond: ({ perSecond }) => perSecond.sentBytesTotal,
+    readBytesPerSecond: ({ perSecond }) => perSecond.readBytesTotal,
+    writtenBytesPerSecond: ({ perSecond }) => perSecond.writtenBytesTotal,
+    cpusThrottled: ({ perSecond }) => perSecond.throttledSecondsTotal,
+  };
+const READERS = TASK_METRICS.map((name) => READ[name]);
 
 /** Services that are written between two yields. */
-const SERVICES_AT_ONCE = 500;
+const SERVICE_BATCH_SIZE = 500;
 
 /**
  * One sample of the whole cluster, written to the history node by node. Services and the cluster have their own series
@@ -36,10 +37,10 @@ const SERVICES_AT_ONCE = 500;
 export class UsageSample {
   readonly #history: UsageHistory;
   readonly #atMs: number;
-  readonly #services = new Map<string, Sum>();
-  readonly #cluster = new Sum(USAGE_FIGURES.cluster);
+  readonly #services = new Map<string, Aggregate>();
+  readonly #cluster = new Aggregate(USAGE_METRICS.cluster);
   /** Scratch buffer that is reused for each task. */
-  readonly #task = new Float64Array(OF_TASK.length);
+  readonly #task = new Float64Array(TASK_METRICS.length);
 
   constructor(history: UsageHistory, atMs: number) {
     this.#history = history;
@@ -51,15 +52,15 @@ export class UsageSample {
     if (measured === undefined) {
       return;
     }
-    const use: Readonly<Partial<Record<UsageFigure, number | undefined>>> = hostUsage(measured) ?? {};
-    const values = USAGE_FIGURES.node.map((name) => use[name] ?? Number.NaN);
+    const nodeUsage: Readonly<Partial<Record<UsageMetric, number | undefined>>> = hostUsage(measured) ?? {};
+    const values = USAGE_METRICS.node.map((name) => nodeUsage[name] ?? Number.NaN);
     this.#cluster.add(values);
     this.#history.take('node', node.id, this.#atMs, values);
     for (const task of tx.tasksByNode(node.id)) {
       const used = task.status.state === 'running' ? usage.task(node.id, task.id) : undefined;
       if (used !== undefined) {
-        for (let figure = 0; figure < READERS.length; figure += 1) {
-          this.#task[figure] = READERS[figure]?.(used) ?? Number.NaN;
+        for (let metric = 0; metric < READERS.length; metric += 1) {
+          this.#task[metric] = READERS[metric]?.(used) ?? Number.NaN;
         }
         this.#history.take('task', task.id, this.#atMs, this.#task);
         this.#serviceOf(task.serviceId).add(this.#task);
@@ -70,15 +71,15 @@ export class UsageSample {
   /** Writes the sums. Yields between batches, so that the caller can let the event loop run. */
   *finish(): Generator<undefined, void> {
     if (this.#cluster.count > 0) {
-      this.#take('cluster', WHOLE, (name) => this.#cluster.total(name));
+      this.#record('cluster', CLUSTER_SERIES_ID, (name) => this.#cluster.total(name));
     }
     let written = 0;
     for (const [id, sum] of this.#services) {
       written += 1;
-      if (written % SERVICES_AT_ONCE === 0) {
+      if (written % SERVICE_BATCH_SIZE === 0) {
         yield;
       }
-      this.#take('service', id, (name) => {
+      this.#record('service', id, (name) => {
         switch (name) {
           case 'tasks':
             return sum.count;
@@ -93,30 +94,30 @@ export class UsageSample {
     }
   }
 
-  #serviceOf(id: string): Sum {
-    const known = this.#services.get(id);
-    if (known !== undefined) {
-      return known;
+  #serviceOf(id: string): Aggregate {
+    const existing = this.#services.get(id);
+    if (existing !== undefined) {
+      return existing;
     }
-    const sum = new Sum(OF_TASK);
+    const sum = new Aggregate(TASK_METRICS);
     this.#services.set(id, sum);
     return sum;
   }
 
-  #take(kind: UsageKind, id: string, read: (name: UsageFigure) => number): void {
-    const values = USAGE_FIGURES[kind].map((name) => read(name));
+  #record(kind: UsageKind, id: string, read: (name: UsageMetric) => number): void {
+    const values = USAGE_METRICS[kind].map((name) => read(name));
     this.#history.take(kind, id, this.#atMs, values);
   }
 }
 
 /** The sum and the maximum of each metric. They are NaN if no value was known. */
-class Sum {
-  readonly #names: readonly UsageFigure[];
+class Aggregate {
+  readonly #names: readonly UsageMetric[];
   readonly #totals: Float64Array;
   readonly #largest: Float64Array;
   count = 0;
 
-  constructor(names: readonly UsageFigure[]) {
+  constructor(names: readonly UsageMetric[]) {
     this.#names = names;
     this.#totals = new Float64Array(names.length).fill(Number.NaN);
     this.#largest = new Float64Array(names.length).fill(Number.NaN);
@@ -125,20 +126,20 @@ class Sum {
   /** Adds values in the order of the names. NaN is unknown. */
   add(values: ArrayLike<number>): void {
     this.count += 1;
-    for (let figure = 0; figure < this.#names.length; figure += 1) {
-      const value = values[figure] ?? Number.NaN;
+    for (let metric = 0; metric < this.#names.length; metric += 1) {
+      const value = values[metric] ?? Number.NaN;
       if (!Number.isNaN(value)) {
-        this.#totals[figure] = value + (this.#totals[figure] || 0);
-        this.#largest[figure] = Math.max(value, this.#largest[figure] || 0);
+        this.#totals[metric] = value + (this.#totals[metric] || 0);
+        this.#largest[metric] = Math.max(value, this.#largest[metric] || 0);
       }
     }
   }
 
-  total(name: UsageFigure): number {
+  total(name: UsageMetric): number {
     return this.#totals[this.#names.indexOf(name)] ?? Number.NaN;
   }
 
-  largest(name: UsageFigure): number {
+  largest(name: UsageMetric): number {
     return this.#largest[this.#names.indexOf(name)] ?? Number.NaN;
   }
 }

@@ -1,5 +1,5 @@
-import { UNKNOWN, fromCode, toCode } from './figure-code.ts';
-import { LANES, LEVELS, USAGE_FIGURES, type Level, type UsageKind } from './shapes.ts';
+import { UNKNOWN, decodeValue, encodeValue } from './figure-code.ts';
+import { LANES, RESOLUTIONS, USAGE_METRICS, type Resolution, type UsageKind } from './shapes.ts';
 import { UsageSteps } from './usage-steps.ts';
 
 const CODE_BYTES = 2;
@@ -11,7 +11,7 @@ const OBJECT_BYTES = 750;
  */
 const STEPS_BACK_MAX = 4;
 
-export interface TrendWanted {
+export interface TrendOptions {
   readonly nowMs: number;
   /** A multiple of the fine step. */
   readonly stepMs: number;
@@ -26,8 +26,8 @@ export interface PackedSteps {
 }
 
 export function bytesOfSeries(kind: UsageKind): number {
-  const [fine, coarse] = LEVELS[kind];
-  const width = USAGE_FIGURES[kind].length;
+  const [fine, coarse] = RESOLUTIONS[kind];
+  const width = USAGE_METRICS[kind].length;
   const openBytes = width * 2 * Float64Array.BYTES_PER_ELEMENT;
   return (fine.steps + coarse.steps) * width * LANES * CODE_BYTES + openBytes + OBJECT_BYTES;
 }
@@ -48,9 +48,9 @@ export class UsageSeries {
   #lastCoarse = -1;
 
   constructor(kind: UsageKind) {
-    const [fine, coarse] = LEVELS[kind];
+    const [fine, coarse] = RESOLUTIONS[kind];
     this.kind = kind;
-    this.#width = USAGE_FIGURES[kind].length;
+    this.#width = USAGE_METRICS[kind].length;
     // One buffer for all three arrays: each buffer has an overhead, and there are thousands of series.
     const openLength = this.#width * 2;
     const openBytes = openLength * Float64Array.BYTES_PER_ELEMENT;
@@ -64,12 +64,12 @@ export class UsageSeries {
 
   /** The end of the last step with data. */
   get untilMs(): number {
-    return (this.#lastFine + 1) * LEVELS[this.kind][0].stepMs;
+    return (this.#lastFine + 1) * RESOLUTIONS[this.kind][0].stepMs;
   }
 
   /** The start of the first coarse step with data, or undefined if there is none. */
   get beginMs(): number | undefined {
-    const levels = LEVELS[this.kind];
+    const levels = RESOLUTIONS[this.kind];
     const lengthMs = levels[1].stepMs;
     for (const level of [1, 0] as const) {
       const first = this.pack(level, 0, Number.POSITIVE_INFINITY)?.first;
@@ -82,30 +82,30 @@ export class UsageSeries {
 
   /** Records a sample, in the order of the metrics. NaN is unknown. */
   take(atMs: number, values: ArrayLike<number>): void {
-    const step = Math.floor(atMs / LEVELS[this.kind][0].stepMs);
+    const step = Math.floor(atMs / RESOLUTIONS[this.kind][0].stepMs);
     if (step < this.#lastFine - STEPS_BACK_MAX) {
-      this.#goBackBefore(step);
+      this.#truncateFrom(step);
     } else if (step < this.#lastFine) {
       return;
     }
-    this.#roll(step);
-    this.#moveFine(step);
+    this.#downsample(step);
+    this.#advanceFine(step);
     // The step may already exist, from a manager whose clock is ahead. Its sums were not replicated.
     if (step !== this.#openStep) {
       this.#openStep = step;
       this.#open.fill(0);
     }
     const row = this.#rowOf(0, step);
-    for (let figure = 0; figure < this.#width; figure += 1) {
-      const value = values[figure] ?? Number.NaN;
+    for (let metric = 0; metric < this.#width; metric += 1) {
+      const value = values[metric] ?? Number.NaN;
       if (value >= 0) {
-        const sum = (this.#open[figure * 2] ?? 0) + value;
-        const count = (this.#open[figure * 2 + 1] ?? 0) + 1;
-        this.#open[figure * 2] = sum;
-        this.#open[figure * 2 + 1] = count;
-        const at = row + figure * LANES;
-        this.#fine[at] = toCode(sum / count);
-        this.#fine[at + 1] = Math.max(this.#fine[at + 1] ?? UNKNOWN, toCode(value));
+        const sum = (this.#open[metric * 2] ?? 0) + value;
+        const count = (this.#open[metric * 2 + 1] ?? 0) + 1;
+        this.#open[metric * 2] = sum;
+        this.#open[metric * 2 + 1] = count;
+        const at = row + metric * LANES;
+        this.#fine[at] = encodeValue(sum / count);
+        this.#fine[at + 1] = Math.max(this.#fine[at + 1] ?? UNKNOWN, encodeValue(value));
       }
     }
   }
@@ -114,17 +114,17 @@ export class UsageSeries {
    * Returns the averages of one metric in `count` intervals up to now, with null for gaps. It serves the sparklines of
    * many objects, so it decodes only the fine steps that it needs.
    */
-  trend(figure: number, { nowMs, stepMs, count }: TrendWanted): (number | null)[] {
-    const perStep = stepMs / LEVELS[this.kind][0].stepMs;
+  trend(metric: number, { nowMs, stepMs, count }: TrendOptions): (number | null)[] {
+    const perStep = stepMs / RESOLUTIONS[this.kind][0].stepMs;
     const last = Math.floor(nowMs / stepMs);
     return Array.from({ length: count }, (_, index) => {
       const first = (last - count + 1 + index) * perStep;
       let sum = 0;
       let known = 0;
       for (let step = first; step < first + perStep; step += 1) {
-        const code = this.#has(0, step) ? this.#fine[this.#rowOf(0, step) + figure * LANES] : UNKNOWN;
+        const code = this.#has(0, step) ? this.#fine[this.#rowOf(0, step) + metric * LANES] : UNKNOWN;
         if (code !== undefined && code !== UNKNOWN) {
-          sum += fromCode(code);
+          sum += decodeValue(code);
           known += 1;
         }
       }
@@ -134,17 +134,19 @@ export class UsageSeries {
 
   /** Returns the steps of one resolution that overlap the range. */
   read(level: 0 | 1, fromMs: number, untilMs: number): UsageSteps {
-    const { stepMs } = LEVELS[this.kind][level];
+    const { stepMs } = RESOLUTIONS[this.kind][level];
     const first = Math.floor(fromMs / stepMs);
     const found = new UsageSteps(this.#width, { first, stepMs, count: Math.ceil(untilMs / stepMs) - first });
     for (let step = first; step < first + found.count; step += 1) {
       if (level === 1 && step > this.#lastCoarse) {
-        this.#sumUp(step, found);
+        this.#aggregate(step, found);
       } else if (this.#has(level, step)) {
         const codes = level === 0 ? this.#fine : this.#coarse;
         const row = this.#rowOf(level, step);
         for (let lane = 0; lane < this.#width * LANES; lane += 1) {
-          found.values[(step - first) * this.#width * LANES + lane] = fromCode(codes[row + lane] ?? UNKNOWN);
+          found.values[(step - first) * this.#width * LANES + lane] = decodeValue(
+            codes[row + lane] ?? UNKNOWN,
+          );
         }
       }
     }
@@ -153,7 +155,7 @@ export class UsageSeries {
 
   /** Encodes the steps that ended after `sinceMs` and are complete at `nowMs`. Returns undefined if there are none. */
   pack(level: 0 | 1, sinceMs: number, nowMs: number): PackedSteps | undefined {
-    const { stepMs, steps } = LEVELS[this.kind][level];
+    const { stepMs, steps } = RESOLUTIONS[this.kind][level];
     const lastKnown = level === 0 ? this.#lastFine : this.#lastCoarse;
     const last = Math.min(lastKnown, Math.floor(nowMs / stepMs) - 1);
     const codes = level === 0 ? this.#fine : this.#coarse;
@@ -186,11 +188,13 @@ export class UsageSeries {
     const count = Math.floor(bytes.byteLength / (length * CODE_BYTES));
     for (let index = 0; index < count; index += 1) {
       const step = first + index;
-      this.#roll(Math.floor((step * LEVELS[this.kind][level].stepMs) / LEVELS[this.kind][0].stepMs));
+      this.#downsample(
+        Math.floor((step * RESOLUTIONS[this.kind][level].stepMs) / RESOLUTIONS[this.kind][0].stepMs),
+      );
       if (level === 0) {
-        this.#moveFine(step);
+        this.#advanceFine(step);
       } else {
-        this.#moveCoarse(step);
+        this.#advanceCoarse(step);
       }
       if (!this.#has(level, step)) {
         continue;
@@ -206,8 +210,8 @@ export class UsageSeries {
   }
 
   /** Downsamples the coarse steps that are complete, before newer fine steps overwrite their source. */
-  #roll(fineNow: number): void {
-    const [fine, coarse] = LEVELS[this.kind];
+  #downsample(fineNow: number): void {
+    const [fine, coarse] = RESOLUTIONS[this.kind];
     if (this.#lastFine < 0) {
       return;
     }
@@ -216,30 +220,30 @@ export class UsageSeries {
     const oldest = coarseOf(Math.max(0, this.#lastFine - fine.steps + 1));
     for (let step = Math.max(this.#lastCoarse + 1, oldest); step <= last; step += 1) {
       const sums = new UsageSteps(this.#width, { first: step, stepMs: coarse.stepMs, count: 1 });
-      this.#sumUp(step, sums);
-      this.#moveCoarse(step);
-      this.#coarse.set(Array.from(sums.values, toCode), this.#rowOf(1, step));
+      this.#aggregate(step, sums);
+      this.#advanceCoarse(step);
+      this.#coarse.set(Array.from(sums.values, encodeValue), this.#rowOf(1, step));
     }
   }
 
   /** Computes one coarse step from its fine steps. */
-  #sumUp(step: number, into: UsageSteps): void {
+  #aggregate(step: number, into: UsageSteps): void {
     const { stepMs } = into;
     into.put(step, this.read(0, step * stepMs, (step + 1) * stepMs));
   }
 
-  #moveFine(step: number): void {
-    this.#forgetBetween(this.#fine, LEVELS[this.kind][0], this.#lastFine, step);
+  #advanceFine(step: number): void {
+    this.#clearBetween(this.#fine, RESOLUTIONS[this.kind][0], this.#lastFine, step);
     this.#lastFine = Math.max(this.#lastFine, step);
   }
 
-  #moveCoarse(step: number): void {
-    this.#forgetBetween(this.#coarse, LEVELS[this.kind][1], this.#lastCoarse, step);
+  #advanceCoarse(step: number): void {
+    this.#clearBetween(this.#coarse, RESOLUTIONS[this.kind][1], this.#lastCoarse, step);
     this.#lastCoarse = Math.max(this.#lastCoarse, step);
   }
 
   /** Clears the ring slots of the steps after `last` up to `step`, which still hold the previous cycle. */
-  #forgetBetween(codes: Uint16Array, { steps }: Level, last: number, step: number): void {
+  #clearBetween(codes: Uint16Array, { steps }: Resolution, last: number, step: number): void {
     const length = this.#width * LANES;
     for (let next = Math.max(last + 1, step - steps + 1); next <= step; next += 1) {
       const row = (next % steps) * length;
@@ -249,20 +253,20 @@ export class UsageSeries {
 
   #has(level: 0 | 1, step: number): boolean {
     const last = level === 0 ? this.#lastFine : this.#lastCoarse;
-    return step >= 0 && step <= last && step > last - LEVELS[this.kind][level].steps;
+    return step >= 0 && step <= last && step > last - RESOLUTIONS[this.kind][level].steps;
   }
 
   #rowOf(level: 0 | 1, step: number): number {
-    return (step % LEVELS[this.kind][level].steps) * this.#width * LANES;
+    return (step % RESOLUTIONS[this.kind][level].steps) * this.#width * LANES;
   }
 
   /** Discards the steps from `step` on, which were recorded while the clock was ahead. */
-  #goBackBefore(step: number): void {
-    const [fine, coarse] = LEVELS[this.kind];
+  #truncateFrom(step: number): void {
+    const [fine, coarse] = RESOLUTIONS[this.kind];
     const coarseNow = Math.floor((step * fine.stepMs) / coarse.stepMs);
-    this.#forgetBetween(this.#fine, fine, step - 1, this.#lastFine);
+    this.#clearBetween(this.#fine, fine, step - 1, this.#lastFine);
     this.#lastFine = step - 1;
-    this.#forgetBetween(this.#coarse, coarse, coarseNow - 1, this.#lastCoarse);
+    this.#clearBetween(this.#coarse, coarse, coarseNow - 1, this.#lastCoarse);
     this.#lastCoarse = Math.min(this.#lastCoarse, coarseNow - 1);
   }
 }

@@ -24,11 +24,11 @@ export class UsageSteps {
   /** Aggregates many steps into one: the average of the averages and the highest peak. Skips unknown steps. */
   put(step: number, from: UsageSteps): void {
     const row = (step - this.first) * this.#width * LANES;
-    for (let figure = 0; figure < this.#width; figure += 1) {
+    for (let metric = 0; metric < this.#width; metric += 1) {
       let sum = 0;
       let count = 0;
       let peak = Number.NaN;
-      for (let at = figure * LANES; at < from.values.length; at += this.#width * LANES) {
+      for (let at = metric * LANES; at < from.values.length; at += this.#width * LANES) {
         const average = from.values[at] ?? Number.NaN;
         const high = from.values[at + 1] ?? Number.NaN;
         if (average >= 0) {
@@ -37,14 +37,14 @@ export class UsageSteps {
           peak = high <= peak ? peak : high;
         }
       }
-      this.values[row + figure * LANES] = count === 0 ? Number.NaN : sum / count;
-      this.values[row + figure * LANES + 1] = peak;
+      this.values[row + metric * LANES] = count === 0 ? Number.NaN : sum / count;
+      this.values[row + metric * LANES + 1] = peak;
     }
   }
 
-  set(step: number, figure: number, [average, peak]: readonly [number, number]): void {
+  set(step: number, metric: number, [average, peak]: readonly [number, number]): void {
     if (step >= this.first && step < this.first + this.count) {
-      this.values.set([average, peak], ((step - this.first) * this.#width + figure) * LANES);
+      this.values.set([average, peak], ((step - this.first) * this.#width + metric) * LANES);
     }
   }
 
@@ -79,9 +79,9 @@ export class UsageSteps {
   }
 
   /** Returns the averages (lane 0) or peaks (lane 1) of one metric, with null for gaps. */
-  column(figure: number, lane: 0 | 1): (number | null)[] {
+  column(metric: number, lane: 0 | 1): (number | null)[] {
     return Array.from({ length: this.count }, (_, step) => {
-      const value = this.values[(step * this.#width + figure) * LANES + lane] ?? Number.NaN;
+      const value = this.values[(step * this.#width + metric) * LANES + lane] ?? Number.NaN;
       return Number.isNaN(value) ? null : value;
     });
   }

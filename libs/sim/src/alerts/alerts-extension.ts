@@ -1,7 +1,7 @@
 import type { EventDraft, UsageView } from '@skep/controlplane';
 import {
   notificationDuties,
-  sealKeys,
+  encryptCredentials,
   type Message,
   type NotificationPorts,
 } from '@skep/controlplane/notifications';
@@ -66,7 +66,7 @@ export class AlertsExtension implements ControllersExtension {
       least: 'info',
       language: 'en',
       setAtMs: 0,
-      sealed: sealKeys(requireCluster(tx), {}, (count) => new Uint8Array(count)),
+      sealed: encryptCredentials(requireCluster(tx), {}, (count) => new Uint8Array(count)),
     });
   }
 

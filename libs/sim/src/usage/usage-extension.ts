@@ -2,7 +2,7 @@ import type { UsageView } from '@skep/controlplane';
 import {
   UsageHistory,
   UsageReplica,
-  WHOLE,
+  CLUSTER_SERIES_ID,
   usageDuties,
   type UsageArchive,
   type UsageChanges,
@@ -41,7 +41,7 @@ class ObservedHistory extends UsageHistory {
   /** Whether the cluster's usage at a time is known, in the fine or in the coarse steps. */
   has(atMs: number): boolean {
     return [atMs, Infinity].some((nowMs) => {
-      const steps = this.read('cluster', WHOLE, { fromMs: atMs, untilMs: atMs + 1, nowMs });
+      const steps = this.read('cluster', CLUSTER_SERIES_ID, { fromMs: atMs, untilMs: atMs + 1, nowMs });
       return typeof steps?.column(0, 0)[0] === 'number';
     });
   }
@@ -79,7 +79,7 @@ export class UsageExtension implements ControllersExtension {
     const endMs = Math.min(...managers.map(({ nowMs }) => nowMs()));
     const past = new UsageHistory();
     for (let atMs = endMs - 2 * HOUR_MS; atMs < endMs; atMs += STEP_MS) {
-      past.take('cluster', WHOLE, atMs, [1]);
+      past.take('cluster', CLUSTER_SERIES_ID, atMs, [1]);
     }
     const changes = past.changes({ sinceMs: 0 }, { nowMs: endMs, bytesMax: Infinity });
     const { world, random } = this.#context;
@@ -235,6 +235,6 @@ export class UsageExtension implements ControllersExtension {
 
 /** Returns the time of the first fine step of the cluster's series in a page. */
 function firstStepMs({ series }: UsageChanges): number | undefined {
-  const first = series.find(({ key }) => key === `cluster/${WHOLE}`)?.fine?.first;
+  const first = series.find(({ key }) => key === `cluster/${CLUSTER_SERIES_ID}`)?.fine?.first;
   return first === undefined ? undefined : first * STEP_MS;
 }

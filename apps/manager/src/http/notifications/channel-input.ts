@@ -1,13 +1,17 @@
 import type { RequestOf } from '@skep/contract';
 import { isMetadataAddress } from '@skep/controlplane';
-import { openKeys, sealKeys, type ChannelKeys } from '@skep/controlplane/notifications';
+import {
+  decryptCredentials,
+  encryptCredentials,
+  type ChannelCredentials,
+} from '@skep/controlplane/notifications';
 import { SwarmError, defined, hostOf, type RandomBytes } from '@skep/kernel';
 import type { Cluster, MailPlace, NotificationChannel } from '@skep/model';
 
 type Body = RequestOf<'putNotificationChannel'>['body'];
-type Place = Body['destination'];
+type Destination = Body['destination'];
 
-interface Setting {
+interface ChannelContext {
   readonly name: string;
   readonly setAtMs: number;
   readonly randomBytes: RandomBytes;
@@ -17,95 +21,109 @@ interface Setting {
  * Validates a request and returns the channel to store. Omitted credentials keep their previous values.
  * @throws SwarmError `invalid_argument` that names the field.
  */
-export function channelOf(
+export function toStoredChannel(
   cluster: Cluster,
-  { destination: place, minSeverity, ...rest }: Body,
-  { name, setAtMs, randomBytes }: Setting,
+  { destination, minSeverity, ...rest }: Body,
+  { name, setAtMs, randomBytes }: ChannelContext,
 ): NotificationChannel {
-  const former = cluster.notificationChannels?.find((each) => each.name === name);
-  const shown = shownPlace(place, former);
-  const host = hostOf(shown.host);
+  const previous = cluster.notificationChannels?.find((each) => each.name === name);
+  const visible = publicDestination(destination, previous);
+  const host = hostOf(visible.host);
   if (isMetadataAddress(host)) {
-    throw refused('destination', `must not point to ${host}, which is a cloud metadata service`);
+    throw invalidField('destination', `must not point to ${host}, which is a cloud metadata service`);
   }
-  const known = former?.place.type === place.type ? knownKeys(cluster, former) : {};
-  const keys = place.type === 'webhook' ? webhookKeys(place, known) : mailKeys(place, { known, former });
+  const stored = previous?.place.type === destination.type ? storedCredentials(cluster, previous) : {};
+  const credentials =
+    destination.type === 'webhook'
+      ? webhookCredentials(destination, stored)
+      : mailCredentials(destination, { known: stored, former: previous });
   return defined({
     ...rest,
     name,
-    place: shown,
+    place: visible,
     least: minSeverity,
     setAtMs,
-    sealed: sealKeys(cluster, keys, randomBytes),
+    sealed: encryptCredentials(cluster, credentials, randomBytes),
   });
 }
 
 /** Credentials that cannot be decrypted must be entered again. */
-function knownKeys(cluster: Cluster, { sealed }: NotificationChannel): ChannelKeys {
+function storedCredentials(cluster: Cluster, { sealed }: NotificationChannel): ChannelCredentials {
   try {
-    return openKeys(cluster, sealed);
+    return decryptCredentials(cluster, sealed);
   } catch {
     return {};
   }
 }
 
-function shownPlace(place: Place, former: NotificationChannel | undefined): NotificationChannel['place'] {
-  if (place.type === 'email') {
-    const { password: _password, ...shown } = place;
-    return defined(shown);
+function publicDestination(
+  destination: Destination,
+  previous: NotificationChannel | undefined,
+): NotificationChannel['place'] {
+  if (destination.type === 'email') {
+    const { password: _password, ...visible } = destination;
+    return defined(visible);
   }
-  const { url, signingKey: _signingKey, format, ...shown } = place;
+  const { url, signingKey: _signingKey, format, ...visible } = destination;
   const host = url === undefined ? undefined : new URL(url).host;
-  const knownHost = former?.place.type === 'webhook' ? former.place.host : undefined;
-  if (host === undefined && knownHost === undefined) {
-    throw refused('destination.url', 'is required for a webhook');
+  const storedHost = previous?.place.type === 'webhook' ? previous.place.host : undefined;
+  if (host === undefined && storedHost === undefined) {
+    throw invalidField('destination.url', 'is required for a webhook');
   }
-  return defined({ ...shown, form: format, host: host ?? knownHost ?? '' });
+  return defined({ ...visible, form: format, host: host ?? storedHost ?? '' });
 }
 
-function webhookKeys(
-  { url, signingKey }: Extract<Place, { type: 'webhook' }>,
-  known: ChannelKeys,
-): ChannelKeys {
-  if ((url ?? known.url) === undefined) {
-    throw refused('destination.url', 'is required for a webhook');
+function webhookCredentials(
+  { url, signingKey }: Extract<Destination, { type: 'webhook' }>,
+  stored: ChannelCredentials,
+): ChannelCredentials {
+  if ((url ?? stored.url) === undefined) {
+    throw invalidField('destination.url', 'is required for a webhook');
   }
   return defined({
-    url: url ?? known.url,
-    signWith: signingKey === undefined ? known.signWith : (signingKey ?? undefined),
+    url: url ?? stored.url,
+    signWith: signingKey === undefined ? stored.signWith : (signingKey ?? undefined),
   });
 }
 
-function mailKeys(
-  { password, ...place }: Extract<Place, { type: 'email' }>,
-  { known, former }: { readonly known: ChannelKeys; readonly former: NotificationChannel | undefined },
-): ChannelKeys {
-  if (place.username === undefined) {
+function mailCredentials(
+  { password, ...destination }: Extract<Destination, { type: 'email' }>,
+  {
+    known: stored,
+    former: previous,
+  }: { readonly known: ChannelCredentials; readonly former: NotificationChannel | undefined },
+): ChannelCredentials {
+  if (destination.username === undefined) {
     if (password !== undefined) {
-      throw refused('destination.username', 'is required when a password is set');
+      throw invalidField('destination.username', 'is required when a password is set');
     }
     return {};
   }
-  if (place.security === 'none') {
-    throw refused(
+  if (destination.security === 'none') {
+    throw invalidField(
       'destination.security',
       'must be tls or starttls when a username is set, so that the password is not sent in plaintext',
     );
   }
   // A stored password is sent only to the server that it was entered for.
-  const kept =
-    former?.place.type === 'email' && isSameLogin(former.place, place) ? known.password : undefined;
-  if ((password ?? kept) === undefined) {
-    throw refused('destination.password', `is required for ${place.username} at ${place.host}`);
+  const storedPassword =
+    previous?.place.type === 'email' && isSameAccount(previous.place, destination)
+      ? stored.password
+      : undefined;
+  if ((password ?? storedPassword) === undefined) {
+    throw invalidField(
+      'destination.password',
+      `is required for ${destination.username} at ${destination.host}`,
+    );
   }
-  return defined({ password: password ?? kept });
+  return defined({ password: password ?? storedPassword });
 }
 
-function isSameLogin(a: MailPlace, b: MailPlace): boolean {
+function isSameAccount(a: MailPlace, b: MailPlace): boolean {
   return a.host === b.host && a.port === b.port && a.username === b.username && a.caPem === b.caPem;
 }
 
-function refused(path: string, problem: string): SwarmError {
+function invalidField(path: string, problem: string): SwarmError {
   const message = `${path} ${problem}`;
   return new SwarmError('invalid_argument', message, { fields: [{ path, code: 'invalid', message }] });
 }

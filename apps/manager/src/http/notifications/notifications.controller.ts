@@ -11,7 +11,7 @@ import { AuditNotes } from '../../audit/audit-notes.ts';
 import { From, Handles, Input } from '../../request/endpoint.decorator.ts';
 import type { Caller } from '../../request/request-context.ts';
 import { Writer } from '../../audit/writer.ts';
-import { channelOf } from './channel-input.ts';
+import { toStoredChannel } from './channel-input.ts';
 import { CLOCK, CONTROL_PLANE, RANDOM_BYTES } from '../../core/tokens.ts';
 import { toChannelSettings } from './channel-view.ts';
 import { NOTIFICATION_LOOP } from './notifications.provider.ts';
@@ -44,8 +44,8 @@ export class NotificationsController {
       { action: 'notificationChannel.set', target: targetOf, detail: detailOf },
       (tx) => {
         const { randomBytes } = this;
-        const setting = { name: params.channel, setAtMs: this.clock.nowMs(), randomBytes };
-        return setNotificationChannel(tx, channelOf(requireCluster(tx), body, setting));
+        const context = { name: params.channel, setAtMs: this.clock.nowMs(), randomBytes };
+        return setNotificationChannel(tx, toStoredChannel(requireCluster(tx), body, context));
       },
     );
     this.loop.current?.onChannelChanged(value.name);

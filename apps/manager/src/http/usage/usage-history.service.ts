@@ -3,9 +3,9 @@ import { Inject, Injectable } from '@nestjs/common';
 import { USAGE_HISTORY_MAX_MS, type RequestOf, type UsageHistoryView } from '@skep/contract';
 import type { ControlPlane } from '@skep/controlplane';
 import {
-  USAGE_FIGURES,
+  USAGE_METRICS,
   UsageReplica,
-  type UsageFigure,
+  type UsageMetric,
   type UsageSteps,
 } from '@skep/controlplane/usage-history';
 import { SwarmError, defined, errorMessage, type Clock } from '@skep/kernel';
@@ -65,8 +65,8 @@ export class UsageHistoryService {
     if (steps === undefined || facts === undefined) {
       return undefined;
     }
-    const line = (name: UsageFigure): { avg: (number | null)[]; max: (number | null)[] } => {
-      const figure = USAGE_FIGURES.service.findIndex((each) => each === name);
+    const line = (name: UsageMetric): { avg: (number | null)[]; max: (number | null)[] } => {
+      const figure = USAGE_METRICS.service.findIndex((each) => each === name);
       return { avg: steps.column(figure, 0), max: steps.column(figure, 1) };
     };
     const day = {
@@ -144,7 +144,7 @@ function lines(
   const series: UsageHistoryView['series'] = {};
   let known = Number.POSITIVE_INFINITY;
   if ('column' in steps) {
-    USAGE_FIGURES[kind].forEach((name, figure) => {
+    USAGE_METRICS[kind].forEach((name, figure) => {
       const avg = steps.column(figure, 0);
       const begin = avg.findIndex((value) => value !== null);
       if (begin >= 0) {

@@ -1,5 +1,5 @@
 import type { RequestOf, UsageHistoryView } from '@skep/contract';
-import { WHOLE } from '@skep/controlplane/usage-history';
+import { CLUSTER_SERIES_ID } from '@skep/controlplane/usage-history';
 import { defined } from '@skep/kernel';
 import type { Node, Task } from '@skep/model';
 import { resolveService, resolveTask } from '@skep/orchestrator';
@@ -45,7 +45,7 @@ export function targetOf(
   }
   const cluster = tx.cluster();
   const facts = { kind: 'cluster', id: cluster?.id ?? '', name: cluster?.spec.name ?? '' } as const;
-  return { ...ofNodes(facts, tx.list('node'), tx.list('task')), key: WHOLE };
+  return { ...ofNodes(facts, tx.list('node'), tx.list('task')), key: CLUSTER_SERIES_ID };
 }
 
 /** `web.3`: the one that runs there, or the last that did. */

@@ -1,5 +1,5 @@
 import type { RequestOf, UsageTrend, UsageTrendsView } from '@skep/contract';
-import { WHOLE, type UsageHistory, type UsageKind } from '@skep/controlplane/usage-history';
+import { CLUSTER_SERIES_ID, type UsageHistory, type UsageKind } from '@skep/controlplane/usage-history';
 import { resolveService } from '@skep/orchestrator';
 import type { ReadTx } from '@skep/store';
 
@@ -51,7 +51,7 @@ function subjectsOf(tx: ReadTx, kind: UsageKind, service: string | undefined): r
   switch (kind) {
     case 'cluster': {
       const cluster = tx.cluster();
-      return [{ id: cluster?.id ?? '', name: cluster?.spec.name ?? '', key: WHOLE }];
+      return [{ id: cluster?.id ?? '', name: cluster?.spec.name ?? '', key: CLUSTER_SERIES_ID }];
     }
     case 'node':
       return tx

@@ -7,10 +7,10 @@ import { SwarmError, errorMessage } from '@skep/kernel';
 import type { BackupStorage } from '../backup-storage.ts';
 
 /** Temporary files that this process is writing. */
-const partsInUse = new Set<string>();
+const tempFilesInUse = new Set<string>();
 
 /** Stores backups in a local directory. The directory must exist: creating it would hide a missing mount. */
-export class FolderStorage implements BackupStorage {
+export class DirectoryStorage implements BackupStorage {
   readonly #path: string;
   readonly #hostname: string;
   readonly #nodeId: string;
@@ -22,32 +22,32 @@ export class FolderStorage implements BackupStorage {
   }
 
   async write(name: string, file: Uint8Array): Promise<void> {
-    const part = this.#freePart();
-    partsInUse.add(part);
+    const tempFile = this.#freeTempFile();
+    tempFilesInUse.add(tempFile);
     try {
-      const handle = await open(part, 'w', 0o600);
+      const handle = await open(tempFile, 'w', 0o600);
       try {
         await handle.writeFile(file);
         await handle.sync();
       } finally {
         await handle.close();
       }
-      await rename(part, join(this.#path, name));
+      await rename(tempFile, join(this.#path, name));
       await this.#sync();
     } catch (error) {
-      await rm(part, { force: true }).catch(() => undefined);
-      throw this.#problem(error);
+      await rm(tempFile, { force: true }).catch(() => undefined);
+      throw this.#toError(error);
     } finally {
-      partsInUse.delete(part);
+      tempFilesInUse.delete(tempFile);
     }
   }
 
   /** Each concurrent write of each manager has its own temporary file. Names are reused, so crashes leave few behind. */
-  #freePart(): string {
+  #freeTempFile(): string {
     for (let slot = 0; ; slot += 1) {
-      const part = join(this.#path, `.skep-${this.#nodeId}${slot === 0 ? '' : `.${String(slot)}`}.part`);
-      if (!partsInUse.has(part)) {
-        return part;
+      const tempFile = join(this.#path, `.skep-${this.#nodeId}${slot === 0 ? '' : `.${String(slot)}`}.part`);
+      if (!tempFilesInUse.has(tempFile)) {
+        return tempFile;
       }
     }
   }
@@ -58,7 +58,7 @@ export class FolderStorage implements BackupStorage {
     } catch (error) {
       throw codeOf(error) === 'ENOENT'
         ? new SwarmError('not_found', `${name} not found in ${this.#path} on ${this.#hostname}`)
-        : this.#problem(error);
+        : this.#toError(error);
     }
   }
 
@@ -66,7 +66,7 @@ export class FolderStorage implements BackupStorage {
     try {
       return (await readdir(this.#path)).filter((name) => name.startsWith(prefix));
     } catch (error) {
-      throw this.#problem(error);
+      throw this.#toError(error);
     }
   }
 
@@ -74,28 +74,28 @@ export class FolderStorage implements BackupStorage {
     try {
       await rm(join(this.#path, name), { force: true });
     } catch (error) {
-      throw this.#problem(error);
+      throw this.#toError(error);
     }
   }
 
   /** A rename is durable only after the directory is synced. Some network file systems do not support that. */
   async #sync(): Promise<void> {
-    const folder = await open(this.#path, 'r');
+    const directory = await open(this.#path, 'r');
     try {
-      await folder.sync();
+      await directory.sync();
     } catch (error) {
       if (codeOf(error) !== 'EINVAL') {
         throw error;
       }
     } finally {
-      await folder.close();
+      await directory.close();
     }
   }
 
-  #problem(error: unknown): SwarmError {
+  #toError(error: unknown): SwarmError {
     const where = `${this.#path} on ${this.#hostname}`;
     const user = userInfo().username;
-    const sentences: Readonly<Record<string, string>> = {
+    const messages: Readonly<Record<string, string>> = {
       ENOENT: `directory ${where} does not exist; create or mount it, and make it writable for the user ${user}`,
       ENOTDIR: `${where} is not a directory`,
       EACCES: `permission denied for ${where}; make the directory writable for the user ${user}`,
@@ -104,7 +104,7 @@ export class FolderStorage implements BackupStorage {
       ENOSPC: `no space left in ${where}`,
       EDQUOT: `disk quota exceeded in ${where} for the user ${user}`,
     };
-    const text = sentences[codeOf(error)] ?? `cannot use ${where}: ${errorMessage(error)}`;
+    const text = messages[codeOf(error)] ?? `cannot use ${where}: ${errorMessage(error)}`;
     return new SwarmError('failed_precondition', text, { cause: error });
   }
 }

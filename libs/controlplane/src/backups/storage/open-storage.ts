@@ -1,15 +1,17 @@
 import type { BackupPlace } from '@skep/model';
 
 import type { BackupStorage } from '../backup-storage.ts';
-import { FolderStorage } from './directory-storage.ts';
-import { BucketStorage, type BucketOptions } from './s3-storage.ts';
+import { DirectoryStorage } from './directory-storage.ts';
+import { S3Storage, type S3Options } from './s3-storage.ts';
 
 /** The manager that uses the storage. */
-interface BackupWriter extends BucketOptions {
+interface BackupWriter extends S3Options {
   readonly nodeId: string;
   readonly hostname: string;
 }
 
-export function openStorage(place: BackupPlace, writer: BackupWriter): BackupStorage {
-  return place.type === 'folder' ? new FolderStorage(place.path, writer) : new BucketStorage(place, writer);
+export function openStorage(destination: BackupPlace, writer: BackupWriter): BackupStorage {
+  return destination.type === 'folder'
+    ? new DirectoryStorage(destination.path, writer)
+    : new S3Storage(destination, writer);
 }

@@ -28,8 +28,8 @@ export const isTransientError = (error: unknown): boolean => TRANSIENT_ERRNOS.ha
 /** Exponential backoff with jitter after attempt `attempt` (from 1). `Retry-After`, in seconds or as a date, is the minimum. */
 export function retryDelayMs(attempt: number, retryAfter: string | undefined, nowMs: number): number {
   const backoffMs = FIRST_DELAY_MS * 2 ** (attempt - 1) * (0.5 + Math.random() / 2);
-  const askedMs = /^\d+$/.test(retryAfter ?? '')
+  const requestedMs = /^\d+$/.test(retryAfter ?? '')
     ? Number(retryAfter) * 1000
     : Date.parse(retryAfter ?? '') - nowMs;
-  return Math.max(backoffMs, Number.isNaN(askedMs) ? 0 : Math.min(askedMs, RETRY_AFTER_MAX_MS));
+  return Math.max(backoffMs, Number.isNaN(requestedMs) ? 0 : Math.min(requestedMs, RETRY_AFTER_MAX_MS));
 }

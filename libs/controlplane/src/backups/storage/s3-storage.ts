@@ -12,7 +12,7 @@ import { ATTEMPTS_MAX, errnoOf, isTransientError, isTransientResponse, retryDela
 import { signedHeaders } from './s3-signature.ts';
 
 /** Idle timeout of a connection. */
-const SILENCE_MS = 60_000;
+const IDLE_TIMEOUT_MS = 60_000;
 
 interface S3Response {
   readonly status: number;
@@ -27,7 +27,7 @@ interface S3Request {
   readonly body?: Uint8Array;
 }
 
-export interface BucketOptions {
+export interface S3Options {
   readonly nowMs: () => number;
   /** Aborts requests and ends retries. */
   readonly signal?: AbortSignal | undefined;
@@ -38,12 +38,12 @@ export interface BucketOptions {
 }
 
 /** An S3 bucket. Requests are signed with the configured key only, and are retried after transient failures. */
-export class BucketStorage implements BackupStorage {
+export class S3Storage implements BackupStorage {
   readonly #bucket: BackupBucket;
-  readonly #options: BucketOptions;
+  readonly #options: S3Options;
   #isVersioned = false;
 
-  constructor(bucket: BackupBucket, options: BucketOptions) {
+  constructor(bucket: BackupBucket, options: S3Options) {
     this.#bucket = bucket;
     this.#options = options;
   }
@@ -63,7 +63,7 @@ export class BucketStorage implements BackupStorage {
   async read(name: string): Promise<Uint8Array> {
     const response = await this.#request({ method: 'GET', key: this.#keyOf(name) });
     if (response.status === 404 && codeOf(response) !== 'NoSuchBucket') {
-      throw new SwarmError('not_found', `${name} not found in ${this.#title()}`);
+      throw new SwarmError('not_found', `${name} not found in ${this.#describe()}`);
     }
     this.#assertOk(response, 'read from');
     return response.body;
@@ -71,19 +71,21 @@ export class BucketStorage implements BackupStorage {
 
   async list(prefix: string): Promise<string[]> {
     const names: string[] = [];
-    const own = this.#keyOf('');
+    const keyPrefix = this.#keyOf('');
     for (;;) {
       const last = names.at(-1);
       // Paginates with the last key, because a continuation token would need XML parsing.
       const query = {
         'list-type': '2',
-        prefix: own + prefix,
-        ...(last === undefined ? {} : { 'start-after': own + last }),
+        prefix: keyPrefix + prefix,
+        ...(last === undefined ? {} : { 'start-after': keyPrefix + last }),
       };
       const response = await this.#request({ method: 'GET', query });
       this.#assertOk(response, 'list');
       const text = response.body.toString();
-      const found = [...text.matchAll(/<Key>([^<]*)<\/Key>/g)].map(([, key = '']) => key.slice(own.length));
+      const found = [...text.matchAll(/<Key>([^<]*)<\/Key>/g)].map(([, key = '']) =>
+        key.slice(keyPrefix.length),
+      );
       names.push(...found);
       if (found.length === 0 || !/<IsTruncated>true</.test(text)) {
         return names;
@@ -102,7 +104,7 @@ export class BucketStorage implements BackupStorage {
     return `${this.#bucket.prefix ?? ''}${name}`;
   }
 
-  #title(): string {
+  #describe(): string {
     return `bucket ${this.#bucket.bucket} at ${this.#bucket.endpoint}`;
   }
 
@@ -157,7 +159,7 @@ export class BucketStorage implements BackupStorage {
     { method, headers, body }: { method: string; headers: Record<string, string>; body: Uint8Array },
   ): Promise<S3Response> {
     const { caPem } = this.#bucket;
-    const how = { method, lookup: lookUpStorage, agent: false, timeout: SILENCE_MS } as const;
+    const how = { method, lookup: lookUpStorage, agent: false, timeout: IDLE_TIMEOUT_MS } as const;
     const length = method === 'PUT' ? { 'content-length': String(body.byteLength) } : {};
     return new Promise((resolve, reject) => {
       const options = defined({ ...how, signal: this.#options.signal, headers: { ...headers, ...length } });
@@ -187,10 +189,10 @@ export class BucketStorage implements BackupStorage {
   #errorOf(response: S3Response, verb: string): SwarmError {
     const code = codeOf(response);
     const parts = [code, tagOf(response, 'Message')].filter((part) => part !== '');
-    const why = parts.join(': ') || `status ${String(response.status)}`;
+    const reason = parts.join(': ') || `status ${String(response.status)}`;
     return new SwarmError(
       isTransientResponse(response.status, code) ? 'unavailable' : 'failed_precondition',
-      `cannot ${verb} ${this.#title()}: ${why}${remedyOf(code)}`,
+      `cannot ${verb} ${this.#describe()}: ${reason}${remedyOf(code)}`,
     );
   }
 }
@@ -202,14 +204,14 @@ function usesPathStyle({ endpoint, bucket, isPathStyle }: BackupBucket): boolean
 }
 
 export function bucketUrl(
-  place: BackupBucket,
+  destination: BackupBucket,
   { key = '', query = {} }: Pick<S3Request, 'key' | 'query'>,
 ): URL {
-  const url = new URL(place.endpoint);
-  if (usesPathStyle(place)) {
-    url.pathname = `/${place.bucket}${key === '' ? '' : `/${key}`}`;
+  const url = new URL(destination.endpoint);
+  if (usesPathStyle(destination)) {
+    url.pathname = `/${destination.bucket}${key === '' ? '' : `/${key}`}`;
   } else {
-    url.hostname = `${place.bucket}.${url.hostname}`;
+    url.hostname = `${destination.bucket}.${url.hostname}`;
     url.pathname = `/${key}`;
   }
   url.search = Object.entries(query)

@@ -43,10 +43,10 @@ afterAll(() => {
   rmSync(dir, { recursive: true, force: true });
 });
 
-const folder = (path = dir): BackupStorage => openStorage({ type: 'folder', path }, WRITER);
+const directory = (path = dir): BackupStorage => openStorage({ type: 'folder', path }, WRITER);
 
 describe.each([
-  ['a folder', () => folder()],
+  ['a folder', () => directory()],
   ['a bucket', () => openStorage(bucket, WRITER)],
 ])('%s', (_what, open) => {
   test('writes, reads, lists and removes files', async () => {
@@ -69,19 +69,19 @@ describe.each([
 
 describe('directory storage', () => {
   test('explains a path that is missing or is not a directory', async () => {
-    await expect(folder(join(dir, 'missing')).write('a', Buffer.from('a'))).rejects.toThrow(
+    await expect(directory(join(dir, 'missing')).write('a', Buffer.from('a'))).rejects.toThrow(
       /^directory .*missing on manager-1 does not exist; create or mount it/,
     );
     writeFileSync(join(dir, 'file'), '');
-    await expect(folder(join(dir, 'file')).list('')).rejects.toThrow(/is not a directory/);
+    await expect(directory(join(dir, 'file')).list('')).rejects.toThrow(/is not a directory/);
   });
 
   test('removes the temporary file after a failure, and writes files with mode 0600', async () => {
     const path = join(dir, 'inner');
     mkdirSync(join(path, 'taken', 'by-a-folder'), { recursive: true });
-    await expect(folder(path).write('taken', Buffer.from('a'))).rejects.toThrow();
+    await expect(directory(path).write('taken', Buffer.from('a'))).rejects.toThrow();
     expect(readdirSync(path)).toEqual(['taken']);
-    await folder(path).write('mine', Buffer.from('a'));
+    await directory(path).write('mine', Buffer.from('a'));
     expect(statSync(join(path, 'mine')).mode & 0o777).toBe(0o600);
     chmodSync(path, 0o700);
   });

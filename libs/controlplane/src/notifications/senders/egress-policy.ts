@@ -5,16 +5,16 @@ import { SwarmError } from '@skep/kernel';
 import { isMetadataAddress, lookUpStorage } from '../../transport/metadata-address.ts';
 
 /** Restricts the hosts that a sender may connect to. */
-export interface Reach {
+export interface EgressPolicy {
   readonly isRefused: (host: string) => boolean;
   readonly lookup: LookupFunction;
 }
 
 /** Allows every host except cloud metadata services. */
-export const REACH: Reach = { isRefused: isMetadataAddress, lookup: lookUpStorage };
+export const DEFAULT_EGRESS: EgressPolicy = { isRefused: isMetadataAddress, lookup: lookUpStorage };
 
 /** @throws SwarmError `invalid_argument`. */
-export function assertReachable(host: string, { isRefused }: Reach): void {
+export function assertAllowed(host: string, { isRefused }: EgressPolicy): void {
   if (isRefused(host)) {
     throw new SwarmError(
       'invalid_argument',
@@ -24,17 +24,17 @@ export function assertReachable(host: string, { isRefused }: Reach): void {
 }
 
 /** Resolves a host name under the policy, for clients that do not accept a lookup function. */
-export async function addressOf(host: string, reach: Reach): Promise<string> {
-  assertReachable(host, reach);
+export async function resolveHost(host: string, egress: EgressPolicy): Promise<string> {
+  assertAllowed(host, egress);
   if (isIP(host) !== 0) {
     return host;
   }
   return new Promise((resolve, reject) => {
-    reach.lookup(host, { all: false }, (error, found) => {
+    egress.lookup(host, { all: false }, (error, found) => {
       const address = error !== null ? undefined : typeof found === 'string' ? found : found[0]?.address;
       if (address === undefined) {
-        const why = error?.message ?? 'no address found';
-        reject(new SwarmError('unavailable', `cannot resolve ${host} (${why}): check the hostname`));
+        const reason = error?.message ?? 'no address found';
+        reject(new SwarmError('unavailable', `cannot resolve ${host} (${reason}): check the hostname`));
       } else {
         resolve(address);
       }

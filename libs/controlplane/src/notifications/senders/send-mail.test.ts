@@ -7,7 +7,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { readerFor } from '@skep/reasons/languages';
 
 import { testMessage } from '../message.ts';
-import { REACH } from './egress-policy.ts';
+import { DEFAULT_EGRESS } from './egress-policy.ts';
 import { greetingName, sendMail } from './send-mail.ts';
 
 const received: { greeting: string; mail: string }[] = [];
@@ -32,7 +32,7 @@ function send(to: string[], security: 'none' | 'tls' | 'starttls' = 'none'): Pro
   const { port } = server.server.address() as AddressInfo;
   const place = { type: 'email', host: '127.0.0.1', port, security, from: 'skep@example.com', to } as const;
   const message = testMessage('team', { id: 'm1', atMs: 0, cluster: 'test' }, readerFor('en'));
-  return sendMail(place, {}, message, { reach: REACH, limitMs: 20_000 });
+  return sendMail(place, {}, message, { reach: DEFAULT_EGRESS, limitMs: 20_000 });
 }
 
 test.each([
@@ -40,8 +40,8 @@ test.each([
   ['manager-1.localdomain', 'example.com'],
   ['10.0.0.1', 'example.com'],
   ['m1.example.org', 'm1.example.org'],
-])('the host %s greets as %s', (host, wanted) => {
-  expect(greetingName(host, 'skep@example.com')).toBe(wanted);
+])('the host %s greets as %s', (host, expected) => {
+  expect(greetingName(host, 'skep@example.com')).toBe(expected);
 });
 
 test('the greeting and the message id have a domain name', async () => {

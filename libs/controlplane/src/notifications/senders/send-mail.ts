@@ -8,24 +8,24 @@ import { createTransport } from 'nodemailer';
 
 import { within } from '../../within.ts';
 import type { Message } from '../message.ts';
-import { addressOf, type Reach } from './egress-policy.ts';
-import type { ChannelKeys } from '../channel-credentials.ts';
+import { resolveHost, type EgressPolicy } from './egress-policy.ts';
+import type { ChannelCredentials } from '../channel-credentials.ts';
 import { plainText } from './webhook-bodies.ts';
 
-interface Sending {
-  readonly reach: Reach;
+interface SendOptions {
+  readonly reach: EgressPolicy;
   readonly limitMs: number;
 }
 
 /** Sends a message by email. @throws SwarmError with a message for the user. */
 export async function sendMail(
-  place: MailPlace,
-  { password }: ChannelKeys,
+  destination: MailPlace,
+  { password }: ChannelCredentials,
   message: Message,
-  { reach, limitMs }: Sending,
+  { reach, limitMs }: SendOptions,
 ): Promise<void> {
-  const { host, port, security, username, from, to, caPem } = place;
-  const address = await addressOf(host, reach);
+  const { host, port, security, username, from, to, caPem } = destination;
+  const address = await resolveHost(host, reach);
   const name = greetingName(hostname(), from);
   const transport = createTransport({
     name,
@@ -65,7 +65,7 @@ export async function sendMail(
       `${host} did not accept the email within ${String(limitMs / 1000)} seconds`,
     ));
   } catch (error) {
-    throw error instanceof SwarmError ? error : mailProblem(place, error);
+    throw error instanceof SwarmError ? error : toMailError(destination, error);
   } finally {
     transport.close();
   }
@@ -96,27 +96,33 @@ interface MailError {
 }
 
 /** Converts an SMTP or TLS failure to an error that suggests a fix. */
-function mailProblem({ host, port, security, username = '' }: MailPlace, error: unknown): SwarmError {
+function toMailError({ host, port, security, username = '' }: MailPlace, error: unknown): SwarmError {
   const { code = '', originalCode = '', response } = (error ?? {}) as MailError;
-  const said = (response ?? errorMessage(error)).replace(/\s+/g, ' ').slice(0, 200);
-  const at = formatHostPort(host, port);
+  const detail = (response ?? errorMessage(error)).replace(/\s+/g, ' ').slice(0, 200);
+  const server = formatHostPort(host, port);
   if (CERTIFICATE_CODE.test(originalCode)) {
     return new SwarmError(
       'failed_precondition',
-      `the certificate of ${at} is not trusted (${said}): add its CA certificate to the channel`,
+      `the certificate of ${server} is not trusted (${detail}): add its CA certificate to the channel`,
     );
   }
   if (code === 'EAUTH') {
-    return new SwarmError('failed_precondition', `${at} rejected the credentials of ${username}: ${said}`);
+    return new SwarmError(
+      'failed_precondition',
+      `${server} rejected the credentials of ${username}: ${detail}`,
+    );
   }
   if (code === 'EENVELOPE') {
-    return new SwarmError('failed_precondition', `${at} rejected the sender or the recipients: ${said}`);
+    return new SwarmError(
+      'failed_precondition',
+      `${server} rejected the sender or the recipients: ${detail}`,
+    );
   }
   if (code === 'ETLS' || /^(ERR_SSL_|EPROTO$)/.test(originalCode)) {
     const other = security === 'tls' ? 'STARTTLS (port 587)' : 'implicit TLS (port 465)';
-    return new SwarmError('failed_precondition', `TLS negotiation with ${at} failed: try ${other}`);
+    return new SwarmError('failed_precondition', `TLS negotiation with ${server} failed: try ${other}`);
   }
   return response === undefined
-    ? new SwarmError('unavailable', `cannot connect to ${at}: ${said}`)
-    : new SwarmError('failed_precondition', `${at} rejected the email: ${said}`);
+    ? new SwarmError('unavailable', `cannot connect to ${server}: ${detail}`)
+    : new SwarmError('failed_precondition', `${server} rejected the email: ${detail}`);
 }

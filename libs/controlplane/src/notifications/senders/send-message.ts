@@ -1,5 +1,5 @@
 import type { NotificationPorts } from '../notification-controller.ts';
-import { REACH } from './egress-policy.ts';
+import { DEFAULT_EGRESS } from './egress-policy.ts';
 import { sendMail } from './send-mail.ts';
 import { sendWebhook } from './send-webhook.ts';
 
@@ -8,7 +8,7 @@ const TIMEOUT_MS = 15_000;
 
 /** Delivers a message over the network, to a webhook or by email. */
 export const sendMessage: NotificationPorts['send'] = (destination, credentials, message) => {
-  const options = { reach: REACH, limitMs: TIMEOUT_MS };
+  const options = { reach: DEFAULT_EGRESS, limitMs: TIMEOUT_MS };
   return destination.type === 'webhook'
     ? sendWebhook(destination, credentials, message, options)
     : sendMail(destination, credentials, message, options);

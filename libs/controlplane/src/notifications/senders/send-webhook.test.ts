@@ -5,7 +5,7 @@ import { readerFor } from '@skep/reasons/languages';
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
 
 import { testMessage } from '../message.ts';
-import { REACH } from './egress-policy.ts';
+import { DEFAULT_EGRESS } from './egress-policy.ts';
 import { sendWebhook } from './send-webhook.ts';
 
 const message = testMessage('team', { id: '1', atMs: 1, cluster: 'test' }, readerFor('en'));
@@ -30,7 +30,7 @@ afterAll(() => {
 });
 
 test('does not connect to a blocked host', async () => {
-  const reach = { ...REACH, isRefused: (host: string) => host === '127.0.0.1' };
+  const reach = { ...DEFAULT_EGRESS, isRefused: (host: string) => host === '127.0.0.1' };
   await expect(sendWebhook(destination, { url }, message, { reach, limitMs: 5000 })).rejects.toMatchObject({
     code: 'invalid_argument',
   });
@@ -38,7 +38,7 @@ test('does not connect to a blocked host', async () => {
 });
 
 test('times out when the server does not respond', async () => {
-  await expect(sendWebhook(destination, { url }, message, { reach: REACH, limitMs: 300 })).rejects.toThrow(
-    'the hook did not respond within 0.3 seconds',
-  );
+  await expect(
+    sendWebhook(destination, { url }, message, { reach: DEFAULT_EGRESS, limitMs: 300 }),
+  ).rejects.toThrow('the hook did not respond within 0.3 seconds');
 });

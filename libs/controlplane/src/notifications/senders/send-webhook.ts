@@ -7,25 +7,25 @@ import { SwarmError, defined, errorMessage } from '@skep/kernel';
 import type { WebhookPlace } from '@skep/model';
 
 import type { Message } from '../message.ts';
-import { assertReachable, type Reach } from './egress-policy.ts';
-import type { ChannelKeys } from '../channel-credentials.ts';
+import { assertAllowed, type EgressPolicy } from './egress-policy.ts';
+import type { ChannelCredentials } from '../channel-credentials.ts';
 import { webhookBody } from './webhook-bodies.ts';
 
 /** The length of the response excerpt in an error message. */
 const SHOWN_CHARS_MAX = 200;
 /** More is read than shown, so that a secret is not cut in two and missed by the redaction. */
-const ANSWER_CHARS_MAX = 8192;
+const RESPONSE_CHARS_MAX = 8192;
 /** Shorter parts of a URL are not treated as secrets. */
-const KEY_CHARS_MIN = 5;
+const SECRET_CHARS_MIN = 5;
 
-interface Answer {
+interface WebhookResponse {
   readonly status: number;
   readonly location: string | undefined;
   readonly text: string;
 }
 
-interface Sending {
-  readonly reach: Reach;
+interface SendOptions {
+  readonly reach: EgressPolicy;
   /** Timeout of the request, including the response. */
   readonly limitMs: number;
 }
@@ -33,12 +33,12 @@ interface Sending {
 /** Sends a message to a webhook. @throws SwarmError with a message for the user, which never contains the URL. */
 export async function sendWebhook(
   { form, host, caPem }: WebhookPlace,
-  { url = '', signWith }: ChannelKeys,
+  { url = '', signWith }: ChannelCredentials,
   message: Message,
-  { reach, limitMs }: Sending,
+  { reach, limitMs }: SendOptions,
 ): Promise<void> {
   const address = new URL(url);
-  assertReachable(address.hostname, reach);
+  assertAllowed(address.hostname, reach);
   const body = webhookBody(message, form);
   const headers = {
     'content-type': 'application/json',
@@ -47,17 +47,17 @@ export async function sendWebhook(
     ...(signWith === undefined ? {} : { 'x-skep-signature-256': signatureOf(body, signWith) }),
   };
   const signal = AbortSignal.timeout(limitMs);
-  const how = { method: 'POST', headers, agent: false, lookup: reach.lookup, signal } as const;
-  let answer: Answer;
+  const options = { method: 'POST', headers, agent: false, lookup: reach.lookup, signal } as const;
+  let result: WebhookResponse;
   try {
-    answer = await new Promise<Answer>((resolve, reject) => {
+    result = await new Promise<WebhookResponse>((resolve, reject) => {
       const request =
         address.protocol === 'https:'
-          ? httpsRequest(address, defined({ ...how, ca: caPem }))
-          : httpRequest(address, how);
+          ? httpsRequest(address, defined({ ...options, ca: caPem }))
+          : httpRequest(address, options);
       request.on('error', reject);
       request.on('response', (response) => {
-        readAnswer(response).then(resolve, reject);
+        readResponse(response).then(resolve, reject);
       });
       request.end(body);
     });
@@ -67,15 +67,15 @@ export async function sendWebhook(
       : `cannot connect to ${host}: ${errorMessage(error)}`;
     throw new SwarmError('unavailable', text);
   }
-  assertTaken(host, { ...answer, text: withoutKeys(answer.text, address) });
+  assertDelivered(host, { ...result, text: redactUrl(result.text, address) });
 }
 
 /** Servers often echo an unknown path, and the path of a webhook is its secret. */
-function withoutKeys(text: string, { pathname, search }: URL): string {
+function redactUrl(text: string, { pathname, search }: URL): string {
   return `${pathname}${search}`
     .split(/[/?&=]/)
     .flatMap((part) => [part, decoded(part)])
-    .filter((part) => part.length >= KEY_CHARS_MIN)
+    .filter((part) => part.length >= SECRET_CHARS_MIN)
     .sort((a, b) => b.length - a.length)
     .reduce((left, part) => left.replaceAll(part, '…'), text);
 }
@@ -84,11 +84,11 @@ function signatureOf(body: string, key: string): string {
   return `sha256=${createHmac('sha256', key).update(body).digest('hex')}`;
 }
 
-async function readAnswer(response: IncomingMessage): Promise<Answer> {
+async function readResponse(response: IncomingMessage): Promise<WebhookResponse> {
   let text = '';
   for await (const chunk of response as AsyncIterable<Buffer>) {
     text += chunk.toString('utf8');
-    if (text.length > ANSWER_CHARS_MAX) {
+    if (text.length > RESPONSE_CHARS_MAX) {
       break;
     }
   }
@@ -104,7 +104,7 @@ const REMEDIES: Readonly<Record<number, string>> = {
   429: 'rate limited; try again later',
 };
 
-function assertTaken(host: string, { status, location, text }: Answer): void {
+function assertDelivered(host: string, { status, location, text }: WebhookResponse): void {
   if (status >= 200 && status < 300) {
     return;
   }
@@ -117,13 +117,13 @@ function assertTaken(host: string, { status, location, text }: Answer): void {
     );
   }
   // The response is shown in terminals, so control characters are removed.
-  const said = text
+  const excerpt = text
     .replace(/\p{Cc}+/gu, ' ')
     .trim()
     .slice(0, SHOWN_CHARS_MAX);
   const remedy = REMEDIES[status];
   throw new SwarmError(
     'failed_precondition',
-    `${host} returned HTTP ${String(status)}${said === '' ? '' : ` (${said})`}${remedy === undefined ? '' : `: ${remedy}`}`,
+    `${host} returned HTTP ${String(status)}${excerpt === '' ? '' : ` (${excerpt})`}${remedy === undefined ? '' : `: ${remedy}`}`,
   );
 }

@@ -19,8 +19,8 @@ const STATUSES: Readonly<Record<Message['state'], Status>> = {
 };
 
 /** Returns the request body in the format of the receiver. */
-export function webhookBody(message: Message, form: WebhookForm): string {
-  switch (form) {
+export function webhookBody(message: Message, format: WebhookForm): string {
+  switch (format) {
     case 'json':
       return JSON.stringify({ ...documentedFields(message), ...legacyFields(message) });
     case 'slack':
