@@ -1,5 +1,5 @@
 import type { Controller, ControllerPorts } from '../controller.ts';
-import { USAGE_METRICS, type UsageKind } from './shapes.ts';
+import { USAGE_METRICS, type UsageKind } from './layout.ts';
 import type { UsageHistory } from './usage-history.ts';
 import { yieldTo, type UsageReplica } from './usage-replica.ts';
 

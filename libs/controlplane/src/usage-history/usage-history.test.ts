@@ -1,7 +1,7 @@
 import { expect, test, vi } from 'vitest';
 
-import { decodeValue, encodeValue } from './figure-code.ts';
-import { USAGE_METRICS } from './shapes.ts';
+import { decodeValue, encodeValue } from './value-codec.ts';
+import { USAGE_METRICS } from './layout.ts';
 import { UsageHistory } from './usage-history.ts';
 import { bytesOfSeries } from './usage-series.ts';
 import type { UsageSteps } from './usage-steps.ts';

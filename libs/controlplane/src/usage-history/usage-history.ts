@@ -1,6 +1,6 @@
 import { defined } from '@skep/kernel';
 
-import { RESOLUTIONS, USAGE_METRICS, type UsageMetric, type UsageKind } from './shapes.ts';
+import { RESOLUTIONS, USAGE_METRICS, type UsageMetric, type UsageKind } from './layout.ts';
 import { UsageSeries, bytesOfSeries, type PackedSteps, type TrendOptions } from './usage-series.ts';
 import type { UsageSteps } from './usage-steps.ts';
 

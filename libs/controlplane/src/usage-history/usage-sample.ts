@@ -3,7 +3,7 @@ import type { ReadTx } from '@skep/store';
 
 import type { UsageView } from '../dispatcher/usage-book.ts';
 import { hostUsage } from './host-usage.ts';
-import { USAGE_METRICS, type UsageMetric, type UsageKind } from './shapes.ts';
+import { USAGE_METRICS, type UsageMetric, type UsageKind } from './layout.ts';
 import type { UsageHistory } from './usage-history.ts';
 
 /** The ID of the cluster's series. */

@@ -1,5 +1,5 @@
-import { UNKNOWN, decodeValue, encodeValue } from './figure-code.ts';
-import { LANES, RESOLUTIONS, USAGE_METRICS, type Resolution, type UsageKind } from './shapes.ts';
+import { UNKNOWN, decodeValue, encodeValue } from './value-codec.ts';
+import { LANES, RESOLUTIONS, USAGE_METRICS, type Resolution, type UsageKind } from './layout.ts';
 import { UsageSteps } from './usage-steps.ts';
 
 const CODE_BYTES = 2;

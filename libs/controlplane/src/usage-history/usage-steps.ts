@@ -1,4 +1,4 @@
-import { LANES } from './shapes.ts';
+import { LANES } from './layout.ts';
 
 /** The averages and peaks of some metrics in consecutive steps. NaN is unknown. */
 export class UsageSteps {
