@@ -123,7 +123,7 @@ describe('channels of the API', () => {
       cluster: 'test',
       title: 'Test notification for team',
     });
-    // What is left out stays as it was.
+    // Omitted credentials keep their values.
     await put({ place: { type: 'webhook', form: 'slack' }, ...filter, language: 'fr' });
     await tryOut();
     expect(hook.got[1]).toMatchObject({ path: '/T0/secret-part', signature: expect.any(String) as string });
@@ -202,7 +202,7 @@ describe('channels of the API', () => {
       await tryOut();
       expect(mails[0]).toMatch(/^Subject: \[test\] Test notification for team\r$/m);
       expect(mails[0]).toMatch(/^To: ops@example\.com\r$/m);
-      // The password stays with its server, and goes to no other.
+      // The stored password is sent only to its own server.
       await put({ place, ...filter });
       await expect(put({ place: { ...place, username: 'eve' }, ...filter })).rejects.toThrow(
         /place\.password/,

@@ -40,7 +40,7 @@ const timers: Timers = {
 let cluster: FakeCluster;
 let leader: TestEdge;
 let follower: TestEdge;
-/** What each task uses now; undefined is not known. */
+/** The current CPU usage of each task. Undefined is unknown. */
 let cpusUsed: number | undefined;
 /** Responses to forwarded requests that {@link settle} has not waited for yet. */
 const responses: Promise<unknown>[] = [];
@@ -108,7 +108,7 @@ function usage(nodeId: string): UsageView {
   };
 }
 
-/** The managers look every ten seconds, and answer one another in between. */
+/** Advances the time in steps of ten seconds, and lets the managers work in between. */
 async function pass(ms: number): Promise<void> {
   await settle();
   for (let gone = 0; gone < ms; gone += 10_000) {
@@ -125,7 +125,7 @@ async function settle(): Promise<void> {
   }
 }
 
-/** Lets time pass, an hour at most, until it is so: the clock that `until` looks at is not the real one here. */
+/** Advances the time until a condition holds, for at most an hour. `until` cannot, because the clock is fake. */
 async function passUntil(isSo: () => Promise<boolean>): Promise<void> {
   for (let gone = 0; gone < HOUR; gone += 30_000) {
     await pass(30_000);
@@ -185,13 +185,13 @@ test('a new leader has the past', async () => {
   await pass(3 * MINUTE);
   const { series, knownSinceMs } = await ask(follower, { range: '5m', points: 500 });
   expect(knownSinceMs).toBeLessThan(START + 2 * MINUTE);
-  // It waits for all nodes before it counts them together.
+  // It waits for all nodes before it records totals.
   const gaps = series.cpusUsed?.avg.filter((value) => value === null) ?? [];
   expect(gaps.length).toBeLessThan(4);
   expect(series.cpusUsed?.avg.at(-2)).toEqual(near(1.5));
 });
 
-/** What managers remember when the cluster's use is known for so many hours. */
+/** Returns a history with the cluster's usage of the last hours. */
 function pastOf(hours: number): UsageHistory {
   const history = new UsageHistory();
   for (let atMs = START - hours * HOUR; atMs < START; atMs += 30_000) {
@@ -205,7 +205,7 @@ function pastOf(hours: number): UsageHistory {
   return history;
 }
 
-/** Answers in the leader's place, from another history; nothing is taken. */
+/** Replaces the leader's endpoint with one that serves another history and rejects backfills. */
 function answerFrom(history: () => UsageHistory): void {
   cluster.first.handler = ({ method, path }) => {
     const sinceMs = Number(new URL(path, 'http://manager').searchParams.get('since'));
@@ -225,7 +225,7 @@ test('a leader that was just restarted gets the past from a manager that has it'
   await pass(MINUTE);
   await until(async () => (await ask(follower, { range: '24h' })).knownSinceMs === START - 5 * HOUR);
   expect((await ask(leader, { range: '24h' })).knownSinceMs).toBe(START);
-  // As if it had been another one so far.
+  // Simulates a new leader.
   cluster.first.handler = handler;
   cluster.elect(cluster.first);
   await passUntil(async () => (await ask(leader, { range: '24h' })).knownSinceMs === START - 5 * HOUR);
@@ -257,7 +257,7 @@ test('who is elected again counts nothing together before all nodes have told', 
   await pass(2 * MINUTE + 50_000);
   cluster.elect(undefined);
   cluster.elect(cluster.first);
-  // As if most of the nodes were silent yet.
+  // Simulates that most nodes have not reported yet.
   cpusUsed = 0.1;
   await pass(20_000);
   cpusUsed = 0.5;

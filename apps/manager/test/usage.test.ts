@@ -136,7 +136,7 @@ test('Prometheus gets the same from each manager', async () => {
   expect(lines).toContain(`skep_task_memory_limit_bytes{${labels}} 8388608`);
   expect(lines.filter((line) => line.includes('web-3'))).toEqual([]);
   expect(await scrape(follower)).toEqual(lines);
-  // A second look counts nothing twice.
+  // A second scrape does not count anything twice.
   expect(await scrape(leader)).toEqual(lines);
   cluster.first.measured = { node: () => undefined, task: () => undefined };
   expect(await scrape(leader)).toEqual([]);

@@ -16,8 +16,8 @@ import { json, sql, type Statement } from './sql.ts';
 const HOUR_MS = 3_600_000;
 
 /**
- * Made on first use, and no migration: a manager of the version before goes on with a database that has one table more, but
- * refuses one with a migration that it does not know. The lock keeps two managers from making it at a time.
+ * Created on first use instead of by a migration: an older manager accepts an extra table, but rejects a database with
+ * an unknown migration. The lock serializes concurrent creation.
  */
 const TABLE = `DO $$ BEGIN
   PERFORM pg_advisory_xact_lock(72707370);
@@ -32,7 +32,7 @@ const TABLE = `DO $$ BEGIN
   CREATE INDEX IF NOT EXISTS usage_hour_at ON usage_hour (cluster_id, at);
 END $$`;
 
-/** PostgreSQL's code for a table that is not there. */
+/** PostgreSQL's `undefined_table` error code. */
 const NO_TABLE = '42P01';
 
 /** PostgreSQL archive of hourly usage. */
@@ -61,7 +61,7 @@ export class UsageHours implements UsageArchive {
     await this.#rows(sql`DELETE FROM usage_hour WHERE cluster_id = ${clusterId} AND at < ${new Date(atMs)}`);
   }
 
-  /** The hours from the one with `fromMs` to the one before `untilMs`; all unknown without the database. */
+  /** Returns the hours that overlap the range. Without the database, all are unknown. */
   async read(
     kind: UsageKind,
     targetId: string,
@@ -87,7 +87,7 @@ export class UsageHours implements UsageArchive {
     return hours;
   }
 
-  /** The database may be another one after a while, without the table. */
+  /** Creates the table if it is missing. The database may be replaced at any time. */
   async #rows<T extends object>(statement: Statement): Promise<T[]> {
     try {
       return await this.database.rows<T>(statement);

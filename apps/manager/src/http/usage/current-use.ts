@@ -9,7 +9,7 @@ import { nodeName, taskName } from '../../core/lookup.ts';
 
 const NANO = 1e9;
 
-/** What a node uses, with the number of tasks that run there. */
+/** Returns the current usage of a node and its number of running tasks. */
 export function usageOfNode(tx: ReadTx, usage: UsageView, node: Node): NodeUsage {
   const measured = usage.node(node.id);
   const running = tx.tasksByNode(node.id).filter(isRunning);
@@ -27,7 +27,7 @@ export function usageOfNode(tx: ReadTx, usage: UsageView, node: Node): NodeUsage
   });
 }
 
-/** What one task uses, with its limits. */
+/** Returns the current usage and the limits of a task. */
 export function usageOfTask(tx: ReadTx, usage: UsageView, task: Task): TaskUsage {
   const node = tx.get('node', task.nodeId ?? '');
   const has = node?.description?.resources;
@@ -70,7 +70,7 @@ function useOfTask(usage: UsageView, task: Task): TaskUsage['usage'] {
   });
 }
 
-/** What the running tasks of a service use together, as far as they are known. */
+/** Returns the total usage of the running tasks of a service that have reported. */
 export function usageOfService(tx: ReadTx, usage: UsageView, service: Service): ServiceUsage {
   const running = tx.tasksByService(service.id).filter(isRunning);
   const uses = running.map((task) => useOfTask(usage, task)).filter((use) => use !== undefined);
@@ -87,7 +87,7 @@ export function usageOfService(tx: ReadTx, usage: UsageView, service: Service): 
       uses.length === 0
         ? undefined
         : defined({
-            // As old as the oldest of them.
+            // The sum is as old as its oldest part.
             atMs: Math.min(...uses.map(({ atMs }) => atMs)),
             intervalMs: Math.max(...uses.map(({ intervalMs }) => intervalMs)),
             ...Object.fromEntries(sums),

@@ -7,8 +7,8 @@ interface Used {
 }
 
 /**
- * Those first that differ most from the rest: a task that works more than the others, or grows while they do not, shows at
- * once. Processors and memory count alike, each as a share of what is usual.
+ * Sorts tasks by their deviation from the mean, so that outliers such as a memory leak come first. CPU and memory have
+ * equal weight, each relative to its mean.
  */
 export function byDeviation<T extends Used>(tasks: readonly T[]): T[] {
   const ofCpus = deviations(tasks.map(({ cpusUsed }) => cpusUsed));
@@ -19,7 +19,7 @@ export function byDeviation<T extends Used>(tasks: readonly T[]): T[] {
     .map(({ task }) => task);
 }
 
-/** How far each line is from the average of all, on average, as a share of that average. */
+/** Returns the mean absolute deviation of each series from the mean of all, relative to that mean. */
 function deviations(lines: readonly Values[]): number[] {
   const usual = (lines[0] ?? []).map((_, step) => mean(lines.map((line) => line[step] ?? null)));
   const scale = mean(usual) ?? 0;
@@ -31,7 +31,7 @@ function deviations(lines: readonly Values[]): number[] {
   });
 }
 
-/** Of what is known. */
+/** Ignores gaps. */
 function mean(values: Values): number | null {
   let sum = 0;
   let count = 0;

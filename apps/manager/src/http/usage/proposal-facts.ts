@@ -4,7 +4,7 @@ import type { ProposalFacts } from './usage-proposal.ts';
 
 const NANO = 1e9;
 
-/** What a proposal for a service depends on beside its use. Jobs have none: they end. */
+/** Returns the inputs of a recommendation other than the usage. Jobs get no recommendation. */
 export function proposalFacts(tx: ReadTx, serviceId: string, sinceMs: number): ProposalFacts | undefined {
   const service = tx.get('service', serviceId);
   if (service === undefined || !['replicated', 'global'].includes(service.spec.mode.type)) {

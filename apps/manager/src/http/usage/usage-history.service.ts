@@ -19,16 +19,16 @@ import { proposeResources } from './usage-proposal.ts';
 import { targetOf, type UsageTarget } from './usage-target.ts';
 
 const RANGE_MS = 3_600_000;
-/** Shows the hour and the day as they are kept. */
+/** Enough to show an hour and a day at their stored resolution. */
 const POINTS = 150;
 const MINUTE_MS = 60_000;
 const DAY_MS = 86_400_000;
-/** Lengths that people read at an axis. */
+/** Step lengths that suit a time axis. */
 const STEPS_MS = [0.5, 1, 2, 5, 10, 20, 30, 60, 120, 180, 360, 720].map((minutes) => minutes * MINUTE_MS);
 
 type Query = RequestOf<'getUsageHistory'>['query'];
 
-/** Answers what was used over time, on any manager. */
+/** Serves usage history queries on any manager. */
 @Injectable()
 export class UsageHistoryService {
   constructor(
@@ -56,7 +56,7 @@ export class UsageHistoryService {
     });
   }
 
-  /** From the last day, whatever time is asked for. */
+  /** Always uses the last day, regardless of the requested range. */
   #propose(serviceId: string): UsageHistoryView['recommendation'] {
     const untilMs = this.clock.nowMs();
     const fromMs = untilMs - DAY_MS;
@@ -78,7 +78,7 @@ export class UsageHistoryService {
     return proposeResources(day, facts);
   }
 
-  /** The last day from memory; what is longer by the hour, from the database as far as it has them. */
+  /** Reads the last day from memory, and longer ranges by the hour from the database. */
   async #read({ kind, key }: UsageTarget, span: Span): Promise<UsageSteps | undefined> {
     const nowMs = this.clock.nowMs();
     const recent = this.replica.history.read(kind, key, { ...span, nowMs });
@@ -127,7 +127,7 @@ function spanOf(
   return { fromMs, untilMs: until };
 }
 
-/** At most so many steps: of what begins in the middle of a step, that one may be missing. */
+/** Downsamples to at most `points` steps. A partial first step may be dropped. */
 function inPoints(steps: UsageSteps, { fromMs, untilMs }: Span, points: number): UsageSteps {
   const leastMs = (untilMs - fromMs) / points;
   const stepMs =

@@ -12,12 +12,12 @@ import type { UsageTarget } from './usage-target.ts';
 
 /** More than a chart can show. */
 const MARKS_MAX = 100;
-/** A crash loop shall not push the rollout out of the picture that it began with. */
+/** Keeps a crash loop from displacing the rollout that caused it. */
 const FAILURES_MAX = 20;
 const ROLLOUTS = ['rollout.', 'service.updated'];
 const LOSSES = ['node.down'];
 
-/** What bends the lines of a chart: new versions, tasks that failed and were started again, lost nodes. */
+/** Finds the events that annotate a usage chart: rollouts, task failures and node failures. */
 @Injectable()
 export class UsageMarks {
   constructor(
@@ -38,7 +38,7 @@ export class UsageMarks {
     }[kind];
     const ended = tasks
       .flatMap((task) => failureMark(task))
-      // Of all the tasks of a node or the cluster only those that their lines tell of.
+      // Node and cluster charts show only OOM kills.
       .filter(({ action }) => kind === 'service' || kind === 'task' || action === 'task.oom')
       .filter(({ atMs }) => atMs >= fromMs && atMs < untilMs)
       .sort((a, b) => a.atMs - b.atMs)
@@ -51,7 +51,7 @@ export class UsageMarks {
       .slice(-MARKS_MAX);
   }
 
-  /** The lines are worth showing without them. */
+  /** Returns no events after an error, because the chart is useful without them. */
   async #events(query: Parameters<HistoryReader['events']>[0]): Promise<UsageMark[]> {
     try {
       const { items } = await this.reader.events(query);
@@ -85,7 +85,7 @@ function failureMark(task: Task): UsageMark[] {
   return [{ atMs: endedAtMs, action, severity, message, target, attributes: attributesOf(task) }];
 }
 
-/** Those of the event that tells how a task ended. */
+/** Returns the same attributes as the event of a task that ended. */
 function attributesOf({ serviceName, slot, nodeId, status: { reason } }: Task): Record<string, string> {
   const params = Object.entries(reason?.params ?? {}).map(
     ([name, value]) => [`reason.${name}`, value] as const,

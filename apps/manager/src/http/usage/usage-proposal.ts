@@ -2,25 +2,25 @@ import type { ResourceProposal, UsageProposal } from '@skep/contract';
 import { defined } from '@skep/kernel';
 
 const MIB = 2 ** 20;
-/** Of the steps of a day, so much must be known. */
+/** The fraction of a day's steps that must have data. */
 const KNOWN_SHARE = 0.9;
-/** What fails more often in a day shows how it fails, not what it needs. */
+/** A service that fails more often in a day has no representative usage. */
 const FAILURES_MAX = 3;
-/** A reservation is far from the use when one is twice the other, and the difference is worth a change. */
+/** A change is recommended if the values differ by this factor and by the minimum difference. */
 const FAR = 2;
 const WORTH = { cpus: 0.25, memoryBytes: 128 * MIB } as const;
-/** Above what was used, for the days that are busier. */
+/** Headroom for busier days. */
 const RESERVE_FACTOR = 1.2;
 const LIMIT_FACTOR = 1.5;
-/** A limit is in the way from this share of it on. */
+/** A limit is raised when the usage reaches this fraction of it. */
 const TIGHT_SHARE = 0.9;
-/** Processors can be shared for a moment, so that the busiest twentieth of the day does not count. */
+/** CPU is compressible, so short peaks do not count. */
 const USUAL_SHARE = 0.95;
 
 type Values = readonly (number | null)[];
 type Kind = 'cpus' | 'memoryBytes';
 
-/** Averages and peaks of what the largest task used, a value each step of a day; null is not known. */
+/** The averages and peaks of the largest task for each step of a day. Null is unknown. */
 export interface DayOfUse {
   readonly fromMs: number;
   readonly untilMs: number;
@@ -29,18 +29,18 @@ export interface DayOfUse {
 }
 
 export interface ProposalFacts {
-  /** What each task has now; undefined is none. */
+  /** The current values per task. Undefined is none. */
   readonly reserved: Readonly<Partial<Record<Kind, number | undefined>>>;
   readonly limit: Readonly<Partial<Record<Kind, number | undefined>>>;
-  /** Tasks that failed in that day. */
+  /** The number of tasks that failed during the day. */
   readonly failures: number;
-  /** The highest limit of memory at which one of them was killed. */
+  /** The highest memory limit at which one of them was OOM-killed. */
   readonly killedAtBytes: number;
-  /** What the largest node has, 0 when none has told: more can be reserved nowhere. */
+  /** The capacity of the largest node, which bounds a recommendation. It is 0 if no node has reported. */
   readonly largestNode: Readonly<Record<Kind, number>>;
 }
 
-/** What tasks of a service should reserve and may use instead, if their use of a day lies far from what they have. */
+/** Recommends reservations and limits for a service whose usage of a day is far from its current ones. */
 export function proposeResources(day: DayOfUse, facts: ProposalFacts): UsageProposal | undefined {
   if (facts.failures > FAILURES_MAX) {
     return undefined;
@@ -63,7 +63,7 @@ function judge(
   }
   const usual = averages[Math.floor((averages.length - 1) * USUAL_SHARE)] ?? 0;
   const peak = Math.max(...max.map((value) => value ?? 0));
-  // Memory that is missing for a moment ends the task, so its peak counts.
+  // A task that lacks memory even briefly is killed, so the peak counts.
   const need = kind === 'cpus' ? usual : Math.max(peak, facts.killedAtBytes);
   const reserved = facts.reserved[kind] ?? 0;
   const limit = facts.limit[kind] ?? 0;
@@ -87,7 +87,7 @@ function judge(
     : undefined;
 }
 
-/** Worth a change, and not only by its share. */
+/** Whether two values differ enough, both relatively and absolutely. */
 function liesFar(kind: Kind, one: number, other: number): boolean {
   return Math.abs(one - other) >= WORTH[kind] && Math.max(one, other) >= FAR * Math.min(one, other);
 }
@@ -96,7 +96,7 @@ function change(current: number, recommended: number): ResourceProposal['limit']
   return current === 0 ? { recommended } : { current, recommended };
 }
 
-/** To what people would write: 0.05 CPUs, 16 MiB, and larger steps for more. */
+/** Rounds to typical values: steps of 0.05 CPUs or 16 MiB, and larger steps for larger values. */
 function rounded(kind: Kind, value: number, round: (value: number) => number): number {
   if (kind === 'cpus') {
     const perCpu = value < 1 ? 20 : value < 4 ? 4 : 1;

@@ -12,16 +12,16 @@ const NANO = 1e9;
 
 type Amounts = UsageHistoryView['limit'];
 
-/** What somebody wants the history of, with what stands beside its lines. */
+/** The object of a usage history query, with its reservations and limits. */
 export interface UsageTarget {
   readonly kind: UsageHistoryView['target']['kind'];
   readonly id: string;
   readonly name: string;
-  /** Its id in the history. */
+  /** The ID of its series. */
   readonly key: string;
   readonly reserved: Amounts;
   readonly limit: Amounts;
-  /** Its tasks, ended ones too. */
+  /** Includes tasks that have ended. */
   readonly tasks: readonly Task[];
 }
 
@@ -48,7 +48,7 @@ export function targetOf(
   return { ...ofNodes(facts, tx.list('node'), tx.list('task')), key: CLUSTER_SERIES_ID };
 }
 
-/** `web.3`: the one that runs there, or the last that did. */
+/** Resolves a name such as `web.3` to the running task of that slot, or else to the latest one. */
 function taskByName(tx: ReadTx, name: string): Task | undefined {
   const place = name.lastIndexOf('.');
   const service =
@@ -81,7 +81,7 @@ function ofNodes(facts: Facts, nodes: readonly Node[], tasks: readonly Task[]): 
   return { ...facts, key: facts.id, reserved: reservedBy(tasks), limit, tasks };
 }
 
-/** One without a limit may take what it wants, and so may all of them. */
+/** Returns undefined if any of the tasks or nodes is unlimited. */
 function together(limits: readonly number[]): number | undefined {
   return limits.length === 0 || limits.includes(0) ? undefined : sum(limits);
 }

@@ -8,22 +8,21 @@ import { isRunning } from './current-use.ts';
 import { byDeviation } from './deviation.ts';
 
 const MINUTE_MS = 60_000;
-/** An hour as small pictures in lists show it, and as tasks are compared. */
+/** An hour at the resolution of sparklines, and of the task comparison. */
 const SMALL = { stepMs: 3 * MINUTE_MS, count: 20 } as const;
 const FINE = { stepMs: MINUTE_MS, count: 60 } as const;
-/** More rows than anybody looks at. */
 const ITEMS_MAX = 1000;
-/** More tasks side by side cannot be compared. */
+/** More tasks are hard to compare in one chart. */
 const TASKS_MAX = 12;
 
 interface Subject {
   readonly id: string;
   readonly name: string;
-  /** Its id in the history. */
+  /** The ID of its series. */
   readonly key: string;
 }
 
-/** What many things have used in the last hour. @throws SwarmError `not_found` */
+/** Returns the last hour's usage of many objects. @throws SwarmError `not_found` */
 export function usageTrends(
   tx: ReadTx,
   history: UsageHistory,
@@ -71,7 +70,7 @@ function subjectsOf(tx: ReadTx, kind: UsageKind, service: string | undefined): r
   }
 }
 
-/** No more digits than a small picture can show. */
+/** Three digits are enough for a sparkline. */
 function rounded(value: number | null): number | null {
   return value === null ? null : Number(value.toPrecision(3));
 }

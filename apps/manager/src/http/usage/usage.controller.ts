@@ -28,7 +28,7 @@ import { UsageHistoryService } from './usage-history.service.ts';
 import { USAGE_CHANGES_PATH } from './usage-leader-client.ts';
 import { usageTrends } from './usage-trends.ts';
 
-/** What nodes, services and tasks use now, which the leader alone hears from the nodes; and what they have used. */
+/** REST endpoints for current usage, which only the leader has, and for the usage history. */
 @Controller()
 export class UsageController {
   constructor(
@@ -90,7 +90,7 @@ export class UsageController {
     return this.controlPlane.view((tx) => usageTrends(tx, this.replica.history, { ...query, nowMs }));
   }
 
-  /** For the other managers. */
+  /** Serves a page of the history to a follower. */
   @Get(USAGE_CHANGES_PATH.slice(1))
   changes(
     @Req() request: Request,
@@ -103,7 +103,7 @@ export class UsageController {
     response.type(CBOR_TYPE).send(Buffer.from(encodeCbor(this.replica.page(query, this.clock.nowMs()))));
   }
 
-  /** From another manager that remembers more. */
+  /** Accepts a backfill from a follower that has older history. */
   @Post(USAGE_CHANGES_PATH.slice(1))
   async take(@Req() request: Request, @Res() response: Response): Promise<void> {
     this.#assertForLeader(request);
@@ -115,7 +115,7 @@ export class UsageController {
     response.status(204).end();
   }
 
-  /** What another manager would call the newest is not, and who asked it would never ask for the rest. */
+  /** Only the leader has the newest steps. A follower that fetched from another manager would skip them for good. */
   #assertForLeader(request: Request): void {
     if (!contextOf(request).isForwarded) {
       throw unknownRoute();
@@ -126,7 +126,7 @@ export class UsageController {
   }
 }
 
-/** Names and ids that fit nothing give nothing, as in every list. */
+/** An unknown name or ID matches nothing, as in every list. */
 function runningTasks(
   tx: ReadTx,
   { service, node }: { readonly service?: string[] | undefined; readonly node?: string[] | undefined },
@@ -145,7 +145,7 @@ interface Used {
   readonly usage?: object | undefined;
 }
 
-/** A page by name, of which only what is shown is measured; or the largest of all by one figure. */
+/** Returns a page in name order, measuring only its items, or the top items by one metric. */
 function toUsagePage<T, U extends Used>(
   items: readonly T[],
   query: ListQuery & { readonly sort?: string | undefined },
