@@ -72,7 +72,7 @@ afterEach(() => {
   hook.stop();
 });
 
-describe('channels of the API', () => {
+describe('notification channel API', () => {
   let edge: TestEdge;
   let admin: Client;
   let dir: string;
@@ -106,7 +106,7 @@ describe('channels of the API', () => {
     admin.call('putNotificationChannel', { params: { channel }, body });
   const tryOut = (channel = 'team') => admin.call('testNotificationChannel', { params: { channel } });
 
-  test('a webhook gets a signed body, and its address is shown to nobody', async () => {
+  test('signs webhook requests and never reveals the URL', async () => {
     const url = `${hook.url}/T0/secret-part`;
     const signWith = 'a signing key';
     const { item } = await put({ place: { type: 'webhook', form: 'json', url, signWith }, ...filter });
@@ -150,7 +150,7 @@ describe('channels of the API', () => {
   test.each([
     ['fail', /returned HTTP 404 \(no_such_hook\): create a new webhook URL/],
     ['redirect', /redirects to 127\.0\.0\.1:\d+: redirects are not followed, so use the final URL/],
-  ] as const)('a webhook that answers with %s is told in a sentence', async (answer, sentence) => {
+  ] as const)('explains the error when a webhook responds with %s', async (answer, sentence) => {
     hook.answer = answer;
     await put({ place: { type: 'webhook', form: 'discord', url: hook.url }, ...filter });
     await expect(tryOut()).rejects.toThrow(sentence);
@@ -159,7 +159,7 @@ describe('channels of the API', () => {
     expect(items[0]?.error).toMatch(sentence);
   });
 
-  test('a server that repeats the address in its answer gives its key to nobody', async () => {
+  test('redacts the URL from a response that echoes it', async () => {
     hook.answer = 'repeat';
     const url = `${hook.url}/services/T0/secret-part?token=another%20key`;
     await put({ place: { type: 'webhook', form: 'slack', url }, ...filter });
@@ -168,7 +168,7 @@ describe('channels of the API', () => {
     expect(seen).not.toMatch(/secret-part|another/);
   });
 
-  test('mail goes out with a login over TLS, and a refused one is explained', async () => {
+  test('sends email with authentication over TLS, and explains a rejection', async () => {
     const mails: string[] = [];
     const server = new SMTPServer({
       ...tls,
@@ -220,7 +220,7 @@ describe('channels of the API', () => {
     }
   });
 
-  test('who asks for their own happenings gets those of the services they changed', async () => {
+  test('filters events to the services that the caller changed', async () => {
     const other = edge.client(await edge.bearer('admin'));
     for (const [client, name] of [
       [admin, 'mine'],
@@ -246,7 +246,7 @@ describe('channels of the API', () => {
     expect(await told(true)).toEqual(['mine']);
   });
 
-  test('a follower has the leader send, and a channel that is removed is gone', async () => {
+  test('a follower forwards a test to the leader, and a removed channel is not found', async () => {
     const follower = await TestEdge.start(cluster.managers[1]!);
     try {
       const client = follower.client(await edge.bearer('admin'));
@@ -262,7 +262,7 @@ describe('channels of the API', () => {
   });
 });
 
-test('a node that is down is told once by all leaders, and so is its return', async () => {
+test('a node failure fires once and resolves once across a failover', async () => {
   let nowMs = Date.now();
   const credentialUses: unknown[] = [];
   const loops = cluster.managers.map((manager) => {

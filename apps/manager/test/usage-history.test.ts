@@ -144,7 +144,7 @@ function near(value: number, digits = 1): unknown {
   return expect.closeTo(value, digits);
 }
 
-test('each manager shows what was used, with what is reserved and allowed beside it', async () => {
+test('every manager serves the history with reservations and limits', async () => {
   await pass(3 * MINUTE - 10_000);
   cpusUsed = undefined;
   await pass(MINUTE + 10_000);
@@ -179,7 +179,7 @@ test('each manager shows what was used, with what is reserved and allowed beside
   }
 });
 
-test('a new leader has the past', async () => {
+test('a new leader has the earlier history', async () => {
   await pass(3 * MINUTE);
   cluster.elect(cluster.managers[1]);
   await pass(3 * MINUTE);
@@ -218,7 +218,7 @@ function answerFrom(history: () => UsageHistory): void {
   };
 }
 
-test('a leader that was just restarted gets the past from a manager that has it', async () => {
+test('a follower backfills a leader that was restarted', async () => {
   const { handler } = cluster.first;
   const before = pastOf(5);
   answerFrom(() => before);
@@ -237,7 +237,7 @@ test('a leader that was just restarted gets the past from a manager that has it'
   expect(given()).toBe(1);
 });
 
-test('what the leader was given since is fetched as well', async () => {
+test('a follower fetches history that the leader gained by a backfill', async () => {
   let held = pastOf(1);
   answerFrom(() => held);
   await pass(MINUTE);
@@ -246,14 +246,14 @@ test('what the leader was given since is fetched as well', async () => {
   await passUntil(async () => (await ask(follower, { range: '24h' })).knownSinceMs === START - 9 * HOUR);
 });
 
-test('the past is taken from managers alone', async () => {
+test('accepts a backfill only from managers', async () => {
   const stranger = await leader.ask('POST', '/internal/v1/usage-changes', {
     headers: await leader.bearer('admin'),
   });
   expect(stranger.status).toBe(404);
 });
 
-test('who is elected again counts nothing together before all nodes have told', async () => {
+test('a re-elected leader records no totals before all nodes have reported', async () => {
   await pass(2 * MINUTE + 50_000);
   cluster.elect(undefined);
   cluster.elect(cluster.first);
@@ -266,7 +266,7 @@ test('who is elected again counts nothing together before all nodes have told', 
   expect(series.cpusUsed?.avg.at(-1)).toEqual(near(1.5));
 });
 
-test('what came while the parts were on their way is asked for again', async () => {
+test('fetches again what was added during a paginated transfer', async () => {
   const parts = [{ untilMs: START, next: 'node/a' }, { untilMs: START + 5000 }];
   let asked = 0;
   cluster.first.handler = () => {
@@ -281,7 +281,7 @@ test('what came while the parts were on their way is asked for again', async () 
   expect(times.slice(0, 4)).toEqual(['0', '0', String(START), String(START)]);
 });
 
-test('the last hour of many things comes in one answer', async () => {
+test('returns the last hour of many objects in one response', async () => {
   await pass(4 * MINUTE);
   const trends = (query: QueryOf<'listUsageTrends'>): Promise<UsageTrendsView> =>
     follower.local().call('listUsageTrends', { query });
@@ -300,7 +300,7 @@ test('the last hour of many things comes in one answer', async () => {
   await expect(trends({ of: 'tasks', service: 'nope' })).rejects.toMatchObject({ code: 'not_found' });
 });
 
-test('what happened to a service stands at its time', async () => {
+test('annotates the history with events and task failures', async () => {
   await pass(MINUTE);
   cluster.commit((tx) => {
     const target = { kind: 'service', id: 'web', name: 'web' };
@@ -328,7 +328,7 @@ test('what happened to a service stands at its time', async () => {
   expect(loss?.message).toMatch(/^web.* ran out of memory$/);
 });
 
-test('a service that reserves far more than it uses is told after a day', async () => {
+test('recommends a lower reservation after a day of low usage', async () => {
   const nanoCpus = 4_000_000_000;
   cluster.commit((tx) => {
     const task = { ...LIMITED, resources: { reservations: { nanoCpus } } };
@@ -367,7 +367,7 @@ test('a service that reserves far more than it uses is told after a day', async 
   expect(await ask(follower, { task: 'web.1' })).not.toHaveProperty('recommendation');
 });
 
-test('a leader of an older version has no history, and nobody is bothered with it', async () => {
+test('tolerates an older leader without a history, and logs nothing', async () => {
   cluster.first.handler = () =>
     Promise.resolve({ status: 404, headers: {}, body: Buffer.from('{"code":"not_found"}') });
   await pass(MINUTE);
@@ -389,10 +389,10 @@ test.each([
   [{ sinceMs: START + HOUR }, 'query.sinceMs: must be before untilMs, and in the past'],
   [{ sinceMs: 5 }, 'query.sinceMs: must be within the retention period of 31 days'],
   [{ points: 501 }, 'query.points: must be at most 500'],
-] as const)('%j is refused', async (query, message) => {
+] as const)('rejects %j', async (query, message) => {
   await expect(ask(leader, query)).rejects.toMatchObject({ code: 'invalid_argument', message });
 });
 
-test('what does not exist is told', async () => {
+test('returns not_found for an unknown service', async () => {
   await expect(ask(leader, { service: 'nope' })).rejects.toMatchObject({ code: 'not_found' });
 });

@@ -66,7 +66,7 @@ function measured(manager: FakeManager, tasks: Readonly<Record<string, TaskFacts
   };
 }
 
-test('every manager tells what the leader knows; what is not known is left out, not 0', async () => {
+test("every manager serves the leader's usage, and omits unknown values", async () => {
   const client = follower.client(await leader.bearer('viewer'));
   const { items } = await client.call('listNodeUsage', {});
   expect(items).toMatchObject([
@@ -83,7 +83,7 @@ test('every manager tells what the leader knows; what is not known is left out, 
   expect(items[1]).not.toHaveProperty('use');
 });
 
-test('a service uses what its running tasks use, as far as they are known', async () => {
+test('the usage of a service is the sum of its measured running tasks', async () => {
   const { items } = await leader.local().call('listServiceUsage', {});
   expect(items.map(({ name, tasks, tasksMeasured }) => [name, tasks, tasksMeasured])).toEqual([
     ['idle', 0, 0],
@@ -94,7 +94,7 @@ test('a service uses what its running tasks use, as far as they are known', asyn
   expect(items[1]?.use).not.toHaveProperty('sentBytesPerSecond');
 });
 
-test('tasks can be chosen, and sorted by any figure', async () => {
+test('filters tasks and sorts them by any metric', async () => {
   const client = leader.local();
   const names = async (query: QueryOf<'listTaskUsage'>): Promise<string[]> =>
     (await client.call('listTaskUsage', { query })).items.map(({ name }) => name);
@@ -109,7 +109,7 @@ test('tasks can be chosen, and sorted by any figure', async () => {
   expect(items[0]).not.toHaveProperty('use');
 });
 
-test('a leader of an older version is named, so that somebody upgrades it', async () => {
+test('names a leader that is too old to serve usage', async () => {
   cluster.first.handler = () =>
     Promise.resolve({ status: 404, headers: {}, body: Buffer.from('{"code":"not_found"}') });
   const asked = follower.client(await leader.bearer('viewer')).call('listNodeUsage', {});
@@ -121,7 +121,7 @@ test('a leader of an older version is named, so that somebody upgrades it', asyn
   expect([metrics.status, metrics.text.includes('skep_node_cpus{')]).toEqual([200, false]);
 });
 
-test('Prometheus gets the same from each manager', async () => {
+test('every manager exports the same Prometheus metrics', async () => {
   const headers = await leader.bearer('viewer');
   const scrape = async (edge: TestEdge): Promise<string[]> =>
     (await edge.ask('GET', '/metrics', { headers })).text

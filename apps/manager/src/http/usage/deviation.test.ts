@@ -10,14 +10,14 @@ function task(
   return { name, cpusUsed, memoryUsedBytes };
 }
 
-test('the task that is not like the others comes first, whatever makes it so', () => {
+test('sorts an outlier in CPU or memory first', () => {
   const busy = [task('a', [1, 1]), task('b', [1, 1]), task('c', [3, 3]), task('d', [1, 1])];
   expect(byDeviation(busy).map(({ name }) => name)).toEqual(['c', 'a', 'b', 'd']);
   const leaking = [task('a', [1, 1]), task('b', [1, 1], [100, 400]), task('c', [1.1, 1])];
   expect(byDeviation(leaking)[0]?.name).toBe('b');
 });
 
-test('what is not known makes no difference', () => {
+test('ignores gaps', () => {
   const tasks = [task('b', [null, null], [null, null]), task('a', [null, 2]), task('c', [2, 2])];
   expect(byDeviation(tasks).map(({ name }) => name)).toEqual(['a', 'b', 'c']);
   expect(byDeviation([])).toEqual([]);

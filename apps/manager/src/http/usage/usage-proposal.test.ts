@@ -38,7 +38,7 @@ function facts(changes: Partial<ProposalFacts> = {}): ProposalFacts {
   };
 }
 
-test('a reservation of many times the use is lowered, with room for the peak', () => {
+test('lowers a reservation far above the usage, with headroom for the peak', () => {
   const reserved = { cpus: 2, memoryBytes: 2048 * MIB };
   expect(proposeResources(day({ cpus: 0.2, peakCpus: 1.9, peakMib: 200 }), facts({ reserved }))).toEqual({
     fromMs: 1,
@@ -52,7 +52,7 @@ test('a reservation of many times the use is lowered, with room for the peak', (
   });
 });
 
-test('who uses much and reserves nothing should reserve it', () => {
+test('recommends a reservation for a large service that has none', () => {
   expect(proposeResources(day({ memoryMib: 500 }), facts())).toEqual({
     fromMs: 1,
     untilMs: 2,
@@ -60,13 +60,13 @@ test('who uses much and reserves nothing should reserve it', () => {
   });
 });
 
-test('what is near, or small, is left alone', () => {
+test('recommends nothing for small differences', () => {
   expect(proposeResources(day({}), facts())).toBeUndefined();
   const reserved = { cpus: 1, memoryBytes: 400 * MIB };
   expect(proposeResources(day({ cpus: 0.6, memoryMib: 220 }), facts({ reserved }))).toBeUndefined();
 });
 
-test('a limit that is in the way is raised, and never lowered', () => {
+test('raises a tight limit, and never lowers one', () => {
   const limit = { cpus: 4, memoryBytes: 256 * MIB };
   const proposal = proposeResources(
     day({ memoryMib: 100, peakMib: 250 }),
@@ -79,7 +79,7 @@ test('a limit that is in the way is raised, and never lowered', () => {
   });
 });
 
-test('a task that was killed wanted more than was measured', () => {
+test('assumes that an OOM-killed task needed its limit', () => {
   const proposal = proposeResources(
     day({ memoryMib: 100 }),
     facts({
@@ -91,14 +91,14 @@ test('a task that was killed wanted more than was measured', () => {
   expect(proposal?.memoryBytes?.limit).toEqual({ current: 256 * MIB, recommended: 384 * MIB });
 });
 
-test('a proposal that was taken is not followed by the next', () => {
+test('recommends nothing more after a recommendation was applied', () => {
   const asked = { limit: { memoryBytes: 384 * MIB }, reserved: { memoryBytes: 320 * MIB } };
   expect(
     proposeResources(day({ peakMib: 250 }), facts({ ...asked, killedAtBytes: 256 * MIB })),
   ).toBeUndefined();
 });
 
-test('nobody is told to reserve more than a limit or any node has', () => {
+test('caps a reservation at the limit and at the largest node', () => {
   const large = day({ cpus: 7.9, memoryMib: 900 });
   expect(proposeResources(large, facts({ limit: { memoryBytes: 1010 * MIB } }))).toMatchObject({
     cpus: { reservation: { recommended: 8 } },
@@ -106,7 +106,7 @@ test('nobody is told to reserve more than a limit or any node has', () => {
   });
 });
 
-test('before a node has told what it has, there is no such bound', () => {
+test('applies no cap before a node has reported its capacity', () => {
   const reserved = { cpus: 4 };
   const largestNode = { cpus: 0, memoryBytes: 0 };
   expect(proposeResources(day({}), facts({ reserved, largestNode }))?.cpus?.reservation?.recommended).toBe(
@@ -114,7 +114,7 @@ test('before a node has told what it has, there is no such bound', () => {
   );
 });
 
-test('nothing is proposed for services that are young or fail often', () => {
+test('recommends nothing for services that are new or fail often', () => {
   const reserved = { memoryBytes: 2048 * MIB };
   expect(proposeResources(day({ unknownSteps: 14 }), facts({ reserved }))).toBeDefined();
   expect(proposeResources(day({ unknownSteps: 15 }), facts({ reserved }))).toBeUndefined();
