@@ -85,7 +85,7 @@ import { UPGRADE_TAKEOVER } from './http/upgrade/upgrade-takeover.ts';
 import { UpgradeController } from './http/upgrade/upgrade.controller.ts';
 import { UsageController } from './http/usage/usage.controller.ts';
 import { UsageHistoryService } from './http/usage/usage-history.service.ts';
-import { UsageMarks } from './http/usage/usage-marks.ts';
+import { UsageAnnotations } from './http/usage/usage-marks.ts';
 import { UsageMetricsService } from './http/system/usage-metrics.service.ts';
 import { UsersController } from './http/users/users.controller.ts';
 import { UsersService } from './http/users/users.service.ts';
@@ -223,7 +223,7 @@ const SERVICES: Provider[] = [
   UsageHistoryService,
   UsageHours,
   usageProvider,
-  UsageMarks,
+  UsageAnnotations,
   UsageMetricsService,
   UsersService,
   WantedStacks,

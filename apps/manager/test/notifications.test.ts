@@ -104,14 +104,14 @@ describe('notification channel API', () => {
 
   const put = (body: Channel, channel = 'team') =>
     admin.call('putNotificationChannel', { params: { channel }, body });
-  const tryOut = (channel = 'team') => admin.call('testNotificationChannel', { params: { channel } });
+  const sendTest = (channel = 'team') => admin.call('testNotificationChannel', { params: { channel } });
 
   test('signs webhook requests and never reveals the URL', async () => {
     const url = `${hook.url}/T0/secret-part`;
     const signWith = 'a signing key';
     const { item } = await put({ place: { type: 'webhook', form: 'json', url, signWith }, ...filter });
     expect(item.place).toEqual({ type: 'webhook', form: 'json', host: new URL(url).host });
-    await tryOut();
+    await sendTest();
     const [{ body, signature, path } = { body: '', signature: '', path: '' }] = hook.got;
     expect(path).toBe('/T0/secret-part');
     expect(signature).toBe(`sha256=${createHmac('sha256', signWith).update(body).digest('hex')}`);
@@ -125,7 +125,7 @@ describe('notification channel API', () => {
     });
     // Omitted credentials keep their values.
     await put({ place: { type: 'webhook', form: 'slack' }, ...filter, language: 'fr' });
-    await tryOut();
+    await sendTest();
     expect(hook.got[1]).toMatchObject({ path: '/T0/secret-part', signature: expect.any(String) as string });
     expect(JSON.parse(hook.got[1]?.body ?? '')).toEqual({
       text: expect.stringContaining('Notification de test pour team') as string,
@@ -150,20 +150,22 @@ describe('notification channel API', () => {
   test.each([
     ['fail', /returned HTTP 404 \(no_such_hook\): create a new webhook URL/],
     ['redirect', /redirects to 127\.0\.0\.1:\d+: redirects are not followed, so use the final URL/],
-  ] as const)('explains the error when a webhook responds with %s', async (answer, sentence) => {
+  ] as const)('explains the error when a webhook responds with %s', async (answer, expected) => {
     hook.answer = answer;
     await put({ place: { type: 'webhook', form: 'discord', url: hook.url }, ...filter });
-    await expect(tryOut()).rejects.toThrow(sentence);
+    await expect(sendTest()).rejects.toThrow(expected);
     expect(hook.got).toHaveLength(1);
     const { items } = await admin.call('listNotificationChannels', {});
-    expect(items[0]?.error).toMatch(sentence);
+    expect(items[0]?.error).toMatch(expected);
   });
 
   test('redacts the URL from a response that echoes it', async () => {
     hook.answer = 'repeat';
     const url = `${hook.url}/services/T0/secret-part?token=another%20key`;
     await put({ place: { type: 'webhook', form: 'slack', url }, ...filter });
-    await expect(tryOut()).rejects.toThrow(/returned HTTP 404 \(Cannot POST \/…\/T0\/…\?…=…\): create a new/);
+    await expect(sendTest()).rejects.toThrow(
+      /returned HTTP 404 \(Cannot POST \/…\/T0\/…\?…=…\): create a new/,
+    );
     const seen = JSON.stringify([await admin.call('listNotificationChannels', {}), edge.logLines]);
     expect(seen).not.toMatch(/secret-part|another/);
   });
@@ -199,7 +201,7 @@ describe('notification channel API', () => {
         put({ place: { ...place, security: 'none', password: PASSWORD }, ...filter }),
       ).rejects.toThrow(/password is not sent in plaintext/);
       await put({ place: { ...place, password: PASSWORD }, ...filter });
-      await tryOut();
+      await sendTest();
       expect(mails[0]).toMatch(/^Subject: \[test\] Test notification for team\r$/m);
       expect(mails[0]).toMatch(/^To: ops@example\.com\r$/m);
       // The stored password is sent only to its own server.
@@ -208,10 +210,10 @@ describe('notification channel API', () => {
         /place\.password/,
       );
       await put({ place: { ...place, password: 'another' }, ...filter });
-      await expect(tryOut()).rejects.toThrow(/rejected the credentials of skep: 535/);
+      await expect(sendTest()).rejects.toThrow(/rejected the credentials of skep: 535/);
       const { caPem: _ca, ...untrusted } = place;
       await put({ place: { ...untrusted, password: PASSWORD }, ...filter });
-      await expect(tryOut()).rejects.toThrow(/certificate of .* is not trusted/);
+      await expect(sendTest()).rejects.toThrow(/certificate of .* is not trusted/);
       expect(mails).toHaveLength(1);
     } finally {
       await new Promise<void>((resolve) => {
@@ -238,12 +240,12 @@ describe('notification channel API', () => {
         tx.record({ ...event, atMs: tx.nowMs, target, message: name });
       });
     }
-    const told = async (mine: boolean): Promise<string[]> => {
+    const messages = async (mine: boolean): Promise<string[]> => {
       const { items } = await admin.call('listEvents', { query: { action: 'rollout.', mine } });
       return items.map(({ message }) => message);
     };
-    expect(await told(false)).toEqual(['theirs', 'mine']);
-    expect(await told(true)).toEqual(['mine']);
+    expect(await messages(false)).toEqual(['theirs', 'mine']);
+    expect(await messages(true)).toEqual(['mine']);
   });
 
   test('a follower forwards a test to the leader, and a removed channel is not found', async () => {
@@ -255,7 +257,7 @@ describe('notification channel API', () => {
       await client.call('testNotificationChannel', { params: { channel: 'team' } });
       expect((await client.call('listNotificationChannels', {})).items[0]?.sentAtMs).toBeGreaterThan(0);
       await client.call('removeNotificationChannel', { params: { channel: 'team' } });
-      await expect(tryOut()).rejects.toMatchObject({ code: 'not_found' });
+      await expect(sendTest()).rejects.toMatchObject({ code: 'not_found' });
     } finally {
       await follower.stop();
     }

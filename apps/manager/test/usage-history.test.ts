@@ -126,17 +126,17 @@ async function settle(): Promise<void> {
 }
 
 /** Advances the time until a condition holds, for at most an hour. `until` cannot, because the clock is fake. */
-async function passUntil(isSo: () => Promise<boolean>): Promise<void> {
+async function passUntil(condition: () => Promise<boolean>): Promise<void> {
   for (let gone = 0; gone < HOUR; gone += 30_000) {
     await pass(30_000);
-    if (await isSo()) {
+    if (await condition()) {
       return;
     }
   }
   throw new Error('waited an hour in vain');
 }
 
-function ask(edge: TestEdge, query: QueryOf<'getUsageHistory'> = {}): Promise<UsageHistoryView> {
+function getHistory(edge: TestEdge, query: QueryOf<'getUsageHistory'> = {}): Promise<UsageHistoryView> {
   return edge.local().call('getUsageHistory', { query });
 }
 
@@ -148,9 +148,9 @@ test('every manager serves the history with reservations and limits', async () =
   await pass(3 * MINUTE - 10_000);
   cpusUsed = undefined;
   await pass(MINUTE + 10_000);
-  await until(async () => (await ask(follower, { range: '2m' })).series.cpusUsed !== undefined);
+  await until(async () => (await getHistory(follower, { range: '2m' })).series.cpusUsed !== undefined);
   for (const edge of [leader, follower]) {
-    const web = await ask(edge, { service: 'web', range: '5m', points: 5 });
+    const web = await getHistory(edge, { service: 'web', range: '5m', points: 5 });
     expect(web).toMatchObject({
       target: { kind: 'service', id: 'web', name: 'web' },
       fromMs: START - MINUTE,
@@ -169,13 +169,13 @@ test('every manager serves the history with reservations and limits', async () =
     });
     expect(web.limit).not.toHaveProperty('cpus');
     expect(web.series).not.toHaveProperty('sentBytesPerSecond');
-    const task = await ask(edge, { task: 'web.1', range: '3m' });
+    const task = await getHistory(edge, { task: 'web.1', range: '3m' });
     expect(task.series.memoryUsedBytes?.avg).toContainEqual(near(10));
-    expect((await ask(edge, { node: 'manager-1' })).series.memoryUsedBytes?.avg).toContainEqual(
+    expect((await getHistory(edge, { node: 'manager-1' })).series.memoryUsedBytes?.avg).toContainEqual(
       near(750, -1),
     );
-    expect((await ask(edge, { node: 'manager-2' })).series).toEqual({});
-    expect((await ask(edge, { range: '24h' })).series.cpusUsed?.avg.at(-1)).toEqual(near(1.5));
+    expect((await getHistory(edge, { node: 'manager-2' })).series).toEqual({});
+    expect((await getHistory(edge, { range: '24h' })).series.cpusUsed?.avg.at(-1)).toEqual(near(1.5));
   }
 });
 
@@ -183,7 +183,7 @@ test('a new leader has the earlier history', async () => {
   await pass(3 * MINUTE);
   cluster.elect(cluster.managers[1]);
   await pass(3 * MINUTE);
-  const { series, knownSinceMs } = await ask(follower, { range: '5m', points: 500 });
+  const { series, knownSinceMs } = await getHistory(follower, { range: '5m', points: 500 });
   expect(knownSinceMs).toBeLessThan(START + 2 * MINUTE);
   // It waits for all nodes before it records totals.
   const gaps = series.cpusUsed?.avg.filter((value) => value === null) ?? [];
@@ -206,7 +206,7 @@ function pastOf(hours: number): UsageHistory {
 }
 
 /** Replaces the leader's endpoint with one that serves another history and rejects backfills. */
-function answerFrom(history: () => UsageHistory): void {
+function serveFrom(history: () => UsageHistory): void {
   cluster.first.handler = ({ method, path }) => {
     const sinceMs = Number(new URL(path, 'http://manager').searchParams.get('since'));
     const changes = history().changes({ sinceMs }, { nowMs: Date.now(), bytesMax: 2 ** 20 });
@@ -221,29 +221,32 @@ function answerFrom(history: () => UsageHistory): void {
 test('a follower backfills a leader that was restarted', async () => {
   const { handler } = cluster.first;
   const before = pastOf(5);
-  answerFrom(() => before);
+  serveFrom(() => before);
   await pass(MINUTE);
-  await until(async () => (await ask(follower, { range: '24h' })).knownSinceMs === START - 5 * HOUR);
-  expect((await ask(leader, { range: '24h' })).knownSinceMs).toBe(START);
+  await until(async () => (await getHistory(follower, { range: '24h' })).knownSinceMs === START - 5 * HOUR);
+  expect((await getHistory(leader, { range: '24h' })).knownSinceMs).toBe(START);
   // Simulates a new leader.
   cluster.first.handler = handler;
   cluster.elect(cluster.first);
-  await passUntil(async () => (await ask(leader, { range: '24h' })).knownSinceMs === START - 5 * HOUR);
-  const { series } = await ask(leader, { range: '4h' });
+  await passUntil(async () => (await getHistory(leader, { range: '24h' })).knownSinceMs === START - 5 * HOUR);
+  const { series } = await getHistory(leader, { range: '4h' });
   expect(series.cpusUsed?.avg).not.toContain(null);
-  const given = (): number => cluster.managers[1]!.forwarded.filter(({ method }) => method === 'POST').length;
-  expect(given()).toBe(1);
+  const backfillCount = (): number =>
+    cluster.managers[1]!.forwarded.filter(({ method }) => method === 'POST').length;
+  expect(backfillCount()).toBe(1);
   await pass(2 * MINUTE);
-  expect(given()).toBe(1);
+  expect(backfillCount()).toBe(1);
 });
 
 test('a follower fetches history that the leader gained by a backfill', async () => {
   let held = pastOf(1);
-  answerFrom(() => held);
+  serveFrom(() => held);
   await pass(MINUTE);
-  await until(async () => (await ask(follower, { range: '24h' })).knownSinceMs === START - HOUR);
+  await until(async () => (await getHistory(follower, { range: '24h' })).knownSinceMs === START - HOUR);
   held = pastOf(9);
-  await passUntil(async () => (await ask(follower, { range: '24h' })).knownSinceMs === START - 9 * HOUR);
+  await passUntil(
+    async () => (await getHistory(follower, { range: '24h' })).knownSinceMs === START - 9 * HOUR,
+  );
 });
 
 test('accepts a backfill only from managers', async () => {
@@ -262,16 +265,16 @@ test('a re-elected leader records no totals before all nodes have reported', asy
   await pass(20_000);
   cpusUsed = 0.5;
   await pass(20_000);
-  const { series } = await ask(leader, { range: '5m', points: 500 });
+  const { series } = await getHistory(leader, { range: '5m', points: 500 });
   expect(series.cpusUsed?.avg.at(-1)).toEqual(near(1.5));
 });
 
 test('fetches again what was added during a paginated transfer', async () => {
   const parts = [{ untilMs: START, next: 'node/a' }, { untilMs: START + 5000 }];
-  let asked = 0;
+  let requestCount = 0;
   cluster.first.handler = () => {
-    const body = encodeCbor({ widths: {}, series: [], ...parts[asked % 2] });
-    asked += 1;
+    const body = encodeCbor({ widths: {}, series: [], ...parts[requestCount % 2] });
+    requestCount += 1;
     return Promise.resolve({ status: 200, headers: {}, body: Buffer.from(body) });
   };
   await pass(MINUTE);
@@ -315,16 +318,16 @@ test('annotates the history with events and task failures', async () => {
   });
   await pass(MINUTE + 10_000);
   const actions = async (query: QueryOf<'getUsageHistory'>): Promise<string[]> =>
-    (await ask(follower, query)).annotations.map(({ action }) => action);
+    (await getHistory(follower, query)).annotations.map(({ action }) => action);
   expect(await actions({ service: 'web' })).toEqual(['task.failed', 'task.oom', 'rollout.completed']);
-  expect((await ask(follower, { task: 'web-1' })).annotations[0]).toMatchObject({
+  expect((await getHistory(follower, { task: 'web-1' })).annotations[0]).toMatchObject({
     message: 'web.1 failed with exit code 3',
     target: { kind: 'task', id: 'web-1' },
     attributes: { service: 'web', slot: '1' },
   });
   expect(await actions({ node: 'manager-1' })).toEqual(['task.oom', 'node.down']);
   expect(await actions({ service: 'web', range: '1m' })).toEqual([]);
-  const [, loss] = (await ask(follower, { service: 'web' })).annotations;
+  const [, loss] = (await getHistory(follower, { service: 'web' })).annotations;
   expect(loss?.message).toMatch(/^web.* ran out of memory$/);
 });
 
@@ -335,7 +338,7 @@ test('recommends a lower reservation after a day of low usage', async () => {
     const spec = { name: 'web', task, mode: { type: 'replicated', replicas: 2 } } as const;
     tx.patch('service', 'web', { spec });
   });
-  const answerOf = (
+  const responseWith = (
     hours: number,
   ): Promise<{ status: number; headers: Record<string, string>; body: Buffer }> => {
     const history = new UsageHistory();
@@ -351,20 +354,20 @@ test('recommends a lower reservation after a day of low usage', async () => {
     const changes = history.changes({ sinceMs: 0 }, { nowMs: START, bytesMax: 2 ** 20 });
     return Promise.resolve({ status: 200, headers: {}, body: Buffer.from(encodeCbor(changes)) });
   };
-  cluster.first.handler = () => answerOf(12);
+  cluster.first.handler = () => responseWith(12);
   await pass(MINUTE);
-  expect(await ask(follower, { service: 'web', range: '24h' })).toMatchObject({
+  expect(await getHistory(follower, { service: 'web', range: '24h' })).toMatchObject({
     knownSinceMs: START - 12 * HOUR,
   });
-  expect(await ask(follower, { service: 'web' })).not.toHaveProperty('recommendation');
-  cluster.first.handler = () => answerOf(25);
+  expect(await getHistory(follower, { service: 'web' })).not.toHaveProperty('recommendation');
+  cluster.first.handler = () => responseWith(25);
   await pass(MINUTE);
-  expect((await ask(follower, { service: 'web', range: '5m' })).recommendation).toEqual({
+  expect((await getHistory(follower, { service: 'web', range: '5m' })).recommendation).toEqual({
     fromMs: Date.now() - 24 * HOUR,
     untilMs: Date.now(),
     cpus: { p95: near(0.3), peak: near(0.3), reservation: { current: 4, recommended: 0.4 } },
   });
-  expect(await ask(follower, { task: 'web.1' })).not.toHaveProperty('recommendation');
+  expect(await getHistory(follower, { task: 'web.1' })).not.toHaveProperty('recommendation');
 });
 
 test('tolerates an older leader without a history, and logs nothing', async () => {
@@ -372,7 +375,7 @@ test('tolerates an older leader without a history, and logs nothing', async () =
     Promise.resolve({ status: 404, headers: {}, body: Buffer.from('{"code":"not_found"}') });
   await pass(MINUTE);
   expect(cluster.managers[1]!.forwarded.length).toBeGreaterThan(0);
-  expect((await ask(follower)).series).toEqual({});
+  expect((await getHistory(follower)).series).toEqual({});
   expect(follower.logLines.filter((line) => line.includes('usage history'))).toEqual([]);
   const stranger = await leader.ask('GET', '/internal/v1/usage-changes', {
     headers: await leader.bearer('viewer'),
@@ -390,9 +393,9 @@ test.each([
   [{ sinceMs: 5 }, 'query.sinceMs: must be within the retention period of 31 days'],
   [{ points: 501 }, 'query.points: must be at most 500'],
 ] as const)('rejects %j', async (query, message) => {
-  await expect(ask(leader, query)).rejects.toMatchObject({ code: 'invalid_argument', message });
+  await expect(getHistory(leader, query)).rejects.toMatchObject({ code: 'invalid_argument', message });
 });
 
 test('returns not_found for an unknown service', async () => {
-  await expect(ask(leader, { service: 'nope' })).rejects.toMatchObject({ code: 'not_found' });
+  await expect(getHistory(leader, { service: 'nope' })).rejects.toMatchObject({ code: 'not_found' });
 });

@@ -80,8 +80,8 @@ export class UsageHours implements UsageArchive {
       SELECT at, figures FROM usage_hour
       WHERE cluster_id = ${clusterId} AND kind = ${kind} AND target_id = ${targetId} AND at >= ${from} AND at < ${until}`);
     for (const { at, figures } of rows) {
-      names.forEach((name, figure) => {
-        hours.set(at.getTime() / HOUR_MS, figure, figures[name] ?? [Number.NaN, Number.NaN]);
+      names.forEach((name, metric) => {
+        hours.set(at.getTime() / HOUR_MS, metric, figures[name] ?? [Number.NaN, Number.NaN]);
       });
     }
     return hours;

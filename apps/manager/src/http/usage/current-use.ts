@@ -30,7 +30,7 @@ export function usageOfNode(tx: ReadTx, usage: UsageView, node: Node): NodeUsage
 /** Returns the current usage and the limits of a task. */
 export function usageOfTask(tx: ReadTx, usage: UsageView, task: Task): TaskUsage {
   const node = tx.get('node', task.nodeId ?? '');
-  const has = node?.description?.resources;
+  const capacity = node?.description?.resources;
   const { nanoCpus = 0, memoryBytes = 0 } = task.spec.resources?.limits ?? {};
   return defined({
     id: task.id,
@@ -39,13 +39,13 @@ export function usageOfTask(tx: ReadTx, usage: UsageView, task: Task): TaskUsage
     serviceName: task.serviceName,
     nodeId: task.nodeId ?? '',
     nodeName: node === undefined ? (task.nodeId ?? '') : nodeName(node),
-    cpuLimit: has === undefined ? undefined : (nanoCpus || has.nanoCpus) / NANO,
-    memoryLimitBytes: memoryBytes || has?.memoryBytes,
-    usage: useOfTask(usage, task),
+    cpuLimit: capacity === undefined ? undefined : (nanoCpus || capacity.nanoCpus) / NANO,
+    memoryLimitBytes: memoryBytes || capacity?.memoryBytes,
+    usage: measuredUsage(usage, task),
   });
 }
 
-function useOfTask(usage: UsageView, task: Task): TaskUsage['usage'] {
+function measuredUsage(usage: UsageView, task: Task): TaskUsage['usage'] {
   const measured = usage.task(task.nodeId ?? '', task.id);
   if (measured === undefined) {
     return undefined;
@@ -73,23 +73,23 @@ function useOfTask(usage: UsageView, task: Task): TaskUsage['usage'] {
 /** Returns the total usage of the running tasks of a service that have reported. */
 export function usageOfService(tx: ReadTx, usage: UsageView, service: Service): ServiceUsage {
   const running = tx.tasksByService(service.id).filter(isRunning);
-  const uses = running.map((task) => useOfTask(usage, task)).filter((use) => use !== undefined);
+  const reports = running.map((task) => measuredUsage(usage, task)).filter((report) => report !== undefined);
   const sums = CONTAINER_USE_NAMES.map((name) => {
-    const known = uses.map((use) => use[name]).filter((value) => value !== undefined);
-    return [name, known.length === 0 ? undefined : known.reduce((sum, value) => sum + value, 0)] as const;
+    const values = reports.map((report) => report[name]).filter((value) => value !== undefined);
+    return [name, values.length === 0 ? undefined : values.reduce((sum, value) => sum + value, 0)] as const;
   });
   return defined({
     id: service.id,
     name: service.spec.name,
     tasks: running.length,
-    tasksMeasured: uses.length,
+    tasksMeasured: reports.length,
     usage:
-      uses.length === 0
+      reports.length === 0
         ? undefined
         : defined({
             // The sum is as old as its oldest part.
-            atMs: Math.min(...uses.map(({ atMs }) => atMs)),
-            intervalMs: Math.max(...uses.map(({ intervalMs }) => intervalMs)),
+            atMs: Math.min(...reports.map(({ atMs }) => atMs)),
+            intervalMs: Math.max(...reports.map(({ intervalMs }) => intervalMs)),
             ...Object.fromEntries(sums),
           }),
   });

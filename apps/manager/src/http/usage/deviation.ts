@@ -1,6 +1,6 @@
 type Values = readonly (number | null)[];
 
-interface Used {
+interface TaskTrend {
   readonly name: string;
   readonly cpusUsed: Values;
   readonly memoryUsedBytes: Values;
@@ -10,24 +10,24 @@ interface Used {
  * Sorts tasks by their deviation from the mean, so that outliers such as a memory leak come first. CPU and memory have
  * equal weight, each relative to its mean.
  */
-export function byDeviation<T extends Used>(tasks: readonly T[]): T[] {
-  const ofCpus = deviations(tasks.map(({ cpusUsed }) => cpusUsed));
-  const ofMemory = deviations(tasks.map(({ memoryUsedBytes }) => memoryUsedBytes));
+export function byDeviation<T extends TaskTrend>(tasks: readonly T[]): T[] {
+  const cpuDeviations = deviations(tasks.map(({ cpusUsed }) => cpusUsed));
+  const memoryDeviations = deviations(tasks.map(({ memoryUsedBytes }) => memoryUsedBytes));
   return tasks
-    .map((task, index) => ({ task, deviation: (ofCpus[index] ?? 0) + (ofMemory[index] ?? 0) }))
+    .map((task, index) => ({ task, deviation: (cpuDeviations[index] ?? 0) + (memoryDeviations[index] ?? 0) }))
     .sort((a, b) => b.deviation - a.deviation || (a.task.name < b.task.name ? -1 : 1))
     .map(({ task }) => task);
 }
 
 /** Returns the mean absolute deviation of each series from the mean of all, relative to that mean. */
 function deviations(lines: readonly Values[]): number[] {
-  const usual = (lines[0] ?? []).map((_, step) => mean(lines.map((line) => line[step] ?? null)));
-  const scale = mean(usual) ?? 0;
+  const means = (lines[0] ?? []).map((_, step) => mean(lines.map((line) => line[step] ?? null)));
+  const scale = mean(means) ?? 0;
   return lines.map((line) => {
-    const apart = line.map((value, step) =>
-      value === null ? null : Math.abs(value - (usual[step] ?? value)),
+    const distances = line.map((value, step) =>
+      value === null ? null : Math.abs(value - (means[step] ?? value)),
     );
-    return scale === 0 ? 0 : (mean(apart) ?? 0) / scale;
+    return scale === 0 ? 0 : (mean(distances) ?? 0) / scale;
   });
 }
 

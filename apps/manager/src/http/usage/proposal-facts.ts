@@ -1,11 +1,15 @@
 import type { ReadTx } from '@skep/store';
 
-import type { ProposalFacts } from './usage-proposal.ts';
+import type { RecommendationFacts } from './usage-proposal.ts';
 
 const NANO = 1e9;
 
 /** Returns the inputs of a recommendation other than the usage. Jobs get no recommendation. */
-export function proposalFacts(tx: ReadTx, serviceId: string, sinceMs: number): ProposalFacts | undefined {
+export function recommendationFacts(
+  tx: ReadTx,
+  serviceId: string,
+  sinceMs: number,
+): RecommendationFacts | undefined {
   const service = tx.get('service', serviceId);
   if (service === undefined || !['replicated', 'global'].includes(service.spec.mode.type)) {
     return undefined;
@@ -22,8 +26,8 @@ export function proposalFacts(tx: ReadTx, serviceId: string, sinceMs: number): P
     failures: failed.length,
     killedAtBytes: Math.max(0, ...killed.map(({ spec }) => spec.resources?.limits?.memoryBytes ?? 0)),
     largestNode: {
-      cpus: Math.max(0, ...nodes.map((has) => (has?.nanoCpus ?? 0) / NANO)),
-      memoryBytes: Math.max(0, ...nodes.map((has) => has?.memoryBytes ?? 0)),
+      cpus: Math.max(0, ...nodes.map((capacity) => (capacity?.nanoCpus ?? 0) / NANO)),
+      memoryBytes: Math.max(0, ...nodes.map((capacity) => capacity?.memoryBytes ?? 0)),
     },
   };
 }

@@ -13,9 +13,9 @@ import type { Logger } from 'pino';
 
 import { UsageHours } from '../../history/usage-hours.ts';
 import { CLOCK, CONTROL_PLANE, LOGGER } from '../../core/tokens.ts';
-import { proposalFacts } from './proposal-facts.ts';
-import { UsageMarks } from './usage-marks.ts';
-import { proposeResources } from './usage-proposal.ts';
+import { recommendationFacts } from './proposal-facts.ts';
+import { UsageAnnotations } from './usage-marks.ts';
+import { recommendResources } from './usage-proposal.ts';
 import { targetOf, type UsageTarget } from './usage-target.ts';
 
 const RANGE_MS = 3_600_000;
@@ -35,7 +35,7 @@ export class UsageHistoryService {
     @Inject(CONTROL_PLANE) private readonly controlPlane: ControlPlane,
     @Inject(UsageReplica) private readonly replica: UsageReplica,
     @Inject(UsageHours) private readonly hours: UsageHours,
-    @Inject(UsageMarks) private readonly marks: UsageMarks,
+    @Inject(UsageAnnotations) private readonly marks: UsageAnnotations,
     @Inject(CLOCK) private readonly clock: Clock,
     @Inject(LOGGER) private readonly logger: Logger,
   ) {}
@@ -45,29 +45,29 @@ export class UsageHistoryService {
     const target = this.controlPlane.view((tx) => targetOf(tx, query, this.controlPlane.nodeId));
     const { kind, id, name } = target;
     const found = await this.#read(target, span);
-    const steps = found && inPoints(found, span, query.points ?? POINTS);
+    const steps = found && downsample(found, span, query.points ?? POINTS);
     return defined({
       target: { kind, id, name },
       ...lines(target, steps ?? { first: span.fromMs, stepMs: 1 }),
       reserved: target.reserved,
       limit: target.limit,
       annotations: await this.marks.of(target, span),
-      recommendation: kind === 'service' ? this.#propose(id) : undefined,
+      recommendation: kind === 'service' ? this.#recommend(id) : undefined,
     });
   }
 
   /** Always uses the last day, regardless of the requested range. */
-  #propose(serviceId: string): UsageHistoryView['recommendation'] {
+  #recommend(serviceId: string): UsageHistoryView['recommendation'] {
     const untilMs = this.clock.nowMs();
     const fromMs = untilMs - DAY_MS;
     const steps = this.replica.history.read('service', serviceId, { fromMs, untilMs, nowMs: untilMs });
-    const facts = this.controlPlane.view((tx) => proposalFacts(tx, serviceId, fromMs));
+    const facts = this.controlPlane.view((tx) => recommendationFacts(tx, serviceId, fromMs));
     if (steps === undefined || facts === undefined) {
       return undefined;
     }
     const line = (name: UsageMetric): { avg: (number | null)[]; max: (number | null)[] } => {
-      const figure = USAGE_METRICS.service.findIndex((each) => each === name);
-      return { avg: steps.column(figure, 0), max: steps.column(figure, 1) };
+      const metric = USAGE_METRICS.service.findIndex((each) => each === name);
+      return { avg: steps.column(metric, 0), max: steps.column(metric, 1) };
     };
     const day = {
       fromMs,
@@ -75,7 +75,7 @@ export class UsageHistoryService {
       cpus: line('cpusUsedByLargest'),
       memoryBytes: line('memoryUsedBytesByLargest'),
     };
-    return proposeResources(day, facts);
+    return recommendResources(day, facts);
   }
 
   /** Reads the last day from memory, and longer ranges by the hour from the database. */
@@ -114,25 +114,25 @@ function spanOf(
 ): Span {
   const until = Math.min(untilMs, nowMs);
   const fromMs = sinceMs ?? until - range;
-  const refuse = (path: string, message: string): SwarmError =>
+  const invalid = (path: string, message: string): SwarmError =>
     new SwarmError('invalid_argument', `${path}: ${message}`, {
       fields: [{ path, code: 'custom', message }],
     });
   if (fromMs >= until) {
-    throw refuse('query.sinceMs', 'must be before untilMs, and in the past');
+    throw invalid('query.sinceMs', 'must be before untilMs, and in the past');
   }
   if (fromMs < nowMs - USAGE_HISTORY_MAX_MS - RANGE_MS) {
-    throw refuse('query.sinceMs', 'must be within the retention period of 31 days');
+    throw invalid('query.sinceMs', 'must be within the retention period of 31 days');
   }
   return { fromMs, untilMs: until };
 }
 
 /** Downsamples to at most `points` steps. A partial first step may be dropped. */
-function inPoints(steps: UsageSteps, { fromMs, untilMs }: Span, points: number): UsageSteps {
-  const leastMs = (untilMs - fromMs) / points;
+function downsample(steps: UsageSteps, { fromMs, untilMs }: Span, points: number): UsageSteps {
+  const minStepMs = (untilMs - fromMs) / points;
   const stepMs =
-    STEPS_MS.find((length) => length >= leastMs && length % steps.stepMs === 0) ??
-    Math.ceil(leastMs / DAY_MS) * DAY_MS;
+    STEPS_MS.find((length) => length >= minStepMs && length % steps.stepMs === 0) ??
+    Math.ceil(minStepMs / DAY_MS) * DAY_MS;
   return steps.merged(stepMs / steps.stepMs).newest(points);
 }
 
@@ -142,21 +142,21 @@ function lines(
 ): Pick<UsageHistoryView, 'fromMs' | 'stepMs' | 'knownSinceMs' | 'series'> {
   const { first, stepMs } = steps;
   const series: UsageHistoryView['series'] = {};
-  let known = Number.POSITIVE_INFINITY;
+  let firstKnown = Number.POSITIVE_INFINITY;
   if ('column' in steps) {
-    USAGE_METRICS[kind].forEach((name, figure) => {
-      const avg = steps.column(figure, 0);
+    USAGE_METRICS[kind].forEach((name, metric) => {
+      const avg = steps.column(metric, 0);
       const begin = avg.findIndex((value) => value !== null);
       if (begin >= 0) {
-        known = Math.min(known, begin);
-        series[name] = { avg, max: steps.column(figure, 1) };
+        firstKnown = Math.min(firstKnown, begin);
+        series[name] = { avg, max: steps.column(metric, 1) };
       }
     });
   }
   return defined({
     fromMs: first * stepMs,
     stepMs,
-    knownSinceMs: Number.isFinite(known) ? (first + known) * stepMs : undefined,
+    knownSinceMs: Number.isFinite(firstKnown) ? (first + firstKnown) * stepMs : undefined,
     series,
   });
 }

@@ -11,15 +11,15 @@ import { LOGGER } from '../../core/tokens.ts';
 import type { UsageTarget } from './usage-target.ts';
 
 /** More than a chart can show. */
-const MARKS_MAX = 100;
+const ANNOTATIONS_MAX = 100;
 /** Keeps a crash loop from displacing the rollout that caused it. */
 const FAILURES_MAX = 20;
 const ROLLOUTS = ['rollout.', 'service.updated'];
-const LOSSES = ['node.down'];
+const NODE_FAILURES = ['node.down'];
 
 /** Finds the events that annotate a usage chart: rollouts, task failures and node failures. */
 @Injectable()
-export class UsageMarks {
+export class UsageAnnotations {
   constructor(
     @Inject(HistoryReader) private readonly reader: HistoryReader,
     @Inject(LOGGER) private readonly logger: Logger,
@@ -30,25 +30,25 @@ export class UsageMarks {
     { fromMs, untilMs }: { readonly fromMs: number; readonly untilMs: number },
   ): Promise<UsageMark[]> {
     const { kind, id, tasks } = target;
-    const wanted = {
-      cluster: { action: [...ROLLOUTS, ...LOSSES] },
-      node: { action: LOSSES, target: id },
+    const filter = {
+      cluster: { action: [...ROLLOUTS, ...NODE_FAILURES] },
+      node: { action: NODE_FAILURES, target: id },
       service: { action: ROLLOUTS, target: id },
       task: { action: ROLLOUTS, target: tasks[0]?.serviceId ?? '' },
     }[kind];
     const ended = tasks
-      .flatMap((task) => failureMark(task))
+      .flatMap((task) => failureAnnotation(task))
       // Node and cluster charts show only OOM kills.
       .filter(({ action }) => kind === 'service' || kind === 'task' || action === 'task.oom')
       .filter(({ atMs }) => atMs >= fromMs && atMs < untilMs)
       .sort((a, b) => a.atMs - b.atMs)
       .slice(-FAILURES_MAX);
     return [
-      ...(await this.#events({ ...wanted, sinceMs: Math.floor(fromMs), untilMs, limit: MARKS_MAX })),
+      ...(await this.#events({ ...filter, sinceMs: Math.floor(fromMs), untilMs, limit: ANNOTATIONS_MAX })),
       ...ended,
     ]
       .sort((a, b) => a.atMs - b.atMs)
-      .slice(-MARKS_MAX);
+      .slice(-ANNOTATIONS_MAX);
   }
 
   /** Returns no events after an error, because the chart is useful without them. */
@@ -65,14 +65,14 @@ export class UsageMarks {
   }
 }
 
-function failureMark(task: Task): UsageMark[] {
+function failureAnnotation(task: Task): UsageMark[] {
   const { status, endedAtMs = status.atMs } = task;
   if (status.state !== 'failed') {
     return [];
   }
   const name = taskName(task);
   const exitCode = status.container?.exitCode;
-  const [action, severity, what] =
+  const [action, severity, outcome] =
     status.reason?.code === 'run.oom'
       ? (['task.oom', 'error', 'ran out of memory'] as const)
       : ([
@@ -81,7 +81,7 @@ function failureMark(task: Task): UsageMark[] {
           `failed${exitCode ? ` with exit code ${String(exitCode)}` : ''}`,
         ] as const);
   const target = { kind: 'task', id: task.id, name };
-  const message = `${name} ${what}`;
+  const message = `${name} ${outcome}`;
   return [{ atMs: endedAtMs, action, severity, message, target, attributes: attributesOf(task) }];
 }
 

@@ -3,32 +3,32 @@ import { defined } from '@skep/kernel';
 
 const MIB = 2 ** 20;
 /** The fraction of a day's steps that must have data. */
-const KNOWN_SHARE = 0.9;
+const COVERAGE_MIN = 0.9;
 /** A service that fails more often in a day has no representative usage. */
 const FAILURES_MAX = 3;
 /** A change is recommended if the values differ by this factor and by the minimum difference. */
-const FAR = 2;
-const WORTH = { cpus: 0.25, memoryBytes: 128 * MIB } as const;
+const RATIO_MIN = 2;
+const DIFFERENCE_MIN = { cpus: 0.25, memoryBytes: 128 * MIB } as const;
 /** Headroom for busier days. */
 const RESERVE_FACTOR = 1.2;
 const LIMIT_FACTOR = 1.5;
 /** A limit is raised when the usage reaches this fraction of it. */
-const TIGHT_SHARE = 0.9;
+const LIMIT_THRESHOLD = 0.9;
 /** CPU is compressible, so short peaks do not count. */
-const USUAL_SHARE = 0.95;
+const PERCENTILE = 0.95;
 
 type Values = readonly (number | null)[];
 type Kind = 'cpus' | 'memoryBytes';
 
 /** The averages and peaks of the largest task for each step of a day. Null is unknown. */
-export interface DayOfUse {
+export interface DailyUsage {
   readonly fromMs: number;
   readonly untilMs: number;
   readonly cpus: { readonly avg: Values; readonly max: Values };
   readonly memoryBytes: { readonly avg: Values; readonly max: Values };
 }
 
-export interface ProposalFacts {
+export interface RecommendationFacts {
   /** The current values per task. Undefined is none. */
   readonly reserved: Readonly<Partial<Record<Kind, number | undefined>>>;
   readonly limit: Readonly<Partial<Record<Kind, number | undefined>>>;
@@ -41,55 +41,57 @@ export interface ProposalFacts {
 }
 
 /** Recommends reservations and limits for a service whose usage of a day is far from its current ones. */
-export function proposeResources(day: DayOfUse, facts: ProposalFacts): UsageProposal | undefined {
+export function recommendResources(day: DailyUsage, facts: RecommendationFacts): UsageProposal | undefined {
   if (facts.failures > FAILURES_MAX) {
     return undefined;
   }
-  const cpus = judge('cpus', day.cpus, facts);
-  const memoryBytes = judge('memoryBytes', day.memoryBytes, facts);
+  const cpus = recommend('cpus', day.cpus, facts);
+  const memoryBytes = recommend('memoryBytes', day.memoryBytes, facts);
   return cpus === undefined && memoryBytes === undefined
     ? undefined
     : defined({ fromMs: day.fromMs, untilMs: day.untilMs, cpus, memoryBytes });
 }
 
-function judge(
+function recommend(
   kind: Kind,
   { avg, max }: { readonly avg: Values; readonly max: Values },
-  facts: ProposalFacts,
+  facts: RecommendationFacts,
 ): ResourceProposal | undefined {
   const averages = avg.filter((value) => value !== null).sort((a, b) => a - b);
-  if (averages.length === 0 || averages.length < avg.length * KNOWN_SHARE) {
+  if (averages.length === 0 || averages.length < avg.length * COVERAGE_MIN) {
     return undefined;
   }
-  const usual = averages[Math.floor((averages.length - 1) * USUAL_SHARE)] ?? 0;
+  const p95 = averages[Math.floor((averages.length - 1) * PERCENTILE)] ?? 0;
   const peak = Math.max(...max.map((value) => value ?? 0));
   // A task that lacks memory even briefly is killed, so the peak counts.
-  const need = kind === 'cpus' ? usual : Math.max(peak, facts.killedAtBytes);
+  const need = kind === 'cpus' ? p95 : Math.max(peak, facts.killedAtBytes);
   const reserved = facts.reserved[kind] ?? 0;
   const limit = facts.limit[kind] ?? 0;
-  const most = rounded(kind, facts.largestNode[kind] || Number.POSITIVE_INFINITY, Math.floor);
+  const capacity = rounded(kind, facts.largestNode[kind] || Number.POSITIVE_INFINITY, Math.floor);
 
-  const higher = Math.min(most, rounded(kind, need * LIMIT_FACTOR, Math.ceil));
-  const allowed = limit > 0 && need >= limit * TIGHT_SHARE && higher > limit ? higher : limit;
-  const wanted = Math.min(
-    most,
+  const higher = Math.min(capacity, rounded(kind, need * LIMIT_FACTOR, Math.ceil));
+  const allowed = limit > 0 && need >= limit * LIMIT_THRESHOLD && higher > limit ? higher : limit;
+  const reservation = Math.min(
+    capacity,
     rounded(kind, need * RESERVE_FACTOR, Math.ceil),
     allowed || Number.POSITIVE_INFINITY,
   );
-  const isFar = liesFar(kind, wanted, reserved);
+  const isFar = differsEnough(kind, reservation, reserved);
   return isFar || allowed > limit
     ? defined({
-        p95: usual,
+        p95,
         peak,
-        reservation: isFar ? change(reserved, wanted) : undefined,
+        reservation: isFar ? change(reserved, reservation) : undefined,
         limit: allowed > limit ? change(limit, allowed) : undefined,
       })
     : undefined;
 }
 
 /** Whether two values differ enough, both relatively and absolutely. */
-function liesFar(kind: Kind, one: number, other: number): boolean {
-  return Math.abs(one - other) >= WORTH[kind] && Math.max(one, other) >= FAR * Math.min(one, other);
+function differsEnough(kind: Kind, one: number, other: number): boolean {
+  return (
+    Math.abs(one - other) >= DIFFERENCE_MIN[kind] && Math.max(one, other) >= RATIO_MIN * Math.min(one, other)
+  );
 }
 
 function change(current: number, recommended: number): ResourceProposal['limit'] {

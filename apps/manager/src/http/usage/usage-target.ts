@@ -33,26 +33,30 @@ export function targetOf(
 ): UsageTarget {
   if (service !== undefined) {
     const { id, spec } = resolveService(tx, service);
-    return ofTasks({ kind: 'service', id, name: spec.name }, tx.tasksByService(id));
+    return tasksTarget({ kind: 'service', id, name: spec.name }, tx.tasksByService(id));
   }
   if (task !== undefined) {
     const found = taskByName(tx, task) ?? resolveTask(tx, task);
-    return ofTasks({ kind: 'task', id: found.id, name: taskName(found) }, [found]);
+    return tasksTarget({ kind: 'task', id: found.id, name: taskName(found) }, [found]);
   }
   if (node !== undefined) {
     const found = findNode(tx, node, selfId);
-    return ofNodes({ kind: 'node', id: found.id, name: nodeName(found) }, [found], tx.tasksByNode(found.id));
+    return nodesTarget(
+      { kind: 'node', id: found.id, name: nodeName(found) },
+      [found],
+      tx.tasksByNode(found.id),
+    );
   }
   const cluster = tx.cluster();
   const facts = { kind: 'cluster', id: cluster?.id ?? '', name: cluster?.spec.name ?? '' } as const;
-  return { ...ofNodes(facts, tx.list('node'), tx.list('task')), key: CLUSTER_SERIES_ID };
+  return { ...nodesTarget(facts, tx.list('node'), tx.list('task')), key: CLUSTER_SERIES_ID };
 }
 
 /** Resolves a name such as `web.3` to the running task of that slot, or else to the latest one. */
 function taskByName(tx: ReadTx, name: string): Task | undefined {
-  const place = name.lastIndexOf('.');
+  const dot = name.lastIndexOf('.');
   const service =
-    place < 0 ? undefined : tx.list('service').find(({ spec }) => spec.name === name.slice(0, place));
+    dot < 0 ? undefined : tx.list('service').find(({ spec }) => spec.name === name.slice(0, dot));
   return tx
     .tasksByService(service?.id ?? '')
     .filter((task) => taskName(task) === name)
@@ -61,28 +65,28 @@ function taskByName(tx: ReadTx, name: string): Task | undefined {
 
 type Facts = Pick<UsageTarget, 'kind' | 'id' | 'name'>;
 
-function ofTasks(facts: Facts, tasks: readonly Task[]): UsageTarget {
+function tasksTarget(facts: Facts, tasks: readonly Task[]): UsageTarget {
   const limits = tasks.filter(isRunning).map(({ spec }) => spec.resources?.limits);
   const limit = defined({
-    cpus: together(limits.map((one) => (one?.nanoCpus ?? 0) / NANO)),
-    memoryBytes: together(limits.map((one) => one?.memoryBytes ?? 0)),
+    cpus: totalLimit(limits.map((one) => (one?.nanoCpus ?? 0) / NANO)),
+    memoryBytes: totalLimit(limits.map((one) => one?.memoryBytes ?? 0)),
   });
   return { ...facts, key: facts.id, reserved: reservedBy(tasks), limit, tasks };
 }
 
-function ofNodes(facts: Facts, nodes: readonly Node[], tasks: readonly Task[]): UsageTarget {
-  const known = nodes.flatMap(({ status, description }) =>
+function nodesTarget(facts: Facts, nodes: readonly Node[], tasks: readonly Task[]): UsageTarget {
+  const capacities = nodes.flatMap(({ status, description }) =>
     status.state === 'ready' && description !== undefined ? [description.resources] : [],
   );
   const limit = defined({
-    cpus: together(known.map(({ nanoCpus }) => nanoCpus / NANO)),
-    memoryBytes: together(known.map(({ memoryBytes }) => memoryBytes)),
+    cpus: totalLimit(capacities.map(({ nanoCpus }) => nanoCpus / NANO)),
+    memoryBytes: totalLimit(capacities.map(({ memoryBytes }) => memoryBytes)),
   });
   return { ...facts, key: facts.id, reserved: reservedBy(tasks), limit, tasks };
 }
 
 /** Returns undefined if any of the tasks or nodes is unlimited. */
-function together(limits: readonly number[]): number | undefined {
+function totalLimit(limits: readonly number[]): number | undefined {
   return limits.length === 0 || limits.includes(0) ? undefined : sum(limits);
 }
 

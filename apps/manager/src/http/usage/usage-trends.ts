@@ -9,8 +9,8 @@ import { byDeviation } from './deviation.ts';
 
 const MINUTE_MS = 60_000;
 /** An hour at the resolution of sparklines, and of the task comparison. */
-const SMALL = { stepMs: 3 * MINUTE_MS, count: 20 } as const;
-const FINE = { stepMs: MINUTE_MS, count: 60 } as const;
+const SPARKLINE = { stepMs: 3 * MINUTE_MS, count: 20 } as const;
+const COMPARISON = { stepMs: MINUTE_MS, count: 60 } as const;
 const ITEMS_MAX = 1000;
 /** More tasks are hard to compare in one chart. */
 const TASKS_MAX = 12;
@@ -29,7 +29,7 @@ export function usageTrends(
   { of, service, nowMs }: RequestOf<'listUsageTrends'>['query'] & { readonly nowMs: number },
 ): UsageTrendsView {
   const kind = ({ cluster: 'cluster', nodes: 'node', services: 'service', tasks: 'task' } as const)[of];
-  const { stepMs, count } = kind === 'task' ? FINE : SMALL;
+  const { stepMs, count } = kind === 'task' ? COMPARISON : SPARKLINE;
   const line = (key: string, name: 'cpusUsed' | 'memoryUsedBytes'): (number | null)[] | undefined =>
     history.trend(kind, key, name, { nowMs, stepMs, count })?.map(rounded);
   const items = subjectsOf(tx, kind, service).flatMap(({ id, name, key }): UsageTrend[] => {

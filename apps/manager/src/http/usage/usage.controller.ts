@@ -135,18 +135,18 @@ function runningTasks(
     const at = tx.get('node', task.nodeId ?? '');
     return (
       isRunning(task) &&
-      isAny(service, (wanted) => wanted === task.serviceName || wanted === task.serviceId) &&
-      isAny(node, (wanted) => at !== undefined && (wanted === at.id || wanted === nodeName(at)))
+      isAny(service, (ref) => ref === task.serviceName || ref === task.serviceId) &&
+      isAny(node, (ref) => at !== undefined && (ref === at.id || ref === nodeName(at)))
     );
   });
 }
 
-interface Used {
+interface WithUsage {
   readonly usage?: object | undefined;
 }
 
 /** Returns a page in name order, measuring only its items, or the top items by one metric. */
-function toUsagePage<T, U extends Used>(
+function toUsagePage<T, U extends WithUsage>(
   items: readonly T[],
   query: ListQuery & { readonly sort?: string | undefined },
   by: { readonly facts: (item: T) => ListFacts; readonly measure: (item: T) => U },
