@@ -85,7 +85,7 @@ import { UPGRADE_TAKEOVER } from './http/upgrade/upgrade-takeover.ts';
 import { UpgradeController } from './http/upgrade/upgrade.controller.ts';
 import { UsageController } from './http/usage/usage.controller.ts';
 import { UsageHistoryService } from './http/usage/usage-history.service.ts';
-import { UsageAnnotations } from './http/usage/usage-marks.ts';
+import { UsageAnnotations } from './http/usage/usage-annotations.ts';
 import { UsageMetricsService } from './http/system/usage-metrics.service.ts';
 import { UsersController } from './http/users/users.controller.ts';
 import { UsersService } from './http/users/users.service.ts';

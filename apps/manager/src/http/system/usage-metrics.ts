@@ -4,7 +4,7 @@ import type { ReadTx } from '@skep/store';
 
 import { nodeName, taskName } from '../../core/lookup.ts';
 import { firstByName } from './cluster-samples.ts';
-import { isRunning } from '../usage/current-use.ts';
+import { isRunning } from '../usage/current-usage.ts';
 
 /** Names of metrics by what they tell; docs/operations/monitoring.md explains each to its readers. */
 const NODE_METRICS = {

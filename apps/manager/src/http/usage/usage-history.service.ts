@@ -13,9 +13,9 @@ import type { Logger } from 'pino';
 
 import { UsageHours } from '../../history/usage-hours.ts';
 import { CLOCK, CONTROL_PLANE, LOGGER } from '../../core/tokens.ts';
-import { recommendationFacts } from './proposal-facts.ts';
-import { UsageAnnotations } from './usage-marks.ts';
-import { recommendResources } from './usage-proposal.ts';
+import { recommendationFacts } from './recommendation-facts.ts';
+import { UsageAnnotations } from './usage-annotations.ts';
+import { recommendResources } from './recommendation.ts';
 import { targetOf, type UsageTarget } from './usage-target.ts';
 
 const RANGE_MS = 3_600_000;

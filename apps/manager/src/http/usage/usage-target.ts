@@ -6,7 +6,7 @@ import { resolveService, resolveTask } from '@skep/orchestrator';
 import type { ReadTx } from '@skep/store';
 
 import { findNode, nodeName, taskName } from '../../core/lookup.ts';
-import { isRunning } from './current-use.ts';
+import { isRunning } from './current-usage.ts';
 
 const NANO = 1e9;
 

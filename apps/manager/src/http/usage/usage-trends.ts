@@ -4,7 +4,7 @@ import { resolveService } from '@skep/orchestrator';
 import type { ReadTx } from '@skep/store';
 
 import { nodeName, taskName } from '../../core/lookup.ts';
-import { isRunning } from './current-use.ts';
+import { isRunning } from './current-usage.ts';
 import { byDeviation } from './deviation.ts';
 
 const MINUTE_MS = 60_000;

@@ -23,7 +23,7 @@ import { nodeName, taskName } from '../../core/lookup.ts';
 import { contextOf } from '../../request/request-context.ts';
 import { unknownRoute } from '../../request/unknown-route.ts';
 import { CLOCK, CONTROL_PLANE } from '../../core/tokens.ts';
-import { isRunning, usageOfNode, usageOfService, usageOfTask } from './current-use.ts';
+import { isRunning, usageOfNode, usageOfService, usageOfTask } from './current-usage.ts';
 import { UsageHistoryService } from './usage-history.service.ts';
 import { USAGE_CHANGES_PATH } from './usage-leader-client.ts';
 import { usageTrends } from './usage-trends.ts';

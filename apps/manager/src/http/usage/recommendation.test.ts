@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 
-import { recommendResources, type DailyUsage, type RecommendationFacts } from './usage-proposal.ts';
+import { recommendResources, type DailyUsage, type RecommendationFacts } from './recommendation.ts';
 
 const MIB = 2 ** 20;
 const STEPS = 144;

@@ -1,6 +1,6 @@
 import type { ReadTx } from '@skep/store';
 
-import type { RecommendationFacts } from './usage-proposal.ts';
+import type { RecommendationFacts } from './recommendation.ts';
 
 const NANO = 1e9;
 
