@@ -11,6 +11,7 @@ export { ControlLoops, type ControlLoopPorts, type LoopLog } from './loops/contr
 export { openBackup, sealBackup } from './recovery/backup-file.ts';
 export { isLocked, unlockFolder } from './recovery/locked-folder.ts';
 export { managerAdvice } from './recovery/manager-advice.ts';
+export { readerFor } from './utc-reader.ts';
 export { serviceSummary } from './service-summary.ts';
 export { isMetadataAddress } from './transport/metadata-address.ts';
 export { within } from './within.ts';

@@ -1,19 +1,10 @@
 import { en } from './en.ts';
 import { fr } from './fr.ts';
-import type { Reader } from './explain.ts';
 import type { Texts } from './texts.ts';
 
 export type Language = 'en' | 'fr';
 
 export const LANGUAGES: Readonly<Record<Language, Texts>> = { en, fr };
-
-/** Returns the reader for text that a manager writes. Times are in UTC, because the time zone of the user is unknown. */
-export function readerFor(language: Language): Reader {
-  return {
-    texts: LANGUAGES[language],
-    time: (atMs) => `${new Date(atMs).toISOString().slice(0, 16).replace('T', ' ')} UTC`,
-  };
-}
 
 function languageOf(tag: string): Language | undefined {
   const [language = ''] = tag

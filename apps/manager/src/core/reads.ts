@@ -1,8 +1,9 @@
 import { createParamDecorator, type ExecutionContext } from '@nestjs/common';
 import type { Request } from 'express';
 
+import { readerFor } from '@skep/controlplane';
 import type { Reader } from '@skep/reasons';
-import { languageOfHeader, readerFor } from '@skep/reasons/languages';
+import { languageOfHeader } from '@skep/reasons/languages';
 
 /** Who reads the answer, in the language that they ask for. */
 export const Reads = createParamDecorator((_: unknown, context: ExecutionContext): Reader => {

@@ -1,4 +1,3 @@
-import { readerFor } from '@skep/reasons/languages';
 import type { ReadTx } from '@skep/store';
 import { expect, test } from 'vitest';
 
@@ -6,6 +5,7 @@ import type { EventRecord, Service } from '@skep/model';
 import { summarise, type TaskFacts } from '@skep/reasons';
 
 import type { ControlPlane } from '../control-plane-api.ts';
+import { readerFor } from '../utc-reader.ts';
 import { EVENT_MAX_AGE_MS, evaluateConditions, type ClusterFacts } from './conditions.ts';
 import { decide, type AlertState } from './decide.ts';
 import { renderMessage, type Message } from './message.ts';

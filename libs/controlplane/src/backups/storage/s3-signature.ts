@@ -21,8 +21,13 @@ export async function signedHeaders(
   nowMs: number,
 ): Promise<Record<string, string>> {
   const signer = new AwsV4Signer({
-    ...{ service: 's3', region, accessKeyId, secretAccessKey },
-    ...{ method, url: url.href, datetime: new Date(nowMs).toISOString().replace(/[-:]|\.\d+/g, '') },
+    service: 's3',
+    region,
+    accessKeyId,
+    secretAccessKey,
+    method,
+    url: url.href,
+    datetime: new Date(nowMs).toISOString().replace(/[-:]|\.\d+/g, ''),
     // By default, the signer does not sign the body.
     headers: {
       'x-amz-content-sha256': createHash('sha256').update(body).digest('hex'),

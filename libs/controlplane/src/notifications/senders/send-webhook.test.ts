@@ -1,9 +1,9 @@
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 
-import { readerFor } from '@skep/reasons/languages';
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
 
+import { readerFor } from '../../utc-reader.ts';
 import { testMessage } from '../message.ts';
 import { DEFAULT_EGRESS } from './egress-policy.ts';
 import { sendWebhook } from './send-webhook.ts';
