@@ -68,6 +68,8 @@ export class UsageExtension implements ControllersExtension {
   readonly #counts = { usageSamples: 0, usageFetches: 0, usageBackfills: 0, usageHandovers: 0 };
   /** A time within the earlier history. */
   #pastMs = 0;
+  /** The earlier history, until the next manager that becomes a follower gets it. */
+  #past: UsageChanges | undefined;
 
   constructor(context: ExtensionContext) {
     this.#context = context;
@@ -84,8 +86,8 @@ export class UsageExtension implements ControllersExtension {
     const changes = past.changes({ sinceMs: 0 }, { nowMs: endMs, bytesMax: Infinity });
     const { world, random } = this.#context;
     // Late in the run, so that a follower must backfill the leader instead of waiting to be elected.
-    world.queue.after(world.scenario.safetyMs - random.nextInt(20_000), () => {
-      world.guard(random.pick([...this.#managers.values()]).replica.backfill(changes));
+    world.queue.after(world.scenario.safetyMs - 10_000 - random.nextInt(30_000), () => {
+      this.#past = changes;
     });
     this.#pastMs = endMs - 1.5 * HOUR_MS;
   }
@@ -103,10 +105,17 @@ export class UsageExtension implements ControllersExtension {
       { ...parts.ports, ...time, usage: () => USAGE, leaderClient, archive: this.#archive },
       replica,
     );
+    const givePast = (): void => {
+      if (this.#past !== undefined) {
+        this.#context.world.guard(replica.backfill(this.#past));
+        this.#past = undefined;
+      }
+    };
+    // Planted fault: the sampler runs on followers.
+    const followerDuties = this.#context.plant === 'followerSamplesUsage' ? leader.slice(0, 1) : follower;
     return {
       leader: [{ start: () => this.#onElected(manager), stop: () => undefined }, ...leader],
-      // Planted fault: the leader's duties run on followers.
-      follower: this.#context.plant === 'followerSamplesUsage' ? leader.slice(0, 1) : follower,
+      follower: [{ start: givePast, stop: () => undefined }, ...followerDuties],
     };
   }
 
