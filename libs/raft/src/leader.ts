@@ -131,10 +131,7 @@ export function maybeLeaveJoint(state: RaftState): void {
   }
 }
 
-/**
- * Advances the commit index to the quorum's match index, if that entry is from the current term (paper, section 5.4.2
- * and figure 8).
- */
+/** Commits up to the quorum's match index if that entry has the current term (paper, section 5.4.2 and figure 8). */
 export function maybeCommit(state: RaftState): boolean {
   const logIndex = committedIndex(state.membership, (raftId) => state.progress.get(raftId)?.match ?? 0);
   const isCurrentTerm = state.log.matches(logIndex, state.term);
@@ -145,9 +142,7 @@ export function maybeCommit(state: RaftState): boolean {
   return true;
 }
 
-/**
- * Advances the leader's own match index after a write. The leader counts toward the quorum only for durable entries.
- */
+/** Advances the leader's own match index after a write. It counts toward the quorum only for durable entries. */
 export function acknowledgeOwnWrite(state: RaftState): void {
   const self = state.progress.get(state.id);
   if (self?.advanceMatch(state.log.stable) === true) {

@@ -9,10 +9,7 @@ import type { RaftState } from './raft-state.ts';
  */
 const CLOCK_DRIFT_MAX = 0.1;
 
-/**
- * Returns the lease duration. It is one tick shorter than the election timeout, because a follower may tick right after
- * the heartbeat.
- */
+/** The lease is one tick shorter than the election timeout, because a follower may tick right after the heartbeat. */
 function leaseTicks(electionTicks: number): number {
   return Math.floor((electionTicks - 1) * (1 - CLOCK_DRIFT_MAX));
 }

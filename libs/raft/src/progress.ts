@@ -23,9 +23,7 @@ export class Progress {
   pendingSnapshotIndex = 0;
   /** The follower has responded since the last quorum check. */
   isRecentlyActive = false;
-  /**
-   * The result of the last quorum check. Combined with {@link isRecentlyActive}, it gives a status that does not flap.
-   */
+  /** The result of the last quorum check. With {@link isRecentlyActive}, it gives a status that does not flap. */
   wasActive = true;
   /** A probe is in flight. Sending resumes on its response or the next heartbeat response. */
   isProbeSent = false;
@@ -93,10 +91,7 @@ export class Progress {
     return true;
   }
 
-  /**
-   * Decrements the next index after a rejection of `rejectedIndex`. `hintIndex` is where the logs may match. Returns
-   * false, and changes nothing, for a stale rejection.
-   */
+  /** Lowers the next index after a rejection. `hintIndex` is where the logs may match. Returns false if it is stale. */
   stepBack(rejectedIndex: number, hintIndex: number): boolean {
     if (this.state === 'replicate') {
       if (rejectedIndex <= this.match) {

@@ -215,10 +215,7 @@ export class RaftNode {
     step(this.#state, { type: 'transfer', transferee, from: id, to: id, term: 0 });
   }
 
-  /**
-   * Prevents or allows campaigns and leadership transfers to this member, for a host that cannot serve as the leader at
-   * the moment. The member still follows and votes.
-   */
+  /** Keeps this member from becoming the leader while its host cannot serve as one. It still follows and votes. */
   setCampaignDisabled(isDisabled: boolean): void {
     this.#state.isHeldBack = isDisabled;
     abortStaleCampaign(this.#state);
@@ -246,9 +243,7 @@ export class RaftNode {
     onUnreachable(this.#state, raftId);
   }
 
-  /**
-   * Reports whether a snapshot was delivered to `raftId`. Replication to that follower is paused until this is called.
-   */
+  /** Reports whether a snapshot was delivered. Replication to that follower is paused until this is called. */
   reportSnapshot(raftId: number, hasArrived: boolean): void {
     onSnapshotSent(this.#state, raftId, hasArrived);
   }

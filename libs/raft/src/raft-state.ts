@@ -48,9 +48,7 @@ export class RaftState {
   /** The last persisted term. Responses that depend only on the term need not wait for a write. */
   durableTerm: number;
   readStates: ReadState[] = [];
-  /**
-   * Remaining ticks after a restart during which vote requests are ignored, because a leader may still hold a lease.
-   */
+  /** Remaining ticks after a restart in which vote requests are ignored, because a leader may still hold a lease. */
   quietTicks: number;
   /** The host has disabled campaigns. */
   isHeldBack = false;

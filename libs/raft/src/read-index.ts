@@ -54,9 +54,7 @@ export class ReadIndexQueue {
     this.#waiting.push(request);
   }
 
-  /**
-   * Starts a round for all queued requests. `logIndex` is the current commit index, and `sentTick` the leader's tick.
-   */
+  /** Starts a round for all queued requests, at the current commit index and leader tick. */
   startRound(round: { readonly logIndex: number; readonly self: number; readonly sentTick: number }): void {
     this.#lastRound += 1;
     this.#rounds.push({

@@ -4,10 +4,7 @@ import { entrySizeBytes } from './entry.ts';
 import type { Progress } from './progress.ts';
 import type { RaftState } from './raft-state.ts';
 
-/**
- * Sends each follower its missing entries. It runs once per `Ready`, which batches all proposals and acknowledgements
- * since the last one.
- */
+/** Sends each follower its missing entries. Runs once per `Ready`, which batches proposals and acknowledgements. */
 export function replicate(state: RaftState): void {
   const shouldSendCommit = state.isCommitNewsDue || !state.config.piggybackCommit;
   state.isReplicationDue = false;

@@ -71,9 +71,7 @@ export function step(state: RaftState, message: Message): void {
   }
 }
 
-/**
- * Aborts a campaign if the membership is changing. An election must not start in one configuration and end in another.
- */
+/** Aborts a campaign on a membership change: an election must not start in one configuration and end in another. */
 export function abortStaleCampaign(state: RaftState): void {
   const isCampaigning = state.role === 'candidate' || state.role === 'preCandidate';
   if (isCampaigning && (state.log.hasUnappliedMembership || !state.canCampaign)) {
@@ -129,10 +127,7 @@ function handleStaleTerm(state: RaftState, message: Message): void {
   }
 }
 
-/**
- * The receiver implementation of RequestVote (paper, figure 2). Learners also vote, because they may have been
- * promoted.
- */
+/** Handles RequestVote (paper, figure 2). Learners also vote, because they may have been promoted. */
 function handleVote(state: RaftState, message: MessageOf<'vote' | 'preVote'>): void {
   const isPreVote = message.type === 'preVote';
   const canVote =

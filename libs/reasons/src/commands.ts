@@ -1,7 +1,4 @@
-/**
- * Suggested commands, by message key or reason code. The first one whose parameters are all known is shown. Uppercase
- * words are placeholders for the user.
- */
+/** Suggested commands by message key or reason code. The first complete one is shown. The user fills in UPPERCASE. */
 export const COMMANDS: Readonly<Record<string, readonly string[]>> = {
   'sched.constraint': ['swarm node update --label-add {label} NODE'],
   'sched.constraintNode': ['swarm node update --label-add {label} {node}'],

@@ -20,9 +20,7 @@ export function overlayNodeIds(
   );
 }
 
-/**
- * Returns the probe failures in which one of `ids` is the receiver or a sender. `nodes` must list the entire cluster.
- */
+/** Returns the probe failures in which one of `ids` is the receiver or a sender. `nodes` is the entire cluster. */
 export function dataPathFindings(ids: ReadonlySet<string>, nodes: readonly NodeFacts[]): Finding[] {
   return nodes.flatMap((node) =>
     conditionFindings(node)
@@ -31,10 +29,7 @@ export function dataPathFindings(ids: ReadonlySet<string>, nodes: readonly NodeF
   );
 }
 
-/**
- * Returns the ready nodes whose data path is unverified. A probe needs two participating nodes, and a single node has
- * no data path.
- */
+/** Returns the ready nodes whose data path is unverified. A probe needs two nodes, and a single node has no path. */
 export function unprobedNodes(nodes: readonly NodeFacts[]): NodeFacts[] {
   const ready = nodes.filter(({ status }) => status.state === 'ready');
   const unprobed = ready.filter(({ status }) => status.isDataPathProbed !== true);

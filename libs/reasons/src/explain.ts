@@ -54,9 +54,7 @@ export const VARIANTS: Readonly<Record<string, readonly MessageKey[]>> = {
   'cluster.quorum': ['cluster.quorum', 'cluster.quorumUncounted'],
 };
 
-/**
- * Codes whose next step takes precedence over that of their cause. For example, a rollback helps whatever the cause is.
- */
+/** Codes whose next step overrides that of their cause. For example, a rollback helps whatever the cause is. */
 const OVERRIDES_CAUSE_STEP: ReadonlySet<string> = new Set([
   'service.paused',
   'service.rollingBack',

@@ -77,9 +77,7 @@ export function loopFinding(loop: Omit<CrashLoop, 'places'>, self: string): Find
   return { code: 'run.loop', params: { self, count: String(loop.count), code }, sinceMs: loop.sinceMs };
 }
 
-/**
- * Returns a task's problem: it failed, is waiting, is lost or is in a crash loop. Returns undefined if it is healthy.
- */
+/** Returns a task's problem (failed, waiting, lost or in a crash loop), or undefined if it is healthy. */
 export function taskProblem(task: TaskFacts, nodeOf: NodeLookup, nowMs: number): Finding | undefined {
   const loop = activeCrashLoop(task, nowMs);
   if (loop !== undefined) {

@@ -58,9 +58,7 @@ export function groupByLacks(
 }
 
 const MIB = 2 ** 20;
-/**
- * The minimum reservation. It duplicates the model's `MEMORY_BYTES_MIN` to keep the schemas out of the console bundle.
- */
+/** Duplicates the model's `MEMORY_BYTES_MIN`, to keep the schemas out of the console bundle. */
 const MEBIBYTES_MIN = 4;
 const SHELL_SAFE_CONSTRAINT = /^(?:node|engine)\.[\w.:/=!@ -]+$/;
 
@@ -104,9 +102,7 @@ function changeFor(fit: NodeFit, requirements: TaskRequirements): Change | undef
   }
 }
 
-/**
- * Lowers the memory and CPU reservations to what the node has free. The cost grows with the fraction that is given up.
- */
+/** Lowers the memory and CPU reservations to what the node has free. The cost grows with the reduction. */
 function reserveLess(
   fit: NodeFit,
   requirements: TaskRequirements,

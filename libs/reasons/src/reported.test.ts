@@ -8,10 +8,7 @@ import { LANGUAGES } from './languages.ts';
 import { VARIANTS, explainFinding } from './explain.ts';
 import { fill, placeholdersOf } from './texts.ts';
 
-/**
- * Extracts the reason codes from the sources of managers and agents, so that a new code or parameter without a message
- * fails this test.
- */
+/** Extracts reason codes from the manager and agent sources, so that a code or parameter without a message fails. */
 const ROOT = join(import.meta.dirname, '../../..');
 const REASON_CODE = /^(?:sched|image|start|run|node|engine|volume)\.[a-z]+$/;
 

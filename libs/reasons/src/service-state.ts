@@ -43,10 +43,7 @@ export interface ServiceSummary {
 /** How long tasks may take to start before the service counts as degraded. */
 export const START_GRACE_MS = 15_000;
 
-/**
- * Returns the slots in which a global service should run. Excludes down or drained nodes, even if their last task
- * lingers, unless no other slot is left.
- */
+/** Returns a global service's slots, excluding down or drained nodes unless no other slot is left. */
 function eligibleSlots(slots: readonly Slot[]): readonly Slot[] {
   const filled = slots.filter((slot) => slot.current !== undefined);
   const active = filled.filter((slot) => slot.current !== undefined && isActive(slot.current));

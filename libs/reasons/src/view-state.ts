@@ -93,10 +93,7 @@ export function activeCrashLoop(task: TaskFacts, nowMs: number): ReturnType<type
   return isActive(task) && !isEnded(task) ? crashLoopOf(task, nowMs) : undefined;
 }
 
-/**
- * Returns a task's display state. A slot in a crash loop stays bad while its next task waits or runs, so that the state
- * does not flap.
- */
+/** Returns a task's display state. A crash loop stays bad while its next task waits or runs, so it does not flap. */
 export function taskStateAt(task: TaskFacts, node: NodeFacts | undefined, nowMs: number): ViewState {
   const state = taskState(task, node);
   return state.family === 'bad' || activeCrashLoop(task, nowMs) === undefined

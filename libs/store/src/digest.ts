@@ -4,10 +4,7 @@ import type { StoreEvent } from './apply.ts';
 import { KINDS, isIgnorable, isMerged, type Kind } from './objects.ts';
 import type { AnyObject, StoreState } from './state.ts';
 
-/**
- * Versions of the digest format. A state with kinds that older managers skip has another version, so that it is not
- * compared with theirs.
- */
+/** Digest versions. A state with kinds that older managers skip has another one, and is not compared with theirs. */
 const DIGEST_VERSION = 1;
 const DIGEST_VERSION_WITH_IGNORABLE = 2;
 const IGNORABLE_KINDS = KINDS.filter((kind) => isIgnorable(kind) && !isMerged(kind));

@@ -76,10 +76,7 @@ export interface RecentEntry {
 /** The size of the deduplication window. */
 export const RECENT_ENTRIES_MAX = 4096;
 
-/**
- * The replicated state and its indexes. Objects are immutable. The tables change only by applying entries,
- * deterministically.
- */
+/** The replicated state and its indexes. Objects are immutable, and tables change only by applying entries. */
 export class StoreState {
   logIndex = 0;
   readonly tables: ObjectTables = newObjectTables();
@@ -112,9 +109,7 @@ export class StoreState {
     table.set(id, next);
   }
 
-  /**
-   * Releases the claims of an object's old version. Call it for all objects of an entry before {@link acquireClaims}.
-   */
+  /** Releases the claims of an object's old version. Call it for an entire entry before {@link acquireClaims}. */
   releaseClaims(kind: Kind, previous: AnyObject | undefined, next: AnyObject | undefined): void {
     if (previous === undefined || (next !== undefined && hasSameClaims(kind, previous, next))) {
       return;
@@ -146,10 +141,7 @@ export class StoreState {
     }
   }
 
-  /**
-   * Interns the values that a task has in common with its service and node, so that 100,000 tasks of one service share
-   * one spec in memory. The content does not change.
-   */
+  /** Interns the values that a task shares with its service and node, so that many tasks hold one spec in memory. */
   shareParts(task: Task): void {
     const service = this.tables.service.get(task.serviceId);
     if (service !== undefined) {

@@ -39,10 +39,7 @@ export class Store {
     return this.#state.history.after(afterIndex, limit);
   }
 
-  /**
-   * Runs `fn` in a copy-on-write transaction and returns the resulting actions, without changing the state. Errors from
-   * `fn` propagate.
-   */
+  /** Runs `fn` in a copy-on-write transaction and returns the resulting actions. The state does not change. */
   plan<T>(fn: (tx: WriteTx) => T, options: { readonly nowMs: number }): Planned<T> {
     const overlay = new Overlay(this.#state, options.nowMs);
     const value = fn(overlay);
@@ -67,9 +64,7 @@ export class Store {
     return this.#publish({ logIndex, entryId: '', events: [], history: [] });
   }
 
-  /**
-   * Calls `listener` after each applied log entry, including rejected and empty ones. Returns an unsubscribe function.
-   */
+  /** Calls `listener` after each applied entry, even a rejected or empty one. Returns an unsubscribe function. */
   onApplied(listener: (applied: AppliedEntry) => void): () => void {
     this.#listeners.add(listener);
     return () => this.#listeners.delete(listener);
@@ -113,10 +108,7 @@ export class Store {
     this.#restoreListeners.forEach((listener) => listener());
   }
 
-  /**
-   * Returns the state's digest, for comparison between managers. The cost is proportional to the changes since the last
-   * call.
-   */
+  /** Returns a digest for comparing managers. Its cost is proportional to the changes since the last call. */
   digest(): string {
     return this.#digest.value(this.#state);
   }

@@ -23,10 +23,7 @@ export function allocateNetwork(tx: WriteTx, network: Network): SwarmError | und
   return undefined;
 }
 
-/**
- * Allocates a service's ports and VIPs, or updates them after a spec change. Returns the updated service. On failure,
- * the service keeps its previous allocation.
- */
+/** Allocates or updates a service's ports and VIPs, and returns the service. A failure keeps the old allocation. */
 export function allocateService(
   tx: WriteTx,
   service: Service,

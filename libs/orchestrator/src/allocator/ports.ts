@@ -17,10 +17,7 @@ export function needsIngress(spec: Service['spec']): boolean {
 export const hasStaticPort = (port: PortConfig): boolean =>
   port.publishedPort !== undefined && port.publishedPort !== 0;
 
-/**
- * Returns a service's ports with every ingress port allocated. A dynamic port is stable while its spec is unchanged.
- * The node allocates dynamic host-mode ports.
- */
+/** Allocates a service's dynamic ingress ports, which stay stable. The node allocates dynamic host-mode ports. */
 export function choosePorts(tx: ReadTx, service: Service): Result<PortConfig[]> {
   const ports: PortConfig[] = [];
   const taken = new Set<string>();

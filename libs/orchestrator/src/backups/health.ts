@@ -27,10 +27,7 @@ export function missingBackupParts(record: Pick<BackupRecord, 'volumes' | 'image
   ].flatMap(({ part, error }) => (error === undefined ? [] : [`${part}: ${error}`]));
 }
 
-/**
- * `suspect`: the backup is damaged, but no check found damage in this copy. It may restore, but supersedes no earlier
- * copy.
- */
+/** `suspect`: the backup is damaged, but not known to be in this copy. It may restore, but supersedes no other. */
 type CopyHealth = 'good' | 'suspect' | 'damaged';
 
 /**

@@ -1,10 +1,7 @@
 import { isTerminalState } from '@skep/model';
 import type { ReadTx } from '@skep/store';
 
-/**
- * Leak check: each network's address count equals the addresses that its owners hold. Describes the first mismatch, if
- * any.
- */
+/** Leak check: describes the first network whose address count differs from the addresses that owners hold. */
 export function findAddressLeak(tx: ReadTx): string | undefined {
   const held = new Map<string, number>();
   const hold = ({ networkId }: { readonly networkId: string }): void => {

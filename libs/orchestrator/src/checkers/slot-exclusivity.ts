@@ -3,10 +3,7 @@ import type { ReadTx, StoreEvent } from '@skep/store';
 
 import { Violation } from './violation.ts';
 
-/**
- * Invariant: on reachable nodes, a slot runs at most one container, or two with start-first. Observes the engines, not
- * the reported task states.
- */
+/** Invariant, checked on the engines of reachable nodes: a slot runs at most one container, or two with start-first. */
 export class SlotExclusivityChecker {
   /** Tasks that were on a node when it stopped being ready. They may still be running. */
   readonly #lost = new Set<string>();

@@ -166,9 +166,7 @@ export type CreateSessionInput = Pick<
 /** The oldest sessions are evicted first. */
 const SESSIONS_PER_USER_MAX = 50;
 
-/**
- * Creates a browser session and records the sign-in time. Removes the user's expired sessions and those over the limit.
- */
+/** Creates a browser session, records the sign-in time, and removes the user's expired and excess sessions. */
 export function createSession(tx: WriteTx, input: CreateSessionInput, env: ControlEnv): Session {
   const sessions = tx
     .list('session')

@@ -16,10 +16,7 @@ interface Versioned {
   readonly changedFrom?: number | undefined;
 }
 
-/**
- * Returns the object's version before the last user edit. A new edit must be based on a later version. Writes that must
- * not conflict with edits preserve this value.
- */
+/** Returns the version before the last user edit. New edits need a later one; non-conflicting writes preserve it. */
 export function changedFromOf({ changedFrom, version }: Versioned): number {
   return changedFrom ?? version - 1;
 }

@@ -10,10 +10,7 @@ const NAME_LENGTH_MAX = 64;
 export const originalNameOf = ({ spec }: Secret | Config): string | undefined =>
   spec.labels?.[ORIGINAL_NAME_LABEL];
 
-/**
- * Renames a secret or config to `name.N`, freeing the name for a new version. Services keep using it, and a rollback
- * can find it.
- */
+/** Renames a secret or config to `name.N` to free its name. Services and rollbacks can still use it. */
 export function retirePayload(tx: WriteTx, kind: PayloadKind, payload: Secret | Config): void {
   const { name, labels } = payload.spec;
   let number = 1;

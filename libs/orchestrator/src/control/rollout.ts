@@ -9,10 +9,7 @@ import { resolveService } from './resolve.ts';
 import type { ServiceTarget } from './service.ts';
 
 export interface RolloutInput extends ServiceTarget {
-  /**
-   * The requesting user. It appears in the status message, and libs/reasons uses it to distinguish a manual pause from
-   * a failure.
-   */
+  /** The requesting user, shown in the status. libs/reasons uses it to distinguish a manual pause from a failure. */
   readonly by: string;
 }
 

@@ -72,10 +72,7 @@ export function forecastGlobal(
   };
 }
 
-/**
- * Returns the task on each node, or undefined where it is about to be created. A job's completed tasks count until it
- * runs again.
- */
+/** Returns each node's task, or undefined if not created yet. A job's completed tasks count until it runs again. */
 function tasksByNode(
   tx: WriteTx,
   before: Service | undefined,

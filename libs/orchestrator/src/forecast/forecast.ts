@@ -20,9 +20,7 @@ function isUnschedulable(task: Task): boolean {
   return task.status.state === 'pending' && task.status.reason?.code.startsWith('sched.') === true;
 }
 
-/**
- * Predicts which tasks a change starts, restarts and stops. Uses the same rules as the reconciler and the scheduler.
- */
+/** Predicts which tasks a change starts, restarts and stops, using the rules of the reconciler and scheduler. */
 export function forecastTasks(
   tx: WriteTx,
   before: Service | undefined,

@@ -8,10 +8,7 @@ import {
   type TaskReason,
 } from '@skep/model';
 
-/**
- * Compiles a constraint for use on many nodes. Label constraints, the common case, use a direct lookup. The result
- * always equals that of `matchesConstraint`.
- */
+/** Compiles a constraint for use on many nodes. Equivalent to `matchesConstraint`, with a fast path for labels. */
 export function compileConstraint(constraint: Constraint): (subject: ConstraintSubject) => boolean {
   const { key, operator, value } = constraint;
   const lower = key.toLowerCase();

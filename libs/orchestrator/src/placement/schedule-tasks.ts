@@ -38,10 +38,7 @@ export function groupTasks(tx: ReadTx, tasks: Iterable<Task>): TaskGroup[] {
   return [...groups.values()].map((group) => ({ ...group, tasks: replacementsFirst(tx, group.tasks) }));
 }
 
-/**
- * Sorts replacements before tasks in new slots, so that a scale-up cannot cost a service a replica when capacity is
- * short.
- */
+/** Sorts replacements before tasks in new slots, so that a scale-up cannot cost a replica when capacity is short. */
 function replacementsFirst(tx: ReadTx, tasks: readonly Task[]): readonly Task[] {
   const [first] = tasks;
   if (first === undefined || tasks.length === 1) {

@@ -6,9 +6,7 @@ import { startReadyTasks } from './start-ready.ts';
 import { emptyPlan, type ReconcileInput, type TaskPlan } from './task-plan.ts';
 import { planUpdate } from './update-plan.ts';
 
-/**
- * Returns the nodes on which a global service starts a task, sorted by ID: ready, active and matching its constraints.
- */
+/** Returns the ready, active nodes that match a global service's constraints, sorted by ID. */
 export function eligibleNodes(service: Service, nodes: readonly Node[]): Node[] {
   const constraints = constraintsOf(service.spec.task.placement);
   return nodes

@@ -101,10 +101,7 @@ function planWithoutRollout(facts: SlotFacts, rollout: Rollout): boolean {
   return plan.updateStatus === undefined;
 }
 
-/**
- * Plans the next batch of a scale-up for a service that {@link isSettled}. Skips the existing slots, because a full
- * pass for each batch would take quadratic time.
- */
+/** Plans the next scale-up batch of an {@link isSettled} service. A full pass per batch would take quadratic time. */
 export function continueScaleUp(input: IncrementalInput, { afterSlot, count }: PendingScaleUp): TaskPlan {
   const plan = emptyPlan();
   const batchSize = Math.min(count, input.createMax);

@@ -37,10 +37,7 @@ export interface SlotResult {
   readonly isOccupied: boolean;
 }
 
-/**
- * Reconciles one slot. Shuts down tasks that have terminated or must leave their node, and plans a replacement
- * according to the restart policy.
- */
+/** Reconciles one slot: shuts down terminated or evicted tasks, and replaces them according to the restart policy. */
 export function reconcileSlot(slot: Slot, input: ReconcileInput, plan: TaskPlan): SlotResult {
   if (isSteady(slot, input)) {
     return steadyResult(slot);

@@ -9,10 +9,7 @@ export function isRollback(service: Service): boolean {
   return state === 'rollback_started' || state === 'rollback_paused';
 }
 
-/**
- * Returns the effective update config, or the rollback config during a rollback. Forces `stop-first` if the old and new
- * task would write to the same volume.
- */
+/** Returns the effective update or rollback config. Forces `stop-first` if two tasks would write to the same volume. */
 export function rolloutPolicy(service: Service): RolloutPolicy {
   const policy = effectiveUpdateConfig(isRollback(service) ? service.spec.rollback : service.spec.update);
   return policy.order === 'start-first' && exclusiveClaims(service).length > 0

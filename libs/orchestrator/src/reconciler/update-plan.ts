@@ -132,10 +132,7 @@ function applyFailureAction(progress: readonly SlotProgress[], rollout: Rollout)
   return true;
 }
 
-/**
- * Switches to the previous spec. Discards the planned creates and starts, which were for the failed spec. The next pass
- * follows immediately and replans.
- */
+/** Switches to the previous spec and discards the planned creates and starts. The next pass replans immediately. */
 function rollBack(plan: TaskPlan): void {
   plan.isRollingBack = true;
   plan.create.splice(0);

@@ -5,10 +5,7 @@ import { hasDiskPressure } from '../nodes/disk-pressure.ts';
 import type { Demand } from './demand.ts';
 import type { NodeInfo } from './node-info.ts';
 
-/**
- * A predicate that a node must satisfy, as in swarmkit. `explain` returns Swarm's message, and `reason` returns the
- * code and parameters that clients localize.
- */
+/** A node predicate, as in swarmkit. `explain` returns Swarm's message, and `reason` the code that clients localize. */
 export interface Filter {
   readonly name:
     | 'ready'

@@ -7,10 +7,7 @@ import { demandOf } from './demand.ts';
 import { NodeSet } from './node-set.ts';
 import { scheduleGroup } from './schedule.ts';
 
-/**
- * Builds nodes h1, h2, ... at 10.0.0.1, 10.0.0.2, ... with the given session levels. Level 0 omits the label, as old
- * agents do.
- */
+/** Builds nodes h1, h2, ... at 10.0.0.1, 10.0.0.2, ... Session level 0 omits the label, as old agents do. */
 function nodesWithLevels(...levels: number[]): NodeSet {
   const store = new TestStore();
   levels.forEach((level, index) => {
@@ -27,9 +24,7 @@ function nodesWithLevels(...levels: number[]): NodeSet {
   return NodeSet.fromStore(store.view);
 }
 
-/**
- * Schedules `count` tasks that publish port 80 on `addresses`. Returns their nodes and the explanation for the rest.
- */
+/** Schedules `count` tasks that publish port 80 on `addresses`. Returns their nodes and any explanation. */
 function place(nodes: NodeSet, id: string, addresses: readonly (string | undefined)[], count = 1) {
   const ports = addresses.map((hostIp): PortConfig => {
     const port = { protocol: 'tcp', targetPort: 80, publishedPort: 80, publishMode: 'host' } as const;

@@ -86,10 +86,7 @@ export class NodeSet {
     return isReleased;
   }
 
-  /**
-   * Adds the nodes that own each of the demand's host IPs. A known node address restricts placement to that node; an
-   * unknown address may be on any node.
-   */
+  /** Adds the nodes that own each of the demand's host IPs. An unknown address may be on any node. */
   withAddressHolders(demand: Demand): Demand {
     const holders = demand.hostAddresses.map(
       (address) => new Set([...this.all()].filter((info) => info.isKnownBy(address)).map(({ id }) => id)),

@@ -47,10 +47,7 @@ export class SpreadTree {
     this.#root = this.#build(candidates, options.spread);
   }
 
-  /**
-   * Calls `assign` with the best node. `assign` reserves the task and returns whether the node can take another.
-   * Returns the node, or undefined if none is left.
-   */
+  /** Returns the best node, if any, after `assign` has reserved the task and returned whether the node has capacity. */
   take(assign: (info: NodeInfo) => boolean): NodeInfo | undefined {
     const path = this.#bestPath();
     const leaf = path?.at(-1);

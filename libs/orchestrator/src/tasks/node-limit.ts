@@ -2,10 +2,7 @@ import type { Service } from '@skep/model';
 
 import { isAlive, isActive, type Slot } from './slot.ts';
 
-/**
- * Returns the IDs of the tasks that exceed a lowered `maxReplicasPerNode`. The old and new task of a slot count as one
- * replica.
- */
+/** Returns the IDs of tasks over a lowered `maxReplicasPerNode`. A slot's old and new task count as one replica. */
 export function tasksOverNodeLimit(service: Service, slots: readonly Slot[]): ReadonlySet<string> {
   const excess = new Set<string>();
   const { mode, task: taskSpec } = service.spec;

@@ -24,9 +24,7 @@ export function isAlive(task: Task): boolean {
 /** Whether the task has terminated and is kept only as history. */
 export const isRetired = (task: Task): boolean => !isActive(task) && !isAlive(task);
 
-/**
- * Whether the task has terminated and is marked for removal. Clients still see it briefly; the reconciler ignores it.
- */
+/** Whether the task has terminated and is marked for removal. Clients still see it briefly; the reconciler does not. */
 export const isGone = (task: Task): boolean => task.desiredState === 'remove' && !isAlive(task);
 
 export const isRunning = (task: Task): boolean => task.status.state === 'running';

@@ -19,10 +19,7 @@ export interface Inventory {
   readonly isComplete: boolean;
 }
 
-/**
- * Reconciles the volume records of some nodes with their reports. Returns the nodes that may still report a missing
- * volume.
- */
+/** Reconciles volume records with the nodes' reports. Returns the nodes that may still report a missing volume. */
 export function applyInventories(tx: WriteTx, inventories: readonly Inventory[]): string[] {
   const index = new VolumeIndex(tx);
   const byNode = Map.groupBy(tx.list('volume'), ({ nodeId }) => nodeId);

@@ -94,10 +94,7 @@ export function transferBlockerOf(index: VolumeIndex, copy: Volume): string | un
     : `volume ${name} belongs to the global service ${global.spec.name}, which keeps one copy on each node`;
 }
 
-/**
- * Rewrites the constraints that pin a spec to the node of `from` so that they name `to`. Returns the same object if
- * there are none.
- */
+/** Rewrites constraints that pin a spec to the node of `from` to name `to`. Returns `spec` itself if there are none. */
 export function repinned(
   spec: ServiceSpec,
   from: Pick<Volume, 'nodeId' | 'nodeName'>,

@@ -13,10 +13,7 @@ import { assertManagersSupport } from '../../nodes/manager-level.ts';
 import { resolveNode, resolveService } from '../resolve.ts';
 import { nodeTitle } from '../../nodes/node-name.ts';
 
-/**
- * Returns the copies on the referenced node. The reference may match a removed node, or several nodes with the same
- * name.
- */
+/** Returns the copies on the referenced node, which may be a removed node or several nodes with the same name. */
 export function copiesOnNode(copies: readonly Volume[], tx: ReadTx, ref: string): Volume[] {
   const named = copies.filter(({ nodeId, nodeName }) => nodeId === ref || nodeName === ref);
   const isKnown = tx.list('volume').some(({ nodeId, nodeName }) => nodeId === ref || nodeName === ref);
